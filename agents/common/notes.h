@@ -41,8 +41,13 @@ void attribute_publish(const struct ocf_context *context, const char *name, cons
 /* In that of an HAProxy whose checks take a replica for the primary. The backend's name follows. */
 #define MIXED "leads to replicas too, which refuse writes; set backend="
 
-/* Notes in HAProxy's run folder. haproxy-watch: the Redis resources to which it leads. */
+/* Notes in HAProxy's run folder. */
+#define HAPROXY_FOLDERS RHA_RUN_DIR "/haproxy/"
+/* haproxy-watch: the Redis resources to which it leads. */
 #define SERVES_NOTE "serves"
+/* haproxy-watch: what a check says that takes the primary for down. Its result is the first word,
+ * and begins with L4 if no connection came about (HAProxy's management guide, 9.1). */
+#define FAILS_NOTE "fails"
 /* redis-watch: "MS WHY". Clients do not reach this node, which holds until that clock_ms(). */
 #define CUT_OFF_NOTE "cut-off"
 /* In that of a Redis at its maxclients, and of an HAProxy at its maxconn. */

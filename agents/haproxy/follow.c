@@ -111,7 +111,7 @@ static int turn_run(void *data)
 {
     struct haproxy_follow *follow = data;
     const struct turn *turn = follow->now;
-    cleanup_free char *mixed = NULL, *serves = NULL;
+    cleanup_free char *mixed = NULL, *fails = NULL, *serves = NULL;
     cleanup_words struct words resources = {0};
     bool is_known = true;
 
@@ -123,6 +123,8 @@ static int turn_run(void *data)
             log_told(news, &route, rc);
         if (route.mixed && !mixed)
             mixed = steal_pointer(&route.mixed);
+        if (route.fails && !fails)
+            fails = steal_pointer(&route.fails);
         if (route.serves)
             words_add(&resources, xstrdup(news->resource));
         is_known = is_known && rc >= 0;
@@ -132,6 +134,7 @@ static int turn_run(void *data)
     serves = words_join((const char *const *)resources.word, " ", " ");
     if (*serves && is_known)
         (void)note_write(follow->context->run_dir, SERVES_NOTE, serves);
+    (void)note_write(follow->context->run_dir, FAILS_NOTE, fails);
     (void)note_write(follow->context->run_dir, "mixed", follow->was_mixed ? mixed : NULL);
     follow->was_mixed = mixed;
     return 0;

@@ -53,6 +53,7 @@ enum haproxy_column {
     HAPROXY_STATUS,
     HAPROXY_TYPE,
     HAPROXY_CHECK, /* the last check's result; "": it has no checks of its own */
+    HAPROXY_CHECK_TEXT,
     HAPROXY_ADDRESS,
     HAPROXY_SESSIONS,
     HAPROXY_LIMIT, /* of those */
@@ -200,6 +201,7 @@ struct haproxy_route {
                               none is without a server, and one may track another's checks */
     struct words left;     /* BACKEND/SERVER of each that led before and is down, or will be */
     char *mixed; /* a backend that leads to replicas too, where none leads to the leader alone */
+    char *fails; /* what a check says that takes the leader for down, if `backend` has it there */
     bool serves; /* HAProxy has a server of that resource */
 };
 /* `is_quiet`: the news are old, and only what these checks cannot find out is put right. */

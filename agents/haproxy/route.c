@@ -241,6 +241,21 @@ static void plan_backends(struct haproxy_route *route, const struct haproxy_stat
     route->mixed = mixed && !is_served ? xstrdup(mixed) : NULL;
 }
 
+/* "L7RSP for writes/n2 at 192.0.2.12:6379: TCPCHK did not match content ...". Caller frees. */
+static char *find_failed_check(const struct server *servers, size_t count, const char *own)
+{
+    for (const struct server *server = servers; server < servers + count; server++) {
+        const char *const *field = server->row->field;
+        const char *result = strchr(field[HAPROXY_CHECK], 'L'), *text = field[HAPROXY_CHECK_TEXT];
+
+        if (server->who == 0 && has_status(server, "DOWN") && result && !strstr(result, "OK") &&
+            (!own || str_eq(field[HAPROXY_PROXY], own)))
+            return xasprintf("%s for %s/%s at %s: %s", result, field[HAPROXY_PROXY],
+                             field[HAPROXY_NAME], field[HAPROXY_ADDRESS], text + strspn(text, " "));
+    }
+    return NULL;
+}
+
 void haproxy_route_plan(const struct haproxy_stat *stat, const struct leader_news *news,
                         const char *backend, bool is_quiet, struct haproxy_route *route)
 {
@@ -254,6 +269,7 @@ void haproxy_route_plan(const struct haproxy_stat *stat, const struct leader_new
     route->serves =
         find_owners(servers, count, news, false) || find_owners(servers, count, news, true);
     plan_backends(route, stat, servers, count, news, backend, is_quiet);
+    route->fails = find_failed_check(servers, count, backend);
 }
 
 void haproxy_route_clear(struct haproxy_route *route)
@@ -263,6 +279,7 @@ void haproxy_route_clear(struct haproxy_route *route)
     words_clear(&route->down);
     words_clear(&route->left);
     free(route->mixed);
+    free(route->fails);
 }
 
 /* ---- clients ---- */

@@ -59,7 +59,7 @@ pid_t haproxy_worker(const char *answer)
 /* --- show stat --- */
 
 static const char *const column_names[HAPROXY_COLUMNS] = {
-    "pxname", "svname", "status", "type", "check_status", "addr", "scur", "slim"};
+    "pxname", "svname", "status", "type", "check_status", "last_chk", "addr", "scur", "slim"};
 
 /* The next field, in place; quotes hold commas, two quotes are one. NULL at the line's end. */
 static char *csv_field(char **rest)

@@ -25,7 +25,6 @@
 
 #define WORD      "redis-ha-try"
 #define QUESTION  WORD " 1 %s"
-#define HAPROXIES RHA_RUN_DIR "/haproxy/"
 #define ASKERS    3     /* redis-ha, alone.c and unreached.c */
 #define WAYS_MAX  12    /* of clients, and to other servers, that this node tries */
 #define AGAIN_MS  60000 /* between two tries that nobody has asked for */
@@ -88,7 +87,7 @@ static void find_haproxy(const char *redis, char id[REPORT_NAME_SIZE], struct pr
     glob_t folders = {0};
     int best = 0;
 
-    (void)glob(HAPROXIES "*", GLOB_ONLYDIR, NULL, &folders);
+    (void)glob(HAPROXY_FOLDERS "*", GLOB_ONLYDIR, NULL, &folders);
     for (size_t i = 0; i < folders.gl_pathc; i++) {
         const struct ocf_context haproxy = {.run_dir = folders.gl_pathv[i]};
         cleanup_free char *serves = note_read(haproxy.run_dir, SERVES_NOTE);
@@ -100,7 +99,7 @@ static void find_haproxy(const char *redis, char id[REPORT_NAME_SIZE], struct pr
             continue;
         best = rank;
         *master = runs ? one : (struct proc_id){0};
-        snprintf(id, REPORT_NAME_SIZE, "%s", haproxy.run_dir + strlen(HAPROXIES));
+        snprintf(id, REPORT_NAME_SIZE, "%s", haproxy.run_dir + strlen(HAPROXY_FOLDERS));
     }
     globfree(&folders);
 }
@@ -355,7 +354,7 @@ static void find_done(void *data, int rc)
     memcpy(watch->known.haproxy, ways.known.haproxy, sizeof(watch->known.haproxy));
     free(watch->clients.haproxy);
     watch->clients.haproxy =
-        *ways.known.haproxy ? xasprintf(HAPROXIES "%s", ways.known.haproxy) : NULL;
+        *ways.known.haproxy ? xasprintf(HAPROXY_FOLDERS "%s", ways.known.haproxy) : NULL;
     look_at_addresses(watch);
     if (is_due)
         try_all(watch);

@@ -24,9 +24,9 @@ static const struct leader_news news = {
     .server = {{"n2", "192.0.2.12", 6379}, {"n1", "192.0.2.11", 6379}, {"n3", "192.0.2.13", 6379}}};
 
 /* As HAProxy prints it, but for its other columns. */
-#define HEAD "# pxname,svname,status,type,check_status,addr,scur,slim\n"
+#define HEAD "# pxname,svname,status,type,check_status,addr,scur,slim,last_chk\n"
 #define ROW(backend, name, address, status, check)                                                 \
-    backend "," name "," status ",2," check "," address ":6379,,\n"
+    backend "," name "," status ",2," check "," address ":6379,,,\n"
 #define N1(backend, status) ROW(backend, "n1", "192.0.2.11", status, "L7OK")
 #define N2(backend, status) ROW(backend, "n2", "192.0.2.12", status, "L7OK")
 #define N3(backend, status) ROW(backend, "n3", "192.0.2.13", status, "L7OK")
@@ -145,10 +145,30 @@ static void nobody_leads_to_the_primary_alone(void **state)
 {
     check_mixed(HEAD N1("all", "UP") N2("all", "UP") N3("all", "UP"), "all");
     check_mixed(HEAD N1("all", "UP") N2("all", "UP") N1("w", "DOWN") N2("w", "UP"), "all");
-    check_mixed(HEAD "w,FRONTEND,OPEN,0,,,,\n" N1("all", "UP") N2("all", "UP") N1("w", "DOWN")
+    check_mixed(HEAD "w,FRONTEND,OPEN,0,,,,,\n" N1("all", "UP") N2("all", "UP") N1("w", "DOWN")
                     N2("w", "UP"),
                 NULL);
     check_mixed(HEAD N1("replicas", "UP") N2("replicas", "DOWN") N3("replicas", "UP"), NULL);
+}
+
+#define FAILED(backend, name, address, check, text)                                                \
+    backend "," name ",DOWN,2," check "," address ":6379,,," text "\n"
+
+static void check_failure(const char *servers, const char *said)
+{
+    cleanup_haproxy_route struct haproxy_route route;
+
+    plan(servers, &route);
+    assert_true(str_eq(route.fails, said));
+}
+
+static void only_the_failed_check_of_the_leader_is_told(void **state)
+{
+    check_failure(HEAD FAILED("own", "n1", "192.0.2.11", "L7RSP", "no master")
+                      FAILED("own", "n2", "192.0.2.12", "* L4TOUT", " at step 1"),
+                  "L4TOUT for own/n2 at 192.0.2.12:6379: at step 1");
+    check_failure(HEAD FAILED("replicas", "n2", "192.0.2.12", "L7RSP", "no slave"), NULL);
+    check_failure(HEAD N2("own", "DOWN"), NULL); /* it is on its way up */
 }
 
 /* Nothing would ever correct a state that was set there. */
@@ -175,10 +195,10 @@ static void a_server_is_found_by_its_name(void **state)
                        ROW("other", "n1", "198.51.100.1", "UP", "L7OK")
                            ROW("other", "n2", "198.51.100.2", "DOWN", "L7OK"),
                    TURN("w", "n2", "n1"));
-    check_commands(HEAD "w,n1,UP,2,L7OK,192.0.2.11:7000,,\nw,n2,DOWN,2,L7OK,192.0.2.12:7000,,\n"
-                        "w,n22,DOWN,2,L7OK,198.51.100.2:6379,,\n",
+    check_commands(HEAD "w,n1,UP,2,L7OK,192.0.2.11:7000,,,\nw,n2,DOWN,2,L7OK,192.0.2.12:7000,,,\n"
+                        "w,n22,DOWN,2,L7OK,198.51.100.2:6379,,,\n",
                    "");
-    check_commands(HEAD "w,a,UP,2,L7OK,[2001:db8:0::11]:6379,,\nw,b,DOWN,2,L7OK,:6379,,\n", "");
+    check_commands(HEAD "w,a,UP,2,L7OK,[2001:db8:0::11]:6379,,,\nw,b,DOWN,2,L7OK,:6379,,,\n", "");
 }
 
 /* As HAProxy 2.6, 2.4 and 3.0 tell them. The last one has forgotten a client, and still writes to
@@ -228,6 +248,7 @@ int main(void)
         cmocka_unit_test(what_an_operator_holds_stays),
         cmocka_unit_test(the_own_backend_leads_to_the_primary_alone),
         cmocka_unit_test(nobody_leads_to_the_primary_alone),
+        cmocka_unit_test(only_the_failed_check_of_the_leader_is_told),
         cmocka_unit_test(servers_without_checks_are_not_set),
         cmocka_unit_test(a_server_is_found_by_its_name),
         cmocka_unit_test(clients_of_the_former_primary_are_found),
