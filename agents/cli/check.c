@@ -7,6 +7,7 @@
 #include "cli/check.h"
 
 #include "cli/cli.h"
+#include "cli/judge.h"
 #include "common/leader.h"
 #include "common/risk.h"
 #include "lib/corosync/bus.h"
@@ -125,6 +126,7 @@ int cli_check(const struct cli_words *words)
 {
     static struct check check;
     static struct gathered gathered; /* until the program has ended: a thread may still read it */
+    struct verdict verdict;
     bool is_fenced;
 
     if (geteuid() != 0)
@@ -136,6 +138,8 @@ int cli_check(const struct cli_words *words)
         return cli_refuse("there are several resources. Add --resource ID. Their names: redis-ha");
     if (!*gathered.facts[0]->resource)
         return cli_refuse("this cluster has no such ocf:redis-ha:redis.");
+    judge(gathered.facts[0], &verdict);
+    check.outage = verdict.state == VERDICT_DOWN ? verdict.headline : NULL;
     lose_primary(&gathered);
     check.facts = gathered.facts[0];
     check.monitor = gathered.monitor;

@@ -20,6 +20,7 @@ enum check_level {
 struct check {
     const struct facts *facts;
     const struct monitor *monitor;
+    const char *outage;                 /* redis-ha's first line if clients cannot write; NULL */
     char *risk;                         /* common/risk.h */
     struct words told[FACTS_NODES_MAX]; /* by each node (redis/selfcheck.c); empty: nothing */
     bool all;                           /* what passed is told too */

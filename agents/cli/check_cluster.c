@@ -160,6 +160,15 @@ static bool look_token(struct check *check, const struct facts_node *all)
     return true;
 }
 
+/* The first screen has the cause and the remedy. */
+static bool look_now(struct check *check, const struct facts_node *all)
+{
+    if (check->outage)
+        check_add(check, all, CHECK_ERROR, "redis-ha",
+                  "%s This says why, and what to do:", check->outage);
+    return check->outage;
+}
+
 static bool look_managed(struct check *check, const struct facts_node *all)
 {
     const char *why, *command = manage_command(check->facts, check->facts->clone, &why);
@@ -305,6 +314,7 @@ static bool look_alike(struct check *check, const struct facts_node *all)
 }
 
 const struct check_item check_of_cluster[] = {
+    {"clients can write", look_now},
     {"fencing", look_fencing},
     {"fence devices run", look_devices},
     {"fencing does not depend on a node's power", look_on_board},

@@ -25,7 +25,9 @@ enum facts_source {
 /* What crm_mon tells of a resource on a node. */
 struct facts_trouble {
     char why[FACTS_WHY_SIZE]; /* its last failure there; "" */
-    bool lasts;               /* its monitor still calls it degraded */
+    bool lasts;               /* its monitor still calls it degraded, */
+    int every_s;              /* and runs so often */
+    char resource[REPORT_NAME_SIZE];
 };
 
 struct facts_node {
@@ -63,6 +65,7 @@ struct facts_plan {
     bool is_known;
     char way[REPORT_NAME_SIZE];    /* that is meant in the place of Redis; "" */
     char node[REPORT_NAME_SIZE];   /* where Redis is missing; "": the role of primary is */
+    bool is_for_loss;              /* or would be, if the primary were lost */
     bool comes;                    /* all the same: it is about to */
     char rules[FACTS_WHY_SIZE];    /* constraints without which it would, as they are typed; "" */
     char ahead[REPORT_NAME_SIZE];  /* by the first of them Redis needs this resource; "" */
@@ -80,8 +83,9 @@ struct facts {
     char haproxy[REPORT_NAME_SIZE];   /* the resource that leads to it; "" */
     char loose[REPORT_NAME_SIZE];     /* HAProxy's clone, if it is unmanaged or disabled; "" */
     bool loose_is_disabled;
-    char held_by[REPORT_NAME_SIZE];   /* the node where `restart` or `restore` is at work; "" */
-#define HOLD_MADE_BY "%s-restart-by-" /* with that node's name: the id of its date (hold.c) */
+    char check_says[2 * FACTS_WHY_SIZE]; /* that HAProxy's FAILS_NOTE on this node; "" */
+    char held_by[REPORT_NAME_SIZE];      /* the node where `restart` or `restore` is at work; "" */
+#define HOLD_MADE_BY "%s-restart-by-"    /* with that node's name: the id of its date (hold.c) */
     /* The clones of Redis and of its Sentinels, as Pacemaker has them; "": not known. */
     char clone[REPORT_NAME_SIZE], sentinel[REPORT_NAME_SIZE];
     char here[REPORT_NAME_SIZE]; /* the node that was asked */
@@ -95,6 +99,7 @@ struct facts {
     /* By Pacemaker. led: it has a DC; maintained: the whole cluster is in maintenance mode;
      * disabled: nobody is to run Redis. */
     bool led, quorate, managed, maintained, disabled;
+    bool has_bans; /* a constraint keeps the role of primary off some node, or may */
     /* A node that is in maintenance, and Redis or its HAProxy if that is; "". */
     char maintained_node[REPORT_NAME_SIZE], maintained_id[REPORT_NAME_SIZE];
     char version[REPORT_NAME_SIZE]; /* of Pacemaker; "" */

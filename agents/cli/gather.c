@@ -5,6 +5,8 @@
  */
 
 #include "cli/cli.h"
+#include "common/notes.h"
+#include "config.h"
 #include "lib/redis/client.h"
 #include <errno.h>
 #include <signal.h>
@@ -98,6 +100,13 @@ static void read_redis_conf(struct facts *facts)
         return;
     facts->keeps_nothing = dump.server.conf && !redis_conf_keeps(dump.server.conf);
     redis_server_close(&dump.server);
+}
+
+static void read_failed_check(struct facts *facts)
+{
+    const char *said = kept(note_read(phrase(HAPROXY_FOLDERS "%s", facts->haproxy), FAILS_NOTE));
+
+    snprintf(facts->check_says, sizeof(facts->check_says), "%s", said ? said : "");
 }
 
 /* The names in corosync's own file, for a node where nothing else tells any. */
@@ -203,6 +212,7 @@ void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms, struct
             pacemaker_add_facts(gathered->monitor, facts);
         if (words_is_emptied(facts_last_change(&facts->report)))
             read_redis_conf(facts);
+        read_failed_check(facts);
         read_corosync_conf(facts);
         find_here(facts);
         qsort(facts->nodes, facts->node_count, sizeof(facts->nodes[0]), compare_nodes);

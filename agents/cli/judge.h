@@ -47,6 +47,9 @@ void judge_led(const struct facts *facts, struct verdict *verdict); /* there is 
  * of several ways is closed. `has_moved`: a moment ago, so that the ways have yet to follow.
  * *reached becomes true if a client has just come through. */
 bool judge_ways(const struct facts *facts, struct verdict *verdict, bool has_moved, bool *reached);
+/* False: nothing is known that keeps clients from the HAProxy of that node. */
+bool explain_haproxy(const struct facts *facts, struct verdict *verdict,
+                     const struct facts_node *node);
 void say_ways(const struct facts *facts, struct verdict *verdict); /* all is well with them */
 
 #define verdict_set(verdict, state, ...) verdict_begin(verdict, state, phrase(__VA_ARGS__))
@@ -64,6 +67,8 @@ void say_manage(const struct facts *facts, struct verdict *verdict, const char *
 /* Constraints are why Redis does not run, or nobody leads. */
 void say_rules(const struct facts *facts, struct verdict *verdict);
 void say_held(const struct facts *facts, struct verdict *verdict);
+/* What the operator does about a trouble that was named, and how the cluster learns of it. */
+void say_mend(struct verdict *verdict, const struct facts_trouble *trouble);
 /* Redis should run there, and does not. */
 void say_down(const struct facts *facts, struct verdict *verdict, const struct facts_node *node);
 void say_where_to_ask(const struct facts *facts, struct verdict *verdict);

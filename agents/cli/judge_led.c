@@ -107,11 +107,12 @@ static bool takes_writes(const struct facts *facts, struct verdict *verdict,
         say_silent(facts, verdict, primary);
     else if (primary->redis.status != PROTOCOL_STATUS_PRIMARY)
         say_paused(facts, verdict, primary);
-    else if (judge_ways(facts, verdict, has_just_moved(facts), &reached)) {
-        if (reached || !primary->is_heard)
-            return true;
+    else if (!judge_ways(facts, verdict, has_just_moved(facts), &reached))
+        return false;
+    else if (reached || !primary->is_heard)
+        return true;
+    else
         say_silent(facts, verdict, primary);
-    }
     verdict->is_about[primary - facts->nodes] = true;
     return false;
 }
@@ -299,7 +300,8 @@ static const char *state_words(const char *state)
 }
 
 static void check_part(const struct facts *facts, struct verdict *verdict, const char *part,
-                       const char *node, const char *state, const struct facts_trouble *trouble)
+                       const struct facts_node *node, const char *state,
+                       const struct facts_trouble *trouble)
 {
     const char *words = state_words(state),
                *why = trouble->lasts || str_eq(state, "down") ? trouble->why : "";
@@ -308,14 +310,17 @@ static void check_part(const struct facts *facts, struct verdict *verdict, const
     if (!words && trouble->lasts)
         words = "needs a look";
     if (!words || !is_first(verdict, facts_primary(facts),
-                            phrase("%s on %s %s%s%s", part, node, words, is_later ? ": " : "",
+                            phrase("%s on %s %s%s%s", part, node->name, words, is_later ? ": " : "",
                                    is_later ? why : "")))
         return;
-    if (*why)
+    if (str_eq(state, "degraded") && explain_haproxy(facts, verdict, node))
+        return;
+    if (*why) {
         verdict_say(verdict, "Why", "%s", why);
-    verdict_say(verdict, "Do now",
-                *why ? "Put that right. If it is over: crm_resource --cleanup"
-                     : "See why: crm_mon -1rf");
+        say_mend(verdict, trouble);
+    } else {
+        verdict_say(verdict, "Do now", "See why: crm_mon -1rf");
+    }
 }
 
 static void check_parts(const struct facts *facts, struct verdict *verdict,
@@ -327,12 +332,11 @@ static void check_parts(const struct facts *facts, struct verdict *verdict,
             facts->now_s < node->redis.since_s + BRIEF_S)
             continue;
         if (node == primary ? !verdict->is_about[node - facts->nodes] : facts_follows(node))
-            check_part(facts, verdict, "Redis", node->name, "", &node->redis_trouble);
+            check_part(facts, verdict, "Redis", node, "", &node->redis_trouble);
         if (!str_eq(node->haproxy, "up") || !str_starts(node->haproxy_trouble.why, UNSERVED))
-            check_part(facts, verdict, "HAProxy", node->name, node->haproxy,
-                       &node->haproxy_trouble);
+            check_part(facts, verdict, "HAProxy", node, node->haproxy, &node->haproxy_trouble);
         /* One that has failed, and was stopped for that, has no attribute. */
-        check_part(facts, verdict, "the Sentinel", node->name,
+        check_part(facts, verdict, "the Sentinel", node,
                    *node->sentinel || !*node->sentinel_trouble.why ? node->sentinel : "down",
                    &node->sentinel_trouble);
     }
@@ -362,6 +366,9 @@ static void check_cluster(const struct facts *facts, struct verdict *verdict,
                      ? phrase("%s would not take over from it", facts->maintained_node)
                      : "nobody would take over from it"))
         say_manage(facts, verdict, facts->clone);
+    if (facts->plan.is_for_loss && *facts->plan.rules &&
+        is_first(verdict, primary, "constraints would let nobody take over"))
+        say_rules(facts, verdict);
     if (*voters && is_first(verdict, primary, phrase("%s, which votes, is off", voters)))
         verdict_say(verdict, "Risk", "With too few votes nobody takes over, and writes stop.");
 }

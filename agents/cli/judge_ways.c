@@ -6,7 +6,6 @@
 #include "cli/judge.h"
 
 #include "common/notes.h"
-#include "config.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -104,9 +103,35 @@ static const char *trouble_text(const struct facts_way *way, const struct way_lo
                              : phrase("HAProxy on %s serves no clients", way->node);
 }
 
-/* By what the agents have told Pacemaker. False: nothing that keeps clients from this HAProxy. */
-static bool explain_haproxy(const struct facts *facts, struct verdict *verdict,
-                            const struct facts_node *node)
+/* That HAProxy has no server to which it would send a client. Its own node knows why. */
+static void explain_checks(const struct facts *facts, struct verdict *verdict,
+                           const struct facts_node *node)
+{
+    const char *reload =
+        phrase("pcs resource update %s reload_token=%" PRIu64, typed(facts->haproxy), facts->now_s);
+
+    if (!str_eq(node->name, facts->here)) {
+        verdict_say(verdict, "Ask there", "ssh %s redis-ha", typed(node->name));
+        return;
+    }
+    if (!*facts->check_says) {
+        verdict_say(verdict, "Do now",
+                    "Ask again in 5 s, as root. If it says the same, see whether haproxy.cfg has "
+                    "the primary, %s:%d, and whether somebody has disabled that server.",
+                    facts_primary(facts)->redis.host, facts_primary(facts)->redis.port);
+        return;
+    }
+    verdict_say(verdict, "Why", "HAProxy on %s takes the primary for down. Its check says: %s",
+                node->name, facts->check_says);
+    verdict_say(verdict, "Do now", "%s in haproxy.cfg, on all nodes. Then:\n%s",
+                str_starts(facts->check_says, "L4")
+                    ? "Open the way there. If that is the wrong address, mend it"
+                    : "Mend the check, or the password that it sends,",
+                reload);
+}
+
+bool explain_haproxy(const struct facts *facts, struct verdict *verdict,
+                     const struct facts_node *node)
 {
     const struct facts_node *primary = facts_primary(facts);
     const char *why = node->haproxy_trouble.why;
@@ -122,17 +147,9 @@ static bool explain_haproxy(const struct facts *facts, struct verdict *verdict,
             "End some of its clients. Then raise `maxclients` by CONFIG SET and in redis.conf.");
     } else if (*why && (is_down || is_cause)) {
         verdict_say(verdict, "Why", "HAProxy on %s: %s", node->name, why);
-        verdict_say(verdict, "Do now", "Put that right%s",
-                    is_down ? ", then: crm_resource --cleanup" : ".");
+        say_mend(verdict, &node->haproxy_trouble);
     } else if (is_degraded) {
-        verdict_say(verdict, "Do now",
-                    "See why its checks of %s fail, on %s:\ngrep DOWN " RHA_RUN_DIR
-                    "/haproxy/*/haproxy.log",
-                    primary->name, node->name);
-        verdict_say(verdict, "Do now",
-                    "If haproxy.cfg is wrong, mend it on all nodes. Then:\n"
-                    "pcs resource update %s reload_token=%" PRIu64,
-                    typed(facts->haproxy), facts->now_s);
+        explain_checks(facts, verdict, node);
     } else {
         return false;
     }
@@ -216,6 +233,8 @@ static bool is_every_haproxy_down(const struct facts *facts)
 
 static void say_no_haproxy(const struct facts *facts, struct verdict *verdict, bool has_moved)
 {
+    const struct facts_node *here = facts_find((struct facts *)facts, facts->here);
+
     verdict_set(verdict, VERDICT_DOWN, "%s takes writes, but no HAProxy lets clients through.",
                 facts_primary(facts)->name);
     if (facts->loose_is_disabled) {
@@ -227,6 +246,8 @@ static void say_no_haproxy(const struct facts *facts, struct verdict *verdict, b
         say_manage(facts, verdict, facts->loose);
         return;
     }
+    if (!has_moved && here && explain_haproxy(facts, verdict, here))
+        return;
     for_each_node (node, facts)
         if (!has_moved && explain_haproxy(facts, verdict, node))
             return;
@@ -309,6 +330,8 @@ void say_ways(const struct facts *facts, struct verdict *verdict)
         look_at(facts, way, true, &look);
         if (*way->ip && *way->node)
             verdict_say(verdict, "", "Clients connect to %s, now on %s.%s", way->ip, way->node,
-                        look.is_reached ? "" : " Not tried: no other node has reached it yet.");
+                        look.is_reached ? ""
+                                        : " Whether that works is not known: no other node has got "
+                                          "an answer there yet.");
     }
 }

@@ -79,6 +79,8 @@ static void read_trouble(const struct all_nodes *nodes, const char *node, const 
     int interval = find_degraded(nodes->monitor, node, resource);
 
     trouble->lasts = interval;
+    trouble->every_s = (interval + 999) / 1000;
+    copy(trouble->resource, sizeof(trouble->resource), resource);
     if (interval)
         COPY(nodes->monitor, trouble->why, "(" REASON ")/@exitreason", node, resource,
              phrase("monitor_%d_", interval));
@@ -282,6 +284,11 @@ static void read_operators_wishes(const struct monitor *monitor, struct facts *f
     facts->disabled =
         monitor_has(monitor, STATUS "/resources//resource[@id='%s' and @target_role='Stopped']",
                     facts->resource);
+    facts->has_bans = monitor_has(monitor,
+                                  CONFIGURATION "/constraints/rsc_location[@rsc='%s' or @rsc='%s']"
+                                                "/descendant-or-self::*[@score='-INFINITY']"
+                                                "[@role='Promoted' or @role='Master']",
+                                  facts->resource, facts->clone);
     COPY(monitor, facts->loose,
          STATUS
          "/resources/clone[resource[@id='%s'][@managed='false' or @target_role='Stopped']]/@id",
@@ -366,6 +373,7 @@ void pacemaker_add_plan(const struct monitor *monitor, const struct simulate_wis
     cleanup_words struct words ids = {0};
 
     plan->is_known = simulate_blame(wish, deadline, &plan->comes, &ids) == 0;
+    plan->is_for_loss = wish->lost;
     copy(plan->way, sizeof(plan->way), wish->keeps_ties ? wish->resource : "");
     snprintf(plan->node, sizeof(plan->node), "%s", wish->node ? wish->node : "");
     for (size_t i = 0; i < ids.count; i++) {

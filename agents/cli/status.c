@@ -46,23 +46,27 @@ static bool find_way(const struct facts *facts, const char *primary, struct simu
     return false;
 }
 
-/* What is missing, and why is not known yet: the role of primary, Redis on a node, or a way. */
+/* What is missing, and why is not known yet: the role of primary, Redis on a node, or a way. Else
+ * whether bans would leave the role a place after a failure. */
 static bool find_wish(const struct facts *facts, struct simulate_wish *wish)
 {
+    const struct facts_node *primary = facts_primary(facts);
     bool is_heard = facts->watch == FACTS_ANSWERS;
     bool waits = is_heard && facts->report.state == REPORT_WAITS;
 
     *wish = (struct simulate_wish){.resource = facts->resource};
     if (facts->disabled || !facts->managed || !facts->quorate || *facts->held_by)
         return false;
-    if (!facts_primary(facts) && !waits)
+    if (!primary && !waits)
         return !is_heard || facts_leaderless_s(facts) > BARRED_S;
     for_each_node (node, facts)
         if (!wish->node && node->has_redis && node->online && !node->standby && !node->runs &&
             !node->leaves && !*node->redis_trouble.why && (!waits || node->redis.awaited))
             wish->node = node->name;
-    return wish->node ||
-           (facts_primary(facts) && find_way(facts, facts_primary(facts)->name, wish));
+    if (wish->node || !primary || find_way(facts, primary->name, wish))
+        return wish->node || primary;
+    wish->lost = primary->name;
+    return facts->has_bans;
 }
 
 static void gather_and_judge(const char *resource, struct gathered *gathered,

@@ -153,6 +153,17 @@ void say_held(const struct facts *facts, struct verdict *verdict)
                 "Wait for it. If it was killed, the cluster goes on in a minute.");
 }
 
+void say_mend(struct verdict *verdict, const struct facts_trouble *trouble)
+{
+    if (trouble->lasts)
+        verdict_say(verdict, "Do now",
+                    "Put that right. The cluster looks every %d s, and then says this no more.",
+                    trouble->every_s);
+    else
+        verdict_say(verdict, "Do now", "Put that right, then: pcs resource cleanup %s",
+                    typed(trouble->resource));
+}
+
 void say_down(const struct facts *facts, struct verdict *verdict, const struct facts_node *node)
 {
     const struct facts_plan *plan = &facts->plan;

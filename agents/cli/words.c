@@ -144,7 +144,8 @@ const char *words_cause(const struct report_promotion *promotion)
         [REDIS_CAUSE_LOST] = "%s lost its power or network",
         [REDIS_CAUSE_FORCED] = "an operator chose the data",
         [REDIS_CAUSE_STAYED] = "it went on after others had given it up",
-        [REDIS_CAUSE_FULL] = "Redis on %s took no writes: disk or memory was full",
+        [REDIS_CAUSE_FULL] =
+            "Redis on %s took no writes: its disk was full, or it was at maxmemory",
         [REDIS_CAUSE_DETACHED] = "%s was cut off, or demoted",
         [REDIS_CAUSE_UNREACHED] = "%s was cut off from its clients",
     };

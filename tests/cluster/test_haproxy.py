@@ -46,7 +46,7 @@ def test_clients_that_only_wait_hear_that_the_address_has_moved(cluster):
     """The primary stays, and so does the HAProxy that they are connected to."""
     cluster.wait_healthy()
     old = cluster.where_floating()
-    cluster.wait(lambda: "Not tried" not in cluster.node(old).output("redis-ha"), 90, "the nodes know the clients' way")
+    cluster.wait(lambda: "Whether" not in cluster.node(old).output("redis-ha"), 90, "the nodes know the clients' way")
     listeners = Listeners(cluster.lab, cluster.example.floating, cluster.example.password, WRITES)
     cluster.move_floating_to(next(name for name in NODES if name != old))
     cluster.wait(lambda: not listeners.deaf(), 10, "all have heard")

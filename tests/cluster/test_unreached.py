@@ -54,7 +54,7 @@ class Network:
         """Until other nodes have come to the address where it is now, and all is well: its node."""
         def tried():
             holder, said = self.holder(), self.lab.node("n1").output("redis-ha")
-            return f"Clients connect to {ADDRESS}, now on {holder}." in said and "Not tried" not in said and holder
+            return f"Clients connect to {ADDRESS}, now on {holder}." in said and "Whether" not in said and holder
         return self.lab.wait(tried, 120, "all is well, and the clients' way was tried")
 
 

@@ -40,8 +40,26 @@ def type_it(cluster, name, said, begin):
 
 def test_the_checks_of_all_haproxies_fail(cluster):
     with cluster.haproxy_config(changed(cluster, "string role:master", "string role:primary"), "blind"):
-        said = until_said(cluster, "n1", "no HAProxy lets clients through.", "See why its checks of", "reload_token=")
-        assert "role:primary" in type_it(cluster, "n1", said, "grep DOWN")
+        for name in ("n1", "n3"):
+            until_said(cluster, name, "no HAProxy lets clients through.", f"HAProxy on {name} takes the primary for down.",
+                       "'role:primary'", "Mend the check", "reload_token=")
+        assert "no HAProxy lets clients through." in " ".join(cluster.node("n1").run("redis-ha check", check=False).stdout.split())
+
+
+def test_all_haproxies_have_a_port_where_no_redis_is(cluster):
+    with cluster.haproxy_config(changed(cluster, ":6379 ", ":6399 "), "astray"):
+        until_said(cluster, "n1", "no HAProxy lets clients through.", "see whether haproxy.cfg has the primary")
+
+
+def test_bans_of_the_role_are_named_before_they_are_in_the_way(cluster):
+    first, second = cluster.replicas()
+    cluster.pcs("resource", "ban", "redis-clone", first, "--promoted")
+    until_said(cluster, "n1", "OK Clients can write.")
+    cluster.pcs("resource", "ban", "redis-clone", second, "--promoted")
+    said = until_said(cluster, "n1", "DEGRADED", "constraints would let nobody take over.")
+    type_it(cluster, "n1", said, "pcs constraint delete")
+    until_said(cluster, "n1", "OK Clients can write.")
+    cluster.pcs("resource", "clear", "redis-clone")
 
 
 def test_haproxy_has_reached_its_maxconn(cluster):
@@ -49,7 +67,7 @@ def test_haproxy_has_reached_its_maxconn(cluster):
     with cluster.haproxy_config(changed(cluster, "maxconn 4096", "maxconn 20"), "few"):
         holder = cluster.where_floating()
         for node in cluster.lab.nodes:
-            cluster.wait(lambda node=node: "now on" in (said := Operator(cluster).ask(node.name)) and "Not tried" not in said,
+            cluster.wait(lambda node=node: "now on" in (said := Operator(cluster).ask(node.name)) and "Whether" not in said,
                          90, "all came through")
         with held(cluster, cluster.example.floating, WRITES, 25):
             said = until_said(cluster, "n1", "DOWN", f"HAProxy on {holder}: all its connections are taken", "`maxconn 20`")
@@ -67,7 +85,7 @@ def test_haproxy_binds_an_address_that_comes_after_it(cluster):
     said = until_said(cluster, "n1", "no HAProxy lets clients through.", f"{HAPROXY_CFG}:", "add `transparent`")
     for node in cluster.lab.nodes:
         cluster.example.install(node)
-    type_it(cluster, "n1", said, "crm_resource --cleanup")
+    type_it(cluster, "n1", said, "pcs resource cleanup")
 
 
 def test_the_primary_has_reached_its_maxclients(cluster):

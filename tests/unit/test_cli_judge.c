@@ -393,10 +393,27 @@ static void an_haproxy_saw_no_server(void)
         (struct facts_trouble){.why = "no usable server in writes: 0 of 3", .lasts = true};
 }
 
+static void bans_would_let_nobody_take_over(void)
+{
+    facts.plan = (struct facts_plan){.is_known = true, .is_for_loss = true, .rules = "cli-ban-n1"};
+}
+
 static void no_haproxy_sees_a_server(void)
 {
     for (size_t i = 0; i < 3; i++)
         snprintf(facts.nodes[i].haproxy, sizeof(n1->haproxy), "degraded");
+}
+
+static void its_check_expects_another_answer(void)
+{
+    no_haproxy_sees_a_server();
+    strcpy(facts.check_says, "L7RSP for writes/n2 at 192.0.2.12:6379: no 'role:primary'");
+}
+
+static void its_check_gets_no_connection(void)
+{
+    no_haproxy_sees_a_server();
+    strcpy(facts.check_says, "L4TOUT for writes/n2 at 192.0.2.12:6379: at step 1");
 }
 
 static void the_haproxy_of_the_address_sees_no_server(void)
@@ -777,6 +794,8 @@ static const struct {
      "Clients can write. Primary: n2. 2 of 2 replicas follow it."},
     {NAMED(pacemaker_hangs), VERDICT_DEGRADED,
      "Clients can write to n2, but Pacemaker on n1 gives no answer."},
+    {NAMED(bans_would_let_nobody_take_over), VERDICT_DEGRADED,
+     "Clients can write to n2, but constraints would let nobody take over."},
     {NAMED(nothing_is_managed), VERDICT_DEGRADED,
      "Clients can write to n2, but nobody would take over from it."},
     {NAMED(a_node_that_votes_is_off), VERDICT_DEGRADED,
@@ -933,9 +952,12 @@ static void the_true_cause_is_on_the_first_screen(void **unused)
         {NAMED(the_newest_data_are_behind_another_password), "It has newer data",
          "on n2: its password is not known"},
         {NAMED(a_node_is_not_healthy), "The health of n3 is red", "grep '#health'"},
-        {NAMED(no_haproxy_starts), "HAProxy on n3: haproxy.cfg:9", "then: crm_resource --cleanup"},
-        {NAMED(one_haproxy_does_not_start), "add `transparent`", "crm_resource --cleanup"},
-        {NAMED(no_haproxy_sees_a_server), NULL, "/haproxy/*/haproxy.log"},
+        {NAMED(no_haproxy_starts), "HAProxy on n3: haproxy.cfg:9", "then: pcs resource cleanup"},
+        {NAMED(one_haproxy_does_not_start), "add `transparent`", "pcs resource cleanup"},
+        {NAMED(no_haproxy_sees_a_server), NULL, "whether haproxy.cfg has the primary"},
+        {NAMED(its_check_expects_another_answer), "'role:primary'", "Mend the check"},
+        {NAMED(its_check_gets_no_connection), "L4TOUT for writes/n2", "Open the way there"},
+        {NAMED(bans_would_let_nobody_take_over), "Constraints keep the role", "delete cli-ban-n1"},
         {NAMED(the_primary_is_full_of_clients), "n2 has reached `maxclients`", "End some of its"},
         {NAMED(haproxy_is_full_of_clients), "maxconn 20", "Put that right."},
         {NAMED(haproxy_has_a_bad_file_behind_a_firewall), NULL, "the firewall of n2"},
