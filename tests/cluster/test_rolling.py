@@ -116,7 +116,10 @@ def test_it_is_interrupted_and_a_second_operator_is_refused(cluster, observed, i
     for name in ("n1", "n2"):
         done = restart(cluster, name)
         assert done.returncode == 1 and "somebody else restarts Redis now" in done.stderr, done
-    has_finished = running.wait(60) == 0
+    running.wait(60)
+    # The signal may come when all is done, and only the last line is missing.
+    is_noted = cluster.node("n1").run("test -e /var/lib/redis-ha/redis/redis/restart", check=False).returncode == 0
+    has_finished = not is_noted and cluster.promoted() != primary
     # What a killed one has begun ends after a minute: this node's server may be off until then.
     done = cluster.wait(lambda: [one for one in [restart(cluster, "n1")] if one.returncode == 0], 90, "it goes on")[0]
     assert has_finished or cluster.wait_healthy() != primary or "takes over" not in done.stdout
