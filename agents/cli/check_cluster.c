@@ -11,7 +11,6 @@
 
 #define CONFIGURATION "/all/configuration"
 #define PRIMITIVE     CONFIGURATION "//primitive"
-#define OPTIONS       "/all/pacemaker-result/summary/cluster_options"
 #define TOKEN_MS      3000
 #define CONSENSUS     2.2 /* a ring changes after token and consensus, by default 1.2 of it */
 #define TAKEOVER_MS   300 /* after that */
@@ -25,14 +24,12 @@
 
 static bool is_fenced(const struct check *check)
 {
-    return !monitor_has(check->monitor,
-                        OPTIONS "[@stonith-enabled='false' or @fencing-enabled='false']");
+    return !monitor_has(check->monitor, PACEMAKER_UNFENCED);
 }
 
 static bool has_sbd(const struct check *check)
 {
-    return monitor_has(check->monitor, CONFIGURATION
-                       "/crm_config//nvpair[@name='have-watchdog' and @value='true']");
+    return monitor_has(check->monitor, PACEMAKER_WATCHDOG);
 }
 
 /* What every node can tell; NULL: nobody does. */

@@ -41,6 +41,7 @@ struct facts_node {
     bool joins, leaves;                        /* the cluster: it is starting, or stopping */
     bool runs, promoted;                       /* Redis there */
     bool fencing_failed;                       /* the last attempt did */
+    char device[REPORT_NAME_SIZE];             /* would fence it, but all are disabled; "" */
     char sentinel[16], haproxy[16], score[16]; /* values of the node's attributes; "" */
     char named[REPORT_NAME_SIZE]; /* the node that its Sentinel names as the primary; "" */
     struct facts_trouble redis_trouble, sentinel_trouble, haproxy_trouble;
@@ -160,6 +161,13 @@ void pacemaker_add_plan(const struct monitor *monitor, const struct simulate_wis
                         struct deadline deadline, struct facts *facts);
 /* The ids of every ocf:redis-ha:redis of the cluster. The caller clears them. */
 struct words pacemaker_resources(const struct monitor *monitor);
+
+/* There is something at these paths if fencing is switched off, and if a watchdog fences. */
+#define PACEMAKER_UNFENCED                                                                         \
+    "/all/pacemaker-result/summary/cluster_options"                                                \
+    "[@stonith-enabled='false' or @fencing-enabled='false']"
+#define PACEMAKER_WATCHDOG                                                                         \
+    "/all/configuration/crm_config//nvpair[@name='have-watchdog' and @value='true']"
 
 /* Of ocf:heartbeat:redis. */
 #define PACEMAKER_HEARTBEAT                                                                        \

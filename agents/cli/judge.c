@@ -107,7 +107,7 @@ static bool is_unclean(const struct facts *facts, const struct facts_node *node)
 
 static bool cannot_be_fenced(const struct facts *facts, const struct facts_node *node)
 {
-    return is_unclean(facts, node) && node->fencing_failed;
+    return is_unclean(facts, node) && (node->fencing_failed || *node->device);
 }
 
 /* Pacemaker promotes nobody before it knows that the lost nodes are off. */
@@ -121,6 +121,12 @@ static void say_fencing(const struct facts *facts, struct verdict *verdict, cons
                 off, lost);
     verdict_say(verdict, "Why", "%s may still take writes, so the cluster switches it off first.",
                 lost);
+    for_each_node (node, facts) {
+        if (!fails || !node->unclean || !*node->device)
+            continue;
+        say_device(verdict, node);
+        label = "Or else";
+    }
     if (!fails)
         verdict_say(verdict, "Do now", "Nothing, unless that takes more than a minute.");
     verdict_say(verdict, label, "Switch %s off yourself. Once it is surely off:", lost);

@@ -66,6 +66,7 @@ const char *manage_command(const struct facts *facts, const char *id, const char
 void say_manage(const struct facts *facts, struct verdict *verdict, const char *id);
 /* Constraints are why Redis does not run, or nobody leads. */
 void say_rules(const struct facts *facts, struct verdict *verdict);
+void say_device(struct verdict *verdict, const struct facts_node *node); /* it is disabled */
 void say_held(const struct facts *facts, struct verdict *verdict);
 /* What the operator does about a trouble that was named, and how the cluster learns of it. */
 void say_mend(struct verdict *verdict, const struct facts_trouble *trouble);

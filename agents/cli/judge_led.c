@@ -61,8 +61,8 @@ static void say_paused(const struct facts *facts, struct verdict *verdict,
         verdict_say(verdict, "Why", "%s", why);
         verdict_say(verdict, "Do now", "%s Writes then go on by themselves.",
                     strstr(why, "maxmemory")
-                        ? "Delete keys, or raise `maxmemory` on all nodes, by CONFIG SET and in "
-                          "redis.conf. `INFO memory` says what is used."
+                        ? "Raise `maxmemory` on all nodes, by CONFIG SET and in redis.conf. "
+                          "`INFO memory` says what is used. Or delete keys."
                         : "Put that right.");
     } else {
         verdict_say(verdict, "Do now", "See why, on %s: " RHA_RUN_DIR "/redis/%s/watch.log",
@@ -248,6 +248,9 @@ static void check_replicas(const struct facts *facts, struct verdict *verdict,
     for_each_node (node, facts)
         if (node != first && node->has_redis && node->standby)
             verdict_say(verdict, "Also", "%s is in standby.", node->name);
+        else if (node != first && is_replica(facts, node) && !facts_follows(node))
+            verdict_say(verdict, "Also", "%s may have another cause. Ask again when %s follows.",
+                        node->name, first->name);
     verdict_say(verdict, "Risk", "Nobody%s%s can take over until then.", *heirs ? " but " : "",
                 heirs);
 }
@@ -369,6 +372,13 @@ static void check_cluster(const struct facts *facts, struct verdict *verdict,
     if (facts->plan.is_for_loss && *facts->plan.rules &&
         is_first(verdict, primary, "constraints would let nobody take over"))
         say_rules(facts, verdict);
+    for_each_node (node, facts) {
+        if (!*node->device)
+            continue;
+        if (is_first(verdict, primary, phrase("nothing would fence %s", node->name)))
+            say_device(verdict, node);
+        break;
+    }
     if (*voters && is_first(verdict, primary, phrase("%s, which votes, is off", voters)))
         verdict_say(verdict, "Risk", "With too few votes nobody takes over, and writes stop.");
 }

@@ -140,6 +140,20 @@ static void read_named(const struct all_nodes *nodes, struct facts_node *node)
             memcpy(node->named, other->name, sizeof(node->named));
 }
 
+/* A device without a list of nodes may be for any. */
+static void read_device(const struct monitor *monitor, struct facts_node *node)
+{
+    static const char is_disabled[] = "@id=" STATUS "/resources//*[@target_role='Stopped']/@id";
+    static const char lists[] = ".//nvpair[@name='pcmk_host_list' or @name='pcmk_host_map']";
+    const char *devices =
+        phrase(CONFIGURATION "//primitive[@class='stonith'][not(%s) or %s[contains(@value, '%s')]]",
+               lists, lists, node->name);
+
+    if (!monitor_has(monitor, PACEMAKER_UNFENCED "|" PACEMAKER_WATCHDOG "|%s[not(%s)]", devices,
+                     is_disabled))
+        COPY(monitor, node->device, "%s/@id", devices);
+}
+
 static void add_node(const struct all_nodes *nodes, const char *name)
 {
     struct facts *facts = nodes->facts;
@@ -172,6 +186,7 @@ static void add_node(const struct all_nodes *nodes, const char *name)
     COPY(nodes->monitor, node->score, ATTRIBUTE, name, "master-", facts->resource);
     COPY(nodes->monitor, node->sentinel, ATTRIBUTE, name, nodes->sentinel, "-status");
     COPY(nodes->monitor, node->haproxy, ATTRIBUTE, name, facts->haproxy, "-status");
+    read_device(nodes->monitor, node);
     read_named(nodes, node);
     read_trouble(nodes, name, facts->resource, &node->redis_trouble);
     read_trouble(nodes, name, nodes->sentinel, &node->sentinel_trouble);

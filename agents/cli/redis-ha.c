@@ -108,7 +108,7 @@ int main(int argc, char **argv)
 {
     rights_leave_no_core();
     signal(SIGPIPE, SIG_IGN); /* a watch that ends while it is asked */
-    if (argc > 1 && str_eq(argv[1], "--help"))
+    if (argc > 1 && (str_eq(argv[1], "--help") || str_eq(argv[1], "help")))
         return usage(stdout);
     if (argc > 1 && str_eq(argv[1], "--version"))
         return puts("redis-ha-agents " PACKAGE_VERSION) < 0 ? CLI_NOT_DONE : CLI_DONE;

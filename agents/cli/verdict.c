@@ -86,6 +86,8 @@ void say_manage(const struct facts *facts, struct verdict *verdict, const char *
                     strays);
     verdict_add(verdict, "Why", why);
     verdict_say(verdict, "Do now", "If nobody is working on it:\n%s", command);
+    if (facts->maintained || *facts->maintained_node)
+        verdict_say(verdict, "Do now", "That ends the maintenance of other services, too.");
 }
 
 /* It is stopped, and Redis with it. */
@@ -143,6 +145,15 @@ void say_rules(const struct facts *facts, struct verdict *verdict)
                     "If %s is to follow the primary:\n"
                     "pcs constraint colocation add %s with Promoted %s",
                     plan->ahead, typed(plan->ahead), typed(facts->clone));
+}
+
+void say_device(struct verdict *verdict, const struct facts_node *node)
+{
+    verdict_say(verdict, "Why", "Somebody has disabled %s, the fence device of %s.", node->device,
+                node->name);
+    verdict_say(verdict, "Do now",
+                "If it may work again:\npcs stonith enable %s; pcs stonith cleanup %s",
+                typed(node->device), typed(node->device));
 }
 
 void say_held(const struct facts *facts, struct verdict *verdict)

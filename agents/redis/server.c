@@ -275,8 +275,8 @@ static enum ocf_exit validate_paths(const struct redis_server *server, const cha
                         fifo);
     if (is_needed && server_user_may(user, dir, W_OK | X_OK) == -EACCES)
         return ocf_fail(OCF_ERR_ARGS,
-                        "config: dir: user %s cannot write to \"%s\"; expected that folder "
-                        "and its files to be that user's, or another user as parameter",
+                        "config: dir: user %s cannot write to \"%s\"; expected that user to "
+                        "own it and its files (chown -R)",
                         user, dir);
     return OCF_SUCCESS;
 }

@@ -62,6 +62,18 @@ def test_bans_of_the_role_are_named_before_they_are_in_the_way(cluster):
     cluster.pcs("resource", "clear", "redis-clone")
 
 
+def test_a_disabled_fence_device_is_named_before_and_after_a_node_is_lost(cluster):
+    old, asked = cluster.wait_healthy(), cluster.replicas()[0]
+    cluster.pcs("stonith", "disable", "fence-lab")
+    until_said(cluster, asked, "DEGRADED", "nothing would fence", "Somebody has disabled fence-lab")
+    cluster.node(old).power_off()
+    cluster.wait(lambda: cluster.view().find(".//fence_event[@status='failed']") is not None, 60, "fencing has failed")
+    said = until_said(cluster, asked, f"{old} cannot be fenced.", f"disabled fence-lab, the fence device of {old}.")
+    type_it(cluster, asked, said, "pcs stonith enable")
+    until_said(cluster, asked, "Clients can write.")
+    cluster.lab.wait_online()
+
+
 def test_haproxy_has_reached_its_maxconn(cluster):
     """The address stays, and with it all who are served."""
     with cluster.haproxy_config(changed(cluster, "maxconn 4096", "maxconn 20"), "few"):

@@ -398,6 +398,11 @@ static void bans_would_let_nobody_take_over(void)
     facts.plan = (struct facts_plan){.is_known = true, .is_for_loss = true, .rules = "cli-ban-n1"};
 }
 
+static void a_fence_device_is_disabled(void)
+{
+    strcpy(n3->device, "fence-n3");
+}
+
 static void no_haproxy_sees_a_server(void)
 {
     for (size_t i = 0; i < 3; i++)
@@ -796,6 +801,8 @@ static const struct {
      "Clients can write to n2, but Pacemaker on n1 gives no answer."},
     {NAMED(bans_would_let_nobody_take_over), VERDICT_DEGRADED,
      "Clients can write to n2, but constraints would let nobody take over."},
+    {NAMED(a_fence_device_is_disabled), VERDICT_DEGRADED,
+     "Clients can write to n2, but nothing would fence n3."},
     {NAMED(nothing_is_managed), VERDICT_DEGRADED,
      "Clients can write to n2, but nobody would take over from it."},
     {NAMED(a_node_that_votes_is_off), VERDICT_DEGRADED,
