@@ -9,6 +9,8 @@
 #include "lib/base/log.h"
 #include "redis/notes.h"
 #include <errno.h>
+#include <string.h>
+#include <sys/statvfs.h>
 
 #define LINK_GRACE_MS 5000
 /* After a promotion the replicas take a moment to link up; until then min-replicas-to-write holds
@@ -60,18 +62,27 @@ static const char *try_write(const struct redis_server *server, struct redis_vie
     return rc == -EREMOTEIO ? text : "no answer; is CLIENT PAUSE in force?";
 }
 
-/* Redis refuses PING when it refuses writes because it cannot save. Returns the folder where it
- * would; NULL: it can save, or need not. */
-static const char *find_full_disk(const struct redis_server *server, struct redis_view *view)
+/* Redis refuses PING when it refuses writes because it cannot save. It does not say why, so the
+ * kernel is asked. NULL: it can save, or need not. Caller frees. */
+static char *find_unsaved(const struct redis_server *server, struct redis_view *view)
 {
     struct deadline deadline =
         deadline_min(server->context->deadline, deadline_in(server->answer_ms));
     const char *dir = redis_conf_value(server->conf, "dir");
+    const char *user = server_user(server->params->user, server->binary);
     int rc = redis_ask_words(view->client, deadline, NULL, "PING");
+    struct statvfs disk;
 
     if (rc != -EREMOTEIO || !str_starts(redis_client_error_text(view->client), "MISCONF "))
         return NULL;
-    return dir ? dir : "its folder";
+    rc = dir ? server_user_may(user, dir, W_OK | X_OK) : 0;
+    if (rc)
+        return xasprintf("let user %s write to %s (%s): " REDIS_UNSAVED, user, dir, strerror(-rc));
+    if (dir && statvfs(dir, &disk) == 0 &&
+        (disk.f_bavail * disk.f_frsize < (uint64_t)view->info.memory_used ||
+         (disk.f_files && !disk.f_favail)))
+        return xasprintf("free space in %s: " REDIS_UNSAVED, dir);
+    return xstrdup("see its log for why: " REDIS_UNSAVED);
 }
 
 /* Only a monitor that is too short for down_after has to remember the ones before. */
@@ -105,8 +116,6 @@ static char *read_log(const struct redis_server *server, const struct redis_view
 static void look_closer(const struct redis_server *server, struct redis_view *view,
                         struct redis_findings *found)
 {
-    if (!found->is_probe && (view->state == REDIS_PRIMARY || view->state == REDIS_REPLICA))
-        found->cannot_save_in = find_full_disk(server, view);
     if (view->state == REDIS_STOPPED && view->crashed && !found->is_probe)
         found->crashes = redis_crashes_count(server);
     found->silent_ms = silent_ms(server, view);
@@ -144,10 +153,12 @@ static enum ocf_exit find_answer(const struct redis_server *server, struct redis
                                    .promoted = redis_is_noted(server, "promoted"),
                                    .view = view,
                                    .word = word};
-    cleanup_free char *reason = NULL, *damage = NULL, *log = NULL;
+    cleanup_free char *reason = NULL, *damage = NULL, *log = NULL, *unsaved = NULL;
     enum ocf_exit rc;
 
     if (!redis_role_will_follow(&found)) {
+        if (!found.is_probe && (view->state == REDIS_PRIMARY || view->state == REDIS_REPLICA))
+            found.unsaved = unsaved = find_unsaved(server, view);
         look_closer(server, view, &found);
         found.log = log = read_log(server, view, found.unlinked);
         if (view->state == REDIS_FOREIGN)

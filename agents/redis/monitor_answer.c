@@ -30,20 +30,13 @@ static enum ocf_exit judge_by_last_role(const struct redis_findings *found, bool
     return leads ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED;
 }
 
-static char *disk_reason(const struct redis_findings *found)
-{
-    return xasprintf("free space in %s, or see the log: Redis cannot save its data there, so it "
-                     "refuses writes",
-                     found->cannot_save_in);
-}
-
 static enum ocf_exit judge_replica(const struct redis_findings *found, char **reason)
 {
     const struct redis_info *info = &found->view->info;
     const char *why = found->word->why;
 
-    if (found->cannot_save_in) {
-        *reason = disk_reason(found);
+    if (found->unsaved) {
+        *reason = xstrdup(found->unsaved);
         return OCF_DEGRADED;
     }
     if (!found->unlinked || found->word->state == REDIS_WATCH_CHOSEN)
@@ -78,8 +71,8 @@ static enum ocf_exit judge_primary(const struct redis_findings *found, char **re
     }
     if (found->word->state == REDIS_WATCH_PAUSED)
         *reason = xasprintf("writes are paused: %s", found->word->why);
-    else if (found->cannot_save_in)
-        *reason = disk_reason(found);
+    else if (found->unsaved)
+        *reason = xstrdup(found->unsaved);
     else if (found->refusal) /* if it bars the agent only, clients may write all the same */
         *reason = xasprintf("%s: %s",
                             redis_error_is_for_good(found->refusal)

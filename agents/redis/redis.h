@@ -51,6 +51,8 @@ void redis_set_replication_credentials(const struct redis_server *server, struct
 char *redis_last_words(char *log, const char *config, const struct rights *rights, bool *in_config);
 /* In an exit reason: what follows it is from the server's own log. */
 #define REDIS_SAYS ". Redis says: "
+/* At the end of that of a server whose last save has failed. */
+#define REDIS_UNSAVED "Redis cannot save its data, so it refuses writes"
 /* In that of a primary which cuts replicas off: redis_cut_copy(). */
 #define REDIS_CUTS "client-output-buffer-limit replica "
 
@@ -118,7 +120,7 @@ struct redis_findings {
     size_t crashes;      /* of a server that crashed: how many there were lately */
     const char *damage;  /* what to do with the data of such a server; NULL: nothing */
     const char *refusal; /* of a primary: why it took no write; NULL: it did, or was not tried */
-    const char *cannot_save_in; /* the folder; NULL: it can */
+    const char *unsaved; /* why it cannot save its data; NULL: it can */
     /* Of a replica without a link: the last warning about that. Of a primary: what to do, since it
      * cuts off the full copies of replicas. NULL: nothing of that is in the log. */
     const char *log;

@@ -24,8 +24,11 @@ def test_a_server_that_cannot_save_says_so_whatever_its_role(unsaved, until):
     with pytest.raises(Refused, match="MISCONF"):
         primary.call("SET", "key", "value")
     for one, code in ((primary, ocf.DEGRADED_PROMOTED), (replica, ocf.DEGRADED)):
-        assert one.monitor(code).reason.startswith(f"free space in {one.folder}, or see the log")
+        reason = one.monitor(code).reason
+        assert reason.startswith("let user ") and f" write to {one.folder} (Permission" in reason
         one.folder.chmod(0o755)
+        if one is primary:  # Redis has not tried again, and the disk is not full
+            assert one.monitor(code).reason.startswith("see its log for why")
         one.call("BGSAVE")
         until(lambda one=one: one.info()["rdb_last_bgsave_status"] == "ok", "the save has succeeded")
     primary.monitor(ocf.RUNNING_PROMOTED)
