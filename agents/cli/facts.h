@@ -84,6 +84,7 @@ struct facts {
     char haproxy[REPORT_NAME_SIZE];   /* the resource that leads to it; "" */
     char loose[REPORT_NAME_SIZE];     /* HAProxy's clone, if it is unmanaged or disabled; "" */
     bool loose_is_disabled;
+    char haproxy_file[FACTS_WHY_SIZE];   /* its parameter `config`; "" */
     char check_says[2 * FACTS_WHY_SIZE]; /* that HAProxy's FAILS_NOTE on this node; "" */
     char held_by[REPORT_NAME_SIZE];      /* the node where `restart` or `restore` is at work; "" */
 #define HOLD_MADE_BY "%s-restart-by-"    /* with that node's name: the id of its date (hold.c) */

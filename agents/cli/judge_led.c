@@ -59,11 +59,16 @@ static void say_paused(const struct facts *facts, struct verdict *verdict,
         verdict_say(verdict, "Do now", "Bring a replica back: the table shows them.");
     } else if (primary->redis_trouble.lasts) {
         verdict_say(verdict, "Why", "%s", why);
-        verdict_say(verdict, "Do now", "%s Writes then go on by themselves.",
-                    strstr(why, "maxmemory")
-                        ? "Raise `maxmemory` on all nodes, by CONFIG SET and in redis.conf. "
-                          "`INFO memory` says what is used. Or delete keys."
-                        : "Put that right.");
+        if (strstr(why, "maxmemory"))
+            verdict_say(
+                verdict, "Do now",
+                "Raise `maxmemory` on all nodes, by CONFIG SET and in redis.conf. `INFO "
+                "memory` says what is used. Or delete keys. Writes then go on by themselves.");
+        else
+            say_mend(verdict, &primary->redis_trouble);
+        for_each_node (node, facts)
+            if (node != primary && node->redis_trouble.lasts)
+                verdict_say(verdict, "Also", "On %s: %s", node->name, node->redis_trouble.why);
     } else {
         verdict_say(verdict, "Do now", "See why, on %s: " RHA_RUN_DIR "/redis/%s/watch.log",
                     primary->name, facts->resource);
@@ -247,7 +252,9 @@ static void check_replicas(const struct facts *facts, struct verdict *verdict,
     explain_replica(facts, verdict, first, primary);
     for_each_node (node, facts)
         if (node != first && node->has_redis && node->standby)
-            verdict_say(verdict, "Also", "%s is in standby.", node->name);
+            verdict_say(verdict, "Also",
+                        "%s is in standby. When it may work again:\npcs node unstandby %s",
+                        node->name, typed(node->name));
         else if (node != first && is_replica(facts, node) && !facts_follows(node))
             verdict_say(verdict, "Also", "%s may have another cause. Ask again when %s follows.",
                         node->name, first->name);

@@ -107,6 +107,7 @@ static const char *trouble_text(const struct facts_way *way, const struct way_lo
 static void explain_checks(const struct facts *facts, struct verdict *verdict,
                            const struct facts_node *node)
 {
+    const char *file = *facts->haproxy_file ? facts->haproxy_file : "/etc/haproxy/haproxy.cfg";
     const char *reload =
         phrase("pcs resource update %s reload_token=%" PRIu64, typed(facts->haproxy), facts->now_s);
 
@@ -116,18 +117,18 @@ static void explain_checks(const struct facts *facts, struct verdict *verdict,
     }
     if (!*facts->check_says) {
         verdict_say(verdict, "Do now",
-                    "Ask again in 5 s, as root. If it says the same, see whether haproxy.cfg has "
+                    "Ask again in 5 s, as root. If it says the same, see whether %s has "
                     "the primary, %s:%d, and whether somebody has disabled that server.",
-                    facts_primary(facts)->redis.host, facts_primary(facts)->redis.port);
+                    file, facts_primary(facts)->redis.host, facts_primary(facts)->redis.port);
         return;
     }
     verdict_say(verdict, "Why", "HAProxy on %s takes the primary for down. Its check says: %s",
                 node->name, facts->check_says);
-    verdict_say(verdict, "Do now", "%s in haproxy.cfg, on all nodes. Then:\n%s",
+    verdict_say(verdict, "Do now", "%s in %s, on all nodes. Then:\n%s",
                 str_starts(facts->check_says, "L4")
                     ? "Open the way there. If that is the wrong address, mend it"
                     : "Mend the check, or the password that it sends,",
-                reload);
+                file, reload);
 }
 
 bool explain_haproxy(const struct facts *facts, struct verdict *verdict,

@@ -327,6 +327,8 @@ void pacemaker_add_facts(const struct monitor *monitor, struct facts *facts)
     COPY(monitor, facts->haproxy, PRIMITIVE "[@id='%s']/@id", "haproxy", facts->report.haproxy);
     if (!*facts->haproxy && !monitor_has(monitor, "(" PRIMITIVE ")[2]", "redis"))
         COPY(monitor, facts->haproxy, PRIMITIVE "/@id", "haproxy"); /* it can serve no other */
+    copy(facts->haproxy_file, sizeof(facts->haproxy_file),
+         pacemaker_param(monitor, facts->haproxy, "config"));
     COPY(monitor, facts->heartbeat, PACEMAKER_HEARTBEAT);
     hold = kept(monitor_text(monitor,
                              CONFIGURATION

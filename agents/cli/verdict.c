@@ -4,6 +4,9 @@
  */
 #include "cli/judge.h"
 
+#include "redis/redis.h"
+#include <string.h>
+
 const char *const verdict_names[] = {"OK", "DEGRADED", "DOWN", "UNKNOWN"};
 
 void verdict_begin(struct verdict *verdict, enum verdict_state state, const char *headline)
@@ -98,8 +101,8 @@ static void say_needed(const struct facts_plan *plan, struct verdict *verdict)
     verdict_say(verdict, "Why", "By a constraint %s needs %s, and that is %s.", who, plan->ahead,
                 plan->ahead_is_disabled ? "switched off" : "stopped");
     if (plan->ahead_is_disabled)
-        verdict_say(verdict, "Do now", "If it may run again:\npcs resource enable %s",
-                    typed(plan->ahead));
+        verdict_say(verdict, "Do now", "If whoever looks after %s agrees:\npcs resource enable %s",
+                    plan->ahead, typed(plan->ahead));
     else
         verdict_say(verdict, "Do now", "See why: crm_mon -1rf");
     verdict_say(verdict, "Do now", "If %s is to run without it:\npcs constraint delete %s", who,
@@ -166,9 +169,10 @@ void say_held(const struct facts *facts, struct verdict *verdict)
 
 void say_mend(struct verdict *verdict, const struct facts_trouble *trouble)
 {
-    if (trouble->lasts)
+    if (trouble->lasts) /* Redis saves by itself only when a `save` line is due */
         verdict_say(verdict, "Do now",
-                    "Put that right. The cluster looks every %d s, and then says this no more.",
+                    "Put that right%s. If that is done, wait: the cluster looks every %d s.",
+                    strstr(trouble->why, REDIS_UNSAVED) ? ", then send that Redis BGSAVE" : "",
                     trouble->every_s);
     else
         verdict_say(verdict, "Do now", "Put that right, then: pcs resource cleanup %s",

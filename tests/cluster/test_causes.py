@@ -168,6 +168,23 @@ def test_the_primary_crashes_in_a_maintenance_that_is_not_the_clusters(unfenced,
     cluster.wait_healthy()
 
 
+def test_no_server_may_write_to_its_folder(unfenced):
+    """Redis would not try to save again for a quarter of an hour."""
+    cluster = unfenced
+    replicas, primary = cluster.replicas(), cluster.wait_healthy()
+    for name in (*replicas, primary):
+        cluster.node(name).run("chown root:root /var/lib/redis; chmod o+rx /var/lib/redis")
+        cluster.redis(name, "BGSAVE", "SCHEDULE")
+        cluster.wait(lambda name=name: cluster.info(name, "persistence")["rdb_last_bgsave_status"] == "err", 30, "it has failed")
+    said = until_said(cluster, "n1", "DOWN", "let user redis write to /var/lib/redis", "then send that Redis BGSAVE",
+                      *(f"On {name}: let user" for name in replicas))
+    assert "free space" not in said
+    for node in cluster.lab.nodes:
+        node.run("chown redis:redis /var/lib/redis; chmod o-rx /var/lib/redis")
+        cluster.redis(node.name, "BGSAVE", "SCHEDULE")
+    until_said(cluster, "n1", "OK Clients can write.")
+
+
 def test_all_servers_have_reached_their_maxmemory(unfenced):
     cluster = unfenced
     primary = cluster.wait_healthy()

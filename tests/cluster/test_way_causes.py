@@ -46,9 +46,15 @@ def test_the_checks_of_all_haproxies_fail(cluster):
         assert "no HAProxy lets clients through." in " ".join(cluster.node("n1").run("redis-ha check", check=False).stdout.split())
 
 
+def test_the_checks_send_another_password(cluster):
+    with cluster.haproxy_config(changed(cluster, "str(password),map(/etc/redis-ha/auth)", "str(yesterday)"), "stale"):
+        said = until_said(cluster, "n1", "no HAProxy lets clients through.", "is the password right?", f"in {HAPROXY_CFG},")
+        assert "yesterday" not in said
+
+
 def test_all_haproxies_have_a_port_where_no_redis_is(cluster):
     with cluster.haproxy_config(changed(cluster, ":6379 ", ":6399 "), "astray"):
-        until_said(cluster, "n1", "no HAProxy lets clients through.", "see whether haproxy.cfg has the primary")
+        until_said(cluster, "n1", "no HAProxy lets clients through.", f"see whether {HAPROXY_CFG} has the primary")
 
 
 def test_bans_of_the_role_are_named_before_they_are_in_the_way(cluster):

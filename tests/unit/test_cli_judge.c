@@ -961,7 +961,7 @@ static void the_true_cause_is_on_the_first_screen(void **unused)
         {NAMED(a_node_is_not_healthy), "The health of n3 is red", "grep '#health'"},
         {NAMED(no_haproxy_starts), "HAProxy on n3: haproxy.cfg:9", "then: pcs resource cleanup"},
         {NAMED(one_haproxy_does_not_start), "add `transparent`", "pcs resource cleanup"},
-        {NAMED(no_haproxy_sees_a_server), NULL, "whether haproxy.cfg has the primary"},
+        {NAMED(no_haproxy_sees_a_server), NULL, "/etc/haproxy/haproxy.cfg has the primary"},
         {NAMED(its_check_expects_another_answer), "'role:primary'", "Mend the check"},
         {NAMED(its_check_gets_no_connection), "L4TOUT for writes/n2", "Open the way there"},
         {NAMED(bans_would_let_nobody_take_over), "Constraints keep the role", "delete cli-ban-n1"},
