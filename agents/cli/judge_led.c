@@ -41,6 +41,97 @@ static const char *followers_text(const struct facts *facts)
     return phrase("Only %zu of %zu replicas follow%s it.", linked, all, linked == 1 ? "s" : "");
 }
 
+/* ---- a replica that does not follow ---- */
+
+/* What follows that mark in what its monitor tells Pacemaker now; NULL: it tells no such thing. */
+static const char *told_after(const struct facts_node *node, const char *mark)
+{
+    const char *said = node->redis_trouble.lasts ? strstr(node->redis_trouble.why, mark) : NULL;
+
+    return said ? said + strlen(mark) : NULL;
+}
+
+static void explain_copy(const struct facts *facts, struct verdict *verdict,
+                         const struct facts_node *node)
+{
+    bool loads = node->redis.status == PROTOCOL_STATUS_LOADING;
+    bool copies = node->redis.status == PROTOCOL_STATUS_SYNCING;
+    const char *said = told_after(node, REDIS_SAYS), *name = node->name;
+
+    verdict_say(verdict, "Why", "%s %s%s.", name,
+                said     ? "gets no copy of the data. Redis there says: "
+                : loads  ? "loads its data"
+                : copies ? "gets a copy of all data"
+                         : "does not follow",
+                said ? said : "");
+    if (said && strstr(said, "RDB format version"))
+        verdict_say(verdict, "Do now",
+                    "Install the primary's version of Redis on %s, then: redis-ha restart %s", name,
+                    typed(name));
+    else if (said)
+        verdict_say(verdict, "Do now",
+                    "Put that right on %s. A line of redis.conf counts after this:\n"
+                    "redis-ha restart %s",
+                    name, typed(name));
+    else if (loads || copies)
+        verdict_say(verdict, "Do now", "Nothing. It takes as long as the data take.");
+    else if (facts->now_s < node->redis.since_s + BRIEF_S)
+        verdict_say(verdict, "Do now", "Ask again in 10 s.");
+    else
+        verdict_say(verdict, "Do now", "See why, on %s: " RHA_RUN_DIR "/redis/%s/watch.log", name,
+                    facts->resource);
+}
+
+static void explain_replica(const struct facts *facts, struct verdict *verdict,
+                            const struct facts_node *node, const struct facts_node *primary)
+{
+    const char *name = node->name, *said = told_after(node, REDIS_SAYS);
+    const char *cuts = told_after(primary, REDIS_CUTS); /* it begins with the MB that it needs */
+
+    if (node->standby) {
+        verdict_say(verdict, "Why", "%s is in standby.", name);
+        verdict_say(verdict, "Do now", "When it may work again: pcs node unstandby %s",
+                    typed(name));
+    } else if (node->redis.presence == REPORT_OFF) {
+        verdict_say(verdict, "Why", "%s is off, or cut off from the others.", name);
+        verdict_say(verdict, "Do now", "Start %s, or repair its network. It catches up by itself.",
+                    name);
+        verdict_say(verdict, "Or else",
+                    "If %s is lost for good: pcs cluster node remove %s --skip-offline", name,
+                    typed(name));
+    } else if (node->redis.hangs) {
+        verdict_say(verdict, "Why", "Redis on %s gives no answer.", name);
+        verdict_say(verdict, "Do now", "See its log there, and: crm_mon -1rf");
+    } else if (node->redis.presence == REPORT_SILENT ||
+               node->redis.status == PROTOCOL_STATUS_DOWN) {
+        say_down(facts, verdict, node);
+    } else if (cuts && atoi(cuts)) {
+        verdict_say(verdict, "Why", "%s needs a copy of all data, and %s cuts it off.", name,
+                    primary->name);
+        verdict_say(verdict, "Do now",
+                    "On %s, set `" REDIS_CUTS "%dmb %dmb 60` by CONFIG SET and in redis.conf.",
+                    primary->name, atoi(cuts), atoi(cuts));
+        verdict->is_about[primary - facts->nodes] = true;
+    } else if (node->redis.status == PROTOCOL_STATUS_DISCONNECTED && *primary->redis.host &&
+               facts->now_s >= node->redis.since_s + BRIEF_S) {
+        verdict_say(verdict, "Why", "%s has no link to %s at %s:%d, though the cluster hears both.",
+                    name, primary->name, primary->redis.host, primary->redis.port);
+        if (said)
+            verdict_say(verdict, "Why", "Redis on %s says: %s", name, said);
+        verdict_say(verdict, "Do now",
+                    "redis-ha check\nIt says what is in the way. What you change in redis.conf of "
+                    "%s counts after: redis-ha restart %s",
+                    name, typed(name));
+    } else if (node->redis.status == PROTOCOL_STATUS_PAUSED) {
+        if (facts->pacemaker == FACTS_ANSWERS && !facts->managed)
+            say_manage(facts, verdict, facts->clone);
+        else
+            verdict_say(verdict, "Do now", "Ask again in 10 s: %s is about to follow.", name);
+    } else {
+        explain_copy(facts, verdict, node);
+    }
+}
+
 /* ---- clients cannot write ---- */
 
 static void say_paused(const struct facts *facts, struct verdict *verdict,
@@ -135,95 +226,6 @@ static bool is_first(struct verdict *verdict, const struct facts_node *primary, 
     else
         verdict_say(verdict, "Also", "%c%s.", toupper((unsigned char)*trouble), trouble + 1);
     return first;
-}
-
-/* What follows that mark in what its monitor tells Pacemaker now; NULL: it tells no such thing. */
-static const char *told_after(const struct facts_node *node, const char *mark)
-{
-    const char *said = node->redis_trouble.lasts ? strstr(node->redis_trouble.why, mark) : NULL;
-
-    return said ? said + strlen(mark) : NULL;
-}
-
-static void explain_copy(const struct facts *facts, struct verdict *verdict,
-                         const struct facts_node *node)
-{
-    bool loads = node->redis.status == PROTOCOL_STATUS_LOADING;
-    bool copies = node->redis.status == PROTOCOL_STATUS_SYNCING;
-    const char *said = told_after(node, REDIS_SAYS), *name = node->name;
-
-    verdict_say(verdict, "Why", "%s %s%s.", name,
-                said     ? "gets no copy of the data. Redis there says: "
-                : loads  ? "loads its data"
-                : copies ? "gets a copy of all data"
-                         : "does not follow",
-                said ? said : "");
-    if (said && strstr(said, "RDB format version"))
-        verdict_say(verdict, "Do now",
-                    "Install the primary's version of Redis on %s, then: redis-ha restart %s", name,
-                    typed(name));
-    else if (said)
-        verdict_say(verdict, "Do now",
-                    "Put that right on %s. A line of redis.conf counts after this:\n"
-                    "redis-ha restart %s",
-                    name, typed(name));
-    else if (loads || copies)
-        verdict_say(verdict, "Do now", "Nothing. It takes as long as the data take.");
-    else if (facts->now_s < node->redis.since_s + BRIEF_S)
-        verdict_say(verdict, "Do now", "Ask again in 10 s.");
-    else
-        verdict_say(verdict, "Do now", "See why, on %s: " RHA_RUN_DIR "/redis/%s/watch.log", name,
-                    facts->resource);
-}
-
-static void explain_replica(const struct facts *facts, struct verdict *verdict,
-                            const struct facts_node *node, const struct facts_node *primary)
-{
-    const char *name = node->name, *said = told_after(node, REDIS_SAYS);
-    const char *cuts = told_after(primary, REDIS_CUTS); /* it begins with the MB that it needs */
-
-    if (node->standby) {
-        verdict_say(verdict, "Why", "%s is in standby.", name);
-        verdict_say(verdict, "Do now", "When it may work again: pcs node unstandby %s",
-                    typed(name));
-    } else if (node->redis.presence == REPORT_OFF) {
-        verdict_say(verdict, "Why", "%s is off, or cut off from the others.", name);
-        verdict_say(verdict, "Do now", "Start %s, or repair its network. It catches up by itself.",
-                    name);
-        verdict_say(verdict, "Or else",
-                    "If %s is lost for good: pcs cluster node remove %s --skip-offline", name,
-                    typed(name));
-    } else if (node->redis.hangs) {
-        verdict_say(verdict, "Why", "Redis on %s gives no answer.", name);
-        verdict_say(verdict, "Do now", "See its log there, and: crm_mon -1rf");
-    } else if (node->redis.presence == REPORT_SILENT ||
-               node->redis.status == PROTOCOL_STATUS_DOWN) {
-        say_down(facts, verdict, node);
-    } else if (cuts && atoi(cuts)) {
-        verdict_say(verdict, "Why", "%s needs a copy of all data, and %s cuts it off.", name,
-                    primary->name);
-        verdict_say(verdict, "Do now",
-                    "On %s, set `" REDIS_CUTS "%dmb %dmb 60` by CONFIG SET and in redis.conf.",
-                    primary->name, atoi(cuts), atoi(cuts));
-        verdict->is_about[primary - facts->nodes] = true;
-    } else if (node->redis.status == PROTOCOL_STATUS_DISCONNECTED && *primary->redis.host &&
-               facts->now_s >= node->redis.since_s + BRIEF_S) {
-        verdict_say(verdict, "Why", "%s has no link to %s at %s:%d, though the cluster hears both.",
-                    name, primary->name, primary->redis.host, primary->redis.port);
-        if (said)
-            verdict_say(verdict, "Why", "Redis on %s says: %s", name, said);
-        verdict_say(verdict, "Do now",
-                    "redis-ha check\nIt says what is in the way. What you change in redis.conf of "
-                    "%s counts after: redis-ha restart %s",
-                    name, typed(name));
-    } else if (node->redis.status == PROTOCOL_STATUS_PAUSED) {
-        if (facts->pacemaker == FACTS_ANSWERS && !facts->managed)
-            say_manage(facts, verdict, facts->clone);
-        else
-            verdict_say(verdict, "Do now", "Ask again in 10 s: %s is about to follow.", name);
-    } else {
-        explain_copy(facts, verdict, node);
-    }
 }
 
 static bool can_take_over(const struct facts *facts, const struct facts_node *node)
