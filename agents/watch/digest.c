@@ -141,6 +141,19 @@ static void save_came(void *data, const struct redis_answer *answer)
         server.saves = *value;
 }
 
+/* An operator may do with fewer replicas than redis.conf asked for at the start. The backstop never
+ * sets fewer, so a lower number is his. */
+static void min_replicas_came(void *data, const struct redis_answer *answer)
+{
+    const char *value = answer->rc ? NULL : redis_field(answer->words, "min-replicas-to-write");
+    struct watch *watch = data;
+
+    if (!value || atoi(value) >= watch->server.min_replicas)
+        return;
+    watch->server.min_replicas = atoi(value);
+    log_notice("somebody has set min-replicas-to-write to %d", watch->server.min_replicas);
+}
+
 /* PING is refused when writes are, for want of a disk: INFO does not tell whether redis.conf wants
  * that. */
 static void ping_came(void *data, const struct redis_answer *answer)
@@ -186,6 +199,9 @@ bool watch_digest_ask(struct watch *watch)
     (void)watch_command(watch, ping_came, NULL, (const char *const[]){"PING", NULL});
     (void)watch_command(watch, save_came, NULL,
                         (const char *const[]){"CONFIG", "GET", "save", NULL});
+    if (watch->server.min_replicas)
+        (void)watch_command(watch, min_replicas_came, watch,
+                            (const char *const[]){"CONFIG", "GET", "min-replicas-to-write", NULL});
     server.is_asked =
         watch_command(watch, info_came, watch, (const char *const[]){"INFO", NULL}) == 0;
     return server.is_asked;
