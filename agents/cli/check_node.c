@@ -214,7 +214,8 @@ static bool look_min_replicas(struct check *check, const struct facts_node *node
     left = left < 0 ? 0 : left;
     if (wanted > left)
         check_add(check, node, CHECK_WARNING,
-                  check_setting(check, node, "min-replicas-to-write %" PRId64, left),
+                  phrase("%s CONFIG SET min-replicas-to-write %" PRId64 "\n%s", cli_of(check, node),
+                         left, check_setting(check, node, "min-replicas-to-write %" PRId64, left)),
                   "min-replicas-to-write is %" PRId64 ": after one failure nobody takes writes.",
                   wanted);
     return wanted >= 0;

@@ -43,6 +43,20 @@ static const char *followers_text(const struct facts *facts)
 
 /* ---- a replica that does not follow ---- */
 
+static bool is_missing(const struct facts *facts, const struct facts_node *node)
+{
+    return is_replica(facts, node) && !facts_follows(node);
+}
+
+/* The first one. NULL: all follow. */
+static const struct facts_node *find_missing(const struct facts *facts)
+{
+    for_each_node (node, facts)
+        if (is_missing(facts, node))
+            return node;
+    return NULL;
+}
+
 /* What follows that mark in what its monitor tells Pacemaker now; NULL: it tells no such thing. */
 static const char *told_after(const struct facts_node *node, const char *mark)
 {
@@ -96,6 +110,7 @@ static void explain_replica(const struct facts *facts, struct verdict *verdict,
         verdict_say(verdict, "Why", "%s is off, or cut off from the others.", name);
         verdict_say(verdict, "Do now", "Start %s, or repair its network. It catches up by itself.",
                     name);
+        verdict_say(verdict, "Do now", "If it is on already, type there: pcs cluster start");
         verdict_say(verdict, "Or else",
                     "If %s is lost for good: pcs cluster node remove %s --skip-offline", name,
                     typed(name));
@@ -138,16 +153,19 @@ static void say_paused(const struct facts *facts, struct verdict *verdict,
                        const struct facts_node *primary)
 {
     const char *why = primary->redis_trouble.why;
+    const struct facts_node *missing = find_missing(facts);
 
     verdict_set(verdict, VERDICT_DOWN, "%s is the primary, and takes no writes since %s.",
                 primary->name, words_time(primary->redis.since_s, facts->now_s));
     if (facts->now_s < primary->redis.since_s + BRIEF_S) {
         verdict_say(verdict, "Do now", "Ask again in 5 s: a change of the primary takes a moment.");
-    } else if (!facts_count_linked(facts)) {
-        verdict_say(verdict, "Why",
-                    "No replica follows it. `min-replicas-to-write` of redis.conf "
-                    "may demand one.");
-        verdict_say(verdict, "Do now", "Bring a replica back: the table shows them.");
+    } else if (missing && (!primary->redis_trouble.lasts || strstr(why, "NOREPLICAS"))) {
+        verdict_say(verdict, "Why", "%s `min-replicas-to-write` of redis.conf %s more.",
+                    followers_text(facts), primary->redis_trouble.lasts ? "demands" : "may demand");
+        explain_replica(facts, verdict, missing, primary);
+        verdict_say(verdict, "Or else",
+                    "Do with fewer copies. Send Redis on %s:\nCONFIG SET min-replicas-to-write %zu",
+                    primary->name, facts_count_linked(facts));
     } else if (primary->redis_trouble.lasts) {
         verdict_say(verdict, "Why", "%s", why);
         if (strstr(why, "maxmemory"))
@@ -239,14 +257,10 @@ static void check_replicas(const struct facts *facts, struct verdict *verdict,
 {
     const char *heirs = name_nodes(facts, can_take_over);
     const char *followers = followers_text(facts);
-    const struct facts_node *first = NULL;
+    const struct facts_node *first = find_missing(facts);
 
-    for_each_node (node, facts) {
-        if (!is_replica(facts, node) || facts_follows(node))
-            continue;
-        verdict->is_about[node - facts->nodes] = true;
-        first = first ? first : node;
-    }
+    for_each_node (node, facts)
+        verdict->is_about[node - facts->nodes] |= is_missing(facts, node);
     if (!first)
         return;
     verdict_set(verdict, VERDICT_DEGRADED, "Clients can write. Primary: %s. %s", primary->name,
@@ -257,7 +271,7 @@ static void check_replicas(const struct facts *facts, struct verdict *verdict,
             verdict_say(verdict, "Also",
                         "%s is in standby. When it may work again:\npcs node unstandby %s",
                         node->name, typed(node->name));
-        else if (node != first && is_replica(facts, node) && !facts_follows(node))
+        else if (node != first && is_missing(facts, node))
             verdict_say(verdict, "Also", "%s may have another cause. Ask again when %s follows.",
                         node->name, first->name);
     verdict_say(verdict, "Risk", "Nobody%s%s can take over until then.", *heirs ? " but " : "",

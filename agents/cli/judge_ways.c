@@ -81,7 +81,7 @@ static void look_at(const struct facts *facts, const struct facts_way *way, bool
         }
     }
     if (look->is_reached && (look->is_placed || !*way->node))
-        look->state = look->failed > 1 ? WAY_PARTLY : WAY_OPEN;
+        look->state = look->failed ? WAY_PARTLY : WAY_OPEN;
     else if (look->failed > 1 || look->is_refused)
         look->state = WAY_CLOSED;
     else if (look->is_placed)
@@ -129,6 +129,9 @@ static void explain_checks(const struct facts *facts, struct verdict *verdict,
                     ? "Open the way there. If that is the wrong address, mend it"
                     : "Mend the check, or the password that it sends,",
                 file, reload);
+    if (!str_starts(facts->check_says, "L4"))
+        verdict_say(verdict, "Mind", "If you write the password into it: chmod 600 %s",
+                    typed(file));
 }
 
 bool explain_haproxy(const struct facts *facts, struct verdict *verdict,
@@ -197,6 +200,11 @@ static void explain(const struct facts *facts, struct verdict *verdict, const st
     if (!*way->node && *way->failed)
         verdict_say(verdict, "Why", "%s %s%s%s", way->id, way->failed, *way->why ? ": " : " failed",
                     way->why);
+    if (!*way->node && strstr(way->why, "[findif]")) /* ocf:heartbeat:IPaddr2 says no more */
+        verdict_say(verdict, "Why",
+                    "No interface there fits its `nic`, `ip` and `cidr_netmask`. Compare:\n"
+                    "pcs resource config %s; ip -brief address",
+                    typed(way->id));
     if (has_moved || look->state == WAY_UNSURE)
         verdict_say(verdict, "Do now", "Ask again in 5 s.");
     else if (!*way->node && way->disabled)

@@ -56,7 +56,8 @@ void say_where_to_ask(const struct facts *facts, struct verdict *verdict)
 /* Pacemaker would have made it a replica. */
 static bool is_stray(const struct facts *facts, const struct facts_node *node)
 {
-    return node->redis.status == PROTOCOL_STATUS_PAUSED && node != facts_primary(facts);
+    return node->redis.status == PROTOCOL_STATUS_PAUSED && !node->redis.hangs &&
+           node != facts_primary(facts);
 }
 
 const char *manage_command(const struct facts *facts, const char *id, const char **why)

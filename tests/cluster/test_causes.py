@@ -168,6 +168,37 @@ def test_the_primary_crashes_in_a_maintenance_that_is_not_the_clusters(unfenced,
     cluster.wait_healthy()
 
 
+def test_redis_conf_demands_a_replica_that_was_stopped(unfenced):
+    cluster, conf = unfenced, "/etc/redis/redis.conf"
+    for node in cluster.lab.nodes:
+        node.run(f"echo 'min-replicas-to-write 2' >>{conf}")
+    cluster.node("n1").run("redis-ha restart", timeout=120)
+    primary, stopped = cluster.wait_healthy(), cluster.replicas()[0]
+    cluster.node(stopped).run("pcs cluster stop", timeout=120)
+    said = until_said(cluster, primary, "DOWN", "`min-replicas-to-write` of redis.conf demands more.", "pcs cluster start")
+    cluster.redis(primary, *re.search(r"CONFIG SET .*", said)[0].split())
+    until_said(cluster, primary, "Clients can write.")
+    assert cluster.redis(primary, "SET", "key", "value") == "OK"
+    for node in cluster.lab.nodes:
+        node.run(f"sed -i '$d' {conf}")
+    cluster.node(stopped).run("pcs cluster start", timeout=120)
+    cluster.lab.wait_online()
+    cluster.wait_healthy()
+    cluster.node("n1").run("redis-ha restart", timeout=120)
+
+
+def test_a_primary_hangs_that_is_not_managed(unfenced):
+    cluster = unfenced
+    old, asked = cluster.wait_healthy(), cluster.replicas()[0]
+    cluster.pcs("resource", "unmanage", "redis-clone")
+    cluster.settle()
+    cluster.kill_redis(old, "STOP")
+    said = until_said(cluster, asked, "Pacemaker promotes nobody.", "pcs resource manage redis-clone")
+    assert "Somebody else" not in said
+    type_it(cluster, said, "pcs resource manage")
+    cluster.wait_promoted_elsewhere(old)
+
+
 def test_no_server_may_write_to_its_folder(unfenced):
     """Redis would not try to save again for a quarter of an hour."""
     cluster = unfenced

@@ -114,6 +114,14 @@ def test_the_primary_has_reached_its_maxclients(cluster):
     cluster.wait(lambda: cluster.redis(primary, "CONFIG", "SET", "maxclients", "10000") == "OK", 30, "the limit is raised")
 
 
+def test_the_address_is_for_an_interface_that_no_node_has(cluster):
+    cluster.pcs("resource", "update", "floating-ip", "nic=eth9")
+    said = until_said(cluster, "n1", "floating-ip is stopped.", "No interface there fits its `nic`", "pcs resource cleanup")
+    assert "eth9" in type_it(cluster, "n1", said, "pcs resource config")
+    cluster.pcs("resource", "update", "floating-ip", "nic=")
+    type_it(cluster, "n1", said, "pcs resource cleanup")
+
+
 def test_the_address_is_banned_from_all_nodes(cluster):
     for node in cluster.lab.nodes:
         cluster.pcs("resource", "ban", "floating-ip", node.name)

@@ -98,6 +98,7 @@ static const struct fault faults[] = {
     {.told = "min-replicas=2\n",
      .said = "n3    WARNING  min-replicas-to-write is 2: after one failure nobody takes\n"
              "               writes.\n"
+             "                 redis-cli CONFIG SET min-replicas-to-write 1\n"
              "                 echo 'min-replicas-to-write 1' >>/etc/redis/redis.conf\n"},
     {.told = "saves=0\nport=6380\n",
      .said = "n3    WARNING  Redis saves nothing: once all nodes were off, all data are gone.\n"

@@ -500,6 +500,14 @@ static void another_port_is_open(void)
     facts.report.ways[facts.report.way_count - 1].port = 6380;
 }
 
+/* The other node has just booted, and never came to that port. */
+static void one_node_comes_to_one_port_alone(void)
+{
+    one_node_does_not_come_through();
+    add_try("n1", 0, NOW_S);
+    facts.report.ways[facts.report.way_count - 1].port = 6380;
+}
+
 /* From its own node, where no firewall is between. */
 static void the_address_reaches_itself(void)
 {
@@ -792,6 +800,8 @@ static const struct {
      "n2 takes writes, but n1 does not reach 192.0.2.10."},
     {NAMED(another_port_is_open), VERDICT_DEGRADED,
      "Some clients cannot write to n2: nobody reaches 192.0.2.10:6379."},
+    {NAMED(one_node_comes_to_one_port_alone), VERDICT_DEGRADED,
+     "Some clients cannot write to n2: nobody reaches 192.0.2.10:6379."},
     {NAMED(the_address_reaches_itself), VERDICT_DOWN,
      "Clients cannot write to n2: nobody reaches 192.0.2.10."},
     {NAMED(another_does), VERDICT_OK, "Clients can write. Primary: n2. 2 of 2 replicas follow it."},
@@ -853,6 +863,18 @@ static void a_server_that_somebody_else_started_is_named(void **unused)
         assert_string_equal(verdict.said[0].label, "Mind");
         assert_non_null(strstr(verdict.said[0].text, names[i]));
     }
+}
+
+static void nobody_is_said_to_have_started_a_primary_that_hangs(void **unused)
+{
+    struct verdict verdict = {0};
+
+    begin();
+    a_stray_waits();
+    n2->redis.hangs = true;
+    put_nodes_into_report();
+    judge(&facts, &verdict);
+    assert_string_equal(verdict.said[0].label, "Why");
 }
 
 static void nothing_is_wider_than_the_terminal(void **unused)
@@ -1305,6 +1327,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_first_line_of_each_state),
         cmocka_unit_test(a_server_that_somebody_else_started_is_named),
+        cmocka_unit_test(nobody_is_said_to_have_started_a_primary_that_hangs),
         cmocka_unit_test(nothing_is_wider_than_the_terminal),
         cmocka_unit_test(whoever_reads_that_nobody_leads_knows_what_to_do),
         cmocka_unit_test(nobody_waits_for_what_will_not_come),
