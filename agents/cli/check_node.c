@@ -190,7 +190,7 @@ static bool look_way(struct check *check, const struct facts_node *node)
                 check, node, CHECK_ERROR, NULL,
                 "Redis on %s refuses the password that replicas here would give. Write the "
                 "same `requirepass` and `masterauth` into redis.conf of both, then, where you "
-                "changed it: redis-ha restart NODE",
+                "changed it: redis-ha restart NODE\nOf several such lines the last one counts.",
                 other->name);
         else
             check_add(

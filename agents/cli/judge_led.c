@@ -163,8 +163,9 @@ static void say_paused(const struct facts *facts, struct verdict *verdict,
         verdict_say(verdict, "Why", "%s `min-replicas-to-write` of redis.conf %s more.",
                     followers_text(facts), primary->redis_trouble.lasts ? "demands" : "may demand");
         explain_replica(facts, verdict, missing, primary);
-        verdict_say(verdict, "Or else",
-                    "Do with fewer copies. Send Redis on %s:\nCONFIG SET min-replicas-to-write %zu",
+        verdict_say(verdict, "Meanwhile",
+                    "Writes go on, with fewer copies, if you send Redis on %s:\nCONFIG SET "
+                    "min-replicas-to-write %zu",
                     primary->name, facts_count_linked(facts));
     } else if (primary->redis_trouble.lasts) {
         verdict_say(verdict, "Why", "%s", why);

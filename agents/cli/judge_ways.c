@@ -152,6 +152,9 @@ bool explain_haproxy(const struct facts *facts, struct verdict *verdict,
     } else if (*why && (is_down || is_cause)) {
         verdict_say(verdict, "Why", "HAProxy on %s: %s", node->name, why);
         say_mend(verdict, &node->haproxy_trouble);
+        for_each_node (other, facts)
+            if (other != node && str_eq(other->haproxy_trouble.why, why))
+                verdict_say(verdict, "Also", "HAProxy on %s says the same.", other->name);
     } else if (is_degraded) {
         explain_checks(facts, verdict, node);
     } else {

@@ -214,7 +214,7 @@ void say_down(const struct facts *facts, struct verdict *verdict, const struct f
                     why);
         verdict_say(verdict, "Do now",
                     *why ? "Put that right there.\nThen: pcs resource cleanup %s"
-                         : "See why: crm_mon -1rf",
+                         : "Ask again in 10 s. If it says the same, see why: crm_mon -1rf",
                     typed(facts->clone));
     }
 }

@@ -189,7 +189,7 @@ static char *alert_text(const char *line)
     length = strcspn(text, "\r\n");
     shown = strcspn(text, "\r\n'\"<`");
     return xasprintf("%.*s%s", (int)shown, text,
-                     shown < length ? "... (`haproxy -c` shows all)" : "");
+                     shown < length ? "... (see haproxy -c -f FILE)" : "");
 }
 
 char *haproxy_alert(const char *output, pid_t pid)

@@ -94,7 +94,8 @@ static const struct fault faults[] = {
     {.told = "way.n2=refuses 192.0.2.12 6379\n",
      .said = "n3    ERROR    Redis on n2 refuses the password that replicas here would give.\n"
              "               Write the same `requirepass` and `masterauth` into redis.conf of\n"
-             "               both, then, where you changed it: redis-ha restart NODE\n"},
+             "               both, then, where you changed it: redis-ha restart NODE\n"
+             "               Of several such lines the last one counts.\n"},
     {.told = "min-replicas=2\n",
      .said = "n3    WARNING  min-replicas-to-write is 2: after one failure nobody takes\n"
              "               writes.\n"

@@ -14,7 +14,7 @@
 #include <cmocka.h>
 
 #define ALERT "[NOTICE]   (7) : haproxy version is 2.6.12\n[ALERT]    (7) : config : "
-#define MORE  "... (`haproxy -c` shows all)"
+#define MORE  "... (see haproxy -c -f FILE)"
 
 static void no_value_is_told(void **state)
 {
