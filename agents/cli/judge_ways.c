@@ -263,7 +263,8 @@ static void say_no_haproxy(const struct facts *facts, struct verdict *verdict, b
     for_each_node (node, facts)
         if (!has_moved && explain_haproxy(facts, verdict, node))
             return;
-    verdict_say(verdict, "Do now", has_moved ? "Ask again in 5 s." : "See why: crm_mon -1rf");
+    verdict_say(verdict, "Do now", "Ask again in 5 s.%s",
+                has_moved ? "" : " If it says the same, see why: crm_mon -1rf");
 }
 
 /* A replica answers a try as the primary does, so only HAProxy's agent knows of this. */

@@ -106,7 +106,7 @@ static void say_needed(const struct facts_plan *plan, struct verdict *verdict)
                     plan->ahead, typed(plan->ahead));
     else
         verdict_say(verdict, "Do now", "See why: crm_mon -1rf");
-    verdict_say(verdict, "Do now", "If %s is to run without it:\npcs constraint delete %s", who,
+    verdict_say(verdict, "Or else", "If %s is to run without it:\npcs constraint delete %s", who,
                 plan->rules);
 }
 
@@ -141,7 +141,8 @@ void say_rules(const struct facts *facts, struct verdict *verdict)
         verdict_say(verdict, "Why", "They ask for the node attribute %s, which crm_mon -1A shows.",
                     plan->asks);
     verdict_say(verdict, "Do now",
-                "Look at them, and delete what is wrong:\npcs constraint --full\n"
+                "Look at them: one may guard another service. Delete what is wrong:\n"
+                "pcs constraint --full\n"
                 "pcs constraint delete %s",
                 plan->rules);
     if (*plan->ahead && plan->may_follow && !*plan->way)
@@ -156,7 +157,7 @@ void say_device(struct verdict *verdict, const struct facts_node *node)
     verdict_say(verdict, "Why", "Somebody has disabled %s, the fence device of %s.", node->device,
                 node->name);
     verdict_say(verdict, "Do now",
-                "If it may work again:\npcs stonith enable %s; pcs stonith cleanup %s",
+                "If that device may work again:\npcs stonith enable %s; pcs stonith cleanup %s",
                 typed(node->device), typed(node->device));
 }
 
