@@ -50,7 +50,9 @@ def outages(runs, writer):
 
 
 def spread(values, form):
-    """Median (minimum to maximum); one number where all are equal."""
+    """Median (minimum to maximum); one number where all are equal. A system without a port for reads has no oldest read."""
+    if None in values:
+        return NONE
     low, middle, high = (form.format(value) for value in (min(values), median(values), max(values)))
     return middle if low == high else f"{middle} ({low} to {high})"
 

@@ -10,7 +10,8 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from bench.conditions import PlainChecks  # noqa: E402 - the path must be known first
+from bench import table  # noqa: E402 - the path must be known first
+from bench.conditions import PlainChecks  # noqa: E402
 from bench.with_pacemaker import Heartbeat, HeartbeatMoving, Suite, SystemdHaproxy  # noqa: E402
 from cluster.example import FOLDER  # noqa: E402
 
@@ -29,3 +30,7 @@ def test_plain_checks_are_the_examples_without_what_a_user_would_not_think_of():
     text = PlainChecks(0).haproxy_cfg((FOLDER / "haproxy.cfg").read_text())
     assert text.count(" check inter 1s\n") == text.count("    server ") > 0 and "role:master" in text
     assert not [word for word in ("retries", "inspect-delay", "default-server", "on-marked-down") if f" {word} " in text]
+
+
+def test_a_figure_that_a_system_does_not_have_leaves_a_gap():
+    assert table.spread([None, None], "{:.1f}") == table.NONE
