@@ -69,12 +69,13 @@ static char *find_unsaved(const struct redis_server *server, struct redis_view *
     struct deadline deadline =
         deadline_min(server->context->deadline, deadline_in(server->answer_ms));
     const char *dir = redis_conf_value(server->conf, "dir");
-    const char *user = server_user(server->params->user, server->binary);
     int rc = redis_ask_words(view->client, deadline, NULL, "PING");
+    const char *user;
     struct statvfs disk;
 
     if (rc != -EREMOTEIO || !str_starts(redis_client_error_text(view->client), "MISCONF "))
         return NULL;
+    user = server_user(server->params->user, server->binary);
     rc = dir ? server_user_may(user, dir, W_OK | X_OK) : 0;
     if (rc)
         return xasprintf("let user %s write to %s (%s): " REDIS_UNSAVED, user, dir, strerror(-rc));
