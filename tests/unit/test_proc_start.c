@@ -105,6 +105,14 @@ static void started_server_stands_alone(void **state)
     assert_int_equal(strtoull(ignored + strlen("SigIgn:\t"), NULL, 16) & ~0x180000000ULL, 0);
 }
 
+/* The kernel shows an empty one until it has finished the exec. */
+static bool has_environment(pid_t pid)
+{
+    cleanup_free char *environment = proc_text(pid, "environ");
+
+    return *environment;
+}
+
 static void environment_is_without_the_clusters(void **state)
 {
     const char *const argv[] = {"/bin/sleep", "1000", NULL};
@@ -119,6 +127,7 @@ static void environment_is_without_the_clusters(void **state)
     setenv("TZ", "Europe/Berlin", 1);
     setenv("OCFX", "kept", 1);
     assert_int_equal(start(&spec, &id), 0);
+    wait_for(has_environment(id.pid));
     environment = proc_text(id.pid, "environ");
     assert_null(strstr(environment, "OCF_"));
     assert_null(strstr(environment, "HA_debug"));
