@@ -15,8 +15,8 @@ MORE = 1.25  # times as much counts as growth
 COUNT = r"""
 for name in redis-watch sentinel-feed haproxy-watch; do
     pid=$(pgrep -x "$name")
-    echo "$name, kB: $(awk '/^RssAnon/ { print $2 }' "/proc/$pid/status")"
-    echo "$name, shared, kB: $(awk '/^RssShmem/ { print $2 }' "/proc/$pid/status")"
+    echo "$name, kB: $(awk '/^VmRSS/ { print $2 }' "/proc/$pid/status")"
+    echo "$name, its own, kB: $(awk '/^RssAnon/ { print $2 }' "/proc/$pid/status")"
     echo "$name, descriptors: $(ls "/proc/$pid/fd" | wc -l)"
 done
 cd /run/redis-ha
@@ -55,5 +55,5 @@ def test_nothing_grows_and_everybody_hears(observed, cluster, pytestconfig, tell
     needs = {name: [one[name] for one in seen] for name in seen[0]}
     tell("after ten changes, half-way, at the end: " + "; ".join(f"{name}: {values}" for name, values in needs.items()))
     assert [one for one in late if one[0] > HEARD_WITHIN] == []
-    # Logs are emptied when they have 8 MiB. What is shared with corosync and Pacemaker are rings of a fixed size.
-    assert {name: values for name, values in needs.items() if values[-1] > values[0] * MORE + 10 and "shared" not in name} == {}
+    # Logs are emptied when they have 8 MiB.
+    assert {name: values for name, values in needs.items() if values[-1] > values[0] * MORE + 10} == {}
