@@ -201,7 +201,7 @@ struct haproxy_route {
                               none is without a server, and one may track another's checks */
     struct words left;     /* BACKEND/SERVER of each that led before and is down, or will be */
     char *mixed; /* a backend that leads to replicas too, where none leads to the leader alone */
-    char *fails; /* what a check says that takes the leader for down, if `backend` has it there */
+    char *fails; /* while all is quiet: what a check of `backend` says that has the leader down */
     bool serves; /* HAProxy has a server of that resource */
 };
 /* `is_quiet`: the news are old, and only what these checks cannot find out is put right. */

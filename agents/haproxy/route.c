@@ -269,7 +269,7 @@ void haproxy_route_plan(const struct haproxy_stat *stat, const struct leader_new
     route->serves =
         find_owners(servers, count, news, false) || find_owners(servers, count, news, true);
     plan_backends(route, stat, servers, count, news, backend, is_quiet);
-    route->fails = find_failed_check(servers, count, backend);
+    route->fails = is_quiet ? find_failed_check(servers, count, backend) : NULL;
 }
 
 void haproxy_route_clear(struct haproxy_route *route)

@@ -158,7 +158,9 @@ static void check_failure(const char *servers, const char *said)
 {
     cleanup_haproxy_route struct haproxy_route route;
 
+    is_quiet = true;
     plan(servers, &route);
+    is_quiet = false;
     assert_true(str_eq(route.fails, said));
 }
 
