@@ -24,6 +24,14 @@ static const char *cli_of(const struct check *check, const struct facts_node *no
                                     : phrase("%s%s", cli, tls);
 }
 
+/* For the server that runs there, and for its next start. */
+static const char *set_for_good(const struct check *check, const struct facts_node *node,
+                                const char *name, const char *value)
+{
+    return phrase("%s CONFIG SET %s %s\n%s", cli_of(check, node), name, typed(value),
+                  check_setting(check, node, "%s %s", name, value));
+}
+
 /* A node may tell any text: in quotes it is no advice of ours. */
 static const char *quote_told(const struct facts_node *node, const char *told)
 {
@@ -214,8 +222,7 @@ static bool look_min_replicas(struct check *check, const struct facts_node *node
     left = left < 0 ? 0 : left;
     if (wanted > left)
         check_add(check, node, CHECK_WARNING,
-                  phrase("%s CONFIG SET min-replicas-to-write %" PRId64 "\n%s", cli_of(check, node),
-                         left, check_setting(check, node, "min-replicas-to-write %" PRId64, left)),
+                  set_for_good(check, node, "min-replicas-to-write", phrase("%" PRId64, left)),
                   "min-replicas-to-write is %" PRId64 ": after one failure nobody takes writes.",
                   wanted);
     return wanted >= 0;
@@ -227,8 +234,7 @@ static bool look_saves(struct check *check, const struct facts_node *node)
 
     if (saves == 0)
         check_add(check, node, CHECK_WARNING,
-                  phrase("%s CONFIG SET save '3600 1 300 100 60 10000'\n%s", cli_of(check, node),
-                         check_setting(check, node, "save 3600 1 300 100 60 10000")),
+                  set_for_good(check, node, "save", "3600 1 300 100 60 10000"),
                   "Redis saves nothing: once all nodes were off, all data are gone.");
     return saves >= 0;
 }
@@ -260,9 +266,7 @@ static bool look_memory(struct check *check, const struct facts_node *node)
         return false;
     if (limit > half)
         check_add(check, node, CHECK_WARNING,
-                  phrase("%s CONFIG SET maxmemory %" PRId64 "mb\n%s", cli_of(check, node),
-                         half >> 20,
-                         check_setting(check, node, "maxmemory %" PRId64 "mb", half >> 20)),
+                  set_for_good(check, node, "maxmemory", phrase("%" PRId64 "mb", half >> 20)),
                   "maxmemory is %s, and the node has %s: while Redis saves, it may need its data's "
                   "memory twice, and be killed.",
                   words_bytes(limit), has);

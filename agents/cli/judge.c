@@ -122,7 +122,7 @@ static void say_fencing(const struct facts *facts, struct verdict *verdict, cons
     verdict_say(verdict, "Why", "%s may still take writes, so the cluster switches it off first.",
                 lost);
     for_each_node (node, facts) {
-        if (!fails || !node->unclean || !*node->device)
+        if (!node->unclean || !*node->device)
             continue;
         say_device(verdict, node);
         label = "Or else";

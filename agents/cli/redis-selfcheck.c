@@ -5,6 +5,7 @@
  */
 #include "cli/facts.h"
 #include "common/companion.h"
+#include "common/notes.h"
 #include "common/process.h"
 #include "config.h"
 #include "lib/corosync/nodes.h"
@@ -204,9 +205,9 @@ static void tell_mixed(void)
 {
     glob_t notes = {0};
 
-    (void)glob(RHA_RUN_DIR "/haproxy/*/mixed", 0, NULL, &notes);
+    (void)glob(HAPROXY_FOLDERS "*/mixed", 0, NULL, &notes);
     for (size_t i = 0; i < notes.gl_pathc; i++) {
-        const char *path = notes.gl_pathv[i], *name = path + strlen(RHA_RUN_DIR "/haproxy/");
+        const char *path = notes.gl_pathv[i], *name = path + strlen(HAPROXY_FOLDERS);
         cleanup_free char *backend = NULL;
 
         if (file_read(path, 256, &backend) == 0)

@@ -63,8 +63,10 @@ static bool find_wish(const struct facts *facts, struct simulate_wish *wish)
         if (!wish->node && node->has_redis && node->online && !node->standby && !node->runs &&
             !node->leaves && !*node->redis_trouble.why && (!waits || node->redis.awaited))
             wish->node = node->name;
-    if (wish->node || !primary || find_way(facts, primary->name, wish))
-        return wish->node || primary;
+    if (wish->node || !primary)
+        return wish->node;
+    if (find_way(facts, primary->name, wish))
+        return true;
     wish->lost = primary->name;
     return facts->has_bans;
 }
