@@ -5,7 +5,6 @@
 """
 
 import re
-import time
 
 import pytest
 
@@ -111,17 +110,21 @@ echo "E: no archive"
 @pytest.mark.parametrize("signal", ["TERM", "KILL"])
 def test_it_is_interrupted_and_a_second_operator_is_refused(cluster, observed, instant, signal):
     before, primary = cluster.configured(), cluster.wait_healthy()
-    running = cluster.node("n1").popen(["timeout", "-s", signal, f"{instant(0.5, 4):.3f}", "redis-ha", "restart"])
-    time.sleep(0.4)
-    for name in ("n1", "n2"):
+    first, last_replica = cluster.node(primary), max(cluster.replicas())
+    running = first.popen(["redis-ha", "restart"])
+    cluster.lab.wait(lambda: f"redis-restart-by-{primary}" in first.output("cibadmin --query --scope constraints"), 30,
+                     "the first operator has begun")
+    first.run("pkill -STOP -x redis-ha")  # at the first replica, so that the other two nodes have their redis-watch
+    for name in (primary, last_replica):
         done = restart(cluster, name)
         assert done.returncode == 1 and "somebody else restarts Redis now" in done.stderr, done
+    first.run(f"pkill -CONT -x redis-ha; sleep {instant(0, 3.5):.3f}; pkill -{signal} -x redis-ha", check=False)  # it may have finished
     running.wait(60)
     # The signal may come when all is done, and only the last line is missing.
-    is_noted = cluster.node("n1").run("test -e /var/lib/redis-ha/redis/redis/restart", check=False).returncode == 0
+    is_noted = first.run("test -e /var/lib/redis-ha/redis/redis/restart", check=False).returncode == 0
     has_finished = not is_noted and cluster.promoted() != primary
     # What a killed one has begun ends after a minute: this node's server may be off until then.
-    done = cluster.wait(lambda: [one for one in [restart(cluster, "n1")] if one.returncode == 0], 90, "it goes on")[0]
+    done = cluster.wait(lambda: [one for one in [restart(cluster, primary)] if one.returncode == 0], 90, "it goes on")[0]
     assert has_finished or cluster.wait_healthy() != primary or "takes over" not in done.stdout
     assert cluster.configured() == before
 
