@@ -13,7 +13,6 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
-#include "lib/process/sockets.h"
 
 #define SETTLE_MS 1500  /* for what was on its way when the replicas fell silent */
 #define SURE_MS   3000  /* from then on, until the nodes are asked */
@@ -51,14 +50,9 @@ void watch_alone_note(struct watch *watch, const struct redis_info *info, bool i
     const struct protocol *p = &watch->protocol;
     int64_t now = clock_ms();
     size_t others = 0;
-    char host[REDIS_HOST_SIZE];
-    int port;
-    bool is_unplugged = protocol_leads(p) &&
-                        watch_address_of(watch, p->config.self, host, &port) == 0 &&
-                        address_is_unplugged(host) && address_is_here(host);
-    int64_t settle_ms = is_unplugged ? 1 : SETTLE_MS; /* nothing is on its way */
+    int64_t settle_ms = watch->is_unplugged ? 1 : SETTLE_MS; /* nothing is on its way */
 
-    if (!protocol_leads(p) || (is_followed && !is_unplugged)) {
+    if (!protocol_leads(p) || (is_followed && !watch->is_unplugged)) {
         alone.cut_ms = 0;
         return;
     }
@@ -68,7 +62,7 @@ void watch_alone_note(struct watch *watch, const struct redis_info *info, bool i
         now >= alone.cut_ms + settle_ms && (alone.is_written || info->changes > alone.changes);
     alone.changes = info->changes;
     /* If corosync went by the same cable, the lease is over by then. */
-    if (is_unplugged && now > alone.cut_ms + PROTOCOL_LEASE_MS && protocol_is_open(p)) {
+    if (watch->is_unplugged && now > alone.cut_ms + PROTOCOL_LEASE_MS && protocol_is_open(p)) {
         alone.cut_ms -= p->config.down_after_ms;
         judge(watch, true);
         return;

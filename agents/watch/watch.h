@@ -60,6 +60,7 @@ struct watch {
     struct redis_stored stored;     /* what it found when it was started (process.c) */
     struct redis_async *connection; /* NULL: none (server.c) */
     bool is_up;                     /* it takes commands */
+    bool is_unplugged;              /* its interface has no carrier (ways.c) */
     int64_t heard_ms;               /* its last answer */
     uint64_t order_done;            /* orders up to this one were done or refused (order.c) */
 };

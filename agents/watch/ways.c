@@ -190,10 +190,10 @@ static void look_for_arrivals(struct watch *watch)
 
     for (size_t i = 0; i < ways.known.own; i++) {
         const struct way *way = &ways.known.way[i];
-        bool has_come = leads && address_is_here(way->told.host);
 
         if (!way->follows_role)
             continue;
+        bool has_come = leads && address_is_here(way->told.host);
         is_awaited = is_awaited || !has_come;
         is_refused = is_refused || (has_come && !port_is_open(way->told.host, way->told.port));
     }
@@ -210,8 +210,12 @@ static void look_for_arrivals(struct watch *watch)
 static void look_at_addresses(struct watch *watch)
 {
     struct watch_clients *clients = &watch->clients;
+    char host[REDIS_HOST_SIZE];
     bool is_here = false;
+    int port;
 
+    watch->is_unplugged = watch_address_of(watch, watch->protocol.config.self, host, &port) == 0 &&
+                          address_is_unplugged(host) && address_is_here(host);
     clients->follow_role = false;
     clients->are_unplugged = ways.known.own;
     for (const struct way *way = ways.known.way; way < ways.known.way + ways.known.own; way++) {
