@@ -15,7 +15,7 @@
 #define PROTOCOL_LINKS_MS        100  /* between two questions for the links */
 #define PROTOCOL_WAIT_MS         1000 /* the brief wait for members of the ring that do not answer */
 #define PROTOCOL_NOTED_MS        300  /* for a promotion to be noted, and a replica to link */
-#define PROTOCOL_LINK_MS         5    /* between two questions whether a replica has linked */
+#define PROTOCOL_LINK_MS         2    /* between two questions whether a replica has linked */
 #define PROTOCOL_RETRY_MS        200  /* an order without effect is given again */
 #define PROTOCOL_LOST_MS         1000 /* so is one that a server which answers never got */
 #define PROTOCOL_GATHER_MS       200  /* for what is not urgent: it goes with the next message */
