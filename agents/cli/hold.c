@@ -167,12 +167,14 @@ int hold_begin(struct hold *hold, const char *resource)
     if (geteuid() != 0)
         return cli_refuse("ask as root.");
     gather(resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
-    /* He may have stopped the server here, and with it its watch. */
-    if (gathered.facts[0]->watch != FACTS_ANSWERS && gathered.monitor &&
-        monitor_has(gathered.monitor, "/all/configuration//rsc_location[@id='%s-restart']",
-                    resource))
+    /* Another operator may stop the server here at any time, and with it its watch. */
+    if (gathered.facts[0]->watch == FACTS_ANSWERS)
+        hold->report = gathered.facts[0]->report;
+    else if (gathered.monitor &&
+             monitor_has(gathered.monitor, "/all/configuration//rsc_location[@id='%s-restart']",
+                         resource))
         return cli_refuse(ANOTHER);
-    if (!cli_ask_report(resource, &hold->report))
+    else if (!cli_ask_report(resource, &hold->report))
         return CLI_NOT_DONE;
     if (!gathered.facts[0]->managed)
         return cli_refuse("Pacemaker does not manage Redis now. See redis-ha status.");

@@ -110,12 +110,12 @@ echo "E: no archive"
 @pytest.mark.parametrize("signal", ["TERM", "KILL"])
 def test_it_is_interrupted_and_a_second_operator_is_refused(cluster, observed, instant, signal):
     before, primary = cluster.configured(), cluster.wait_healthy()
-    first, last_replica = cluster.node(primary), max(cluster.replicas())
+    first, replicas = cluster.node(primary), cluster.replicas()
     running = first.popen(["redis-ha", "restart"])
-    cluster.lab.wait(lambda: f"redis-restart-by-{primary}" in first.output("cibadmin --query --scope constraints"), 30,
-                     "the first operator has begun")
-    first.run("pkill -STOP -x redis-ha")  # at the first replica, so that the other two nodes have their redis-watch
-    for name in (primary, last_replica):
+    cluster.lab.wait(lambda: re.search(r'"redis-restart-node".* value="n', first.output("cibadmin --query --scope constraints")), 30,
+                     "the first operator has a server stopped")
+    first.run("pkill -STOP -x redis-ha")
+    for name in 3 * [*sorted(replicas), primary]:  # also where Redis and its redis-watch are just ending
         done = restart(cluster, name)
         assert done.returncode == 1 and "somebody else restarts Redis now" in done.stderr, done
     first.run(f"pkill -CONT -x redis-ha; sleep {instant(0, 3.5):.3f}; pkill -{signal} -x redis-ha", check=False)  # it may have finished
