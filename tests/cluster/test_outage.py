@@ -13,7 +13,19 @@ import time
 
 import pytest
 
-from .example import WATCH_LOG
+from .example import EPOCHS, WATCH_LOG
+
+
+def offset_of(cluster, name):
+    return int(cluster.info(name)["master_repl_offset"])
+
+
+def wait_noted(cluster, name, offset):
+    """Until either copy in the node's epoch file says that the disk has the data up to that offset."""
+    def noted():
+        return cluster.node(name).output(["grep", "-a", "^stored ", EPOCHS]).splitlines()
+    cluster.wait(lambda: any(int(line.split()[2]) >= offset for line in noted()), 30,
+                 f"redis-watch notes what is on the disk of {name}")
 
 
 def fall(cluster, nodes, save=True):
@@ -25,8 +37,8 @@ def fall(cluster, nodes, save=True):
             cluster.wait_replicated()
         for node in cluster.lab.nodes_on() if save else ():
             cluster.wait(lambda name=node.name: cluster.redis(name, "SAVE") == "OK", 30, "it is on the disk")
-        if not save:
-            time.sleep(3)  # how far an AOF is gets noted two seconds late
+        if not save and cluster.info(name, "persistence")["aof_enabled"] == "1":
+            wait_noted(cluster, name, offset_of(cluster, name))
         cluster.node(name).power_off()
     return "write 1"
 

@@ -14,6 +14,7 @@ import pytest
 
 import builds
 from cluster.conftest import new_lab, seed
+from cluster.example import EPOCHS
 from cluster.package import install, later
 from cluster.test_takeover import USERS, create, in_use, typed, wait_seen
 from documents import commands, written
@@ -22,7 +23,6 @@ COMPANIONS = ("redis-watch", "sentinel-feed", "haproxy-watch")
 REMOVE, PURGE = "apt-get remove --yes redis-ha-agents", "apt-get purge --yes redis-ha-agents"
 PAGES = "/usr/share/doc/redis-ha-agents/docs"
 COMPLETED = "pcs resource update haproxy extra_config=/etc/haproxy/conf.d environment=CLIENTS_PORT=6380"
-EPOCHS = "/var/lib/redis-ha/redis/redis/epochs"
 KEPT = ("/etc/redis-ha", "/var/lib/redis-ha/redis")  # the operator's own files, and what belongs to the data
 # Of apt, dpkg and man-db, which remember what was there.
 LISTS = ("/var/cache/", "/var/lib/apt/", "/var/lib/dpkg/", "/var/log/")
