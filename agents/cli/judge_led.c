@@ -217,17 +217,19 @@ static bool takes_writes(const struct facts *facts, struct verdict *verdict,
                          const struct facts_node *primary)
 {
     bool reached = facts->reaches_primary || is_known_to_be_unlinked(facts);
+    bool hangs = primary->is_heard && primary->redis.hangs;
+    bool is_open = primary->redis.status == PROTOCOL_STATUS_PRIMARY;
 
-    if (primary->is_heard && primary->redis.hangs)
+    if (is_open && !hangs) {
+        if (!judge_ways(facts, verdict, has_just_moved(facts), &reached))
+            return false;
+        if (reached || !primary->is_heard)
+            return true;
+    }
+    if (is_open || hangs)
         say_silent(facts, verdict, primary);
-    else if (primary->redis.status != PROTOCOL_STATUS_PRIMARY)
-        say_paused(facts, verdict, primary);
-    else if (!judge_ways(facts, verdict, has_just_moved(facts), &reached))
-        return false;
-    else if (reached || !primary->is_heard)
-        return true;
     else
-        say_silent(facts, verdict, primary);
+        say_paused(facts, verdict, primary);
     verdict->is_about[primary - facts->nodes] = true;
     return false;
 }
