@@ -306,11 +306,13 @@ int haproxy_reload(struct haproxy_server *server, char **problem)
         rc = write_own_file(server);
     if (!rc)
         rc = reload_and_wait(server, old, problem);
-    if (!rc)
+    if (!rc) {
         (void)note_write(server->context->run_dir, "configuration", print);
-    else if (!*problem)
+        (void)note_write(server->context->run_dir, "mixed", NULL); /* of the worker before */
+    } else if (!*problem) {
         *problem = xasprintf("HAProxy, master %d, could not be reloaded: %s (log: %s)",
                              (int)server->process.pid, strerror(-rc), server->log_path);
+    }
     return rc;
 }
 

@@ -35,6 +35,16 @@ def test_reload_takes_a_new_listener_and_keeps_sessions(proxy, echo, until):
     until(lambda: ocf.children(master) == [proxy.worker], "the old worker ends with its session")
 
 
+@pytest.mark.gate
+def test_what_was_found_of_the_worker_before_is_not_told_of_the_next(proxy):
+    """The reload may be what mends it, and a degraded monitor stays in crm_mon until a cleanup."""
+    proxy.agent.must("start", reload_token="1")
+    (proxy.agent.run_dir / "mixed").write_text("writes")  # as haproxy-watch does in a cluster
+    assert "leads to replicas too" in proxy.agent.must("monitor", ocf.DEGRADED, reload_token="1").reason
+    proxy.agent.must("reload-agent", reload_token="2")
+    proxy.agent.must("monitor", reload_token="2")
+
+
 def test_reload_only_for_a_new_token(proxy, until):
     proxy.agent.must("start", reload_token="1")
     worker = proxy.worker
