@@ -56,8 +56,9 @@ def judge(cluster, source, log):
     """How many of its tests passed, and what it says of those that did not."""
     skipped = [word for pattern in SKIPPED for word in ("--skiptest", pattern)]
     # Lists are left out for the same reason as "Blocking": such a test may hang.
+    # The tests of pauses count blocked clients, and a pause blocks each Sentinel's hello too.
     command = ["./runtest", "--host", cluster.example.floating, "--port", str(WRITES), "--durable",
-               "--tags", TAGS, "--skipunit", "unit/type/list", *skipped]
+               "--tags", TAGS, "--skipunit", "unit/type/list", "--skipunit", "unit/pause", *skipped]
     with open(log, "w") as out:
         process = cluster.lab.client.popen(["env", "-C", source, *command], stdin=subprocess.DEVNULL, stdout=out,
                                            stderr=subprocess.STDOUT)
