@@ -87,20 +87,22 @@ class Seed:
                 for node in self.view().iterfind("node_attributes/node")
                 for found in node.iterfind(f"attribute[@name='{name}']")}
 
-    def failures(self, helpers=False):
+    def failures(self, helpers=False, expected=None):
         """(node, operation, exit code, reason) of the actions that crm_mon lists as failed. `helpers`: also that
-        HAProxy or Sentinel was without a primary or a quorum for a while, which any fault may bring about."""
+        HAProxy or Sentinel was without a primary or a quorum for a while, which any fault may bring about. Those whose
+        reason has the words `expected` are left out."""
         listed = [(f.get("node"), f.get("op_key"), f.get("exitcode"), f.get("exitreason"))
-                  for f in self.view().iterfind("failures/failure")]
+                  for f in self.view().iterfind("failures/failure") if not (expected and expected in f.get("exitreason", ""))]
         return [f for f in listed if helpers or not (f[1] in HELPERS and f[2] in DEGRADED)]
 
-    def lasting_failures(self):
+    def lasting_failures(self, expected=None):
         """failures() but those that one monitor alone called degraded: a busy machine makes such moments, and they
         stay listed until a cleanup."""
-        if self.failures() and all(code in DEGRADED for _, _, code, _ in self.failures()):
-            self.cleanup()
+        listed = self.failures(expected=expected)
+        if listed and all(code in DEGRADED for _, _, code, _ in listed):
+            self.cleanup(expected)
             self.settle()
-        return self.failures()
+        return self.failures(expected=expected)
 
     def reason(self, node, action):
         """The exit reason that crm_mon shows for a failed action of Redis on a node; None without one."""
@@ -301,11 +303,11 @@ class Seed:
         """pcs, on the first node that is on."""
         return self.lab.nodes_on()[0].output(["pcs", *words], timeout=timeout)
 
-    def cleanup(self):
-        """Forgets past failures."""
+    def cleanup(self, expected=None):
+        """Forgets past failures. `expected`: words of one that comes again, as in failures()."""
         first = self.lab.nodes_on()[0]
         first.run(["crm_resource", "--cleanup"])
-        self.wait(lambda: self.failures() == [], 60, "crm_mon lists no failure any more")
+        self.wait(lambda: self.failures(expected=expected) == [], 60, "crm_mon lists no failure any more")
         self.settle()
         self.forget_probes()
 

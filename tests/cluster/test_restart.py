@@ -104,8 +104,7 @@ def test_a_line_was_changed_on_all_nodes(cluster, kept, conf, line):
     conf(line.replace("{other}", {"RDB": "yes", "AOF": "no"}[kept]))
     if "password" not in reached:  # of which each monitor tells
         cluster.settle()
-        told = [reason for *_, reason in cluster.lasting_failures() if "a restart would change it" not in reason]
-        assert told == [], "the servers are found where they listen"
+        assert cluster.lasting_failures(expected="a restart would change it") == [], "the servers are found where they listen"
     restart(cluster)
     if line in PLACES:
         cluster.wait(lambda: is_served(cluster) or is_named(cluster, PLACES[line]), 90, "the keys are served, or the line is named")
