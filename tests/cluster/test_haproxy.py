@@ -54,8 +54,9 @@ def test_clients_that_only_wait_hear_that_the_address_has_moved(cluster):
 
 def test_a_client_gets_the_answer_of_a_long_script(cluster):
     primary = cluster.wait_healthy()
-    # Some 5 s. Sentinel has a script killed that has not written yet.
-    script = "redis.call('SET', 'written', 1) for i = 1, 15e8 do end return 'done'"
+    # 5 to 6 s on any machine. Sentinel has a script killed that has not written yet.
+    script = ("redis.call('SET', 'written', 1) local last = redis.call('TIME')[1] + 5"
+              " repeat for i = 1, 1e6 do end until tonumber(redis.call('TIME')[1]) > last return 'done'")
     assert cluster.through_floating("EVAL", script, 0) == "done"
     assert cluster.wait_healthy() == primary
 
