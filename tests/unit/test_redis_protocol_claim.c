@@ -429,6 +429,16 @@ static void a_server_that_was_started_by_hand_only_hands_on_with_priority_0(void
     assert_false(protocol_is_open(&machine));
 }
 
+/* A score outlives the server that is stopped meanwhile. Pacemaker would promote the next one. */
+static void a_server_that_was_started_by_hand_has_no_score_with_priority_0(void **unused)
+{
+    start_by_hand(100);
+    assert_int_equal(score, RANK_SCORE_CHOSEN);
+    digest.priority = 0;
+    give_digest(1025);
+    assert_int_equal(score, RANK_SCORE_NEVER);
+}
+
 /* Node 3 has found our epoch to be over, and may have detached from us: we need a new one. */
 static void a_primary_that_others_gave_up_begins_a_new_epoch(void **unused)
 {
@@ -541,6 +551,7 @@ int main(void)
         cmocka_unit_test(a_server_that_was_started_by_hand_keeps_its_place_when_it_is_demoted),
         cmocka_unit_test(the_epoch_of_a_server_that_was_started_by_hand_begins_with_its_writes),
         cmocka_unit_test(a_server_that_was_started_by_hand_only_hands_on_with_priority_0),
+        cmocka_unit_test(a_server_that_was_started_by_hand_has_no_score_with_priority_0),
         cmocka_unit_test(a_primary_that_others_gave_up_begins_a_new_epoch),
         cmocka_unit_test(what_was_heard_before_the_file_counts),
         cmocka_unit_test(a_demotion_waits_for_a_replica_that_is_being_copied_to),

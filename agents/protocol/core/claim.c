@@ -194,6 +194,11 @@ static bool is_by_hand(const struct protocol *p)
     return protocol_leads(p) && !protocol_server_epoch(p);
 }
 
+bool protocol_will_hand_on(const struct protocol *p)
+{
+    return is_by_hand(p) && can_only_hand_on(p);
+}
+
 static void check_preparing(struct protocol *p)
 {
     if (p->election.held && p->election.rank.verdict != RANK_WAIT && !may_lead(p)) {
@@ -206,7 +211,7 @@ static void check_preparing(struct protocol *p)
     if (hangs || !may_take(p) || !protocol_has_just_answered(p))
         return;
     if (protocol_leads(p)) {
-        if (is_by_hand(p) && can_only_hand_on(p))
+        if (protocol_will_hand_on(p))
             p->early.leads = p->early.mute = true;
         begin_epoch(p); /* a renewal: the role is ours, the epoch is new */
         return;
