@@ -27,7 +27,7 @@ SKIPPED = (
     "/NUMPATs returns.*",  # counts clients that have just left, of whom HAProxy tells a moment later
     "/CONFIG SET rollback.*",  # finds no second port that is taken
     "/.*(fuzz|stress|FUZZING|STRESS).*",  # minutes each
-    "/.*([Tt]imedout|script timeout|load timeout| kill ).*",  # during a long script HAProxy gives the server no new clients
+    "/.*([Tt]imedout|script timeout|load timeout| kill |function kill).*",  # during a long script HAProxy gives the server no new clients
     "/HyperLogLog self test.*",
     "/Keyspace notifications.*",  # hears Sentinel's messages too
 )
