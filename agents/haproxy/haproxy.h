@@ -77,8 +77,8 @@ bool haproxy_row_is_frontend(const struct haproxy_row *row);
 
 /*
  * NULL: clients are served. Else why not, for an exit reason; caller frees. `backend`: whose
- * servers count; NULL: all. *is_unsure: no server's check has a result yet. A new worker takes
- * every server for up until then.
+ * servers count; NULL: all. *is_unsure: no server's check has a result yet, or the server is
+ * busy with a script. A new worker takes every server for up until its check.
  */
 char *haproxy_trouble(const struct haproxy_stat *stat, const char *backend, bool *is_unsure);
 /* The maxconn at which new clients have to wait now: HAProxy's, or a frontend's; 0: none. */

@@ -149,14 +149,18 @@ static bool is_usable(const struct haproxy_row *row)
     return str_eq(status, "UP") || str_eq(status, "no check");
 }
 
-/* "UP 1/3" is on its way down; INI and UNK are checks without a result, "* " one that runs. */
+/*
+ * "UP 1/3" is on its way down; INI and UNK are checks without a result, "* " one that runs. L7OKC
+ * is a server that answers, and is busy with a script. Each HAProxy hears that at another instant,
+ * and the address would move to the last one, away from the client that waits for the script.
+ */
 static bool is_unsure_of(const struct haproxy_row *row)
 {
     const char *status = row->field[HAPROXY_STATUS], *check = row->field[HAPROXY_CHECK];
 
     if (str_starts(check, "* "))
         check += strlen("* ");
-    return str_starts(status, "UP ") ||
+    return str_starts(status, "UP ") || (str_starts(status, "NOLB") && str_eq(check, "L7OKC")) ||
            (str_eq(status, "UP") && (str_eq(check, "INI") || str_eq(check, "UNK")));
 }
 

@@ -23,6 +23,7 @@ PRIORITIES = {"n1": 100, "n2": 150, "n3": 200}
 WRITES, READS, REDIS, SENTINEL = 6380, 6381, 6379, 26379
 WATCH_LOG = "/run/redis-ha/redis/redis/watch.log"
 EPOCHS = "/var/lib/redis-ha/redis/redis/epochs"
+HAPROXY_LOG = "/run/redis-ha/haproxy/haproxy/watch.log"
 FEED_LOG = "/run/redis-ha/sentinel/sentinel/feed.log"
 SENTINEL_LOG = "/var/lib/redis-ha/sentinel/sentinel/sentinel.log"
 

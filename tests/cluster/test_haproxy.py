@@ -8,7 +8,7 @@
 
 import pytest
 
-from .example import WRITES
+from .example import HAPROXY_LOG, WRITES
 from .test_told import Listeners
 
 NODES = ("n1", "n2", "n3")
@@ -57,8 +57,10 @@ def test_a_client_gets_the_answer_of_a_long_script(cluster):
     # 5 to 6 s on any machine. Sentinel has a script killed that has not written yet.
     script = ("redis.call('SET', 'written', 1) local last = redis.call('TIME')[1] + 5"
               " repeat for i = 1, 1e6 do end until tonumber(redis.call('TIME')[1]) > last return 'done'")
+    place, before = cluster.where_floating(), cluster.logged_everywhere(HAPROXY_LOG, "haproxy-status=degraded")
     assert cluster.through_floating("EVAL", script, 0) == "done"
-    assert cluster.wait_healthy() == primary
+    assert (cluster.wait_healthy(), cluster.where_floating()) == (primary, place)
+    assert cluster.logged_everywhere(HAPROXY_LOG, "haproxy-status=degraded") == before, "that could move the address"
 
 
 def test_a_replica_that_was_cut_off_is_read_no_more(cluster, tell):

@@ -11,13 +11,14 @@ the watch itself, and of the attribute that it holds.
 
 import time
 
+from .example import HAPROXY_LOG
+
 UP = dict.fromkeys(("n1", "n2", "n3"), "up")
-WATCH_LOG = "/run/redis-ha/haproxy/haproxy/watch.log"
 
 
 def said(cluster, name, words):
     """How often the watches of that node have said so."""
-    return len(cluster.logged(name, WATCH_LOG, words))
+    return len(cluster.logged(name, HAPROXY_LOG, words))
 
 
 def signal(cluster, name, program, signal="KILL"):

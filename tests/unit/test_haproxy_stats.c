@@ -42,6 +42,8 @@ static const struct sample samples[] = {
     {"2,,a,UP,,* INI,redis,,,\n", .is_unsure = true},
     {"2,,a,UP,,UNK,redis,,,\n2,,b,DOWN,,L7RSP,redis,,,\n", .is_unsure = true},
     {"2,,a,UP 1/3,,L7RSP,redis,,,\n", .is_unsure = true},
+    {"2,,a,NOLB,,L7OKC,redis,,,\n2,,b,DOWN,,L7RSP,redis,,,\n", .is_unsure = true},
+    {"2,,a,NOLB,,* L7OKC,redis,,,\n", .is_unsure = true},
     {"2,,a,UP 1/3,,L7RSP,redis,,,\n2,,b,UP,,L7OK,redis,,,\n", .trouble = NULL},
     {"2,,a,DOWN 1/2,,L7OK,redis,,,\n2,,b,MAINT,,INI,redis,,,\n2,,c,MAINT (via redis/b),,,redis,,,\n"
      "2,,d,DRAIN,,L7OK,redis,,,\n2,,e,NOLB,,L7OK,redis,,,\n",
