@@ -169,6 +169,9 @@ class Seed:
     def info(self, node, section="replication"):
         return fields(self.redis(node, "INFO", section))
 
+    def offset(self, node):
+        return int(self.info(node)["master_repl_offset"])
+
     def pid(self, node):
         """Number of the Redis process, as the node counts."""
         return int(self.info(node, "server")["process_id"])
@@ -267,7 +270,7 @@ class Seed:
     def wait_replicated(self):
         """Until every server has what the primary has now."""
         now = int(fields(self.served("INFO", "replication"))["master_repl_offset"])
-        self.wait(lambda: all(int(self.info(node.name)["master_repl_offset"]) >= now for node in self.lab.nodes_on()),
+        self.wait(lambda: all(self.offset(node.name) >= now for node in self.lab.nodes_on()),
                   60, "every server has it")
 
     def wait_attributes(self, name, values, deadline=30.0):

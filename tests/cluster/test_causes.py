@@ -13,7 +13,7 @@ import pytest
 from .example import REDIS
 from .test_disk import SMALL
 from .test_operator import Operator
-from .test_outage import fall, force, offset_of, wait_noted
+from .test_outage import fall, force, wait_noted
 
 DAMAGE = {
     "RDB": "printf XXXXXXXXXXXX | dd of=/var/lib/redis/dump.rdb conv=notrunc bs=1 seek=150",
@@ -69,7 +69,7 @@ def test_the_damaged_files_had_the_newest_data(unfenced, persistence):
     fall(unfenced, ("n2",))
     unfenced.node("n3").drop(REDIS)
     assert unfenced.redis("n1", "SET", "newest", "n1 alone has it") == "OK"
-    written = offset_of(unfenced, "n1")
+    written = unfenced.offset("n1")
     time.sleep(1)  # Redis tells one save from the next by the second
     assert unfenced.redis("n1", "SAVE") == "OK"
     wait_noted(unfenced, "n1", written)

@@ -16,10 +16,6 @@ import pytest
 from .example import EPOCHS, WATCH_LOG
 
 
-def offset_of(cluster, name):
-    return int(cluster.info(name)["master_repl_offset"])
-
-
 def wait_noted(cluster, name, offset):
     """Until either copy in the node's epoch file says that the disk has the data up to that offset."""
     def noted():
@@ -38,7 +34,7 @@ def fall(cluster, nodes, save=True):
         for node in cluster.lab.nodes_on() if save else ():
             cluster.wait(lambda name=node.name: cluster.redis(name, "SAVE") == "OK", 30, "it is on the disk")
         if not save and cluster.info(name, "persistence")["aof_enabled"] == "1":
-            wait_noted(cluster, name, offset_of(cluster, name))
+            wait_noted(cluster, name, cluster.offset(name))
         cluster.node(name).power_off()
     return "write 1"
 
