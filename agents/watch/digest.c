@@ -70,6 +70,15 @@ static uint64_t find_room(const struct redis_info *info)
     return info->memory_limit > 0 ? (uint64_t)info->memory_limit : UINT64_MAX;
 }
 
+static void take_position(const struct redis_info *info, struct protocol_digest *digest)
+{
+    digest->offset = (uint64_t)(redis_info_offset(info) > 0 ? redis_info_offset(info) : 0);
+    if (redis_replid_parse(info->replid, &digest->replid) < 0)
+        memset(&digest->replid, 0, sizeof(digest->replid));
+    if (info->former_end > 0 && redis_replid_parse(info->former_replid, &digest->former) == 0)
+        digest->former_offset = (uint64_t)info->former_end - 1;
+}
+
 /* INFO in the protocol's words. */
 static struct protocol_digest digest_of(const struct watch *watch, const struct redis_info *info)
 {
@@ -90,7 +99,6 @@ static struct protocol_digest digest_of(const struct watch *watch, const struct 
         .link = member_link(info),
         .awaits_copy = server.shakes_hands,
         .following = followed_node(watch, info),
-        .offset = (uint64_t)(redis_info_offset(info) > 0 ? redis_info_offset(info) : 0),
         .priority = (uint32_t)watch->server.priority,
         .replicas = count_replicas(info, watch_max_lag_s(watch)),
         .late =
@@ -108,10 +116,8 @@ static struct protocol_digest digest_of(const struct watch *watch, const struct 
 
     if (sscanf(info->run_id, "%16" SCNx64, &digest.run) != 1)
         digest.run = 0;
-    if (redis_replid_parse(info->replid, &digest.replid) < 0)
-        memset(&digest.replid, 0, sizeof(digest.replid));
-    if (info->former_end > 0 && redis_replid_parse(info->former_replid, &digest.former) == 0)
-        digest.former_offset = (uint64_t)info->former_end - 1;
+    if (!redis_info_holds_nothing(info))
+        take_position(info, &digest);
     return digest;
 }
 

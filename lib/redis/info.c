@@ -184,3 +184,8 @@ int64_t redis_info_offset(const struct redis_info *info)
     return info->role == REDIS_ROLE_REPLICA && info->replica_offset >= 0 ? info->replica_offset
                                                                          : info->offset;
 }
+
+bool redis_info_holds_nothing(const struct redis_info *info)
+{
+    return !info->keys && info->replica_offset == 1 && info->offset != 1;
+}

@@ -5,6 +5,8 @@
                                   -/-> n2, cut off from Redis alone
 """
 
+import re
+
 from .conftest import new_lab
 from .test_layouts import PORT, Shape, confirm
 
@@ -60,6 +62,36 @@ def test_what_a_replica_of_priority_0_confirmed_is_kept(pytestconfig):
         heir = lab.wait(shape.writable, 60, "somebody takes writes")
         assert heir != "n3"
         assert shape.ask(heir, "GET", "kept") == "here"
+
+
+def test_a_replica_that_a_failed_copy_has_emptied_does_not_lead(pytestconfig):
+    """Its copy finds a folder in the place of dump.rdb. Redis 7.0 has dropped its data by then; later ones keep them."""
+    with new_lab(pytestconfig, "empty") as lab:
+        shape = Shape(lab, 3, more="repl-backlog-size 16kb\nrepl-diskless-sync-delay 0\n",
+                      own={"n3": "replica-priority 0\n"})
+        primary = confirm(lab, shape, "kept")
+        other = next(name for name in ("n1", "n2") if name != primary)
+
+        def epoch():
+            return lab.node(other).output(f"crm_attribute --query --quiet --name redis-epoch --node {other} --default 0")
+
+        def copies():
+            return int(re.search(r"sync_full:(\d+)", shape.ask(primary, "INFO", "stats"))[1])
+        lab.wait(lambda: epoch() != "0", 60, "the epoch of its data is in the CIB")
+        before = copies()
+        lab.node(other).run("rm /var/lib/redis/dump.rdb && mkdir /var/lib/redis/dump.rdb")
+        lab.node(other).drop(PORT)
+        shape.ask(primary, "CLIENT", "KILL", "TYPE", "replica")
+        lab.wait(lambda: shape.linked(primary) == 1, 60, "n3 is linked again")
+        for _ in range(5):  # more than the backlog holds
+            assert shape.ask(primary, "SET", "large", "x" * 50000) == "OK"
+        lab.clear()
+        lab.wait(lambda: copies() >= before + 2, 60, "a copy has failed")
+        lab.wait(lambda: shape.ask(other, "DBSIZE") != "0" or epoch() == "0", 60, "without keys its data are of no epoch")
+        lab.node(primary).power_off()
+        lab.node(other).run("rmdir /var/lib/redis/dump.rdb")
+        assert lab.wait(shape.writable, 90, "somebody takes writes") == other
+        assert shape.ask(other, "GET", "confirmed") == "kept"
 
 
 def test_a_primary_that_is_full_of_clients_goes_on_beside_a_new_watch(pytestconfig):

@@ -145,7 +145,7 @@ struct sim_server {
     uint64_t link_generation;
     int stream;
     uint32_t length;
-    uint32_t hollow; /* a copy that failed has emptied it, and it still tells this length; 0 */
+    bool hollow; /* a copy that failed has emptied it, and it tells no position */
     uint64_t hollow_at;
     int min_replicas; /* -1: its watch has said nothing of that, so it needs none */
     uint32_t priority;

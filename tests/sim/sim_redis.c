@@ -121,7 +121,7 @@ void server_start(struct sim *sim, int node)
     server->run = ++sim->run_counter;
     server->up_since = sim->now;
     server->aof_whole_at = server->refuses_until = server->unfit_until = server->flaky_until = 0;
-    server->hollow = 0;
+    server->hollow = false;
     set_role(sim, server,
              MEMBER_ROLE_REPLICA); /* --replicaof to nowhere: never a primary by itself */
     server->link = MEMBER_LINK_DOWN;
@@ -239,7 +239,7 @@ static void become_primary(struct sim *sim, int node)
     struct sim_server *server = &sim->node[node].server;
 
     detach(sim, node);
-    server->hollow = 0;
+    server->hollow = false;
     server->by_hand = false;
     server->has_former = true;
     server->former_length = server->length;
@@ -356,6 +356,7 @@ void server_digest(const struct sim *sim, int node, struct protocol_digest *dige
 {
     const struct sim_server *server = &sim->node[node].server;
     const struct sim_stream *stream = &sim->stream[server->stream];
+    bool has_position = !server->loading && !server->hollow; /* redis_info_holds_nothing() */
     bool any = false, fresh = false;
 
     memset(digest, 0, sizeof(*digest));
@@ -373,11 +374,11 @@ void server_digest(const struct sim *sim, int node, struct protocol_digest *dige
     digest->role = server->role;
     digest->link = server->role == MEMBER_ROLE_REPLICA ? server->link : MEMBER_LINK_UNKNOWN;
     digest->following = (uint32_t)(server->following + 1);
-    if (!server->loading) {
+    if (has_position) {
         memcpy(digest->replid.byte, &(uint64_t){(uint64_t)server->stream + 1}, 8);
-        digest->offset = (server->hollow ? server->hollow : server->length) - stream->shift;
+        digest->offset = server->length - stream->shift;
     }
-    if (!server->loading && server->has_former) {
+    if (has_position && server->has_former) {
         memcpy(digest->former.byte, &(uint64_t){(uint64_t)stream->parent + 1}, 8);
         digest->former_offset = server->former_length - stream->shift;
     }

@@ -30,7 +30,7 @@ static void link_up(struct sim *sim, int node, int primary, bool partial)
     }
     replica->stream = from->stream;
     replica->link = MEMBER_LINK_UP;
-    replica->hollow = 0;
+    replica->hollow = false;
     if (!replica->live || other)
         replica->live_since = sim->now;
     replica->live = true;
@@ -96,7 +96,7 @@ static void synced(struct sim *sim, const struct sim_event *event)
         sim->now < replica->copies_fail_until) {
         replica->link = MEMBER_LINK_DOWN;
         if (replica->length && sim_chance(sim, 30)) {
-            replica->hollow = replica->length;
+            replica->hollow = true;
             replica->length = 0;
             replica->hollow_at = sim->now;
             sim_trace(sim, event->node, "a copy that failed has emptied it");

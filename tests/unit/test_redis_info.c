@@ -115,6 +115,43 @@ static void replica_and_primary_tell_of_each_other(void **state)
     server_kill(primary);
 }
 
+/* It loads a copy straight from its primary, and that ends half-way. */
+static void replica_whose_copy_has_failed_holds_nothing(void **state)
+{
+    cleanup_free char *first = scratch_path("a.sock"), *second = scratch_path("b.sock");
+    cleanup_free char *port = xasprintf("%d", port_free());
+    const char *const flush[] = {"FLUSHALL", NULL};
+    const char *const fill[] = {"DEBUG", "POPULATE", "100000", NULL};
+    const char *const forget[] = {"DEBUG", "CHANGE-REPL-ID", NULL};
+    const char *const drop[] = {"CLIENT", "KILL", "TYPE", "replica", NULL};
+    /* 1 ms a key: the copy is not done before the primary is ended. */
+    pid_t primary =
+        redis_spawn(first, "--port", port, "--enable-debug-command", "yes", "--shutdown-timeout",
+                    "0", "--repl-diskless-sync-delay", "0", "--rdb-key-save-delay", "1000", NULL);
+    pid_t replica =
+        redis_spawn(second, "--replicaof", "127.0.0.1", port, "--repl-diskless-load", "on-empty-db",
+                    "--loading-process-events-interval-bytes", "1024", NULL);
+    struct redis_info info;
+
+    wait_for(info_of(second).link_up);
+    order(first, flush);
+    wait_for(info_of(second).replica_offset == info_of(first).offset);
+    info = info_of(second);
+    assert_false(redis_info_holds_nothing(&info));
+
+    order(first, fill);
+    order(first, forget);
+    order(first, drop);
+    wait_for(info_of(second).loading);
+    kill(primary, SIGTERM);
+    wait_for(!info_of(second).loading);
+    info = info_of(second);
+    assert_true(info.offset > 1);
+    assert_true(redis_info_holds_nothing(&info));
+    server_kill(replica);
+    server_kill(primary);
+}
+
 static void server_that_loads_says_so(void **state)
 {
     cleanup_free char *socket = scratch_path("redis.sock");
@@ -259,6 +296,7 @@ int main(void)
         cmocka_unit_test_setup(primary_tells_who_it_is, scratch_empty),
         cmocka_unit_test_setup(who_refuses_writes_for_want_of_memory_is_known, scratch_empty),
         cmocka_unit_test_setup(replica_and_primary_tell_of_each_other, scratch_empty),
+        cmocka_unit_test_setup(replica_whose_copy_has_failed_holds_nothing, scratch_empty),
         cmocka_unit_test_setup(server_that_loads_says_so, scratch_empty),
         cmocka_unit_test_setup(sentinel_is_known, scratch_empty),
         cmocka_unit_test(valkey_names_its_mode_by_another_field),

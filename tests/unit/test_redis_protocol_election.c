@@ -519,29 +519,17 @@ static void what_a_server_had_that_was_stopped_as_it_loaded_is_not_forgotten(voi
     assert_int_equal(protocol_holds(&machine, 3)->epoch, 0);
 }
 
-/* Nobody has seen it copy, and it still tells the position of before. */
+/* Nobody has seen it copy. A server that FLUSHALL has emptied keeps its position. */
 static void what_a_failed_copy_has_emptied_holds_nothing(void **unused)
 {
     follow();
     digest.link = MEMBER_LINK_DOWN;
+    digest.empty = true;
     give_digest(1300);
     assert_int_equal(machine.own.epoch, 1);
-    digest.empty = true;
+    digest.replid = (struct redis_replid){0};
+    digest.offset = 0;
     give_digest(1600);
-    assert_int_equal(machine.own.epoch, 0);
-    digest.link = MEMBER_LINK_UP;
-    give_digest(1900);
-    assert_int_equal(machine.own.epoch, 1);
-}
-
-/* Its watch was frozen meanwhile. */
-static void nor_does_what_was_emptied_unseen(void **unused)
-{
-    follow();
-    give_digest(1300);
-    digest.link = MEMBER_LINK_DOWN;
-    digest.empty = true;
-    give_digest(1300 + PROTOCOL_WAIT_MS);
     assert_int_equal(machine.own.epoch, 0);
 }
 
@@ -560,7 +548,6 @@ int main(void)
         cmocka_unit_test(a_server_that_was_stopped_with_its_watch_is_not_waited_for),
         cmocka_unit_test(what_a_server_had_that_was_stopped_as_it_loaded_is_not_forgotten),
         cmocka_unit_test(what_a_failed_copy_has_emptied_holds_nothing),
-        cmocka_unit_test(nor_does_what_was_emptied_unseen),
         cmocka_unit_test(a_crashed_primary_keeps_its_score_until_the_others_are_ranked),
         cmocka_unit_test(only_the_chosen_score_changes_between_a_demotion_and_its_promotion),
         cmocka_unit_test(a_crashed_primary_does_not_keep_its_score_for_long),

@@ -161,8 +161,6 @@ void protocol_find_own(struct protocol *p)
         own->offset = p->record.stored.offset;
         own->exact = own->lacks || store_is_exact(p);
     }
-    if (p->server.hollow)
-        own->epoch = own->offset = 0;
     if (!protocol_leads(p))
         own->epoch = drop_void(p, own);
 }

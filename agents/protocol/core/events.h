@@ -116,8 +116,10 @@ struct protocol_digest {
     enum member_link link;
     bool awaits_copy;   /* its primary may have to save its data first */
     uint32_t following; /* node id of the primary that it is told to follow; 0: nowhere */
+    /* Of its data. This position and the former one are all 0 where it has no data of any stream,
+     * as after a copy that failed. */
     struct redis_replid replid;
-    uint64_t offset; /* of its data */
+    uint64_t offset;
     uint64_t keys;
     /* A primary goes on from the data of that id, which it has up to this offset. */
     struct redis_replid former;

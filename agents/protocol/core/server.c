@@ -14,14 +14,8 @@ static void note_failed_copy(struct protocol *p, const struct protocol_digest *d
 
     if (digest->link == MEMBER_LINK_UP)
         p->copy.failed = 0;
-    else if (digest->empty && !before->empty &&
-             (before->link != MEMBER_LINK_UP ||
-              p->now_ms >= p->server.digest_ms + PROTOCOL_WAIT_MS))
-        p->server.hollow = true; /* the copy may have begun and ended between two looks */
-    if (before->link != MEMBER_LINK_SYNCING || digest->link != MEMBER_LINK_DOWN)
-        return;
-    p->server.hollow = digest->empty;
-    if (before->following != digest->following)
+    if (before->link != MEMBER_LINK_SYNCING || digest->link != MEMBER_LINK_DOWN ||
+        before->following != digest->following)
         return;
     if (p->copy.node != digest->following)
         p->copy.failed = 0;
@@ -44,15 +38,13 @@ static void note_live(struct protocol *p, const struct protocol_digest *digest)
     if (given || linked || leads)
         p->server.live = true;
     p->event.rests = linked || leads;
-    if (p->event.rests)
-        p->server.hollow = false;
 }
 
 void protocol_digest(struct protocol *p, const struct protocol_digest *digest)
 {
     if (!p->server.answered || p->server.digest.run != digest->run) {
         p->event.process = true;
-        p->server.stopping = p->server.hollow = p->server.live = false;
+        p->server.stopping = p->server.live = false;
     } else {
         note_failed_copy(p, digest);
     }

@@ -110,7 +110,6 @@ struct protocol {
         uint64_t refused_ms;          /* since when it does not let us in; 0 */
         uint64_t full_ms;             /* since when its disk or memory is full; 0 */
         bool silent, stopping;
-        bool hollow; /* a copy that failed has emptied it: its position says nothing */
     } server;
     struct {
         uint64_t last;   /* number */
