@@ -61,7 +61,8 @@ bool redis_ran_beside_ours(const struct ocf_context *context, const struct proc_
 
 bool redis_server_led_early(const struct redis_server *server)
 {
-    return redis_is_noted(server, "early") && !redis_is_noted(server, "promoted");
+    return redis_is_noted(server, "early") &&
+           (!redis_is_noted(server, "promoted") || !server->priority);
 }
 
 bool redis_process_led(const struct redis_server *server)

@@ -429,13 +429,25 @@ static void a_server_that_was_started_by_hand_only_hands_on_with_priority_0(void
     assert_false(protocol_is_open(&machine));
 }
 
-/* A score outlives the server that is stopped meanwhile. Pacemaker would promote the next one. */
-static void a_server_that_was_started_by_hand_has_no_score_with_priority_0(void **unused)
+/* A score outlives the server that is stopped meanwhile, and Pacemaker promotes the next one. */
+static void a_server_of_priority_0_takes_no_writes_though_pacemaker_promotes_it(void **unused)
 {
-    start_by_hand(100);
-    assert_int_equal(score, RANK_SCORE_CHOSEN);
+    follow();
     digest.priority = 0;
-    give_digest(1025);
+    lose_the_primary();
+    give(1022, (struct protocol_event){.kind = PROTOCOL_EVENT_REQUEST,
+                                       .request = PROTOCOL_REQUEST_PROMOTE,
+                                       .deadline_ms = 6000});
+    seal_node_3(1023);
+    take_the_role(1030);
+    for (uint32_t i = 2; i <= 3; i++) {
+        peer[i].newest = *protocol_newest(&machine);
+        give_told(1050, i, &peer[i]);
+    }
+    echo(1051);
+    assert_true(was_seen(PROTOCOL_EFFECT_REPLY));
+    assert_true(protocol_leads(&machine) && protocol_rests(&machine));
+    assert_false(protocol_is_open(&machine));
     assert_int_equal(score, RANK_SCORE_NEVER);
 }
 
@@ -551,7 +563,7 @@ int main(void)
         cmocka_unit_test(a_server_that_was_started_by_hand_keeps_its_place_when_it_is_demoted),
         cmocka_unit_test(the_epoch_of_a_server_that_was_started_by_hand_begins_with_its_writes),
         cmocka_unit_test(a_server_that_was_started_by_hand_only_hands_on_with_priority_0),
-        cmocka_unit_test(a_server_that_was_started_by_hand_has_no_score_with_priority_0),
+        cmocka_unit_test(a_server_of_priority_0_takes_no_writes_though_pacemaker_promotes_it),
         cmocka_unit_test(a_primary_that_others_gave_up_begins_a_new_epoch),
         cmocka_unit_test(what_was_heard_before_the_file_counts),
         cmocka_unit_test(a_demotion_waits_for_a_replica_that_is_being_copied_to),

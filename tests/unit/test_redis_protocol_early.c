@@ -34,14 +34,8 @@ static void go_on(uint64_t now)
     echo(now + 3);
 }
 
-static void lead_early_as(uint32_t priority)
+static void take_the_role(void)
 {
-    be_chosen();
-    digest.priority = priority;
-    give_digest(1026);
-    echo(1027);
-    if (priority)
-        give_word(1030, true);
     go_on(1031);
     assert_true(was_seen(PROTOCOL_EFFECT_TAKE_ROLE));
     digest.role = MEMBER_ROLE_PRIMARY;
@@ -54,6 +48,17 @@ static void lead_early_as(uint32_t priority)
         peer[i].newest = machine.told.newest;
         give_told(1043, i, &peer[i]);
     }
+}
+
+static void lead_early_as(uint32_t priority)
+{
+    be_chosen();
+    digest.priority = priority;
+    give_digest(1026);
+    echo(1027);
+    if (priority)
+        give_word(1030, true);
+    take_the_role();
 }
 
 static void lead_early(void)
@@ -197,6 +202,26 @@ static void a_primary_that_hung_did_not_end_by_itself(void **unused)
     give_word(1030, true);
     assert_int_equal(machine.role.is, PROTOCOL_CLAIMING);
     assert_int_equal(machine.next.cause, REDIS_CAUSE_HUNG);
+}
+
+/* Else it would hand over to the first that asks, and its epoch would never come into the CIB. */
+static void a_forced_server_of_priority_0_leads_as_any_other_once_it_is_promoted(void **unused)
+{
+    be_chosen();
+    digest.priority = 0;
+    give(1026, (struct protocol_event){.kind = PROTOCOL_EVENT_MESSAGE,
+                                       .node = 3,
+                                       .message = {.kind = REDIS_MESSAGE_FORCE, .node = SELF}});
+    echo(1026);
+    give_digest(1026);
+    echo(1027);
+    write_file(1028);
+    give_word(1030, true);
+    take_the_role();
+    assert_true(protocol_is_open(&machine) && machine.told.early);
+    protocol_was_promoted(&machine);
+    wake(1050);
+    assert_true(protocol_is_open(&machine) && !machine.told.early);
 }
 
 /* It takes our server for a replica, and would never have it demoted. */
@@ -398,6 +423,7 @@ int main(void)
         cmocka_unit_test(a_primary_that_hung_did_not_end_by_itself),
         cmocka_unit_test(a_demotion_without_a_promotion_is_a_loss_too),
         cmocka_unit_test(whom_an_operator_chose_leads_once_it_is_handed_the_role),
+        cmocka_unit_test(a_forced_server_of_priority_0_leads_as_any_other_once_it_is_promoted),
         cmocka_unit_test(whom_pacemaker_promotes_gets_the_role),
         cmocka_unit_test(whom_pacemaker_will_never_promote_steps_down),
         cmocka_unit_test(a_server_of_priority_0_hands_the_newest_data_on),

@@ -188,15 +188,17 @@ static bool can_only_hand_on(const struct protocol *p)
     return (!p->server.digest.priority || p->file.failed_ms) && !self_of(p)->last.forced;
 }
 
+/* It has the role with priority 0, and without `force-promote`. No promotion of Pacemaker's changes
+ * that: it may be for a score that the server before this one has left. */
+static bool is_never_to_write(const struct protocol *p)
+{
+    return p->early.mute && !p->server.digest.priority;
+}
+
 /* Somebody else has made it a primary. */
 static bool is_by_hand(const struct protocol *p)
 {
     return protocol_leads(p) && !protocol_server_epoch(p);
-}
-
-bool protocol_will_hand_on(const struct protocol *p)
-{
-    return is_by_hand(p) && can_only_hand_on(p);
 }
 
 static void check_preparing(struct protocol *p)
@@ -211,7 +213,7 @@ static void check_preparing(struct protocol *p)
     if (hangs || !may_take(p) || !protocol_has_just_answered(p))
         return;
     if (protocol_leads(p)) {
-        if (protocol_will_hand_on(p))
+        if (is_by_hand(p) && can_only_hand_on(p))
             p->early.leads = p->early.mute = true;
         begin_epoch(p); /* a renewal: the role is ours, the epoch is new */
         return;
@@ -221,7 +223,7 @@ static void check_preparing(struct protocol *p)
         return;
     }
     p->early.mute = protocol_hands_on(p);
-    p->early.leads = !asked;
+    p->early.leads = !asked || is_never_to_write(p);
     protocol_change(p, PROTOCOL_TAKING);
     protocol_order_backstop(p, 0); /* writes wait in the pause, and are not refused */
     protocol_order_role(p, PROTOCOL_EFFECT_TAKE_ROLE, 0);
@@ -367,7 +369,7 @@ bool protocol_hands_on(const struct protocol *p)
 /* A probe may have found it. One that can only hand its data on does so all the same. */
 void protocol_was_promoted(struct protocol *p)
 {
-    if (p->told.priority)
+    if (!is_never_to_write(p) && !p->file.failed_ms)
         p->early.leads = false;
 }
 

@@ -266,8 +266,6 @@ static inline bool protocol_leads(const struct protocol *protocol)
 }
 /* It is to have it only until another has its data, and to take no writes meanwhile. */
 bool protocol_hands_on(const struct protocol *protocol);
-/* The same, as soon as it has an epoch: somebody else has made it a primary. */
-bool protocol_will_hand_on(const struct protocol *protocol);
 /* Full copies of the primary's data to our server fail again and again: it waits with the next. */
 bool protocol_copy_waits(const struct protocol *protocol);
 /* A monitor of the Promoted role fails (9): this server leads a timeline that is over. */

@@ -27,10 +27,6 @@ static int election_score(struct protocol *p)
 {
     uint64_t barred_ms = p->election.since_ms + PROTOCOL_BARRED_MS;
 
-    /* Pacemaker would promote it by that score, also after a restart, and it would take writes.
-     * But in a ring that another quorum may miss, only a promotion lets it hand its data on. */
-    if (protocol_will_hand_on(p) && protocol_meets_quorums(p, p->ring.count))
-        return RANK_SCORE_NEVER;
     if (protocol_own_rank(p) != RANK_SCORE_EQUAL)
         return protocol_own_rank(p);
     /* A rule of the operator's may bar the chosen one: it shows in that nobody is promoted. */
