@@ -187,5 +187,9 @@ int64_t redis_info_offset(const struct redis_info *info)
 
 bool redis_info_holds_nothing(const struct redis_info *info)
 {
-    return !info->keys && info->replica_offset == 1 && info->offset != 1;
+    bool has_no_stream = info->replica_offset == 1 && info->offset != 1;
+    /* As a primary for a moment it took master_repl_offset for its own. */
+    bool has_led = info->replica_offset >= 0 && info->former_end > 0 && !info->has_backlog;
+
+    return !info->keys && (has_no_stream || has_led);
 }

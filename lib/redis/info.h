@@ -74,7 +74,8 @@ int64_t redis_info_offset(const struct redis_info *info);
  * A replica without keys that holds no part of any stream: it is new, or has dropped its data for a
  * copy that has not come. Its replication ids and master_repl_offset are then still those of
  * before. FLUSHALL is a part of the stream, and does not count. Source: INFO says
- * slave_repl_offset:1 without a primary's stream, as seen in Redis 6.2 to 8.8 and in Valkey.
+ * slave_repl_offset:1 without a primary's stream, and the backlog goes with the data, as seen in
+ * Redis 6.2 to 8.8 and in Valkey. A primary forgets its former id when it gets a backlog again.
  */
 bool redis_info_holds_nothing(const struct redis_info *info);
 

@@ -124,6 +124,8 @@ static void replica_whose_copy_has_failed_holds_nothing(void **state)
     const char *const fill[] = {"DEBUG", "POPULATE", "100000", NULL};
     const char *const forget[] = {"DEBUG", "CHANGE-REPL-ID", NULL};
     const char *const drop[] = {"CLIENT", "KILL", "TYPE", "replica", NULL};
+    const char *const lead[] = {"REPLICAOF", "NO", "ONE", NULL};
+    const char *const away[] = {"REPLICAOF", "127.0.0.1", "1", NULL};
     /* 1 ms a key: the copy is not done before the primary is ended. */
     pid_t primary =
         redis_spawn(first, "--port", port, "--enable-debug-command", "yes", "--shutdown-timeout",
@@ -147,6 +149,11 @@ static void replica_whose_copy_has_failed_holds_nothing(void **state)
     wait_for(!info_of(second).loading);
     info = info_of(second);
     assert_true(info.offset > 1);
+    assert_true(redis_info_holds_nothing(&info));
+
+    order(second, lead);
+    order(second, away);
+    info = info_of(second);
     assert_true(redis_info_holds_nothing(&info));
     server_kill(replica);
     server_kill(primary);
