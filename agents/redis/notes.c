@@ -62,7 +62,7 @@ bool redis_ran_beside_ours(const struct ocf_context *context, const struct proc_
 bool redis_server_led_early(const struct redis_server *server)
 {
     return redis_is_noted(server, "early") &&
-           (!redis_is_noted(server, "promoted") || !server->priority);
+           (!redis_is_noted(server, "promoted") || redis_is_noted(server, "mute"));
 }
 
 bool redis_process_led(const struct redis_server *server)

@@ -37,11 +37,12 @@ bool redis_server_is_noted(const struct redis_server *server);
  */
 void redis_noted_endpoint(struct redis_server *server);
 
-/* Notes that say something by being there: `promoted`, `restart`, `appendonly`, `early`, `tls`. */
+/* Notes that say something by being there: `promoted`, `restart`, `appendonly`, `early`, `mute`,
+ * `tls`. */
 bool redis_is_noted(const struct redis_server *server, const char *note);
 void redis_note(const struct redis_server *server, const char *note, bool applies);
-/* For redis-watch alone: whether the server leads, and Pacemaker has not given it the role. One of
- * priority 0 that only hands its data on goes on doing so after a promotion. */
+/* For redis-watch alone: whether the server leads, and Pacemaker has not given it the role. One
+ * that only hands its data on (`mute`) may have to go on doing so after a promotion. */
 bool redis_server_led_early(const struct redis_server *server);
 /* Whether `promoted` or `early` is true of the process that runs now: a demotion starts a dead
  * primary again before it changes the notes. */

@@ -40,8 +40,10 @@ void watch_early_update(struct watch *watch)
     /* Without an action `promote`: a probe found a primary, as after `crm_resource --refresh`. */
     if (p->early.leads && redis_is_noted(&watch->server, "promoted"))
         protocol_was_promoted(&watch->protocol);
-    if (p->early.leads != noted)
+    if (p->early.leads != noted) {
+        redis_note(&watch->server, "mute", p->early.leads && p->early.mute);
         redis_note(&watch->server, "early", p->early.leads);
+    }
     noted = p->early.leads;
     scheduler_prepare(scheduler, follows || p->early.leads);
 }
