@@ -130,6 +130,13 @@ static const struct facts_node *find_absent(const struct facts *facts)
     return NULL;
 }
 
+static bool hands_on(const struct facts *facts, const char *name)
+{
+    const struct report_node *node = report_find(&facts->report, name);
+
+    return facts->watch == FACTS_ANSWERS && node && node->hands_on;
+}
+
 static int run(struct force *force)
 {
     struct deadline deadline = deadline_in(MOVES_MS);
@@ -144,6 +151,10 @@ static int run(struct force *force)
 
         gather(force->resource, WATCH_MS, MONITOR_MS, &gathered);
         facts = force->facts = gathered.facts[0];
+        if (hands_on(facts, force->node)) { /* it has the newest data: nothing is given up */
+            rc = force->changed ? rc : order(force, "force", force->node);
+            continue;
+        }
         if (facts->watch == FACTS_ANSWERS && facts->report.state == REPORT_LED)
             return force->changed ? cli_tell_state(force->resource, FOLLOWS_MS)
                                   : refuse_led(facts->report.primary, force->node);

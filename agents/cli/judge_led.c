@@ -159,6 +159,15 @@ static void say_paused(const struct facts *facts, struct verdict *verdict,
                 primary->name, words_time(primary->redis.since_s, facts->now_s));
     if (facts->now_s < primary->redis.since_s + BRIEF_S) {
         verdict_say(verdict, "Do now", "Ask again in 5 s: a change of the primary takes a moment.");
+    } else if (primary->redis.hands_on) {
+        verdict_say(verdict, "Why", "%s has the newest data, and leads only to hand them on.",
+                    primary->name);
+        if (missing)
+            explain_replica(facts, verdict, missing, primary);
+        verdict_say(verdict, "Meanwhile",
+                    "To have it take writes in spite of `replica-priority 0`:\n"
+                    "redis-ha force-promote %s",
+                    typed(primary->name));
     } else if (missing && (!primary->redis_trouble.lasts || strstr(why, "NOREPLICAS"))) {
         verdict_say(verdict, "Why", "%s `min-replicas-to-write` of redis.conf %s more.",
                     followers_text(facts), primary->redis_trouble.lasts ? "demands" : "may demand");

@@ -51,8 +51,8 @@ static void write_node(FILE *out, const struct report_node *node)
     fprintf(out, "node %s %d %d %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu32,
             node->name, node->presence, node->status, node->since_s, node->until_s, node->epoch,
             node->offset, node->priority);
-    fprintf(out, " %d %d - %s %d %" PRIu64 "\n", node->hangs, node->awaited, word(node->host),
-            node->port, node->keys);
+    fprintf(out, " %d %d - %s %d %" PRIu64 " %d\n", node->hangs, node->awaited, word(node->host),
+            node->port, node->keys, node->hands_on);
 }
 
 char *report_write(const struct report *report)
@@ -118,22 +118,23 @@ static bool read_state(const char *line, struct report *report)
 static bool read_node(const char *line, struct report *report)
 {
     struct report_node *node = &report->nodes[report->node_count];
-    int presence, status, hangs, awaited;
+    int presence, status, hangs, awaited, hands_on = 0;
 
     if (report->node_count == ARRAY_SIZE(report->nodes))
         return true;
     if (sscanf(line,
                "node %63s %d %d %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu32
-               " %d %d %*s %255s %d %" SCNu64,
+               " %d %d %*s %255s %d %" SCNu64 " %d",
                node->name, &presence, &status, &node->since_s, &node->until_s, &node->epoch,
                &node->offset, &node->priority, &hangs, &awaited, node->host, &node->port,
-               &node->keys) < 12)
+               &node->keys, &hands_on) < 12)
         return false;
     clear_unknown(node->host);
     node->presence = (enum report_presence)known(presence, REPORT_PRESENCES);
     node->status = (enum protocol_status)known(status, ARRAY_SIZE(report_status_names));
     node->hangs = hangs;
     node->awaited = awaited;
+    node->hands_on = hands_on;
     report->node_count++;
     return true;
 }

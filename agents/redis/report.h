@@ -46,6 +46,7 @@ struct report_node {
     bool hangs;    /* its server gives its own watch no answer */
     bool awaited;  /* what it has would be lost if another led */
     uint64_t keys; /* 0 also: not known */
+    bool hands_on; /* it is the primary only until another has its data, and takes no writes */
 };
 
 struct report_promotion {

@@ -143,3 +143,29 @@ def test_a_server_of_priority_0_leads_for_an_operator_alone(pytestconfig):
         done = n2.run("redis-ha force-promote n2", input="n1\n", check=False, timeout=90)
         assert done.returncode == 0, done
         assert shape.writable() == "n2" and shape.ask("n2", "GET", "confirmed") == "first"
+
+
+def test_one_that_hands_on_to_nobody_says_so_and_leads_for_an_operator(pytestconfig):
+    """n3 has priority 0 and the newest data. The server that is to get them cannot link."""
+    with new_lab(pytestconfig, "mute") as lab:
+        shape = Shape(lab, 3, own={"n3": "replica-priority 0\n"})
+        primary = confirm(lab, shape, "first")
+        n3 = lab.node("n3")
+        lab.node(next(name for name in ("n1", "n2") if name != primary)).drop(PORT)
+        assert shape.ask(primary, "SET", "kept", "here") == "OK"
+        lab.wait(lambda: shape.ask("n3", "GET", "kept") == "here", 30, "n3 has it")
+        lab.node(primary).power_off()
+        lab.wait(lambda: "redis-ha force-promote n3" in n3.run("redis-ha", check=False).stdout, 60, "redis-ha names it")
+        said = n3.run("redis-ha", check=False).stdout
+        assert "n3 is the primary" in said and "min-replicas-to-write" not in said, said
+
+        n3.run("crm_resource --refresh --resource redis --node n3")  # Pacemaker takes it for promoted then
+        old = watches(lab, "n3")
+        n3.run(["kill", "-KILL", *old], check=False)
+        lab.wait(lambda: watches(lab, "n3") - old, 60, "there is another redis-watch")
+        lab.wait(lambda: "redis-ha force-promote n3" in n3.run("redis-ha", check=False).stdout, 60, "it says so again")
+        assert not shape.writable()
+
+        done = n3.run("redis-ha force-promote n3", check=False, timeout=90)
+        assert done.returncode == 0, done
+        assert shape.writable() == "n3" and shape.ask("n3", "GET", "kept") == "here"

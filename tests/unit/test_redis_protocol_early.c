@@ -204,15 +204,30 @@ static void a_primary_that_hung_did_not_end_by_itself(void **unused)
     assert_int_equal(machine.next.cause, REDIS_CAUSE_HUNG);
 }
 
+static void force(uint64_t now)
+{
+    give(now, (struct protocol_event){.kind = PROTOCOL_EVENT_MESSAGE,
+                                      .node = 3,
+                                      .message = {.kind = REDIS_MESSAGE_FORCE, .node = SELF}});
+    echo(now);
+}
+
+/* Nobody may ever come to take its data. The operator's word holds for the election that follows.
+ */
+static void one_that_hands_on_steps_down_when_it_is_forced(void **unused)
+{
+    lead_early_as(0);
+    force(1050);
+    go_on(1051);
+    assert_true(machine.told.moving && machine.told.forced);
+}
+
 /* Else it would hand over to the first that asks, and its epoch would never come into the CIB. */
 static void a_forced_server_of_priority_0_leads_as_any_other_once_it_is_promoted(void **unused)
 {
     be_chosen();
     digest.priority = 0;
-    give(1026, (struct protocol_event){.kind = PROTOCOL_EVENT_MESSAGE,
-                                       .node = 3,
-                                       .message = {.kind = REDIS_MESSAGE_FORCE, .node = SELF}});
-    echo(1026);
+    force(1026);
     give_digest(1026);
     echo(1027);
     write_file(1028);
@@ -423,6 +438,7 @@ int main(void)
         cmocka_unit_test(a_primary_that_hung_did_not_end_by_itself),
         cmocka_unit_test(a_demotion_without_a_promotion_is_a_loss_too),
         cmocka_unit_test(whom_an_operator_chose_leads_once_it_is_handed_the_role),
+        cmocka_unit_test(one_that_hands_on_steps_down_when_it_is_forced),
         cmocka_unit_test(a_forced_server_of_priority_0_leads_as_any_other_once_it_is_promoted),
         cmocka_unit_test(whom_pacemaker_promotes_gets_the_role),
         cmocka_unit_test(whom_pacemaker_will_never_promote_steps_down),

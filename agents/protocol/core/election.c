@@ -66,7 +66,7 @@ void protocol_settle_election(struct protocol *p)
 {
     bool before = p->election.held;
 
-    if (p->event.rests) /* the operator has what he wanted, or another leads */
+    if (p->event.rests && !p->early.leads) /* the operator has what he wanted, or another leads */
         p->election.forced_ms = 0;
     p->election.held =
         protocol_quorate(p) && !protocol_good_primary(p) && !protocol_primary_unknown(p);

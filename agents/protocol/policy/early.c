@@ -125,7 +125,10 @@ void protocol_settle_early(struct protocol *p)
     const struct protocol_member *heir = find_member(
         p, m,
         m->fresh && (m->last.asked || p->scheduler.barred_ms) && protocol_can_take_over(p, m));
-    if (heir || protocol_is_deposed(p) || is_stuck(p) ||
+    /* After `force-promote` the ranks bring the role back, and then it takes writes. */
+    bool forced = p->early.mute && p->told.forced;
+
+    if (heir || forced || protocol_is_deposed(p) || is_stuck(p) ||
         (p->scheduler.barred_ms && p->now_ms >= p->scheduler.barred_ms + BARRED_MS))
         protocol_step_down(p, heir && heir->last.asked ? heir->id : 0);
 }
