@@ -165,7 +165,7 @@ static void say_paused(const struct facts *facts, struct verdict *verdict,
         if (missing)
             explain_replica(facts, verdict, missing, primary);
         verdict_say(verdict, "Meanwhile",
-                    "To have it take writes in spite of `replica-priority 0`:\n"
+                    "If it has `replica-priority 0`, and is to take writes all the same:\n"
                     "redis-ha force-promote %s",
                     typed(primary->name));
     } else if (missing && (!primary->redis_trouble.lasts || strstr(why, "NOREPLICAS"))) {
