@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The server's parameters are those that its redis-watch has on this node.
+ * Checks an RDB file for `backup` and `restore`, and finds Redis's programs for them. The server's
+ * parameters are those that its redis-watch has on this node.
  */
 #include "cli/cli.h"
 

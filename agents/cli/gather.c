@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The redis-watch of this node first: it knows most, and answers at once. Pacemaker's tools last,
- * since they may hang with it.
+ * Gathers the facts for a verb from all who know something. The redis-watch of this node first: it
+ * knows most, and answers at once. Pacemaker's tools last, since they may hang with it.
  */
 
 #include "cli/cli.h"

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * By cibadmin, which makes or changes the constraint in one step. The maker's node stands in the id
- * of the date, since Pacemaker's schema has no place for a remark.
+ * Has Pacemaker stop and start servers for `restart` and `restore`, and waits until each is off,
+ * back, and follows again. cibadmin makes or changes the constraint for that in one step. The
+ * maker's node stands in the id of the date, since Pacemaker's schema has no place for a remark.
  */
 #include "cli/cli.h"
 

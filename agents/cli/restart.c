@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * redis-ha restart: one server after the other, the primary last, after a lossless move. Pacemaker
- * stops and starts them (cli/hold.h).
+ * stops and starts them; hold.c sees to that, and waits for each.
  */
 #include "cli/cli.h"
 

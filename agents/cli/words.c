@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The day's clock is this node's, in its time zone.
+ * Times, amounts and causes in words for people. The day's clock is this node's, in its time zone.
  */
 #include "cli/facts.h"
 

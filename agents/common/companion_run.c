@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Handles signals, and logs each value that the attribute manager has taken.
+ * What every companion does beside its own work. Handles signals, and logs each value that the
+ * attribute manager has taken.
  */
 #include "common/companion.h"
 

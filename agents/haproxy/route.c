@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Servers are those of `show stat`, found by their address and port, or else by their name. The
- * servers of a backend stand together.
+ * Decides which of HAProxy's servers go up and down when another Redis leads. Servers are those of
+ * `show stat`, found by their address and port, or else by their name. The servers of a backend
+ * stand together.
  */
 #include "haproxy/haproxy.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * HAProxy runs in master-worker mode and in the foreground (-W -db) of a session of its own. So the
- * master's pid is known from the start, SIGUSR2 reloads, and what HAProxy says at a start or reload
- * that fails is in its log.
+ * Starts, reloads and ends HAProxy's process. HAProxy runs in master-worker mode and in the
+ * foreground (-W -db) of a session of its own. So the master's pid is known from the start, SIGUSR2
+ * reloads, and what HAProxy says at a start or reload that fails is in its log.
  */
 #include "haproxy/haproxy.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A line that Redis refuses is told on its output: "at line 4", ">>> 'the line'", and last what is
- * wrong with it. Everything else goes to the log, where the last line may only say that Redis ends.
+ * Finds in what a server wrote why it ended at its start, or has no link. A line that Redis refuses
+ * is told on its output: "at line 4", ">>> 'the line'", and last what is wrong with it. Everything
+ * else goes to the log, where the last line may only say that Redis ends.
  */
 #include "redis/redis.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Beside a redis-watch a crashed or hung primary is not reported at once: the watch moves the role
- * first, since Pacemaker would recover this server before it promotes another.
+ * The work of a monitor and of a probe. Beside a redis-watch a crashed or hung primary is not
+ * reported at once: the watch moves the role first, since Pacemaker would recover this server
+ * before it promotes another.
  */
 #include "redis/redis.h"
 

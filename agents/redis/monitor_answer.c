@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * One function for each group of states.
+ * The OCF code and the reason that a monitor answers with. One function for each group of states.
  */
 #include "redis/redis.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A server has one port for clients, replicas and agents alike. Where redis.conf has no plain port,
- * none is ever opened.
+ * The server's port, and TLS there. A server has one port for clients, replicas and agents alike.
+ * Where redis.conf has no plain port, none is ever opened.
  */
 #include "redis/server.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What would change something is queued in a transaction that is never carried out. The server
- * refuses a command without a right or a name when it is queued.
+ * Finds which commands for a change of its role the server refuses. What would change something is
+ * queued in a transaction that is never carried out. The server refuses a command without a right
+ * or a name when it is queued.
  */
 #include "redis/server.h"
 

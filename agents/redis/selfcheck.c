@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A program of its own, since much of what it asks may hang: it is killed then, and has told the
- * rest.
+ * How `redis-ha check` asks a node: by redis-selfcheck there. That is a program of its own, since
+ * much of what it asks may hang: it is killed then, and has told the rest.
  */
 #include "redis/report.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Gives the server as much time as there is to save its data, and keeps enough to kill it.
+ * Ends the server. Gives it as much time as there is to save its data, and keeps enough to kill it.
  */
 #include "redis/redis.h"
 

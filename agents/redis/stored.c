@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * An append only file has all up to its last write. An RDB file has what there was when the server
- * began to save, which can be long before the file's own time: its head says when.
+ * Until when the data on this node's disk have every write. An append only file has all up to its
+ * last write. An RDB file has what there was when the server began to save, which can be long
+ * before the file's own time: its head says when.
  */
 #include "redis/notes.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The lines of `config` come first, and then those of the agent, since the last one counts. What
- * the Sentinel of that file remembered stays behind: its id and epochs, and addresses that may be
- * somebody else's by now. A line that is left out leaves an empty one, so that Sentinel's
- * complaints name the line of `config`.
+ * Writes sentinel.conf before each start. The lines of `config` come first, and then those of the
+ * agent, since the last one counts. What the Sentinel of that file remembered stays behind: its id
+ * and epochs, and addresses that may be somebody else's by now. A line that is left out leaves an
+ * empty one, so that Sentinel's complaints name the line of `config`.
  */
 #include "sentinel/sentinel.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The kernel tells whose process has the port. systemd would start a service again that ends, so it
- * is asked to stop the one whose main process that is.
+ * Ends a Sentinel at our port that is not ours. The kernel tells whose process has the port.
+ * systemd would start a service again that ends, so it is asked to stop the one whose main process
+ * that is.
  */
 #include "sentinel/sentinel.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * redis.conf belongs to the user of the server, and is read with that user's rights.
+ * What Sentinel needs to know of the redis resource. redis.conf belongs to the user of the server,
+ * and is read with that user's rights.
  */
 #include "sentinel/sentinel.h"
 

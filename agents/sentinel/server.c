@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Sentinel runs in the foreground, in a session of its own: so its process is known from the start,
- * and what it writes before it opens its log is kept.
+ * Starts, reaches and ends Sentinel's process. Sentinel runs in the foreground, in a session of its
+ * own: so its process is known from the start, and what it writes before it opens its log is kept.
  */
 #include "sentinel/sentinel.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Sentinel's lists are pairs of field and value; each entry begins with the field `name`.
+ * Reads Sentinel's answers. Sentinel's lists are pairs of field and value; each entry begins with
+ * the field `name`.
  */
 #include "sentinel/sentinel.h"
 
