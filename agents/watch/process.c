@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The process of the local server: which one it is, and its end.
+ * The process of the local server: which one it is, its end, and the signals that it gets.
  */
 #include "watch/watch.h"
 
@@ -11,6 +11,7 @@
 #include "lib/process/sockets.h"
 #include "redis/look.h"
 #include <errno.h>
+#include <signal.h>
 #include <string.h>
 
 #define DYING_LOOK_MS   10  /* between two looks whether a primary with a GB of data is dying */
@@ -126,10 +127,17 @@ bool watch_process_find(struct watch *watch)
     return true;
 }
 
-void watch_process_signal(const struct watch *watch, int signal)
+void watch_process_signal(struct watch *watch, enum protocol_effect_kind kind)
 {
+    int signal = kind == PROTOCOL_EFFECT_STOP       ? SIGSTOP
+                 : kind == PROTOCOL_EFFECT_CONTINUE ? SIGCONT
+                                                    : SIGKILL;
     int rc = watch->process.pid ? proc_signal(&watch->process, signal) : -ESRCH;
 
+    if (signal == SIGSTOP)
+        log_error("the server did not confirm the pause of writes in time, so it is stopped");
+    if (signal == SIGCONT)
+        watch->heard_ms = clock_ms(); /* it could not answer before */
     log_warning("signal %d to the server%s%s", signal, rc ? ": " : "", rc ? strerror(-rc) : "");
 }
 

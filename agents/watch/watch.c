@@ -9,7 +9,6 @@
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/process/proc.h"
-#include <signal.h>
 #include <string.h>
 #include <time.h>
 
@@ -29,15 +28,9 @@ static void carry_out_effect(struct watch *watch, const struct protocol_effect *
         watch_digest_ask_anew(watch); /* the INFO under way was asked before this order */
         break;
     case PROTOCOL_EFFECT_STOP:
-        log_error("the server did not confirm the pause of writes in time, so it is stopped");
-        watch_process_signal(watch, SIGSTOP);
-        break;
     case PROTOCOL_EFFECT_CONTINUE:
-        watch_process_signal(watch, SIGCONT);
-        watch->heard_ms = clock_ms(); /* it could not answer before */
-        break;
     case PROTOCOL_EFFECT_KILL:
-        watch_process_signal(watch, SIGKILL);
+        watch_process_signal(watch, effect->kind);
         break;
     case PROTOCOL_EFFECT_ASK_SERVER:
         (void)watch_digest_ask(watch);

@@ -139,8 +139,8 @@ void watch_process_check(struct watch *watch);
 /* The more bytes of memory it has, the longer takes its end. */
 void watch_process_size(struct watch *watch, int64_t memory);
 void watch_process_is_gone(struct watch *watch);
-/* A failure is logged. */
-void watch_process_signal(const struct watch *watch, int signal);
+/* Carries out the effects STOP, CONTINUE and KILL. A failure is logged. */
+void watch_process_signal(struct watch *watch, enum protocol_effect_kind kind);
 
 /* ---- backlog.c: a replication backlog for a new primary ---- */
 
