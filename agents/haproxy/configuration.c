@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Reads of HAProxy's configuration what the agent must know before HAProxy runs; all else is asked
- * of HAProxy.
+ * of HAProxy. Makes its command line, for a start and for a check.
  */
 #include "haproxy/haproxy.h"
 #include "lib/process/run.h"
