@@ -2,7 +2,7 @@
 /*
  * redis-ha check: what would fail on the day it is needed, on all nodes. Asks every node by the
  * companions' group on the bus (redis/selfcheck.c), and this one by itself, since no redis-watch
- * may run here.
+ * may run here. The checks are in check_node.c and check_cluster.c.
  */
 #include "cli/check.h"
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What is looked at once for the cluster: its configuration, and what has to be alike on all nodes.
+ * What `check` looks at once for the cluster: fencing, corosync's token, Pacemaker's configuration,
+ * and what has to be alike on all nodes. To compare one more setting, add it to look_alike() here
+ * and to tell_settings() in redis-selfcheck.c.
  */
 #include "cli/check.h"
 

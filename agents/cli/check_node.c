@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What is looked at on each node, and the words for what is wrong there.
+ * What `check` looks at on each node (Redis, memory, disk, systemd's units, clock, certificate),
+ * with the limits, and the words for what is wrong there. redis-selfcheck.c finds the facts.
  */
 #include "cli/check.h"
 

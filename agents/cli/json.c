@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The facts and their verdict as JSON. A few flat fields: written by hand.
+ * `status --json`: the facts and their verdict as JSON. A few flat fields: written by hand.
  */
 #include "cli/judge.h"
 

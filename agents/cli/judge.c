@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Each situation has a function with its words. judge_led.c has those in which somebody leads.
+ * The verdict of `status` where nobody leads (fencing, waiting for a node), or this node is cut off
+ * or cannot tell. Each situation has a function with its words. judge_led.c has those in which
+ * somebody leads.
  */
 #include "cli/judge.h"
 

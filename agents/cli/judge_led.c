@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * There is a primary: does it take writes, do clients come to it, and who could take over? What
- * stops writes counts first. Of several troubles the first is told in full, the others in a line.
+ * The verdict of `status` where there is a primary: does it take writes, do clients come to it
+ * (judge_ways.c), and who could take over? Also tells of replicas that do not follow, of Sentinel's
+ * and HAProxy's state, and of the last failover. What stops writes counts first. Of several
+ * troubles the first is told in full, the others in a line.
  */
 #include "cli/judge.h"
 

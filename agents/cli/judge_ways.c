@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Whether clients come to a primary that takes writes. What the nodes have tried counts first.
- * Where that never worked, or there is no address to try, it is what Pacemaker knows.
+ * Whether clients come to a primary that takes writes, and what `status` advises where a floating
+ * address or HAProxy keeps them away. What the nodes have tried counts first. Where that never
+ * worked, or there is no address to try, it is what Pacemaker knows.
  */
 #include "cli/judge.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Facts and their verdicts in Prometheus' text format.
+ * Facts and their verdicts in Prometheus' text format. The verb `metrics` itself is in status.c.
  */
 #include "cli/judge.h"
 

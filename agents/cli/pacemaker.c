@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Nodes and their attributes, the role that Pacemaker gave, Sentinel's and HAProxy's resources, and
- * what leads clients to them.
+ * Reads facts from the XML of crm_mon and cibadmin: nodes and their attributes, the role that
+ * Pacemaker gave, failed actions, maintenance, constraints that are in the way, Sentinel's and
+ * HAProxy's resources, and what leads clients to them.
  */
 #include "cli/facts.h"
 

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * In an example a line of the node n1 stands for all nodes, and those of n2 and n3 are left out. An
- * empty line parts its paragraphs. Each begins with a comment, by which it is known here.
+ * Makes what `setup` prints and writes: the files of crm-examples/ for this cluster's nodes, and
+ * install.sh. In an example a line of the node n1 stands for all nodes, and those of n2 and n3 are
+ * left out. An empty line parts its paragraphs. Each begins with a comment, by which it is known
+ * here.
  */
 #include "cli/plan.h"
 

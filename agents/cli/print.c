@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What the eye meets first comes first: the state, the table with `>` before the node that it is
- * about, then why, and what to do.
+ * Prints `status`: its colours, its width, the table of nodes and that of --all. What the eye meets
+ * first comes first: the state, the table with `>` before the node that it is about, then why, and
+ * what to do.
  */
 #include "cli/judge.h"
 

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * redis-selfcheck RESOURCE NODE: what this node knows of itself, a line NAME=VALUE for each fact
- * (redis/selfcheck.c). What may hang comes last. cli/check_node.c judges, and has the words.
+ * (redis/selfcheck.c). What may hang comes last. cli/check_node.c judges, and has the words. A
+ * setting in tell_settings() is compared between nodes only if look_alike() in cli/check_cluster.c
+ * names it. A unit in tell_units() needs a line in look_units() of cli/check_node.c.
  */
 #include "cli/facts.h"
 #include "common/companion.h"

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * redis-ha setup: prints the commands that make a cluster of corosync's nodes one of Redis, or that
- * add to one, and writes the files of each node into a folder here. It changes nothing else.
+ * add to one, and writes the files of each node into a folder here. It changes nothing else. plan.c
+ * makes their text from crm-examples/. The options and the password are settled here.
  */
 #include "cli/cli.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * redis-ha status, the default: can clients write, and is anything to be done? The first line and
- * the exit code are those of a monitoring plugin. redis-ha metrics: the same for Prometheus.
+ * the exit code are those of a monitoring plugin. redis-ha metrics: the same for Prometheus. The
+ * loop of --watch is here. judge.c makes the verdict, and print.c prints it.
  */
 #include "cli/cli.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * redis-ha switchover [NODE]: the watches raise that server's score, and Pacemaker moves the role.
- * Nothing is left of it, and nothing has to be undone should this command be interrupted.
+ * Nothing is left of it, and nothing has to be undone should this command be interrupted. Without
+ * NODE, and for `restart`, find_best() here chooses the replica.
  */
 #include "cli/cli.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * How a verdict is put into words, and what several situations have in common.
+ * How a verdict is put into words, and the advice that several situations share: maintenance,
+ * constraints, a disabled fence device, a node where Redis does not run.
  */
 #include "cli/judge.h"
 

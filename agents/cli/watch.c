@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The way to this node's redis-watch. It has two sockets: one tells all that it knows, to whoever
- * is in the group haclient; the other takes root's orders.
+ * is in the group haclient; the other takes root's orders. Also finds the resource where --resource
+ * is not given, and prints "Not done:" for all verbs.
  */
 #include "cli/cli.h"
 

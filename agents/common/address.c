@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Asks Pacemaker for the attribute and corosync for its list.
+ * The address at which other nodes reach this node's server. Asks Pacemaker for the attribute and
+ * corosync for its list.
  */
 #include "common/address.h"
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
+ * How an agent launches, pings and ends its companion, and which capabilities the companion keeps.
  * The agent's parameters are its environment, which a companion does not have, so they go through a
  * file.
  */

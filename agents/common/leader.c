@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The message as text, a line for each server:
+ * The message that names a new primary to all companions, as text, a line for each server:
  *
  *     redis-ha-leader 1 RESOURCE 0 EPOCH
  *     leads NODE HOST PORT

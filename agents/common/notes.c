@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
+ * Notes that actions leave for each other, and node attributes that an agent writes on a change.
  * The note of a condition is "[SUBJECT ]MS", by the monotonic clock. A boot starts that clock anew
  * and empties the run folder.
  */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
+ * A server's record, its default program and user, its systemd unit, and the size limit of logs.
  * The record is the file `process` in the run folder. `stop` removes it, so a record of a process
  * that is gone means a crash, except after a `stop` that ran out of time while the process was
  * dying. A boot empties the folder.

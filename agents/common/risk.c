@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Without fencing one side of a cut has to stand still, and corosync's quorum says which. Some of
- * its settings let both go on.
+ * Finds the cluster's risky settings, and words the warning. Without fencing one side of a cut has
+ * to stand still, and corosync's quorum says which. Some of its settings let both go on.
  */
 #include "common/risk.h"
 

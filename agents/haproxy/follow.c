@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Has HAProxy send clients to the Redis that leads from now on. The news come on the loop, in the
- * order of the bus. HAProxy is told on a thread, of one promotion after the other.
+ * Has HAProxy send clients to the Redis that leads from now on, and resets the connections of the
+ * former leader's clients. route.c decides which. The news come on the loop, in the order of the
+ * bus. HAProxy is told on a thread, of one promotion after the other.
  */
 #include "haproxy/haproxy.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * ocf:redis-ha:haproxy, one HAProxy: checked before it starts or reloads, asked over its stats
- * socket how it is, drained before it ends.
+ * socket how it is, drained before it ends. Has the actions and their advised timeouts, when a
+ * monitor reloads (reload_token, certificates), and when it answers "degraded".
  */
 #include "haproxy/haproxy.h"
 

@@ -2,7 +2,7 @@
 /*
  * Decides which of HAProxy's servers go up and down when another Redis leads. Servers are those of
  * `show stat`, found by their address and port, or else by their name. The servers of a backend
- * stand together.
+ * stand together. Also finds a backend that leads to replicas too, and the clients to disconnect.
  */
 #include "haproxy/haproxy.h"
 

@@ -2,7 +2,9 @@
 /*
  * Starts, reloads and ends HAProxy's process. HAProxy runs in master-worker mode and in the
  * foreground (-W -db) of a session of its own. So the master's pid is known from the start, SIGUSR2
- * reloads, and what HAProxy says at a start or reload that fails is in its log.
+ * reloads, and what HAProxy says at a start or reload that fails is in its log. Also drains
+ * sessions, writes the agent's own `global` section, sees new certificates, and chooses `up` or
+ * `degraded` for `<haproxy>-status`. configuration.c makes the command line.
  */
 #include "haproxy/haproxy.h"
 

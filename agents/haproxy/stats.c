@@ -2,7 +2,8 @@
 /*
  * The stats socket and its answers: `show info` is one "Name: value" a line, `show stat` is CSV
  * whose first line names the columns (HAProxy management guide, 9.1 and 9.3). Columns are found by
- * name, as each release adds some. Each caller brings its own deadline.
+ * name, as each release adds some. Each caller brings its own deadline. Also decides which servers
+ * count as usable, and whether maxconn is reached.
  */
 #include "haproxy/haproxy.h"
 

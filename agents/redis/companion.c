@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Asks redis-watch, and keeps it running.
+ * Asks redis-watch, gives it orders (promote, demote, stop, reload), and keeps it running.
  */
 #include "redis/companion.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Compares the settings that say where the data are: those in force, those noted when the server
- * last ran, and those of redis.conf.
+ * Decides before a start whether the RDB or the append only file is loaded, and refuses a start
+ * that would leave the data behind. Compares the settings that say where the data are: those in
+ * force, those noted when the server last ran, and those of redis.conf.
  */
 #include "redis/notes.h"
 

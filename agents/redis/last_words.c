@@ -2,7 +2,8 @@
 /*
  * Finds in what a server wrote why it ended at its start, or has no link. A line that Redis refuses
  * is told on its output: "at line 4", ">>> 'the line'", and last what is wrong with it. Everything
- * else goes to the log, where the last line may only say that Redis ends.
+ * else goes to the log, where the last line may only say that Redis ends. Also advises on full
+ * copies that the primary's output buffer limit cuts off.
  */
 #include "redis/redis.h"
 

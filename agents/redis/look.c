@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Puts together what the process table and the server itself say: the process tells whether there
- * is a server, the answer tells its role.
+ * is a server, the answer tells its role. Adopts a server that runs already, or finds it to be
+ * somebody else's.
  */
 #include "redis/look.h"
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The work of a monitor and of a probe. Beside a redis-watch a crashed or hung primary is not
- * reported at once: the watch moves the role first, since Pacemaker would recover this server
- * before it promotes another.
+ * The work of a monitor and of a probe: it tries a write, finds why Redis cannot save, and how long
+ * a replica has had no link. monitor_answer.c chooses the OCF code. Beside a redis-watch a crashed
+ * or hung primary is not reported at once: the watch moves the role first, since Pacemaker would
+ * recover this server before it promotes another.
  */
 #include "redis/redis.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Writes and reads the agent's notes, one after another as redis/notes.h lists them.
+ * Writes and reads the agent's notes, one after another as redis/notes.h lists them. Decides how
+ * many crashes are too many, and what the user's replica-priority and min-replicas-to-write are.
  */
 #include "redis/notes.h"
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
+ * Finds another Redis of this node that has the same data files, socket, ACL file, log or pid file.
  * Compares redis.conf with what the other resources of this node have noted (redis/notes.h).
  */
 #include "redis/notes.h"

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * ocf:redis-ha:redis - a promotable Redis (or Valkey) server. One short function for each action,
- * in the order of a server's life. Each looks at the server first, then acts, then confirms.
+ * in the order of a server's life. Each looks at the server first, then acts, then confirms. The
+ * table at the end has the timeouts and intervals that the meta-data advise.
  */
 #include "redis/redis.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The report as text, a line for each fact, enumerators as numbers:
+ * Writes, reads and asks for redis-watch's report to redis-ha. watch/report.c fills it in. As text
+ * it has a line for each fact, enumerators as numbers:
  *
  *     redis-ha-report 1 RESOURCE NODE
  *     state STATE REASON 0 OFF PRIMARY HEIR SAW_END
@@ -8,6 +9,7 @@
  *          HANDS_ON
  *     promotion WHEN CAUSE OFF LOST FROM TO KEYS KEYS_BEFORE UNTIL LAST
  *     way NODE HOST PORT ERROR OPEN
+ *     haproxy NAME
  *     ticks SINCE LATE
  *     certificate UNTIL FILE
  *     end

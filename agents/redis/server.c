@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Puts together parameters, redis.conf and the agent's notes, and checks them.
+ * Puts together parameters, redis.conf and the agent's notes, and checks them. Has the usual places
+ * of redis.conf, and what validate-all and a start refuse: user, dir, bind, protected-mode, too
+ * many servers. port.c checks the port and TLS.
  */
 #include "redis/server.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Builds the server's command line, starts it, waits until it answers. The settings that the
- * cluster needs are given on the command line, so redis.conf stays the user's.
+ * cluster needs are given on the command line, so redis.conf stays the user's. Also sets the limit
+ * of open files and auth_file's masterauth, and advises on damaged data files.
  */
 #include "redis/redis.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Turns the state of the server into its status and score.
+ * Turns the state of the server into its status and score where no redis-watch does (that is in
+ * watch/status.c). Also decides, for every monitor, when a silent link to the primary is lost.
  */
 #include "redis/redis.h"
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * sentinel-feed INSTANCE NODE: the resident companion of ocf:redis-ha:sentinel.
+ * sentinel-feed INSTANCE NODE: the resident companion of ocf:redis-ha:sentinel. It tells Sentinel
+ * who leads and who the other Sentinels are, and writes the node attributes. It has the former
+ * primary's clients dropped, and tells the watches when Sentinel finds the primary down.
  *
  * It hears of each promotion on the bus (common/leader.h), and tells the local Sentinel by a hello,
  * as Sentinels tell each other: the primary's address, and since which epoch. Sentinel takes over

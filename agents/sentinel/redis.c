@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What Sentinel needs to know of the redis resource. redis.conf belongs to the user of the server,
- * and is read with that user's rights.
+ * What Sentinel needs to know of the redis resource: its password, TLS, its primary, and the
+ * default of down_after. redis.conf belongs to the user of the server, and is read with that user's
+ * rights.
  */
 #include "sentinel/sentinel.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * ocf:redis-ha:sentinel, one Redis Sentinel a node. Its actions start Sentinel, give it its
- * settings, and keep sentinel-feed running, which tells it who leads (sentinel/feed.c).
+ * settings, and keep sentinel-feed running, which tells it who leads (sentinel/feed.c). A monitor
+ * restarts Sentinel for new certificates. The advised timeouts are in the last table.
  */
 #include "sentinel/sentinel.h"
 

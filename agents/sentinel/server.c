@@ -2,6 +2,7 @@
 /*
  * Starts, reaches and ends Sentinel's process. Sentinel runs in the foreground, in a session of its
  * own: so its process is known from the start, and what it writes before it opens its log is kept.
+ * Also finds the redis resource where the parameter `redis` is not given.
  */
 #include "sentinel/sentinel.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What Sentinel is told once it runs. Sentinel does not show a password that it has, so the agent
- * notes from which files it told it last.
+ * What Sentinel is told once it runs: quorum, down-after, failover-timeout, passwords. Sentinel
+ * does not show a password that it has, so the agent notes from which files it told it last.
  *
  * Clients of Sentinel are its user `default`, who may ask and subscribe.
  */

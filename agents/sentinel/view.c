@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Reads Sentinel's answers. Sentinel's lists are pairs of field and value; each entry begins with
- * the field `name`.
+ * Reads Sentinel's answers, and chooses the value of `<sentinel>-status`. Sentinel's lists are
+ * pairs of field and value; each entry begins with the field `name`.
  */
 #include "sentinel/sentinel.h"
 

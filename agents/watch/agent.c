@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The socket at which agents ask the watch, by the lines that redis/companion.h lists. The protocol
- * takes one request at a time. A ping is always answered at once.
+ * takes one request at a time. A ping is always answered at once. The operator's give-up, force and
+ * move are checked here.
  */
 #include "watch/watch.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The server's certificates. It reads their files again if these were replaced. Who is connected
- * stays so.
+ * stays so. files_renewed() in lib/base/rights.c says whether they were replaced.
  */
 #include "watch/watch.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What the local server says of itself, in the protocol's words.
+ * What the local server says of itself, in the protocol's words. That includes whether it is full
+ * or cannot save, and how many replicas count.
  */
 #include "watch/watch.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * What `redis-ha history` shows of each promotion: its cause, what was lost, how long writes were
- * off.
+ * off. The server's status (primary, syncing, ...) is found here too; status.c writes it.
  */
 #include "watch/history.h"
 

@@ -5,7 +5,7 @@
  * redis.conf asks for replicas it would refuse them before: then it says so when it has those. It
  * says so again when somebody came or went, for whoever has not heard it.
  *
- * The companions of other nodes' Sentinels say in that group that the server here gives no answer.
+ * It hears `redis-ha check`, and other nodes' sentinel-feeds that get no answer from this server.
  */
 #include "watch/watch.h"
 

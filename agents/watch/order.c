@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What the local server is told: whom to follow, when to pause writes. All commands go over one
- * connection, so Redis carries them out in the order in which the protocol gave them.
+ * What the local server is told: whom to follow, when to pause writes, min-replicas-to-write and
+ * its max-lag. Orders that it refuses for good are noted here. All commands go over one connection,
+ * so Redis carries them out in the order in which the protocol gave them.
  */
 #include "watch/watch.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The life of the local server: whether it answers, and what it is set to whenever it is connected
- * to.
+ * to. How much of its silence counts towards a hang (policy/hang.c) is decided here: up to 30 s of
+ * work at a slow command do not count, nor 60 s while it loads. Scripts get a time limit.
  */
 #include "watch/watch.h"
 

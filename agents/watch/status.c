@@ -2,7 +2,8 @@
 /*
  * The node attributes of this server: its promotion score, `master-<redis>`, and its status for
  * people, `<redis>-status`. Each change has Pacemaker calculate anew, which takes it 50 ms, so only
- * scores are written while the role of primary moves.
+ * scores are written while the role of primary moves. All are written again after the cluster has
+ * changed.
  */
 #include "watch/watch.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * A server hangs if two say so: its own watch, and a second witness elsewhere. This watch is that
- * for other nodes' servers, by a PING.
+ * for other nodes' servers, by a PING. protocol/policy/hang.c gives the verdict.
  */
 #include "watch/watch.h"
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Each copy has a head, its text, and empty lines up to its full size, so that people can read the
- * file. All blocks exist from the first write on: later ones change neither the file's length nor
- * its place, which is what a disk takes long for.
+ * A file that holds its text twice, so that a write that is cut off leaves one copy whole. Each
+ * copy has a head, its text, and empty lines up to its full size, so that people can read the file.
+ * All blocks exist from the first write on: later ones change neither the file's length nor its
+ * place, which is what a disk takes long for.
  */
 #include "lib/base/copies.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * By dlopen(3). POSIX has a pointer to a function in the size of one to data.
+ * Loads a shared library on first use, by dlopen(3). POSIX has a pointer to a function in the size
+ * of one to data.
  */
 #include "lib/base/library.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Each line is one write, which no other thread or process can part. A companion's log file is gone
- * after a reboot, so syslog gets its lines from LOG_NOTICE on.
+ * The log, to stderr and syslog. Each line is one write, which no other thread or process can part.
+ * A companion's log file is gone after a reboot, so syslog gets its lines from LOG_NOTICE on.
  */
 #define SYSLOG_NAMES /* for the table of facilities */
 #include "lib/base/log.h"

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Linux has ids for files alone (setfsuid(2)), and keeps them for each thread. The C library would
- * change the groups of all threads, so the kernel is asked by itself.
+ * Opening files with a user's rights, whether TLS files were replaced (files_renewed), and no core
+ * dumps. Linux has ids for files alone (setfsuid(2)), and keeps them for each thread. The C library
+ * would change the groups of all threads, so the kernel is asked by itself.
  */
 #include "lib/base/rights.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * In double quotes a backslash is itself, unless it stands before a character that is special
- * there.
+ * Lists of words, their quoting as in a shell, and environments. In double quotes a backslash is
+ * itself, unless it stands before a character that is special there.
  */
 #include "lib/base/words.h"
 

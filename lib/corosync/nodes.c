@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * corosync's node list from cmap (cmap_keys(7)): it numbers the nodes from 0, and each has a
- * `ring0_addr`.
+ * `ring0_addr`. Also: the quorum's settings, what a majority is, which links are up, DNS look-ups.
  */
 #include "lib/corosync/nodes.h"
 

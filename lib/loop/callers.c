@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A line fits a socket's buffer, so no answer waits. A caller who does not read until the buffer is
- * full is disconnected. Callers are few: one above the limit takes the place of the oldest that has
- * asked nothing yet. If all have asked, it is turned away and asks again.
+ * A companion's unix socket, at which others ask by a line. A line fits a socket's buffer, so no
+ * answer waits. A caller who does not read until the buffer is full is disconnected. Callers are
+ * few: one above the limit takes the place of the oldest that has asked nothing yet. If all have
+ * asked, it is turned away and asks again.
  */
 #include "lib/loop/loop.h"
 

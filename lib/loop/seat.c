@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * While the thread has the connection, the loop does not watch its descriptor.
+ * A lasting connection to a daemon, which a thread opens again when it is lost. While the thread
+ * has the connection, the loop does not watch its descriptor.
  */
 
 #include "lib/base/util.h"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * No public function of Pacemaker sets an attribute, so the request is written here, as
- * attrd_updater 2.1 and 3.0 write it, and sent by crm_ipc. crm_ipc_send spins while the daemon does
- * not read and waits for its answer, so it runs on the seat's thread, with all that changed
- * meanwhile in one go.
+ * A companion's node attributes, and word that Pacemaker's controller is back. No public function
+ * of Pacemaker sets an attribute, so the request is written here, as attrd_updater 2.1 and 3.0
+ * write it, and sent by crm_ipc. crm_ipc_send spins while the daemon does not read and waits for
+ * its answer, so it runs on the seat's thread, with all that changed meanwhile in one go.
  */
 #include "lib/pacemaker/attr_manager.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * cibadmin writes each element that it finds with its attributes, in one tag. attrd_updater and
- * crm_attribute write node attributes.
+ * Asks the CIB for maintenance, node names, resources and their floating addresses. cibadmin writes
+ * each element that it finds with its attributes, in one tag. attrd_updater and crm_attribute write
+ * node attributes.
  */
 #include "lib/pacemaker/cib.h"
 

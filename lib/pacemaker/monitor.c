@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Both tools run one after the other: each takes some 20 ms, and gives no answer while Pacemaker
- * hangs.
+ * What crm_mon and cibadmin print, for redis-ha to search by XPath. Both tools run one after the
+ * other: each takes some 20 ms, and gives no answer while Pacemaker hangs.
  */
 #include "lib/pacemaker/monitor.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The CIB comes over a lasting connection, which a thread uses. crm_simulate gets a copy of it with
- * the scores of the moment after the loss, and shows who has the role in the end.
+ * Would Pacemaker promote this node's server if the primary were lost? The CIB comes over a lasting
+ * connection, which a thread uses. crm_simulate gets a copy of it with the scores of the moment
+ * after the loss, and shows who has the role in the end.
  */
 #include "lib/pacemaker/scheduler.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Who a process is, and its end. Facts come from /proc (proc(5)). Signals go through a pidfd, so
- * that none reaches a later process with the same pid.
+ * Who a process is, how much it works, and its end. Facts come from /proc (proc(5)). Signals go
+ * through a pidfd, so that none reaches a later process with the same pid.
  */
 #include "lib/process/proc.h"
 

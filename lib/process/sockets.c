@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The kernel's tables name a socket by its inode, and so does /proc/PID/fd: that joins a port to a
- * process. Formats: proc(5), /proc/net/tcp and /proc/net/unix.
+ * Who listens where, resetting another process's connections, and whether an address is on this
+ * node and has a carrier. The kernel's tables name a socket by its inode, and so does /proc/PID/fd:
+ * that joins a port to a process. Formats: proc(5), /proc/net/tcp and /proc/net/unix.
  */
 #include "lib/process/sockets.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Starts a server. The user, its groups and the log are looked up before the fork, so that there
- * are only system calls between fork and exec.
+ * Starts a server or a companion, with its user, environment, capabilities and limit of open files.
+ * The user, its groups and the log are looked up before the fork, so that there are only system
+ * calls between fork and exec.
  */
 #include "lib/process/proc.h"
 

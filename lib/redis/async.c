@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The owner may free the connection in each call that he gets. So it is marked then, and freed by
- * the function that the loop called.
+ * A client on the loop. The owner may free the connection in each call that he gets. So it is
+ * marked then, and freed by the function that the loop called.
  */
 #include "lib/redis/async.h"
 

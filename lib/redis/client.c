@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Each wait ends with the deadline of the call, also where a server sends a byte at a time.
+ * A client that waits for each answer. Each wait ends with the deadline of the call, also where a
+ * server sends a byte at a time.
  */
 #include "lib/redis/client.h"
 

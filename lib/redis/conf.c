@@ -2,7 +2,8 @@
 /*
  * redis.conf as the server reads it (config.c, loadServerConfig): lines trimmed, '#' comments only
  * at a line's beginning, words by sdssplitargs, `include` with a glob on the spot. Problems name
- * the file and the line and never the text, which may be a password.
+ * the file and the line and never the text, which may be a password. Also: whether `bind` covers an
+ * address, and the default user's password.
  */
 #include "lib/redis/conf.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * INFO, line by line, by a table of the fields that matter. A line counts only with its line end: a
- * number whose last digits are missing would be a wrong one.
+ * number whose last digits are missing would be a wrong one. Also: whether a server is out of
+ * memory.
  */
 #include "lib/redis/info.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A server's certificate must be signed by one of the CAs. The name in it is not looked at: Redis's
+ * TLS by OpenSSL: the handshake, when a certificate expires, whether renewed files can be used. A
+ * server's certificate must be signed by one of the CAs. The name in it is not looked at: Redis's
  * replicas and redis-cli do not either.
  */
 #include "lib/redis/tls.h"

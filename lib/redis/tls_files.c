@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A server shows `tls-client-cert-file` where it connects to others, and without one its
- * `tls-cert-file` (Redis, tls.c). So does a client that is on its side.
+ * Which TLS files redis.conf names, and copies of them in memory. A server shows
+ * `tls-client-cert-file` where it connects to others, and without one its `tls-cert-file` (Redis,
+ * tls.c). So does a client that is on its side.
  */
 #include "lib/redis/tls.h"
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
+ * One connection: AUTH, the check of who listens, limits of a reply, the kinds of error replies.
  * hiredis formats commands and reads replies. It is given no socket: its own waiting has no
  * deadline as a whole, it has no TLS before 1.0, and it ends the program where a server answers
  * what was not asked.

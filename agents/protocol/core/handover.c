@@ -2,7 +2,8 @@
 /*
  * Planned changes: pause, hand the last write over, detach. Nothing is lost, and a demotion never
  * fails for want of catching up: the server then keeps its place in the ranks, with the newest
- * data, and the role comes back to it.
+ * data, and the role comes back to it. An operator's switchover, and how long clients wait in the
+ * former primary, are here too.
  */
 #include "protocol/core/core.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * May our server take writes? The lease, the pause while it may not, what happens to a server that
- * does not confirm its pause, and the backstop that it holds itself.
+ * does not confirm its pause (SIGSTOP, SIGKILL), and the backstop that it holds itself
+ * (min-replicas-to-write). The times are in events.h.
  */
 #include "protocol/core/core.h"
 

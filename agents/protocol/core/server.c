@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Our own server: what its INFO says, and what is known of its process.
+ * Our own server: what its INFO says, and what is known of its process. Failed full copies are
+ * counted here; role.c delays the next one.
  */
 #include "protocol/core/core.h"
 

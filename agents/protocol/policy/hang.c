@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * A server hangs if two witnesses say so: its own watch, and another one, or a Sentinel elsewhere.
+ * watch/server.c says how long a server may be silent while it loads or works at a slow command.
  */
 #include "protocol/policy/policy.h"
 

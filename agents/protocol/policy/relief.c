@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * A primary that can take no writes, or that no client reaches, gives way to a replica that can.
+ * watch/digest.c finds that it is full, watch/unreached.c that it is not reached.
  */
 #include "protocol/policy/policy.h"
 

@@ -2,7 +2,8 @@
 /*
  * The promotion score, by which Pacemaker moves the role. One rule says when a score goes out: the
  * chosen server's at once, any other once it is known and Pacemaker has no plan under way. Each
- * change has it plan anew, and by that plan it may restart a server that is well.
+ * change has it plan anew, and by that plan it may restart a server that is well. The numbers are
+ * in core/rank.h.
  */
 #include "protocol/policy/policy.h"
 
