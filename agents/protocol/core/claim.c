@@ -8,6 +8,9 @@
 
 #include <errno.h>
 
+#define NOTED_MS 300 /* for a promotion to be noted, and a replica to link */
+#define LINK_MS  2   /* between two questions whether a replica has linked */
+
 static void reply(struct protocol *p, int result)
 {
     if (!p->claim.awaited)
@@ -282,7 +285,7 @@ static bool awaits_replica(struct protocol *p)
                                                       m->last.server == MEMBER_SERVER_ANSWERS &&
                                                       m->last.role == MEMBER_ROLE_REPLICA))
         return false;
-    protocol_keep_asking(p, PROTOCOL_LINK_MS);
+    protocol_keep_asking(p, LINK_MS);
     return true;
 }
 
@@ -290,7 +293,7 @@ static void check_noting(struct protocol *p)
 {
     if (protocol_newest_in(&p->file.on_disk)->epoch < p->claim.epoch && !protocol_hands_on(p))
         return;
-    if (p->now_ms < p->claim.since_ms + PROTOCOL_NOTED_MS && (!is_noted(p) || awaits_replica(p)))
+    if (p->now_ms < p->claim.since_ms + NOTED_MS && (!is_noted(p) || awaits_replica(p)))
         return;
     protocol_order_backstop(p, 1);
     protocol_rest(p);

@@ -11,6 +11,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#define CURRENT_MS 2000 /* without the primary, or the bus, data count as current */
+
 /* ---- who is here ---- */
 
 const struct protocol_member *protocol_find_member(const struct protocol *p, uint32_t id)
@@ -79,7 +81,7 @@ void protocol_ring(struct protocol *p, const struct protocol_members *members)
     }
     find_primary(p);
     /* Nobody is promoted, nor left behind, without a watch that was away for less. */
-    if (!p->ring.on_bus && p->ring.number && p->now_ms >= p->ring.lost_ms + PROTOCOL_CURRENT_MS)
+    if (!p->ring.on_bus && p->ring.number && p->now_ms >= p->ring.lost_ms + CURRENT_MS)
         p->ring.current = false;
     p->ring.on_bus = true;
     p->ring.number = members->ring;
@@ -326,7 +328,7 @@ static bool is_linked_now(const struct protocol *p, const struct protocol_member
     bool moves = p->own.offset >= primary->last.offset || p->own.offset != p->ring.linked_offset;
 
     return moves && primary->fresh && primary->last.current && protocol_is_linked(p, primary) &&
-           p->now_ms < p->server.digest_ms + PROTOCOL_CURRENT_MS;
+           p->now_ms < p->server.digest_ms + CURRENT_MS;
 }
 
 /* A primary that may write, or a replica that follows one: nothing newer is elsewhere. */
@@ -344,7 +346,7 @@ static void find_current(struct protocol *p)
         p->ring.linked_ms = p->now_ms;
         p->ring.linked_offset = p->own.offset;
     } else if (primary->last.offset > p->own.offset &&
-               p->now_ms >= p->ring.linked_ms + PROTOCOL_CURRENT_MS) {
+               p->now_ms >= p->ring.linked_ms + CURRENT_MS) {
         p->ring.current = false; /* it has written on without us */
     }
 }

@@ -5,6 +5,8 @@
  */
 #include "protocol/core/core.h"
 
+#define KEEP_MS 2000 /* between two stores of a position that the server does not keep */
+
 void protocol_file_loaded(struct protocol *p, const struct protocol_record *record)
 {
     p->record = *record;
@@ -58,7 +60,7 @@ static void keep_position(struct protocol *p)
     if (!digest->keeps)
         return;
     p->file.saved_s = digest->saved_s;
-    if (digest->aof ? p->now_ms < p->file.kept_ms + PROTOCOL_KEEP_MS : digest->saving && !saved)
+    if (digest->aof ? p->now_ms < p->file.kept_ms + KEEP_MS : digest->saving && !saved)
         return;
     if ((digest->aof || saved) && protocol_is_before(stored, kept))
         store(p, *kept, false);

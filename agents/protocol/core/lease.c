@@ -2,9 +2,12 @@
 /*
  * May our server take writes? The lease, the pause while it may not, what happens to a server that
  * does not confirm its pause (SIGSTOP, SIGKILL), and the backstop that it holds itself
- * (min-replicas-to-write). The times are in events.h.
+ * (min-replicas-to-write). The lease's length is in events.h.
  */
 #include "protocol/core/core.h"
+
+#define STALL_MS 150 /* tick age from which the links are asked for */
+#define LINKS_MS 100 /* between two questions for the links */
 
 /* ---- the lease ---- */
 
@@ -117,9 +120,9 @@ void protocol_settle_lease(struct protocol *p)
     if (!holds || !(protocol_leads(p) || protocol_claims(p)))
         return;
     protocol_wake(p, p->lease.until_ms - PROTOCOL_CONFIRM_MS);
-    if (p->now_ms < p->lease.tick_ms + PROTOCOL_STALL_MS)
-        protocol_wake(p, p->lease.tick_ms + PROTOCOL_STALL_MS);
-    else if (p->now_ms >= p->lease.links_asked_ms + PROTOCOL_LINKS_MS) {
+    if (p->now_ms < p->lease.tick_ms + STALL_MS)
+        protocol_wake(p, p->lease.tick_ms + STALL_MS);
+    else if (p->now_ms >= p->lease.links_asked_ms + LINKS_MS) {
         p->lease.links_asked_ms = p->now_ms;
         protocol_add(p, PROTOCOL_EFFECT_ASK_LINKS);
     }

@@ -7,6 +7,7 @@
 
 /* For a server to end that an agent was to stop. Redis waits up to 10 s for its replicas. */
 #define ENDING_MS 15000
+#define JUST_MS   20 /* an answer this old is one of now */
 
 /* Its disk may be full. Redis would ask again each second, and the primary fork for it. */
 static void note_failed_copy(struct protocol *p, const struct protocol_digest *digest)
@@ -145,9 +146,9 @@ void protocol_ask_server(struct protocol *p, uint64_t every_ms)
  */
 bool protocol_has_just_answered(struct protocol *p)
 {
-    if (p->now_ms <= p->server.digest_ms + PROTOCOL_JUST_MS)
+    if (p->now_ms <= p->server.digest_ms + JUST_MS)
         return true;
-    protocol_ask_server(p, PROTOCOL_JUST_MS);
+    protocol_ask_server(p, JUST_MS);
     return false;
 }
 

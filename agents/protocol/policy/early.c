@@ -8,7 +8,7 @@
  */
 #include "protocol/policy/policy.h"
 
-#define BARRED_MS 30000 /* for a replica to come to hold our data, as long as a demotion has */
+#define HEIR_MS 30000 /* for a replica to come to hold our data, as long as a demotion has */
 
 bool protocol_role_moves(const struct protocol *p)
 {
@@ -129,6 +129,6 @@ void protocol_settle_early(struct protocol *p)
     bool forced = p->early.mute && p->told.forced;
 
     if (heir || forced || protocol_is_deposed(p) || is_stuck(p) ||
-        (p->scheduler.barred_ms && p->now_ms >= p->scheduler.barred_ms + BARRED_MS))
+        (p->scheduler.barred_ms && p->now_ms >= p->scheduler.barred_ms + HEIR_MS))
         protocol_step_down(p, heir && heir->last.asked ? heir->id : 0);
 }

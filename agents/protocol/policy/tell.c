@@ -6,6 +6,9 @@
 
 #include <string.h>
 
+#define RETELL_MS 5000  /* everything is told again this often */
+#define FORCED_MS 60000 /* the operator's word to lead holds so long */
+
 static void tell_server(const struct protocol *p, struct redis_told *told)
 {
     const struct protocol_digest *digest = &p->server.digest;
@@ -32,7 +35,7 @@ static void tell_server(const struct protocol *p, struct redis_told *told)
     told->live = p->server.answered && p->server.live;
     told->current = p->ring.current && protocol_quorate(p) && told->live;
     told->yields = p->handover.yields;
-    told->forced = p->election.forced_ms && p->now_ms < p->election.forced_ms + PROTOCOL_FORCED_MS;
+    told->forced = p->election.forced_ms && p->now_ms < p->election.forced_ms + FORCED_MS;
 }
 
 static void tell_role(const struct protocol *p, struct redis_told *told)
@@ -133,8 +136,7 @@ static bool has_news(struct protocol *p)
     uint64_t due_ms = p->sent.at_ms + PROTOCOL_GATHER_MS;
 
     /* Nothing is lost on the bus; should something be, it must not stay lost. */
-    if (p->sent.anew != p->ring.anew || !p->sent.at_ms ||
-        p->now_ms >= p->sent.at_ms + PROTOCOL_RETELL_MS)
+    if (p->sent.anew != p->ring.anew || !p->sent.at_ms || p->now_ms >= p->sent.at_ms + RETELL_MS)
         return true;
     if (p->told.offset != p->sent.told.offset &&
         (somebody_waits_for_position(p) || p->now_ms >= p->sent.at_ms + PROTOCOL_TELL_MS))
