@@ -12,6 +12,9 @@
 #include <errno.h>
 #include <ifaddrs.h>
 #include <inttypes.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
 #include <net/if.h>
 #include <string.h>
 
@@ -292,6 +295,41 @@ static int end_of(int fd, name_fn name, char host[INET6_ADDRSTRLEN], int *port)
     return 0;
 }
 
+/*
+ * The kernel looks that one listener up as it would for a connection (sock_diag(7)). For its table
+ * it goes through all sockets, which takes a tenth of a monitor's time. False: it finds none, or
+ * cannot be asked.
+ */
+static bool look_up_user(const char *host, int port, uid_t *uid)
+{
+    struct {
+        struct nlmsghdr head;
+        struct inet_diag_req_v2 body;
+    } question = {
+        .head = {.nlmsg_len = sizeof(question),
+                 .nlmsg_type = SOCK_DIAG_BY_FAMILY,
+                 .nlmsg_flags = NLM_F_REQUEST},
+        .body = {.sdiag_family = strchr(host, ':') ? AF_INET6 : AF_INET,
+                 .sdiag_protocol = IPPROTO_TCP,
+                 .id = {.idiag_sport = htons((uint16_t)port),
+                        .idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}}},
+    };
+    struct {
+        struct nlmsghdr head;
+        struct inet_diag_msg body;
+    } answer;
+    cleanup_close int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+
+    /* The answer is there when send() returns. */
+    if (fd < 0 || inet_pton(question.body.sdiag_family, host, question.body.id.idiag_src) != 1 ||
+        send(fd, &question, sizeof(question), 0) < 0 ||
+        recv(fd, &answer, sizeof(answer), MSG_DONTWAIT) != sizeof(answer) ||
+        answer.head.nlmsg_type != SOCK_DIAG_BY_FAMILY)
+        return false;
+    *uid = answer.body.idiag_uid;
+    return true;
+}
+
 int listener_user(int fd, uid_t *uid)
 {
     cleanup_listeners struct listeners listeners = {0};
@@ -305,8 +343,10 @@ int listener_user(int fd, uid_t *uid)
         *uid = rc ? 0 : owner.uid;
         return rc;
     }
-    /* The kernel prefers a listener of IPv4 for an address of IPv4, and the table of IPv6 costs a
-     * millisecond. */
+    if (!rc && look_up_user(host, port, uid))
+        return 0;
+    /* A kernel may lack inet_diag, or the listener be bound to a device. For an address of IPv4 the
+     * kernel prefers a listener of IPv4. */
     for (size_t table = strchr(host, ':') ? 1 : 0; !rc && !best && table < 2; table++) {
         rc = table_read(tcp_tables[table], tcp_parse, &listeners);
         for (size_t i = 0; i < listeners.count; i++) {

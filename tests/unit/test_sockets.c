@@ -140,6 +140,35 @@ static void the_user_who_listens_at_that_address_is_told(void **state)
     assert_int_equal(listener_user(client, &uid), -ENOENT);
 }
 
+/* At any address of IPv4, at any of both kinds, and at any of one device. The last one is found in
+ * the kernel's table only. */
+static void another_user_who_listens_at_any_address_is_told(void **state)
+{
+    const struct rights nobody = {.uid = 65534, .gid = 65534};
+
+    for (int kind = 0; kind < 3; kind++) {
+        uint16_t port = htons((uint16_t)port_free());
+        struct sockaddr_in6 six = {.sin6_family = AF_INET6, .sin6_port = port};
+        struct sockaddr_in four = {.sin_family = AF_INET, .sin_port = port};
+        struct rights before = rights_take(&nobody);
+        cleanup_close int theirs = socket(kind == 1 ? AF_INET6 : AF_INET, SOCK_STREAM, 0);
+        cleanup_close int client = socket(AF_INET, SOCK_STREAM, 0);
+        uid_t uid = 1;
+
+        rights_return(&before);
+        if (kind == 2)
+            assert_int_equal(setsockopt(theirs, SOL_SOCKET, SO_BINDTODEVICE, "lo", 3), 0);
+        assert_int_equal(kind == 1 ? bind(theirs, (struct sockaddr *)&six, sizeof(six))
+                                   : bind(theirs, (struct sockaddr *)&four, sizeof(four)),
+                         0);
+        assert_int_equal(listen(theirs, 1), 0);
+        four.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+        assert_int_equal(connect(client, (struct sockaddr *)&four, sizeof(four)), 0);
+        assert_int_equal(listener_user(client, &uid), 0);
+        assert_int_equal(uid, geteuid() ? geteuid() : nobody.uid);
+    }
+}
+
 /* Ours in both its roles, so that the sanitizers see it all. */
 static void a_connection_is_reset_at_both_ends(void **state)
 {
@@ -178,6 +207,7 @@ int main(void)
         cmocka_unit_test(nobody_listens),
         cmocka_unit_test(unsent_bytes_are_counted_until_the_other_side_has_them),
         cmocka_unit_test(the_user_who_listens_at_that_address_is_told),
+        cmocka_unit_test(another_user_who_listens_at_any_address_is_told),
         cmocka_unit_test(a_connection_is_reset_at_both_ends),
     };
 
