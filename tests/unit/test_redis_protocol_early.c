@@ -4,6 +4,8 @@
  */
 #include "protocol_machine.h"
 
+#define LATE_MS 100 /* as in policy/early.c */
+
 static void give_word(uint64_t now, bool promotes)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_SCHEDULER};
@@ -169,7 +171,7 @@ static void a_demotion_without_a_promotion_is_a_loss_too(void **unused)
     follow();
     be_handed_the_role();
     assert_false(was_seen(PROTOCOL_EFFECT_ASK_SCHEDULER));
-    wake(machine.election.since_ms + PROTOCOL_LATE_MS);
+    wake(machine.election.since_ms + LATE_MS);
     assert_true(was_seen(PROTOCOL_EFFECT_ASK_SCHEDULER));
 }
 

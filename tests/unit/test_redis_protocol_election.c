@@ -5,6 +5,8 @@
  */
 #include "protocol_machine.h"
 
+#define UNWATCHED_MS 30000 /* as in core/election.c */
+
 /* Node 2 led and hangs. Node 3 was sealed before it knew that, so it may have followed since. */
 static void a_seal_from_before_the_end_does_not_count(void **unused)
 {
@@ -210,8 +212,8 @@ static void a_replica_without_its_watch_is_waited_for(void **unused)
         echo(3001);
         assert_true(machine.election.held);
         assert_int_equal(machine.election.rank.verdict, RANK_WAIT);
-        give_tick(1023 + PROTOCOL_UNWATCHED_MS, 1022 + PROTOCOL_UNWATCHED_MS);
-        echo(1024 + PROTOCOL_UNWATCHED_MS);
+        give_tick(1023 + UNWATCHED_MS, 1022 + UNWATCHED_MS);
+        echo(1024 + UNWATCHED_MS);
         assert_int_equal(machine.election.rank.verdict, RANK_DECIDED);
     }
 }
@@ -229,10 +231,10 @@ static void a_primary_that_was_never_heard_is_waited_for_until_given_up(void **u
     digest.following = 0;
     give_digest(2003);
     echo(2004);
-    wake(2004 + PROTOCOL_UNWATCHED_MS);
+    wake(2004 + UNWATCHED_MS);
     assert_false(machine.election.held);
     event.message = (struct redis_message){.kind = REDIS_MESSAGE_GIVE_UP, .node = 2};
-    give(2005 + PROTOCOL_UNWATCHED_MS, event);
+    give(2005 + UNWATCHED_MS, event);
     assert_true(machine.election.held);
 }
 

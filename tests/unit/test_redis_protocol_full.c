@@ -5,6 +5,8 @@
  */
 #include "protocol_machine.h"
 
+#define COPY_MS 30000 /* as in core/role.c */
+
 #define FULL_FROM 1100
 
 /* Our server, the primary, takes no writes from then on. Others may fill as much memory. */
@@ -92,7 +94,7 @@ static void a_copy_that_fails_again_and_again_is_asked_for_less_often(void **unu
     digest.following = 0;
     give_digest(now + 100);
     seen = 0;
-    give_digest(now + PROTOCOL_COPY_MS);
+    give_digest(now + COPY_MS);
     assert_true(was_seen(PROTOCOL_EFFECT_FOLLOW));
 }
 

@@ -5,6 +5,8 @@
  */
 #include "protocol_machine.h"
 
+#define CONFIRM_MS 200 /* as in core/lease.c */
+
 /* Should its watch die, it stops taking writes by itself once no replica acknowledges. */
 static void a_primary_is_told_to_need_a_replica(void **unused)
 {
@@ -92,7 +94,7 @@ static void a_machine_that_stood_still_does_not_kill_its_server(void **unused)
     lead();
     seen = 0;
     wake(9000);
-    wake(9000 + PROTOCOL_CONFIRM_MS);
+    wake(9000 + CONFIRM_MS);
     assert_true(was_seen(PROTOCOL_EFFECT_STOP));
     assert_false(was_seen(PROTOCOL_EFFECT_KILL));
     give_tick(9300, 9299);
@@ -234,7 +236,7 @@ static void a_server_that_may_lead_unseen_is_stopped(void **unused)
         lead();
         config.led_before = before;
         give(2000, restart_watch());
-        wake(2000 + PROTOCOL_CONFIRM_MS);
+        wake(2000 + CONFIRM_MS);
         assert_int_equal(was_seen(PROTOCOL_EFFECT_STOP), before);
         assert_false(was_seen(PROTOCOL_EFFECT_KILL));
         wake(2000 + 3000);

@@ -5,6 +5,8 @@
  */
 #include "protocol_machine.h"
 
+#define GATHER_MS 200 /* as in policy/tell.c */
+
 static void move_to(uint64_t now, uint32_t node)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_MESSAGE, .node = 3};
@@ -112,8 +114,8 @@ static void what_is_not_urgent_goes_with_the_next_message(void **unused)
     seen = 0;
     give_digest(1101);
     assert_false(was_seen(PROTOCOL_EFFECT_TELL));
-    assert_true(effects.wake_ms <= 1100 + PROTOCOL_GATHER_MS);
-    wake(1100 + PROTOCOL_GATHER_MS);
+    assert_true(effects.wake_ms <= 1100 + GATHER_MS);
+    wake(1100 + GATHER_MS);
     assert_true(was_seen(PROTOCOL_EFFECT_TELL));
 }
 

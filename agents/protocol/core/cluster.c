@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The cluster: who is here, what they told, who leads. All watches of a ring hear the same messages
- * in the same order; what follows from messages alone is therefore the same on all of them. That is
- * why even the own state counts here only as it came back over the bus.
+ * The cluster: who is here, what they told, who leads, and whether our server is current. All
+ * watches of a ring hear the same messages in the same order; what follows from messages alone is
+ * therefore the same on all of them. That is why even the own state counts here only as it came
+ * back over the bus.
  */
 #include "protocol/core/core.h"
 

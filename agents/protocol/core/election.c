@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#define UNWATCHED_MS 30000 /* for a server at work whose watch does not run */
+
 /*
  * A seal that was told before the epoch was over says nothing: its server may have followed the
  * primary again since.
@@ -40,7 +42,7 @@ static void make_candidate(const struct protocol *p, const struct protocol_membe
     /* Its server goes on and confirms writes; its monitor starts the watch again. */
     c->unwatched = m->in_ring && !m->left && !m->fresh && works &&
                    (!m->in_group || p->now_ms < m->joined_ms + PROTOCOL_WAIT_MS) &&
-                   p->now_ms < p->election.since_ms + PROTOCOL_UNWATCHED_MS;
+                   p->now_ms < p->election.since_ms + UNWATCHED_MS;
 }
 
 static void rank_all(struct protocol *p)

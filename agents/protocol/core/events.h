@@ -10,19 +10,14 @@
 
 #define PROTOCOL_TICK_MS         100  /* between own ticks */
 #define PROTOCOL_LEASE_MS        500  /* how long a tick allows writes */
-#define PROTOCOL_CONFIRM_MS      200  /* for a pause to be confirmed; taken off the lease's end */
 #define PROTOCOL_WAIT_MS         1000 /* the brief wait for members of the ring that do not answer */
 #define PROTOCOL_RETRY_MS        200  /* an order without effect is given again */
 #define PROTOCOL_LOST_MS         1000 /* so is one that a server which answers never got */
-#define PROTOCOL_GATHER_MS       200  /* for what is not urgent: it goes with the next message */
 #define PROTOCOL_TELL_MS         1000 /* a moved position is told this often while nothing else is new */
-#define PROTOCOL_UNWATCHED_MS    30000 /* for a server at work whose watch does not run */
-#define PROTOCOL_LATE_MS         100 /* from a demotion to the promotion that Pacemaker planned with it */
 #define PROTOCOL_BARRED_MS       3000  /* for Pacemaker to promote the chosen server */
 #define PROTOCOL_UNKNOWN_MS      15000 /* a new watch says no score before it has heard the others */
 #define PROTOCOL_MOVE_MS         10000 /* for Pacemaker to follow the scores of a switchover */
 #define PROTOCOL_COPIES          3     /* full copies that fail in a row are tried at once */
-#define PROTOCOL_COPY_MS         30000 /* between two later ones */
 #define PROTOCOL_PROMOTIONS_BITS 16    /* of an epoch: the promotions of one ring */
 #define PROTOCOL_TIMELINES       8
 #define PROTOCOL_EFFECTS_MAX     32

@@ -6,8 +6,9 @@
  */
 #include "protocol/core/core.h"
 
-#define STALL_MS 150 /* tick age from which the links are asked for */
-#define LINKS_MS 100 /* between two questions for the links */
+#define STALL_MS   150 /* tick age from which the links are asked for */
+#define LINKS_MS   100 /* between two questions for the links */
+#define CONFIRM_MS 200 /* for a pause to be confirmed; taken off the lease's end */
 
 /* ---- the lease ---- */
 
@@ -53,7 +54,7 @@ void protocol_links(struct protocol *p, const struct protocol_members *members, 
 /* The end of the lease is when writes *are* paused, so pausing begins earlier. */
 bool protocol_lease_holds(const struct protocol *p)
 {
-    return p->now_ms + PROTOCOL_CONFIRM_MS < p->lease.until_ms;
+    return p->now_ms + CONFIRM_MS < p->lease.until_ms;
 }
 
 /* A lease is for one who leads, or may come to: a replica beside a sound primary needs no ticks. */
@@ -119,7 +120,7 @@ void protocol_settle_lease(struct protocol *p)
     settle_tick(p);
     if (!holds || !(protocol_leads(p) || protocol_claims(p)))
         return;
-    protocol_wake(p, p->lease.until_ms - PROTOCOL_CONFIRM_MS);
+    protocol_wake(p, p->lease.until_ms - CONFIRM_MS);
     if (p->now_ms < p->lease.tick_ms + STALL_MS)
         protocol_wake(p, p->lease.tick_ms + STALL_MS);
     else if (p->now_ms >= p->lease.links_asked_ms + LINKS_MS) {
@@ -270,8 +271,8 @@ static void stop_server(struct protocol *p)
         return;
     }
     if (!p->pause.stopped && !p->pause.doomed) {
-        protocol_wake(p, p->pause.unconfirmed_ms + PROTOCOL_CONFIRM_MS);
-        if (p->now_ms < p->pause.unconfirmed_ms + PROTOCOL_CONFIRM_MS)
+        protocol_wake(p, p->pause.unconfirmed_ms + CONFIRM_MS);
+        if (p->now_ms < p->pause.unconfirmed_ms + CONFIRM_MS)
             return;
         p->pause.stopped = true;
         protocol_add(p, PROTOCOL_EFFECT_STOP);

@@ -2,11 +2,14 @@
 /*
  * What our server is doing: one state, and the table of its changes. While nothing is under way it
  * leads, follows the primary that everybody knows, or follows nobody (it is sealed) while there is
- * none. claim.c and handover.c have the ways between.
+ * none, or while it rests after full copies that failed. claim.c and handover.c have the ways
+ * between.
  */
 #include "protocol/core/core.h"
 
 #include "lib/base/util.h"
+
+#define COPY_MS 30000 /* between two full copies, once PROTOCOL_COPIES have failed */
 
 /* docs/dev/protocol.md has these rows too. */
 static const struct {
@@ -162,7 +165,7 @@ bool protocol_copy_waits(const struct protocol *p)
     const struct protocol_member *primary = protocol_good_primary(p);
 
     return primary && p->copy.node == primary->id && !protocol_leads(p) &&
-           p->copy.failed >= PROTOCOL_COPIES && p->now_ms < p->copy.tried_ms + PROTOCOL_COPY_MS;
+           p->copy.failed >= PROTOCOL_COPIES && p->now_ms < p->copy.tried_ms + COPY_MS;
 }
 
 void protocol_settle_role(struct protocol *p)

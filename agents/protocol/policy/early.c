@@ -9,6 +9,7 @@
 #include "protocol/policy/policy.h"
 
 #define HEIR_MS 30000 /* for a replica to come to hold our data, as long as a demotion has */
+#define LATE_MS 100   /* from a demotion to the promotion that Pacemaker planned with it */
 
 bool protocol_role_moves(const struct protocol *p)
 {
@@ -27,7 +28,7 @@ bool protocol_role_moves(const struct protocol *p)
 static bool promotion_is_late(struct protocol *p)
 {
     const struct protocol_member *m = protocol_find_member(p, protocol_newest(p)->primary);
-    uint64_t late_ms = p->election.since_ms + PROTOCOL_LATE_MS;
+    uint64_t late_ms = p->election.since_ms + LATE_MS;
 
     if (!m || !protocol_is_heard(m) || !(m->last.yields || m->last.server == MEMBER_SERVER_STOPPED))
         return false;

@@ -8,6 +8,7 @@
 
 #define RETELL_MS 5000  /* everything is told again this often */
 #define FORCED_MS 60000 /* the operator's word to lead holds so long */
+#define GATHER_MS 200   /* for what is not urgent: it goes with the next message */
 
 static void tell_server(const struct protocol *p, struct redis_told *told)
 {
@@ -133,7 +134,7 @@ static bool is_urgent(const struct redis_told *now, const struct redis_told *sai
 
 static bool has_news(struct protocol *p)
 {
-    uint64_t due_ms = p->sent.at_ms + PROTOCOL_GATHER_MS;
+    uint64_t due_ms = p->sent.at_ms + GATHER_MS;
 
     /* Nothing is lost on the bus; should something be, it must not stay lost. */
     if (p->sent.anew != p->ring.anew || !p->sent.at_ms || p->now_ms >= p->sent.at_ms + RETELL_MS)
