@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Changes the role by REPLICAOF and confirms it by INFO, orders the change from redis-watch, or
- * starts a dead primary again as a replica. A demotion kills a primary that hangs.
+ * starts a dead primary again as a replica. A demotion kills a primary that hangs; redis.c says
+ * how long it is given to answer first.
  */
 #include "redis/redis.h"
 

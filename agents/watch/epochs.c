@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What must outlive this node's processes: the epoch file, in two copies (lib/base/copies.h). The
+ * What must outlive this node's processes: the epoch file, in two copies (lib/base/copies.c). The
  * node attribute `<redis>-epoch` tells which promotion the node's data are of: to people, to rules,
  * and to a watch that begins. Each write of it has Pacemaker calculate anew.
  */
