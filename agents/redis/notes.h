@@ -12,6 +12,7 @@
  *   restart    exists if a crashed server is to be started again as soon as its port is free
  *   appendonly exists until the server, which loads its data first, has redis.conf's `appendonly`
  *   early      exists while the server leads and Pacemaker has not given it the role; redis-watch's
+ *   mute       exists beside `early` while that server only hands its data on; redis-watch's
  *   stored     until when the data on the disk had every write
  *   watch.params  redis-watch's parameters; Sentinel's agent takes its down_after from there
  * In the state folder, which lasts:

@@ -87,7 +87,7 @@ static void add_node(struct watch *watch, const struct protocol_member *m, struc
     node->offset = last->offset;
     node->priority = last->priority;
     node->keys = last->keys;
-    node->hands_on = last->early && !last->priority && !last->open;
+    node->hands_on = last->mute;
     node->hangs = last->suspect == m->id || last->server == MEMBER_SERVER_HUNG;
     node->awaited = is_awaited(report, m, absent);
     (void)watch_address_of(watch, m->id, node->host, &node->port);

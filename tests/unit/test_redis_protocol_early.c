@@ -219,6 +219,7 @@ static void force(uint64_t now)
 static void one_that_hands_on_steps_down_when_it_is_forced(void **unused)
 {
     lead_early_as(0);
+    assert_true(machine.told.mute);
     force(1050);
     go_on(1051);
     assert_true(machine.told.moving && machine.told.forced);
@@ -235,7 +236,7 @@ static void a_forced_server_of_priority_0_leads_as_any_other_once_it_is_promoted
     write_file(1028);
     give_word(1030, true);
     take_the_role();
-    assert_true(protocol_is_open(&machine) && machine.told.early);
+    assert_true(protocol_is_open(&machine) && machine.told.early && !machine.told.mute);
     protocol_was_promoted(&machine);
     wake(1050);
     assert_true(protocol_is_open(&machine) && !machine.told.early);

@@ -138,6 +138,7 @@ struct redis_told {
     bool yields;  /* gave its role up with all data handed over: others first at equal data */
     bool forced;  /* the operator wants it to lead and accepts what that loses */
     bool early;   /* leads, and Pacemaker has not given it the role yet */
+    bool mute;    /* leads only to hand its data on, and takes no writes */
     bool heir;    /* the operator moves the role here: first at equal data */
     bool asked;   /* Pacemaker has asked for its promotion, which has not begun */
     /* Its disk was known to hold data that the server has not loaded: `epoch` and `offset` are of

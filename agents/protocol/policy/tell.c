@@ -83,6 +83,7 @@ static void compose(struct protocol *p)
     tell_records(p, told);
     told->claim = protocol_claims(p) ? p->claim.epoch : 0;
     told->early = p->early.leads && protocol_leads(p);
+    told->mute = told->early && protocol_hands_on(p);
     told->asked = p->claim.awaited && p->role.is < PROTOCOL_LEADING;
     told->moving = p->role.is == PROTOCOL_PAUSING || p->role.is == PROTOCOL_HANDING_OVER;
     told->heir = p->move.to == p->config.self;
