@@ -426,7 +426,7 @@ static bool is_failover(const struct report_promotion *promotion)
 {
     return promotion->cause == REDIS_CAUSE_CRASHED || promotion->cause == REDIS_CAUSE_HUNG ||
            promotion->cause == REDIS_CAUSE_LOST || promotion->cause == REDIS_CAUSE_DETACHED ||
-           promotion->cause == REDIS_CAUSE_UNREACHED;
+           promotion->cause == REDIS_CAUSE_UNREACHED || promotion->cause == REDIS_CAUSE_KILLED;
 }
 
 /* In keys and in time, which are what people miss. NULL: nothing was lost. */

@@ -148,6 +148,7 @@ const char *words_cause(const struct report_promotion *promotion)
             "Redis on %s took no writes: its disk was full, or it was at maxmemory",
         [REDIS_CAUSE_DETACHED] = "%s was cut off, or demoted",
         [REDIS_CAUSE_UNREACHED] = "%s was cut off from its clients",
+        [REDIS_CAUSE_KILLED] = "Redis on %s was killed, as its writes could not be paused",
     };
 
     if (words_was_long(promotion))

@@ -281,7 +281,7 @@ void watch_log_changes(const struct watch *watch)
         log_info("reasons to pause writes: %s", pause_text(now.pause, text, sizeof(text)));
     if (now.server != last.server)
         log_info("the server is %s", server_texts[now.server]);
-    if (last.leads && now.server == MEMBER_SERVER_GONE)
+    if (last.leads && now.server == MEMBER_SERVER_GONE && !watch->history.killed)
         log_error("the primary here ended by itself; see its log and the kernel's");
     if (now.leads && now.server == MEMBER_SERVER_HUNG && now.server != last.server)
         log_error("the primary here gives no answer, say two witnesses");

@@ -316,6 +316,8 @@ static enum redis_cause find_cause(const struct history *h, const struct protoco
         return REDIS_CAUSE_STARTED;
     if (h->hung)
         return REDIS_CAUSE_HUNG;
+    if (m->last.shown.killed)
+        return REDIS_CAUSE_KILLED;
     if (m->last.yields && m->last.full)
         return m->last.unreached_ms ? REDIS_CAUSE_UNREACHED : REDIS_CAUSE_FULL;
     if (m->last.server == MEMBER_SERVER_STOPPED || m->last.yields)
@@ -345,7 +347,8 @@ static void tell(const struct history *h, struct protocol *p, uint64_t until_s)
     p->told.shown = (struct redis_shown){.status = h->standing.status,
                                          .since_s = h->standing.since_s,
                                          .served_s = p->record.served_s,
-                                         .until_s = until_s};
+                                         .until_s = until_s,
+                                         .killed = h->killed};
     tell_reach(p);
     if (p->role.is <= PROTOCOL_CLAIMING)
         p->next = (struct redis_timeline){.from = protocol_newest(p)->primary,
@@ -364,6 +367,7 @@ void history_update(struct history *h, struct protocol *p)
         return;
     hear(p);
     follow_own(h, p);
+    h->killed = p->pause.doomed || (h->killed && !(p->server.answered && p->server.live));
     h->hung = protocol_primary_is(p, MEMBER_SERVER_HUNG) || (h->hung && p->election.held);
     if (writer)
         note_served(h, p, writer);

@@ -22,6 +22,7 @@ struct history {
     uint64_t back_ms;     /* our server does, and this is `lost_ms` of before; 0: that is noted */
     bool is_out_of_reach; /* the owner says: clients' address has yet to come to our server */
     bool hung;            /* the last primary did; it may have been killed for that since */
+    bool killed;          /* our server, as struct redis_shown has it */
     uint64_t linked_s;
     struct standing standing, steady; /* of our server: now; and when it last lasted */
     /* What our server took as the primary. */

@@ -136,6 +136,8 @@ void watch_process_signal(struct watch *watch, enum protocol_effect_kind kind)
 
     if (signal == SIGSTOP)
         log_error("the server did not confirm the pause of writes in time, so it is stopped");
+    if (signal == SIGKILL && !rc)
+        log_error("the server is killed, or it might take writes beside the next primary");
     if (signal == SIGCONT)
         watch->heard_ms = clock_ms(); /* it could not answer before */
     log_warning("signal %d to the server%s%s", signal, rc ? ": " : "", rc ? strerror(-rc) : "");

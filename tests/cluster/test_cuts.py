@@ -60,6 +60,8 @@ def test_a_long_script_runs_on_the_primary_when_its_node_is_cut_off(unfenced, ob
     unfenced.node(old).cut()
     unfenced.wait_promoted_elsewhere(old)
     script.wait(30)
+    log = unfenced.node(old).read("/run/redis-ha/redis/redis/watch.log")
+    assert "ended by itself" not in log, log  # its watch may have killed it
     heal(unfenced, observed)
 
 

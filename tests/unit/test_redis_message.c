@@ -7,9 +7,8 @@
 #include <errno.h>
 #include <stdio.h>
 
-#define OLD_LENGTH                                                                                 \
-    509 /* with all members: by the builds before the servers' addresses were told                 \
-         */
+/* With all members: by the builds before the servers' addresses were told. */
+#define OLD_LENGTH 509
 
 static void messages_survive_the_bus(void **unused)
 {
@@ -19,6 +18,7 @@ static void messages_survive_the_bus(void **unused)
     lead();
     message.told = machine.told;
     message.told.held_count = REDIS_MEMBERS_MAX;
+    message.told.mute = message.told.shown.killed = true;
     message.address = (struct redis_address){.host = "192.0.2.1", .port = 6390};
     int length = redis_message_encode(&message, bytes, sizeof(bytes));
     assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), 0);
@@ -26,11 +26,12 @@ static void messages_survive_the_bus(void **unused)
     assert_int_equal(read.told.newest.epoch, 1);
     assert_string_equal(read.address.host, "192.0.2.1");
     assert_int_equal(read.address.port, 6390);
+    assert_true(read.told.mute && read.told.shown.killed);
     assert_int_equal(redis_message_encode(&message, bytes, (size_t)length - 1), -ENOSPC);
     length = redis_message_encode(&message, bytes, sizeof(bytes));
     for (int i = 0; i < OLD_LENGTH; i++)
         assert_int_equal(redis_message_decode(bytes, (size_t)i, &read), -EBADMSG);
-    assert_int_equal(redis_message_decode(bytes, (size_t)length - 1, &read), -EBADMSG);
+    assert_int_equal(redis_message_decode(bytes, OLD_LENGTH + 1, &read), -EBADMSG); /* in a field */
     assert_int_equal(redis_message_decode(bytes, (size_t)length + 1, &read), 0);
     bytes[2]++;
     assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), -EPROTONOSUPPORT);
@@ -49,7 +50,7 @@ static void builds_of_other_ages_are_heard(void **unused)
     assert_int_equal(redis_message_decode(bytes, OLD_LENGTH, &read), 0);
     assert_int_equal(read.told.offset, message.told.offset);
     assert_string_equal(read.address.host, "");
-    assert_int_equal(redis_message_decode(bytes, (size_t)length - 4, &read), 0); /* a field less */
+    assert_int_equal(redis_message_decode(bytes, OLD_LENGTH + sizeof(read.address.host), &read), 0);
     assert_string_equal(read.address.host, "192.0.2.1");
 
     bytes[4 + 8] = 200; /* what the server does */

@@ -182,6 +182,33 @@ static void a_process_that_runs_on_did_not_end(void **unused)
     assert_int_equal(cause_if(1032, false, false), REDIS_CAUSE_CRASHED);
 }
 
+/* Its lease ran out, and it did not confirm the pause. No witness had called it hung yet. */
+static void a_primary_that_its_watch_killed_did_not_end_by_itself(void **unused)
+{
+    lead();
+    wake(1300);
+    wake(1500);
+    wake(4300);
+    assert_true(has(PROTOCOL_EFFECT_KILL));
+    give(4301, (struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_GONE});
+    assert_true(machine.told.shown.killed);
+    digest.run++;
+    digest.role = MEMBER_ROLE_REPLICA;
+    give_digest(4400);
+    assert_true(machine.told.shown.killed); /* it may be back before another leads */
+    digest.link = MEMBER_LINK_UP;
+    give_digest(4500);
+    assert_false(machine.told.shown.killed);
+}
+
+static void the_next_primary_knows_that_the_last_was_killed(void **unused)
+{
+    follow();
+    peer[2].shown.killed = true;
+    lose_the_primary();
+    assert_int_equal(machine.next.cause, REDIS_CAUSE_KILLED);
+}
+
 /* Fencing lasts as long as the node takes to boot. */
 static void a_lost_node_may_be_back_before_another_leads(void **unused)
 {
@@ -260,6 +287,8 @@ int main(void)
         cmocka_unit_test(clients_of_a_former_primary_wait_for_the_next_one),
         cmocka_unit_test(a_lost_node_was_silent_before),
         cmocka_unit_test(a_process_that_runs_on_did_not_end),
+        cmocka_unit_test(a_primary_that_its_watch_killed_did_not_end_by_itself),
+        cmocka_unit_test(the_next_primary_knows_that_the_last_was_killed),
         cmocka_unit_test(a_lost_node_may_be_back_before_another_leads),
         cmocka_unit_test(what_another_has_noted_of_an_outage_is_taken_over),
         cmocka_unit_test(a_moment_without_a_link_is_no_news),

@@ -28,7 +28,7 @@ struct redis_replid {
 /* What is known of a server's process. Loading and a long script (BUSY) count as answers. */
 enum member_server {
     MEMBER_SERVER_UNKNOWN,
-    MEMBER_SERVER_GONE,    /* the process ended by itself */
+    MEMBER_SERVER_GONE,    /* the process ended, and no agent had stopped it */
     MEMBER_SERVER_STOPPED, /* an agent ended it; its last position was told */
     MEMBER_SERVER_HUNG,    /* alive, no answer; of a primary: two witnesses say so */
     MEMBER_SERVER_LOADING, /* its position is not known yet */
@@ -77,8 +77,9 @@ enum redis_cause {       /* of a promotion */
     REDIS_CAUSE_FULL,      /* the primary took no writes for want of disk or memory */
     REDIS_CAUSE_DETACHED,  /* it was cut off, or demoted without an heir; its process ran on */
     REDIS_CAUSE_UNREACHED, /* clients did not come to the primary's node */
+    REDIS_CAUSE_KILLED,    /* by its watch, which could not pause it */
 };
-#define REDIS_CAUSE_LAST REDIS_CAUSE_UNREACHED
+#define REDIS_CAUSE_LAST REDIS_CAUSE_KILLED
 
 /* How far the writes of a promotion came. What the next promotion lacks of them is lost. */
 struct redis_reach {
@@ -118,6 +119,7 @@ struct redis_shown {
     uint64_t since_s;
     uint64_t served_s; /* when a primary was last known to take writes */
     uint64_t until_s;  /* its data have every write until then; 0 also: it leads or follows */
+    bool killed;       /* by its watch (rule 5), and no server here has been live since */
 };
 
 struct redis_told {

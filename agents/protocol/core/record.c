@@ -19,7 +19,7 @@ const char *const redis_cause_names[] = {
     [REDIS_CAUSE_HUNG] = "hung",           [REDIS_CAUSE_LOST] = "lost",
     [REDIS_CAUSE_FORCED] = "forced",       [REDIS_CAUSE_STAYED] = "stayed",
     [REDIS_CAUSE_FULL] = "full",           [REDIS_CAUSE_DETACHED] = "detached",
-    [REDIS_CAUSE_UNREACHED] = "unreached",
+    [REDIS_CAUSE_UNREACHED] = "unreached", [REDIS_CAUSE_KILLED] = "killed",
 };
 
 static void put_replid(FILE *out, const struct redis_replid *replid)
