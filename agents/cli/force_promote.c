@@ -134,13 +134,14 @@ static bool hands_on(const struct facts *facts, const char *name)
 {
     const struct report_node *node = report_find(&facts->report, name);
 
-    return facts->watch == FACTS_ANSWERS && node && node->hands_on;
+    return node && node->hands_on && str_eq(facts->report.primary, name);
 }
 
 static int run(struct force *force)
 {
     struct deadline deadline = deadline_in(MOVES_MS);
     const char *last = NULL; /* why all wait, and for whom: it is asked once */
+    bool forced = false;
     int rc = CLI_DONE;
 
     do {
@@ -151,16 +152,16 @@ static int run(struct force *force)
 
         gather(force->resource, WATCH_MS, MONITOR_MS, &gathered);
         facts = force->facts = gathered.facts[0];
-        if (hands_on(facts, force->node)) { /* it has the newest data: nothing is given up */
-            rc = force->changed ? rc : order(force, "force", force->node);
-            continue;
-        }
-        if (facts->watch == FACTS_ANSWERS && facts->report.state == REPORT_LED)
-            return force->changed ? cli_tell_state(force->resource, FOLLOWS_MS)
-                                  : refuse_led(facts->report.primary, force->node);
         if (facts->watch != FACTS_ANSWERS)
             return cli_end(force->changed,
                            "redis-watch gives no answer here. See redis-ha status.");
+        if (facts->report.state == REPORT_LED && !hands_on(facts, force->node))
+            return force->changed ? cli_tell_state(force->resource, FOLLOWS_MS)
+                                  : refuse_led(facts->report.primary, force->node);
+        if (facts->report.state == REPORT_LED && !forced) {
+            forced = true; /* it has the newest data: nothing is given up */
+            rc = order(force, "force", force->node);
+        }
         if (facts->report.state == REPORT_APART)
             return cli_end(force->changed, "this node hears too few others for a quorum. Start "
                                            "more nodes, or ask on one that hears more.");
@@ -172,7 +173,9 @@ static int run(struct force *force)
         last = question;
         deadline = deadline_in(LEADS_MS);
     } while (rc == CLI_DONE && deadline_pause(deadline, PAUSE_MS));
-    return rc ? rc : cli_end(force->changed, "nobody leads yet. See crm_mon -1rf.");
+    return rc ? rc
+              : cli_end(force->changed,
+                        "nobody takes writes yet. See redis-ha check, and crm_mon -1rf.");
 }
 
 int cli_force_promote(const struct cli_words *words)
