@@ -215,7 +215,8 @@ struct sim_node {
     uint64_t file_fails_until;
     bool is_in_cib;
     uint64_t epoch_in_cib, epoch_due_at; /* the attribute <redis>-epoch; since when it is another */
-    bool written_off, forced;
+    bool written_off;
+    uint64_t forced_run; /* the process that an operator wants to lead, whatever that loses; 0 */
     uint64_t passed_over_at; /* an operator had another one lead; 0: he did not */
     /* corosync */
     uint64_t ring, ring_before, ring_at;

@@ -459,12 +459,18 @@ static void check_moves_once(struct sim *sim)
         sim_break(sim, "moves once", "it has moved %d times", sim->moves);
 }
 
+/* He chose the data of that process, and not those of the next. */
+static bool is_forced(const struct sim_node *n)
+{
+    return n->forced_run == n->server.run;
+}
+
 /* By the operator's word, or since nobody can tell. */
 static void accept_loss(struct sim *sim, int node)
 {
     const struct sim_server *server = &sim->node[node].server;
 
-    sim->node[node].forced = false;
+    sim->node[node].forced_run = 0;
     for (uint32_t i = 0; i < sim->write_count; i++)
         if (!data_has(sim, server->stream, server->length, i))
             sim->write[i].lost = true;
@@ -496,7 +502,7 @@ static void check_data(struct sim *sim, int node)
 /* A server that somebody else made a primary has an epoch now. */
 void check_adoption(struct sim *sim, int node)
 {
-    if (sim->node[node].forced)
+    if (is_forced(&sim->node[node]))
         accept_loss(sim, node);
     else
         check_data(sim, node);
@@ -513,7 +519,7 @@ void check_promotion(struct sim *sim, int node)
         sim->node[node].act == ACT_PROMOTE || named || has_just_woken(sim, node);
     if (!sim->node[node].allowed && !p->early.mute)
         sim_break(sim, "promise 3", "n%d leads before Pacemaker said so", node + 1);
-    if (sim->node[node].forced) {
+    if (is_forced(&sim->node[node])) {
         accept_loss(sim, node);
         return;
     }

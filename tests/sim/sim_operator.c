@@ -116,7 +116,7 @@ void operator_visit(struct sim *sim)
         sim_trace(sim, node, "operator: force, reason %d about n%d", p->election.rank.reason,
                   about + 1);
         sim->counters[3]++;
-        sim->node[node].forced = sim->gave_up = true;
+        sim->gave_up = true;
         if (about >= 0)
             sim->node[about].passed_over_at = sim->now;
         ring_order(sim, node, REDIS_MESSAGE_FORCE, node);

@@ -61,6 +61,9 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
     uint64_t claimed = protocol_newest(&watch->protocol)->epoch < watch->protocol.claim.epoch
                            ? watch->protocol.claim.epoch
                            : 0;
+    if (event->kind == PROTOCOL_EVENT_MESSAGE && event->message.kind == REDIS_MESSAGE_FORCE &&
+        event->message.node == (uint32_t)node + 1)
+        n->forced_run = n->server.run;
     protocol_event(&watch->protocol, event, &effects);
     if (claimed && protocol_newest(&watch->protocol)->epoch == claimed)
         server_promoted(sim, node);

@@ -225,6 +225,28 @@ static void one_that_hands_on_steps_down_when_it_is_forced(void **unused)
     assert_true(machine.told.moving && machine.told.forced);
 }
 
+/* It could not take the role again, and its word would keep all others from it. */
+static void one_that_cannot_note_a_promotion_is_not_forced(void **unused)
+{
+    lead_early_as(0);
+    give(1049, (struct protocol_event){.kind = PROTOCOL_EVENT_FILE});
+    force(1050);
+    go_on(1051);
+    assert_true(machine.told.mute && !machine.told.moving && !machine.told.forced);
+}
+
+/* The operator chose the data that he saw. The next process may have none. */
+static void the_operators_word_ends_with_the_process(void **unused)
+{
+    be_chosen();
+    force(1026);
+    assert_true(machine.told.forced);
+    give(1027, (struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_GONE});
+    digest.run++;
+    give_digest(1028);
+    assert_false(machine.told.forced);
+}
+
 /* Else it would hand over to the first that asks, and its epoch would never come into the CIB. */
 static void a_forced_server_of_priority_0_leads_as_any_other_once_it_is_promoted(void **unused)
 {
@@ -442,6 +464,8 @@ int main(void)
         cmocka_unit_test(a_demotion_without_a_promotion_is_a_loss_too),
         cmocka_unit_test(whom_an_operator_chose_leads_once_it_is_handed_the_role),
         cmocka_unit_test(one_that_hands_on_steps_down_when_it_is_forced),
+        cmocka_unit_test(one_that_cannot_note_a_promotion_is_not_forced),
+        cmocka_unit_test(the_operators_word_ends_with_the_process),
         cmocka_unit_test(a_forced_server_of_priority_0_leads_as_any_other_once_it_is_promoted),
         cmocka_unit_test(whom_pacemaker_promotes_gets_the_role),
         cmocka_unit_test(whom_pacemaker_will_never_promote_steps_down),

@@ -68,7 +68,8 @@ void protocol_settle_election(struct protocol *p)
 {
     bool before = p->election.held;
 
-    if (p->event.rests && !p->early.leads) /* the operator has what he wanted, or another leads */
+    /* The operator has what he wanted, or another leads, or the data that he chose are gone. */
+    if ((p->event.rests && !p->early.leads) || p->event.process)
         p->election.forced_ms = 0;
     p->election.held =
         protocol_quorate(p) && !protocol_good_primary(p) && !protocol_primary_unknown(p);
