@@ -95,6 +95,19 @@ static int give_up(struct force *force, const struct facts_node *node)
     return rc ? rc : order(force, "give-up", node->name);
 }
 
+/* The operator may take minutes to answer. A server that has crashed since may be empty. */
+static bool has_kept_its_data(const struct force *force)
+{
+    const struct report_node *shown = report_find(&force->facts->report, force->node), *node;
+    struct report now = {0};
+
+    (void)report_ask(force->resource, REPORT_NOW, deadline_in(WATCH_MS), &now);
+    node = report_find(&now, force->node);
+    return shown && node && node->presence == REPORT_HEARD &&
+           node->status != PROTOCOL_STATUS_DOWN && node->offset >= shown->offset &&
+           node->keys >= shown->keys;
+}
+
 /* Nobody can tell whose data are the newest, or the newest are where nobody can get at them. */
 static int lead_anyway(struct force *force)
 {
@@ -106,6 +119,11 @@ static int lead_anyway(struct force *force)
     for_each_node (node, force->facts)
         if (!rc && node->redis.awaited && !str_eq(node->name, force->node))
             rc = ask_for(force, node->name);
+    if (!rc && !has_kept_its_data(force))
+        return cli_end(force->changed,
+                       "Redis on %s gives no answer, or has less than when you asked.\n"
+                       "See redis-ha status, and ask again.",
+                       force->node);
     return rc ? rc : order(force, "force", force->node);
 }
 

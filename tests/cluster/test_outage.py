@@ -132,7 +132,7 @@ def test_an_empty_machine_in_the_place_of_the_last_primary(unfenced, persistence
     assert unfenced.served("GET", "newest") == newest
 
 
-def test_data_of_different_origins(unfenced):
+def start_with_different_origins(unfenced):
     """Each node has a data set of its own, from before the cluster."""
     unfenced.pcs("resource", "disable", "redis-clone", "--wait=60")
     for node in unfenced.lab.nodes:
@@ -142,10 +142,30 @@ def test_data_of_different_origins(unfenced):
                  "redis-cli -s /tmp/own SHUTDOWN SAVE; chown redis: *")
     unfenced.pcs("resource", "enable", "redis-clone")
     wait_reason(unfenced, "n1", "redis-ha force-promote NODE. Nobody leads: data are of different origins")
+
+
+def test_data_of_different_origins(unfenced):
+    start_with_different_origins(unfenced)
     done = force(unfenced, "n3", "n1\nn2\n")
     assert done.returncode == 0, done
     unfenced.wait_healthy()
     assert [unfenced.redis(node.name, "GET", "origin") for node in unfenced.lab.nodes] == ["n3"] * 3
+
+
+def test_a_server_that_loses_its_data_while_the_operator_thinks_is_not_forced(unfenced):
+    start_with_different_origins(unfenced)
+    asks = unfenced.node("n1").popen(["redis-ha", "force-promote", "n2"], stdin=-1, stdout=-1, stderr=-1, text=True)
+    assert asks.stdout.readline().startswith("This has n2 lead")
+    unfenced.node("n2").run("rm /var/lib/redis/*.rdb")
+    unfenced.kill_redis("n2")
+    unfenced.wait(lambda: unfenced.redis("n2", "DBSIZE") == "0", 90, "n2 is back, and empty")
+    unfenced.wait(lambda: re.search(r"^ +n2 +waits", unfenced.node("n1").run("redis-ha", check=False).stdout, re.M),
+                  60, "its redis-watch is heard")
+    _, said = asks.communicate("n1\nn3\n", timeout=90)
+    assert asks.returncode == 1 and "has less than when you asked" in said, said
+    assert force(unfenced, "n3", "n1\nn2\n").returncode == 0
+    unfenced.wait_healthy()
+    assert unfenced.served("GET", "origin") == "n3"
 
 
 def test_a_node_that_was_taken_out_of_the_cluster_is_waited_for_no_more(unfenced):
