@@ -367,7 +367,8 @@ void history_update(struct history *h, struct protocol *p)
         return;
     hear(p);
     follow_own(h, p);
-    h->killed = p->pause.doomed || (h->killed && !(p->server.answered && p->server.live));
+    h->killed = (p->pause.doomed && protocol_leads(p)) ||
+                (h->killed && !(p->server.answered && p->server.live));
     h->hung = protocol_primary_is(p, MEMBER_SERVER_HUNG) || (h->hung && p->election.held);
     if (writer)
         note_served(h, p, writer);
