@@ -233,6 +233,8 @@ static void one_that_cannot_note_a_promotion_is_not_forced(void **unused)
     force(1050);
     go_on(1051);
     assert_true(machine.told.mute && !machine.told.moving && !machine.told.forced);
+    write_file(1060); /* another may have led since */
+    assert_false(machine.told.forced);
 }
 
 /* The operator chose the data that he saw. The next process may have none. */

@@ -68,8 +68,9 @@ void protocol_settle_election(struct protocol *p)
 {
     bool before = p->election.held;
 
-    /* The operator has what he wanted, or another leads, or the data that he chose are gone. */
-    if ((p->event.rests && !p->early.leads) || p->event.process)
+    /* The operator has what he wanted, or another leads, or the data that he chose are gone. Who
+     * cannot note a promotion takes no writes, and his word would keep all others from it. */
+    if ((p->event.rests && !p->early.leads) || p->event.process || p->file.failed_ms)
         p->election.forced_ms = 0;
     p->election.held =
         protocol_quorate(p) && !protocol_good_primary(p) && !protocol_primary_unknown(p);

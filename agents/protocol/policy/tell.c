@@ -36,9 +36,7 @@ static void tell_server(const struct protocol *p, struct redis_told *told)
     told->live = p->server.answered && p->server.live;
     told->current = p->ring.current && protocol_quorate(p) && told->live;
     told->yields = p->handover.yields;
-    /* Who cannot note a promotion cannot take writes, and would keep all others from it. */
-    told->forced = p->election.forced_ms && p->now_ms < p->election.forced_ms + FORCED_MS &&
-                   !p->file.failed_ms;
+    told->forced = p->election.forced_ms && p->now_ms < p->election.forced_ms + FORCED_MS;
 }
 
 static void tell_role(const struct protocol *p, struct redis_told *told)
