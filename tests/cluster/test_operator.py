@@ -185,8 +185,8 @@ def test_a_colleague_has_left_something(cluster, operator):
         cluster.pcs("constraint", "location", "redis-clone", "rule", "role=Promoted", "score=-INFINITY", "#uname", "eq", name)
     assert "constraints would let nobody take over" in " ".join(operator.run("n1", "check").stdout.split())
     cluster.pcs("resource", "ban", "redis-clone", primary)
-    cluster.wait(lambda: "No server may be promoted." in operator.ask(one), 60, "it tells that")
-    remedy = re.search(r"pcs constraint delete .*", operator.ask(one))[0]
+    remedy = cluster.wait(lambda: re.search(r"(?s)No server may be promoted\..*?(pcs constraint delete [^\n]*)", operator.ask(one)),
+                          60, "it tells that, and what to do")[1]
     cluster.node(one).run(remedy)
     cluster.pcs("resource", "clear", "redis-clone")
 
