@@ -99,10 +99,9 @@ static int give_up(struct force *force, const struct facts_node *node)
 static bool has_kept_its_data(const struct force *force)
 {
     const struct report_node *shown = report_find(&force->facts->report, force->node), *node;
-    struct report now = {0};
+    struct report now;
 
-    (void)report_ask(force->resource, REPORT_NOW, deadline_in(WATCH_MS), &now);
-    node = report_find(&now, force->node);
+    node = cli_ask_report(force->resource, &now) ? report_find(&now, force->node) : NULL;
     return shown && node && node->presence == REPORT_HEARD &&
            node->status != PROTOCOL_STATUS_DOWN && node->offset >= shown->offset &&
            node->keys >= shown->keys;

@@ -9,6 +9,8 @@ keeps two servers from taking writes is the lease, and what keeps confirmed writ
 
 import time
 
+from .example import WATCH_LOG
+
 SCRIPT = "local t = redis.call('TIME')[1] while redis.call('TIME')[1] - t < 8 do end"
 
 
@@ -60,7 +62,7 @@ def test_a_long_script_runs_on_the_primary_when_its_node_is_cut_off(unfenced, ob
     unfenced.node(old).cut()
     unfenced.wait_promoted_elsewhere(old)
     script.wait(30)
-    log = unfenced.node(old).read("/run/redis-ha/redis/redis/watch.log")
+    log = unfenced.node(old).read(WATCH_LOG)
     assert "ended by itself" not in log, log  # its watch may have killed it
     heal(unfenced, observed)
 
