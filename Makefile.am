@@ -114,6 +114,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/redis/companion.c agents/redis/companion.h \
 	agents/redis/data.c \
 	agents/redis/owned.c \
+	agents/redis/dataset.c \
 	agents/redis/last_words.c \
 	agents/redis/look.c agents/redis/look.h \
 	agents/redis/monitor.c \
@@ -235,6 +236,7 @@ unit_tests = \
 	tests/unit/test_haproxy_route \
 	tests/unit/test_haproxy_stats \
 	tests/unit/test_credentials \
+	tests/unit/test_dataset \
 	tests/unit/test_leader \
 	tests/unit/test_log \
 	tests/unit/test_loop \

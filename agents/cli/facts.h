@@ -91,6 +91,7 @@ struct facts {
     /* The clones of Redis and of its Sentinels, as Pacemaker has them; "": not known. */
     char clone[REPORT_NAME_SIZE], sentinel[REPORT_NAME_SIZE];
     char here[REPORT_NAME_SIZE]; /* the node that was asked */
+    bool is_one_of_several;      /* This node has other Redis resources: verbs need --resource. */
     uint64_t now_s;
     enum facts_source watch, pacemaker;
     bool in_cluster, corosync_runs; /* a corosync.conf is here; its daemon runs */
@@ -199,6 +200,8 @@ const char *words_age(uint64_t age_s);
 const char *words_length(uint64_t length_ms);
 /* "0 B", "212 MB"; "-" for less than 0. */
 const char *words_bytes(int64_t bytes);
+/* Formats a count with thousands separators: "1,204,311". */
+const char *words_number(uint64_t number);
 /* "1 key", "1,204,311 keys". */
 const char *words_keys(uint64_t keys);
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * redis-ha force-promote NODE: the way out when nobody is promoted because a node that may have
- * newer data never comes back, or because nobody can tell whose data are the newest. The operator
- * types the name of each node whose writes are lost: that cannot be typed by habit.
+ * redis-ha force-promote NODE: promotes a server when the election cannot, because a node or a file
+ * with newer data is missing or the datasets cannot be compared. All other nodes then replace their
+ * data with NODE's. So the command shows every dataset first, and the operator confirms each loss
+ * by the name of its node, which cannot be typed out of habit.
  */
 #include "cli/cli.h"
 #include "cli/judge.h"
@@ -10,204 +11,321 @@
 #include "config.h"
 #include <string.h>
 
-#define BEGINS_MS  3000  /* a watch that has just been started hears the others */
-#define MOVES_MS   15000 /* somebody is about to lead without our help */
-#define LEADS_MS   60000 /* Pacemaker promotes within seconds */
-#define FOLLOWS_MS 3000  /* a replica needs a moment to link up */
-#define PAUSE_MS   200
-#define WATCH_MS   5000
-#define MONITOR_MS 10000
+#define WATCH_START_MS 3000  /* A watch that has just started needs this to hear the others. */
+#define ELECTION_MS    15000 /* An election that is in progress may succeed without help. */
+#define PROMOTION_MS   60000 /* The watch honours a forced promotion for this long. */
+#define SETTLE_MS      5000  /* Replicas and client endpoints follow the new primary. */
+#define POLL_MS        200
+#define WATCH_MS       5000
+#define PACEMAKER_MS   10000
 
-struct force {
-    const struct cli_words *words;
-    const char *resource;
-    const char *node;    /* that is to lead */
-    struct facts *facts; /* the last ones */
-    bool changed;        /* something was given up, or forced */
+/* What the operator is shown and asked to confirm. */
+struct promotion {
+    const struct facts *facts;
+    const struct facts_node *target;
+    bool gives_up[FACTS_NODES_MAX]; /* The nodes that may lose data, indexed like facts->nodes. */
 };
 
-/* As long as a node may be taking writes Pacemaker promotes nobody, and often starts nothing. */
-static int refuse_unclean(void)
+#define for_each_loser(node, promotion)                                                            \
+    for_each_node (node, (promotion)->facts)                                                       \
+        if ((promotion)->gives_up[node - (promotion)->facts->nodes])
+
+/* ---- Is a forced promotion possible? ---- */
+
+/* Pacemaker promotes nothing while a node that may still accept writes has not been fenced. */
+static int require_no_unclean_node(void)
 {
     cleanup_monitor struct monitor *monitor = NULL;
     const char *node;
 
-    if (monitor_ask(deadline_in(MONITOR_MS), &monitor))
-        return cli_refuse("Pacemaker gives no answer here. Ask on a node where it runs.");
+    if (monitor_ask(deadline_in(PACEMAKER_MS), &monitor))
+        return cli_refuse("Pacemaker does not respond here. Use a node where it is running.");
     node = kept(monitor_text(monitor, "/all/pacemaker-result/nodes/node[@unclean='true']/@name"));
-    return node ? cli_refuse("nobody knows whether %s is off. It may be taking writes.\n"
-                             "Make sure that it is, then: pcs stonith confirm %s",
-                             node, typed(node))
-                : CLI_DONE;
-}
-
-/* An option --give-up names the node, or the operator types its name. */
-static int ask_for(const struct force *force, const char *node)
-{
-    char line[256];
-
-    if (words_have(&force->words->options, phrase("give-up=%s", node)))
+    if (!node)
         return CLI_DONE;
-    printf("Type the name of the node whose writes you give up: ");
-    fflush(stdout);
-    if (!fgets(line, sizeof(line), stdin))
-        line[0] = '\0';
-    line[strcspn(line, "\r\n")] = '\0';
-    return str_eq(line, node) ? CLI_DONE
-                              : cli_end(force->changed, "that is another name. %s",
-                                        force->changed ? "What you agreed to before stands."
-                                                       : "Nothing is given up.");
+    return cli_refuse("%s has not been fenced and may still accept writes.\n"
+                      "Make sure that it is powered off, then run:\n"
+                      "pcs stonith confirm %s",
+                      node, typed(node));
 }
 
-static int order(struct force *force, const char *word, const char *node)
+static int require_watch_on(const char *resource, const char *node)
 {
-    const char *why = cli_order(force->resource, word, node);
+    struct deadline deadline = deadline_in(WATCH_START_MS);
+    const char *error;
 
-    if (why)
-        return cli_end(force->changed, "%s", why);
-    force->changed = true;
+    while ((error = cli_order(resource, "runs", node))) {
+        if (!deadline_pause(deadline, POLL_MS))
+            return cli_refuse("%s", error);
+    }
     return CLI_DONE;
 }
 
-/* All wait for `node`, which does not run Redis: by Pacemaker's word, since a server may run
- * without its watch. */
-static int give_up(struct force *force, const struct facts_node *node)
+/* Returns true if `name` is the primary only until a replica has its data, and refuses writes. */
+static bool is_interim_primary(const struct report *report, const char *name)
 {
-    struct facts *facts = force->facts;
-    const struct facts_node *heir = facts_find(facts, force->node);
-    int rc;
+    const struct report_node *node = report_find(report, name);
 
-    if (node->runs)
-        return cli_end(force->changed,
-                       "Redis runs on %s, but its redis-watch tells nothing.\n"
-                       "See " RHA_RUN_DIR "/redis/%s/watch.log there, or stop Redis there and ask "
-                       "again:\npcs resource ban %s %s",
-                       node->name, facts->resource, typed(facts->clone), typed(node->name));
-    printf("This gives up writes that only %s has.\n\n", node->name);
-    if (heir && heir->redis.until_s && facts->report.off_s) /* in between lies what may be lost */
-        printf("  %s has all writes until %s. Others came until %s or later.\n", heir->name,
-               words_time(heir->redis.until_s, facts->now_s),
-               words_time(facts->report.off_s, facts->now_s));
-    printf("  %s may have newer data than the nodes that run Redis now. If it comes back\n"
-           "  it copies the new primary, and those writes are gone for good.\n\n",
-           node->name);
-    rc = ask_for(force, node->name);
-    return rc ? rc : order(force, "give-up", node->name);
+    return node && node->hands_on && str_eq(report->primary, name);
 }
 
-/* The operator may take minutes to answer. A server that has crashed since may be empty. */
-static bool has_kept_its_data(const struct force *force)
+/* Gathers the facts once no election is in progress. The caller clears them in any case. */
+static int gather_settled(const char *resource, struct gathered *gathered)
 {
-    const struct report_node *shown = report_find(&force->facts->report, force->node), *node;
-    struct report now;
+    struct deadline deadline = deadline_in(ELECTION_MS);
 
-    node = cli_ask_report(force->resource, &now) ? report_find(&now, force->node) : NULL;
-    return shown && node && node->presence == REPORT_HEARD &&
-           node->status != PROTOCOL_STATUS_DOWN && node->offset >= shown->offset &&
-           node->keys >= shown->keys;
-}
-
-/* Nobody can tell whose data are the newest, or the newest are where nobody can get at them. */
-static int lead_anyway(struct force *force)
-{
-    int rc = CLI_DONE;
-
-    printf("This has %s lead with the data that it has.\n\n"
-           "  The other nodes copy it, and writes that only they have are gone for good.\n\n",
-           force->node);
-    for_each_node (node, force->facts)
-        if (!rc && node->redis.awaited && !str_eq(node->name, force->node))
-            rc = ask_for(force, node->name);
-    if (!rc && !has_kept_its_data(force))
-        return cli_end(force->changed,
-                       "Redis on %s gives no answer, or has less than when you asked.\n"
-                       "See redis-ha status, and ask again.",
-                       force->node);
-    return rc ? rc : order(force, "force", force->node);
-}
-
-static int refuse_led(const char *primary, const char *node)
-{
-    if (str_eq(primary, node)) {
-        printf("%s is the primary already.\n", primary);
-        return CLI_DONE;
-    }
-    return cli_refuse("%s is the primary, and nobody waits.\n"
-                      "To move the role: redis-ha switchover %s\n"
-                      "To go back to a backup: redis-ha restore FILE",
-                      primary, typed(node));
-}
-
-/* Whom all wait for, if that is somebody who is not here. */
-static const struct facts_node *find_absent(const struct facts *facts)
-{
-    for_each_node (node, facts)
-        if (facts->report.reason == RANK_REASON_HOLDER_ABSENT && node->redis.awaited)
-            return node;
-    return NULL;
-}
-
-static bool hands_on(const struct facts *facts, const char *name)
-{
-    const struct report_node *node = report_find(&facts->report, name);
-
-    return node && node->hands_on && str_eq(facts->report.primary, name);
-}
-
-static int run(struct force *force)
-{
-    struct deadline deadline = deadline_in(MOVES_MS);
-    const char *last = NULL; /* why all wait, and for whom: it is asked once */
-    bool forced = false;
-    int rc = CLI_DONE;
-
-    do {
-        cleanup_gathered struct gathered gathered = {0};
-        const struct facts_node *absent;
-        const char *question;
+    for (;;) {
         const struct facts *facts;
 
-        gather(force->resource, WATCH_MS, MONITOR_MS, &gathered);
-        facts = force->facts = gathered.facts[0];
+        gather(resource, WATCH_MS, PACEMAKER_MS, gathered);
+        facts = gathered->facts[0];
         if (facts->watch != FACTS_ANSWERS)
-            return cli_end(force->changed,
-                           "redis-watch gives no answer here. See redis-ha status.");
-        if (facts->report.state == REPORT_LED && !hands_on(facts, force->node))
-            return force->changed ? cli_tell_state(force->resource, FOLLOWS_MS)
-                                  : refuse_led(facts->report.primary, force->node);
-        if (facts->report.state == REPORT_LED && !forced) {
-            forced = true; /* it has the newest data: nothing is given up */
-            rc = order(force, "force", force->node);
-        }
+            return cli_refuse("redis-watch does not respond here. See redis-ha status.");
         if (facts->report.state == REPORT_APART)
-            return cli_end(force->changed, "this node hears too few others for a quorum. Start "
-                                           "more nodes, or ask on one that hears more.");
-        question = phrase("%d %s", facts->report.reason, name_nodes(facts, is_awaited));
-        if (!gathered.monitor || facts->report.state != REPORT_WAITS || str_eq(last, question))
-            continue; /* it takes a moment to be heard by all */
-        absent = find_absent(facts);
-        rc = absent ? give_up(force, absent) : lead_anyway(force);
-        last = question;
-        deadline = deadline_in(LEADS_MS);
-    } while (rc == CLI_DONE && deadline_pause(deadline, PAUSE_MS));
-    return rc ? rc
-              : cli_end(force->changed,
-                        "nobody takes writes yet. See redis-ha check, and crm_mon -1rf.");
+            return cli_refuse("this node has no quorum. Start more nodes, or use another node.");
+        if (gathered->monitor && facts->report.state != REPORT_MOVES)
+            return CLI_DONE;
+        if (!deadline_pause(deadline, POLL_MS))
+            return cli_refuse("the cluster is not waiting for a decision about data. See redis-ha "
+                              "status for why there is no primary.");
+        gathered_clear(gathered);
+    }
+}
+
+/* A server without its watch may be accepting writes, and nothing can make it stop. */
+static int require_no_unwatched_server(const struct facts *facts)
+{
+    for_each_node (node, facts) {
+        bool is_unwatched = node->runs && node->redis.presence != REPORT_HEARD;
+
+        if (is_unwatched && node->redis.awaited)
+            return cli_refuse("Redis is running on %s, but its redis-watch does not respond.\n"
+                              "See " RHA_RUN_DIR "/redis/%s/watch.log there, or stop Redis there "
+                              "and try again:\npcs resource ban %s %s",
+                              node->name, facts->resource, typed(facts->clone), typed(node->name));
+    }
+    return CLI_DONE;
+}
+
+/* ---- What would be lost? ---- */
+
+/*
+ * Files that are missing on the target are not overwritten by anybody, so they need a confirmation
+ * of their own only where the operator would otherwise not be asked at all.
+ */
+static void find_losses(struct promotion *promotion)
+{
+    const struct facts *facts = promotion->facts;
+    const struct facts_node *target = promotion->target;
+    bool others_lose = false;
+
+    for_each_node (node, facts) {
+        if (node == target || !node->has_redis)
+            continue;
+        if (report_may_lose_data(&node->redis, &target->redis)) {
+            promotion->gives_up[node - facts->nodes] = true;
+            others_lose = true;
+        }
+    }
+    if (!others_lose)
+        promotion->gives_up[target - facts->nodes] = target->redis.dataset.files_missing;
+}
+
+static const char *describe_loss(const struct report_node *node, const struct report_node *target)
+{
+    const char *keys = words_keys(node->keys);
+
+    if (!report_has_dataset(node))
+        return "cannot be inspected and may have newer data. It is overwritten when it rejoins.";
+    if (node->dataset.files_missing)
+        return phrase("has %s, but its data files held newer data than that.", keys);
+    if (node->keys > target->keys)
+        return phrase("has %s, which is MORE than %s has.", keys, target->name);
+    return phrase("has %s, with writes that %s may lack.", keys, target->name);
+}
+
+static void show_losses(const struct promotion *promotion)
+{
+    const struct facts *facts = promotion->facts;
+    const struct report_node *target = &promotion->target->redis;
+    const struct report_node *best = report_find(&facts->report, facts->report.heir);
+    bool has_losses = false;
+
+    printf("This promotes %s with %s%s. All other nodes will replace their data with it.\n",
+           target->name, target->keys ? "" : "an EMPTY database of ", words_keys(target->keys));
+    print_datasets(stdout, facts, promotion->gives_up);
+    putchar('\n');
+    for_each_node (node, facts) {
+        bool is_listed = promotion->gives_up[node - facts->nodes] ||
+                         (node == promotion->target && target->dataset.files_missing);
+
+        if (!is_listed)
+            continue;
+        printf("%s  %s %s\n", has_losses ? "" : "These data will be lost permanently:\n",
+               node->name, describe_loss(&node->redis, target));
+        has_losses = true;
+    }
+    if (!has_losses)
+        printf("No other node has data that %s lacks.\n", target->name);
+    else if (best && report_has_more_data(best, target) && best->keys)
+        printf("\n%s has the most data (%s). To keep those instead, run:\n  %s\n", best->name,
+               words_keys(best->keys), force_promote_command(facts, best->name));
+    putchar('\n');
+    fflush(stdout);
+}
+
+/* ---- The operator's confirmation ---- */
+
+static int refuse_without_terminal(const struct promotion *promotion)
+{
+    const char *command = force_promote_command(promotion->facts, promotion->target->name);
+
+    for_each_loser (node, promotion)
+        command = phrase("%s --give-up %s", command, typed(node->name));
+    return cli_refuse("this would discard data, and there is no terminal to confirm it on.\n"
+                      "Nothing was changed. To accept the losses listed above, run:\n%s",
+                      command);
+}
+
+static int confirm_losses(const struct promotion *promotion, const struct words *options)
+{
+    for_each_loser (node, promotion) {
+        char answer[2 * REPORT_NAME_SIZE] = "";
+
+        if (words_have(options, phrase("give-up=%s", node->name)))
+            continue;
+        if (!isatty(STDIN_FILENO))
+            return refuse_without_terminal(promotion);
+        printf("Type %s to give up its data: ", node->name);
+        fflush(stdout);
+        if (fgets(answer, sizeof(answer), stdin))
+            answer[strcspn(answer, "\r\n")] = '\0';
+        if (!str_eq(answer, node->name))
+            return cli_refuse("confirmation did not match. Aborted; nothing was changed.");
+    }
+    return CLI_DONE;
+}
+
+/* Returns true if the operator has seen, and accepted, what `node` would lose now. */
+static bool is_loss_confirmed(const struct promotion *promotion, const struct report_node *node)
+{
+    for_each_loser (shown, promotion) {
+        if (!str_eq(shown->name, node->name))
+            continue;
+        if (!report_has_dataset(node))
+            return true;
+        return report_has_dataset(&shown->redis) && node->keys <= shown->redis.keys &&
+               node->offset <= shown->redis.offset;
+    }
+    return false;
+}
+
+/* The operator may take minutes to answer. Meanwhile a server can crash, or a node can return. */
+static int require_unchanged(const struct promotion *promotion, const struct report *now)
+{
+    const struct report_node *shown = &promotion->target->redis;
+    const struct report_node *target = report_find(now, shown->name);
+
+    if (!str_eq(now->primary, promotion->facts->report.primary))
+        return cli_refuse("the primary has changed in the meantime. See redis-ha status.");
+    if (!target || !report_has_dataset(target) || target->keys < shown->keys ||
+        target->dataset.offset < shown->dataset.offset)
+        return cli_refuse("Redis on %s does not respond, or has less data than shown above.\n"
+                          "Nothing was changed. See redis-ha status.",
+                          shown->name);
+    for_each_node (node, now) {
+        if (node != target && report_may_lose_data(node, target) &&
+            !is_loss_confirmed(promotion, node))
+            return cli_refuse("the data on %s have changed since they were shown above.\n"
+                              "Nothing was changed. See redis-ha status.",
+                              node->name);
+    }
+    return CLI_DONE;
+}
+
+/* ---- The promotion ---- */
+
+/*
+ * Writes off the absent node that the cluster is waiting for, if the operator has confirmed its
+ * loss. The watch names one such node at a time. A refusal is retried at the next poll.
+ */
+static void give_up_awaited_node(const struct promotion *promotion, const struct report *report)
+{
+    for_each_node (node, report) {
+        if (node->awaited && node->presence != REPORT_HEARD && is_loss_confirmed(promotion, node))
+            (void)cli_order(report->resource, "give-up", node->name);
+    }
+}
+
+/*
+ * The target is forced before any node is written off. In the other order the election could
+ * promote another server in between, whose data the operator did not choose.
+ */
+static int promote(const struct promotion *promotion, struct report *report)
+{
+    const char *resource = promotion->facts->resource, *target = promotion->target->name;
+    struct deadline deadline = deadline_in(PROMOTION_MS);
+    const char *error = cli_order(resource, "force", target);
+
+    if (error)
+        return cli_refuse("%s", error);
+    while (!cli_takes_writes(report)) {
+        give_up_awaited_node(promotion, report);
+        if (!deadline_pause(deadline, POLL_MS))
+            return cli_end(true, "%s does not accept writes yet. See redis-ha status.", target);
+        (void)report_ask(resource, REPORT_NOW, deadline, report); /* It is retried on failure. */
+    }
+    if (!str_eq(report->primary, target))
+        return cli_end(true, "%s has become the primary instead of %s. See redis-ha status.",
+                       report->primary, target);
+    printf("%s is now the primary, with %s.\n", target,
+           words_keys(report_find(report, target)->keys));
+    return cli_tell_state(resource, SETTLE_MS);
+}
+
+static int force(struct facts *facts, const char *name, const struct words *options)
+{
+    struct promotion promotion = {.facts = facts, .target = facts_find(facts, name)};
+    struct report report;
+
+    if (!promotion.target || !report_has_dataset(&promotion.target->redis))
+        return cli_refuse("Redis on %s does not respond, or is still loading its data. See "
+                          "redis-ha status.",
+                          name);
+    if (require_no_unwatched_server(facts))
+        return CLI_NOT_DONE;
+    find_losses(&promotion);
+    show_losses(&promotion);
+    if (confirm_losses(&promotion, options))
+        return CLI_NOT_DONE;
+    if (!cli_ask_report(facts->resource, &report) || require_unchanged(&promotion, &report))
+        return CLI_NOT_DONE;
+    return promote(&promotion, &report);
 }
 
 int cli_force_promote(const struct cli_words *words)
 {
-    struct force force = {.words = words, .resource = words->resource, .node = words->name};
-    struct deadline begins = deadline_in(BEGINS_MS);
-    const char *why;
+    cleanup_gathered struct gathered gathered = {0};
+    const char *resource = words->resource, *name = words->name;
+    const struct report *report;
 
-    if (!force.node)
-        return cli_refuse("name the node that is to lead");
-    if (refuse_unclean() || (!force.resource && !(force.resource = cli_find_resource())))
+    if (!name)
+        return cli_refuse("name the node to promote. redis-ha status suggests one.");
+    if (require_no_unclean_node())
         return CLI_NOT_DONE;
-    while ((why = cli_order(force.resource, "runs", force.node))) {
-        if (!deadline_pause(begins, PAUSE_MS))
-            return cli_refuse("%s", why);
+    if (!resource)
+        resource = cli_find_resource();
+    if (!resource || require_watch_on(resource, name) || gather_settled(resource, &gathered))
+        return CLI_NOT_DONE;
+    report = &gathered.facts[0]->report;
+    if (*report->primary && !str_eq(report->primary, name))
+        return cli_refuse("%s is the primary.\n"
+                          "To move the role: redis-ha switchover %s\n"
+                          "To go back to a backup: redis-ha restore FILE",
+                          report->primary, typed(name));
+    if (report->state == REPORT_LED && !is_interim_primary(report, name)) {
+        printf("%s is already the primary.\n", name);
+        return CLI_DONE;
     }
-    return run(&force);
+    return force(gathered.facts[0], name, &words->options);
 }

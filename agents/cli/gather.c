@@ -186,6 +186,7 @@ static int compare(const void *a, const void *b)
 void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms, struct gathered *gathered)
 {
     struct deadline deadline = deadline_in(WATCHES_MS + watch_ms);
+    cleanup_words struct words local = cli_resources();
     enum facts_source pacemaker;
 
     *gathered = (struct gathered){0};
@@ -208,6 +209,7 @@ void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms, struct
         struct facts *facts = gathered->facts[i];
 
         facts->pacemaker = pacemaker;
+        facts->is_one_of_several = local.count > 1;
         if (gathered->monitor)
             pacemaker_add_facts(gathered->monitor, facts);
         if (words_is_emptied(facts_last_change(&facts->report)))

@@ -165,10 +165,29 @@ static void judge_moves(const struct facts *facts, struct verdict *verdict)
     }
 }
 
-/* Who would lead after that: as it is typed. */
-static const char *heir(const struct facts *facts)
+static bool is_awaited(const struct facts *facts, const struct facts_node *node)
 {
-    return *facts->report.heir ? typed(facts->report.heir) : "NODE";
+    return node->redis.awaited;
+}
+
+/* Suggests the server that has loaded the most data, and says how much that is. */
+static void say_force_promote(const struct facts *facts, struct verdict *verdict, const char *label,
+                              const char *condition)
+{
+    const struct report_node *best = report_find(&facts->report, facts->report.heir);
+    const char *outcome;
+
+    if (!best) {
+        verdict_say(verdict, label, "No server has loaded its data yet. Ask again in 10 s.");
+        return;
+    }
+    if (best->keys)
+        outcome = phrase("%s has the most data (%s).", best->name, words_keys(best->keys));
+    else
+        outcome = "No running server has any keys, so the database would be EMPTY.";
+    verdict_say(verdict, label,
+                "%s\n" COMMAND "%s\n%s The command asks for confirmation before it discards data.",
+                condition, force_promote_command(facts, best->name), outcome);
 }
 
 /* Whose data may be newer: they are off, or Redis does not run there. */
@@ -221,16 +240,16 @@ static void say_reason(const struct facts *facts, struct verdict *verdict, const
     };
     enum rank_reason reason = facts->report.reason;
     const struct facts_node *node = facts_find((struct facts *)facts, awaited);
-    const char *label = "Or else", *when = "";
+    const char *label = "Or else", *when = "Accept the loss of any newer data:";
 
     if (reason < ARRAY_SIZE(why) && why[reason])
         verdict_say(verdict, "Why", "%s", why[reason]);
     if (reason == RANK_REASON_HOLDER_ABSENT) {
         say_absent(facts, verdict, awaited);
-        when = phrase("If %s is lost for good: ", awaited);
+        when = phrase("If %s is lost for good:", awaited);
     } else if (reason == RANK_REASON_LACKS) {
         say_missing(facts, verdict, awaited);
-        when = "If they are lost: ";
+        when = "If they are lost:";
     } else if (reason == RANK_REASON_AHEAD && node && node->redis_trouble.lasts) {
         verdict_say(verdict, "Do now", "Put this right on %s: %s", awaited,
                     node->redis_trouble.why);
@@ -239,14 +258,9 @@ static void say_reason(const struct facts *facts, struct verdict *verdict, const
     } else {
         label = "Do now";
     }
-    if (reason == RANK_REASON_NO_POSITION)
-        verdict_say(verdict, "Why", "%s had the most when the nodes last noted that.", heir(facts));
-    if (reason == RANK_REASON_STRANGERS)
-        when = "Choose the node whose data stay: ";
-    verdict_say(verdict, label,
-                "%sredis-ha force-promote %s\nIt says what that loses, and asks, before it does "
-                "anything.",
-                when, reason == RANK_REASON_STRANGERS ? "NODE" : heir(facts));
+    if (reason == RANK_REASON_STRANGERS || reason == RANK_REASON_NO_POSITION)
+        when = "Choose the node whose data to keep, for example:";
+    say_force_promote(facts, verdict, label, when);
 }
 
 static void judge_waits(const struct facts *facts, struct verdict *verdict)

@@ -18,10 +18,13 @@ extern const char *const verdict_names[]; /* "OK", ... */
 enum verdict_table { /* what is worth to be shown of the nodes */
     VERDICT_NO_TABLE,
     VERDICT_LINKS, /* who follows the primary */
-    VERDICT_DATA,  /* until when each has all writes */
+    VERDICT_DATA,  /* the dataset of each */
 };
 
 #define VERDICT_SAID_MAX 12
+
+/* Begins a line that is a command. It is never wrapped, so that it can be pasted. */
+#define COMMAND "\t"
 
 struct verdict {
     enum verdict_state state;
@@ -59,8 +62,8 @@ void verdict_add(struct verdict *verdict, const char *label, const char *text);
 /* "n1, n2 and n3". */
 const char *name_nodes(const struct facts *facts,
                        bool (*wanted)(const struct facts *facts, const struct facts_node *node));
-/* What it has would be lost if another led now. */
-bool is_awaited(const struct facts *facts, const struct facts_node *node);
+/* Returns the command line that forces the promotion of `node`, ready to be pasted. */
+const char *force_promote_command(const struct facts *facts, const char *node);
 /* Pacemaker leaves that resource alone, because an operator wanted it so: what ends that. */
 const char *manage_command(const struct facts *facts, const char *id, const char **why);
 void say_manage(const struct facts *facts, struct verdict *verdict, const char *id);
@@ -80,6 +83,9 @@ void say_where_to_ask(const struct facts *facts, struct verdict *verdict);
 void print_headline(FILE *out, const struct verdict *verdict, const char *name);
 /* All that comes below. */
 void print_details(FILE *out, const struct facts *facts, const struct verdict *verdict);
+/* Prints the keys and the replication position of every node, and marks those that are set in
+ * `is_about`, which is indexed like `facts->nodes`. */
+void print_datasets(FILE *out, const struct facts *facts, const bool *is_about);
 /* All that is known, for a bug report: a column for each node. */
 void print_all(FILE *out, const struct facts *facts);
 /* Words up to the last column, from `indent` on, where the cursor is. Lines of `text` stay lines.

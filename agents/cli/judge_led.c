@@ -167,9 +167,9 @@ static void say_paused(const struct facts *facts, struct verdict *verdict,
         if (missing)
             explain_replica(facts, verdict, missing, primary);
         verdict_say(verdict, "Meanwhile",
-                    "If it has `replica-priority 0`, and is to take writes all the same:\n"
-                    "redis-ha force-promote %s",
-                    typed(primary->name));
+                    "If it has `replica-priority 0`, and is to take writes all the same:\n" COMMAND
+                    "%s",
+                    force_promote_command(facts, primary->name));
     } else if (missing && (!primary->redis_trouble.lasts || strstr(why, "NOREPLICAS"))) {
         verdict_say(verdict, "Why", "%s `min-replicas-to-write` of redis.conf %s more.",
                     followers_text(facts), primary->redis_trouble.lasts ? "demands" : "may demand");

@@ -38,8 +38,11 @@ void print_wrapped(FILE *out, const char *text, int indent)
     int column = indent;
 
     while (*text) {
-        int length = (int)strcspn(text, " \n");
+        bool is_command = str_starts(text, COMMAND);
+        int length;
 
+        text += is_command ? strlen(COMMAND) : 0;
+        length = (int)strcspn(text, is_command ? "\n" : " \n");
         if (column > indent && column + 1 + length > WIDTH) {
             fprintf(out, "\n%*s", indent, "");
             column = indent;
@@ -82,26 +85,54 @@ static void print_link(FILE *out, const struct facts *facts, const struct facts_
         fprintf(out, "  (%s)", words_age(facts->now_s - since_s));
 }
 
-static void print_table(FILE *out, const struct facts *facts, const struct verdict *verdict)
+static void print_links(FILE *out, const struct facts *facts, const bool *is_about)
 {
-    bool has_links = verdict->table == VERDICT_LINKS;
     int width = facts_names_width(facts);
 
-    fprintf(out, "\n  %-*s  %-7s  %s\n", width, "NODE", "ROLE",
-            has_links ? "LINK       BEHIND  SINCE" : "HAS ALL WRITES UNTIL");
+    fprintf(out, "\n  %-*s  %-7s  LINK       BEHIND  SINCE\n", width, "NODE", "ROLE");
     for_each_node (node, facts) {
-        bool is_about = verdict->is_about[node - facts->nodes];
-        bool is_known = node->redis.presence == REPORT_HEARD && node->redis.until_s;
+        bool is_marked = is_about[node - facts->nodes];
 
         if (!node->has_redis)
             continue;
-        fprintf(out, "%c %-*s  %-7s  ", is_about ? '>' : ' ', width, node->name,
+        fprintf(out, "%c %-*s  %-7s  ", is_marked ? '>' : ' ', width, node->name,
                 capitals(facts_role(facts, node)));
-        if (has_links)
-            print_link(out, facts, node, is_about);
-        else
-            fputs(is_known ? words_time(node->redis.until_s, facts->now_s) : "not known", out);
+        print_link(out, facts, node, is_marked);
         fputc('\n', out);
+    }
+}
+
+static const char *format_position(const struct report_node *node)
+{
+    if (!report_has_dataset(node))
+        return "unknown";
+    if (!node->dataset.epoch)
+        return node->keys ? "unknown" : "none";
+    return phrase("%" PRIu64 ":%s%" PRIu64, node->dataset.epoch, node->dataset.is_exact ? "" : "~",
+                  node->dataset.offset);
+}
+
+void print_datasets(FILE *out, const struct facts *facts, const bool *is_about)
+{
+    static const char row[] = "%c %-*s  %-7s  %11s  %-*s  %s\n", position[] = "EPOCH:OFFSET";
+    int name_width = facts_names_width(facts), position_width = (int)strlen(position);
+
+    for_each_node (node, facts)
+        position_width = MAX(position_width, (int)strlen(format_position(&node->redis)));
+    fputc('\n', out);
+    fprintf(out, row, ' ', name_width, "NODE", "ROLE", "KEYS", position_width, position,
+            "DATA AS OF");
+    for_each_node (node, facts) {
+        const struct report_node *server = &node->redis;
+        bool is_known = report_has_dataset(server);
+
+        if (!node->has_redis)
+            continue;
+        fprintf(
+            out, row, is_about[node - facts->nodes] ? '>' : ' ', name_width, node->name,
+            capitals(facts_role(facts, node)), is_known ? words_number(server->keys) : "unknown",
+            position_width, format_position(server),
+            is_known && server->until_s ? words_time(server->until_s, facts->now_s) : "unknown");
     }
 }
 
@@ -197,7 +228,9 @@ static void print_said(FILE *out, const struct verdict *verdict)
 
 void print_details(FILE *out, const struct facts *facts, const struct verdict *verdict)
 {
-    if (verdict->table != VERDICT_NO_TABLE)
-        print_table(out, facts, verdict);
+    if (verdict->table == VERDICT_LINKS)
+        print_links(out, facts, verdict->is_about);
+    else if (verdict->table == VERDICT_DATA)
+        print_datasets(out, facts, verdict->is_about);
     print_said(out, verdict);
 }

@@ -36,7 +36,7 @@ static const struct verb {
      "      the last changes of the primary, and how long writes were off"},
     {"force-promote", cli_force_promote, 1, false,
      "force-promote NODE [--give-up NODE]... [--resource ID]\n"
-     "      has a server lead although a node that may have newer data is gone"},
+     "      promotes NODE when there is no primary; asks before it discards any data"},
     {"restart", cli_restart, 1, true,
      "restart [NODE] [--run COMMAND] [--resource ID]\n"
      "      restarts one server after the other, while clients write"},

@@ -36,9 +36,11 @@ const char *name_nodes(const struct facts *facts,
     return kept(words_join(names, ", ", " and "));
 }
 
-bool is_awaited(const struct facts *facts, const struct facts_node *node)
+const char *force_promote_command(const struct facts *facts, const char *node)
 {
-    return node->redis.awaited;
+    if (!facts->is_one_of_several)
+        return phrase("redis-ha force-promote %s", typed(node));
+    return phrase("redis-ha force-promote %s --resource %s", typed(node), typed(facts->resource));
 }
 
 /* Another node, and one where Redis runs, or is to, if there is any: it can tell more. */

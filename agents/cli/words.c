@@ -89,7 +89,7 @@ const char *words_bytes(int64_t bytes)
     return bytes < 0 ? "-" : phrase("%" PRId64 " %s", bytes, units[unit]);
 }
 
-static const char *words_number(uint64_t number)
+const char *words_number(uint64_t number)
 {
     const char *rest = "";
 

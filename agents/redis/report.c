@@ -6,7 +6,7 @@
  *     redis-ha-report 1 RESOURCE NODE
  *     state STATE REASON 0 OFF PRIMARY HEIR SAW_END
  *     node NAME PRESENCE STATUS SINCE UNTIL EPOCH OFFSET PRIORITY HANGS AWAITED - HOST PORT KEYS
- *          HANDS_ON
+ *          HANDS_ON DATASET_EPOCH DATASET_OFFSET IS_EXACT FILES_MISSING
  *     promotion WHEN CAUSE OFF LOST FROM TO KEYS KEYS_BEFORE UNTIL LAST
  *     way NODE HOST PORT ERROR OPEN
  *     haproxy NAME
@@ -54,8 +54,10 @@ static void write_node(FILE *out, const struct report_node *node)
     fprintf(out, "node %s %d %d %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu32,
             node->name, node->presence, node->status, node->since_s, node->until_s, node->epoch,
             node->offset, node->priority);
-    fprintf(out, " %d %d - %s %d %" PRIu64 " %d\n", node->hangs, node->awaited, word(node->host),
+    fprintf(out, " %d %d - %s %d %" PRIu64 " %d", node->hangs, node->awaited, word(node->host),
             node->port, node->keys, node->hands_on);
+    fprintf(out, " %" PRIu64 " %" PRIu64 " %d %d\n", node->dataset.epoch, node->dataset.offset,
+            node->dataset.is_exact, node->dataset.files_missing);
 }
 
 char *report_write(const struct report *report)
@@ -121,16 +123,17 @@ static bool read_state(const char *line, struct report *report)
 static bool read_node(const char *line, struct report *report)
 {
     struct report_node *node = &report->nodes[report->node_count];
-    int presence, status, hangs, awaited, hands_on = 0;
+    int presence, status, hangs, awaited, hands_on = 0, is_exact = 0, files_missing = 0;
 
     if (report->node_count == ARRAY_SIZE(report->nodes))
         return true;
     if (sscanf(line,
                "node %63s %d %d %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu32
-               " %d %d %*s %255s %d %" SCNu64 " %d",
+               " %d %d %*s %255s %d %" SCNu64 " %d %" SCNu64 " %" SCNu64 " %d %d",
                node->name, &presence, &status, &node->since_s, &node->until_s, &node->epoch,
                &node->offset, &node->priority, &hangs, &awaited, node->host, &node->port,
-               &node->keys, &hands_on) < 12)
+               &node->keys, &hands_on, &node->dataset.epoch, &node->dataset.offset, &is_exact,
+               &files_missing) < 12)
         return false;
     clear_unknown(node->host);
     node->presence = (enum report_presence)known(presence, REPORT_PRESENCES);
@@ -138,6 +141,8 @@ static bool read_node(const char *line, struct report *report)
     node->hangs = hangs;
     node->awaited = awaited;
     node->hands_on = hands_on;
+    node->dataset.is_exact = is_exact;
+    node->dataset.files_missing = files_missing;
     report->node_count++;
     return true;
 }

@@ -33,6 +33,14 @@ enum report_presence {
     REPORT_PRESENCES
 };
 
+/* The dataset that a server has in memory. Its number of keys is `keys` of struct report_node. */
+struct report_dataset {
+    uint64_t epoch, offset; /* Its replication position. An epoch of 0 means that it is unknown. */
+    bool is_exact;          /* False for an estimate: an append-only file records no position. */
+    bool
+        files_missing; /* The node's files had newer data, up to the node's `epoch` and `offset`. */
+};
+
 struct report_node {
     char name[REPORT_NAME_SIZE]; /* its number, if it was taken out of the cluster */
     enum report_presence presence;
@@ -47,6 +55,7 @@ struct report_node {
     bool awaited;  /* what it has would be lost if another led */
     uint64_t keys; /* 0 also: not known */
     bool hands_on; /* it is the primary only until another has its data, and takes no writes */
+    struct report_dataset dataset; /* Valid if report_has_dataset(). */
 };
 
 struct report_promotion {
@@ -104,6 +113,24 @@ int report_ask(const char *resource, const char *question, struct deadline deadl
 
 /* NULL: there is no such node. */
 const struct report_node *report_find(const struct report *report, const char *name);
+
+/* ---- dataset.c: compares the data of servers, for a promotion that the operator forces ---- */
+
+/* Returns true if the node's server responds and has finished loading, so its dataset is known. */
+bool report_has_dataset(const struct report_node *node);
+
+/*
+ * Returns true if `a` is a better candidate for a forced promotion than `b`. Both must have a
+ * dataset. A server with keys always beats an empty one. After that the replication position
+ * decides where both have one, then the number of keys, then the role and `replica-priority`.
+ */
+bool report_has_more_data(const struct report_node *a, const struct report_node *b);
+
+/*
+ * Returns true unless it is certain that `target` has all the data of `node`, including any data in
+ * files that are missing there. `target` is another node, and must have a dataset.
+ */
+bool report_may_lose_data(const struct report_node *node, const struct report_node *target);
 
 /* In the exit reason of a node whose disk had newer data: their folder comes next. */
 #define REPORT_MISSED "see "

@@ -94,24 +94,46 @@ static void log_members(const struct watch *watch)
     }
 }
 
-/* One of priority 0 leads if an operator has it promoted, and nobody else is there. */
-static bool is_nearer_heir(const struct redis_told *one, const struct redis_told *other)
+void watch_describe_server(const struct protocol_member *m, const struct redis_told *state,
+                           struct report_node *node)
 {
-    if (!one->priority != !other->priority)
-        return one->priority;
-    return one->epoch != other->epoch ? one->epoch > other->epoch : one->offset > other->offset;
+    /* An agent stops the watch together with its server, so no later status arrives. */
+    bool was_stopped = !m->in_group && state->server == MEMBER_SERVER_STOPPED;
+
+    if (!m->in_ring)
+        node->presence = REPORT_OFF;
+    else
+        node->presence = m->in_group && m->fresh ? REPORT_HEARD : REPORT_SILENT;
+    node->status = was_stopped ? PROTOCOL_STATUS_DOWN : state->shown.status;
+    node->epoch = state->epoch;
+    node->offset = state->offset;
+    node->priority = state->priority;
+    node->keys = state->keys;
+    node->hands_on = state->mute;
+    node->hangs = state->suspect == m->id || state->server == MEMBER_SERVER_HUNG;
+    node->dataset = (struct report_dataset){
+        .epoch = state->lacks ? state->loaded_epoch : state->epoch,
+        .offset = state->lacks ? state->loaded_offset : state->offset,
+        .is_exact = state->exact,
+        .files_missing = state->lacks,
+    };
 }
 
 const char *watch_heir(const struct watch *watch)
 {
-    const struct protocol *p = &watch->protocol;
-    const struct protocol_member *best = NULL;
+    struct report_node best = {0};
+    const char *name = "";
 
-    for_each_member (p, m) {
-        if (m->in_group && m->fresh && (!best || is_nearer_heir(&m->last, &best->last)))
-            best = m;
+    for_each_member (&watch->protocol, m) {
+        struct report_node node = {0};
+
+        watch_describe_server(m, &m->last, &node);
+        if (report_has_dataset(&node) && (!*name || report_has_more_data(&node, &best))) {
+            best = node;
+            name = m->name;
+        }
     }
-    return best ? best->name : "";
+    return name;
 }
 
 /* For who reads crm_mon: a name to type. */
@@ -119,7 +141,7 @@ static const char *heir_to_type(const struct watch *watch)
 {
     const char *heir = watch_heir(watch);
 
-    return *heir ? heir : watch->context.node;
+    return *heir ? heir : "NODE";
 }
 
 /* Which folder had newer data. Only the watch on that node knows its redis.conf. */

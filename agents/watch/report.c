@@ -71,24 +71,13 @@ static void add_node(struct watch *watch, const struct protocol_member *m, struc
     const struct redis_told *last = is_here ? &watch->protocol.told : &m->last;
 
     name_node(watch, m->id, node->name);
-    node->presence = !m->in_ring               ? REPORT_OFF
-                     : m->in_group && m->fresh ? REPORT_HEARD
-                                               : REPORT_SILENT;
-    /* An agent ends the watch with its server. */
-    node->status = !m->in_group && last->server == MEMBER_SERVER_STOPPED ? PROTOCOL_STATUS_DOWN
-                                                                         : last->shown.status;
+    watch_describe_server(m, last, node);
     node->since_s = m->in_ring ? last->shown.since_s : m->left_s;
     if (!node->since_s && str_eq(node->name, report->primary)) /* the watch there is younger */
         node->since_s = protocol_newest(&watch->protocol)->unix_s;
     node->until_s = last->shown.until_s;
     if (report->off_s && node->until_s > report->off_s) /* the loss was noticed later */
         node->until_s = report->off_s;
-    node->epoch = last->epoch;
-    node->offset = last->offset;
-    node->priority = last->priority;
-    node->keys = last->keys;
-    node->hands_on = last->mute;
-    node->hangs = last->suspect == m->id || last->server == MEMBER_SERVER_HUNG;
     node->awaited = is_awaited(report, m, absent);
     (void)watch_address_of(watch, m->id, node->host, &node->port);
 }

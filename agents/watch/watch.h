@@ -266,7 +266,11 @@ void watch_risk_tell(struct watch *watch);
 
 /* After each event: logs what has changed. */
 void watch_log_changes(const struct watch *watch);
-/* Of the servers that are here, the one with the most data: every node names the same. "": none. */
+/* Fills in what a member's state message says about its server and its data. */
+void watch_describe_server(const struct protocol_member *m, const struct redis_told *state,
+                           struct report_node *node);
+/* Returns the node to suggest for a forced promotion: the one that has loaded the most data. Every
+ * node names the same one. Returns "" if no server's dataset is known. */
 const char *watch_heir(const struct watch *watch);
 /* The answer to a monitor. `why`: the reason in words, "" where there is nothing to say. */
 enum redis_watch_state watch_state(const struct watch *watch, char *why, size_t size);

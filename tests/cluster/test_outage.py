@@ -14,6 +14,7 @@ import time
 import pytest
 
 from .example import EPOCHS, WATCH_LOG
+from .terminal import GIVE_UP, Terminal
 
 
 def wait_noted(cluster, name, offset):
@@ -84,9 +85,10 @@ def test_other_ways_to_keep_data(unfenced, persistence, order, kind, kept):
     assert come_back(unfenced, order) == (newest if kept else "")
 
 
-def force(cluster, node, typed="", ask="n2"):
-    """redis-ha force-promote, with what an operator types."""
-    return cluster.node(ask).run(["redis-ha", "force-promote", node], input=typed, check=False, timeout=90)
+def force(cluster, node, *give_up, ask="n2"):
+    """Runs redis-ha force-promote without a terminal, and confirms the loss of these nodes' data."""
+    options = [f"--give-up={name}" for name in give_up]
+    return cluster.node(ask).run(["redis-ha", "force-promote", node, *options], check=False, timeout=90)
 
 
 def wait_reason(cluster, name, text):
@@ -94,8 +96,8 @@ def wait_reason(cluster, name, text):
     cluster.wait(lambda: text in (cluster.reason(name, "monitor") or ""), 90, f"{name}: crm_mon says '{text}'")
 
 
-@pytest.mark.parametrize("kind, typed", [("RDB", "n1\n"), ("AOF", "n1\nn2\n")])
-def test_a_node_that_never_comes_back_is_given_up(unfenced, persistence, kind, typed):
+@pytest.mark.parametrize("kind, give_up", [("RDB", ["n1"]), ("AOF", ["n1", "n2"])])
+def test_a_node_that_never_comes_back_is_given_up(unfenced, persistence, kind, give_up):
     """n1, the last primary. An AOF keeps no position, so the operator also decides between the others."""
     persistence(kind)
     unfenced.move_primary_to("n1")
@@ -103,11 +105,11 @@ def test_a_node_that_never_comes_back_is_given_up(unfenced, persistence, kind, t
     for name in ("n2", "n3"):
         unfenced.node(name).power_on()
     wait_reason(unfenced, "n3", "start n1; lost for good? redis-ha force-promote n3.")
-    other = force(unfenced, "n3", "n3\n")
-    assert other.returncode == 1 and "Nothing is given up" in other.stderr, other
+    other = force(unfenced, "n3", "n3")
+    assert other.returncode == 1 and "Nothing was changed" in other.stderr, other
     assert unfenced.promoted() is None
 
-    done = force(unfenced, "n3", typed)
+    done = force(unfenced, "n3", *give_up)
     assert done.returncode == 0 and "Clients can write." in done.stdout, done
     assert unfenced.promoted() == "n3"
     assert unfenced.served("GET", "newest") == newest
@@ -126,7 +128,7 @@ def test_an_empty_machine_in_the_place_of_the_last_primary(unfenced, persistence
         node.power_on()
     if kind == "AOF":
         wait_reason(unfenced, "n1", "choose whose data stay: redis-ha force-promote NODE.")
-        done = force(unfenced, "n3", "n2\n", ask="n1")
+        done = force(unfenced, "n3", "n2", ask="n1")
         assert done.returncode == 0, done
     unfenced.wait_healthy()
     assert unfenced.served("GET", "newest") == newest
@@ -146,7 +148,7 @@ def start_with_different_origins(unfenced):
 
 def test_data_of_different_origins(unfenced):
     start_with_different_origins(unfenced)
-    done = force(unfenced, "n3", "n1\nn2\n")
+    done = force(unfenced, "n3", "n1", "n2")
     assert done.returncode == 0, done
     unfenced.wait_healthy()
     assert [unfenced.redis(node.name, "GET", "origin") for node in unfenced.lab.nodes] == ["n3"] * 3
@@ -154,16 +156,16 @@ def test_data_of_different_origins(unfenced):
 
 def test_a_server_that_loses_its_data_while_the_operator_thinks_is_not_forced(unfenced):
     start_with_different_origins(unfenced)
-    asks = unfenced.node("n1").popen(["redis-ha", "force-promote", "n2"], stdin=-1, stdout=-1, stderr=-1, text=True)
-    assert asks.stdout.readline().startswith("This has n2 lead")
-    unfenced.node("n2").run("rm /var/lib/redis/*.rdb")
-    unfenced.kill_redis("n2")
-    unfenced.wait(lambda: unfenced.redis("n2", "DBSIZE") == "0", 90, "n2 is back, and empty")
-    unfenced.wait(lambda: re.search(r"^ +n2 +waits", unfenced.node("n1").run("redis-ha", check=False).stdout, re.M),
-                  60, "its redis-watch is heard")
-    _, said = asks.communicate("n1\nn3\n", timeout=90)
-    assert asks.returncode == 1 and "has less than when you asked" in said, said
-    assert force(unfenced, "n3", "n1\nn2\n").returncode == 0
+    with Terminal(unfenced.node("n1"), "redis-ha force-promote n2", timeout=240) as terminal:
+        assert terminal.expect(GIVE_UP)
+        unfenced.node("n2").run("rm /var/lib/redis/*.rdb")
+        unfenced.kill_redis("n2")
+        unfenced.wait(lambda: unfenced.redis("n2", "DBSIZE") == "0", 90, "n2 is back, and empty")
+        unfenced.wait(lambda: re.search(r"^ +n2 +waits", unfenced.node("n1").run("redis-ha", check=False).stdout, re.M),
+                      60, "its redis-watch is heard")
+        terminal.type("n1\nn3")
+        assert terminal.wait() == 1 and "has less data than shown" in terminal.text
+    assert force(unfenced, "n3", "n1", "n2").returncode == 0
     unfenced.wait_healthy()
     assert unfenced.served("GET", "origin") == "n3"
 
@@ -238,10 +240,10 @@ def test_nobody_is_given_up_who_may_be_taking_writes(cluster):
     for name in ("n2", "n3"):
         cluster.node(name).power_on()
     cluster.lab.wait_online(["n2", "n3"])
-    cluster.wait(lambda: "pcs stonith confirm n1" in force(cluster, "n2", "n1\n").stderr, 60, "the command says what to do")
+    cluster.wait(lambda: "pcs stonith confirm n1" in force(cluster, "n2", "n1").stderr, 60, "the command says what to do")
     cluster.pcs("stonith", "confirm", "n1", "--force")
     wait_reason(cluster, "n2", "start n1;")
-    done = force(cluster, "n2", "n1\n")
+    done = force(cluster, "n2", "n1", "n3")  # Either of the two may have saved last.
     assert done.returncode == 0, done
     cluster.node("n1").power_on()
     cluster.lab.wait_online()

@@ -77,11 +77,13 @@ static const struct field told[] = {{NUMBER(told.ring)},
                                     {NUMBER(told.reach.offset)},
                                     {NUMBER(told.reach.shared_s)},
                                     {NUMBER(told.reach.last_s)}};
-static const struct field told_later[] = {{NUMBER(address.host)},        {NUMBER(address.port)},
-                                          {NUMBER(told.keys)},           {NUMBER(told.newest.keys)},
-                                          {NUMBER(told.newest.until_s)}, {NUMBER(told.reach.keys)},
-                                          {NUMBER(told.unreached_ms)},   {FLAG(mute)},
-                                          {FLAG(shown.killed)}};
+static const struct field told_later[] = {
+    {NUMBER(address.host)},        {NUMBER(address.port)},
+    {NUMBER(told.keys)},           {NUMBER(told.newest.keys)},
+    {NUMBER(told.newest.until_s)}, {NUMBER(told.reach.keys)},
+    {NUMBER(told.unreached_ms)},   {FLAG(mute)},
+    {FLAG(shown.killed)},          {NUMBER(told.loaded_epoch)},
+    {NUMBER(told.loaded_offset)}};
 static const struct field tick[] = {{NUMBER(tick_ms)}};
 static const struct field node[] = {{NUMBER(node)}};
 

@@ -161,6 +161,9 @@ struct redis_told {
     uint32_t unreached_ms;    /* as the digest has it */
     uint64_t led;             /* the last epoch that the server led, and that is over; 0: none */
     struct redis_reach reach; /* of that epoch */
+    /* The position of what the server did load while `lacks` is set, otherwise 0. It is shown to
+     * the operator; no protocol rule depends on it. An epoch of 0 means that it is unknown. */
+    uint64_t loaded_epoch, loaded_offset;
     uint8_t held_count;
     struct redis_held held[REDIS_MEMBERS_MAX];
 };

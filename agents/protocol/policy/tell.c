@@ -31,6 +31,8 @@ static void tell_server(const struct protocol *p, struct redis_told *told)
     told->epoch = p->own.epoch;
     told->exact = p->own.exact;
     told->lacks = p->own.lacks;
+    told->loaded_epoch = p->own.lacks ? protocol_server_epoch(p) : 0;
+    told->loaded_offset = p->own.lacks ? digest->offset : 0;
     told->empty = digest->empty;
     told->knows = p->ring.knows;
     told->live = p->server.answered && p->server.live;

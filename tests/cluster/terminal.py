@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Runs a command on a node as an operator does: with a terminal on which it can ask questions."""
+
+import os
+import pty
+import re
+import select
+import subprocess
+import time
+
+from lab import LabError
+from waits import PATIENCE
+
+# The questions of `redis-ha force-promote`. The group is the answer that each one asks for.
+GIVE_UP = re.compile(r"Type (\S+) to give up its data: $")
+
+
+class Terminal:
+    """A running command whose standard input is a terminal. `text` is all that it has printed."""
+
+    def __init__(self, node, command, timeout=90):
+        self.text, self._read_up_to = "", 0
+        self._deadline = time.monotonic() + max(timeout, PATIENCE)
+        self._keyboard, terminal = pty.openpty()
+        self._process = node.popen(command, stdin=terminal, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        os.close(terminal)
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self._process.kill()
+        self._process.communicate()
+        os.close(self._keyboard)
+        print(self.text)
+
+    def expect(self, pattern):
+        """Returns the next match in the command's output, or None if the command exits first."""
+        while not (match := re.compile(pattern).search(self.text, self._read_up_to)):
+            left = max(0, self._deadline - time.monotonic())
+            if not select.select([self._process.stdout], [], [], left)[0]:
+                raise LabError(f"the command neither exited nor printed {pattern}:\n{self.text}")
+            if not (output := os.read(self._process.stdout.fileno(), 4096)):
+                return None
+            self.text += output.decode()
+        self._read_up_to = match.end()
+        return match
+
+    def type(self, line):
+        os.write(self._keyboard, f"{line}\n".encode())
+        self.text += f"{line}\n"
+
+    def wait(self):
+        """Returns the exit code. Any further question reads the end of its input."""
+        os.write(self._keyboard, b"\x04")
+        self.expect("(?!)")
+        return self._process.wait(10)
+
+
+def confirm_all(node, command):
+    """Confirms every loss that the command asks about. Returns its exit code, its output and the names typed."""
+    names = []
+    with Terminal(node, command) as terminal:
+        while question := terminal.expect(GIVE_UP):
+            names.append(question[1])
+            terminal.type(question[1])
+        return terminal.wait(), terminal.text, names
