@@ -206,7 +206,8 @@ const char *words_number(uint64_t number);
 const char *words_keys(uint64_t keys);
 
 /* What the promotion lost at least, as nobody else knows what the last primary took at its end:
- * "2,001 keys" if the database began empty, else "212 MB" of writes; "-": not known. */
+ * "2,001 keys" if the database began empty, else "212 MB" of writes, or "unknown"; "-" if there was
+ * no previous primary. */
 const char *words_lost(const struct report_promotion *promotion);
 /* How long nobody took writes: "0.3 s"; "up to 25 min" after all had been off. */
 const char *words_off(const struct report_promotion *promotion);

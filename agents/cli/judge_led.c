@@ -429,7 +429,7 @@ static bool is_failover(const struct report_promotion *promotion)
            promotion->cause == REDIS_CAUSE_UNREACHED || promotion->cause == REDIS_CAUSE_KILLED;
 }
 
-/* In keys and in time, which are what people miss. NULL: nothing was lost. */
+/* Describes a known loss in keys and in time. Returns NULL if none is known. */
 static const char *name_lost(const struct facts *facts, const struct report_promotion *last)
 {
     bool is_emptied = words_is_emptied(last);
@@ -442,6 +442,18 @@ static const char *name_lost(const struct facts *facts, const struct report_prom
         return phrase("The writes from %s to the outage, %s.",
                       words_time(last->until_s, facts->now_s), lost);
     return phrase(is_emptied ? "%s." : "The last writes, %s.", lost);
+}
+
+/* For a change of the primary after which no loss is known. That does not mean there was none. */
+static const char *describe_possible_loss(const struct facts *facts,
+                                          const struct report_promotion *last)
+{
+    if (last->lost == 0)
+        return "Nothing.";
+    if (!last->until_s)
+        return "Unknown. The last writes before the outage may be missing.";
+    return phrase("Unknown. Writes after %s may be missing.",
+                  words_time(last->until_s, facts->now_s));
 }
 
 /* The last primary has not been back since. It drops what it has when it follows. */
@@ -459,7 +471,7 @@ static void say_restore(const struct facts *facts, struct verdict *verdict,
     bool has_some = is_known && facts->backup_s > last->until_s && facts->backup_s < last->when_s;
 
     if (!verdict->lost || (!has_some && !is_emptied))
-        verdict_say(verdict, "Do now", "Nothing.");
+        verdict_say(verdict, "Do now", "No action needed.");
     else
         verdict_say(verdict, "Do now", "If the lost data matter: redis-ha restore FILE%s%s",
                     has_some ? ". The last backup is of " : "",
@@ -496,8 +508,7 @@ static void tell_failover(const struct facts *facts, struct verdict *verdict,
         verdict_say(verdict, "Why", "All copies were lost.%s",
                     facts->keeps_nothing ? " Redis keeps nothing on disk here (save \"\")." : "");
     if (!lost)
-        verdict_say(verdict, "Lost", "Nothing%s.",
-                    last->lost ? " that a replica had confirmed" : "");
+        verdict_add(verdict, "Lost", describe_possible_loss(facts, last));
     say_restore(facts, verdict, last);
     if (is_failover(last))
         verdict_say(verdict, "Tomorrow", "See why, on %s: journalctl --since %.5s", last->from,

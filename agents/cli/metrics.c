@@ -46,18 +46,26 @@ static double known(bool is_known, double value)
     return is_known ? value : NAN;
 }
 
-/* A planned change that follows a failover hides nothing. */
+/*
+ * Sums the known losses of the last hour, so that a later switchover hides none. Returns NAN if no
+ * loss is known but one is possible.
+ */
 static double find_lost(const struct facts *facts)
 {
+    bool is_possible = false;
     double lost = 0;
 
     for (size_t i = 0; i < facts->report.promotion_count; i++) {
         const struct report_promotion *promotion = &facts->report.promotions[i];
 
-        if (promotion->lost > 0 && facts->now_s < promotion->when_s + LOST_FOR_S)
+        if (facts->now_s >= promotion->when_s + LOST_FOR_S)
+            continue;
+        if (promotion->lost > 0)
             lost += (double)promotion->lost;
+        else if (promotion->lost < 0 && *promotion->from)
+            is_possible = true;
     }
-    return lost;
+    return known(lost > 0 || !is_possible, lost);
 }
 
 /* NAN: not known, or it does not apply. */

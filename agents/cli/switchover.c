@@ -127,6 +127,11 @@ static int finish(struct report *report, const char *from, const char *to, bool 
         return cli_end(true, "%s takes writes, but clients may not reach it. See redis-ha status.",
                        to);
     off = words_length(facts_last_change(report)->off_ms);
+    if (facts_last_change(report)->lost != 0)
+        return cli_end(true,
+                       "%s is the primary, but %s failed before it had handed over. Its last "
+                       "writes may be lost. See redis-ha history.",
+                       to, from);
     if (in_steps)
         printf("Done. Writes were off for %s, nothing was lost.\n", off);
     else

@@ -110,8 +110,11 @@ bool words_is_emptied(const struct report_promotion *promotion)
 
 const char *words_lost(const struct report_promotion *promotion)
 {
-    return words_is_emptied(promotion) ? words_keys(promotion->keys_before)
-                                       : words_bytes(promotion->lost);
+    if (words_is_emptied(promotion))
+        return words_keys(promotion->keys_before);
+    if (promotion->lost < 0 && *promotion->from)
+        return "unknown";
+    return words_bytes(promotion->lost);
 }
 
 const char *words_off(const struct report_promotion *promotion)

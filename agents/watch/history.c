@@ -8,6 +8,8 @@
 /* The time of the last write is noted this often: after a full outage nothing else tells it. */
 #define SERVED_S 10
 #define BRIEF_S  10 /* an interruption that is no news: any failover interrupts each replica */
+/* The offset in a state message is at most this old: one poll, plus PROTOCOL_TELL_MS. */
+#define OFFSET_AGE_S 2
 
 /* ---- the service ---- */
 
@@ -161,18 +163,51 @@ static void note_standing(struct history *h, const struct protocol *p)
         h->steady = h->standing;
 }
 
-/* Until when its data have every write. 0: it leads, follows, or that is not known. */
+/*
+ * Advances the time up to which the local replica is known to have every write. A link that is up
+ * proves nothing, because the replica may lag or be partitioned. So it samples the offset that the
+ * primary reports, and takes the time of that sample once it has replicated that far.
+ */
+static void track_replication(struct history *h, const struct protocol *p)
+{
+    const struct protocol_member *primary = find_writer(p);
+    struct primary_sample *sample = &h->sample;
+
+    if (sample->epoch != p->own.epoch)
+        *sample = (struct primary_sample){0};
+    if (sample->taken_s && p->own.offset >= sample->offset) {
+        h->complete_s = sample->taken_s;
+        *sample = (struct primary_sample){0};
+    }
+    if (!primary || primary->last.offset == h->primary_offset)
+        return;
+    h->primary_offset = primary->last.offset;
+    if (!sample->taken_s)
+        *sample = (struct primary_sample){.epoch = primary->last.epoch,
+                                          .offset = primary->last.offset,
+                                          .taken_s = p->unix_s - OFFSET_AGE_S};
+}
+
+/*
+ * Returns the time up to which the local server's data have every write, or 0 if that is unknown,
+ * or if the server is the primary or replicates from it.
+ */
 static uint64_t find_until_s(struct history *h, const struct protocol *p)
 {
     const struct protocol_digest *digest = &p->server.digest;
 
     if (!p->server.answered)
         return 0;
-    if (protocol_leads(p) || digest->link == MEMBER_LINK_UP) {
-        h->linked_s = p->unix_s;
+    if (protocol_leads(p)) {
+        h->complete_s = p->unix_s;
         return 0;
     }
-    return p->server.live ? h->linked_s : digest->stored_s;
+    if (!p->server.live) {
+        h->complete_s = digest->stored_s;
+        return h->complete_s;
+    }
+    track_replication(h, p);
+    return digest->link == MEMBER_LINK_UP ? 0 : h->complete_s;
 }
 
 /* ---- what a promotion lost ---- */
@@ -320,7 +355,7 @@ static enum redis_cause find_cause(const struct history *h, const struct protoco
         return REDIS_CAUSE_KILLED;
     if (m->last.yields && m->last.full)
         return m->last.unreached_ms ? REDIS_CAUSE_UNREACHED : REDIS_CAUSE_FULL;
-    if (m->last.server == MEMBER_SERVER_STOPPED || m->last.yields)
+    if (m->last.yields || (m->last.server == MEMBER_SERVER_STOPPED && !h->crashed))
         return REDIS_CAUSE_MOVED;
     return m->last.live ? REDIS_CAUSE_DETACHED : REDIS_CAUSE_CRASHED;
 }
@@ -370,6 +405,7 @@ void history_update(struct history *h, struct protocol *p)
     h->killed = (p->pause.doomed && protocol_leads(p)) ||
                 (h->killed && !(p->server.answered && p->server.live));
     h->hung = protocol_primary_is(p, MEMBER_SERVER_HUNG) || (h->hung && p->election.held);
+    h->crashed = protocol_primary_is(p, MEMBER_SERVER_GONE) || (h->crashed && p->election.held);
     if (writer)
         note_served(h, p, writer);
     else if (h->writer || p->election.held)

@@ -15,6 +15,11 @@ struct standing {
     uint64_t run, since_s;
 };
 
+/* The primary had not written beyond this position at `taken_s`, which is 0 for no sample. */
+struct primary_sample {
+    uint64_t epoch, offset, taken_s;
+};
+
 struct history {
     uint32_t writer;      /* node that takes writes, or did last; 0: not known */
     bool off;             /* nobody does */
@@ -22,8 +27,11 @@ struct history {
     uint64_t back_ms;     /* our server does, and this is `lost_ms` of before; 0: that is noted */
     bool is_out_of_reach; /* the owner says: clients' address has yet to come to our server */
     bool hung;            /* the last primary did; it may have been killed for that since */
+    bool crashed;         /* The last primary did, even if Pacemaker has stopped it since. */
     bool killed;          /* our server, as struct redis_shown has it */
-    uint64_t linked_s;
+    uint64_t complete_s;  /* The local server has every write up to this time; 0 if unknown. */
+    uint64_t primary_offset;          /* The offset that the primary reported last. */
+    struct primary_sample sample;     /* The local server has not replicated this far yet. */
     struct standing standing, steady; /* of our server: now; and when it last lasted */
     /* What our server took as the primary. */
     uint64_t reign;        /* the last epoch that it led */

@@ -76,8 +76,6 @@ static void add_node(struct watch *watch, const struct protocol_member *m, struc
     if (!node->since_s && str_eq(node->name, report->primary)) /* the watch there is younger */
         node->since_s = protocol_newest(&watch->protocol)->unix_s;
     node->until_s = last->shown.until_s;
-    if (report->off_s && node->until_s > report->off_s) /* the loss was noticed later */
-        node->until_s = report->off_s;
     node->awaited = is_awaited(report, m, absent);
     (void)watch_address_of(watch, m->id, node->host, &node->port);
 }
@@ -90,17 +88,24 @@ static bool has_redis(const struct protocol *p, const struct protocol_member *m)
     return m->heard || (held->node && !held->written_off);
 }
 
-/* Bytes of writes; -1: not known. After an outage of all the last seconds are not. */
+/* Returns true if the previous primary paused writes and handed all of them over. */
+static bool was_handed_over(enum redis_cause cause)
+{
+    return cause == REDIS_CAUSE_MOVED || cause == REDIS_CAUSE_FULL ||
+           cause == REDIS_CAUSE_UNREACHED;
+}
+
+/*
+ * Returns the bytes of writes that a promotion lost at least, or -1 if that is unknown. Only a
+ * handover proves that nothing was lost: a primary that fails cannot report its last writes.
+ */
 static int64_t find_lost(const struct protocol_record *record, size_t at)
 {
-    const struct redis_timeline *timeline = &record->timelines[at];
-    /* A server that loaded an append only file, or nothing, counts from 0. */
-    bool is_known = at && timeline[-1].reach.offset && timeline->begin;
-    uint64_t lost = is_known ? history_lost(record, at) : 0;
+    uint64_t lost = history_lost(record, at);
 
-    if (timeline->cause == REDIS_CAUSE_MOVED || timeline->cause == REDIS_CAUSE_UNREACHED)
-        return 0;
-    return is_known && (lost || timeline->cause != REDIS_CAUSE_STARTED) ? (int64_t)lost : -1;
+    if (lost)
+        return (int64_t)lost;
+    return was_handed_over(record->timelines[at].cause) ? 0 : -1;
 }
 
 static void add_promotion(const struct watch *watch, size_t at, struct report *report)

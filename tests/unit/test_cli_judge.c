@@ -1014,7 +1014,7 @@ static void the_true_cause_is_on_the_first_screen(void **unused)
 
             has_cause = has_cause || (str_eq(label, "Why") && strstr(text, causes[i].cause));
             has_remedy = has_remedy || (str_eq(label, "Do now") && strstr(text, causes[i].remedy));
-            assert_null(strstr(text, "Nothing."));
+            assert_null(strstr(text, "No action needed."));
         }
         if (!has_cause || !has_remedy)
             fail_msg("%s: no %s", causes[i].name, has_cause ? causes[i].remedy : causes[i].cause);
@@ -1048,7 +1048,7 @@ static void a_loss_is_told_in_the_first_lines(void **unused)
         {NAMED(the_database_is_empty), "2,001 keys when last counted.",
          "If the lost data matter: redis-ha restore FILE"},
         {NAMED(two_minutes_are_lost), "The writes from 01:44:00 to the outage, at least 168 kB.",
-         "Nothing."},
+         "No action needed."},
         {NAMED(a_backup_has_some_of_them),
          "The writes from 01:44:00 to the outage, at least 168 kB.",
          "If the lost data matter: redis-ha restore FILE. The last backup is of 01:45:00"},
@@ -1058,7 +1058,7 @@ static void a_loss_is_told_in_the_first_lines(void **unused)
         {NAMED(all_since_a_flush_is_lost),
          "The writes from 01:44:00 to the outage, 2,001 keys when last counted.",
          "If the lost data matter: redis-ha restore FILE"},
-        {NAMED(nobody_knows_since_when), "The last writes, at least 168 kB.", "Nothing."},
+        {NAMED(nobody_knows_since_when), "The last writes, at least 168 kB.", "No action needed."},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(losses); i++) {
