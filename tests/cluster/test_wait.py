@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""WAIT confirms only the writes of its own connection. The recipe in docs/clients.md must be safe where a repeated
+WAIT is not.
+
+     client --- virtual IP --- n1 - - n2 - - n3      replication is held back while the client writes
+"""
+
+import re
+
+import pytest
+
+from documents import TOP
+
+
+def start_recipe(cluster, key):
+    """Runs the documented recipe on the client's machine. It exits with 0 once the write is confirmed."""
+    [recipe] = re.findall(r"^```python\n(.*?)^```$", (TOP / "docs/clients.md").read_text(), re.M | re.S)
+    client = f"redis.Redis({cluster.example.floating!r}, {cluster.writes_port}, password=input(), socket_timeout=5)"
+    program = f"{recipe}\nset_confirmed({client}, {key!r}, 'confirmed', timeout=120)"
+    with cluster.example.password_file.open() as password:
+        return cluster.lab.client.popen(["/usr/bin/python3", "-c", program], stdin=password)
+
+
+@pytest.mark.parametrize("reconnects_first", [False, True], ids=["crash", "broken connection, then crash"])
+def test_the_documented_recipe_is_safe_where_a_repeated_wait_is_not(cluster, reconnects_first):
+    old = cluster.wait_healthy()
+    cluster.move_floating_to(old)  # The HAProxy there still reaches the primary when the other nodes do not.
+    cluster.served("DEL", "naive", "recipe")
+    cluster.wait_replicated()
+    cluster.node(old).drop(cluster.redis_port)
+    assert cluster.served("SET", "naive", "acknowledged") == "OK"
+    with start_recipe(cluster, "recipe") as client:
+        cluster.wait(lambda: cluster.redis(old, "GET", "recipe"), 30, "the recipe has written")
+        if reconnects_first:
+            waiting = cluster.wait(lambda: re.search(r"^id=(\d+) .* cmd=wait ", cluster.redis(old, "CLIENT", "LIST"), re.M),
+                                   30, "it waits for a replica")
+            cluster.redis(old, "CLIENT", "KILL", "ID", waiting[1])
+        assert client.poll() is None
+        cluster.kill_redis(old)
+        cluster.wait_promoted_elsewhere(old, 60)
+        cluster.lab.clear()
+        assert client.wait(150) == 0
+    cluster.wait_healthy()
+    assert cluster.served("GET", "recipe") == "confirmed"
+    assert int(cluster.served("WAIT", 1, 10000)) >= 1 and cluster.served("GET", "naive") == ""
+
+
+@pytest.mark.parametrize("document", ["README.md", "docs/guarantees.md", "docs/clients.md"])
+def test_the_guarantee_is_stated_with_its_conditions(document):
+    text = " ".join((TOP / document).read_text().split())
+    assert "the connection that made the write" in text and "`WAIT 2`" in text
