@@ -168,7 +168,7 @@ static void show_losses(const struct promotion *promotion)
     if (!has_losses)
         printf("No other node has data that %s lacks.\n", target->name);
     else if (best && report_has_more_data(best, target) && best->keys)
-        printf("\n%s has the most data (%s). To keep those instead, run:\n  %s\n", best->name,
+        printf("\n%s has more data (%s). To keep those instead, run:\n  %s\n", best->name,
                words_keys(best->keys), force_promote_command(facts, best->name));
     putchar('\n');
     fflush(stdout);

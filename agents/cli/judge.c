@@ -19,7 +19,7 @@ static bool is_other(const struct facts *facts, const struct facts_node *node)
 static void say_start_pacemaker(const struct facts *facts, struct verdict *verdict)
 {
     verdict_say(verdict, "Do now",
-                "On %s: systemctl start corosync pacemaker\nThe rest comes by itself.",
+                "On %s: " COMMAND "systemctl start corosync pacemaker\nThe rest comes by itself.",
                 facts->here);
 }
 
@@ -79,7 +79,7 @@ static void judge_disabled(const struct facts *facts, struct verdict *verdict)
 {
     verdict_set(verdict, VERDICT_DOWN, "Redis is switched off on all nodes.");
     verdict_say(verdict, "Why", "An operator has disabled the resource.");
-    verdict_say(verdict, "Do now", "pcs resource enable %s", typed(facts->clone));
+    verdict_say(verdict, "Do now", COMMAND "pcs resource enable %s", typed(facts->clone));
 }
 
 /* "Nobody takes writes since 02:47:31 (25 min).", or only what was noted before all were off. */
@@ -134,7 +134,7 @@ static void say_fencing(const struct facts *facts, struct verdict *verdict, cons
     verdict_say(verdict, label, "Switch %s off yourself. Once it is surely off:", lost);
     for_each_node (node, facts)
         if (node->unclean)
-            verdict_say(verdict, label, "pcs stonith confirm %s", typed(node->name));
+            verdict_say(verdict, label, COMMAND "pcs stonith confirm %s", typed(node->name));
 }
 
 static void judge_moves(const struct facts *facts, struct verdict *verdict)
@@ -178,13 +178,14 @@ static void say_force_promote(const struct facts *facts, struct verdict *verdict
     const char *outcome;
 
     if (!best) {
-        verdict_say(verdict, label, "No server has loaded its data yet. Ask again in 10 s.");
+        verdict_say(verdict, label, "No server is available for promotion yet. Ask again in 10 s.");
         return;
     }
     if (best->keys)
-        outcome = phrase("%s has the most data (%s).", best->name, words_keys(best->keys));
+        outcome = phrase("Of the available servers, %s has the most data (%s).", best->name,
+                         words_keys(best->keys));
     else
-        outcome = "No running server has any keys, so the database would be EMPTY.";
+        outcome = "No available server has any keys, so the database would be EMPTY.";
     verdict_say(verdict, label,
                 "%s\n" COMMAND "%s\n%s The command asks for confirmation before it discards data.",
                 condition, force_promote_command(facts, best->name), outcome);
@@ -208,7 +209,8 @@ static void say_absent(const struct facts *facts, struct verdict *verdict, const
     }
     if (node && node->unclean)
         verdict_say(verdict, "Or else",
-                    "If %s is surely off: pcs stonith confirm %s\nThe cluster does nothing before "
+                    "If %s is surely off: " COMMAND
+                    "pcs stonith confirm %s\nThe cluster does nothing before "
                     "it knows that.",
                     awaited, typed(awaited));
 }
@@ -222,11 +224,13 @@ static void say_missing(const struct facts *facts, struct verdict *verdict, cons
     if (about) /* Pacemaker knows it some seconds later */
         (void)sscanf(about->redis_trouble.why, REPORT_MISSED "/%158s", folder);
     verdict_say(verdict, "Why", "The files of %s held more than any server has now.", node);
-    verdict_say(verdict, "Do now",
-                "Is %s%s mounted on %s? Bring them back between these:\n"
-                "pcs resource disable %s --wait=60\npcs resource enable %s",
-                *folder ? "the volume of /" : "their volume", folder, node, typed(facts->clone),
-                typed(facts->clone));
+    verdict_say(
+        verdict, "Do now",
+        "Is %s%s mounted on %s? Stop Redis first, or it overwrites the files:\n" COMMAND
+        "pcs resource disable %s --wait=60\nThen bring the files back, and start it:\n" COMMAND
+        "pcs resource enable %s",
+        *folder ? "the volume of /" : "their volume", folder, node, typed(facts->clone),
+        typed(facts->clone));
 }
 
 static void say_reason(const struct facts *facts, struct verdict *verdict, const char *awaited)

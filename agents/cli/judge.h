@@ -23,7 +23,7 @@ enum verdict_table { /* what is worth to be shown of the nodes */
 
 #define VERDICT_SAID_MAX 12
 
-/* Begins a line that is a command. It is never wrapped, so that it can be pasted. */
+/* Marks the rest of a line as a command, which is never wrapped so that it can be pasted. */
 #define COMMAND "\t"
 
 struct verdict {

@@ -53,7 +53,7 @@ void say_where_to_ask(const struct facts *facts, struct verdict *verdict)
             (!best || node->has_redis + node->runs > best->has_redis + best->runs))
             best = node;
     if (best)
-        verdict_say(verdict, "Ask there", "ssh %s redis-ha", typed(best->name));
+        verdict_say(verdict, "Ask there", COMMAND "ssh %s redis-ha", typed(best->name));
 }
 
 /* Pacemaker would have made it a replica. */
@@ -92,7 +92,7 @@ void say_manage(const struct facts *facts, struct verdict *verdict, const char *
                     "its data are not known to be the newest.",
                     strays);
     verdict_add(verdict, "Why", why);
-    verdict_say(verdict, "Do now", "If nobody is working on it:\n%s", command);
+    verdict_say(verdict, "Do now", "If nobody is working on it:\n" COMMAND "%s", command);
     if (facts->maintained || *facts->maintained_node)
         verdict_say(verdict, "Do now", "That ends the maintenance of other services, too.");
 }
@@ -105,11 +105,13 @@ static void say_needed(const struct facts_plan *plan, struct verdict *verdict)
     verdict_say(verdict, "Why", "By a constraint %s needs %s, and that is %s.", who, plan->ahead,
                 plan->ahead_is_disabled ? "switched off" : "stopped");
     if (plan->ahead_is_disabled)
-        verdict_say(verdict, "Do now", "If whoever looks after %s agrees:\npcs resource enable %s",
+        verdict_say(verdict, "Do now",
+                    "If whoever looks after %s agrees:\n" COMMAND "pcs resource enable %s",
                     plan->ahead, typed(plan->ahead));
     else
         verdict_say(verdict, "Do now", "See why: crm_mon -1rf");
-    verdict_say(verdict, "Or else", "If %s is to run without it:\npcs constraint delete %s", who,
+    verdict_say(verdict, "Or else",
+                "If %s is to run without it:\n" COMMAND "pcs constraint delete %s", who,
                 plan->rules);
 }
 
@@ -133,11 +135,12 @@ void say_rules(const struct facts *facts, struct verdict *verdict)
         verdict_say(verdict, "Why", "They ask for %s, which is 0. %s sets it by the answers of %s.",
                     plan->asks, plan->pinger, plan->pinged);
         verdict_say(verdict, "Do now",
-                    "Repair the way there, or name a host that answers:\npcs resource update %s "
+                    "Repair the way there, or name a host that answers:\n" COMMAND
+                    "pcs resource update %s "
                     "host_list=HOST",
                     typed(plan->pinger));
-        verdict_say(verdict, "Or else", "Go on without that guard:\npcs constraint delete %s",
-                    plan->rules);
+        verdict_say(verdict, "Or else",
+                    "Go on without that guard:\n" COMMAND "pcs constraint delete %s", plan->rules);
         return;
     }
     if (*plan->asks)
@@ -145,12 +148,11 @@ void say_rules(const struct facts *facts, struct verdict *verdict)
                     plan->asks);
     verdict_say(verdict, "Do now",
                 "Look at them: one may guard another service. Delete what is wrong:\n"
-                "pcs constraint --full\n"
-                "pcs constraint delete %s",
+                "pcs constraint --full\n" COMMAND "pcs constraint delete %s",
                 plan->rules);
     if (*plan->ahead && plan->may_follow && !*plan->way)
         verdict_say(verdict, "Do now",
-                    "If %s is to follow the primary:\n"
+                    "If %s is to follow the primary:\n" COMMAND
                     "pcs constraint colocation add %s with Promoted %s",
                     plan->ahead, typed(plan->ahead), typed(facts->clone));
 }
@@ -160,7 +162,8 @@ void say_device(struct verdict *verdict, const struct facts_node *node)
     verdict_say(verdict, "Why", "Somebody has disabled %s, the fence device of %s.", node->device,
                 node->name);
     verdict_say(verdict, "Do now",
-                "If that device may work again:\npcs stonith enable %s; pcs stonith cleanup %s",
+                "If that device may work again:\n" COMMAND
+                "pcs stonith enable %s; pcs stonith cleanup %s",
                 typed(node->device), typed(node->device));
 }
 
@@ -180,7 +183,7 @@ void say_mend(struct verdict *verdict, const struct facts_trouble *trouble)
                     strstr(trouble->why, REDIS_UNSAVED) ? ", then send that Redis BGSAVE" : "",
                     trouble->every_s);
     else
-        verdict_say(verdict, "Do now", "Put that right, then: pcs resource cleanup %s",
+        verdict_say(verdict, "Do now", "Put that right, then: " COMMAND "pcs resource cleanup %s",
                     typed(trouble->resource));
 }
 
@@ -193,8 +196,9 @@ void say_down(const struct facts *facts, struct verdict *verdict, const struct f
     if (node->leaves) {
         verdict_say(verdict, "Why", "%s is stopping: somebody takes it out of service.",
                     node->name);
-        verdict_say(verdict, "Do now", "When it may work again: pcs cluster start %s",
-                    typed(node->name));
+        verdict_say(verdict, "Do now",
+                    "When it may work again, on %s: " COMMAND "systemctl start pacemaker",
+                    node->name);
     } else if (*facts->held_by) {
         say_held(facts, verdict);
     } else if (node->joins || (is_asked && plan->comes)) {
@@ -204,7 +208,8 @@ void say_down(const struct facts *facts, struct verdict *verdict, const struct f
     } else if (node->is_listed && !node->online) {
         verdict_say(verdict, "Why", "Pacemaker does not run on %s yet.", node->name);
         verdict_say(verdict, "Do now",
-                    "Ask again in 10 s. If it says the same, on %s: systemctl start pacemaker",
+                    "Ask again in 10 s. If it says the same, on %s: " COMMAND
+                    "systemctl start pacemaker",
                     node->name);
     } else if (is_asked && *plan->rules) {
         say_rules(facts, verdict);
@@ -212,12 +217,12 @@ void say_down(const struct facts *facts, struct verdict *verdict, const struct f
         verdict_say(verdict, "Why", "The health of %s is red, so Pacemaker runs nothing there.",
                     node->name);
         verdict_say(verdict, "Do now",
-                    "Put right what is red here:\ncibadmin --query | grep '#health'");
+                    "Put right what is red here:\n" COMMAND "cibadmin --query | grep '#health'");
     } else {
         verdict_say(verdict, "Why", "Redis does not run on %s%s%s", node->name, *why ? ": " : ".",
                     why);
         verdict_say(verdict, "Do now",
-                    *why ? "Put that right there.\nThen: pcs resource cleanup %s"
+                    *why ? "Put that right there.\nThen: " COMMAND "pcs resource cleanup %s"
                          : "Ask again in 10 s. If it says the same, see why: crm_mon -1rf",
                     typed(facts->clone));
     }

@@ -127,6 +127,10 @@ const char *watch_heir(const struct watch *watch)
     for_each_member (&watch->protocol, m) {
         struct report_node node = {0};
 
+        /* A server that rejects the commands of a promotion is unfit, and so is one that lacks its
+         * files. Only the second can be forced. */
+        if (!m->last.fit && !m->last.lacks)
+            continue;
         watch_describe_server(m, &m->last, &node);
         if (report_has_dataset(&node) && (!*name || report_has_more_data(&node, &best))) {
             best = node;

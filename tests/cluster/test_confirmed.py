@@ -8,6 +8,7 @@
 import re
 
 from .conftest import new_lab
+from .terminal import confirm_all
 from .test_layouts import PORT, Shape, confirm
 
 FILL = """
@@ -140,8 +141,8 @@ def test_a_server_of_priority_0_leads_for_an_operator_alone(pytestconfig):
         n2 = lab.node("n2")
         lab.wait(lambda: "redis-ha force-promote n2" in n2.run("redis-ha", check=False).stdout, 60, "redis-ha names it")
         assert not shape.writable()
-        done = n2.run("redis-ha force-promote n2 --give-up n1", check=False, timeout=90)
-        assert done.returncode == 0, done
+        code, output, given_up = confirm_all(n2, "redis-ha force-promote n2")
+        assert (code, given_up) == (0, ["n1"]), output
         assert shape.writable() == "n2" and shape.ask("n2", "GET", "confirmed") == "first"
 
 
@@ -166,6 +167,6 @@ def test_one_that_hands_on_to_nobody_says_so_and_leads_for_an_operator(pytestcon
         lab.wait(lambda: "redis-ha force-promote n3" in n3.run("redis-ha", check=False).stdout, 60, "it says so again")
         assert not shape.writable()
 
-        done = n3.run(f"redis-ha force-promote n3 --give-up {primary}", check=False, timeout=90)
-        assert done.returncode == 0, done
+        code, output, given_up = confirm_all(n3, "redis-ha force-promote n3")
+        assert (code, given_up) == (0, [primary]), output
         assert shape.writable() == "n3" and shape.ask("n3", "GET", "kept") == "here"

@@ -908,11 +908,11 @@ static void whoever_reads_that_nobody_leads_knows_what_to_do(void **unused)
         void (*change)(void);
         const char *remedy, *where;
     } remedies[] = {
-        {redis_starts_everywhere, "Ask again in 10 s.", "ssh n1 redis-ha"},
-        {a_server_runs_already, "Ask there, or see why: crm_mon -1rf", "ssh n3 redis-ha"},
-        {nobody_starts_it, "Ask there, or see why: crm_mon -1rf", "ssh n1 redis-ha"},
+        {redis_starts_everywhere, "Ask again in 10 s.", COMMAND "ssh n1 redis-ha"},
+        {a_server_runs_already, "Ask there, or see why: crm_mon -1rf", COMMAND "ssh n3 redis-ha"},
+        {nobody_starts_it, "Ask there, or see why: crm_mon -1rf", COMMAND "ssh n1 redis-ha"},
         {a_node_that_comes_back, "If all nodes are starting, ask again in 10 s.",
-         "ssh n1 redis-ha"},
+         COMMAND "ssh n1 redis-ha"},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(remedies); i++) {
@@ -958,7 +958,7 @@ static void the_true_cause_is_on_the_first_screen(void **unused)
         const char *cause, *remedy; /* cause NULL: none is known */
     } causes[] = {
         {NAMED(the_last_primary_does_not_start), "Redis does not run on n2: move the files away",
-         "Then: pcs resource cleanup redis-clone"},
+         "Then: " COMMAND "pcs resource cleanup redis-clone"},
         {NAMED(the_last_primary_is_banned), "Constraints keep Redis off n2.",
          "pcs constraint delete cli-ban-2"},
         {NAMED(a_replica_is_banned), "Constraints keep Redis off n3.",
@@ -969,7 +969,7 @@ static void the_true_cause_is_on_the_first_screen(void **unused)
          "By a constraint Redis needs vip, and that is switched off.", "pcs resource enable vip"},
         {NAMED(a_replica_starts), "Redis on n3 is starting.", "Ask again in 10 s."},
         {NAMED(a_node_starts), "n3 is starting.", "Ask again in 10 s."},
-        {NAMED(a_node_stops), "n3 is stopping", "pcs cluster start n3"},
+        {NAMED(a_node_stops), "n3 is stopping", "on n3: " COMMAND "systemctl start pacemaker"},
         {NAMED(the_primary_cuts_copies_off), "n2 cuts it off",
          "On n2, set `client-output-buffer-limit replica 64mb 64mb 60` by CONFIG SET"},
         {NAMED(full_copies_fail), "No space left on device", "Put that right on n3"},
@@ -981,7 +981,8 @@ static void the_true_cause_is_on_the_first_screen(void **unused)
         {NAMED(the_newest_data_are_behind_another_password), "It has newer data",
          "on n2: its password is not known"},
         {NAMED(a_node_is_not_healthy), "The health of n3 is red", "grep '#health'"},
-        {NAMED(no_haproxy_starts), "HAProxy on n3: haproxy.cfg:9", "then: pcs resource cleanup"},
+        {NAMED(no_haproxy_starts), "HAProxy on n3: haproxy.cfg:9",
+         "then: " COMMAND "pcs resource cleanup"},
         {NAMED(one_haproxy_does_not_start), "add `transparent`", "pcs resource cleanup"},
         {NAMED(no_haproxy_sees_a_server), NULL, "/etc/haproxy/haproxy.cfg has the primary"},
         {NAMED(its_check_expects_another_answer), "'role:primary'", "Mend the check"},
@@ -1135,6 +1136,26 @@ static void a_cause_is_true_of_all_that_have_it(void **unused)
     assert_string_equal(words_cause(&promotion), "n1 was cut off, or demoted");
 }
 
+static void a_long_command_is_complete_and_on_one_line(void **unused)
+{
+    struct verdict verdict = {0};
+    cleanup_free char *text = NULL;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+
+    begin();
+    the_last_primary_does_not_come_back();
+    snprintf(n1->redis.name, sizeof(n1->redis.name), "redis-01.production.eu-west.example.org");
+    snprintf(facts.report.heir, sizeof(facts.report.heir), "%s", n1->redis.name);
+    facts.is_one_of_several = true;
+    put_nodes_into_report();
+    judge(&facts, &verdict);
+    print_details(out, &facts, &verdict);
+    assert_int_equal(fclose(out), 0);
+    assert_non_null(strstr(text, " redis-ha force-promote redis-01.production.eu-west.example.org "
+                                 "--resource redis\n"));
+}
+
 /* A name may be any text. */
 static void what_is_to_be_pasted_is_quoted(void **unused)
 {
@@ -1148,7 +1169,7 @@ static void what_is_to_be_pasted_is_quoted(void **unused)
     put_nodes_into_report();
     judge(&facts, &verdict);
     for (size_t i = 0; i < verdict.said_count; i++) {
-        is_there = is_there || str_eq(verdict.said[i].text, "pcs stonith confirm 'n2;id'");
+        is_there = is_there || str_eq(verdict.said[i].text, COMMAND "pcs stonith confirm 'n2;id'");
         assert_null(strstr(verdict.said[i].text, "confirm n2"));
     }
     assert_true(is_there);
@@ -1338,6 +1359,7 @@ int main(void)
         cmocka_unit_test(keys_are_counted_in_thousands),
         cmocka_unit_test(only_what_was_seen_has_a_time),
         cmocka_unit_test(a_cause_is_true_of_all_that_have_it),
+        cmocka_unit_test(a_long_command_is_complete_and_on_one_line),
         cmocka_unit_test(what_is_to_be_pasted_is_quoted),
         cmocka_unit_test(the_way_of_clients_is_explained),
         cmocka_unit_test(the_json_to_the_letter),

@@ -1,0 +1,299 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Every remedy that redis-ha prints while there is no primary is run exactly as printed. Afterwards clients must be
+able to write, and every server must have the data that were announced: all of them, unless the remedy named a loss.
+test_force_promote.py follows the remedy for lost files.
+
+        n1 --- n2 --- n3      n1 is the primary, with 200 keys, when the trouble begins
+"""
+
+import re
+
+import pytest
+
+from .follow import by_ssh
+from .terminal import Terminal
+from .test_causes import DAMAGE, MOVE_AWAY, until_said
+from .test_files import bring_back, hide
+from .test_force_promote import assert_serves, grow_to, save, start_empty
+from .test_outage import start_with_different_origins, wait_noted
+
+KEYS = 200
+ACTION, ALTERNATIVE = "Do now", "Or else"
+LABEL_WIDTH = 12
+COMMAND = re.compile(r"(?:^|: )((?:pcs|systemctl|redis-ha|crm_mon|cibadmin|ssh) .*)$")
+QUESTION = re.compile(r"Type (\S+) to give up its data: $|\[y/N\] *$|to proceed, anything else to cancel: *$")
+BOTH = pytest.mark.parametrize("label", [ACTION, ALTERNATIVE])
+
+
+def remedy(status, label):
+    """Returns the commands that the status lists under this label, in order."""
+    commands, current = [], None
+    for line in status.splitlines()[1:]:
+        current = line[:LABEL_WIDTH].strip() or current
+        if current == label and (command := COMMAND.search(line[LABEL_WIDTH:])):
+            commands.append(command[1])
+    assert commands, f"no command under '{label}'"
+    return commands
+
+
+def run_as_printed(cluster, commands, name="n2"):
+    """Runs the commands on a terminal, and agrees to whatever they ask. Returns their output."""
+    output = ""
+    for command in commands:
+        print(f"root@{name}:~# {command}")
+        with Terminal(cluster.node(name), command) as terminal:
+            while question := terminal.expect(QUESTION):
+                terminal.type(question[1] or "y")
+            assert terminal.wait() == 0, terminal.text
+        output += terminal.text
+    return output
+
+
+def follow_advice(cluster, label, *texts):
+    """Waits until redis-ha on n2 says all of the texts, and runs the remedy under the label."""
+    return run_as_printed(cluster, remedy(until_said(cluster, "n2", "DOWN", *texts), label))
+
+
+def force_as_advised(cluster, label, target, keys, *texts):
+    output = follow_advice(cluster, label, f"{target} has the most data ({keys} key", *texts)
+    assert f"promotes {target} with {keys} key" in output
+    cluster.wait(lambda: cluster.promoted() == target, 30, f"{target} is promoted")
+    assert int(cluster.served("DBSIZE")) == keys
+    return output
+
+
+def fill(cluster):
+    cluster.move_primary_to("n1")
+    start_empty(cluster)
+    grow_to(cluster, KEYS)
+    return cluster
+
+
+@pytest.fixture
+def filled(unfenced):
+    return fill(unfenced)
+
+
+def power_on(cluster, *names):
+    for name in names:
+        cluster.node(name).power_on()
+    cluster.lab.wait_online([node.name for node in cluster.lab.nodes_on()])
+
+
+def lose_power_with_newer_data_on_n1(cluster, keys_on_n1):
+    """All nodes are off afterwards. The files of n2 and n3 have KEYS keys."""
+    for name in ("n2", "n3"):
+        cluster.redis(name, "SAVE")
+    grow_to(cluster, keys_on_n1)
+    save(cluster, "n1")
+    for name in ("n2", "n3", "n1"):
+        cluster.node(name).power_off()
+
+
+def wait_for_n1(cluster):
+    """n2 and n3 have restarted, and wait for n1, which is off and has 100 keys more."""
+    lose_power_with_newer_data_on_n1(cluster, KEYS + 100)
+    power_on(cluster, "n2", "n3")
+    until_said(cluster, "n2", "All wait for n1.")
+
+
+# Pacemaker does not promote a server.
+
+def test_redis_is_disabled(filled):
+    filled.pcs("resource", "disable", "redis-clone", "--wait=60")
+    follow_advice(filled, ACTION, "switched off")
+    assert_serves(filled, KEYS)
+
+
+@pytest.mark.parametrize("cause", ["property set maintenance-mode=true", "node maintenance n1",
+                                   "resource meta redis-clone maintenance=true", "resource unmanage redis-clone"])
+def test_the_primary_crashes_while_it_is_not_managed(filled, cause):
+    filled.settle()
+    filled.pcs(*cause.split())
+    filled.settle()
+    filled.kill_redis("n1")
+    follow_advice(filled, ACTION, "Pacemaker promotes nobody.")
+    assert_serves(filled, KEYS)
+
+
+@BOTH
+def test_the_fence_device_is_disabled(cluster, label):
+    fill(cluster).pcs("stonith", "disable", "fence-lab")
+    cluster.node("n1").power_off()
+    follow_advice(cluster, label, "n1 cannot be fenced.")
+    cluster.wait_promoted_elsewhere("n1", 120)
+    if label == ALTERNATIVE:
+        cluster.pcs("stonith", "enable", "fence-lab")
+        cluster.node("n1").power_on()
+    cluster.lab.wait_online(["n1", "n2", "n3"])
+    assert_serves(cluster, KEYS)
+
+
+@BOTH
+def test_redis_depends_on_a_disabled_resource(filled, label):
+    filled.pcs("resource", "create", "shop", "ocf:pacemaker:Dummy")
+    filled.pcs("constraint", "order", "start", "shop", "then", "promote", "redis-clone")
+    filled.pcs("resource", "disable", "shop")
+    follow_advice(filled, label, "Redis needs shop")
+    assert_serves(filled, KEYS)
+    filled.pcs("resource", "delete", "shop", "--force")
+
+
+def test_the_primary_is_colocated_with_a_resource_that_does_not_move(filled):
+    filled.pcs("resource", "create", "anchor", "ocf:pacemaker:Dummy")
+    filled.pcs("constraint", "location", "anchor", "prefers", "n1=100000")
+    filled.pcs("constraint", "colocation", "add", "Promoted", "redis-clone", "with", "anchor")
+    filled.pcs("resource", "ban", "redis-clone", "n1")
+    follow_advice(filled, ACTION, "No server may be promoted.", "pcs constraint colocation add")
+    filled.wait(filled.promoted, 60, "a server is promoted")
+    filled.pcs("resource", "clear", "redis-clone")
+    assert_serves(filled, KEYS)
+    filled.pcs("resource", "delete", "anchor", "--force")
+
+
+@BOTH
+def test_a_rule_requires_a_host_that_is_gone(filled, label):
+    gone = filled.node("n1").address.removesuffix("1") + "77"
+    filled.pcs("resource", "create", "ping", "ocf:pacemaker:ping", f"host_list={gone}", "dampen=1s", "attempts=1", "clone")
+    filled.pcs(*"constraint location redis-clone rule id=guard role=Promoted score=-INFINITY pingd lt 1".split())
+    commands = remedy(until_said(filled, "n2", "DOWN", "host_list=HOST"), label)
+    run_as_printed(filled, [command.replace("HOST", filled.lab.client.address) for command in commands])
+    assert_serves(filled, KEYS)
+    filled.node("n1").run("pcs constraint delete guard; pcs resource delete ping --force")
+
+
+def test_the_cluster_is_stopped(filled):
+    for name in ("n3", "n2", "n1"):
+        filled.node(name).cluster_stop(120)
+    for name in ("n1", "n2", "n3"):
+        status = until_said(filled, name, "systemctl start corosync pacemaker")
+        run_as_printed(filled, remedy(status, ACTION), name)
+    assert_serves(filled, KEYS)
+    by_ssh(filled.lab, "n3", *remedy(status, "Ask there"))
+
+
+# The newest data are on a node that does not run Redis.
+
+def test_the_awaited_node_is_banned(filled):
+    wait_for_n1(filled)
+    filled.pcs("resource", "ban", "redis-clone", "n1")
+    power_on(filled, "n1")
+    follow_advice(filled, ACTION, "Constraints keep Redis off n1.")
+    assert_serves(filled, KEYS + 100)
+
+
+def test_pacemaker_does_not_run_on_the_awaited_node(filled):
+    filled.node("n1").run("systemctl disable pacemaker")
+    wait_for_n1(filled)
+    filled.node("n1").power_on()
+    status = until_said(filled, "n2", "Pacemaker does not run on n1")
+    run_as_printed(filled, remedy(status, ACTION), "n1")
+    filled.node("n1").run("systemctl enable pacemaker")
+    assert_serves(filled, KEYS + 100)
+
+
+def test_the_awaited_node_is_shutting_down(filled):
+    """A slow resource keeps n1 in that state. Redis has stopped there with data that the others lack."""
+    filled.pcs(*"resource create slow ocf:heartbeat:Delay startdelay=0 mondelay=0 stopdelay=25 op stop timeout=60s".split())
+    filled.pcs("constraint", "location", "slow", "prefers", "n1")
+    wait_for_n1(filled)
+    filled.pcs("resource", "ban", "redis-clone", "n1")
+    power_on(filled, "n1")
+    filled.settle()
+    with filled.node("n1").popen(["systemctl", "stop", "pacemaker"]):
+        status = until_said(filled, "n2", "n1 is stopping")
+    filled.pcs("resource", "clear", "redis-clone")
+    run_as_printed(filled, remedy(status, ACTION), "n1")
+    assert_serves(filled, KEYS + 100)
+    filled.pcs("resource", "delete", "slow", "--force")
+
+
+def test_the_awaited_node_is_unhealthy(filled):
+    health = "crm_attribute --node n1 --name '#health-disk' --lifetime forever"
+    wait_for_n1(filled)
+    filled.node("n2").run(f"pcs property set node-health-strategy=migrate-on-red && {health} --update red")
+    power_on(filled, "n1")
+    assert "#health-disk" in follow_advice(filled, ACTION, "The health of n1 is red")
+    filled.node("n2").run(f"{health} --delete && pcs property set node-health-strategy=")
+    assert_serves(filled, KEYS + 100)
+
+
+def test_redis_fails_to_start_on_the_awaited_node(filled):
+    filled.pcs("resource", "disable", "redis-clone", "--wait=60")
+    filled.node("n1").run(DAMAGE["RDB"])
+    filled.pcs("resource", "enable", "redis-clone")
+    status = until_said(filled, "n2", "DOWN", "Redis does not run on n1: move the files")
+    filled.node("n1").run(MOVE_AWAY)
+    run_as_printed(filled, remedy(status, ACTION))
+    assert_serves(filled, KEYS)
+
+
+def test_the_awaited_node_is_lost_for_good(filled):
+    wait_for_n1(filled)
+    force_as_advised(filled, ALTERNATIVE, "n2", KEYS, "If n1 is lost for good")
+    power_on(filled, "n1")
+    assert_serves(filled, KEYS)
+
+
+def test_a_volume_is_mounted_again(filled):
+    lose_power_with_newer_data_on_n1(filled, KEYS + 100)
+    filled.node("n1").power_on()
+    hide(filled, ["n1"])  # Redis does not start there before the others are back.
+    power_on(filled, "n2", "n3")
+    stop, start = remedy(until_said(filled, "n2", "The files of n1 held more"), ACTION)
+    run_as_printed(filled, [stop])
+    bring_back(filled, ["n1"])
+    run_as_printed(filled, [start])
+    assert_serves(filled, KEYS + 100)
+
+
+# The election cannot decide.
+
+def test_the_newest_data_are_on_a_server_that_rejects_commands(filled):
+    """n3 alone has the last 100 keys, but cannot be promoted."""
+    filled.redis("n3", "ACL", "SETUSER", "default", "-client|pause")
+    filled.node("n2").drop(filled.redis_port)
+    filled.redis("n1", "EVAL", "for i = 1, 100 do redis.call('SET', 'late' .. i, i) end", 0)
+    filled.wait(lambda: filled.redis("n3", "DBSIZE") == str(KEYS + 100), 30, "n3 has them")
+    filled.kill_redis("n1")
+    until_said(filled, "n2", "All wait for n3.")
+    filled.lab.clear()
+    output = force_as_advised(filled, ALTERNATIVE, "n2", KEYS)
+    assert f"n3 has {KEYS + 100} keys" in output
+    filled.redis("n3", "ACL", "SETUSER", "default", "+@all")
+    assert_serves(filled, KEYS)
+
+
+def test_the_datasets_have_different_origins(unfenced):
+    start_with_different_origins(unfenced)
+    force_as_advised(unfenced, ACTION, "n1", 1, "different origins")
+    unfenced.wait_healthy()
+    assert [unfenced.redis(node.name, "GET", "origin") for node in unfenced.lab.nodes] == ["n1"] * 3
+
+
+def test_append_only_files_have_no_position(unfenced, persistence):
+    """The last primary comes back as an empty machine."""
+    persistence("AOF")
+    fill(unfenced).node("n2").power_off()
+    grow_to(unfenced, KEYS + 100)
+    wait_noted(unfenced, "n3", unfenced.offset("n3"))
+    unfenced.node("n3").power_off()
+    unfenced.node("n1").run("rm -rf /var/lib/redis-ha /var/lib/redis/*")
+    unfenced.node("n1").power_off()
+    power_on(unfenced, "n1", "n2", "n3")
+    force_as_advised(unfenced, ACTION, "n3", KEYS + 100, "Append only files")
+    assert_serves(unfenced, KEYS + 100)
+
+
+def test_the_replicas_lag_and_the_primary_cannot_be_fenced(cluster):
+    fill(cluster).pcs("stonith", "disable", "fence-lab")
+    cluster.node("n1").drop(cluster.redis_port)
+    cluster.redis("n1", "SET", "unreplicated", "x" * 100000)
+    until_said(cluster, "n2", " kB ")
+    cluster.node("n1").power_off()
+    until_said(cluster, "n2", "All wait for n1.", "If n1 is surely off")
+    force_as_advised(cluster, ALTERNATIVE, "n2", KEYS)
+    cluster.lab.clear()
+    power_on(cluster, "n1")
+    cluster.pcs("stonith", "enable", "fence-lab")
+    assert_serves(cluster, KEYS)
