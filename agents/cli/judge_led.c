@@ -470,7 +470,7 @@ static void say_restore(const struct facts *facts, struct verdict *verdict,
     bool is_emptied = words_is_emptied(last), is_known = last->until_s || is_emptied;
     bool has_some = is_known && facts->backup_s > last->until_s && facts->backup_s < last->when_s;
 
-    if (!verdict->lost || (!has_some && !is_emptied))
+    if (!is_emptied && (last->lost <= 0 || !has_some))
         verdict_say(verdict, "Do now", "No action needed.");
     else
         verdict_say(verdict, "Do now", "If the lost data matter: redis-ha restore FILE%s%s",
@@ -495,10 +495,12 @@ static void tell_failover(const struct facts *facts, struct verdict *verdict,
         phrase("%s %s ago, %s%s%s.", is_failover(last) ? "Failover" : "Change",
                words_age(facts->now_s - last->when_s), words_move(last),
                last->off_ms ? ": writes were off for " : "", last->off_ms ? words_off(last) : "");
-    if (lost)
-        verdict->lost = may_have_lost(facts, from)
-                            ? phrase("%s They may still be on %s.", lost, from->name)
-                            : lost;
+    if (!lost)
+        verdict->lost = describe_possible_loss(facts, last);
+    else if (may_have_lost(facts, from))
+        verdict->lost = phrase("%s They may still be on %s.", lost, from->name);
+    else
+        verdict->lost = lost;
     if (!is_news)
         return;
     if (from)
@@ -507,8 +509,6 @@ static void tell_failover(const struct facts *facts, struct verdict *verdict,
     if (words_is_emptied(last) && !is_chosen)
         verdict_say(verdict, "Why", "All copies were lost.%s",
                     facts->keeps_nothing ? " Redis keeps nothing on disk here (save \"\")." : "");
-    if (!lost)
-        verdict_add(verdict, "Lost", describe_possible_loss(facts, last));
     say_restore(facts, verdict, last);
     if (is_failover(last))
         verdict_say(verdict, "Tomorrow", "See why, on %s: journalctl --since %.5s", last->from,

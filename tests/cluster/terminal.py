@@ -5,8 +5,8 @@ import os
 import pty
 import re
 import select
-import subprocess
 import time
+from contextlib import suppress
 
 from lab import LabError
 from waits import PATIENCE
@@ -16,13 +16,13 @@ GIVE_UP = re.compile(r"Type (\S+) to give up its data: $")
 
 
 class Terminal:
-    """A running command whose standard input is a terminal. `text` is all that it has printed."""
+    """A running command on a terminal. `text` is all that the terminal has shown."""
 
     def __init__(self, node, command, timeout=90):
         self.text, self._read_up_to = "", 0
         self._deadline = time.monotonic() + max(timeout, PATIENCE)
-        self._keyboard, terminal = pty.openpty()
-        self._process = node.popen(command, stdin=terminal, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self._screen, terminal = pty.openpty()
+        self._process = node.popen(command, stdin=terminal, stdout=terminal, stderr=terminal)
         os.close(terminal)
 
     def __enter__(self):
@@ -30,29 +30,30 @@ class Terminal:
 
     def __exit__(self, *_):
         self._process.kill()
-        self._process.communicate()
-        os.close(self._keyboard)
+        self._process.wait()
+        os.close(self._screen)
         print(self.text)
 
     def expect(self, pattern):
         """Returns the next match in the command's output, or None if the command exits first."""
         while not (match := re.compile(pattern).search(self.text, self._read_up_to)):
             left = max(0, self._deadline - time.monotonic())
-            if not select.select([self._process.stdout], [], [], left)[0]:
+            if not select.select([self._screen], [], [], left)[0]:
                 raise LabError(f"the command neither exited nor printed {pattern}:\n{self.text}")
-            if not (output := os.read(self._process.stdout.fileno(), 4096)):
+            try:
+                self.text += os.read(self._screen, 4096).decode().replace("\r", "")
+            except OSError:  # Nothing has the terminal open any more.
                 return None
-            self.text += output.decode()
         self._read_up_to = match.end()
         return match
 
     def type(self, line):
-        os.write(self._keyboard, f"{line}\n".encode())
-        self.text += f"{line}\n"
+        os.write(self._screen, f"{line}\n".encode())
 
     def wait(self):
         """Returns the exit code. Any further question reads the end of its input."""
-        os.write(self._keyboard, b"\x04")
+        with suppress(OSError):
+            os.write(self._screen, b"\x04")
         self.expect("(?!)")
         return self._process.wait(10)
 

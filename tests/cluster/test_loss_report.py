@@ -52,7 +52,7 @@ def test_lost_writes_are_within_the_reported_period(unfenced, fault, lag_s):
     assert "Lost Nothing" not in status and change["lost_bytes"] != 0
     if start := re.search(r"(?:The writes from|Writes after) (\S+)", status):
         assert is_within(start[1], first_lost - 600, first_lost)
-    assert start or not lag_s
+    assert start or "Lost Unknown." in status
     if fault == POWER_FAILURE:
         unfenced.node(old).power_on()
         unfenced.lab.wait_online()

@@ -21,7 +21,7 @@ KEYS = 200
 ACTION, ALTERNATIVE = "Do now", "Or else"
 LABEL_WIDTH = 12
 COMMAND = re.compile(r"(?:^|: )((?:pcs|systemctl|redis-ha|crm_mon|cibadmin|ssh) .*)$")
-QUESTION = re.compile(r"Type (\S+) to give up its data: $|\[y/N\] *$|to proceed, anything else to cancel: *$")
+QUESTION = re.compile(r"Type (\S+) to give up its data: $|\[y/N\] *$|anything else to cancel: *$")
 BOTH = pytest.mark.parametrize("label", [ACTION, ALTERNATIVE])
 
 
@@ -132,7 +132,8 @@ def test_the_fence_device_is_disabled(cluster, label):
 @BOTH
 def test_redis_depends_on_a_disabled_resource(filled, label):
     filled.pcs("resource", "create", "shop", "ocf:pacemaker:Dummy")
-    filled.pcs("constraint", "order", "start", "shop", "then", "promote", "redis-clone")
+    filled.pcs("constraint", "colocation", "add", "Promoted", "redis-clone", "with", "shop")
+    filled.wait_healthy()
     filled.pcs("resource", "disable", "shop")
     follow_advice(filled, label, "Redis needs shop")
     assert_serves(filled, KEYS)
@@ -141,12 +142,10 @@ def test_redis_depends_on_a_disabled_resource(filled, label):
 
 def test_the_primary_is_colocated_with_a_resource_that_does_not_move(filled):
     filled.pcs("resource", "create", "anchor", "ocf:pacemaker:Dummy")
-    filled.pcs("constraint", "location", "anchor", "prefers", "n1=100000")
     filled.pcs("constraint", "colocation", "add", "Promoted", "redis-clone", "with", "anchor")
-    filled.pcs("resource", "ban", "redis-clone", "n1")
+    filled.settle()
+    filled.kill_redis(filled.wait_healthy())
     follow_advice(filled, ACTION, "No server may be promoted.", "pcs constraint colocation add")
-    filled.wait(filled.promoted, 60, "a server is promoted")
-    filled.pcs("resource", "clear", "redis-clone")
     assert_serves(filled, KEYS)
     filled.pcs("resource", "delete", "anchor", "--force")
 
