@@ -201,7 +201,7 @@ def test_the_awaited_node_is_shutting_down(filled):
     filled.settle()
     with filled.node("n1").popen(["systemctl", "stop", "pacemaker"]):
         status = until_said(filled, "n2", "n1 is stopping")
-    filled.pcs("resource", "clear", "redis-clone")
+    filled.node("n2").run("pcs resource clear redis-clone")
     run_as_printed(filled, remedy(status, ACTION), "n1")
     assert_serves(filled, KEYS + 100)
     filled.pcs("resource", "delete", "slow", "--force")
