@@ -113,6 +113,19 @@ static void print_samples(FILE *out, enum metric metric, const struct facts *fac
     }
 }
 
+/* Prometheus rejects the whole file if a label has a control character other than a newline. */
+static const char *without_command_marks(const char *text)
+{
+    char *copy = xstrdup(text), *end = copy;
+
+    for (; *text; text++) {
+        if (*text != *COMMAND)
+            *end++ = *text;
+    }
+    *end = '\0';
+    return kept(copy);
+}
+
 /* For the texts of alerts. There is none while all is well. */
 static void print_words(FILE *out, const struct facts *facts, const struct verdict *verdict)
 {
@@ -125,7 +138,7 @@ static void print_words(FILE *out, const struct facts *facts, const struct verdi
             remedy = verdict->said[i - 1].text;
     fprintf(out, "redis_ha_says{resource=\"%s\"", facts->resource);
     print_json_text(out, ",says=", verdict->headline);
-    print_json_text(out, ",do_now=", remedy);
+    print_json_text(out, ",do_now=", without_command_marks(remedy));
     fputs("} 1\n", out);
 }
 

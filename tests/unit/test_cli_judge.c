@@ -1269,6 +1269,25 @@ static void the_metrics_to_the_letter(void **unused)
             fail_msg("%s is not in\n%s", expected[i], text);
 }
 
+/* The text format of Prometheus has no escape for a control character. */
+static void the_metrics_of_each_state_can_be_parsed(void **unused)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(states); i++) {
+        struct verdict verdict = {0};
+        cleanup_free char *text = NULL;
+        size_t size;
+        FILE *out = open_memstream(&text, &size);
+
+        begin();
+        states[i].change();
+        put_nodes_into_report();
+        judge(&facts, &verdict);
+        print_metrics(out, (struct facts *[]){&facts}, &verdict, 1);
+        assert_int_equal(fclose(out), 0);
+        assert_null(strstr(text, "\\u"));
+    }
+}
+
 /* ---- the report, as text ---- */
 
 static void a_report_survives_its_text(void **unused)
@@ -1364,6 +1383,7 @@ int main(void)
         cmocka_unit_test(the_way_of_clients_is_explained),
         cmocka_unit_test(the_json_to_the_letter),
         cmocka_unit_test(the_metrics_to_the_letter),
+        cmocka_unit_test(the_metrics_of_each_state_can_be_parsed),
         cmocka_unit_test(a_report_survives_its_text),
         cmocka_unit_test(what_only_a_newer_watch_knows_is_skipped),
         cmocka_unit_test(every_cause_of_a_promotion_can_be_read),
