@@ -100,9 +100,9 @@ static int require_no_unwatched_server(const struct facts *facts)
 
         if (is_unwatched && node->redis.awaited)
             return cli_refuse("Redis is running on %s, but its redis-watch does not respond.\n"
-                              "See " RHA_RUN_DIR "/redis/%s/watch.log there, or stop Redis there "
-                              "and try again:\npcs resource ban %s %s",
-                              node->name, facts->resource, typed(facts->clone), typed(node->name));
+                              "Pacemaker restarts the watch at its next monitor. If that fails, "
+                              "see\n" RHA_RUN_DIR "/redis/%s/watch.log there, or stop that node.",
+                              node->name, facts->resource);
     }
     return CLI_DONE;
 }
@@ -148,7 +148,7 @@ static void show_losses(const struct promotion *promotion)
 {
     const struct facts *facts = promotion->facts;
     const struct report_node *target = &promotion->target->redis;
-    const struct report_node *best = report_find(&facts->report, facts->report.heir);
+    const struct report_node *best = report_find_most_data(&facts->report);
     bool has_losses = false;
 
     printf("This promotes %s with %s%s. All other nodes will replace their data with it.\n",
@@ -170,6 +170,10 @@ static void show_losses(const struct promotion *promotion)
     else if (best && report_has_more_data(best, target) && best->keys)
         printf("\n%s has more data (%s). To keep those instead, run:\n  %s\n", best->name,
                words_keys(best->keys), force_promote_command(facts, best->name));
+    if (target->priority == 0)
+        printf("Note: %s has replica-priority 0, and will accept writes nevertheless. Move the "
+               "role\naway afterwards with redis-ha switchover, which loses nothing.\n",
+               target->name);
     putchar('\n');
     fflush(stdout);
 }
@@ -270,10 +274,10 @@ static int promote(const struct promotion *promotion, struct report *report)
     if (error)
         return cli_refuse("%s", error);
     while (!cli_takes_writes(report)) {
-        give_up_awaited_node(promotion, report);
         if (!deadline_pause(deadline, POLL_MS))
             return cli_end(true, "%s does not accept writes yet. See redis-ha status.", target);
         (void)report_ask(resource, REPORT_NOW, deadline, report); /* It is retried on failure. */
+        give_up_awaited_node(promotion, report);
     }
     if (!str_eq(report->primary, target))
         return cli_end(true, "%s has become the primary instead of %s. See redis-ha status.",
@@ -308,6 +312,7 @@ int cli_force_promote(const struct cli_words *words)
     cleanup_gathered struct gathered gathered = {0};
     const char *resource = words->resource, *name = words->name;
     const struct report *report;
+    bool is_other_primary;
 
     if (!name)
         return cli_refuse("name the node to promote. redis-ha status suggests one.");
@@ -318,7 +323,11 @@ int cli_force_promote(const struct cli_words *words)
     if (!resource || require_watch_on(resource, name) || gather_settled(resource, &gathered))
         return CLI_NOT_DONE;
     report = &gathered.facts[0]->report;
-    if (*report->primary && !str_eq(report->primary, name))
+    is_other_primary = *report->primary && !str_eq(report->primary, name);
+    if (is_other_primary && !cli_takes_writes(report))
+        return cli_refuse("%s is the primary, but does not accept writes. See redis-ha status.",
+                          report->primary);
+    if (is_other_primary)
         return cli_refuse("%s is the primary.\n"
                           "To move the role: redis-ha switchover %s\n"
                           "To go back to a backup: redis-ha restore FILE",

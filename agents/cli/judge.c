@@ -174,11 +174,12 @@ static bool is_awaited(const struct facts *facts, const struct facts_node *node)
 static void say_force_promote(const struct facts *facts, struct verdict *verdict, const char *label,
                               const char *condition)
 {
-    const struct report_node *best = report_find(&facts->report, facts->report.heir);
+    const struct report_node *best = report_find_most_data(&facts->report);
     const char *outcome;
 
     if (!best) {
-        verdict_say(verdict, label, "No server is available for promotion yet. Ask again in 10 s.");
+        verdict_say(verdict, label,
+                    "Wait until the servers have loaded their data, and ask again.");
         return;
     }
     if (best->keys)

@@ -42,6 +42,23 @@ bool report_has_more_data(const struct report_node *a, const struct report_node 
     return has_better_priority(a, b);
 }
 
+const struct report_node *report_find_most_data(const struct report *report)
+{
+    const struct report_node *best = NULL;
+
+    for (size_t i = 0; i < report->node_count; i++) {
+        const struct report_node *node = &report->nodes[i];
+
+        if (node->presence == REPORT_HEARD && node->status == PROTOCOL_STATUS_LOADING)
+            return NULL;
+        if (!report_has_dataset(node) || node->dataset.is_barred)
+            continue;
+        if (!best || report_has_more_data(node, best))
+            best = node;
+    }
+    return best;
+}
+
 static bool has_exact_position(const struct report_node *node)
 {
     return node->dataset.epoch && node->dataset.is_exact;

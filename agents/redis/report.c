@@ -6,7 +6,7 @@
  *     redis-ha-report 1 RESOURCE NODE
  *     state STATE REASON 0 OFF PRIMARY HEIR SAW_END
  *     node NAME PRESENCE STATUS SINCE UNTIL EPOCH OFFSET PRIORITY HANGS AWAITED - HOST PORT KEYS
- *          HANDS_ON DATASET_EPOCH DATASET_OFFSET IS_EXACT FILES_MISSING
+ *          HANDS_ON DATASET_EPOCH DATASET_OFFSET IS_EXACT FILES_MISSING IS_BARRED
  *     promotion WHEN CAUSE OFF LOST FROM TO KEYS KEYS_BEFORE UNTIL LAST
  *     way NODE HOST PORT ERROR OPEN
  *     haproxy NAME
@@ -44,6 +44,12 @@ const struct report_node *report_find(const struct report *report, const char *n
     return NULL;
 }
 
+bool report_is_handover(enum redis_cause cause)
+{
+    return cause == REDIS_CAUSE_MOVED || cause == REDIS_CAUSE_FULL ||
+           cause == REDIS_CAUSE_UNREACHED;
+}
+
 static const char *word(const char *name)
 {
     return *name ? name : "-";
@@ -56,8 +62,8 @@ static void write_node(FILE *out, const struct report_node *node)
             node->offset, node->priority);
     fprintf(out, " %d %d - %s %d %" PRIu64 " %d", node->hangs, node->awaited, word(node->host),
             node->port, node->keys, node->hands_on);
-    fprintf(out, " %" PRIu64 " %" PRIu64 " %d %d\n", node->dataset.epoch, node->dataset.offset,
-            node->dataset.is_exact, node->dataset.files_missing);
+    fprintf(out, " %" PRIu64 " %" PRIu64 " %d %d %d\n", node->dataset.epoch, node->dataset.offset,
+            node->dataset.is_exact, node->dataset.files_missing, node->dataset.is_barred);
 }
 
 char *report_write(const struct report *report)
@@ -123,17 +129,18 @@ static bool read_state(const char *line, struct report *report)
 static bool read_node(const char *line, struct report *report)
 {
     struct report_node *node = &report->nodes[report->node_count];
-    int presence, status, hangs, awaited, hands_on = 0, is_exact = 0, files_missing = 0;
+    int presence, status, hangs, awaited, hands_on = 0, is_exact = 0, files_missing = 0,
+                                          is_barred = 0;
 
     if (report->node_count == ARRAY_SIZE(report->nodes))
         return true;
     if (sscanf(line,
                "node %63s %d %d %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu32
-               " %d %d %*s %255s %d %" SCNu64 " %d %" SCNu64 " %" SCNu64 " %d %d",
+               " %d %d %*s %255s %d %" SCNu64 " %d %" SCNu64 " %" SCNu64 " %d %d %d",
                node->name, &presence, &status, &node->since_s, &node->until_s, &node->epoch,
                &node->offset, &node->priority, &hangs, &awaited, node->host, &node->port,
                &node->keys, &hands_on, &node->dataset.epoch, &node->dataset.offset, &is_exact,
-               &files_missing) < 12)
+               &files_missing, &is_barred) < 12)
         return false;
     clear_unknown(node->host);
     node->presence = (enum report_presence)known(presence, REPORT_PRESENCES);
@@ -143,6 +150,7 @@ static bool read_node(const char *line, struct report *report)
     node->hands_on = hands_on;
     node->dataset.is_exact = is_exact;
     node->dataset.files_missing = files_missing;
+    node->dataset.is_barred = is_barred;
     report->node_count++;
     return true;
 }
@@ -164,6 +172,9 @@ static bool read_promotion(const char *line, struct report *report)
         return false;
     clear_unknown(promotion->from);
     promotion->cause = (enum redis_cause)known(cause, REDIS_CAUSE_LAST + 1);
+    /* A redis-watch of 1.0.0 reports 0 whenever it knows of no loss. */
+    if (promotion->lost == 0 && !report_is_handover(promotion->cause))
+        promotion->lost = -1;
     report->promotion_count++;
     return true;
 }

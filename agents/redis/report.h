@@ -37,8 +37,9 @@ enum report_presence {
 struct report_dataset {
     uint64_t epoch, offset; /* Its replication position. An epoch of 0 means that it is unknown. */
     bool is_exact;          /* False for an estimate: an append-only file records no position. */
-    bool
-        files_missing; /* The node's files had newer data, up to the node's `epoch` and `offset`. */
+    bool is_barred;         /* The server rejects the commands of a promotion. */
+    /* The node's files had newer data, up to `epoch` and `offset` of struct report_node. */
+    bool files_missing;
 };
 
 struct report_node {
@@ -114,6 +115,9 @@ int report_ask(const char *resource, const char *question, struct deadline deadl
 /* NULL: there is no such node. */
 const struct report_node *report_find(const struct report *report, const char *name);
 
+/* Returns true if the previous primary paused writes and handed all of them over. */
+bool report_is_handover(enum redis_cause cause);
+
 /* ---- dataset.c: compares the data of servers, for a promotion that the operator forces ---- */
 
 /* Returns true if the node's server responds and has finished loading, so its dataset is known. */
@@ -125,6 +129,12 @@ bool report_has_dataset(const struct report_node *node);
  * decides where both have one, then the number of keys, then the role and `replica-priority`.
  */
 bool report_has_more_data(const struct report_node *a, const struct report_node *b);
+
+/*
+ * Returns the node to suggest for a forced promotion: of those that can be promoted, the one with
+ * the most data. Returns NULL if there is none, or while a server that may have more is loading.
+ */
+const struct report_node *report_find_most_data(const struct report *report);
 
 /*
  * Returns true unless it is certain that `target` has all the data of `node`, including any data in

@@ -49,8 +49,8 @@ static enum ocf_exit refuse_promotion(const struct redis_server *server, const c
     if (server->context->is_forced)
         redis_watch_hear(server, &word);
     if (word.state == REDIS_WATCH_LEADERLESS)
-        return ocf_fail(OCF_ERR_GENERIC, "redis-ha force-promote %s is for that. Not promoted: %s",
-                        server->context->node, reason);
+        return ocf_fail(OCF_ERR_GENERIC, "redis-ha names the node to force. Not promoted: %s",
+                        reason);
     return ocf_fail(OCF_ERR_GENERIC, "promote is refused: %s", reason);
 }
 

@@ -115,29 +115,22 @@ void watch_describe_server(const struct protocol_member *m, const struct redis_t
         .epoch = state->lacks ? state->loaded_epoch : state->epoch,
         .offset = state->lacks ? state->loaded_offset : state->offset,
         .is_exact = state->exact,
+        /* A server that lacks its files is unfit too, but it can be forced. */
+        .is_barred = !state->fit && !state->lacks,
         .files_missing = state->lacks,
     };
 }
 
 const char *watch_heir(const struct watch *watch)
 {
-    struct report_node best = {0};
-    const char *name = "";
+    const struct protocol *p = &watch->protocol;
+    struct report report = {0};
+    const struct report_node *best;
 
-    for_each_member (&watch->protocol, m) {
-        struct report_node node = {0};
-
-        /* A server that rejects the commands of a promotion is unfit, and so is one that lacks its
-         * files. Only the second can be forced. */
-        if (!m->last.fit && !m->last.lacks)
-            continue;
-        watch_describe_server(m, &m->last, &node);
-        if (report_has_dataset(&node) && (!*name || report_has_more_data(&node, &best))) {
-            best = node;
-            name = m->name;
-        }
-    }
-    return name;
+    for_each_member (p, m)
+        watch_describe_server(m, &m->last, &report.nodes[report.node_count++]);
+    best = report_find_most_data(&report);
+    return best ? p->member[best - report.nodes].name : "";
 }
 
 /* For who reads crm_mon: a name to type. */

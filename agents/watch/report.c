@@ -88,13 +88,6 @@ static bool has_redis(const struct protocol *p, const struct protocol_member *m)
     return m->heard || (held->node && !held->written_off);
 }
 
-/* Returns true if the previous primary paused writes and handed all of them over. */
-static bool was_handed_over(enum redis_cause cause)
-{
-    return cause == REDIS_CAUSE_MOVED || cause == REDIS_CAUSE_FULL ||
-           cause == REDIS_CAUSE_UNREACHED;
-}
-
 /*
  * Returns the bytes of writes that a promotion lost at least, or -1 if that is unknown. Only a
  * handover proves that nothing was lost: a primary that fails cannot report its last writes.
@@ -105,7 +98,7 @@ static int64_t find_lost(const struct protocol_record *record, size_t at)
 
     if (lost)
         return (int64_t)lost;
-    return was_handed_over(record->timelines[at].cause) ? 0 : -1;
+    return report_is_handover(record->timelines[at].cause) ? 0 : -1;
 }
 
 static void add_promotion(const struct watch *watch, size_t at, struct report *report)

@@ -269,8 +269,7 @@ void watch_log_changes(const struct watch *watch);
 /* Fills in what a member's state message says about its server and its data. */
 void watch_describe_server(const struct protocol_member *m, const struct redis_told *state,
                            struct report_node *node);
-/* Returns the node to suggest for a forced promotion: of those that can be promoted, the one that
- * has loaded the most data. Every node names the same one. Returns "" if there is none. */
+/* Returns the name of report_find_most_data(), or "". Every node names the same one. */
 const char *watch_heir(const struct watch *watch);
 /* The answer to a monitor. `why`: the reason in words, "" where there is nothing to say. */
 enum redis_watch_state watch_state(const struct watch *watch, char *why, size_t size);

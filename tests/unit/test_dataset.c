@@ -65,6 +65,20 @@ static void priority_only_decides_between_equal_data(void **unused)
     assert_better(preferred, server(200, 7, 500));
 }
 
+static void nothing_is_suggested_while_a_server_is_loading(void **unused)
+{
+    static struct report report = {.node_count = 3};
+
+    report.nodes[0] = server(0, 0, 0);
+    report.nodes[1] = server(200, 7, 500);
+    report.nodes[2] = server(300, 7, 600);
+    assert_ptr_equal(report_find_most_data(&report), &report.nodes[2]);
+    report.nodes[2].dataset.is_barred = true;
+    assert_ptr_equal(report_find_most_data(&report), &report.nodes[1]);
+    report.nodes[1].status = PROTOCOL_STATUS_LOADING;
+    assert_null(report_find_most_data(&report));
+}
+
 static void a_loss_is_ruled_out_only_where_that_is_certain(void **unused)
 {
     struct report_node target = server(200, 7, 500), other = server(200, 7, 400);
@@ -85,13 +99,21 @@ static void a_loss_is_ruled_out_only_where_that_is_certain(void **unused)
     assert_true(may_lose(other, target));
 }
 
-/* A redis-watch of 1.0.0 reports the position of a missing file, and no dataset. */
-static void an_older_watch_makes_every_loss_possible(void **unused)
+/* A redis-watch of 1.0.0 suggests the empty n1, reports the position of its missing file, and takes
+ * a crash for lossless. It keeps running after an upgrade of the package. */
+static void an_older_watch_is_not_believed(void **unused)
 {
-    struct report_node target = server(200, 7, 9000), other = server(200, 7, 500);
+    static struct report report;
 
-    target.dataset = other.dataset = (struct report_dataset){0};
-    assert_true(may_lose(other, target));
+    assert_int_equal(report_read("redis-ha-report 1 redis n1\nstate 2 8 0 0 - n1 0\n"
+                                 "node n1 2 7 5 0 7 9000 100 0 1 - 192.0.2.1 6379 0 0\n"
+                                 "node n2 2 7 5 0 7 500 100 0 0 - 192.0.2.2 6379 200 0\n"
+                                 "promotion 1 3 60 0 n2 n1 200 200 1 1\nend",
+                                 &report),
+                     0);
+    assert_ptr_equal(report_find_most_data(&report), &report.nodes[1]);
+    assert_true(report_may_lose_data(&report.nodes[1], &report.nodes[0]));
+    assert_int_equal(report.promotions[0].lost, -1);
 }
 
 int main(void)
@@ -100,8 +122,9 @@ int main(void)
         cmocka_unit_test(only_loaded_data_count),
         cmocka_unit_test(an_empty_server_is_suggested_last),
         cmocka_unit_test(priority_only_decides_between_equal_data),
+        cmocka_unit_test(nothing_is_suggested_while_a_server_is_loading),
         cmocka_unit_test(a_loss_is_ruled_out_only_where_that_is_certain),
-        cmocka_unit_test(an_older_watch_makes_every_loss_possible),
+        cmocka_unit_test(an_older_watch_is_not_believed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
