@@ -334,6 +334,13 @@ static void look_for_loss(struct history *h, struct protocol *p)
 
 /* ---- why our server would be promoted ---- */
 
+static bool has_primary_handed_over(const struct protocol *p)
+{
+    const struct protocol_member *m = protocol_find_member(p, protocol_newest(p)->primary);
+
+    return m && m->last.yields;
+}
+
 static enum redis_cause find_cause(const struct history *h, const struct protocol *p)
 {
     const struct redis_timeline *newest = protocol_newest(p);
@@ -355,7 +362,7 @@ static enum redis_cause find_cause(const struct history *h, const struct protoco
         return REDIS_CAUSE_KILLED;
     if (m->last.yields && m->last.full)
         return m->last.unreached_ms ? REDIS_CAUSE_UNREACHED : REDIS_CAUSE_FULL;
-    if (m->last.yields || (m->last.server == MEMBER_SERVER_STOPPED && !h->crashed))
+    if (h->handed_over || (m->last.server == MEMBER_SERVER_STOPPED && !h->crashed))
         return REDIS_CAUSE_MOVED;
     return m->last.live ? REDIS_CAUSE_DETACHED : REDIS_CAUSE_CRASHED;
 }
@@ -406,6 +413,7 @@ void history_update(struct history *h, struct protocol *p)
                 (h->killed && !(p->server.answered && p->server.live));
     h->hung = protocol_primary_is(p, MEMBER_SERVER_HUNG) || (h->hung && p->election.held);
     h->crashed = protocol_primary_is(p, MEMBER_SERVER_GONE) || (h->crashed && p->election.held);
+    h->handed_over = has_primary_handed_over(p) || (h->handed_over && p->election.held);
     if (writer)
         note_served(h, p, writer);
     else if (h->writer || p->election.held)
