@@ -284,6 +284,19 @@ static void judge_waits(const struct facts *facts, struct verdict *verdict)
 
 /* ---- all ---- */
 
+/* Returns true if nodes are in standby, and no other one is available to run Redis. */
+static bool are_all_in_standby(const struct facts *facts)
+{
+    bool has_standby = false;
+
+    for_each_node (node, facts) {
+        if (node->online && !node->standby)
+            return false;
+        has_standby = has_standby || node->standby;
+    }
+    return has_standby;
+}
+
 /* Constraints, the first server that does not start, or nothing that Pacemaker knows. */
 static void judge_leaderless(const struct facts *facts, struct verdict *verdict)
 {
@@ -297,7 +310,10 @@ static void judge_leaderless(const struct facts *facts, struct verdict *verdict)
         if (!node && *one->redis_trouble.why && !one->runs)
             node = one;
     }
-    if (*facts->plan.rules) {
+    if (are_all_in_standby(facts)) {
+        verdict_say(verdict, "Why", "All nodes are in standby.");
+        verdict_say(verdict, "Do now", "When they may work again: pcs node unstandby --all");
+    } else if (*facts->plan.rules) {
         say_rules(facts, verdict);
     } else if (node) {
         say_down(facts, verdict, node);

@@ -105,9 +105,7 @@ static void explain_replica(const struct facts *facts, struct verdict *verdict,
     const char *cuts = told_after(primary, REDIS_CUTS); /* it begins with the MB that it needs */
 
     if (node->standby) {
-        verdict_say(verdict, "Why", "%s is in standby.", name);
-        verdict_say(verdict, "Do now", "When it may work again: pcs node unstandby %s",
-                    typed(name));
+        say_down(facts, verdict, node);
     } else if (node->redis.presence == REPORT_OFF) {
         verdict_say(verdict, "Why", "%s is off, or cut off from the others.", name);
         verdict_say(verdict, "Do now", "Start %s, or repair its network. It catches up by itself.",

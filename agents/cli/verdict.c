@@ -193,7 +193,11 @@ void say_down(const struct facts *facts, struct verdict *verdict, const struct f
     bool is_asked = plan->is_known && str_eq(plan->node, node->name);
     const char *why = node->redis_trouble.why;
 
-    if (node->leaves) {
+    if (node->standby) {
+        verdict_say(verdict, "Why", "%s is in standby.", node->name);
+        verdict_say(verdict, "Do now", "When it may work again: " COMMAND "pcs node unstandby %s",
+                    typed(node->name));
+    } else if (node->leaves) {
         verdict_say(verdict, "Why", "%s is stopping: somebody takes it out of service.",
                     node->name);
         verdict_say(verdict, "Do now",

@@ -161,6 +161,12 @@ def test_a_rule_requires_a_host_that_is_gone(filled, label):
     filled.node("n1").run("pcs constraint delete guard; pcs resource delete ping --force")
 
 
+def test_all_nodes_are_in_standby(filled):
+    filled.pcs("node", "standby", "--all", "--wait=80")
+    follow_advice(filled, ACTION, "All nodes are in standby.")
+    assert_serves(filled, KEYS)
+
+
 def test_the_cluster_is_stopped(filled):
     for name in ("n3", "n2", "n1"):
         filled.node(name).cluster_stop(120)
@@ -173,11 +179,13 @@ def test_the_cluster_is_stopped(filled):
 
 # The newest data are on a node that does not run Redis.
 
-def test_the_awaited_node_is_banned(filled):
+@pytest.mark.parametrize("cause, text", [("resource ban redis-clone n1", "Constraints keep Redis off n1."),
+                                         ("node standby n1", "n1 is in standby.")], ids=["banned", "standby"])
+def test_the_awaited_node_may_not_run_redis(filled, cause, text):
     wait_for_n1(filled)
-    filled.pcs("resource", "ban", "redis-clone", "n1")
+    filled.pcs(*cause.split())
     power_on(filled, "n1")
-    follow_advice(filled, ACTION, "Constraints keep Redis off n1.")
+    follow_advice(filled, ACTION, text)
     assert_serves(filled, KEYS + 100)
 
 
@@ -228,8 +236,27 @@ def test_redis_fails_to_start_on_the_awaited_node(filled):
 
 
 def test_the_awaited_node_is_lost_for_good(filled):
+    """The commands that are only meant for diagnosis run first. They must change nothing."""
     wait_for_n1(filled)
+    for command in ("crm_mon -1rf", "crm_mon -1A", "systemctl status pacemaker", "redis-ha check", "redis-ha status"):
+        assert filled.node("n2").run(command, check=False).stdout
+    assert filled.promoted() is None
     force_as_advised(filled, ALTERNATIVE, "n2", KEYS, "If n1 is lost for good")
+    power_on(filled, "n1")
+    assert_serves(filled, KEYS)
+
+
+def test_the_cluster_has_a_second_redis(filled):
+    for node in filled.lab.nodes:
+        node.run("install -d -o redis -g redis /var/lib/second")
+        node.write("/etc/redis/second.conf", "bind *\nprotected-mode no\nport 6400\ndir /var/lib/second\n")
+    filled.pcs(*"resource create second ocf:redis-ha:redis config=/etc/redis/second.conf promotable".split())
+    filled.settle()
+    lose_power_with_newer_data_on_n1(filled, KEYS + 100)
+    power_on(filled, "n2", "n3")
+    status = filled.wait(lambda: [text for text in [filled.node("n2").run("redis-ha --resource redis", check=False).stdout]
+                                  if "force-promote n2 --resource redis" in text], 90, "the remedy names the resource")[0]
+    assert f"promotes n2 with {KEYS} keys" in run_as_printed(filled, remedy(status, ALTERNATIVE))
     power_on(filled, "n1")
     assert_serves(filled, KEYS)
 
