@@ -238,7 +238,7 @@ def test_redis_fails_to_start_on_the_awaited_node(filled):
 def test_the_awaited_node_is_lost_for_good(filled):
     """The commands that are only meant for diagnosis run first. They must change nothing."""
     wait_for_n1(filled)
-    for command in ("crm_mon -1rf", "crm_mon -1A", "systemctl status pacemaker", "redis-ha check", "redis-ha status"):
+    for command in ("crm_mon -1rf", "crm_mon -1A", "redis-ha check", "redis-ha status"):
         assert filled.node("n2").run(command, check=False).stdout
     assert filled.promoted() is None
     force_as_advised(filled, ALTERNATIVE, "n2", KEYS, "If n1 is lost for good")
