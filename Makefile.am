@@ -102,6 +102,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/cli/pacemaker.c \
 	agents/cli/plan.c agents/cli/plan.h \
 	agents/cli/print.c \
+	agents/cli/save_fit.c agents/cli/save_fit.h \
 	agents/cli/verdict.c \
 	agents/cli/words.c \
 	agents/common/address.c agents/common/address.h \
@@ -115,6 +116,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/redis/data.c \
 	agents/redis/owned.c \
 	agents/redis/dataset.c \
+	agents/redis/last_save.c agents/redis/last_save.h \
 	agents/redis/last_words.c \
 	agents/redis/look.c agents/redis/look.h \
 	agents/redis/monitor.c \
@@ -228,6 +230,7 @@ unit_tests = \
 	tests/unit/test_cli_judge \
 	tests/unit/test_cli_pacemaker \
 	tests/unit/test_cli_plan \
+	tests/unit/test_cli_save_fit \
 	tests/unit/test_clock \
 	tests/unit/test_copies \
 	tests/unit/test_former \

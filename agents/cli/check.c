@@ -8,13 +8,16 @@
 
 #include "cli/cli.h"
 #include "cli/judge.h"
+#include "cli/save_fit.h"
 #include "common/leader.h"
 #include "common/risk.h"
 #include "lib/corosync/bus.h"
 #include "lib/loop/loop.h"
 #include "redis/report.h"
+#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <time.h>
 
 #define ANSWERS_MS   (SELFCHECK_MS + 1000)
@@ -30,8 +33,11 @@ struct asking {
 /* Those that run no redis-watch cannot answer. */
 static bool can_answer(const struct facts *facts, const struct facts_node *node)
 {
-    return node->has_redis && (str_eq(node->name, facts->here) ||
-                               (node->online && node->redis.presence == REPORT_HEARD));
+    /* Without a local redis-watch, only Pacemaker knows where the others run. */
+    bool has_watch =
+        facts->watch == FACTS_ANSWERS ? node->redis.presence == REPORT_HEARD : node->runs;
+
+    return node->has_redis && (str_eq(node->name, facts->here) || (node->online && has_watch));
 }
 
 static void end_if_all_told(const struct asking *asking)
@@ -147,4 +153,77 @@ int cli_check(const struct cli_words *words)
     ask_all(&check);
     check.all = words_value(&words->options, "all");
     return check_judge(&check, check_of_node, check_of_cluster, stdout) ? 1 : 0;
+}
+
+/* ---- The precondition of `restart` and `restore` ---- */
+
+/* Prints why the server on that node cannot be stopped safely. Returns false if it can. */
+static bool print_save_problem(const struct check *check, const struct facts_node *node)
+{
+    const char *resource = check->facts->resource;
+    struct save_fit fit = save_fit_evaluate(&check->told[node - check->facts->nodes],
+                                            save_fit_stop_timeout_ms(check->monitor, resource));
+    const char *problem = save_fit_problem(&fit);
+    const char *remedy = save_fit_remedy(&fit, resource, check_redis_cli(check, node));
+
+    if (!problem)
+        return false;
+    fprintf(stderr, "%s: %s\n", node->name, problem);
+    if (remedy)
+        fprintf(stderr, "  Run on %s:\n    %s\n", node->name, remedy);
+    return true;
+}
+
+static int require_save_fits(const char *resource)
+{
+    /* These are static because a thread may still read them when this function has returned. */
+    static struct check check;
+    static struct gathered gathered;
+    bool any_runs = false, any_problem = false;
+
+    gather(resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
+    if (!gathered.monitor)
+        return cli_refuse("Pacemaker does not respond, so the stop timeout is not known.");
+    check.facts = gathered.facts[0];
+    check.monitor = gathered.monitor;
+    for_each_node (node, check.facts)
+        any_runs |= save_fit_applies(node);
+    if (!any_runs)
+        return CLI_DONE;
+
+    ask_all(&check);
+    for_each_node (node, check.facts) {
+        if (save_fit_applies(node) && print_save_problem(&check, node))
+            any_problem = true;
+    }
+    if (any_problem)
+        return cli_refuse("Redis may be unable to save its dataset within the stop timeout. No "
+                          "server was stopped.");
+    return CLI_DONE;
+}
+
+/*
+ * The nodes are queried in a child process, because a CPG connection lasts as long as its process.
+ * The caller may run for hours, and corosync would queue the group's messages for it all that time.
+ */
+int cli_require_save_fits(const char *resource)
+{
+    pid_t child;
+    int status;
+
+    fflush(NULL);
+    child = fork();
+    if (child < 0)
+        return cli_refuse("cannot query the nodes: %s", strerror(errno));
+    if (child == 0)
+        _exit(require_save_fits(resource));
+
+    /* Every step of the child has a deadline. */
+    while (waitpid(child, &status, 0) < 0) {
+        if (errno != EINTR)
+            return cli_refuse("cannot query the nodes: %s", strerror(errno));
+    }
+    if (!WIFEXITED(status))
+        return cli_refuse("the query of the nodes was interrupted.");
+    return WEXITSTATUS(status) == CLI_DONE ? CLI_DONE : CLI_NOT_DONE;
 }

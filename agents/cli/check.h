@@ -62,6 +62,8 @@ int64_t check_number(const struct check *check, const struct facts_node *node,
 #define check_setting(check, node, ...) check_setting_line(check, node, phrase(__VA_ARGS__))
 const char *check_setting_line(const struct check *check, const struct facts_node *node,
                                const char *line);
+/* Returns the redis-cli command that reaches the server on its own node: "redis-cli -p 6380". */
+const char *check_redis_cli(const struct check *check, const struct facts_node *node);
 /* The node is to run Redis, and can. */
 bool check_is_used(const struct facts_node *node);
 

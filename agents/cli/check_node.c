@@ -5,6 +5,7 @@
  */
 #include "cli/check.h"
 
+#include "cli/save_fit.h"
 #include "redis/server.h"
 #include <inttypes.h>
 #include <string.h>
@@ -14,7 +15,7 @@
 #define DISK_PART     20 /* of a disk has to be free: a twentieth */
 
 /* "redis-cli -p 6380", as it is typed on that node. */
-static const char *cli_of(const struct check *check, const struct facts_node *node)
+const char *check_redis_cli(const struct check *check, const struct facts_node *node)
 {
     const char *told = check_told(check, node, "cli");
     const char *cli = str_starts(told, "valkey-cli") ? "valkey-cli" : "redis-cli";
@@ -29,7 +30,7 @@ static const char *cli_of(const struct check *check, const struct facts_node *no
 static const char *set_for_good(const struct check *check, const struct facts_node *node,
                                 const char *name, const char *value)
 {
-    return phrase("%s CONFIG SET %s %s\n%s", cli_of(check, node), name, typed(value),
+    return phrase("%s CONFIG SET %s %s\n%s", check_redis_cli(check, node), name, typed(value),
                   check_setting(check, node, "%s %s", name, value));
 }
 
@@ -167,7 +168,7 @@ static const char *rules_remedy(const char *told, const char *cli)
 static bool look_right(struct check *check, const struct facts_node *node)
 {
     const char *told = check_told(check, node, "right");
-    const char *remedy = told ? rules_remedy(told, cli_of(check, node)) : NULL;
+    const char *remedy = told ? rules_remedy(told, check_redis_cli(check, node)) : NULL;
 
     if (remedy)
         check_add(check, node, CHECK_ERROR, remedy,
@@ -185,7 +186,7 @@ static bool look_way(struct check *check, const struct facts_node *node)
 
     for_each_node (other, check->facts) {
         const char *way = check_told(check, node, phrase("way.%s", other->name));
-        const char *cli = cli_of(check, other);
+        const char *cli = check_redis_cli(check, other);
         char word[16], host[256], port[8];
 
         if (!check_is_used(node) || !way || !other->runs ||
@@ -236,8 +237,29 @@ static bool look_saves(struct check *check, const struct facts_node *node)
     if (saves == 0)
         check_add(check, node, CHECK_WARNING,
                   set_for_good(check, node, "save", "3600 1 300 100 60 10000"),
-                  "Redis saves nothing: once all nodes were off, all data are gone.");
+                  "Redis saves nothing (save \"\", no append-only file). Stopping all servers, "
+                  "even with `pcs resource restart`, loses all data. "
+                  "Restart with `redis-ha restart`, or enable saving:");
     return saves >= 0;
+}
+
+static bool check_save_fits(struct check *check, const struct facts_node *node)
+{
+    const char *resource = check->facts->resource, *problem;
+    struct save_fit fit;
+
+    /* A node that did not answer at all has its own finding. */
+    if (!save_fit_applies(node) || !check_told(check, node, "end"))
+        return false;
+    fit = save_fit_evaluate(&check->told[node - check->facts->nodes],
+                            save_fit_stop_timeout_ms(check->monitor, resource));
+    problem = save_fit_problem(&fit);
+    if (problem)
+        check_add(check, node, CHECK_WARNING,
+                  save_fit_remedy(&fit, resource, check_redis_cli(check, node)),
+                  "%s If all servers are stopped, writes since the last save may be lost.",
+                  problem);
+    return fit.verdict != SAVE_NOT_NEEDED;
 }
 
 /* ---- the machine ---- */
@@ -388,6 +410,7 @@ const struct check_item check_of_node[] = {
     {"it could follow every other node", look_way},
     {"writes go on after one failure", look_min_replicas},
     {"Redis saves its data", look_saves},
+    {"a save fits in the stop timeout", check_save_fits},
     {"vm.overcommit_memory", look_overcommit},
     {"there is memory to save", look_memory},
     {"there is room on the disk", look_disk},

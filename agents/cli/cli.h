@@ -43,6 +43,13 @@ int cli_hand_over(struct report *report);
 /* Prints the first line of `status`, once all is well or the time is over. CLI_WRONG: clients
  * cannot write. */
 int cli_tell_state(const char *resource, int64_t settle_ms);
+/*
+ * Verifies that every running server could save its dataset within Pacemaker's stop timeout.
+ * Returns CLI_DONE if so, or if no server runs or needs to save. Otherwise, and if a node's answer
+ * is missing, prints the reasons and remedies on standard error and returns CLI_NOT_DONE. Changes
+ * nothing, needs no local redis-watch, and usually takes less than a second. Requires root.
+ */
+int cli_require_save_fits(const char *resource);
 
 /* ---- watch.c ---- */
 

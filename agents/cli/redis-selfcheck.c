@@ -14,6 +14,7 @@
 #include "lib/process/run.h"
 #include "lib/redis/tls.h"
 #include "redis/companion.h"
+#include "redis/last_save.h"
 #include "redis/look.h"
 #include "redis/notes.h"
 #include "redis/server.h"
@@ -22,6 +23,8 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <time.h>
 
@@ -113,6 +116,106 @@ static void tell_saves(struct redis_client *client, const struct redis_info *inf
         tell("saves", "%d", info->aof_enabled || !str_is_empty(redis_field(&reply, "save")));
 }
 
+/* ---- The save at the next stop (cli/save_fit.c evaluates these facts) ---- */
+
+/* Returns the running server's value of a setting, or NULL if the server does not report it. */
+static const char *running_setting(struct redis_client *client, const char *name)
+{
+    cleanup_words struct words reply = {0};
+
+    if (redis_ask_words(client, deadline_in(ANSWER_MS), &reply, "CONFIG", "GET", name) < 0)
+        return NULL;
+    return kept(xstrdup(redis_field(&reply, name)));
+}
+
+static bool aof_has_failed(const struct redis_info *info)
+{
+    return str_eq(info->aof_write_status, "err") || str_eq(info->aof_rewrite_status, "err");
+}
+
+/* Returns true if a stop has to write the whole dataset. This mirrors send_shutdown() in stop.c. */
+static bool stop_needs_save(const struct redis_server *server, struct redis_client *client,
+                            const struct redis_info *info)
+{
+    /* After a full sync, the append-only file is incomplete until it has been rewritten. */
+    if (info->aof_enabled)
+        return aof_has_failed(info) || info->aof_rewriting || info->aof_rewrite_due;
+    return !str_eq(running_setting(client, "save"), "") ||
+           (server->conf && redis_conf_keeps(server->conf));
+}
+
+/* Redis writes the new RDB file before it removes the old one, so it needs that space again. */
+static bool lacks_space_for_save(const struct redis_server *server, struct redis_client *client)
+{
+    const char *dir = running_setting(client, "dir");
+    const char *name = running_setting(client, "dbfilename");
+    cleanup_rights struct rights before = rights_take(&server->rights);
+    struct statvfs disk;
+    struct stat file;
+
+    if (!dir || !name || statvfs(dir, &disk) < 0)
+        return false;
+    if (stat(phrase("%s/%s", dir, name), &file) < 0)
+        file.st_size = 0;
+    return (uint64_t)disk.f_bavail * disk.f_frsize <= (uint64_t)file.st_size;
+}
+
+static bool save_would_fail(const struct redis_server *server, struct redis_client *client,
+                            const struct redis_info *info)
+{
+    if (info->aof_enabled)
+        return aof_has_failed(info);
+    return str_eq(info->rdb_save_status, "err") || lacks_space_for_save(server, client);
+}
+
+/* Returns a lower bound: the age of a save in progress, or the configured delay for all keys. */
+static int64_t least_save_ms(struct redis_client *client, const struct redis_info *info)
+{
+    const char *delay = running_setting(client, "rdb-key-save-delay");
+    int64_t delay_us = delay ? atoi(delay) : 0;
+
+    return MAX(MAX(info->rdb_current_duration_s, 0) * 1000, delay_us * info->keys / 1000);
+}
+
+static void report_last_save(const struct redis_server *server, const struct redis_info *info)
+{
+    struct last_save last = last_save_update(server->context, info);
+
+    if (last.duration_s < 0)
+        return;
+    tell("save.last-s", "%" PRId64, last.duration_s);
+    tell("save.last-bytes", "%" PRId64, last.bytes);
+}
+
+static void report_save(const struct redis_server *server, struct redis_client *client,
+                        const struct redis_info *info)
+{
+    tell("save.needed", "%d", stop_needs_save(server, client, info));
+    tell("save.fails", "%d", save_would_fail(server, client, info));
+    tell("save.least-ms", "%" PRId64, least_save_ms(client, info));
+    report_last_save(server, info);
+    tell("save.bytes", "%" PRId64, info->memory_used);
+}
+
+/*
+ * A server may refuse us, for example because redis.conf already has a new password. A restart is
+ * the remedy for that, so the size of its process stands in for the size of the dataset.
+ */
+static void report_save_without_login(const struct redis_server *server)
+{
+    cleanup_free char *statm = NULL;
+    struct proc_id process;
+    int64_t pages;
+
+    if (server_recorded(server->context, &process) != PROC_ALIVE ||
+        file_read(phrase("/proc/%d/statm", (int)process.pid), 256, &statm) < 0 ||
+        sscanf(statm, "%*s %" SCNd64, &pages) != 1)
+        return;
+    tell("save.needed", "1");
+    report_last_save(server, NULL);
+    tell("save.bytes", "%" PRId64, pages * sysconf(_SC_PAGESIZE));
+}
+
 static void tell_running(const struct redis_server *server)
 {
     cleanup_redis_client struct redis_client *client = NULL;
@@ -122,12 +225,15 @@ static void tell_running(const struct redis_server *server)
 
     if (redis_client_open(&server->endpoint, deadline_in(ANSWER_MS), &client, &problem) < 0 ||
         redis_ask_words(client, deadline_in(ANSWER_MS), &reply, "INFO") < 0 ||
-        redis_info_parse(reply.word[0], &info) < 0)
+        redis_info_parse(reply.word[0], &info) < 0) {
+        report_save_without_login(server);
         return;
+    }
     tell_version(reply.word[0]);
     tell("data", "%" PRId64, info.memory_used);
     tell("limit", "%" PRId64, info.memory_limit);
     tell_saves(client, &info);
+    report_save(server, client, &info);
     tell_text("restart",
               redis_data_changes(server, &(struct redis_view){.client = client,
                                                               .state = info.loading ? REDIS_LOADING

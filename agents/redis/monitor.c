@@ -9,6 +9,7 @@
 
 #include "common/process.h"
 #include "lib/base/log.h"
+#include "redis/last_save.h"
 #include "redis/notes.h"
 #include <errno.h>
 #include <string.h>
@@ -328,6 +329,8 @@ enum ocf_exit redis_monitor_server(const struct redis_server *server, struct red
 {
     if (!server->context->is_probe)
         redis_data_complete(server, view);
+    if (view->state == REDIS_PRIMARY || view->state == REDIS_REPLICA)
+        (void)last_save_update(server->context, &view->info);
     if (redis_server_is_watched(server))
         return monitor_with_watch(server, view);
     redis_status_publish(server, view);

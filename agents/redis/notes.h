@@ -14,6 +14,7 @@
  *   early      exists while the server leads and Pacemaker has not given it the role; redis-watch's
  *   mute       exists beside `early` while that server only hands its data on; redis-watch's
  *   stored     until when the data on the disk had every write
+ *   last-save  the duration of the last background save (last_save.h)
  *   watch.params  redis-watch's parameters; Sentinel's agent takes its down_after from there
  * In the state folder, which lasts:
  *   priority      the user's replica-priority

@@ -45,6 +45,8 @@ static const struct field info_fields[] = {
     {"rdb_last_bgsave_status", FIELD_TEXT, IN(rdb_save_status)},
     {"rdb_bgsave_in_progress", FIELD_BOOL, IN(rdb_saving)},
     {"rdb_last_save_time", FIELD_INT64, IN(rdb_saved_s)},
+    {"rdb_last_bgsave_time_sec", FIELD_INT64, IN(rdb_last_duration_s)},
+    {"rdb_current_bgsave_time_sec", FIELD_INT64, IN(rdb_current_duration_s)},
     {"rdb_changes_since_last_save", FIELD_INT64, IN(changes)},
     {"master_replid", FIELD_TEXT, IN(replid)},
     {"master_replid2", FIELD_TEXT, IN(former_replid)},
@@ -154,6 +156,8 @@ int redis_info_parse(const char *text, struct redis_info *info)
     char *end;
 
     *info = (struct redis_info){
+        .rdb_last_duration_s = -1,
+        .rdb_current_duration_s = -1,
         .offset = -1,
         .replica_offset = -1,
         .link_down_s = -1,

@@ -45,6 +45,8 @@ struct redis_info {
     bool rdb_saving;
     int64_t changes;     /* rdb_changes_since_last_save */
     int64_t rdb_saved_s; /* rdb_last_save_time, of the day; at first when the server was started */
+    int64_t rdb_last_duration_s;    /* rdb_last_bgsave_time_sec; -1 */
+    int64_t rdb_current_duration_s; /* rdb_current_bgsave_time_sec; -1 */
     /* Replication */
     enum redis_role role;
     char replid[REDIS_REPLID_SIZE];

@@ -23,6 +23,7 @@
 /* What all three nodes tell. */
 static const char healthy[] = "config=/etc/redis/redis.conf\ncli=redis-cli\nport=6379\n"
                               "start=\nrestart=\nshared=\nright=\nmin-replicas=0\nsaves=1\n"
+                              "save.needed=1\nsave.bytes=1000000000\n"
                               "overcommit=1\nmemory=8000000000\ndata=1000000000\nlimit=0\n"
                               "disk=9000000000 50000000000 /var/lib/redis\n"
                               "clock-off=0\npriority=100\nring-change=6600 3000\nvirtual=1\n"
@@ -102,9 +103,17 @@ static const struct fault faults[] = {
              "                 redis-cli CONFIG SET min-replicas-to-write 1\n"
              "                 echo 'min-replicas-to-write 1' >>/etc/redis/redis.conf\n"},
     {.told = "saves=0\nport=6380\n",
-     .said = "n3    WARNING  Redis saves nothing: once all nodes were off, all data are gone.\n"
+     .said = "n3    WARNING  Redis saves nothing (save \"\", no append-only file). Stopping all\n"
+             "               servers, even with `pcs resource restart`, loses all data.\n"
+             "               Restart with `redis-ha restart`, or enable saving:\n"
              "                 redis-cli -p 6380 CONFIG SET save '3600 1 300 100 60 10000'\n"
              "                 echo 'save 3600 1 300 100 60 10000' >>/etc/redis/redis.conf\n"},
+    {.told = "save.needed=1\nsave.bytes=90000000\nsave.last-s=599\nsave.last-bytes=90000000\n",
+     .said = "n3    WARNING  Saving the dataset (90 MB) takes about 10 min, which does not fit\n"
+             "               safely in the stop timeout of 600 s. A stop would kill Redis\n"
+             "               before it has saved. If all servers are stopped, writes since the\n"
+             "               last save may be lost.\n"
+             "                 pcs resource update redis op stop timeout=1260s\n"},
     {.told = "overcommit=0\n",
      .said = "n3    WARNING  vm.overcommit_memory is 0: Redis may be unable to save, or to\n"
              "               copy its data to a replica.\n"
@@ -257,7 +266,9 @@ static const struct fault hostile[] = {
      .said = "n3    ERROR    Redis refuses what a failover needs. n3 says: 'give user default\n"
              "               +@all: NOPERM'\n"},
     {.told = "saves=0\ncli=id;\n",
-     .said = "n3    WARNING  Redis saves nothing: once all nodes were off, all data are gone.\n"
+     .said = "n3    WARNING  Redis saves nothing (save \"\", no append-only file). Stopping all\n"
+             "               servers, even with `pcs resource restart`, loses all data.\n"
+             "               Restart with `redis-ha restart`, or enable saving:\n"
              "                 redis-cli CONFIG SET save '3600 1 300 100 60 10000'\n"
              "                 echo 'save 3600 1 300 100 60 10000' >>/etc/redis/redis.conf\n"},
     {.told = "way.n1=silent 192.0.2.11;id 6379\n",
@@ -304,7 +315,8 @@ static struct monitor *make_monitor(const struct fault *fault)
     cleanup_free char *configuration = xasprintf(
         "<configuration><resources>%s<primitive id='redis' provider='redis-ha' type='redis'>"
         "<instance_attributes><nvpair name='auth_file' value='/etc/ha auth'/></instance_attributes>"
-        "<operations>%s</operations></primitive></resources><constraints>%s</constraints>"
+        "<operations><op name='stop' "
+        "timeout='10min'/>%s</operations></primitive></resources><constraints>%s</constraints>"
         "</configuration>",
         given(fault->device, DEVICE), given(fault->promote, PROMOTE), given(fault->constraint, ""));
     struct monitor *monitor = NULL;
@@ -406,7 +418,7 @@ static void a_healthy_cluster_has_no_finding(void **unused)
     cleanup_free char *text = say(&(struct fault){0}, false);
 
     assert_string_equal(text, "n1    ok\nn2    ok\nn3    ok\nall   ok\n"
-                              "0 errors, 0 warnings, 56 checks passed (--all lists them)\n");
+                              "0 errors, 0 warnings, 59 checks passed (--all lists them)\n");
 }
 
 static void strangers_are_not_heard(void **unused)

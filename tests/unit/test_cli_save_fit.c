@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Tests the prediction of whether a save fits in the stop timeout.
+ */
+#include "cli/save_fit.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+// cmocka wants setjmp, stdarg and stddef before it
+#include <cmocka.h>
+
+#define GB   "000000000"
+#define MB   "000000"
+#define NEED "save.needed=1 save.bytes="
+
+static void verdicts(void **unused)
+{
+    static const struct {
+        const char *reported;
+        enum save_verdict verdict;
+    } cases[] = {
+        {"", SAVE_UNKNOWN},
+        {"save.needed=1", SAVE_UNKNOWN},
+        {NEED "lots", SAVE_UNKNOWN},
+        {"save.needed=0 save.bytes=50" GB, SAVE_NOT_NEEDED},
+        {NEED "1" MB " save.fails=1", SAVE_FAILS},
+        /* No save was measured. */
+        {NEED "500" MB, SAVE_FITS},
+        {NEED "5" GB, SAVE_UNMEASURED},
+        {NEED "1" MB " save.least-ms=100000", SAVE_TOO_SLOW},
+        /* A save of the same size was measured. */
+        {NEED "5" GB " save.last-s=60 save.last-bytes=5" GB, SAVE_FITS},
+        {NEED "5" GB " save.last-s=100 save.last-bytes=5" GB, SAVE_TOO_SLOW},
+        {NEED "1" MB " save.last-s=100 save.last-bytes=1" MB, SAVE_TOO_SLOW},
+        /* The dataset has grown or shrunk since. */
+        {NEED "9" GB " save.last-s=60 save.last-bytes=5" GB, SAVE_TOO_SLOW},
+        {NEED "1" GB " save.last-s=200 save.last-bytes=5" GB, SAVE_FITS},
+        {NEED "100" MB " save.last-s=40 save.last-bytes=10" MB, SAVE_TOO_SLOW},
+        {NEED "500" MB " save.last-s=1 save.last-bytes=1" MB, SAVE_FITS},
+        {NEED "5" GB " save.last-s=0 save.last-bytes=1" MB, SAVE_UNMEASURED},
+        /* The node runs release 1.0.0. */
+        {"saves=1 data=500" MB, SAVE_FITS},
+        {"saves=1 data=5" GB, SAVE_UNMEASURED},
+        {"saves=0 data=5" GB, SAVE_NOT_NEEDED},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        cleanup_words struct words reported = {0};
+        struct save_fit fit;
+
+        words_split(cases[i].reported, &reported);
+        fit = save_fit_evaluate(&reported, 120000);
+        if (fit.verdict != cases[i].verdict)
+            fail_msg("'%s': verdict %d", cases[i].reported, fit.verdict);
+        assert_int_equal(save_fit_problem(&fit) == NULL,
+                         fit.verdict == SAVE_FITS || fit.verdict == SAVE_NOT_NEEDED);
+    }
+}
+
+static int64_t timeout_ms(const char *operations, const char *defaults)
+{
+    cleanup_free char *configuration =
+        xasprintf("<configuration><resources><primitive id='redis'><operations>%s</operations>"
+                  "</primitive></resources><op_defaults>%s</op_defaults></configuration>",
+                  operations, defaults);
+    cleanup_monitor struct monitor *monitor = NULL;
+
+    assert_int_equal(monitor_parse("<pacemaker-result/>", configuration, &monitor), 0);
+    return save_fit_stop_timeout_ms(monitor, "redis");
+}
+
+#define STOP(value) "<op name='stop' timeout='" value "'/>"
+#define META(rule, value)                                                                          \
+    "<meta_attributes>" rule "<nvpair name='timeout' value='" value "'/></meta_attributes>"
+
+static void stop_timeouts(void **unused)
+{
+    assert_int_equal(timeout_ms(STOP("120s"), META("", "5s")), 120000);
+    assert_int_equal(timeout_ms(STOP("90"), ""), 90000);
+    assert_int_equal(timeout_ms(STOP("2min"), ""), 120000);
+    assert_int_equal(timeout_ms(STOP("1500ms"), ""), 1500);
+    assert_int_equal(timeout_ms(STOP("PT2M30S"), ""), 150000);
+    assert_int_equal(timeout_ms(STOP("soon"), ""), -1);
+    assert_int_equal(timeout_ms("<op name='stop'>" META("", "7s") "</op>", ""), 7000);
+    assert_int_equal(timeout_ms("<op name='start' timeout='60s'/>", ""), 20000);
+    assert_int_equal(timeout_ms("", META("", "1h") META("", "5m")), 300000);
+    assert_int_equal(timeout_ms("", META("<rule><op_expression name='monitor'/></rule>", "5s")),
+                     20000);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(verdicts),
+        cmocka_unit_test(stop_timeouts),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
