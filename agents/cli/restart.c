@@ -277,6 +277,8 @@ static int begin(struct restart *run)
         return cli_refuse("nobody takes writes. See redis-ha status.");
     run->former = phrase("%s", run->hold.report.primary);
     run->note = phrase(RHA_STATE_DIR "/redis/%s/restart", run->hold.report.resource);
+    if (cli_require_save_fits(run->hold.report.resource))
+        return CLI_NOT_DONE;
     read_note(run);
     return *run->command ? try_ssh(run) : CLI_DONE;
 }

@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""An orderly stop does not lose writes unannounced: `check` warns, and `restart` refuses, when a
+server could not save within Pacemaker's stop timeout."""
+
+import re
+
+import pytest
+
+from cluster.readme_cluster import DATA, STOP_TIMEOUT, readme_cluster
+from documents import commands
+
+KEYS = 1000
+
+
+@pytest.fixture(scope="module")
+def shared(pytestconfig):
+    with readme_cluster(pytestconfig, "stop-timeout") as made:
+        yield made
+
+
+@pytest.fixture
+def readme(shared):
+    shared.wait_healthy()
+    shared.redis(None, "FLUSHALL")
+    shared.write("key", KEYS)
+    yield shared
+    shared.configure()
+    for setting, value in (("rdb-key-save-delay", "0"), ("appendonly", "no"), ("save", "900 1")):
+        shared.set_everywhere(setting, value)
+    shared.shell("n1", STOP_TIMEOUT.format("120s"))
+
+
+def warned_nodes(readme):
+    """Returns the nodes about which `check` has a finding that mentions the stop timeout."""
+    blocks = re.findall(r"^(n\d) (.*?)(?=^\S)", readme.check(), re.M | re.S)
+    return [name for name, text in blocks if "stop timeout" in text]
+
+
+def save(readme, name):
+    saves = readme.info(name)["rdb_saves"]
+    readme.redis(name, "BGSAVE")
+
+    def has_ended():
+        info = readme.info(name)
+        return info["rdb_saves"] != saves and info["rdb_bgsave_in_progress"] == "0"
+    readme.wait(has_ended, 120, "the save has ended")
+
+
+def assert_restart_refuses(readme, reason):
+    servers = readme.run_ids()
+    done = readme.shell("n1", "redis-ha restart", check=False)
+    assert done.returncode == 1 and reason in done.stderr
+    assert readme.run_ids() == servers
+    assert "redis-restart" not in readme.node("n1").output("cibadmin --query --scope constraints")
+    return done.stderr
+
+
+def test_a_save_that_outlasts_the_default_timeout(readme):
+    """Case S8. No save has run at this speed yet."""
+    assert warned_nodes(readme) == []
+    readme.set_everywhere("rdb-key-save-delay", "200000")
+    assert warned_nodes(readme) == readme.names
+    assert_restart_refuses(readme, "stop timeout of 120 s")
+
+
+def test_one_slow_node_is_found_by_its_last_save_and_the_remedy_works(readme):
+    """The delay is off again when `check` runs, so only the measured duration shows it."""
+    readme.shell("n1", STOP_TIMEOUT.format("8s"))
+    readme.redis("n3", "CONFIG", "SET", "rdb-key-save-delay", "6000")
+    save(readme, "n3")
+    readme.redis("n3", "CONFIG", "SET", "rdb-key-save-delay", "0")
+    assert warned_nodes(readme) == ["n3"]
+    refusal = assert_restart_refuses(readme, "n3: Saving the dataset")
+
+    readme.shell("n3", re.search(r"^ +(pcs .*)$", refusal, re.M)[1])
+    assert warned_nodes(readme) == []
+    readme.shell("n1", "redis-ha restart n3")
+    assert readme.count("n3", "key") == KEYS
+
+
+def test_an_append_only_file_needs_no_save(readme):
+    readme.set_everywhere("appendonly", "yes")
+    readme.wait(lambda: all(readme.info(name)["aof_rewrite_in_progress"] == "0" for name in readme.names), 60,
+                "the append-only files are written")
+    readme.set_everywhere("rdb-key-save-delay", "200000")
+    assert warned_nodes(readme) == []
+
+
+def test_a_server_whose_save_fails_is_not_stopped(readme):
+    replica = next(name for name in readme.names if name != readme.wait_healthy())
+    readme.shell(replica, f"chmod 500 {DATA}")
+    try:
+        save(readme, replica)
+        assert_restart_refuses(readme, f"{replica}: Redis could not save")
+    finally:
+        readme.shell(replica, f"chmod 750 {DATA}")
+        save(readme, replica)
