@@ -27,6 +27,7 @@ lib_librha_a_SOURCES = \
 	lib/base/library.c lib/base/library.h \
 	lib/base/log.c lib/base/log.h \
 	lib/base/rights.c lib/base/rights.h \
+	lib/base/untrusted.c lib/base/untrusted.h \
 	lib/base/util.c lib/base/util.h \
 	lib/base/words.c lib/base/words.h \
 	lib/process/child.c lib/process/child.h \
