@@ -182,6 +182,7 @@ sbin_PROGRAMS = agents/cli/redis-ha
 resident_PROGRAMS = agents/haproxy/haproxy-watch agents/watch/redis-watch agents/sentinel/sentinel-feed \
 	agents/cli/redis-selfcheck
 agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/cli.h \
+	agents/cli/append_config.c \
 	agents/cli/backup.c \
 	agents/cli/check.c \
 	agents/cli/dump.c \
@@ -189,6 +190,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/cli.h \
 	agents/cli/gather.c \
 	agents/cli/history.c \
 	agents/cli/hold.c \
+	agents/cli/paths.c \
 	agents/cli/restart.c \
 	agents/cli/restore.c \
 	agents/cli/setup.c \

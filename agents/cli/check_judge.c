@@ -70,15 +70,15 @@ bool check_is_used(const struct facts_node *node)
 const char *check_setting_line(const struct check *check, const struct facts_node *node,
                                const char *line)
 {
-    const char *path = pacemaker_param(check->monitor, check->facts->resource, "config");
-    const char *told = check_told(check, node, "config");
+    const char *resource = check->facts->resource;
+    const char *path = pacemaker_param(check->monitor, resource, "config");
+    const char *reported = check_told(check, node, "config");
+    const char *command = phrase("redis-ha append-config %s", typed(line));
 
-    if (strchr(line, '\\'))
-        return NULL; /* the `echo` of some shells makes other lines of it */
-    return phrase("echo %s >>%s", typed(line),
-                  typed(path                          ? path
-                        : redis_config_is_usual(told) ? told
-                                                      : "redis.conf"));
+    /* With another binary the default file may differ. A node must not name an arbitrary one. */
+    if (!path && pacemaker_param(check->monitor, resource, "binary"))
+        path = redis_config_is_usual(reported) ? reported : "redis.conf";
+    return path ? phrase("%s --file %s", command, typed(path)) : command;
 }
 
 static void go_through(struct check *check, const struct facts_node *node,

@@ -301,6 +301,17 @@ static bool look_memory(struct check *check, const struct facts_node *node)
     return true;
 }
 
+/* Redis's user chooses the directory, so it is listed with that user's privileges. */
+static const char *disk_usage_command(const struct check *check, const struct facts_node *node,
+                                      const char *dir)
+{
+    const char *user = pacemaker_param(check->monitor, check->facts->resource, "user");
+
+    if (!user)
+        user = str_starts(check_told(check, node, "cli"), "valkey-cli") ? "valkey" : "redis";
+    return phrase("runuser -u %s -- du -xah %s | sort -h | tail", typed(user), typed(dir));
+}
+
 static bool look_disk(struct check *check, const struct facts_node *node)
 {
     const char *disk = check_told(check, node, "disk");
@@ -310,7 +321,7 @@ static bool look_disk(struct check *check, const struct facts_node *node)
     if (!disk || sscanf(disk, "%" SCNd64 " %" SCNd64 " %255s", &left, &size, dir) != 3)
         return false;
     if (left < data || left < size / DISK_PART)
-        check_add(check, node, CHECK_WARNING, phrase("du -xah %s | sort -h | tail", typed(dir)),
+        check_add(check, node, CHECK_WARNING, disk_usage_command(check, node, dir),
                   "The disk of %s has %s left: Redis will soon be unable to save. What takes the "
                   "room:",
                   dir, words_bytes(left));

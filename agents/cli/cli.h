@@ -34,6 +34,7 @@ int cli_restart(const struct cli_words *words);
 int cli_backup(const struct cli_words *words);
 int cli_restore(const struct cli_words *words);
 int cli_setup(const struct cli_words *words);
+int cli_append_config(const struct cli_words *words);
 
 /* ---- what a verb does for another one ---- */
 
@@ -73,6 +74,15 @@ bool cli_wait(struct report *report, int64_t ms, const char *node,
 bool cli_follows(const struct report *report, const struct report_node *node);
 /* Somebody leads, and takes writes. */
 bool cli_takes_writes(const struct report *report);
+
+/* ---- paths.c ---- */
+
+/*
+ * Opens the existing directory that contains `path`, without following another user's symbolic
+ * link, and points *name to the last component of `path`. Returns a descriptor that the caller
+ * closes, or -1 after printing the reason.
+ */
+int cli_open_parent(const char *path, const char **name);
 
 /* ---- hold.c ---- */
 

@@ -237,6 +237,19 @@ void plan_print(const struct plan *plan, const char *whole, const char *smallest
     }
 }
 
+/*
+ * `install` sets the mode and the group by path, and copies into a directory that a link leads to.
+ * Neither is safe in a directory of Redis's user. A rename follows no link.
+ */
+static const char install_config[] =
+    "\n"
+    "# Redis's user can create links in the target directory. So the file is prepared in /etc and\n"
+    "# then renamed, which replaces a link instead of following it.\n"
+    "new=$(mktemp /etc/redis-ha.XXXXXX)\n"
+    "trap 'rm -f \"$new\"' EXIT\n"
+    "install -g %s -m 640 redis.conf \"$new\"\n"
+    "mv -b -T -Z \"$new\" /etc/%s/%s.conf\n";
+
 void plan_print_install(const struct plan *plan, FILE *out)
 {
     const char *name = plan->valkey ? "valkey" : "redis";
@@ -249,14 +262,12 @@ void plan_print_install(const struct plan *plan, FILE *out)
     if (plan_adds_haproxy(plan))
         fprintf(out, "install -b -m 644 haproxy.cfg /etc/haproxy/%s.cfg\n",
                 plan->has.services ? "redis" : "haproxy");
-    if (*plan->second)
-        fprintf(out,
-                "install -d -o %s -g %s -m 750 /var/lib/%s-%s\n"
-                "install -b -g %s -m 640 redis.conf /etc/%s/%s.conf\n",
-                name, name, name, plan->second, name, name, plan->second);
-    else if (!plan->has.redis)
-        fprintf(out,
-                "install -D -m 600 auth /etc/redis-ha/auth\n"
-                "install -b -g %s -m 640 redis.conf /etc/%s/%s.conf\n",
-                name, name, name);
+    if (*plan->second) {
+        fprintf(out, "install -d -o %s -g %s -m 750 /var/lib/%s-%s\n", name, name, name,
+                plan->second);
+        fprintf(out, install_config, name, name, plan->second);
+    } else if (!plan->has.redis) {
+        fputs("install -D -m 600 auth /etc/redis-ha/auth\n", out);
+        fprintf(out, install_config, name, name, name);
+    }
 }

@@ -53,6 +53,9 @@ static const struct verb {
      "setup [--address IP/BITS] [--haproxy] [--no-haproxy] [--sentinel] [--voter NODE]\n"
      "      [--readers IP/BITS] [--second NAME:PORT] [--crmsh]\n"
      "      prints the commands for a new cluster, or what one lacks, and writes its nodes' files"},
+    {"append-config", cli_append_config, 1, false,
+     "append-config [LINE] [--file FILE]\n"
+     "      appends LINE, or standard input, to redis.conf on this node"},
 };
 
 /* argv[0] is passed over. */

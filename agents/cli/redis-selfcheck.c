@@ -337,7 +337,9 @@ static void tell_start(struct redis_server *server)
         tell_text("start", redis_data_owner(server, false));
         tell_text("shared", redis_data_owner(server, true));
     } else if (server->auth_error == -EPERM) {
-        tell_text("auth-file", NULL);
+        /* The remedy is chown and chmod, which another user must not be able to redirect. */
+        if (path_is_root_controlled(server->params->auth_file))
+            tell_text("auth-file", NULL);
     } else if (server->conf &&
                redis_conf_bind(server->conf, server->address) == REDIS_BIND_MISSING) {
         tell("bind", "%s %s", kept(redis_conf_bind_text(server->conf)), server->address);

@@ -371,7 +371,7 @@ static void tell(const struct plan *plan)
     fputc('\n', stderr);
     if (has_files(plan))
         fprintf(stderr,
-                "%d. Copy the folder ./" FOLDER " to each node, and run there: sh " FOLDER
+                "%d. Copy the folder ./" FOLDER " to /root on each node, and run there: sh " FOLDER
                 "/install.sh\n",
                 ++step);
     if (plan_lacks_fencing(plan))

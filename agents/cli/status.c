@@ -104,13 +104,25 @@ static void show(const struct gathered *gathered, const struct verdict *verdicts
         print_all(stdout, gathered->facts[i]);
 }
 
+/* The collector's directory usually belongs to its own user, who could replace it with a link. */
+static int write_metrics(const char *path, const char *text)
+{
+    const char *name;
+    cleanup_close int directory = cli_open_parent(path, &name);
+    int rc;
+
+    if (directory < 0)
+        return CLI_NOT_DONE;
+    rc = file_write_atomic(phrase("/proc/self/fd/%d/%s", directory, name), text, 0644);
+    return rc ? cli_refuse("%s: %s", path, strerror(-rc)) : CLI_DONE;
+}
+
 int cli_metrics(const struct cli_words *words)
 {
     cleanup_gathered struct gathered gathered = {0};
     struct verdict verdicts[GATHER_MAX] = {0};
     const char *path = words_value(&words->options, "output");
     cleanup_free char *text = NULL;
-    int rc = 0;
     size_t size;
     FILE *out;
 
@@ -122,10 +134,9 @@ int cli_metrics(const struct cli_words *words)
     if (fclose(out))
         abort();
     if (path)
-        rc = file_write_atomic(path, text, 0644);
-    else
-        fputs(text, stdout);
-    return rc ? cli_refuse("%s: %s", path, strerror(-rc)) : CLI_DONE;
+        return write_metrics(path, text);
+    fputs(text, stdout);
+    return CLI_DONE;
 }
 
 static int look(const struct cli_words *words)

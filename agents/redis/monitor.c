@@ -82,6 +82,8 @@ static char *find_unsaved(const struct redis_server *server, struct redis_view *
     rc = dir ? server_user_may(user, dir, W_OK | X_OK) : 0;
     if (rc)
         return xasprintf("let user %s write to %s (%s): " REDIS_UNSAVED, user, dir, strerror(-rc));
+
+    cleanup_rights struct rights before = rights_take(&server->rights);
     if (dir && statvfs(dir, &disk) == 0 &&
         (disk.f_bavail * disk.f_frsize < (uint64_t)view->info.memory_used ||
          (disk.f_files && !disk.f_favail)))

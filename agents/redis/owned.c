@@ -82,9 +82,11 @@ static bool still_exists(const struct redis_server *server, const char *resource
 }
 
 /* Returns what is shared with that resource and may, or may not, be. */
-static const struct owned *find_same(const struct words *next, const struct words *noted,
-                                     bool may_be_shared)
+static const struct owned *find_same(const struct redis_server *server, const struct words *next,
+                                     const struct words *noted, bool may_be_shared)
 {
+    cleanup_rights struct rights before = rights_take(&server->rights);
+
     for (size_t i = 0; i < ARRAY_SIZE(owned); i++) {
         if (owned[i].may_be_shared == may_be_shared && is_same(&owned[i], next, noted))
             return &owned[i];
@@ -128,7 +130,7 @@ char *redis_owned_by_other(const struct redis_server *server, const struct words
         if (entry->d_name[0] == '.' || str_eq(entry->d_name, server->context->instance))
             continue;
         note_read_words(state_dir, "data", &noted);
-        same = find_same(next, &noted, may_be_shared);
+        same = find_same(server, next, &noted, may_be_shared);
         if (same && still_exists(server, entry->d_name))
             return xasprintf("resource %s has the same `%s %s`: set another %s in %s",
                              entry->d_name, same->keys[0], words_value(next, same->keys[0]),

@@ -56,6 +56,11 @@ static const char *find_config(const char *param, const char *binary)
     return NULL;
 }
 
+const char *redis_config_default(void)
+{
+    return find_config(NULL, server_find_program("redis-server", "valkey-server"));
+}
+
 static enum redis_mode find_mode(const struct ocf_context *context)
 {
     if (!context->in_cluster && !context->is_promotable)
@@ -277,8 +282,8 @@ static enum ocf_exit validate_paths(const struct redis_server *server, const cha
                         fifo);
     if (is_needed && server_user_may(user, dir, W_OK | X_OK) == -EACCES)
         return ocf_fail(OCF_ERR_ARGS,
-                        "config: dir: user %s cannot write to \"%s\"; expected that user to "
-                        "own it and its files (chown -R)",
+                        "config: dir: user %s cannot write to \"%s\"; expected a data "
+                        "directory that belongs to that user",
                         user, dir);
     return OCF_SUCCESS;
 }

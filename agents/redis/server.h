@@ -76,6 +76,8 @@ void redis_server_close(struct redis_server *server);
 #define cleanup_redis_server __attribute__((cleanup(redis_server_close)))
 /* Whether a distribution has its configuration there. */
 bool redis_config_is_usual(const char *path);
+/* Returns the file that a resource without `binary` and `config` uses, or NULL if there is none. */
+const char *redis_config_default(void);
 /* Opens it anew, unless a file cannot be read now. True if user, password or the names of
  * certificates have changed. */
 bool redis_server_renew(struct redis_server *server);

@@ -9,10 +9,13 @@
 #include "lib/base/util.h"
 #include <errno.h>
 #include <grp.h>
+#include <libgen.h>
 #include <pwd.h>
+#include <string.h>
 #include <sys/fsuid.h>
 #include <sys/param.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 
 #define NOBODY     65534
@@ -108,6 +111,24 @@ bool files_renewed(const char *const *paths, const struct rights *user, int64_t 
     for (; *paths; paths++)
         youngest_ms = MIN(youngest_ms, file_age_ms(*paths));
     return youngest_ms >= SETTLED_MS && youngest_ms < since_ms;
+}
+
+bool path_is_root_controlled(const char *path)
+{
+    cleanup_free char *copy = xstrdup(path);
+    char *directory = copy;
+    struct stat status;
+
+    if (*path != '/' || lstat(path, &status) < 0 || S_ISLNK(status.st_mode))
+        return false;
+    do {
+        directory = dirname(directory);
+        if (lstat(directory, &status) < 0 || !S_ISDIR(status.st_mode))
+            return false;
+        if (status.st_uid != 0 || status.st_mode & (S_IWGRP | S_IWOTH))
+            return false;
+    } while (directory[strspn(directory, "/")]);
+    return true;
 }
 
 /* 1 also tells the kernel to start no program that would take the core (core(5)). */

@@ -41,6 +41,12 @@ void rights_return(const struct rights *before);
  * the last seconds: others may be about to follow. `paths` end with a NULL. */
 bool files_renewed(const char *const *paths, const struct rights *user, int64_t since_ms);
 
+/*
+ * Returns true if only root can change what an absolute path refers to: it contains no symbolic
+ * link, and every directory above its last component is root's and writable by nobody else.
+ */
+bool path_is_root_controlled(const char *path);
+
 /* Passwords are in our memory and in that of servers: neither this process nor what it starts
  * leaves a core file. */
 void rights_leave_no_core(void);

@@ -5,10 +5,11 @@
  */
 #include "lib/redis/credentials.h"
 
+#include "lib/base/rights.h"
+#include "lib/base/untrusted.h"
 #include "lib/base/util.h"
 #include "lib/redis/conf.h"
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -39,23 +40,21 @@ void credentials_clear(struct credentials *credentials)
 
 static int check_owner(int fd, const char *path, char **problem)
 {
+    cleanup_free char *remedy = NULL;
     struct stat st;
 
     if (fstat(fd, &st) < 0)
         return -errno;
-    if (!S_ISREG(st.st_mode)) {
-        *problem = xasprintf("auth_file: %s is not a regular file; expected a file of root, mode "
-                             "0600",
-                             path);
-        return -EINVAL;
-    }
-    if (st.st_uid != 0 || (st.st_mode & 077)) {
-        *problem = xasprintf("auth_file: %s is owned by uid %u with mode %04o; expected root and "
-                             "0600 (chown root %s; chmod 600 %s)",
-                             path, (unsigned)st.st_uid, (unsigned)(st.st_mode & 07777), path, path);
-        return -EPERM;
-    }
-    return 0;
+    if (st.st_uid == 0 && !(st.st_mode & 077))
+        return 0;
+
+    /* In another user's directory, the path may be a link by the time root runs the commands. */
+    remedy = path_is_root_controlled(path) ? xasprintf("chown root %s; chmod 600 %s", path, path)
+                                           : xstrdup("write a new file in /etc/redis-ha");
+    *problem = xasprintf("auth_file: %s is owned by uid %u with mode %04o; expected root and 0600 "
+                         "(%s)",
+                         path, (unsigned)st.st_uid, (unsigned)(st.st_mode & 07777), remedy);
+    return -EPERM;
 }
 
 /* 0; -EINVAL: the key is unknown, or has no value. */
@@ -96,14 +95,18 @@ static int take_lines(const char *text, const char *path, struct credentials *ou
 
 int credentials_read(const char *path, struct credentials *out, char **problem)
 {
-    /* Not blocking: opening a FIFO would otherwise wait for a writer for ever. */
-    cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+    /* A link of Redis's user could otherwise get its server the password of another resource. */
+    cleanup_close int fd = untrusted_open_file(path);
     cleanup_free char *opened = xasprintf("/proc/self/fd/%d", fd);
     cleanup_secret char *text = NULL;
-    int rc = fd < 0 ? -errno : 0;
+    int rc = fd < 0 ? fd : 0;
 
     memset(out, 0, sizeof(*out));
     *problem = NULL;
+    if (rc == -EINVAL)
+        *problem = xasprintf("auth_file: %s is not a regular file; expected a file of root, mode "
+                             "0600",
+                             path);
     if (!rc)
         rc = check_owner(fd, path, problem);
     if (!rc)

@@ -29,10 +29,11 @@ class Grown:
         self.password = follow(lab, commands("README.md", "4. On one node, Redis.")[0]).password
         self.wait_followed(2)
         n4 = lab.node("n4")
-        copy, listen, server, reload, auth, add = (command.replace("192.0.2.14", n4.address)
-                                             for command in commands("docs/operations.md", "Add a node"))
+        *copies, listen, server, reload, auth, add = (command.replace("192.0.2.14", n4.address)
+                                                      for command in commands("docs/operations.md", "Add a node"))
         n4.run("rm -r /etc/redis-ha /etc/redis/redis.conf /etc/haproxy/haproxy.cfg")  # follow() gave it all
-        by_ssh(lab, "n1", copy)
+        for copy in copies:
+            by_ssh(lab, "n1", copy)
         n4.run(listen)
         for node in lab.nodes:
             node.run(server)

@@ -21,7 +21,7 @@ from documents import commands
 from .test_ways import SHUT, says, wait_all_came_through
 
 GUIDE = "docs/advanced/tls.md"
-FOLDER = "/etc/redis/tls"
+FOLDER = "/etc/redis-tls"
 FILES = ("ca.crt", "redis.crt", "redis.crt.key")
 MAKE, RENEW = slice(7), slice(3, 7)  # of step 1, which then copies the files
 NODES = ("n1", "n2", "n3")

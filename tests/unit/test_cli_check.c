@@ -61,7 +61,7 @@ static const struct fault faults[] = {
              "               /etc/redis/redis.conf has `bind 127.0.0.1`; expected 192.0.2.13\n"
              "               (or *) among them, since replicas on the other nodes connect to\n"
              "               it'\n"
-             "                 echo 'bind 127.0.0.1 192.0.2.13' >>/etc/redis/redis.conf\n"},
+             "                 redis-ha append-config 'bind 127.0.0.1 192.0.2.13'\n"},
     {.told = "start=auth_file: others may read it\nauth-file=\n",
      .said = "n3    ERROR    Redis would not start again. n3 says: 'auth_file: others may read\n"
              "               it'\n"
@@ -70,7 +70,7 @@ static const struct fault faults[] = {
     {.told = "restart=set `dir /data` in /etc/redis/redis.conf, as the server runs: a restart "
              "would change it\n",
      .said = "n3    ERROR    A restart of Redis would change a setting. As it runs now:\n"
-             "                 echo 'dir /data' >>/etc/redis/redis.conf\n"},
+             "                 redis-ha append-config 'dir /data'\n"},
     {.told = "shared=resource second has the same `pidfile /run/redis.pid`: set another pidfile in "
              "/etc/redis/redis.conf\n",
      .said = "n3    WARNING  Two Redis write one file. n3 says: 'resource second has the same\n"
@@ -101,13 +101,13 @@ static const struct fault faults[] = {
      .said = "n3    WARNING  min-replicas-to-write is 2: after one failure nobody takes\n"
              "               writes.\n"
              "                 redis-cli CONFIG SET min-replicas-to-write 1\n"
-             "                 echo 'min-replicas-to-write 1' >>/etc/redis/redis.conf\n"},
+             "                 redis-ha append-config 'min-replicas-to-write 1'\n"},
     {.told = "saves=0\nport=6380\n",
      .said = "n3    WARNING  Redis saves nothing (save \"\", no append-only file). Stopping all\n"
              "               servers, even with `pcs resource restart`, loses all data.\n"
              "               Restart with `redis-ha restart`, or enable saving:\n"
              "                 redis-cli -p 6380 CONFIG SET save '3600 1 300 100 60 10000'\n"
-             "                 echo 'save 3600 1 300 100 60 10000' >>/etc/redis/redis.conf\n"},
+             "                 redis-ha append-config 'save 3600 1 300 100 60 10000'\n"},
     {.told = "save.needed=1\nsave.bytes=90000000\nsave.last-s=599\nsave.last-bytes=90000000\n",
      .said = "n3    WARNING  Saving the dataset (90 MB) takes about 10 min, which does not fit\n"
              "               safely in the stop timeout of 600 s. A stop would kill Redis\n"
@@ -123,7 +123,7 @@ static const struct fault faults[] = {
      .said = "n3    WARNING  maxmemory is 6000 MB, and the node has 8000 MB: while Redis\n"
              "               saves, it may need its data's memory twice, and be killed.\n"
              "                 redis-cli CONFIG SET maxmemory 3814mb\n"
-             "                 echo 'maxmemory 3814mb' >>/etc/redis/redis.conf\n"},
+             "                 redis-ha append-config 'maxmemory 3814mb'\n"},
     {.told = "data=6000000000\n",
      .said = "n3    WARNING  Redis has 6000 MB of data, and the node 8000 MB of memory: while\n"
              "               Redis saves, it may need twice as much, and be killed. Give the\n"
@@ -131,7 +131,7 @@ static const struct fault faults[] = {
     {.told = "disk=900000000 50000000000 /var/lib/redis\n",
      .said = "n3    WARNING  The disk of /var/lib/redis has 900 MB left: Redis will soon be\n"
              "               unable to save. What takes the room:\n"
-             "                 du -xah /var/lib/redis | sort -h | tail\n"},
+             "                 runuser -u redis -- du -xah /var/lib/redis | sort -h | tail\n"},
     {.told = "unit.redis-server=active\nunit.haproxy=active\n",
      .said = "n3    ERROR    systemd may start or restart redis-server behind Pacemaker's\n"
              "               back, at a boot or an update.\n"
@@ -241,22 +241,22 @@ static const struct fault faults[] = {
     {.told = "same.maxmemory=2gb\n",
      .said = "n3    WARNING  maxmemory is 2gb here, and 0 on other nodes: a failover would\n"
              "               change it.\n"
-             "                 echo 'maxmemory 0' >>/etc/redis/redis.conf\n"},
+             "                 redis-ha append-config 'maxmemory 0'\n"},
 };
 
 /* What redis can write into its configuration, or another node can say, is no command of root's. */
 static const struct fault hostile[] = {
     {.told = "start=no bind\nbind=127.0.0.1 ';id;'\n",
      .said = "n3    ERROR    Redis would not start again. n3 says: 'no bind'\n"
-             "                 echo 'bind 127.0.0.1 '\\'';id;'\\''' >>/etc/redis/redis.conf\n"},
+             "                 redis-ha append-config 'bind 127.0.0.1 '\\'';id;'\\'''\n"},
     {.told = "start=no bind\nbind=*\nconfig=/etc/cron.d/redis\n",
      .said = "n3    ERROR    Redis would not start again. n3 says: 'no bind'\n"
-             "                 echo 'bind *' >>redis.conf\n"},
+             "                 redis-ha append-config 'bind *'\n"},
     {.told = "start=no bind\nfix=id\n",
      .said = "n3    ERROR    Redis would not start again. n3 says: 'no bind'\n"},
     {.told = "restart=set `dir /$(id)` in it\n",
      .said = "n3    ERROR    A restart of Redis would change a setting. As it runs now:\n"
-             "                 echo 'dir /$(id)' >>/etc/redis/redis.conf\n"},
+             "                 redis-ha append-config 'dir /$(id)'\n"},
     {.told = "restart=set `loadmodule /tmp/x.so` in it\n", .said = ""},
     {.told = "right=give user x;id +client|pause: NOPERM\n",
      .said = "n3    ERROR    Redis refuses what a failover needs. Grant it, also in\n"
@@ -270,7 +270,7 @@ static const struct fault hostile[] = {
              "               servers, even with `pcs resource restart`, loses all data.\n"
              "               Restart with `redis-ha restart`, or enable saving:\n"
              "                 redis-cli CONFIG SET save '3600 1 300 100 60 10000'\n"
-             "                 echo 'save 3600 1 300 100 60 10000' >>/etc/redis/redis.conf\n"},
+             "                 redis-ha append-config 'save 3600 1 300 100 60 10000'\n"},
     {.told = "way.n1=silent 192.0.2.11;id 6379\n",
      .said = "n3    ERROR    Redis on n1 gives no answer here, though the cluster hears it.\n"
              "               This has to answer:\n"
@@ -278,7 +278,7 @@ static const struct fault hostile[] = {
     {.told = "disk=0 50000000000 /$(id)\n",
      .said = "n3    WARNING  The disk of /$(id) has 0 B left: Redis will soon be unable to\n"
              "               save. What takes the room:\n"
-             "                 du -xah '/$(id)' | sort -h | tail\n"},
+             "                 runuser -u redis -- du -xah '/$(id)' | sort -h | tail\n"},
     {.told = "unit.ssh;id=active\n", .said = ""},
     {.told = "risk=id\n", .said = ""},
     {.told = "start=no bind'. Type: id\n",
@@ -291,12 +291,13 @@ static const struct fault hostile[] = {
     {.told = "same.maxmemory=2gb\n",
      .all_told = "same.maxmemory=0\\nloadmodule /x.so\n",
      .said = "n3    WARNING  maxmemory is 2gb here, and '0\\nloadmodule /x.so' on other nodes:\n"
-             "               a failover would change it.\n"},
+             "               a failover would change it.\n"
+             "                 redis-ha append-config 'maxmemory 0\\nloadmodule /x.so'\n"},
     {.told = "same.maxmemory=2gb\n",
      .all_told = "same.maxmemory=0';id;'\n",
      .said = "n3    WARNING  maxmemory is 2gb here, and '0'\\'';id;'\\''' on other nodes: a\n"
              "               failover would change it.\n"
-             "                 echo 'maxmemory 0'\\'';id;'\\''' >>/etc/redis/redis.conf\n"},
+             "                 redis-ha append-config 'maxmemory 0'\\'';id;'\\'''\n"},
 };
 
 static const char *given(const char *text, const char *fallback)

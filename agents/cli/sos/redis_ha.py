@@ -1,24 +1,51 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A plugin for sos: what its archive for support needs of this suite, and no password in it.
+"""A plugin for sos: collects what support needs to know about this suite, without passwords.
 
-sos itself hides `requirepass` and `masterauth` in redis.conf. Passwords stand in more places: in lines such as
-`user NAME on >PASSWORD`, in checks of HAProxy, and in the log of a server that repeats the line which it refuses.
+sos itself hides `requirepass` and `masterauth` in redis.conf. Passwords also appear in lines such
+as `user NAME on >PASSWORD`, in HAProxy's health checks, and in the log of a server that quotes a
+line that it rejects.
 """
+
+import glob
+import os
+import re
+import stat
 
 from sos.report.plugins import DebianPlugin, Plugin, RedHatPlugin
 
-# What is before the password, and the password.
+# Each expression matches a password, with the text before it as group 1.
 OF_REDIS = (
     r"(?i)(requirepass|masterauth|file-pass|sentinel-pass|auth-pass)\b.*",
     r"([ \t][\"'][<>]).*",
-    r"([ \t][<>])(?!-> )\S+",  # no password: "MASTER <-> REPLICA"
-    r"([#!])[0-9a-f]{64}",  # its hash, which has no salt
+    r"([ \t][<>])(?!-> )\S+",  # "MASTER <-> REPLICA" is not a password.
+    r"([#!])[0-9a-f]{64}",  # The hash of a password has no salt.
 )
-# Not behind the path of the file `auth`, nor behind a variable's name.
+# This does not match the path of the file `auth`, or the name of a variable.
 OF_HAPROXY = (r"(?i)((?<![/.(])(?:auth|password)\b|setenv[ \t]+\S+|send-binary).*",)
+HIDDEN = r"\1 ********"
+
+# Redis's user owns these directories. add_copy_spec() would follow that user's links as root, and
+# put any file of the machine into the archive.
+UNTRUSTED = ("/etc/redis/*.conf", "/etc/valkey/*.conf", "/var/log/redis/*.log", "/var/log/valkey/*.log")
+TAIL_BYTES = 25 * 1024 * 1024
 
 
-class RedisHA(Plugin, RedHatPlugin, DebianPlugin):  # IndependentPlugin is no plugin to the sos of Debian 12
+def read_untrusted(path):
+    """Returns the end of a regular file, or None if the path is a link or cannot be read."""
+    try:
+        with open(os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_NOCTTY), "rb") as file:
+            status = os.fstat(file.fileno())
+            if not stat.S_ISREG(status.st_mode) or status.st_nlink != 1:
+                return None
+            if status.st_size > TAIL_BYTES:
+                file.seek(-TAIL_BYTES, os.SEEK_END)
+                file.readline(TAIL_BYTES)  # The rest of a line could be a password without its keyword.
+            return file.read(TAIL_BYTES).decode(errors="replace")
+    except OSError:
+        return None
+
+
+class RedisHA(Plugin, RedHatPlugin, DebianPlugin):  # The sos of Debian 12 ignores an IndependentPlugin.
 
     short_desc = "Redis, kept available by Pacemaker"
     plugin_name = "redis_ha"
@@ -27,11 +54,21 @@ class RedisHA(Plugin, RedHatPlugin, DebianPlugin):  # IndependentPlugin is no pl
 
     def setup(self):
         self.add_cmd_output(["redis-ha --all", "redis-ha check --all", "redis-ha history"])
-        self.add_copy_spec(["/etc/redis/*.conf", "/etc/valkey/*.conf", "/etc/haproxy/haproxy.cfg", "/etc/haproxy/redis.cfg",
-                            "/run/redis-ha/*/*/*.log", "/var/log/redis/*.log", "/var/log/valkey/*.log"])
+        self.add_copy_spec(["/etc/haproxy/haproxy.cfg", "/etc/haproxy/redis.cfg", "/run/redis-ha/*/*/*.log"])
+        for pattern in UNTRUSTED:
+            for path in glob.glob(pattern):
+                self.add_untrusted(path)
+
+    def add_untrusted(self, path):
+        text = read_untrusted(path)
+        if text is None:
+            text = "Not collected: this is a link, not a regular file, or not readable.\n"
+        for expression in OF_REDIS:
+            text = re.sub(expression, HIDDEN, text)
+        self.add_string_as_file(text, path.strip("/").replace("/", "."))
 
     def postproc(self):
         for expression in OF_REDIS:
-            self.do_path_regex_sub(r".*/(redis|valkey|sentinel)/", expression, r"\1 ********")
+            self.do_path_regex_sub(r".*/(redis|valkey|sentinel)/", expression, HIDDEN)
         for expression in OF_HAPROXY:
-            self.do_path_regex_sub(r".*/haproxy", expression, r"\1 ********")
+            self.do_path_regex_sub(r".*/haproxy", expression, HIDDEN)
