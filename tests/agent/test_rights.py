@@ -3,12 +3,16 @@
 gets no file, no folder, no password and no program of root's by it, and keeps no action from ending."""
 
 import os
+import pwd
+import re
 import shutil
+import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
+import documents
 import ocf
 from certificates import Authority
 from redis_kit import REDIS
@@ -272,6 +276,88 @@ def test_a_link_as_sentinels_config_is_not_copied(sentinel, secret, folder):
     result = sentinel.agent("start", config=config)
     assert is_untouched(secret) and str(config) in result.reason
     assert not sentinel.file.exists() or "of-root" not in sentinel.file.read_text()
+
+
+# ---- The verbs of redis-ha, and commands that root is told to run ----
+
+
+def redis_ha(*words, **how):
+    return subprocess.run([ocf.INSTALLED / "usr/sbin/redis-ha", *words], capture_output=True, text=True, timeout=60, **how)
+
+
+def link_of(user, path, target):
+    path.symlink_to(target)
+    os.lchown(path, pwd.getpwnam(user).pw_uid, -1)
+    return path
+
+
+@pytest.mark.parametrize("below", ["", "deeper"])
+def test_metrics_are_not_written_through_another_users_link(folder, below):
+    roots = folder_of("root", folder / "roots")
+    (roots / "deeper").mkdir()
+    collector = link_of(NOBODY, folder_of(NOBODY, folder / "prometheus") / "node-exporter", roots)
+    done = redis_ha("metrics", "--output", collector / below / "redis-ha.prom")
+    assert done.returncode == 1 and list(roots.rglob("*.prom*")) == []
+
+
+def test_metrics_replace_a_link_in_another_users_directory(folder, secret):
+    output = link_of(NOBODY, folder_of(NOBODY, folder / "node-exporter") / "redis-ha.prom", secret)
+    assert redis_ha("metrics", "--output", output).returncode == 0
+    assert is_untouched(secret) and not output.is_symlink() and "redis_ha_state" in output.read_text()
+
+
+@pytest.mark.parametrize("kind", ["symlink", "hard link", "directory link", "fifo"])
+def test_append_config_writes_only_to_a_regular_file(folder, secret, kind):
+    path = folder_of(SERVER, folder / "etc") / secret.name
+    if kind == "symlink":
+        link_of(SERVER, path, secret)
+    elif kind == "hard link":
+        os.link(secret, path)
+    elif kind == "directory link":
+        path = link_of(SERVER, path.with_name("conf"), secret.parent) / secret.name
+    else:
+        os.mkfifo(path)
+    done = redis_ha("append-config", "port 1", "--file", path)
+    assert done.returncode == 1 and str(path) in done.stderr and is_untouched(secret)
+
+
+def test_append_config_appends_whole_lines_and_keeps_the_owner(folder):
+    path = folder_of(SERVER, folder / "etc") / "redis.conf"
+    path.write_text("port 1")
+    assert redis_ha("append-config", "port 2", "--file", path).returncode == 0
+    assert redis_ha("append-config", "--file", path, input="port 3\nport 4\n").returncode == 0
+    assert redis_ha("append-config", "--file", path, input="").returncode == 1
+    assert path.read_text() == "port 1\nport 2\nport 3\nport 4\n" and path.owner() == "root"
+
+
+def test_an_auth_file_is_not_read_through_a_link_of_redis(redis, folder, listener):
+    """Redis's user would get the password of another resource."""
+    other = folder / "other"
+    other.write_text("password of-root\n")
+    other.chmod(0o600)
+    one = redis(auth_file=link_of(SERVER, folder_of(SERVER, folder / "etc") / "auth", other), down_after=500)
+    heard = listener(one.port, SERVER)
+    one.agent("monitor", interval=0)
+    assert "of-root" not in heard()
+
+
+def test_root_is_not_told_to_change_the_owner_of_what_redis_names(redis, folder):
+    auth = link_of(SERVER, folder_of(SERVER, folder / "etc") / "auth", "/etc/passwd")
+    for one in (redis(auth_file=auth), redis("dir /etc", 'logfile ""')):
+        assert not re.search("chown|chmod", one.agent("start").reason)
+
+
+def test_documented_commands_use_the_directories_of_redis_only_as_that_user():
+    untrusted = re.compile(r"/(etc|var/lib|var/log|run)/(redis|valkey)(?![\w-])|\$config\b|-C /etc .*\bredis/")
+    safe = re.compile(r"(ssh \S+ )?runuser -u redis -- [^<>]*$|redis-ha |pcs |\w+=\S+$")
+    unsafe = []
+    for document in documents.paths():
+        for _, commands in documents.blocks(document):
+            for command in commands:
+                unquoted = re.sub(r"'[^']*'", "''", command)  # Quoted text is data, such as a line for redis.conf.
+                parts = [part.strip() for part in re.split(r"\||;|&&", unquoted)]
+                unsafe += [f"{document}: {command}" for part in parts if untrusted.search(part) and not safe.match(part)]
+    assert unsafe == []
 
 
 # ---- who the server runs as ----

@@ -245,9 +245,12 @@ def test_an_archive_of_sos_has_what_support_needs_and_no_password(packaged):
                0o640, "root:redis")
     node.write("/etc/haproxy/redis.cfg", 'backend collected\n    tcp-check send "auth of-checks\\r\\n"\n')
     node.run(f"echo 'requirepass of-log too-many' | redis-server - 2>>{log}", check=False)
+    node.write("/etc/only-for-root", "of-root\n", 0o600)
+    node.run("runuser -u redis -- ln -s /etc/only-for-root /etc/redis/link.conf")
+    node.run("runuser -u redis -- ln -s /etc/only-for-root /var/log/redis/link.log")
     node.run("sos report --batch --tmp-dir /tmp", timeout=1200)
     node.write("/etc/redis/redis.conf", conf, 0o640, "root:redis")
-    node.run("rm /etc/haproxy/redis.cfg")
+    node.run("rm /etc/haproxy/redis.cfg /etc/only-for-root /etc/redis/link.conf /var/log/redis/link.log")
     node.run("mkdir /tmp/sos && tar --extract --strip-components=1 --directory /tmp/sos --file /tmp/sosreport-*.tar.xz")
 
     def lines(text):
@@ -257,6 +260,8 @@ def test_an_archive_of_sos_has_what_support_needs_and_no_password(packaged):
     assert "Clients can write" in lines("Clients can write")
     assert "backend collected" in lines("backend collected")
     assert "wrong number of arguments" in node.read(f"/tmp/sos{log}")
+    assert "user app on" in lines("user app on")
+    assert node.run(["grep", "-rx", "of-root", "/tmp/sos"], check=False).stdout == "", "a link of Redis's user was followed"
     for secret in (packaged.example.password, "of-app", digest, "of-replicas", "of-checks", "of-log", *identity[1:3]):
         assert lines(secret) == ""
 
