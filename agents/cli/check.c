@@ -174,56 +174,66 @@ static bool print_save_problem(const struct check *check, const struct facts_nod
     return true;
 }
 
-static int require_save_fits(const char *resource)
+static bool is_selected(const struct facts_node *node, const char *only)
+{
+    return save_fit_applies(node) && (!only || str_eq(node->name, only));
+}
+
+static bool query_save_fits(const char *resource, const char *only)
 {
     /* These are static because a thread may still read them when this function has returned. */
     static struct check check;
     static struct gathered gathered;
-    bool any_runs = false, any_problem = false;
+    bool any_selected = false, all_fit = true;
 
     gather(resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
-    if (!gathered.monitor)
-        return cli_refuse("Pacemaker does not respond, so the stop timeout is not known.");
+    if (!gathered.monitor) {
+        fputs("Pacemaker does not respond, so the stop timeout is not known.\n", stderr);
+        return false;
+    }
     check.facts = gathered.facts[0];
     check.monitor = gathered.monitor;
     for_each_node (node, check.facts)
-        any_runs |= save_fit_applies(node);
-    if (!any_runs)
-        return CLI_DONE;
+        any_selected |= is_selected(node, only);
+    if (!any_selected)
+        return true;
 
     ask_all(&check);
     for_each_node (node, check.facts) {
-        if (save_fit_applies(node) && print_save_problem(&check, node))
-            any_problem = true;
+        if (is_selected(node, only) && print_save_problem(&check, node))
+            all_fit = false;
     }
-    if (any_problem)
-        return cli_refuse("Redis may be unable to save its dataset within the stop timeout. No "
-                          "server was stopped.");
-    return CLI_DONE;
+    return all_fit;
 }
 
 /*
  * The nodes are queried in a child process, because a CPG connection lasts as long as its process.
  * The caller may run for hours, and corosync would queue the group's messages for it all that time.
  */
-int cli_require_save_fits(const char *resource)
+bool cli_save_fits(const char *resource, const char *node)
 {
-    pid_t child;
-    int status;
+    pid_t child, ended = -1;
+    int status = 0;
 
     fflush(NULL);
     child = fork();
-    if (child < 0)
-        return cli_refuse("cannot query the nodes: %s", strerror(errno));
     if (child == 0)
-        _exit(require_save_fits(resource));
+        _exit(query_save_fits(resource, node) ? EXIT_SUCCESS : EXIT_FAILURE);
 
     /* Every step of the child has a deadline. */
-    while (waitpid(child, &status, 0) < 0) {
-        if (errno != EINTR)
-            return cli_refuse("cannot query the nodes: %s", strerror(errno));
+    while (child > 0 && (ended = waitpid(child, &status, 0)) < 0 && errno == EINTR)
+        continue;
+    if (ended < 0) {
+        fprintf(stderr, "Cannot query the nodes: %s\n", strerror(errno));
+        return false;
     }
-    if (!WIFEXITED(status))
-        return cli_refuse("the query of the nodes was interrupted.");
-    return WEXITSTATUS(status) == CLI_DONE ? CLI_DONE : CLI_NOT_DONE;
+    return WIFEXITED(status) && WEXITSTATUS(status) == EXIT_SUCCESS;
+}
+
+int cli_require_save_fits(const char *resource)
+{
+    if (cli_save_fits(resource, NULL))
+        return CLI_DONE;
+    return cli_refuse("Redis may be unable to save its dataset within the stop timeout. No server "
+                      "was stopped.");
 }

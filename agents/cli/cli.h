@@ -51,6 +51,8 @@ int cli_tell_state(const char *resource, int64_t settle_ms);
  * nothing, needs no local redis-watch, and usually takes less than a second. Requires root.
  */
 int cli_require_save_fits(const char *resource);
+/* Does the same for one node, or for all if `node` is NULL, but prints no "Not done" line. */
+bool cli_save_fits(const char *resource, const char *node);
 
 /* ---- watch.c ---- */
 

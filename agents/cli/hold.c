@@ -6,6 +6,7 @@
  */
 #include "cli/cli.h"
 
+#include "cli/save_fit.h"
 #include "config.h"
 #include "lib/process/run.h"
 #include <errno.h>
@@ -17,7 +18,7 @@
 
 #define LOOK_MS      50
 #define PACEMAKER_MS 10000
-#define STOP_MS      (10 * 60 * 1000) /* a server saves its data first */
+#define STOP_MS      (10 * 60 * 1000) /* This is allowed on top of the stop timeout. */
 #define BACK_MS      20000            /* without a sign of life */
 #define SYNC_MS      (60 * 60 * 1000) /* with one: it loads its data, and copies what it lacks */
 #define LASTS_S      60
@@ -125,12 +126,23 @@ static bool any_runs(const struct hold *hold)
                        id, id, hold->on_others ? "!=" : "=", hold->node ? hold->node : "-");
 }
 
+/* A large dataset may have a stop timeout of any length. */
+static struct deadline stop_deadline(const struct hold *hold)
+{
+    cleanup_monitor struct monitor *monitor = NULL;
+
+    if (monitor_ask(deadline_in(PACEMAKER_MS), &monitor) < 0)
+        return deadline_in(STOP_MS);
+    return deadline_in(STOP_MS + save_fit_stop_timeout_ms(monitor, hold->report.resource));
+}
+
 bool hold_stop(struct hold *hold, bool on_others, const char *node)
 {
-    struct deadline deadline = deadline_in(STOP_MS);
+    struct deadline deadline;
 
     if (!hold_off(hold, on_others, node))
         return false;
+    deadline = stop_deadline(hold);
     while (any_runs(hold)) {
         if (!hold_goes_on(hold) || !deadline_pause(deadline, LOOK_MS))
             return false;

@@ -38,7 +38,7 @@ static const struct verb {
      "force-promote NODE [--give-up NODE]... [--resource ID]\n"
      "      promotes NODE when there is no primary; asks before it discards any data"},
     {"restart", cli_restart, 1, true,
-     "restart [NODE] [--run COMMAND] [--resource ID]\n"
+     "restart [NODE] [--run COMMAND] [--force] [--resource ID]\n"
      "      restarts one server after the other, while clients write"},
     {"backup", cli_backup, 1, true,
      "backup DIR [--keep N] [--resource ID]\n"

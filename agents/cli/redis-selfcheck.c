@@ -133,13 +133,33 @@ static bool aof_has_failed(const struct redis_info *info)
     return str_eq(info->aof_write_status, "err") || str_eq(info->aof_rewrite_status, "err");
 }
 
+/*
+ * After a full sync or `appendonly yes`, the append-only file lacks data until it has been
+ * rewritten. INFO does not tell that from a routine rewrite, but since Redis 7 only this rewrite
+ * collects new writes in a temporary file. With older servers every rewrite counts.
+ */
+static bool aof_is_incomplete(const struct redis_server *server, struct redis_client *client,
+                              const struct redis_info *info)
+{
+    const char *dir = running_setting(client, "dir");
+    const char *subdir = running_setting(client, "appenddirname");
+    const char *name = running_setting(client, "appendfilename");
+    cleanup_rights struct rights before = rights_take(&server->rights);
+    struct stat file;
+
+    if (!info->aof_rewriting)
+        return info->aof_rewrite_due;
+    if (!dir || !subdir || !name)
+        return true;
+    return stat(phrase("%s/%s/temp-%s.incr", dir, subdir, name), &file) == 0 || errno != ENOENT;
+}
+
 /* Returns true if a stop has to write the whole dataset. This mirrors send_shutdown() in stop.c. */
 static bool stop_needs_save(const struct redis_server *server, struct redis_client *client,
                             const struct redis_info *info)
 {
-    /* After a full sync, the append-only file is incomplete until it has been rewritten. */
     if (info->aof_enabled)
-        return aof_has_failed(info) || info->aof_rewriting || info->aof_rewrite_due;
+        return aof_has_failed(info) || aof_is_incomplete(server, client, info);
     return !str_eq(running_setting(client, "save"), "") ||
            (server->conf && redis_conf_keeps(server->conf));
 }

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * redis-ha restart: one server after the other, the primary last, after a lossless move. Pacemaker
- * stops and starts them; hold.c sees to that, and waits for each.
+ * redis-ha restart: a rolling restart. The replicas go first, then a switchover, then the previous
+ * primary. Pacemaker stops and starts each server, through the constraint of hold.c.
+ *
+ * A server is stopped only while it is a replica of a primary that has just responded, so the
+ * dataset always stays in memory on another node. Each step is verified, and anything unexpected
+ * ends the run. See "Orderly stop" in docs/dev/architecture.md.
  */
 #include "cli/cli.h"
 
@@ -9,86 +13,110 @@
 #include "lib/process/run.h"
 #include <string.h>
 
-#define PACEMAKER_MS 10000
-#define COMMAND_MS   (60 * 60 * 1000)
-#define GOES_ON_MS   (60 * 60 * 1000) /* what was done before counts for so long */
-#define NOTE_MAX     65536
-#define SETTLE_MS    10000 /* Sentinels and HAProxies need a moment */
-#define MOVES        3     /* a move can fail, and is asked for again */
+#define PACEMAKER_MS     10000
+#define COMMAND_MS       (60 * 60 * 1000)
+#define RESUME_MS        (60 * 60 * 1000) /* A later run resumes an earlier one for this long. */
+#define PROGRESS_MAX     65536
+#define SETTLE_MS        10000 /* Sentinels and HAProxies need a moment after the last restart. */
+#define FAILOVER_MS      20000 /* A failed run waits this long for a failover before it reports. */
+#define POLL_MS          100
+#define SWITCHOVER_TRIES 3
 
 struct restart {
     struct hold hold;
-    const char *command; /* that --run has; "" */
-    const char *only;    /* the node that was named; NULL: all */
-    const char *former;  /* who led when this began */
-    const char *note;    /* the path of a file: the command, then a line for each node of `done` */
-    struct words done;   /* nodes whose servers are new */
-    bool changed;
-    bool has_failed; /* the command */
+    const char *command;       /* The value of --run, or "". */
+    const char *only;          /* The node that was named, or NULL for all nodes. */
+    bool skips_save_check;     /* --force */
+    const char *progress_path; /* This file has the command, then one line per node of `done`. */
+    struct words done;         /* The nodes that this run, or the one that it resumes, completed. */
+    struct words offline;      /* The nodes that were offline at the start. */
+    const char *unfinished;    /* The node whose restart has begun but is not complete, or NULL. */
+    uint64_t last_promotion_s; /* The time of the last promotion before this run. */
+    int switchovers;           /* The number of attempts so far. */
+    bool changed;              /* A server may have been stopped, or the primary moved. */
+    const char *failure;       /* Why the run ended early, or NULL. */
 };
 
-/* ---- what was done before ---- */
-
-static void read_note(struct restart *run)
+/* Records why the run ends. Returns false, so that a step can return it. */
+static bool fail(struct restart *run, const char *reason)
 {
-    const char *begin = phrase("%s\n", run->command);
+    run->failure = hold_goes_on(&run->hold) ? reason : "the command was interrupted.";
+    return false;
+}
+
+/* ---- Resuming an earlier run ---- */
+
+static void read_progress(struct restart *run)
+{
+    const char *first_line = phrase("%s\n", run->command);
     cleanup_free char *text = NULL;
 
-    if (run->only || file_age_ms(run->note) > GOES_ON_MS ||
-        file_read(run->note, NOTE_MAX, &text) < 0 || !str_starts(text, begin))
+    if (run->only || file_age_ms(run->progress_path) > RESUME_MS)
         return;
-    words_split(text + strlen(begin), &run->done);
+    if (file_read(run->progress_path, PROGRESS_MAX, &text) < 0 || !str_starts(text, first_line))
+        return;
+    words_split(text + strlen(first_line), &run->done);
     for (size_t i = 0; i < run->done.count; i++)
-        printf("%-14s was restarted before\n", run->done.word[i]);
+        printf("%s: skipped, restarted by the previous run\n", run->done.word[i]);
 }
 
-static void note_done(struct restart *run, const char *node)
+static void record_done(struct restart *run, const char *node)
 {
+    const char *nodes;
+    int rc;
+
     words_add(&run->done, xstrdup(node));
-    if (!run->only) /* else it is restarted once more */
-        (void)file_write_atomic(
-            run->note,
-            phrase("%s\n%s\n", run->command,
-                   kept(words_join((const char *const *)run->done.word, "\n", "\n"))),
-            0600);
+    run->unfinished = NULL;
+    if (run->only)
+        return;
+    nodes = kept(words_join((const char *const *)run->done.word, "\n", "\n"));
+    rc = file_write_atomic(run->progress_path, phrase("%s\n%s\n", run->command, nodes), 0600);
+    if (rc)
+        fprintf(stderr, "Warning: cannot write %s: %s. Another run would restart %s again.\n",
+                run->progress_path, strerror(-rc), node);
 }
 
-/* ---- who is where ---- */
+/* ---- The order of the nodes ---- */
+
+static bool is_pending(const struct restart *run, const struct report_node *node)
+{
+    return !words_have(&run->done, node->name) && (!run->only || str_eq(run->only, node->name));
+}
 
 static bool is_due(const struct restart *run, const struct report_node *node)
 {
-    return node->presence != REPORT_OFF && !words_have(&run->done, node->name) &&
-           (!run->only || str_eq(run->only, node->name));
+    return node->presence != REPORT_OFF && is_pending(run, node);
 }
 
-/* A replica that is up, and that the primary refuses: a restart may be its cure. */
-static bool is_to_be_cured(const struct restart *run, const struct report_node *node)
+/* Returns true for a running replica that cannot connect. Its restart may be the remedy. */
+static bool is_due_and_disconnected(const struct restart *run, const struct report_node *node)
 {
     return is_due(run, node) && node->presence == REPORT_HEARD &&
            node->status == PROTOCOL_STATUS_DISCONNECTED;
 }
 
-/* Somebody else who is here, and neither leads nor follows. NULL: all is well. */
-static const struct report_node *find_astray(const struct restart *run)
+/* Returns an online replica that must be replicating before the run continues, or NULL. */
+static const struct report_node *find_missing_replica(const struct restart *run)
 {
     const struct report *report = &run->hold.report;
 
     for_each_node (node, report) {
-        if (node->presence != REPORT_OFF && !str_eq(node->name, report->primary) &&
-            !cli_follows(report, node) && !is_to_be_cured(run, node))
+        if (node->presence == REPORT_OFF || str_eq(node->name, report->primary))
+            continue;
+        if (!cli_follows(report, node) && !is_due_and_disconnected(run, node))
             return node;
     }
     return NULL;
 }
 
-/* Who does not follow comes first, and the primary last. NULL: all are done. */
+/* Disconnected replicas go first, and the primary goes last. Returns NULL if no node is due. */
 static const struct report_node *find_next(const struct restart *run)
 {
     const struct report *report = &run->hold.report;
     const struct report_node *next = NULL;
 
     for_each_node (node, report) {
-        if (is_to_be_cured(run, node))
+        if (is_due_and_disconnected(run, node))
             return node;
         if (is_due(run, node) && (!next || str_eq(next->name, report->primary)))
             next = node;
@@ -96,204 +124,370 @@ static const struct report_node *find_next(const struct restart *run)
     return next;
 }
 
-/* ---- one server ---- */
+/* ---- Verification ---- */
 
-static bool goes_on(void *hold)
+/* Returns the failure of a primary or a node since the run began, or NULL if there was none. */
+static const char *find_incident(const struct restart *run, const struct report *report)
+{
+    if (report->state == REPORT_APART)
+        return phrase("%s has lost quorum.", report->node);
+    for (size_t i = 0; i < report->promotion_count; i++) {
+        const struct report_promotion *promotion = &report->promotions[i];
+
+        if (promotion->when_s > run->last_promotion_s && promotion->cause != REDIS_CAUSE_MOVED)
+            return phrase("there was a failover to %s during the restart (%s). `redis-ha history` "
+                          "shows whether writes were lost.",
+                          promotion->to, words_cause(promotion));
+    }
+    for_each_node (node, report) {
+        if (node->presence == REPORT_OFF && !words_have(&run->offline, node->name))
+            return phrase("%s went offline during the restart.", node->name);
+    }
+    return NULL;
+}
+
+/* Ends the run because a server is not replicating, with the best explanation that is known. */
+static bool fail_not_replicating(struct restart *run, const char *name, const char *what)
+{
+    cleanup_gathered struct gathered gathered = {0};
+    const struct facts_node *node;
+    const char *incident;
+
+    gather(run->hold.report.resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
+    incident = find_incident(run, &gathered.facts[0]->report);
+    node = facts_find(gathered.facts[0], name);
+    if (incident)
+        return fail(run, incident);
+    if (node && node->standby)
+        return fail(run, phrase("%s is in standby, so Redis does not run there.", name));
+    if (node && !facts_follows(node) && *node->redis_trouble.why)
+        return fail(run, phrase("Redis on %s %s: %s", name, what, node->redis_trouble.why));
+    return fail(run, phrase("Redis on %s %s.", name, what));
+}
+
+/* Waits until every online replica replicates. An earlier run may have left one stopped. */
+static bool wait_for_replicas(struct restart *run)
+{
+    struct report *report = &run->hold.report;
+
+    if (!cli_ask_report(report->resource, report))
+        return fail(run, "the state of the cluster is not known on this node.");
+    for (;;) {
+        const char *incident = find_incident(run, report), *name;
+        const struct report_node *missing = find_missing_replica(run);
+
+        if (incident)
+            return fail(run, incident);
+        if (!missing)
+            return true;
+        name = phrase("%s", missing->name); /* The next report overwrites `missing`. */
+
+        /* Pacemaker may have given up on that server. */
+        if (missing->presence == REPORT_SILENT || missing->status == PROTOCOL_STATUS_DOWN)
+            (void)hold_run((const char *const[]){"crm_resource", "--cleanup", "--resource",
+                                                 run->hold.clone, "--node", name, NULL});
+        if (!hold_wait_back(&run->hold, name))
+            return fail_not_replicating(run, name, "is not replicating from the primary");
+    }
+}
+
+/*
+ * Verifies that another server has the dataset right now. The cluster notices a dead or hung
+ * primary only after seconds, so the primary itself has to respond.
+ */
+static bool verify_other_copy(struct restart *run, const char *name)
+{
+    cleanup_gathered struct gathered gathered = {0};
+    const struct report *report;
+    const char *incident;
+
+    gather(run->hold.report.resource, GATHER_WATCH_MS * 5, PACEMAKER_MS, &gathered);
+    report = &gathered.facts[0]->report;
+    incident = find_incident(run, report);
+    if (incident)
+        return fail(run, incident);
+    if (str_eq(report->primary, name))
+        return fail(run, phrase("%s has just become the primary, so it was not stopped.", name));
+    if (!cli_takes_writes(report) || !gathered.facts[0]->reaches_primary)
+        return fail(run, phrase("the primary does not respond or accepts no writes. %s may have "
+                                "the only up-to-date copy, so it was not stopped.",
+                                name));
+    return true;
+}
+
+/* A server also disappears from Pacemaker's status if its node is partitioned and still runs it. */
+static bool verify_stopped(struct restart *run, const char *name)
+{
+    cleanup_gathered struct gathered gathered = {0};
+    const struct facts_node *node;
+
+    gather(run->hold.report.resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
+    node = facts_find(gathered.facts[0], name);
+    if (!gathered.monitor || !node || !node->online || node->runs)
+        return fail(run, phrase("Pacemaker does not confirm that Redis on %s has stopped.", name));
+    return true;
+}
+
+/* ---- One server ---- */
+
+static bool keep_hold(void *hold)
 {
     return hold_goes_on(hold);
 }
 
-/* "n1 is new", "n2 and n3 are old". */
-static const char *words_are(const struct words *nodes, const char *what)
-{
-    return phrase("%s %s %s", kept(words_join((const char *const *)nodes->word, ", ", " and ")),
-                  nodes->count == 1 ? "is" : "are", what);
-}
-
-/* Where the command has done its work, and where not. Of others than a named node nothing is known.
+/*
+ * Runs a command on a node through the operator's own ssh, in batch mode because nobody would see a
+ * prompt. Returns NULL on success, else the reason.
  */
-static const char *words_progress(const struct restart *run)
-{
-    cleanup_words struct words old = {0};
-
-    for_each_node (node, &run->hold.report) {
-        if (!words_have(&run->done, node->name))
-            words_add(&old, xstrdup(node->name));
-    }
-    if (run->only)
-        return "Nothing else was touched.";
-    return phrase("Nothing else was touched; %s%s.",
-                  run->done.count ? phrase("%s, ", words_are(&run->done, "new")) : "",
-                  words_are(&old, "old"));
-}
-
-/* `what` has happened to it. */
-static int end_at(struct restart *run, const char *node, const char *what)
-{
-    cleanup_gathered struct gathered gathered = {0};
-    const struct facts_node *found;
-    const char *why;
-
-    putchar('\n');
-    fflush(stdout);
-    if (!hold_goes_on(&run->hold)) {
-        fprintf(stderr, "Interrupted. Redis on %s comes back by itself.\n", node);
-        return run->changed ? CLI_WRONG : CLI_NOT_DONE;
-    }
-    gather(run->hold.report.resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
-    found = facts_find(gathered.facts[0], node);
-    why = found && !facts_follows(found) ? found->redis_trouble.why : "";
-    fprintf(stderr, "Redis on %s %s%s%s\n", node, what, *why ? ": " : ".", why);
-    if (run->has_failed)
-        fprintf(stderr, "%s\n", words_progress(run));
-    fprintf(stderr, "  Do now    Put that right, and type the same again: it goes on with %s.\n",
-            node);
-    return run->changed ? CLI_WRONG : CLI_NOT_DONE;
-}
-
-/* By the operator's own ssh, with his keys and rights there. It asks no questions, since nobody
- * would see them. NULL: it is done; else why not. */
-static const char *run_there(struct restart *run, const char *node, const char *command)
+static const char *run_on_node(struct restart *run, const char *node, const char *command)
 {
     const char *const argv[] = {"ssh", "-o", "BatchMode=yes", "--", node, command, NULL};
     const struct run_how how = {
-        .deadline = deadline_in(COMMAND_MS), .goes_on = goes_on, .data = &run->hold};
+        .deadline = deadline_in(COMMAND_MS), .goes_on = keep_hold, .data = &run->hold};
     cleanup_run struct run_result result = {0};
     int rc = run_program_as(&how, argv, &result);
-    const char *why = rc ? strerror(-rc) : NULL;
 
-    if (!rc && result.exit_code)
-        why = phrase("%d: %s", result.exit_code, run_last_line(&result));
-    return why;
+    if (rc)
+        return phrase("%s", strerror(-rc));
+    if (result.exit_code)
+        return phrase("exit code %d: %s", result.exit_code, run_last_line(&result));
+    return NULL;
 }
 
-static int restart_server(struct restart *run, const char *name)
+static void print_step(const char *node, const char *step, int64_t begun_ms)
 {
-    bool is_former = str_eq(name, run->former);
-    const char *why = NULL;
-    int64_t begun = clock_ms();
-
-    printf("%-15s", is_former ? name : phrase("%s (replica)", name));
+    printf("%s: %s (%s)\n", node, step, words_length((uint64_t)(clock_ms() - begun_ms)));
     fflush(stdout);
-    run->changed = true;
-    if (!hold_stop(&run->hold, false, name))
-        return end_at(run, name, "did not stop");
-    if (*run->command) {
-        int64_t stopped = clock_ms();
-
-        printf("stopped, ");
-        fflush(stdout);
-        why = run_there(run, name, run->command);
-        run->has_failed = why;
-        if (why)
-            printf("command FAILED with %s, ", why);
-        else
-            printf("command done (%s), ", words_length((uint64_t)(clock_ms() - stopped)));
-    }
-    (void)hold_off(&run->hold, false, NULL); /* else that ends by itself */
-    if (!hold_wait_back(&run->hold, name))
-        return end_at(run, name, "did not come back");
-    printf("%-42s%s\n",
-           phrase("%s, follows %s%s", *run->command ? "back" : "restarted",
-                  run->hold.report.primary, is_former ? "" : " again"),
-           words_length((uint64_t)(clock_ms() - begun)));
-    if (why)
-        return end_at(run, name, "is back, without what the command was to do");
-    note_done(run, name);
-    fflush(stdout);
-    return CLI_DONE;
 }
 
-/* ---- all ---- */
+static bool stop_server(struct restart *run, const char *name)
+{
+    int64_t begun_ms;
 
-/* Before anything is touched. */
-static int try_ssh(struct restart *run)
+    if (!verify_other_copy(run, name))
+        return false;
+    if (!hold_goes_on(&run->hold))
+        return fail(run, NULL);
+    begun_ms = clock_ms();
+    run->changed = true;
+    run->unfinished = name;
+    if (!hold_stop(&run->hold, false, name))
+        return fail(run, phrase("Pacemaker did not stop Redis on %s.", name));
+    if (!verify_stopped(run, name))
+        return false;
+    print_step(name, "stopped", begun_ms);
+    return true;
+}
+
+/* Returns NULL on success, else the reason. */
+static const char *run_command(struct restart *run, const char *name)
+{
+    int64_t begun_ms = clock_ms();
+    const char *error = run_on_node(run, name, run->command);
+
+    if (!hold_goes_on(&run->hold) && error)
+        print_step(name, "command interrupted, and may still be running there", begun_ms);
+    else
+        print_step(name, error ? phrase("command failed, %s", error) : "command done", begun_ms);
+    return error;
+}
+
+static bool start_server(struct restart *run, const char *name)
+{
+    int64_t begun_ms = clock_ms();
+
+    if (!hold_off(&run->hold, false, NULL))
+        return fail(run, phrase("Pacemaker did not accept the change that lets Redis on %s start. "
+                                "The constraint expires within a minute.",
+                                name));
+    if (!hold_wait_back(&run->hold, name))
+        return fail_not_replicating(run, name, "is not replicating after its restart");
+    print_step(name, phrase("started, replicates from %s", run->hold.report.primary), begun_ms);
+    return true;
+}
+
+static bool restart_replica(struct restart *run, const char *name)
+{
+    const char *command_error = NULL;
+
+    if (!stop_server(run, name))
+        return false;
+    if (*run->command)
+        command_error = run_command(run, name);
+    if (!start_server(run, name))
+        return false;
+    if (command_error)
+        return fail(run, phrase("the command failed on %s. Redis runs there again.", name));
+    record_done(run, name);
+    return true;
+}
+
+/* Returns true if the run can continue, which may be with another attempt. */
+static bool switch_over(struct restart *run, const char *name)
+{
+    int rc;
+
+    if (!hold_goes_on(&run->hold))
+        return fail(run, NULL);
+    printf("%s: is the primary, switching over\n", name);
+    fflush(stdout);
+    rc = cli_hand_over(&run->hold.report);
+    fflush(stdout);
+    if (rc != CLI_NOT_DONE)
+        run->changed = true;
+    if (rc == CLI_DONE || (rc == CLI_WRONG && ++run->switchovers < SWITCHOVER_TRIES))
+        return true;
+    return fail(run,
+                phrase("the switchover from %s failed, so Redis was not stopped there.", name));
+}
+
+/* ---- The whole run ---- */
+
+static bool restart_all(struct restart *run)
+{
+    while (wait_for_replicas(run)) {
+        const struct report_node *next = find_next(run);
+        const char *name;
+        bool is_primary;
+
+        if (!next)
+            return true;
+        name = phrase("%s", next->name); /* The next report overwrites `next`. */
+        is_primary = str_eq(name, run->hold.report.primary);
+
+        /* A disk may have filled up since the check of all nodes at the start. */
+        if (run->changed && !run->skips_save_check &&
+            !cli_save_fits(run->hold.report.resource, name))
+            return fail(run,
+                        phrase("Redis on %s may be unable to save, so it was not stopped.", name));
+        if (!(is_primary ? switch_over(run, name) : restart_replica(run, name)))
+            return false;
+    }
+    return false;
+}
+
+static int require_ssh(struct restart *run)
 {
     const struct report *report = &run->hold.report;
 
     for_each_node (node, report) {
-        const char *why = is_due(run, node) ? run_there(run, node->name, "true") : NULL;
+        const char *error = is_due(run, node) ? run_on_node(run, node->name, "true") : NULL;
 
-        if (why)
-            return cli_refuse("`ssh %s` fails here with %s\n"
-                              "Without it, type on one node after the other, %s last:\n"
+        if (error)
+            return cli_refuse("`ssh %s` failed, %s\n"
+                              "Without ssh, run this on one node after the other, %s last:\n"
                               "%s && redis-ha restart NODE",
-                              node->name, why, report->primary, run->command);
+                              node->name, error, report->primary, run->command);
     }
     return CLI_DONE;
 }
 
-/* All have to be there before the next one is stopped. One that an earlier run has left is started,
- * and Pacemaker tries again where it has given a server up. */
-static int gather_all(struct restart *run)
+/* Checks the preconditions and changes nothing. Returns an exit code. */
+static int prepare(struct restart *run)
 {
-    const struct report_node *astray;
+    const struct report *report = &run->hold.report;
+    const struct report_node *named = run->only ? report_find(report, run->only) : NULL;
 
-    if (!cli_ask_report(run->hold.report.resource, &run->hold.report))
-        return run->changed ? CLI_WRONG : CLI_NOT_DONE;
-    while ((astray = find_astray(run))) {
-        const char *name = phrase("%s", astray->name); /* the report changes */
-
-        if (astray->presence == REPORT_SILENT || astray->status == PROTOCOL_STATUS_DOWN)
-            (void)hold_run((const char *const[]){"crm_resource", "--cleanup", "--resource",
-                                                 run->hold.clone, "--node", name, NULL});
-        if (!hold_wait_back(&run->hold, name))
-            return end_at(run, name, "does not follow the primary");
+    if (run->only && !named)
+        return cli_refuse("%s runs no Redis.", run->only);
+    if (named && named->presence == REPORT_OFF)
+        return cli_refuse("%s is offline.", run->only);
+    if (!cli_takes_writes(report))
+        return cli_refuse("no primary accepts writes. See redis-ha status.");
+    if (!run->skips_save_check && cli_require_save_fits(report->resource)) {
+        fputs("With --force the servers are restarted anyway, and may need a full sync.\n", stderr);
+        return CLI_NOT_DONE;
     }
-    return CLI_DONE;
+
+    run->last_promotion_s = facts_last_change(report)->when_s;
+    for_each_node (node, report) {
+        if (node->presence == REPORT_OFF)
+            words_add(&run->offline, xstrdup(node->name));
+    }
+    run->progress_path = phrase(RHA_STATE_DIR "/redis/%s/restart", report->resource);
+    read_progress(run);
+    return *run->command ? require_ssh(run) : CLI_DONE;
 }
 
-static int move_role(struct restart *run, int *moves)
+/* An offline node starts a new server when it returns, but it has missed the command of --run. */
+static bool account_for_offline_nodes(struct restart *run)
 {
-    int rc = cli_hand_over(&run->hold.report);
-
-    run->changed |= rc != CLI_NOT_DONE;
-    if (rc == CLI_WRONG && ++*moves < MOVES)
-        return CLI_DONE;
-    return rc && run->changed ? CLI_WRONG : rc;
+    for_each_node (node, &run->hold.report) {
+        if (!is_pending(run, node))
+            continue;
+        if (*run->command)
+            return fail(run,
+                        phrase("%s is offline, so the command did not run there.", node->name));
+        printf("%s: skipped, the node is offline\n", node->name);
+    }
+    return true;
 }
 
-static int restart_all(struct restart *run)
+static void print_nodes(const char *label, const struct words *nodes)
 {
-    const struct report_node *next;
-    int rc, moves = 0;
+    if (nodes->count)
+        fprintf(stderr, "  %-15s%s\n", label,
+                kept(words_join((const char *const *)nodes->word, ", ", ", ")));
+}
 
-    while (!(rc = gather_all(run)) && (next = find_next(run))) {
-        const char *name = phrase("%s", next->name);
+/* Says how far the run got and whether clients can write now. Returns the exit code. */
+static int report_failure(struct restart *run)
+{
+    struct report *report = &run->hold.report;
+    struct deadline deadline = deadline_in(FAILOVER_MS);
+    cleanup_words struct words untouched = {0};
+    int rc;
 
-        rc = str_eq(name, run->hold.report.primary) ? move_role(run, &moves)
-                                                    : restart_server(run, name);
-        if (rc)
-            return rc;
+    fflush(stdout);
+    rc = cli_end(run->changed, "%s", run->failure);
+    for_each_node (node, report) {
+        if (is_pending(run, node) && !str_eq(node->name, run->unfinished))
+            words_add(&untouched, xstrdup(node->name));
     }
+    print_nodes("Restarted", &run->done);
+    if (run->unfinished)
+        fprintf(stderr, "  %-15s%s\n", "Incomplete", run->unfinished);
+    print_nodes("Not restarted", &untouched);
+    fprintf(stderr, "  %-15s%s\n", "Action",
+            "See `redis-ha status`, fix the cause, and run this command again.");
+
+    while (hold_goes_on(&run->hold) &&
+           !report_ask(report->resource, REPORT_NOW, deadline, report)) {
+        if (cli_takes_writes(report) || !deadline_pause(deadline, POLL_MS))
+            break;
+    }
+    (void)cli_tell_state(report->resource, 0);
     return rc;
 }
 
-static int begin(struct restart *run)
+static int run_with_hold(struct restart *run)
 {
-    if (run->only && !report_find(&run->hold.report, run->only))
-        return cli_refuse("%s runs no Redis.", run->only);
-    if (!cli_takes_writes(&run->hold.report))
-        return cli_refuse("nobody takes writes. See redis-ha status.");
-    run->former = phrase("%s", run->hold.report.primary);
-    run->note = phrase(RHA_STATE_DIR "/redis/%s/restart", run->hold.report.resource);
-    if (cli_require_save_fits(run->hold.report.resource))
-        return CLI_NOT_DONE;
-    read_note(run);
-    return *run->command ? try_ssh(run) : CLI_DONE;
+    int rc = prepare(run);
+    bool is_complete;
+
+    if (rc)
+        return rc;
+    is_complete = restart_all(run) && account_for_offline_nodes(run);
+    hold_end(&run->hold);
+    if (!is_complete)
+        return report_failure(run);
+    if (!run->only)
+        (void)file_remove(run->progress_path);
+    return cli_tell_state(run->hold.report.resource, SETTLE_MS);
 }
 
 int cli_restart(const struct cli_words *words)
 {
     const char *command = words_value(&words->options, "run");
-    struct restart run = {.command = command ? command : "", .only = words->name};
+    struct restart run = {.command = command ? command : "",
+                          .only = words->name,
+                          .skips_save_check = words_value(&words->options, "force")};
     int rc = hold_begin(&run.hold, words->resource);
 
-    rc = rc ? rc : begin(&run);
-    rc = rc ? rc : restart_all(&run);
+    if (rc == CLI_DONE)
+        rc = run_with_hold(&run);
     hold_end(&run.hold);
-    if (!rc && !run.only)
-        (void)file_remove(run.note);
     words_clear(&run.done);
-    return rc ? rc : cli_tell_state(words->resource, SETTLE_MS);
+    words_clear(&run.offline);
+    return rc;
 }

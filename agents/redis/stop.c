@@ -121,6 +121,10 @@ enum ocf_exit redis_end(const struct redis_server *server, struct redis_view *vi
     if (rc != -EBUSY && !hangs && !view->dying)
         rc = ask_to_end(server, view, deadline_in(most_ms(deadline)));
     view->saved = rc == 0;
+    if (rc == -ETIMEDOUT && !hangs && !view->dying)
+        log_error("pid %d has not exited within the stop timeout. Writes that it has not saved are "
+                  "lost on this node; raise the timeout (see redis-ha check)",
+                  (int)view->process.pid);
     if (rc && rc != -EBUSY) {
         if (!view->dying)
             log_warning("pid %d %s; sending TERM, then KILL", (int)view->process.pid,

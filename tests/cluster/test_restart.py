@@ -10,7 +10,6 @@ import re
 import pytest
 
 from cluster.conftest import keep
-from documents import commands
 from observer.resp import fields
 from valkey import named
 
@@ -61,8 +60,7 @@ def conf(cluster):
 
 def restart(cluster):
     """Without --wait pcs takes two minutes to say that a start was refused."""
-    [command] = commands("docs/operations.md", "Another port, folder or way to keep the data")
-    cluster.node("n1").run(f"{command} --wait=20", check=False, timeout=300)
+    cluster.node("n1").run("pcs resource restart redis-clone --wait=20", check=False, timeout=300)
 
 
 def ask(cluster, name, *words, port=6379, password=None):

@@ -55,7 +55,7 @@ def test_it_goes_on_where_a_server_did_not_come_back(cluster, observed):
     cluster.node("n3").write(CONF, conf, 0o640, "root:redis")
     first = cluster.run_id("n1")
     done = restart(cluster, "n1")
-    assert done.returncode == 0 and "n1             was restarted before" in done.stdout, done
+    assert done.returncode == 0 and "n1: skipped, restarted by the previous run" in done.stdout, done
     cluster.wait_healthy()
     now = run_ids(cluster)
     assert now["n1"] == first and now["n2"] != servers["n2"] and now["n3"] != servers["n3"]
@@ -94,17 +94,17 @@ echo "E: no archive"
         print(f"root@n1:~# {command}\n{done.stdout}{done.stderr}exit code {done.returncode}")
         return done
     done = run()
-    assert done.returncode == 2 and "FAILED with 100: E: no archive" in done.stdout, done
-    assert "it goes on with n3" in done.stderr and cluster.promoted() == "n2"
-    assert re.search(r"^n1 .* command done \([\d.]+ s\), back", done.stdout, re.M), done
-    assert "\nNothing else was touched; n1 is new, n2 and n3 are old.\n" in done.stderr, done
+    assert done.returncode == 2 and "n3: command failed, exit code 100: E: no archive" in done.stdout, done
+    assert cluster.promoted() == "n2"
+    assert re.search(r"^n1: command done \([\d.]+ s\)\nn1: started", done.stdout, re.M), done
+    assert "Restarted n1 Incomplete n3 Not restarted n2" in " ".join(done.stderr.split()), done
     node.write("/tmp/archive", "")
     assert run().returncode == 0
     assert node.read("/tmp/ssh.log").splitlines() == [f"{name} apt-get install" for name in ("n1", "n3", "n3", "n2")]
 
     node.write("/tmp/bin/ssh", "#!/bin/sh\necho no key\nexit 255\n", 0o755)
     done = run()
-    assert done.returncode == 1 and "`ssh n1` fails here with 255: no key" in done.stderr, done
+    assert done.returncode == 1 and "`ssh n1` failed, exit code 255: no key" in done.stderr, done
 
 
 @pytest.mark.parametrize("signal", ["TERM", "KILL"])

@@ -95,3 +95,28 @@ def test_a_server_whose_save_fails_is_not_stopped(readme):
     finally:
         readme.shell(replica, f"chmod 750 {DATA}")
         save(readme, replica)
+
+
+def test_force_restarts_a_server_that_cannot_save_in_time_and_the_stop_does_not_fail(readme):
+    """A stop that overran its timeout would be a failure, and Pacemaker would fence the node."""
+    replica = next(name for name in readme.names if name != readme.wait_healthy())
+    readme.shell("n1", STOP_TIMEOUT.format("8s") + " && crm_resource --cleanup && crm_resource --wait")
+    readme.redis(replica, "CONFIG", "SET", "rdb-key-save-delay", "200000")
+    readme.shell("n1", f"redis-ha restart {replica} --force")
+    assert readme.count(replica, "key") == KEYS
+    status = readme.node("n1").crm_mon()
+    assert status.findall("failures/failure[@task='stop']") == status.findall("fence_history/fence_event") == []
+
+
+def test_the_documented_restart_keeps_a_dataset_that_is_only_in_memory(readme):
+    """Case S8 with `save ""`: the procedure of 1.0.0 stopped all servers at once."""
+    readme.configure('save ""')
+    readme.set_everywhere("save", "")
+    readme.write("unsaved", KEYS)
+    servers = readme.run_ids()
+    [command] = commands("docs/operations.md", "Another port, folder or way to keep the data")
+    readme.shell("n1", command)
+    readme.wait_healthy()
+    assert not set(readme.run_ids().values()) & set(servers.values())
+    assert [readme.count(name, "unsaved") for name in readme.names] == [KEYS] * 3
+    assert readme.check().count("even with `pcs resource restart`, loses all data") == 3

@@ -1,0 +1,199 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""`redis-ha restart` with a fault at each of its steps: the exit code and the message match what
+happened, and no key is lost.
+
+n2 is the primary and runs the command, so the order is n1, n3, a switchover, n2. Wrappers around
+`cibadmin` and `ssh` pause the command at a step while the test injects the fault. Persistence is
+off, except with a full disk, so a key survives only if a copy stays in memory at all times.
+"""
+
+import re
+import subprocess
+
+import pytest
+
+from cluster.conftest import new_lab
+from cluster.readme_cluster import DATA, ReadmeCluster
+
+KEYS = 500
+GATE = "/tmp/gate"
+SMALL_DISK = f"mount -t tmpfs -o size=8m,uid=$(id -u redis),gid=$(id -g redis) tmpfs {DATA}"
+
+PAUSE = f"""#!/bin/sh
+[ "$1" = "$(cat {GATE}/step)" ] && [ ! -e {GATE}/reached ] || exit 0
+touch {GATE}/reached
+read -r _ <{GATE}/resume
+"""
+SSH = f"""#!/bin/sh
+[ "$5" = true ] || {GATE}/pause "$4-stopped"
+"""
+CIBADMIN = f"""#!/bin/sh
+banned=$(echo "$*" | sed -n 's/.*operation="eq" value="\\([^"]*\\)".*/\\1/p')
+before=$(cat {GATE}/banned)
+/usr/sbin/cibadmin "$@" || exit
+[ -n "$banned" ] || exit 0
+echo "$banned" >{GATE}/banned
+if [ "$banned" = - ]; then {GATE}/pause "$before-starting"; else {GATE}/pause "$banned-stopping"; fi
+"""
+
+# Each step has the node that it concerns. The switchover cannot be paused; its fault follows its message.
+STEPS = {"n1-stopping": "n1", "n1-stopped": "n1", "n3-starting": "n3", "switchover": "n1", "n2-stopped": "n2"}
+
+
+class Restart:
+    """One run of the command on n2."""
+
+    def __init__(self, readme, step, command="redis-ha restart --run upgrade"):
+        self.readme, self.node, self.step = readme, readme.node("n2"), step
+        self.before, self.crashed = readme.run_ids(), set()
+        self.node.run(f"rm -rf {GATE} /var/lib/redis-ha/redis/redis/restart; mkdir {GATE}; mkfifo {GATE}/resume")
+        for name, text in (("pause", PAUSE), ("ssh", SSH), ("cibadmin", CIBADMIN), ("step", step), ("banned", "")):
+            self.node.write(f"{GATE}/{name}", text, 0o755)
+        self.command = f"PATH={GATE}:$PATH; echo $$ >{GATE}/pid; exec {command} >{GATE}/output 2>&1"
+        self.process = self.node.popen(self.command, stdin=subprocess.DEVNULL)
+        reached = f"grep -q 'switching over' {GATE}/output" if step == "switchover" else f"test -e {GATE}/reached"
+        self.node.run(["timeout", "120", "sh", "-c", f"until {reached}; do sleep 0.02; done"], timeout=130)
+
+    def signal(self, name):
+        self.node.run(f"kill -{name} $(cat {GATE}/pid)")
+
+    def finish(self):
+        """Lets the command continue, and returns its exit code and its output."""
+        self.node.run(f"echo 1<>{GATE}/resume")
+        code, output = self.process.wait(240), self.node.read(f"{GATE}/output")
+        print(f"{output}exit code {code}")
+        return code, output
+
+    def repeat(self):
+        self.node.write(f"{GATE}/step", "none")
+        return self.node.run(self.command, check=False, timeout=300).returncode
+
+
+def primary_at(run):
+    return "n1" if run.step == "n2-stopped" else "n2"
+
+
+def kill_command(readme, run):
+    run.signal("KILL")
+
+
+def interrupt_command(readme, run):
+    run.signal("TERM")
+
+
+def fill_disk(readme, run):
+    readme.node(STEPS[run.step]).run(f"cat /dev/zero >{DATA}/filler", check=False)
+
+
+def crash_primary(readme, run):
+    run.crashed.add(primary_at(run))
+    readme.node(primary_at(run)).run("kill -KILL $(pidof redis-server)")
+
+
+def crash_replica(readme, run):
+    name = "n1" if run.step in ("n3-starting", "switchover") else "n3"
+    run.crashed.add(name)
+    readme.node(name).run("kill -KILL $(pidof redis-server)")
+
+
+def drop_link(readme, run):
+    readme.node(STEPS[run.step]).drop(6379)
+
+
+@pytest.fixture(scope="module")
+def shared(pytestconfig):
+    with new_lab(pytestconfig, "restart-faults") as lab:
+        for node in lab.nodes:
+            node.run(SMALL_DISK)
+        yield ReadmeCluster(lab)
+
+
+def recover(readme):
+    readme.lab.clear()
+    for node in readme.lab.nodes:
+        node.run(f"rm -f {DATA}/filler")
+    readme.node("n1").run("crm_resource --cleanup")
+    return readme.wait_healthy()
+
+
+def prepare(readme, prefix, save=""):
+    recover(readme)
+    readme.configure(f'save "{save}"')
+    readme.set_everywhere("save", save)
+    readme.make_primary("n2")
+    readme.write(prefix, KEYS)
+
+
+def listed(output, label):
+    found = re.search(rf"^  {label} +(.*)$", output, re.M)
+    return found[1].split(", ") if found else []
+
+
+def assert_report_is_true(readme, run, code, output):
+    """Compares the output with the servers, once the fault has been removed."""
+    now = readme.run_ids()
+    restarted = {name for name in readme.names if now[name] != run.before[name]}
+    assert set(re.findall(r"^(n\d): started", output, re.M)) <= restarted
+    if code == 0:
+        assert restarted == set(readme.names)
+        assert "Clients can write" in output.splitlines()[-1]
+        assert not run.crashed & {primary_at(run)} or run.step == "switchover", "a failover went unmentioned"
+    elif code == 2:
+        done, incomplete, untouched = (listed(output, label) for label in ("Restarted", "Incomplete", "Not restarted"))
+        assert sorted(done + incomplete + untouched) == readme.names
+        assert set(done) <= restarted
+        assert restarted & set(untouched) <= run.crashed
+    else:
+        assert code in (-9, 128 + 9), "after the first step, the command must not claim that nothing has changed"
+
+
+@pytest.mark.parametrize("step", STEPS)
+@pytest.mark.parametrize("fault", [kill_command, interrupt_command, fill_disk, crash_primary, crash_replica, drop_link])
+def test_a_fault_at_each_step(shared, fault, step):
+    readme, prefix = shared, f"{fault.__name__}:{step}:"
+    prepare(readme, prefix, "900 1" if fault is fill_disk else "")
+    run = Restart(readme, step)
+    fault(readme, run)
+    code, output = run.finish()
+    if "Clients can write" in output:
+        assert readme.wait(lambda: readme.count(None, prefix), 30, "the keys are served") == KEYS
+
+    # The next run takes over the constraint of a killed one, if it can still run on this node.
+    if fault is kill_command and step != "n2-stopped":
+        assert readme.wait(lambda: run.repeat() == 0, 120, "the next run completes")
+    recover(readme)
+    assert_report_is_true(readme, run, code, output)
+    assert [readme.count(name, prefix) for name in readme.names] == [KEYS] * 3
+
+
+def test_the_only_copy_is_not_stopped_while_the_primary_hangs(shared):
+    """The primary hangs just before the first stop. A long `down_after` keeps the cluster from noticing."""
+    readme = shared
+    prepare(readme, "hang:")
+    readme.shell("n1", "pcs resource update redis down_after=60000 && crm_resource --wait")
+    before, pid = readme.run_ids(), readme.info("n2")["process_id"]
+    readme.node("n2").write(f"{GATE}/ssh", f'#!/bin/sh\n[ "$5" = true ] && kill -STOP {pid}\nexit 0\n', 0o755)
+    readme.node("n2").run(f"rm -f {GATE}/cibadmin")
+    try:
+        done = readme.shell("n2", f"PATH={GATE}:$PATH redis-ha restart n1 --run upgrade", check=False)
+    finally:
+        readme.node("n2").run(f"kill -CONT {pid}")
+        readme.shell("n1", "pcs resource update redis down_after= && crm_resource --wait")
+    assert done.returncode == 1 and "only up-to-date copy" in done.stderr
+    readme.wait_healthy()
+    assert readme.run_ids()["n1"] == before["n1"]
+
+
+def test_a_node_that_goes_offline_is_not_reported_as_restarted(shared):
+    readme = shared
+    prepare(readme, "offline:")
+    run = Restart(readme, "n1-stopped")
+    readme.node("n3").cluster_stop()
+    try:
+        code, output = run.finish()
+        assert code == 2 and "n3 went offline" in output and listed(output, "Not restarted") == ["n2", "n3"]
+        assert readme.shell("n2", "redis-ha restart n3", check=False).returncode == 1
+        assert run.repeat() == 2, "the command has not run on n3"
+        assert readme.count(None, "offline:") == KEYS
+    finally:
+        readme.node("n3").cluster_start()
