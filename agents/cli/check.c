@@ -13,11 +13,10 @@
 #include "common/risk.h"
 #include "lib/corosync/bus.h"
 #include "lib/loop/loop.h"
+#include "lib/process/run.h"
 #include "redis/report.h"
-#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <time.h>
 
 #define ANSWERS_MS   (SELFCHECK_MS + 1000)
@@ -174,36 +173,44 @@ static bool print_save_problem(const struct check *check, const struct facts_nod
     return true;
 }
 
-static bool is_selected(const struct facts_node *node, const char *only)
+struct save_query {
+    const char *resource;
+    const char *node; /* NULL selects all nodes. */
+};
+
+static bool is_selected(const struct save_query *query, const struct facts_node *node)
 {
-    return save_fit_applies(node) && (!only || str_eq(node->name, only));
+    return save_fit_applies(node) && (!query->node || str_eq(node->name, query->node));
 }
 
-static bool query_save_fits(const char *resource, const char *only)
+/* Returns EXIT_SUCCESS if every selected server can save in time. */
+static int query_save_fits(const void *data)
 {
     /* These are static because a thread may still read them when this function has returned. */
     static struct check check;
     static struct gathered gathered;
-    bool any_selected = false, all_fit = true;
+    const struct save_query *query = data;
+    bool any_selected = false;
+    int result = EXIT_SUCCESS;
 
-    gather(resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
+    gather(query->resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
     if (!gathered.monitor) {
         fputs("Pacemaker does not respond, so the stop timeout is not known.\n", stderr);
-        return false;
+        return EXIT_FAILURE;
     }
     check.facts = gathered.facts[0];
     check.monitor = gathered.monitor;
     for_each_node (node, check.facts)
-        any_selected |= is_selected(node, only);
+        any_selected |= is_selected(query, node);
     if (!any_selected)
-        return true;
+        return EXIT_SUCCESS;
 
     ask_all(&check);
     for_each_node (node, check.facts) {
-        if (is_selected(node, only) && print_save_problem(&check, node))
-            all_fit = false;
+        if (is_selected(query, node) && print_save_problem(&check, node))
+            result = EXIT_FAILURE;
     }
-    return all_fit;
+    return result;
 }
 
 /*
@@ -212,22 +219,12 @@ static bool query_save_fits(const char *resource, const char *only)
  */
 bool cli_save_fits(const char *resource, const char *node)
 {
-    pid_t child, ended = -1;
-    int status = 0;
+    const struct save_query query = {.resource = resource, .node = node};
+    int rc = run_function(query_save_fits, &query);
 
-    fflush(NULL);
-    child = fork();
-    if (child == 0)
-        _exit(query_save_fits(resource, node) ? EXIT_SUCCESS : EXIT_FAILURE);
-
-    /* Every step of the child has a deadline. */
-    while (child > 0 && (ended = waitpid(child, &status, 0)) < 0 && errno == EINTR)
-        continue;
-    if (ended < 0) {
-        fprintf(stderr, "Cannot query the nodes: %s\n", strerror(errno));
-        return false;
-    }
-    return WIFEXITED(status) && WEXITSTATUS(status) == EXIT_SUCCESS;
+    if (rc < 0)
+        fprintf(stderr, "Cannot query the nodes: %s\n", strerror(-rc));
+    return rc == EXIT_SUCCESS;
 }
 
 int cli_require_save_fits(const char *resource)

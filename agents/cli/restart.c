@@ -83,6 +83,15 @@ static bool is_pending(const struct restart *run, const struct report_node *node
     return !words_have(&run->done, node->name) && (!run->only || str_eq(run->only, node->name));
 }
 
+static bool any_pending(const struct restart *run)
+{
+    for_each_node (node, &run->hold.report) {
+        if (is_pending(run, node))
+            return true;
+    }
+    return false;
+}
+
 static bool is_due(const struct restart *run, const struct report_node *node)
 {
     return node->presence != REPORT_OFF && is_pending(run, node);
@@ -213,6 +222,14 @@ static bool verify_other_copy(struct restart *run, const char *name)
                                 "the only up-to-date copy, so it was not stopped.",
                                 name));
     return true;
+}
+
+/* A disk may have filled up since the check at the start. NULL selects all nodes. */
+static bool verify_can_save(struct restart *run, const char *name)
+{
+    if (!run->changed || run->skips_save_check || cli_save_fits(run->hold.report.resource, name))
+        return true;
+    return fail(run, "a server may be unable to save its dataset, so no further one was stopped.");
 }
 
 /* A server also disappears from Pacemaker's status if its node is partitioned and still runs it. */
@@ -355,11 +372,9 @@ static bool restart_all(struct restart *run)
         name = phrase("%s", next->name); /* The next report overwrites `next`. */
         is_primary = str_eq(name, run->hold.report.primary);
 
-        /* A disk may have filled up since the check of all nodes at the start. */
-        if (run->changed && !run->skips_save_check &&
-            !cli_save_fits(run->hold.report.resource, name))
-            return fail(run,
-                        phrase("Redis on %s may be unable to save, so it was not stopped.", name));
+        /* A switchover must not promote a server that cannot save, so all nodes count then. */
+        if (!verify_can_save(run, is_primary ? NULL : name))
+            return false;
         if (!(is_primary ? switch_over(run, name) : restart_replica(run, name)))
             return false;
     }
@@ -448,8 +463,8 @@ static int report_failure(struct restart *run)
     if (run->unfinished)
         fprintf(stderr, "  %-15s%s\n", "Incomplete", run->unfinished);
     print_nodes("Not restarted", &untouched);
-    fprintf(stderr, "  %-15s%s\n", "Action",
-            "See `redis-ha status`, fix the cause, and run this command again.");
+    fprintf(stderr, "  %-15sSee `redis-ha status`%s.\n", "Action",
+            any_pending(run) ? ", fix the cause, and run this command again" : "");
 
     while (hold_goes_on(&run->hold) &&
            !report_ask(report->resource, REPORT_NOW, deadline, report)) {
@@ -469,10 +484,10 @@ static int run_with_hold(struct restart *run)
         return rc;
     is_complete = restart_all(run) && account_for_offline_nodes(run);
     hold_end(&run->hold);
+    if (!run->only && (is_complete || !any_pending(run)))
+        (void)file_remove(run->progress_path);
     if (!is_complete)
         return report_failure(run);
-    if (!run->only)
-        (void)file_remove(run->progress_path);
     return cli_tell_state(run->hold.report.resource, SETTLE_MS);
 }
 

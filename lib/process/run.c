@@ -121,3 +121,25 @@ void run_clear(struct run_result *result)
     free(result->output);
     *result = (struct run_result){0};
 }
+
+int run_function(int (*function)(const void *data), const void *data)
+{
+    pid_t child;
+    int status;
+
+    fflush(NULL);
+    child = fork();
+    if (child < 0)
+        return -errno;
+    if (child == 0) {
+        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+        status = function(data);
+        fflush(NULL);
+        _exit(status);
+    }
+    while (waitpid(child, &status, 0) < 0) {
+        if (errno != EINTR)
+            return -errno;
+    }
+    return WIFEXITED(status) ? WEXITSTATUS(status) : -EINTR;
+}

@@ -36,4 +36,11 @@ const char *run_last_line(struct run_result *result);
 void run_clear(struct run_result *result);
 #define cleanup_run __attribute__((cleanup(run_clear)))
 
+/*
+ * Calls a function in a child process, so that the threads and connections that it leaves behind
+ * end with it. The caller must have no other threads, and the function must keep its own deadlines.
+ * Returns the function's result (0 to 255), -EINTR if a signal killed the child, or another -errno.
+ */
+int run_function(int (*function)(const void *data), const void *data);
+
 #endif

@@ -137,7 +137,7 @@ def assert_report_is_true(readme, run, code, output):
     if code == 0:
         assert restarted == set(readme.names)
         assert "Clients can write" in output.splitlines()[-1]
-        assert not run.crashed & {primary_at(run)} or run.step == "switchover", "a failover went unmentioned"
+        assert run.step == "switchover" or primary_at(run) not in run.crashed, "a failover was not reported"
     elif code == 2:
         done, incomplete, untouched = (listed(output, label) for label in ("Restarted", "Incomplete", "Not restarted"))
         assert sorted(done + incomplete + untouched) == readme.names
@@ -155,6 +155,8 @@ def test_a_fault_at_each_step(shared, fault, step):
     run = Restart(readme, step)
     fault(readme, run)
     code, output = run.finish()
+    if fault is fill_disk and step in ("n1-stopped", "n3-starting"):
+        assert code == 2 and readme.status()["primary"] == "n2", "a switchover could promote the full node"
     if "Clients can write" in output:
         assert readme.wait(lambda: readme.count(None, prefix), 30, "the keys are served") == KEYS
 
