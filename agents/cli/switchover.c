@@ -139,21 +139,35 @@ static int finish(struct report *report, const char *from, const char *to, bool 
     return CLI_DONE;
 }
 
+/* Explains why the primary has not moved: the target failed, or else Pacemaker did not agree. */
+static int refuse_unmoved(struct report *report, const char *from, const char *to,
+                          uint64_t ready_since_s)
+{
+    const struct report_node *target;
+
+    if (!cli_ask_report(report->resource, report))
+        return CLI_NOT_DONE;
+    target = report_find(report, to);
+    if (!target || !is_ready(target) || target->since_s != ready_since_s)
+        return cli_refuse("replication to %s was interrupted, so %s is still the primary.", to,
+                          from);
+    return cli_refuse("Pacemaker keeps the role on %s. A rule may hold it there:\n"
+                      "pcs constraint --full",
+                      from);
+}
+
 /* Pacemaker demotes the primary, which pauses writes and hands them over. Perhaps it starts that
  * server again too: then the redis-watch here may be gone for a second. */
 static int move(struct report *report, const char *node, bool in_steps)
 {
     const char *from = phrase("%s", report->primary), *to = phrase("%s", node);
+    uint64_t ready_since_s = report_find(report, node)->since_s;
     const char *why = cli_order(report->resource, "move", node);
 
     if (why)
         return cli_refuse("%s", why);
     if (!cli_wait(report, GIVE_MS, from, has_paused))
-        return cli_ask_report(report->resource, report)
-                   ? cli_refuse("Pacemaker keeps the role on %s. A rule may hold it there:\n"
-                                "pcs constraint --full",
-                                from)
-                   : CLI_NOT_DONE;
+        return refuse_unmoved(report, from, to, ready_since_s);
     if (in_steps)
         tell(from, "pauses writes");
     if (!cli_wait(report, MOVE_MS, from, is_over))

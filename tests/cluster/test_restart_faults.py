@@ -155,6 +155,7 @@ def test_a_fault_at_each_step(shared, fault, step):
     run = Restart(readme, step)
     fault(readme, run)
     code, output = run.finish()
+    assert "pcs constraint" not in output, "no constraint is to blame"
     if fault is fill_disk and step in ("n1-stopped", "n3-starting"):
         assert code == 2 and readme.status()["primary"] == "n2", "a switchover could promote the full node"
     if "Clients can write" in output:
