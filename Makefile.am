@@ -31,6 +31,7 @@ lib_librha_a_SOURCES = \
 	lib/base/util.c lib/base/util.h \
 	lib/base/words.c lib/base/words.h \
 	lib/process/child.c lib/process/child.h \
+	lib/process/memory.c lib/process/memory.h \
 	lib/process/proc.c lib/process/proc.h \
 	lib/process/run.c lib/process/run.h \
 	lib/process/sockets.c lib/process/sockets.h \
@@ -59,6 +60,7 @@ lib_librha_a_SOURCES = \
 	lib/redis/conf.c lib/redis/conf.h \
 	lib/redis/credentials.c lib/redis/credentials.h \
 	lib/redis/info.c lib/redis/info.h \
+	lib/redis/snapshot.c lib/redis/snapshot.h \
 	lib/redis/tls.c lib/redis/tls.h \
 	lib/redis/tls_files.c
 

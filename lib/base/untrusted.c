@@ -62,8 +62,11 @@ static int walk_follow_link(struct walk *walk, int link, const char *after)
 
 static int open_component(int directory, const char *name, bool creates)
 {
-    int fd = openat(directory, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    /* O_DIRECTORY triggers an automount. */
+    int fd = openat(directory, name, O_PATH | O_NOFOLLOW | O_DIRECTORY | O_CLOEXEC);
 
+    if (fd < 0 && errno == ENOTDIR)
+        return openat(directory, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
     if (fd >= 0 || errno != ENOENT || !creates)
         return fd;
     if (mkdirat(directory, name, 0700) < 0 && errno != EEXIST)

@@ -197,6 +197,21 @@ const char *nodes_split_by(const struct nodes *nodes)
     return nodes->last_man_standing ? "last_man_standing" : NULL;
 }
 
+int nodes_read_cluster_identity(char **name, char **identity)
+{
+    cmap_handle_t handle;
+    int rc = map_open(CMAP_MAP_ICMAP, &handle);
+
+    *name = *identity = NULL;
+    if (rc)
+        return rc;
+    (void)corosync.cmap_get_string(handle, "totem.cluster_name", name);
+    if (corosync.cmap_get_string(handle, "totem.cluster_uuid", identity) != CS_OK)
+        rc = corosync_error(corosync.cmap_get_string(handle, LIST ".0.ring0_addr", identity));
+    corosync.cmap_finalize(handle);
+    return rc;
+}
+
 const struct node *nodes_find(const struct nodes *nodes, const char *name)
 {
     for (size_t i = 0; i < nodes->count; i++)

@@ -53,5 +53,11 @@ const char *nodes_split_by(const struct nodes *nodes);
 int nodes_reached(const struct nodes *nodes, bool reached[NODES_MAX]);
 /* By its name, or by its address, which was its name as long as Pacemaker had none. */
 const struct node *nodes_find(const struct nodes *nodes, const char *name);
+/*
+ * Reads the cluster's name, which is NULL if none is set, and a text that distinguishes clusters of
+ * the same name: its UUID or, without one, the address of its first node. The caller frees both.
+ * Returns 0 or the errors of nodes_read().
+ */
+int nodes_read_cluster_identity(char **name, char **identity);
 
 #endif

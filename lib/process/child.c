@@ -7,9 +7,12 @@
 #include "lib/base/util.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <linux/close_range.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 
 int child_pipe(int fds[2])
@@ -57,6 +60,26 @@ void child_prepare(int output, int news)
         dup2(out, STDERR_FILENO) < 0 || close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC))
         child_fail(news, errno);
     signals_reset();
+}
+
+/* For good, whatever the program runs: nobody gains rights by a program's mode or file
+ * capabilities. A container that may not take them away has fewer itself. */
+void child_keep_capabilities(uint64_t kept)
+{
+    for (int i = 0; prctl(PR_CAPBSET_READ, i, 0, 0, 0) >= 0; i++)
+        if (!(kept >> i & 1))
+            (void)prctl(PR_CAPBSET_DROP, i, 0, 0, 0);
+    (void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+}
+
+int child_become_user(const struct rights *user)
+{
+    child_keep_capabilities(0);
+    umask(077);
+    if (setgroups(user->count, user->groups) || setresgid(user->gid, user->gid, user->gid) ||
+        setresuid(user->uid, user->uid, user->uid))
+        return -errno;
+    return 0;
 }
 
 int child_listen(int fd, struct deadline deadline, struct child_news *news)

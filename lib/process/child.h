@@ -7,6 +7,7 @@
 #define RHA_LIB_PROCESS_CHILD_H
 
 #include "lib/base/clock.h"
+#include "lib/base/rights.h"
 #include <sys/types.h>
 
 /* What a child writes into its pipe. The pipe closes by itself when the child becomes the program.
@@ -26,6 +27,10 @@ _Noreturn void child_fail(int fd, int error);
  * and error to `output`, every other descriptor closed on exec. Else it ends by child_fail.
  */
 void child_prepare(int output, int news);
+/* In the child: permanently drops all capabilities except those whose bit is set in `kept`. */
+void child_keep_capabilities(uint64_t kept);
+/* In the child: permanently becomes that user, with umask 077. Returns 0 or -errno. */
+int child_become_user(const struct rights *user);
 /* In the parent: gathers news until the pipe closes. 0; -ETIMEDOUT; -errno. */
 int child_listen(int fd, struct deadline deadline, struct child_news *news);
 

@@ -20,15 +20,29 @@
 #define REAP_MS 1000 /* for a killed process to be gone; longer only in uninterruptible sleep */
 #define ASK_MS  100
 
-static _Noreturn void run_child(char *const *environment, const char *const *argv, int output,
+/* A new session keeps the program from typing into the terminal of the user who started us. */
+static int drop_privileges(const struct rights *user)
+{
+    if (setsid() < 0 || chdir("/") < 0)
+        return -errno;
+    return child_become_user(user);
+}
+
+static _Noreturn void run_child(const struct run_how *how, const char *const *argv, int output,
                                 int news, pid_t parent)
 {
+    int rc = how->user ? drop_privileges(how->user) : 0;
+
+    if (rc)
+        child_fail(news, -rc);
     setpgid(0, 0);
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != parent) /* the parent died before prctl() */
+    prctl(PR_SET_PDEATHSIG, SIGKILL); /* A change of user would reset this. */
+    if (getppid() != parent)          /* the parent died before prctl() */
         _exit(127);
     child_prepare(output, news);
-    execvpe(argv[0], (char *const *)argv, environment);
+    if (how->input && dup2(how->input, STDIN_FILENO) < 0)
+        child_fail(news, errno);
+    execvpe(argv[0], (char *const *)argv, how->environment ? how->environment->word : environ);
     child_fail(news, errno);
 }
 
@@ -85,8 +99,7 @@ int run_program_as(const struct run_how *how, const char *const *argv, struct ru
         return rc;
     pid = fork();
     if (pid == 0)
-        run_child(how->environment ? how->environment->word : environ, argv, output, news[1],
-                  parent);
+        run_child(how, argv, output, news[1], parent);
     rc = pid < 0 ? -errno : 0;
     close(news[1]);
     if (!rc) {

@@ -6,6 +6,7 @@
 #define RHA_LIB_PROCESS_RUN_H
 
 #include "lib/base/clock.h"
+#include "lib/base/rights.h"
 #include "lib/base/words.h"
 
 #define RUN_OUTPUT_MAX (1024 * 1024)
@@ -15,6 +16,9 @@ struct run_how {
     struct deadline deadline;
     bool (*goes_on)(void *data); /* asked ten times a second, false ends the program; NULL */
     void *data;
+    /* If set, the program runs as this user, in the root directory and without a terminal. */
+    const struct rights *user;
+    int input; /* The descriptor for standard input, which stays the caller's; 0: /dev/null. */
 };
 
 struct run_result {

@@ -10,12 +10,9 @@
 #include "lib/process/child.h"
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
 #include <pwd.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 
 #define EXEC_MS 10000 /* from fork to exec; longer only where the program's file system hangs */
@@ -76,28 +73,12 @@ static void nofile_raise(uint64_t wanted)
     setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-/* For good, whatever the program runs: nobody gains rights by a program's mode or file
- * capabilities. A container that may not take them away has fewer itself. */
-static void keep_capabilities(uint64_t kept)
-{
-    for (int i = 0; prctl(PR_CAPBSET_READ, i, 0, 0, 0) >= 0; i++)
-        if (!(kept >> i & 1))
-            (void)prctl(PR_CAPBSET_DROP, i, 0, 0, 0);
-    (void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-}
-
 static int user_become(const struct plan *plan)
 {
-    const struct rights *user = &plan->user;
-
-    if (plan->switch_user || plan->spec->capabilities)
-        keep_capabilities(plan->switch_user ? 0 : plan->spec->capabilities);
-    if (!plan->switch_user)
-        return 0;
-    umask(077);
-    if (setgroups(user->count, user->groups) || setresgid(user->gid, user->gid, user->gid) ||
-        setresuid(user->uid, user->uid, user->uid))
-        return -errno;
+    if (plan->switch_user)
+        return child_become_user(&plan->user);
+    if (plan->spec->capabilities)
+        child_keep_capabilities(plan->spec->capabilities);
     return 0;
 }
 

@@ -47,6 +47,7 @@ static const struct field info_fields[] = {
     {"rdb_last_save_time", FIELD_INT64, IN(rdb_saved_s)},
     {"rdb_last_bgsave_time_sec", FIELD_INT64, IN(rdb_last_duration_s)},
     {"rdb_current_bgsave_time_sec", FIELD_INT64, IN(rdb_current_duration_s)},
+    {"sync_full", FIELD_INT64, IN(full_syncs)},
     {"rdb_changes_since_last_save", FIELD_INT64, IN(changes)},
     {"master_replid", FIELD_TEXT, IN(replid)},
     {"master_replid2", FIELD_TEXT, IN(former_replid)},

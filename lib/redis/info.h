@@ -47,6 +47,8 @@ struct redis_info {
     int64_t rdb_saved_s; /* rdb_last_save_time, of the day; at first when the server was started */
     int64_t rdb_last_duration_s;    /* rdb_last_bgsave_time_sec; -1 */
     int64_t rdb_current_duration_s; /* rdb_current_bgsave_time_sec; -1 */
+    /* Stats */
+    int64_t full_syncs; /* sync_full */
     /* Replication */
     enum redis_role role;
     char replid[REDIS_REPLID_SIZE];

@@ -228,9 +228,8 @@ static ssize_t send_all(struct redis_wire *wire)
 
 /* A server that refuses a connection (protected mode, too many clients) says why and closes, maybe
  * before we have written. Then sending fails, and the reason can still be read. */
-int redis_wire_move(struct redis_wire *wire)
+ssize_t redis_wire_transfer(struct redis_wire *wire, char *bytes, size_t size)
 {
-    char piece[PIECE];
     int rc = wire->is_connected ? 0 : check_peer(wire);
     ssize_t sent, got;
 
@@ -238,11 +237,19 @@ int redis_wire_move(struct redis_wire *wire)
         return rc;
     sent = send_all(wire);
     if (wire->tls && wire->length) /* also a handshake goes on by sending */
-        return (int)sent;
-    got = wire->tls ? redis_tls_receive(wire->tls, piece, sizeof(piece), &wire->wants_write)
-                    : moved(recv(wire->fd, piece, sizeof(piece), 0));
+        return sent;
+    got = wire->tls ? redis_tls_receive(wire->tls, bytes, size, &wire->wants_write)
+                    : moved(recv(wire->fd, bytes, size, 0));
+    return !got && sent < 0 ? sent : got;
+}
+
+int redis_wire_move(struct redis_wire *wire)
+{
+    char piece[PIECE];
+    ssize_t got = redis_wire_transfer(wire, piece, sizeof(piece));
+
     if (got <= 0)
-        return (int)(got ? got : sent < 0 ? sent : 0);
+        return (int)got;
     wire->size += (size_t)got;
     return redisReaderFeed(wire->reader, piece, (size_t)got) == REDIS_OK ? 0 : -EPROTO;
 }

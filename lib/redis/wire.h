@@ -37,6 +37,9 @@ short redis_wire_events(const struct redis_wire *wire);
 /* Sends all that the server takes, and receives once. 0; -EPERM: another user's process listens
  * there, and nothing was sent; -errno: the connection has ended. */
 int redis_wire_move(struct redis_wire *wire);
+/* Works like redis_wire_move(), but returns the received bytes instead of parsing them. Returns
+ * their number, 0 if none have arrived, or -errno. */
+ssize_t redis_wire_transfer(struct redis_wire *wire, char *bytes, size_t size);
 /* Adds the next whole reply to *words: a list flattened, depth first, NULL for nil and an empty
  * list. Nothing is added if none has come. 0; -EREMOTEIO: an error reply, which is the only word;
  * -EPROTO: it is too long, or no reply of Redis. */
