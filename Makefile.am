@@ -133,6 +133,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/redis/role.c \
 	agents/redis/selfcheck.c \
 	agents/redis/server.c agents/redis/server.h \
+	agents/redis/set_aside.c agents/redis/set_aside.h \
 	agents/redis/start.c \
 	agents/redis/status_without_watch.c \
 	agents/redis/stop.c \
@@ -186,19 +187,25 @@ resident_PROGRAMS = agents/haproxy/haproxy-watch agents/watch/redis-watch agents
 agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/cli.h \
 	agents/cli/append_config.c \
 	agents/cli/backup.c \
+	agents/cli/backup_dir.c agents/cli/backup_dir.h \
 	agents/cli/check.c \
-	agents/cli/dump.c \
+	agents/cli/dump.c agents/cli/dump.h \
 	agents/cli/force_promote.c \
 	agents/cli/gather.c \
 	agents/cli/history.c \
 	agents/cli/hold.c \
 	agents/cli/paths.c \
+	agents/cli/progress.c agents/cli/progress.h \
 	agents/cli/restart.c \
-	agents/cli/restore.c \
+	agents/cli/restore.c agents/cli/restore.h \
+	agents/cli/restore_files.c \
+	agents/cli/restore_servers.c \
+	agents/cli/scratch.c agents/cli/scratch.h \
 	agents/cli/setup.c \
 	agents/cli/status.c \
 	agents/cli/switchover.c \
-	agents/cli/watch.c
+	agents/cli/watch.c \
+	agents/cli/write_pause.c agents/cli/write_pause.h
 agents_haproxy_haproxy_watch_SOURCES = agents/haproxy/watch.c
 agents_sentinel_sentinel_feed_SOURCES = agents/sentinel/feed.c
 agents_watch_redis_watch_SOURCES = agents/watch/watch.c

@@ -95,6 +95,10 @@ int cli_open_parent(const char *path, const char **name);
  */
 struct hold {
     struct report report; /* the last one that was asked for */
+    /* The next two take effect at the next hold_off(). */
+    bool bans_promotion_only;  /* Redis may run on the banned nodes, but not be promoted there. */
+    const char *expression_id; /* An ID in the constraint for agents to find; NULL: the default. */
+    bool ignores_signals;      /* If set, hold_goes_on() is true even after a signal. */
     /* The rest is hold.c's. */
     char clone[REPORT_NAME_SIZE];
     bool on_others;
@@ -107,6 +111,10 @@ struct hold {
  * INT, TERM and HUP do not end this process: hold_goes_on() tells of them.
  */
 int hold_begin(struct hold *hold, const char *resource);
+/* These are the two parts of hold_begin(), for a caller that has checked the facts itself. They
+ * need no local redis-watch. hold_take() returns an exit code and prints the reason. */
+int hold_take(struct hold *hold, const struct facts *facts);
+void hold_catch_signals(void);
 /* If that fails the constraint ends by itself. */
 void hold_end(struct hold *hold);
 
@@ -123,27 +131,7 @@ bool hold_wait_back(struct hold *hold, const char *name);
 int hold_run(const char *const *argv);
 /* To be called at least each 30 s. False: this process was asked to end. */
 bool hold_goes_on(struct hold *hold);
-
-/* ---- dump.c ---- */
-
-/*
- * A file of all data, as Redis writes them (RDB), and what this node needs to handle one: its
- * Redis's programs, passwords and settings.
- */
-struct dump {
-    struct ocf_context context;
-    struct redis_params params;
-    struct redis_server server;
-    int64_t keys, saved_s; /* by dump_check(); when the save began */
-};
-
-/* Both return an exit code of redis-ha, and say why it is not CLI_DONE. `resource` stays the
- * caller's, who closes the server also after a failure. */
-int dump_open(struct dump *dump, const char *resource);
-/* Has redis-check-rdb read all of the file. */
-int dump_check(struct dump *dump, const char *path);
-
-/* The program of Redis that stands beside the server: "cli", "check-rdb". */
-const char *dump_program(const struct dump *dump, const char *name);
+/* Calls hold_goes_on(), and has the signature of a callback. */
+bool hold_callback(void *hold);
 
 #endif

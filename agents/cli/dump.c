@@ -1,19 +1,29 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Checks an RDB file for `backup` and `restore`, and finds Redis's programs for them. The server's
- * parameters are those that its redis-watch has on this node.
+ * RDB files contain what clients wrote, so root only copies them and never parses them.
  */
+#include "cli/dump.h"
+
 #include "cli/cli.h"
-
+#include "cli/progress.h"
+#include "lib/pacemaker/cib.h"
 #include "lib/process/run.h"
-#include "redis/companion.h"
+#include "lib/redis/snapshot.h"
+#include <errno.h>
 #include <string.h>
-#include <time.h>
+#include <sys/stat.h>
 
-#define OPEN_MS  10000
-#define CHECK_MS (60 * 60 * 1000)
-#define CTIME    "AUX FIELD ctime = '"
-#define KEYS     "[info] "
+#define OPEN_MS     10000
+#define ANSWER_MS   3000
+#define VERIFY_MS   (60 * 60 * 1000)
+#define DOWNLOAD_MS (24 * 60 * 60 * 1000)
+
+struct step {
+    const struct dump *dump;
+    struct progress progress;
+};
+
+/* ---- configuration ---- */
 
 int dump_open(struct dump *dump, const char *resource)
 {
@@ -28,28 +38,213 @@ int dump_open(struct dump *dump, const char *resource)
     return CLI_DONE;
 }
 
-const char *dump_program(const struct dump *dump, const char *name)
+static const char *param_from_cib(const char *name, void *data)
 {
-    const char *server = dump->server.binary, *end = server ? strrchr(server, '-') : NULL;
+    const struct gathered *gathered = data;
 
-    return end ? phrase("%.*s-%s", (int)(end - server), server, name) : phrase("redis-%s", name);
+    return pacemaker_param(gathered->monitor, gathered->facts[0]->resource, name);
 }
 
-/* It lists what is in the head of the file, and at the end "[info] 2001 keys read". */
-int dump_check(struct dump *dump, const char *path)
+static int open_from_cib(struct dump *dump, const char *resource, const struct gathered *gathered)
 {
-    const char *program = dump_program(dump, "check-rdb");
-    const char *const argv[] = {program, path, NULL};
-    cleanup_run struct run_result result = {0};
-    int rc = run_program(argv, deadline_in(CHECK_MS), &result);
-    const char *saved = rc ? NULL : strstr(result.output, CTIME);
-    const char *keys = rc ? NULL : strstr(result.output, KEYS);
+    cleanup_free char *problem = NULL;
 
-    dump->saved_s = saved ? strtoll(saved + strlen(CTIME), NULL, 10) : time(NULL);
-    dump->keys = keys ? strtoll(keys + strlen(KEYS), NULL, 10) : 0;
+    if (!gathered->monitor)
+        return cli_refuse("neither redis-watch nor Pacemaker responds on this node.");
+    dump->context = companion_context("redis", resource, "");
+    dump->context.deadline = deadline_in(OPEN_MS);
+    if (params_parse(redis_param_table, &dump->params, param_from_cib, (void *)gathered,
+                     &problem) == -EINVAL)
+        return cli_refuse("%s", problem);
+    redis_server_open(&dump->server, &dump->context, &dump->params);
+    return CLI_DONE;
+}
+
+int dump_open_gathered(struct dump *dump, const struct gathered *gathered)
+{
+    const struct facts *facts = gathered->facts[0];
+    const char *resource = phrase("%s", facts->resource);
+    const struct redis_server *server = &dump->server;
+    int rc;
+
+    if (gathered->count > 1)
+        return cli_refuse("there are several Redis resources. Add --resource ID.");
+    if (!*facts->resource)
+        return cli_refuse("no such Redis resource was found. See redis-ha status.");
+    if (facts->watch == FACTS_ANSWERS)
+        rc = dump_open(dump, resource);
+    else
+        rc = open_from_cib(dump, resource, gathered);
     if (rc)
-        rc = cli_refuse("%s cannot be run: %s", program, strerror(-rc));
-    else if (result.exit_code)
-        rc = cli_refuse("%s refuses %s", program, path);
+        return rc;
+    if (!server->binary || !server->config)
+        return cli_refuse("Redis is not installed on this node.");
+    rc = dir_make(dump->context.state_dir, 0700);
+    return rc ? cli_refuse("%s: %s", dump->context.state_dir, strerror(-rc)) : CLI_DONE;
+}
+
+/* ---- servers ---- */
+
+void dump_locate_servers(const struct dump *dump, struct facts *facts)
+{
+    cleanup_free struct nodes *nodes = xcalloc(1, sizeof(*nodes));
+
+    if (facts->watch == FACTS_ANSWERS)
+        return;
+    (void)nodes_read(nodes);
+    for_each_node (node, facts) {
+        const struct node *member = nodes_find(nodes, node->name);
+        cleanup_free char *address = NULL;
+
+        (void)attr_get(node->name, phrase("%s-address", facts->resource), deadline_in(OPEN_MS),
+                       &address);
+        if (address || member)
+            snprintf(node->redis.host, sizeof(node->redis.host), "%s",
+                     address ? address : member->address);
+        node->redis.port = dump->server.port;
+    }
+}
+
+struct redis_endpoint dump_endpoint(const struct dump *dump, const struct report_node *node)
+{
+    struct redis_endpoint endpoint = dump->server.endpoint;
+
+    endpoint.host = node->host;
+    endpoint.port = node->port;
+    endpoint.unix_path = NULL;
+    endpoint.user = NULL; /* The owner of a process on another machine cannot be checked. */
+    return endpoint;
+}
+
+int dump_ask(const struct redis_endpoint *endpoint, const char *const *command, struct words *reply,
+             const char **problem)
+{
+    struct deadline deadline = deadline_in(ANSWER_MS);
+    cleanup_redis_client struct redis_client *client = NULL;
+    char *refusal = NULL;
+    int rc = redis_client_open(endpoint, deadline, &client, &refusal);
+
+    *problem = kept(refusal);
+    if (rc)
+        return rc;
+    rc = redis_ask(client, deadline, reply, command);
+    if (rc)
+        *problem = phrase("%s", rc == -EREMOTEIO ? redis_client_error_text(client) : strerror(-rc));
     return rc;
+}
+
+int dump_ask_info(const struct redis_endpoint *endpoint, struct redis_info *info)
+{
+    cleanup_words struct words reply = {0};
+    const char *problem;
+    int rc = dump_ask(endpoint, (const char *const[]){"INFO", NULL}, &reply, &problem);
+
+    return rc ? rc : redis_info_parse(reply.word[0], info);
+}
+
+/* ---- files ---- */
+
+static bool download_goes_on(const struct redis_snapshot *snapshot, void *data)
+{
+    struct step *step = data;
+
+    progress_update(&step->progress, snapshot->received, snapshot->total);
+    return step->dump->goes_on(step->dump->data);
+}
+
+const char *dump_download(const struct dump *dump, const struct report_node *node, int fd,
+                          bool *write_failed)
+{
+    const struct credentials *credentials = &dump->server.credentials;
+    struct redis_endpoint endpoint = dump_endpoint(dump, node);
+    struct step step = {dump, progress_begin(phrase("Copying the dataset from %s", node->name))};
+    struct redis_snapshot snapshot = {.fd = fd, .on_progress = download_goes_on, .data = &step};
+    cleanup_free char *problem = NULL;
+    int rc;
+
+    if (credentials->replication_password) {
+        endpoint.username = credentials->replication_username;
+        endpoint.password = credentials->replication_password;
+    }
+    rc = redis_snapshot_download(&endpoint, deadline_in(DOWNLOAD_MS), &snapshot, &problem);
+    if (!rc && fsync(fd) < 0) {
+        rc = -errno;
+        snapshot.write_failed = true;
+    }
+    *write_failed = snapshot.write_failed;
+    if (rc == -ECANCELED)
+        return DUMP_INTERRUPTED;
+    if (snapshot.write_failed)
+        return phrase("the file cannot be written: %s", strerror(-rc));
+    return rc ? phrase("the transfer from %s failed: %s", node->name, problem) : NULL;
+}
+
+/* The checker is installed next to the server: redis-check-rdb or valkey-check-rdb. */
+static const char *find_checker(const struct dump *dump)
+{
+    const char *server = dump->server.binary, *suffix = strrchr(server, '-');
+    const char *path = suffix ? phrase("%.*s-check-rdb", (int)(suffix - server), server) : NULL;
+
+    return file_is_program(path) ? path : "redis-check-rdb";
+}
+
+/* Returns false if the checker's output has no key count. */
+static bool parse_summary(char *output, struct rdb_summary *summary)
+{
+    bool has_keys = false;
+    char *line;
+
+    while ((line = strsep(&output, "\n"))) {
+        char name[32];
+        long long number;
+
+        if (sscanf(line, "[offset %*d] AUX FIELD %31s = '%lld", name, &number) != 2 &&
+            sscanf(line, "[info] %lld %31[a-z ]", &number, name) != 2)
+            continue;
+        if (number < 0)
+            continue;
+        if (str_eq(name, "ctime")) {
+            summary->saved_s = number;
+        } else if (str_eq(name, "used-mem")) {
+            summary->memory = number;
+        } else if (str_eq(name, "expires")) {
+            summary->volatile_keys = number;
+        } else if (str_eq(name, "keys read")) {
+            summary->keys = number;
+            has_keys = true;
+        }
+    }
+    return has_keys;
+}
+
+static bool verification_goes_on(void *data)
+{
+    struct step *step = data;
+
+    progress_update(&step->progress, -1, -1);
+    return step->dump->goes_on(step->dump->data);
+}
+
+const char *dump_verify(const struct dump *dump, int fd, struct rdb_summary *summary)
+{
+    const char *const argv[] = {find_checker(dump), "/proc/self/fd/0", NULL};
+    struct step step = {dump, progress_begin("Verifying the file")};
+    const struct run_how how = {.deadline = deadline_in(VERIFY_MS),
+                                .goes_on = verification_goes_on,
+                                .data = &step,
+                                .user = &dump->server.rights,
+                                .input = fd};
+    cleanup_run struct run_result result = {0};
+    int rc = run_program_as(&how, argv, &result);
+    struct stat status;
+
+    if (!dump->goes_on(dump->data))
+        return DUMP_INTERRUPTED;
+    if (rc || fstat(fd, &status) < 0)
+        return phrase("%s cannot be run: %s", argv[0], strerror(rc ? -rc : errno));
+    *summary = (struct rdb_summary){.size = status.st_size};
+    if (result.exit_code || !parse_summary(result.output, summary))
+        return phrase("%s refuses the file: it is damaged, or from a newer server version",
+                      argv[0]);
+    return NULL;
 }

@@ -5,6 +5,7 @@
  */
 
 #include "cli/cli.h"
+#include "cli/dump.h"
 #include "common/notes.h"
 #include "config.h"
 #include "lib/redis/client.h"

@@ -53,15 +53,18 @@ static int change(const char *action, const char *where, const char *what, const
 static const char *write_constraint(const struct hold *hold)
 {
     const char *id = hold->report.resource;
+    const char *role = hold->bans_promotion_only ? " role=\"Promoted\"" : "";
+    const char *expression =
+        hold->expression_id ? hold->expression_id : phrase("%s-restart-node", id);
 
-    return phrase(
-        "<rsc_location id=\"%s-restart\" rsc=\"%s\">"
-        "<rule id=\"%s-restart-rule\" score=\"-INFINITY\" boolean-op=\"and\">"
-        "<expression id=\"%s-restart-node\" attribute=\"#uname\" operation=\"%s\" value=\"%s\"/>"
-        "<date_expression id=\"" HOLD_MADE_BY "%s\" operation=\"lt\" end=\"%s\"/>"
-        "</rule></rsc_location>",
-        id, hold->clone, id, id, hold->on_others ? "ne" : "eq", hold->node ? hold->node : "-", id,
-        hold->report.node, words_utc((uint64_t)time(NULL) + LASTS_S));
+    return phrase("<rsc_location id=\"%s-restart\" rsc=\"%s\">"
+                  "<rule id=\"%s-restart-rule\" score=\"-INFINITY\" boolean-op=\"and\"%s>"
+                  "<expression id=\"%s\" attribute=\"#uname\" operation=\"%s\" value=\"%s\"/>"
+                  "<date_expression id=\"" HOLD_MADE_BY "%s\" operation=\"lt\" end=\"%s\"/>"
+                  "</rule></rsc_location>",
+                  id, hold->clone, id, role, expression, hold->on_others ? "ne" : "eq",
+                  hold->node ? hold->node : "-", id, hold->report.node,
+                  words_utc((uint64_t)time(NULL) + LASTS_S));
 }
 
 /* That of this node, or any for which `more` is true. */
@@ -98,7 +101,7 @@ bool hold_off(struct hold *hold, bool on_others, const char *node)
 
     hold->on_others = on_others;
     hold->node = node;
-    done = change("--modify", "--xpath", write_path(hold, ""), write_constraint(hold)) == 0;
+    done = change("--replace", "--xpath", write_path(hold, ""), write_constraint(hold)) == 0;
     if (done)
         hold->renewed_ms = clock_ms();
     return done;
@@ -108,7 +111,12 @@ bool hold_goes_on(struct hold *hold)
 {
     if (hold->renewed_ms && clock_ms() - hold->renewed_ms > RENEW_MS)
         (void)hold_off(hold, hold->on_others, hold->node); /* else it is tried again */
-    return !is_interrupted;
+    return !is_interrupted || hold->ignores_signals;
+}
+
+bool hold_callback(void *hold)
+{
+    return hold_goes_on(hold);
 }
 
 /* ---- the servers ---- */
@@ -171,9 +179,30 @@ bool hold_wait_back(struct hold *hold, const char *name)
 
 /* ---- all ---- */
 
-int hold_begin(struct hold *hold, const char *resource)
+void hold_catch_signals(void)
 {
     const struct sigaction action = {.sa_handler = interrupt};
+
+    (void)sigaction(SIGINT, &action, NULL);
+    (void)sigaction(SIGTERM, &action, NULL);
+    (void)sigaction(SIGHUP, &action, NULL);
+}
+
+int hold_take(struct hold *hold, const struct facts *facts)
+{
+    int rc;
+
+    memcpy(hold->report.resource, facts->resource, sizeof(hold->report.resource));
+    memcpy(hold->report.node, facts->here, sizeof(hold->report.node));
+    memcpy(hold->clone, facts->clone, sizeof(hold->clone));
+    rc = take_hold(hold);
+    if (rc)
+        return cli_refuse("%s", rc == EXISTS ? ANOTHER : "Pacemaker takes no constraint.");
+    return CLI_DONE;
+}
+
+int hold_begin(struct hold *hold, const char *resource)
+{
     cleanup_gathered struct gathered gathered = {0};
     int rc;
 
@@ -191,14 +220,10 @@ int hold_begin(struct hold *hold, const char *resource)
         return CLI_NOT_DONE;
     if (!gathered.facts[0]->managed)
         return cli_refuse("Pacemaker does not manage Redis now. See redis-ha status.");
-    memcpy(hold->clone, gathered.facts[0]->clone, sizeof(hold->clone));
-    rc = take_hold(hold);
-    if (rc)
-        return cli_refuse("%s", rc == EXISTS ? ANOTHER : "Pacemaker takes no constraint.");
-    (void)sigaction(SIGINT, &action, NULL);
-    (void)sigaction(SIGTERM, &action, NULL);
-    (void)sigaction(SIGHUP, &action, NULL);
-    return CLI_DONE;
+    rc = hold_take(hold, gathered.facts[0]);
+    if (!rc)
+        hold_catch_signals();
+    return rc;
 }
 
 void hold_end(struct hold *hold)

@@ -40,12 +40,12 @@ static const struct verb {
     {"restart", cli_restart, 1, true,
      "restart [NODE] [--run COMMAND] [--force] [--resource ID]\n"
      "      restarts one server after the other, while clients write"},
-    {"backup", cli_backup, 1, true,
+    {"backup", cli_backup, 1, false,
      "backup DIR [--keep N] [--resource ID]\n"
-     "      writes all data into a file there, and nobody stops"},
-    {"restore", cli_restore, 1, true,
+     "      writes a verified backup into DIR without stopping any server"},
+    {"restore", cli_restore, 1, false,
      "restore FILE [--resource ID]\n"
-     "      has all servers go back to a backup"},
+     "      replaces the dataset on all nodes with a backup, and rolls back on failure"},
     {"metrics", cli_metrics, 0, false,
      "metrics [--output FILE]\n"
      "      the cluster's state for Prometheus"},

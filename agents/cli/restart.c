@@ -247,11 +247,6 @@ static bool verify_stopped(struct restart *run, const char *name)
 
 /* ---- One server ---- */
 
-static bool keep_hold(void *hold)
-{
-    return hold_goes_on(hold);
-}
-
 /*
  * Runs a command on a node through the operator's own ssh, in batch mode because nobody would see a
  * prompt. Returns NULL on success, else the reason.
@@ -260,7 +255,7 @@ static const char *run_on_node(struct restart *run, const char *node, const char
 {
     const char *const argv[] = {"ssh", "-o", "BatchMode=yes", "--", node, command, NULL};
     const struct run_how how = {
-        .deadline = deadline_in(COMMAND_MS), .goes_on = keep_hold, .data = &run->hold};
+        .deadline = deadline_in(COMMAND_MS), .goes_on = hold_callback, .data = &run->hold};
     cleanup_run struct run_result result = {0};
     int rc = run_program_as(&how, argv, &result);
 

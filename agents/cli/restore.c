@@ -1,255 +1,469 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * redis-ha restore FILE: all servers save their data and stop, this node's starts with the file,
- * and leads by the operator's word (`force`), in a new epoch. Until that epoch begins the other
- * nodes have the old data, which lead again if this command is killed: a server whose file is older
- * than it was known to be does not lead unasked. Afterwards the others copy the new data.
+ * redis-ha restore FILE: replaces the dataset on all nodes.
+ *
+ *   1. Check the cluster, copy the file, and prove that it loads. Ask the operator.
+ *   2. Pause writes, and take a verified backup from the primary.
+ *   3. Stop all servers, start the local one from the file, and promote it.
+ *   4. Start the replicas, and confirm that they have the dataset.
+ *
+ * A failure in step 1 or 2 changes nothing. After a failure in step 3 or 4, the same two steps are
+ * repeated with the backup from step 2. See "Backup and restore" in docs/dev/architecture.md.
  */
-#include "cli/cli.h"
+#include "cli/restore.h"
 
-#include "redis/notes.h"
+#include "cli/write_pause.h"
+#include "redis/set_aside.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
-#include <sys/sendfile.h>
-#include <sys/stat.h>
-#include <time.h>
+#include <sys/file.h>
+#include <sys/param.h>
 
-#define LOOK_MS   50
-#define SETTLE_MS 10000
-#define ANSWER_MS 5000
-#define LOAD_MS   (60 * 60 * 1000)
-#define LEAD_MS   60000 /* without a sign of life */
-#define KEPT      "before-restore"
-#define STAGED    "restore.rdb"
+#define PACEMAKER_MS 10000
+#define SCHEDULER_MS 30000
+#define SETTLE_MS    10000
 
-struct restore {
-    struct hold hold;
-    struct dump dump;
-    struct words data; /* where the server has its files: redis_data_configured() */
-};
+#define refuse_unchanged(...) cli_refuse("%s. Nothing was changed.", phrase(__VA_ARGS__))
 
-/* The path of that file in the server's folder. */
-static const char *path_of(const struct restore *run, const char *name)
+static const char *join_names(const struct words *names)
 {
-    return phrase("%s/%s", words_value(&run->data, "dir"), name);
+    return kept(words_join((const char *const *)names->word, ", ", " and "));
 }
 
-/* Brings the file into the server's folder, as one of its own. */
-static int copy_in(struct restore *run, const char *path)
-{
-    cleanup_close int from = open(path, O_RDONLY | O_CLOEXEC);
-    cleanup_rights struct rights before = rights_take(&run->dump.server.rights);
-    const char *staged = path_of(run, STAGED);
-    cleanup_close int to = -1;
-    ssize_t sent = 0;
+/* ---- the cluster ---- */
 
-    (void)unlink(staged);
-    to = from < 0 ? -1 : open(staged, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    while (to >= 0 && hold_goes_on(&run->hold) && (sent = sendfile(to, from, NULL, 1 << 28)) > 0)
-        ;
-    return to >= 0 && sent == 0 && fsync(to) == 0
-               ? CLI_DONE
-               : cli_refuse("%s cannot be copied to %s: %s", path, staged,
-                            strerror(sent > 0 ? EINTR : errno));
+/* Returns the ID of a constraint that bans Redis from the node, or NULL. `role` is an XPath
+ * condition on the constraint. */
+static const char *find_ban(const struct restore *run, const char *node, const char *role)
+{
+    return kept(monitor_text(run->gathered.monitor,
+                             "/all/configuration/constraints/rsc_location[@rsc='%s' or @rsc='%s']"
+                             "[@node='%s' and @score='-INFINITY'][%s]/@id",
+                             run->facts->resource, run->facts->clone, node, role));
 }
 
-/* What was copied in, and is not in use. */
-static void remove_staged(const struct restore *run)
+/* While there is a primary, a server that is down is not expected to come back. */
+static bool must_receive_dataset(const struct restore *run, const struct facts_node *node)
 {
-    cleanup_rights struct rights before = rights_take(&run->dump.server.rights);
-
-    (void)unlink(path_of(run, STAGED));
+    if (str_eq(node->name, run->facts->here) || !node->online || node->standby)
+        return false;
+    if (run->primary)
+        return node->runs && node->redis.status != PROTOCOL_STATUS_DOWN;
+    return node->has_redis && !find_ban(run, node->name, "not(@role) or @role='Started'");
 }
 
-/* A name for the folder of the old files that nothing has yet. */
-static const char *name_folder(const struct restore *run)
+static void read_cluster(struct restore *run, const char *resource)
 {
-    cleanup_rights struct rights before = rights_take(&run->dump.server.rights);
-    const char *folder = path_of(run, KEPT);
-    struct stat status;
-
-    for (int i = 2; lstat(folder, &status) == 0; i++)
-        folder = phrase("%s-%d", path_of(run, KEPT), i);
-    return folder;
+    gathered_clear(&run->gathered);
+    gather(resource, GATHER_WATCH_MS, PACEMAKER_MS, &run->gathered);
+    run->facts = run->gathered.facts[0];
+    run->primary = facts_primary(run->facts);
 }
 
-/*
- * The old files into a folder beside them, and the new one into their place. Redis loads the append
- * only file if there is one, so a start in between finds all of the old data, or the new. 0 or
- * -errno.
- */
-static int swap_files(const struct restore *run, const char *folder)
+/* Returns why Pacemaker would not start and promote Redis on this node, or NULL. */
+static const char *find_local_obstacle(const struct restore *run)
 {
-    static const char *const keys[] = {"dbfilename", "appenddirname", "appendfilename"};
-    cleanup_rights struct rights before = rights_take(&run->dump.server.rights);
+    const struct facts *facts = run->facts;
+    const struct facts_node *here = facts_find(run->gathered.facts[0], facts->here);
+    const struct simulate_wish wish = {.resource = facts->resource, .node = facts->here};
+    const char *ban = find_ban(run, facts->here, "true()");
+    cleanup_words struct words constraints = {0};
+    bool will_start = false;
 
-    if (mkdir(folder, 0700) < 0)
-        return -errno;
-    for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
-        const char *name = words_value(&run->data, keys[i]);
-        const char *old = path_of(run, name), *new = phrase("%s/%s", folder, name);
-        bool is_rdb = i == 0;
+    if (!here || !here->online)
+        return "it is not online";
+    if (here->standby)
+        return "it is in standby";
+    if (ban)
+        return phrase("constraint %s forbids it", ban);
+    if (here->runs || facts->disabled)
+        return NULL;
+    (void)simulate_blame(&wish, deadline_in(SCHEDULER_MS), &will_start, &constraints);
+    if (!will_start && constraints.count)
+        return phrase("constraint %s forbids it", join_names(&constraints));
+    return NULL;
+}
 
-        if ((is_rdb ? link(old, new) : rename(old, new)) < 0 && errno != ENOENT)
-            return -errno;
-        if (is_rdb && rename(path_of(run, STAGED), old) < 0)
-            return -errno;
+/* Verifies that the restore can finish, and determines the replicas. Returns an exit code. */
+static int check_cluster(struct restore *run)
+{
+    const struct facts *facts = run->facts;
+    const char *obstacle;
+
+    if (!run->gathered.monitor)
+        return refuse_unchanged("Pacemaker does not respond on this node");
+    if (!facts->quorate)
+        return refuse_unchanged("this node has no quorum");
+    if (!facts->managed)
+        return refuse_unchanged("Pacemaker does not manage Redis now; see redis-ha status");
+    words_clear(&run->replicas);
+    for_each_node (node, facts) {
+        if (node->unclean)
+            return refuse_unchanged("%s has not been fenced; see redis-ha status", node->name);
+        if (must_receive_dataset(run, node))
+            words_add(&run->replicas, xstrdup(node->name));
     }
-    return 0;
+    obstacle = find_local_obstacle(run);
+    if (obstacle)
+        return refuse_unchanged("%s cannot become primary, because %s. Change that, or run the "
+                                "restore on another node",
+                                facts->here, obstacle);
+    dump_locate_servers(&run->dump, run->gathered.facts[0]);
+    return cli_require_save_fits(facts->resource);
 }
 
-/* ---- what the operator is told and asked ---- */
-
-/* " (1,204,998 keys, until now)": what he gives up. Where nobody leads, that is what the server
- * with the most data has. "": not known. */
-static const char *words_given_up(const struct report *report)
+/* The constraint keeps the servers stopped while the resource is being enabled. */
+static const char *enable_resource(const struct restore *run)
 {
-    bool led = *report->primary;
-    const struct report_node *node = report_find(report, led ? report->primary : report->heir);
+    const char *path = phrase("//resources/*[.//primitive[@id='%s']]//meta_attributes"
+                              "/nvpair[@name='target-role']",
+                              run->facts->resource);
 
-    if (!node || !node->keys || !(led || node->until_s))
-        return "";
-    return phrase(" (%s, until %s)", words_keys(node->keys),
-                  led ? "now" : words_time(node->until_s, (uint64_t)time(NULL)));
+    if (hold_run(
+            (const char *const[]){"cibadmin", "--delete-all", "--force", "--xpath", path, NULL}))
+        return phrase("%s cannot be enabled", run->facts->clone);
+    return NULL;
 }
 
-static bool agrees(const struct restore *run)
+static void disable_resource(const struct restore *run)
 {
-    const struct report *report = &run->hold.report;
-    const char *names[REDIS_NODES_MAX + 1] = {0};
-    char line[32];
-
-    for_each_node (node, report)
-        names[node - report->nodes] = node->name;
-    printf("This replaces the data of %s on %s%s by\n"
-           "%s from %s. All writes since then are lost.\n"
-           "Type \"restore\" to go on: ",
-           report->resource, kept(words_join(names, ", ", " and ")), words_given_up(report),
-           words_keys((uint64_t)run->dump.keys),
-           words_time((uint64_t)run->dump.saved_s, (uint64_t)time(NULL)));
-    fflush(stdout);
-    return fgets(line, sizeof(line), stdin) && str_eq(strtok(line, "\r\n"), "restore");
+    if (hold_run((const char *const[]){"crm_resource", "--resource", run->facts->clone, "--meta",
+                                       "--set-parameter", "target-role", "--parameter-value",
+                                       "Stopped", NULL}))
+        fprintf(stderr, "Warning: %s could not be disabled again.\n", run->facts->clone);
 }
 
-/* ---- the servers ---- */
+/* ---- step 1: the file and the confirmation ---- */
 
-/* One that keeps its data in memory only would take them along: this time it saves them. */
-static int have_saved(const struct restore *run)
+static int prove_file_loads(struct restore *run)
 {
-    for_each_node (node, &run->hold.report) {
-        struct redis_endpoint endpoint = run->dump.server.endpoint;
-        cleanup_redis_client struct redis_client *client = NULL;
-        cleanup_free char *problem = NULL;
+    const char *problem = restore_stage_backup(run);
 
-        if (node->presence != REPORT_HEARD || node->status == PROTOCOL_STATUS_DOWN)
-            continue;
-        endpoint.host = node->host;
-        endpoint.port = node->port;
-        endpoint.unix_path = NULL;
-        endpoint.user = NULL; /* it may be on another machine */
-        (void)redis_client_open(&endpoint, deadline_in(ANSWER_MS), &client, &problem);
-        if (redis_ask_words(client, deadline_in(ANSWER_MS), NULL, "CONFIG", "SET", "save", "3600 1",
-                            NULL))
-            return cli_refuse("Redis on %s cannot be told to save its data: %s", node->name,
-                              problem ? problem : redis_client_error_text(client));
-    }
+    if (problem)
+        return refuse_unchanged("%s cannot be restored: %s", run->source, problem);
+    run->scratch = scratch_load(&run->dump, run->staging_dir, &run->backup.summary);
+    if (!hold_goes_on(&run->hold))
+        return refuse_unchanged(DUMP_INTERRUPTED);
+    if (run->scratch.outcome == SCRATCH_FAILED)
+        return cli_refuse("Redis cannot load %s with the settings in %s. Nothing was changed.\n"
+                          "Redis reported: %s",
+                          run->source, run->dump.server.config, run->scratch.reason);
+    if (run->scratch.outcome == SCRATCH_LOADED)
+        run->backup.min_keys = MIN(run->backup.min_keys, run->scratch.keys);
     return CLI_DONE;
 }
 
-/* By the operator's word. As long as the server here loads its file no time is lost. */
-static bool lead(struct restore *run)
+static void describe_backup(const struct restore *run)
 {
-    struct hold *hold = &run->hold;
-    const char *resource = hold->report.resource;
-    const char *here = phrase("%s", hold->report.node);
-    struct deadline last = deadline_in(LOAD_MS), deadline = deadline_in(LEAD_MS);
+    const struct rdb_summary *summary = &run->backup.summary;
+    const struct scratch_result *scratch = &run->scratch;
 
-    do {
-        const struct report_node *node;
-
-        (void)hold_goes_on(hold); /* there is no way back */
-        if (report_ask(resource, REPORT_NOW, deadline, &hold->report))
-            continue;
-        node = report_find(&hold->report, here);
-        if (hold->report.state == REPORT_LED && cli_takes_writes(&hold->report))
-            return str_eq(hold->report.primary, here);
-        if (node && node->status == PROTOCOL_STATUS_LOADING)
-            deadline = deadline_min(last, deadline_in(LEAD_MS));
-        else if (hold->report.state != REPORT_LED)
-            (void)cli_order(resource, "force", here); /* else once more */
-    } while (deadline_pause(deadline, LOOK_MS));
-    return false;
+    printf("Backup:   %s as of %s\n", words_keys((uint64_t)summary->keys),
+           summary->saved_s ? words_utc((uint64_t)summary->saved_s) : "an unknown time");
+    if (scratch->outcome != SCRATCH_LOADED) {
+        printf("Warning:  It is not verified that Redis can load the file: %s.\n", scratch->reason);
+        return;
+    }
+    if (scratch->keys < summary->keys)
+        printf("Note:     %s will remain, because the others have expired.\n",
+               words_keys((uint64_t)scratch->keys));
+    if (scratch->exceeds_maxmemory)
+        puts("Warning:  The dataset exceeds maxmemory. Redis will evict keys or refuse writes.");
 }
 
-/* Much data take longer than the last line waits for all to be well. */
-static void wait_for_copies(struct restore *run, const struct words *others)
+static void describe_cluster(const struct restore *run)
 {
-    int64_t begun = clock_ms();
-    size_t done = 0;
+    bool has_primary = run->primary;
 
-    printf("%s %s it ... ", kept(words_join((const char *const *)others->word, ", ", " and ")),
-           others->count == 1 ? "copies" : "copy");
+    if (!has_primary)
+        puts("Current:  There is no primary. The existing data files will be kept.");
+    for_each_node (node, run->facts) {
+        struct redis_endpoint endpoint = dump_endpoint(&run->dump, &node->redis);
+        bool is_shown = has_primary ? node == run->primary : node->runs;
+        bool takes_part =
+            str_eq(node->name, run->facts->here) || words_have(&run->replicas, node->name);
+        struct redis_info info = {0};
+
+        if (is_shown && dump_ask_info(&endpoint, &info) == 0 && !info.loading)
+            printf("Current:  %s on %s\n", words_keys((uint64_t)info.keys), node->name);
+        else if (is_shown)
+            printf("Current:  an unknown number of keys on %s\n", node->name);
+        if (node->has_redis && !takes_part)
+            printf("Note:     Redis is down on %s. Its data will be overwritten when it rejoins.\n",
+                   node->name);
+    }
+    if (run->facts->disabled)
+        printf("Note:     %s is disabled. The restore will enable it.\n", run->facts->clone);
+}
+
+static int ask_for_confirmation(const struct restore *run)
+{
+    char line[32];
+
+    putchar('\n');
+    describe_backup(run);
+    describe_cluster(run);
+    printf("This replaces the dataset of %s on all nodes. All writes since the backup are lost.\n"
+           "Type \"restore\" to continue: ",
+           run->facts->resource);
     fflush(stdout);
-    while (done < others->count && hold_wait_back(&run->hold, others->word[done]))
-        done++;
-    puts(done < others->count ? phrase("%s does not follow yet", others->word[done])
-                              : words_length((uint64_t)(clock_ms() - begun)));
+    if (!fgets(line, sizeof(line), stdin) || !str_eq(strtok(line, "\r\n"), "restore"))
+        return cli_refuse("Confirmation did not match. Aborted; nothing was changed.");
+    if (!isatty(STDIN_FILENO))
+        putchar('\n');
+    return CLI_DONE;
 }
 
-static int replace(struct restore *run)
+/* ---- step 2: the way back ---- */
+
+/* The backup is complete if the same primary has had its writes paused all the time. */
+static const char *back_up_primary(struct restore *run, struct write_pause **pause)
 {
-    const char *here = phrase("%s", run->hold.report.node);
-    const char *folder = name_folder(run), *problem = NULL;
-    cleanup_words struct words others = {0};
-    int64_t begun = clock_ms();
+    struct redis_endpoint endpoint = dump_endpoint(&run->dump, &run->primary->redis);
+    struct redis_info before = {0}, after = {0};
+    const char *name = run->primary->name, *problem;
+
+    printf("Pausing writes on %s to back up the current dataset.\n", name);
+    *pause = write_pause_open(&endpoint);
+    if (!*pause || dump_ask_info(&endpoint, &before))
+        return phrase("%s does not respond, or refuses to pause writes", name);
+    problem = restore_download_previous(run);
+    if (problem)
+        return problem;
+    /* These saves only let the cluster recover by itself if this command is killed. */
+    problem = restore_save_volatile_servers(run);
+    if (problem)
+        printf("Warning: %s.\n", problem);
+    if (dump_ask_info(&endpoint, &after) || after.role != REDIS_ROLE_PRIMARY ||
+        !str_eq(after.replid, before.replid))
+        return phrase("%s failed or was demoted during the backup", name);
+    if (!write_pause_is_intact(*pause) || after.keys != run->previous.summary.keys)
+        return phrase("writes on %s did not stay paused, so the backup may be incomplete", name);
+    return NULL;
+}
+
+static const char *secure_current_data(struct restore *run, struct write_pause **pause)
+{
+    const char *problem = restore_make_kept_dir(run);
+
+    if (problem)
+        return problem;
+    problem = run->primary ? back_up_primary(run, pause) : restore_save_volatile_servers(run);
+    if (problem)
+        return problem;
+    return hold_goes_on(&run->hold) ? NULL : DUMP_INTERRUPTED;
+}
+
+/* ---- steps 3 and 4, and their rollback ---- */
+
+static void report_kept_files(const struct restore *run, FILE *out)
+{
+    const char *here = run->facts->here;
+
+    if (run->previous.path) {
+        fprintf(out, "The previous dataset (%s) was saved to %s on %s.\n",
+                words_keys((uint64_t)run->previous.summary.keys), run->previous.path, here);
+        return;
+    }
+    fprintf(out, "Any previous data files of %s are in %s.\n", here, run->kept_dir);
+    if (run->were_replicas_started)
+        fputs("Each other node that was started moved its files to a new " SET_ASIDE_NAME
+              " directory.\n",
+              out);
+}
+
+static void stop_pausing(struct write_pause **pause)
+{
+    if (write_pause_close(pause))
+        fputs("Warning: writes did not stay paused until the primary stopped. The saved dataset "
+              "may lack the last ones.\n",
+              stderr);
+}
+
+static void roll_back_to_previous(struct restore *run, struct write_pause **pause)
+{
+    bool accepted_writes = run->was_promoted;
+    const char *problem = restore_stop_servers(run);
+
+    stop_pausing(pause);
+    run->was_promoted = false;
+    if (!problem)
+        problem = restore_install_previous(run);
+    if (!problem)
+        problem = restore_start_servers(run, &run->previous);
+    fflush(stdout);
+    if (!problem)
+        fputs("Rolled back: the cluster serves the previous dataset.\n", stderr);
+    else if (run->was_promoted)
+        fprintf(stderr, "Rolled back: %s was promoted with the previous dataset, but %s.\n",
+                run->facts->here, problem);
+    else
+        fprintf(stderr, "The rollback failed: %s.\n", problem);
+    if (accepted_writes)
+        fprintf(stderr, "Writes that were made to the restored dataset were discarded.\n");
+    report_kept_files(run, stderr);
+    if (problem)
+        fprintf(stderr,
+                "Check redis-ha status. If the previous dataset is not served, run:\n"
+                "redis-ha restore %s\n",
+                typed(run->previous.path));
+}
+
+/*
+ * Without a backup of a primary, the old files can go back only until a new epoch may have begun.
+ * After that a full sync would overwrite them, so they are safer where they are.
+ */
+static void roll_back_to_old_files(struct restore *run)
+{
+    const char *problem;
+
+    if (run->was_promoted) {
+        fprintf(stderr,
+                "%s was promoted with the restored dataset, but replication is not confirmed.\n"
+                "There was no primary before, so there is no dataset to roll back to.\n",
+                run->facts->here);
+        report_kept_files(run, stderr);
+        return;
+    }
+    problem = restore_stop_servers(run);
+    if (!problem && run->was_promotion_requested)
+        problem = "the promotion had already been requested";
+    if (!problem)
+        problem = restore_reinstall_old_files(run);
+    if (run->facts->disabled)
+        disable_resource(run);
+    fflush(stdout);
+    if (!problem) {
+        fputs("Rolled back: the previous data files are in place again.\n", stderr);
+        return;
+    }
+    fprintf(stderr, "The previous data files were not put back: %s.\n", problem);
+    report_kept_files(run, stderr);
+}
+
+static const char *activate_backup(struct restore *run, struct write_pause **pause)
+{
+    const char *problem = restore_stop_servers(run);
+
+    if (problem)
+        return problem;
+    stop_pausing(pause);
+    problem = restore_install_backup(run);
+    if (!problem && run->facts->disabled)
+        problem = enable_resource(run);
+    return problem ? problem : restore_start_servers(run, &run->backup);
+}
+
+static void report_success(const struct restore *run)
+{
+    const char *here = run->facts->here;
+
+    if (run->replicas.count)
+        printf("Restore complete: %s serves the backup, and it is replicated to %s.\n", here,
+               join_names(&run->replicas));
+    else
+        printf("Restore complete: %s serves the backup. No replica is running.\n", here);
+    report_kept_files(run, stdout);
+}
+
+static int replace_dataset(struct restore *run)
+{
+    struct write_pause *pause = NULL;
+    const char *problem = secure_current_data(run, &pause);
+
+    if (problem) {
+        (void)write_pause_close(&pause);
+        restore_discard_previous(run);
+        return refuse_unchanged("the current dataset cannot be backed up: %s", problem);
+    }
+    /* This is printed now, because the operator needs it if the command is killed. */
+    if (run->previous.path)
+        report_kept_files(run, stdout);
+    else
+        printf("The data files of %s will be moved to %s.\n", run->facts->here, run->kept_dir);
+    problem = activate_backup(run, &pause);
+    if (!problem) {
+        report_success(run);
+        return CLI_DONE;
+    }
+    fflush(stdout);
+    fprintf(stderr, "Restore failed: %s.\n", problem);
+    run->hold.ignores_signals = true;
+    if (run->previous.path)
+        roll_back_to_previous(run, &pause);
+    else
+        roll_back_to_old_files(run);
+    return CLI_WRONG;
+}
+
+/* ---- the command ---- */
+
+/* The operator may take minutes to answer, so the cluster is read again. */
+static int run_confirmed(struct restore *run)
+{
+    const char *resource = phrase("%s", run->facts->resource);
+    bool had_primary = run->primary, was_disabled = run->facts->disabled;
     int rc;
 
-    for_each_node (node, &run->hold.report) {
-        if (node->presence == REPORT_HEARD && !str_eq(node->name, here))
-            words_add(&others, xstrdup(node->name));
-    }
-    printf("Kept until you delete them: the data of now, in %s on %s.\n", folder, here);
-    printf("writes off ... ");
-    fflush(stdout);
-    if (!hold_stop(&run->hold, true, NULL))
-        problem = "the servers did not stop";
-    else if ((rc = swap_files(run, folder)))
-        problem = strerror(-rc);
-    else if (!hold_off(&run->hold, true, here) || !lead(run))
-        problem = "the server with the backup does not lead";
+    read_cluster(run, resource);
+    rc = check_cluster(run);
+    if (rc)
+        return rc;
+    if (had_primary != (run->primary != NULL) || was_disabled != run->facts->disabled)
+        return refuse_unchanged("the state of the cluster has changed; run the command again");
+    rc = hold_take(&run->hold, run->facts);
+    if (rc)
+        return rc;
+    rc = replace_dataset(run);
     hold_end(&run->hold);
-    if (problem)
-        printf("\nNot done: %s.\n", problem);
-    else
-        printf("%s leads with the backup ... writes on %s\n", here,
-               words_length((uint64_t)(clock_ms() - begun)));
-    if (!problem && others.count)
-        wait_for_copies(run, &others);
-    (void)cli_tell_state(run->hold.report.resource, SETTLE_MS);
-    return problem ? CLI_WRONG : CLI_DONE;
+    if (rc != CLI_NOT_DONE)
+        (void)cli_tell_state(resource, SETTLE_MS);
+    return rc;
+}
+
+static int run_restore(struct restore *run)
+{
+    const struct redis_server *server = &run->dump.server;
+    const char *lock_path = phrase("%s/restore.lock", run->dump.context.state_dir);
+    cleanup_close int lock = open(lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    int rc;
+
+    if (lock < 0 || flock(lock, LOCK_EX | LOCK_NB) < 0)
+        return errno == EWOULDBLOCK ? cli_refuse("another restore is running on this node.")
+                                    : cli_refuse("%s: %s", lock_path, strerror(errno));
+    if (!server->conf || server->auth_problem)
+        return refuse_unchanged("%s", server->conf ? server->auth_problem : server->conf_problem);
+    rc = check_cluster(run);
+    if (rc)
+        return rc;
+    hold_catch_signals();
+    rc = prove_file_loads(run);
+    if (!rc)
+        rc = ask_for_confirmation(run);
+    if (!rc)
+        rc = run_confirmed(run);
+    restore_remove_temporary_files(run);
+    return rc;
 }
 
 int cli_restore(const struct cli_words *words)
 {
-    struct restore run = {0};
+    struct restore run = {.source = words->name};
     int rc;
 
     if (!words->name)
-        return cli_refuse("name the file.");
-    rc = dump_open(&run.dump, words->resource);
-    rc = rc ? rc : dump_check(&run.dump, words->name);
-    rc = rc ? rc : hold_begin(&run.hold, words->resource);
-    if (!rc) {
-        redis_data_configured(&run.dump.server, &run.data);
-        rc = agrees(&run) ? copy_in(&run, words->name)
-                          : cli_refuse("that was another word. Nothing has changed.");
-        rc = rc ? rc : have_saved(&run);
-        rc = rc ? rc : replace(&run);
-        remove_staged(&run);
-    }
-    hold_end(&run.hold);
-    words_clear(&run.data);
+        return cli_refuse("specify the file to restore.");
+    if (geteuid() != 0)
+        return cli_refuse("run this command as root.");
+    run.dump.goes_on = hold_callback;
+    run.dump.data = &run.hold;
+    read_cluster(&run, words->resource);
+    rc = dump_open_gathered(&run.dump, &run.gathered);
+    if (!rc)
+        rc = run_restore(&run);
     redis_server_close(&run.dump.server);
+    words_clear(&run.replicas);
+    gathered_clear(&run.gathered);
     return rc;
 }

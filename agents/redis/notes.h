@@ -21,6 +21,7 @@
  *   min-replicas  the user's min-replicas-to-write
  *   data          where the data were when the server last ran, and what else is its own: a line
  *                 KEY=VALUE for each setting. Only compared, since the user redis can choose it
+ *   set-aside     the ID of the last request of `redis-ha restore` that was carried out here
  * The server's process is noted by server_record() (common/process.h).
  */
 #ifndef RHA_REDIS_NOTES_H

@@ -9,6 +9,7 @@
 #include "common/process.h"
 #include "lib/base/log.h"
 #include "redis/notes.h"
+#include "redis/set_aside.h"
 #include <string.h>
 #include <time.h>
 
@@ -93,7 +94,9 @@ static enum ocf_exit redis_start(const struct ocf_context *context, const void *
         log_info("the server already runs, pid %d", (int)view.process.pid);
     } else if (view.state == REDIS_STOPPED) {
         redis_note(&server, "promoted", false);
-        rc = redis_launch_and_wait(&server, context->deadline, &view);
+        rc = set_aside_if_requested(&server);
+        if (!rc)
+            rc = redis_launch_and_wait(&server, context->deadline, &view);
     } else {
         rc = redis_view_unusable(&server, &view, "start");
     }

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * What `backup` and `restore` share: the local Redis configuration, connections to the cluster's
+ * servers, and downloading and verifying RDB files.
+ *
+ * A function that returns a text returns NULL on success and otherwise the problem. The text need
+ * not be freed.
+ */
+#ifndef RHA_CLI_DUMP_H
+#define RHA_CLI_DUMP_H
+
+#include "cli/facts.h"
+#include "lib/redis/info.h"
+#include "redis/server.h"
+
+struct dump {
+    struct ocf_context context;
+    struct redis_params params;
+    struct redis_server server; /* The caller closes this with redis_server_close(). */
+    /* Long operations call this regularly. Returning false cancels them. */
+    bool (*goes_on)(void *data);
+    void *data;
+};
+
+/* The contents of a verified RDB file. */
+struct rdb_summary {
+    int64_t keys;
+    int64_t volatile_keys; /* The keys that have a TTL. */
+    int64_t saved_s;       /* The Unix time of the snapshot; 0 if the file does not say. */
+    int64_t size;          /* Bytes of the file. */
+    int64_t memory;        /* Bytes that the server used at that time; 0 if unknown. */
+};
+
+#define DUMP_INTERRUPTED "the command was interrupted"
+
+/*
+ * Both return an exit code of redis-ha and print the reason if it is not CLI_DONE. The first uses
+ * the parameters of the local redis-watch. The second requires that exactly one resource was
+ * gathered, and takes its parameters from the CIB if Redis is down on this node. `resource` must
+ * outlive `dump`.
+ */
+int dump_open(struct dump *dump, const char *resource);
+int dump_open_gathered(struct dump *dump, const struct gathered *gathered);
+
+/* Fills in the host and port of the servers that no local redis-watch has reported. */
+void dump_locate_servers(const struct dump *dump, struct facts *facts);
+
+/* Returns the endpoint of a node's server. It points into both arguments. */
+struct redis_endpoint dump_endpoint(const struct dump *dump, const struct report_node *node);
+
+/*
+ * Runs one command on a new connection, with a timeout of a few seconds. `reply` may be NULL.
+ * Returns 0 or -errno, and sets *problem, which need not be freed, on failure.
+ */
+int dump_ask(const struct redis_endpoint *endpoint, const char *const *command, struct words *reply,
+             const char **problem);
+/* Reads INFO in the same way. Returns 0 or -errno. */
+int dump_ask_info(const struct redis_endpoint *endpoint, struct redis_info *info);
+
+/*
+ * Downloads a node's dataset into the empty file `fd`, and syncs it. *write_failed is set if the
+ * problem is with the file and not with the server.
+ */
+const char *dump_download(const struct dump *dump, const struct report_node *node, int fd,
+                          bool *write_failed);
+
+/* Has redis-check-rdb read the whole file. It runs as Redis's user, who needs read permission. */
+const char *dump_verify(const struct dump *dump, int fd, struct rdb_summary *summary);
+
+#endif

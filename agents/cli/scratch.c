@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The scratch server is asked for INFO on a Unix socket in its directory until it has loaded.
+ */
+#include "cli/scratch.h"
+
+#include "cli/progress.h"
+#include "lib/process/memory.h"
+#include "lib/process/run.h"
+#include "redis/redis.h"
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/un.h>
+
+#define LOAD_MS (60 * 60 * 1000)
+/* This many bytes of memory remain for the real server and the rest of the node. */
+#define RESERVE (INT64_C(128) << 20)
+
+struct scratch {
+    const struct dump *dump;
+    struct redis_endpoint endpoint;
+    struct progress progress;
+    struct scratch_result result;
+    bool is_decided;
+};
+
+static struct scratch_result not_verified(const char *reason)
+{
+    return (struct scratch_result){.outcome = SCRATCH_NOT_VERIFIED, .reason = reason};
+}
+
+/* Returns NULL if the dataset fits in memory with a margin of a quarter, and otherwise why not. */
+static const char *check_memory(const struct rdb_summary *summary)
+{
+    int64_t dataset = MIN(MAX(summary->memory, summary->size), INT64_MAX / 2);
+    int64_t needed = dataset + dataset / 4 + RESERVE;
+    int64_t available = memory_available();
+
+    if (available < 0)
+        return "the amount of available memory is unknown";
+    if (available < needed)
+        return phrase("a scratch server needs about %s of memory, and %s is available",
+                      words_bytes(needed), words_bytes(available));
+    return NULL;
+}
+
+/* Options on the command line override redis.conf. */
+static void build_command(const struct scratch *scratch, const char *directory, struct words *argv)
+{
+    /* A server that was built without one of these features rejects its option. */
+    static const char *const other_ports[] = {"tls-port", "rdma-port"};
+    const struct redis_server *server = &scratch->dump->server;
+    cleanup_free char *aclfile = redis_conf_path(server->conf, "aclfile");
+
+    words_append(argv, server->binary, server->config, NULL);
+    words_append(argv, "--dir", directory, "--dbfilename", SCRATCH_RDB, NULL);
+    words_append(argv, "--port", "0", "--unixsocket", scratch->endpoint.unix_path, NULL);
+    words_append(argv, "--unixsocketperm", "700", "--replicaof", "no", "one", NULL);
+    words_append(argv, "--appendonly", "no", "--save", "", "--pidfile", "", NULL);
+    words_append(argv, "--daemonize", "no", "--supervised", "no", NULL);
+    words_append(argv, "--logfile", "", "--syslog-enabled", "no", NULL);
+    words_append(argv, "--maxmemory-policy", "noeviction", NULL);
+    /* If memory runs out after all, the kernel must kill this server and not the real one. */
+    words_append(argv, "--oom-score-adj", "absolute", NULL);
+    words_append(argv, "--oom-score-adj-values", "1000", "1000", "1000", NULL);
+    for (size_t i = 0; i < ARRAY_SIZE(other_ports); i++) {
+        if (redis_conf_value(server->conf, other_ports[i]))
+            words_add_pair(argv, phrase("--%s", other_ports[i]), "0");
+    }
+    if (redis_conf_value(server->conf, "tls-replication"))
+        words_add_pair(argv, "--tls-replication", "no");
+    words_add_pair(argv, "--aclfile", aclfile); /* It may be relative to the real directory. */
+}
+
+/* Returns false to end the server. */
+static bool poll_server(void *data)
+{
+    struct scratch *scratch = data;
+    struct redis_info info = {0};
+    int rc = dump_ask_info(&scratch->endpoint, &info);
+
+    if (!rc && !info.loading) {
+        scratch->result =
+            (struct scratch_result){.outcome = SCRATCH_LOADED,
+                                    .keys = info.keys,
+                                    .exceeds_maxmemory = redis_info_is_out_of_memory(&info)};
+    } else if (rc == -EACCES || rc == -EREMOTEIO) {
+        scratch->result = not_verified("the scratch server rejects the resource's credentials");
+    } else if (memory_available() < RESERVE / 2) {
+        scratch->result = not_verified("memory ran low while the scratch server was loading it");
+    } else {
+        progress_update(&scratch->progress, -1, -1);
+        return scratch->dump->goes_on(scratch->dump->data);
+    }
+    scratch->is_decided = true;
+    return false;
+}
+
+static const char *explain_exit(const struct redis_server *server, struct run_result *run)
+{
+    bool in_config;
+    char *words = redis_last_words(run->output, server->config, &server->rights, &in_config);
+
+    if (!words)
+        return phrase("the server exited with code %d", run->exit_code);
+    str_one_line(words);
+    return kept(words);
+}
+
+static struct scratch_result run_server(struct scratch *scratch, const char *directory)
+{
+    const struct redis_server *server = &scratch->dump->server;
+    const struct run_how how = {.deadline = deadline_in(LOAD_MS),
+                                .goes_on = poll_server,
+                                .data = scratch,
+                                .user = &server->rights};
+    cleanup_words struct words argv = {0};
+    cleanup_run struct run_result run = {0};
+    struct scratch_result failure = {.outcome = SCRATCH_FAILED};
+    int rc;
+
+    build_command(scratch, directory, &argv);
+    scratch->progress = progress_begin("Loading the file in a scratch server");
+    rc = run_program_as(&how, (const char *const *)argv.word, &run);
+    if (scratch->is_decided)
+        return scratch->result;
+    if (!rc && run.exit_code == 128 + SIGKILL)
+        return not_verified("the scratch server was killed, possibly for lack of memory");
+    failure.reason = rc ? strerror(-rc) : explain_exit(server, &run);
+    return failure;
+}
+
+struct scratch_result scratch_load(const struct dump *dump, const char *directory,
+                                   const struct rdb_summary *summary)
+{
+    struct scratch scratch = {.dump = dump, .endpoint = dump->server.endpoint};
+    const char *shortage = check_memory(summary);
+
+    if (shortage)
+        return not_verified(shortage);
+    scratch.endpoint.unix_path = phrase("%s/" SCRATCH_SOCKET, directory);
+    scratch.endpoint.tls = NULL;
+    if (strlen(scratch.endpoint.unix_path) >= sizeof(((struct sockaddr_un *)NULL)->sun_path))
+        return not_verified("the path of the data directory is too long for a Unix socket");
+    return run_server(&scratch, directory);
+}
