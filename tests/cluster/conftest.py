@@ -20,6 +20,7 @@ TESTS = Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS), str(TESTS / "check")]
 
 import builds  # noqa: E402 - the path must be known first
+from cluster.backup_kit import deploy_readme_cluster  # noqa: E402
 from cluster.example import REDIS, Example  # noqa: E402
 from cluster.package import add_news, build  # noqa: E402
 from cluster.seed import Seed  # noqa: E402
@@ -50,6 +51,8 @@ def pytest_addoption(parser):
     parser.addoption("--next-package", type=Path, help="of a build that says more than this one (default: built in a copy)")
     parser.addoption("--events", type=int, default=3, help="how many a soak has (default: 3)")
     parser.addoption("--megabytes", type=int, default=100, help="of data that go into a backup, and back (default: 100)")
+    parser.addoption("--server", type=Path, action="append", default=[],
+                     help="PREFIX/bin/NAME of another Redis or Valkey server to test backup and restore with")
     parser.addoption("--client", action="append", default=[],
                      help="one more program like those of tests/clients, to follow the primary with them")
     parser.addoption("--evidence", default=None,
@@ -123,6 +126,19 @@ def next_package(pytestconfig):
     with builds.copy() as clone:
         add_news(clone)
         yield build(clone)
+
+
+@pytest.fixture(scope="module")
+def _backup_site(pytestconfig):
+    with new_lab(pytestconfig, "backup") as lab:
+        yield deploy_readme_cluster(lab)
+
+
+@pytest.fixture
+def site(_backup_site):
+    """README's cluster for the tests of backup and restore. See backup_kit.py."""
+    _backup_site.reset()
+    return _backup_site
 
 
 @pytest.fixture
@@ -279,7 +295,7 @@ def pytest_runtest_makereport(item, call):
     report = outcome.get_result()
     if report.when == "call" or report.failed:
         item.config.stash[PASSED] = report.passed
-    lab = next((item.funcargs[name].lab for name in ("cluster", "bare_seed", "machines", "packaged")
+    lab = next((item.funcargs[name].lab for name in ("cluster", "bare_seed", "machines", "packaged", "site")
                 if name in item.funcargs), None)
     if report.failed and lab and call.excinfo and not getattr(call.excinfo.value, "dump", None):
         parent = item.config.getoption("--evidence") or tempfile.gettempdir()

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """`redis-ha backup`, while clients write.
 
-     n1 primary     n2, n3 replicas --- redis-cli --rdb ---> the node where it was typed
+     n1 primary     n2, n3 replicas --- SYNC ---> the node where it was typed
 """
 
 import re
@@ -32,6 +32,10 @@ def back_up(cluster):
     return run
 
 
+def without_paths(text):
+    return re.sub(r"/var/\S+", "", text)
+
+
 def files(cluster, name):
     return cluster.node(name).output(["ls", "-A", FOLDER]).split()
 
@@ -44,13 +48,14 @@ def test_a_backup_is_made_while_clients_write(cluster, observed, back_up):
     cluster.wait_replicated()
     for name in ("n1", "n2"):
         said = cluster.node(name).output(command, timeout=120)
-        assert set(words(shown(OPERATIONS, BACKUP)[0])) <= set(words(said)), said
+        assert set(words(without_paths(shown(OPERATIONS, BACKUP)[0]))) <= set(words(said)), said
     [made] = files(cluster, "n2")
-    assert made in said and re.fullmatch(r"redis-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d[.]rdb", made)
+    assert made in said and re.fullmatch(r".+-redis-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ-\d+keys-\w{8}[.]rdb", made)
     assert cluster.node("n2").output(["stat", "-c", "%a %U", f"{FOLDER}/{made}"]) == "600 root"
     assert "in the backup" in cluster.node("n2").output(["grep", "-ao", "in the backup", f"{FOLDER}/{made}"])
 
-    cluster.node("n2").run(["touch", f"{FOLDER}/redis-old.rdb", f"{FOLDER}/redis-2020-01-01T00-00-00.rdb"])
+    older = re.sub(r"\d{4}(?=-\d\d-\d\dT)", "2020", made)
+    cluster.node("n2").run(["touch", f"{FOLDER}/redis-old.rdb", f"{FOLDER}/{older}"])
     assert back_up("n2", "--keep", "1").returncode == 0
     left = files(cluster, "n2")
     assert len(left) == 2 and made not in left and "redis-old.rdb" in left
@@ -65,7 +70,7 @@ def test_a_backup_says_when_the_primary_has_to_give_the_data(cluster, back_up):
         done = back_up(primary)
     finally:
         cluster.pcs("resource", "clear", "redis-clone")
-    assert done.returncode == 0 and done.stdout.startswith(f"{primary} (primary, since no replica is at work) saves"), done
+    assert done.returncode == 0 and done.stdout.startswith(f"Source: primary {primary}, because no replica"), done
     cluster.node(primary).run(["rm", "-r", FOLDER])
     cluster.wait_healthy()
 
@@ -83,13 +88,13 @@ def test_a_backup_that_fails_deletes_nothing(cluster, back_up):
     node.run(["umount", FOLDER])
 
     node.run(["touch", f"{FOLDER}/redis-2020-01-01T00-00-00.rdb"])
-    node.write("/tmp/redis-cli", '#!/bin/sh\nfor file; do :; done\necho rubbish >"$file"\n', 0o755)
-    node.run("mount --bind /tmp/redis-cli /usr/bin/redis-cli")
+    node.write("/usr/bin/redis-check-rdb.new", "#!/bin/sh\nexit 1\n", 0o755)
+    node.run("mount --bind /usr/bin/redis-check-rdb.new /usr/bin/redis-check-rdb")
     before = files(cluster, "n1")
     try:
         done = back_up("n1", "--keep", "1")
     finally:
-        node.run("umount /usr/bin/redis-cli")
+        node.run("umount /usr/bin/redis-check-rdb")
     assert done.returncode == 1 and "refuses" in done.stderr and files(cluster, "n1") == before, done
 
 
@@ -157,8 +162,8 @@ def test_all_go_back_to_a_backup_while_clients_write(unfenced, large, backup, te
             observer.wait_writes_after(0, 30)
             done = restore(unfenced, "n1", path)
             print(done.stdout, done.stderr)
-            assert done.returncode == 0 and "n1 leads with the backup" in done.stdout, done
-            assert re.search(r"Kept until .*\nwrites off .*\nn2 and n3 copy it [.]{3} \d.*\nOK ", done.stdout), done
+            assert done.returncode == 0 and "n1 serves the backup" in done.stdout, done
+            assert re.search(r"replicated to n2 and n3[.]\nThe previous dataset .*\nOK ", done.stdout), done
             assert unfenced.wait_healthy(LONG) == "n1"
             observer.wait_writes_after(time.monotonic(), 30)
             verdict = observer.finish()
@@ -169,7 +174,7 @@ def test_all_go_back_to_a_backup_while_clients_write(unfenced, large, backup, te
         assert int(unfenced.served("DBSIZE")) >= size
         assert unfenced.configured() == before
         tell(f"{size} MB, {kind}: longest gap of a writer during the backup {gap:.2f} s, and the restore: "
-             f"{re.search('writes on (.*)', done.stdout)[1]}; {verdict.longest_gap('plain'):.1f} s for a client")
+             f"{verdict.longest_gap('plain'):.1f} s")
     kept = unfenced.node("n1").output("ls /var/lib/redis/before-restore*").split()
     assert "/var/lib/redis/before-restore-2:" in kept
 
@@ -181,8 +186,8 @@ def test_a_restore_is_named_while_it_lasts(cluster, backup):
         cluster.wait(lambda: "redis-ha is at work on n1." in cluster.node("n2").run(["redis-ha"], check=False).stdout, 60,
                      "n2 says who restores", every=0)
         assert done.result().returncode == 0
-    asked = "".join(shown(OPERATIONS, "Go back to a backup")[0].splitlines(True)[:2])
-    assert words(done.result().stdout)[:len(words(asked))] == words(asked), "what is given up is told"
+    documented = without_paths(shown(OPERATIONS, "Go back to a backup")[0])
+    assert set(words(documented)) <= set(words(done.result().stdout))
     told = cluster.node("n2").output("redis-ha history").splitlines()[1]
     assert "an operator chose the data" in told
     cluster.wait_healthy()

@@ -12,6 +12,7 @@ import time
 
 import pytest
 
+from cluster.backup_kit import assert_round_trip
 from cluster.conftest import seed
 from cluster.example import REDIS, SENTINEL
 from cluster.follow import by_ssh
@@ -138,3 +139,7 @@ def test_a_cluster_of_tls_alone_fails_over_moves_and_gets_new_certificates(encry
         observer.wait_writes_after(time.monotonic(), 60)
         verdict = observer.finish()
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
+
+
+def test_backup_and_restore_work_over_tls(encrypted):
+    assert_round_trip(encrypted)

@@ -11,6 +11,7 @@ from hashlib import sha256
 
 import pytest
 
+from cluster.backup_kit import assert_round_trip
 from cluster.example import WATCH_LOG
 from documents import TOP, commands
 
@@ -68,6 +69,10 @@ def test_the_rights_suffice_for_a_move_and_a_crash(users):
     users.wait_attributes("sentinel-status", dict.fromkeys(NODES, "ok"), 60)
     users.settle()
     assert (refused(users), users.lasting_failures()) == (set(), [])
+
+
+def test_the_permissions_suffice_for_backup_and_restore(users):
+    assert_round_trip(users)
 
 
 def test_root_may_change_sentinel(users):

@@ -1,0 +1,165 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""README's cluster for the tests of `backup` and `restore`, with a small data disk on each node.
+
+A test starts with n1 as primary. The key `state` is "good" in a backup, and "spoilt" afterwards.
+"""
+
+import subprocess
+from contextlib import contextmanager
+from types import SimpleNamespace
+
+from cluster.example import REDIS
+from cluster.follow import follow
+from cluster.seed import Seed
+from documents import commands
+from valkey import SERVER
+
+NODES = ("n1", "n2", "n3")
+DATA, BACKUPS, CONF = "/var/lib/redis", "/var/backups/redis", "/etc/redis/redis.conf"
+LONG = 400  # seconds
+FILL = ("for i = 1, ARGV[1] do local parts = {} for j = 1, 25 do"
+        " parts[j] = redis.sha1hex(ARGV[2] .. i .. ':' .. j) end"
+        " redis.call('SET', 'key:' .. i, table.concat(parts)) end return 1")
+# This prints the answer to a command from a private server that has loaded the file $1.
+ASK_FILE = """set -e
+d=$(mktemp -d); cp "$1" $d/dump.rdb; shift
+redis-server --port 0 --unixsocket $d/s --dir $d --save '' >/dev/null &
+trap 'kill -9 $!; rm -r $d' EXIT
+until redis-cli -s $d/s PING 2>/dev/null | grep -q PONG; do kill -0 $!; sleep 0.05; done
+redis-cli -s $d/s "$@"
+"""
+
+
+def show(name, words, done):
+    print(f"{name}# {' '.join(words)}\n{done.stdout}{done.stderr or ''}exit code {done.returncode}")
+    return done
+
+
+class Cluster(Seed):
+    writes_port, reads_port = REDIS, None
+    clones = ("redis-clone", "haproxy-clone")
+
+    def command(self, name, *words, answer="restore\n"):
+        done = self.node(name).run(["redis-ha", *words], input=answer, check=False, timeout=LONG)
+        return show(name, words, done)
+
+    def command_with_fault(self, name, words, step, inject):
+        """Freezes the command when it prints `step`, and calls inject(PID) before it continues."""
+        node = self.node(name)
+        process = node.popen(["sh", "-c", 'echo $$; exec redis-ha "$@"', "sh", *words], text=True,
+                             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        # A shell that is already running sends the signal sooner than a new process could.
+        with process, node.popen(["sh"], stdin=subprocess.PIPE, text=True) as shell:
+            pid, said = process.stdout.readline().strip(), ""
+            process.stdin.write("restore\n")
+            process.stdin.close()
+            for line in process.stdout:
+                said += line
+                if step in line:
+                    shell.stdin.write(f"kill -STOP {pid}\n")
+                    shell.communicate()
+                    try:
+                        inject(pid)
+                    finally:
+                        node.run(["kill", "-CONT", pid], check=False)
+                    break
+            said += process.stdout.read()
+        assert step in said, said
+        return show(name, words, subprocess.CompletedProcess(words, process.returncode, said))
+
+    def fill(self, count, salt=""):
+        """Writes keys of 1 kB that hardly compress."""
+        self.served("EVAL", FILL, 0, count, salt)
+        self.wait_replicated()
+
+    def set_state(self, value):
+        self.served("SET", "state", value)
+        self.wait_replicated()
+
+    def states(self):
+        return [self.redis(name, "GET", "state") for name in NODES]
+
+    def files(self, name, directory=BACKUPS):
+        return self.node(name).run(["ls", "-A", directory], check=False).stdout.split()
+
+    def make_backup(self, name="n1"):
+        self.set_state("good")
+        assert self.command(name, "backup", BACKUPS).returncode == 0
+        self.set_state("spoilt")
+        return f"{BACKUPS}/{self.files(name)[-1]}"
+
+    def kept_files(self, name):
+        return self.node(name).output(f"find {DATA} -path '*/before-restore*' -name '*.rdb'").split()
+
+    def ask_file(self, name, path, *words):
+        return self.node(name).output(["sh", "-c", ASK_FILE, "sh", path, *words])
+
+    def kept_values(self, name, key="state"):
+        return [self.ask_file(name, path, "GET", key) for path in self.kept_files(name)]
+
+    def settings(self):
+        """Returns each server's settings, except those that change with its role."""
+        found = {}
+        for name in NODES:
+            words = self.redis(name, "CONFIG", "GET", "*").split("\n")
+            pairs = dict(zip(words[::2], words[1::2]))
+            found[name] = {key: value for key, value in pairs.items()
+                           if value and "slave" not in key and "replica" not in key}
+        return found
+
+    def fill_disk(self, name, directory=DATA):
+        self.node(name).run(f"cat /dev/zero >{directory}/filler", check=False)
+
+    def expire_constraint(self):
+        """Saves waiting a minute for the constraint of a killed command to expire."""
+        self.node("n1").run(["cibadmin", "--delete", "--xpath", "//rsc_location[@id='redis-restart']"])
+
+    @contextmanager
+    def configured_with(self, lines, names=NODES):
+        """Appends lines to redis.conf. They take effect at the next start."""
+        before = {name: self.node(name).read(CONF) for name in names}
+        for name in names:
+            self.node(name).write(CONF, f"{before[name]}\n{lines}\n", 0o640, "root:redis")
+        try:
+            yield
+        finally:
+            for name in names:
+                self.node(name).write(CONF, before[name], 0o640, "root:redis")
+
+    def reset(self):
+        self.lab.clear()
+        for node in self.lab.nodes:
+            node.run(f"umount {BACKUPS}; rm -rf {BACKUPS} {DATA}/filler {DATA}/before-restore*"
+                     f" /run/redis-ha/redis/redis/crashes; mount -o remount,size=64m {DATA}")
+        self.node("n1").run(["crm_resource", "--cleanup"])
+        self.wait_healthy()
+        self.settle()
+        self.wait(lambda: self.promoted() == "n1" or self.command("n1", "switchover", "n1").returncode == 0,
+                  90, "n1 is primary")
+        self.served("FLUSHALL")
+        self.fill(200)
+        self.wait(lambda: self.node("n1").output("redis-ha"), 90, "the cluster is OK")
+
+
+def assert_round_trip(cluster):
+    """Backs up and restores any cluster whose nodes are n1 to n3."""
+    cluster.wait_healthy()
+    cluster.served("SET", "state", "good")
+    cluster.wait_replicated()
+    node = cluster.node("n1")
+    node.run(["redis-ha", "backup", BACKUPS], timeout=LONG)
+    cluster.served("SET", "state", "spoilt")
+    said = node.output(f"redis-ha restore {BACKUPS}/*.rdb", input="restore\n", timeout=LONG)
+    assert "not verified" not in said
+    assert [cluster.redis(name, "GET", "state") for name in NODES] == ["good"] * 3
+    cluster.wait_healthy()
+    cluster.cleanup()
+
+
+def deploy_readme_cluster(lab):
+    (command,) = commands("crm-examples/README.md", "An address that always leads to the primary")
+    for node in lab.nodes:
+        node.run(f"mkdir -p {DATA}; mount -t tmpfs -o size=64m,mode=750,uid=$(id -u {SERVER}),"
+                 f"gid=$(id -g {SERVER}) tmpfs {DATA}")
+    made = follow(lab, command)
+    return Cluster(lab, SimpleNamespace(floating=made.address, password=made.password))

@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The files of `redis-ha backup`: names, retention, progress, and directories of other users."""
+
+import calendar
+import re
+import time
+
+from cluster.backup_kit import BACKUPS
+
+
+def back_up(site, *options, directory=BACKUPS):
+    done = site.command("n1", "backup", directory, *options)
+    assert done.returncode == 0
+    return done
+
+
+def key_counts(site):
+    return sorted(int(site.ask_file("n1", f"{BACKUPS}/{name}", "DBSIZE")) for name in site.files("n1"))
+
+
+def test_empty_backups_do_not_replace_good_ones(site):
+    for _ in range(3):
+        back_up(site, "--keep", "2")
+    good = key_counts(site)
+    assert len(good) == 2
+    site.served("FLUSHALL")
+    site.wait_replicated()
+    for _ in range(3):
+        done = back_up(site, "--keep", "2")
+    assert key_counts(site) == [0, 0, *good] and "much smaller" in done.stderr
+    site.fill(200)
+    for _ in range(2):
+        back_up(site, "--keep", "2")
+    assert key_counts(site) == [200, 200]
+
+
+def test_backups_with_far_fewer_keys_or_bytes_do_not_replace_good_ones(site):
+    back_up(site)
+    (good,) = site.files("n1")
+    for script in ("for i = 1, 200 do redis.call('SET', 'key:' .. i, '') end return 1",
+                   "redis.call('FLUSHALL') for i = 1, 9000 do"
+                   " redis.call('APPEND', 'large', redis.sha1hex(i)) end return 1"):
+        site.served("EVAL", script, 0)
+        site.wait_replicated()
+        back_up(site, "--keep", "1")
+        assert good in site.files("n1")
+
+
+def test_names_have_the_cluster_and_utc(site):
+    node = site.node("n1")
+    began = time.time()
+    node.run(["redis-ha", "backup", BACKUPS], env={"TZ": "AET-11"}, timeout=120)
+    (name,) = site.files("n1")
+    assert name.startswith(node.output("corosync-cmapctl -g totem.cluster_name").split()[-1] + "-redis-")
+    stamp = calendar.timegm(time.strptime(re.search(r"-(\d{4}-[\d-]+T[\d-]+)Z", name)[1], "%Y-%m-%dT%H-%M-%S"))
+    assert began - 1 <= stamp <= time.time()
+
+
+def test_backups_of_other_clusters_are_not_deleted(site):
+    """The same lab plays a cluster with another name, and one with the same name."""
+    node = site.node("n1")
+    name = node.output("corosync-cmapctl -g totem.cluster_name").split()[-1]
+    for key, value, undo in (("cluster_name", "other", f"-s totem.cluster_name str {name}"),
+                             ("cluster_uuid", "0123", "-d totem.cluster_uuid")):
+        node.run(f"corosync-cmapctl -s totem.{key} str {value}")
+        try:
+            back_up(site)
+        finally:
+            node.run(f"corosync-cmapctl {undo}")
+    others = set(site.files("n1"))
+    back_up(site, "--keep", "1")
+    assert len(others) == 2 and others < set(site.files("n1"))
+
+
+def test_a_slow_transfer_shows_progress(site):
+    for name in site.replicas():
+        site.redis(name, "CONFIG", "SET", "repl-diskless-sync", "no", "rdb-key-save-delay", "25000")
+    try:
+        assert re.search(r"^  \d+ k?B after \d", back_up(site).stdout, re.M)
+    finally:
+        for name in site.replicas():
+            site.redis(name, "CONFIG", "SET", "repl-diskless-sync", "yes", "rdb-key-save-delay", "0")
+
+
+def test_the_owner_of_the_directory_does_not_get_the_backup(site):
+    node = site.node("n1")
+    node.run(f"install -d -o backup {BACKUPS}; runuser -u backup -- touch {BACKUPS}/.redis.n1.part")
+    back_up(site)
+    assert node.output(f"find {BACKUPS} -type f -size +0 -printf '%u %m\n'") == "root 600"
+
+
+def test_the_owner_of_the_directory_cannot_redirect_root(site):
+    """The owner keeps replacing every new entry by a link to a file, or to a directory, of root's."""
+    node = site.node("n1")
+    node.run(f"install -d -o backup {BACKUPS}; rm -rf /tmp/root; mkdir /tmp/root; echo intact >/tmp/root/file")
+    for target in ("/tmp/root/file", "/tmp/root"):
+        attack = (f"cd {BACKUPS}; while :; do for f in .*part*; do"
+                  f' [ -L "$f" ] || ! [ -e "$f" ] || {{ mv "$f" "moved$f"; ln -s {target} "$f"; }};'
+                  " done; sleep 0.01; done")
+        with node.popen(["setpriv", "--reuid=backup", "sh", "-c", attack]) as attacker:
+            try:
+                site.command("n1", "backup", BACKUPS)
+            finally:
+                attacker.terminate()
+        assert site.files("n1", "/tmp/root") == ["file"] and node.read("/tmp/root/file") == "intact\n"
+    node.run(f"runuser -u backup -- ln -s /tmp/root {BACKUPS}/daily")
+    done = site.command("n1", "backup", f"{BACKUPS}/daily/redis")
+    assert done.returncode == 1 and site.files("n1", "/tmp/root") == ["file"]
+    node.run(f"ln -s /tmp/root {BACKUPS}/by-root")
+    back_up(site, directory=f"{BACKUPS}/by-root/redis")

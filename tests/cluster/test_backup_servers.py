@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""`backup` and `restore` without a password, with the installed server and with each `--server`."""
+
+import re
+import shutil
+from pathlib import Path
+
+from cluster.backup_kit import BACKUPS, NODES, Cluster
+from cluster.conftest import seed
+from valkey import SERVER, named
+
+PREFIX = "/var/server"
+
+
+class OpenCluster(Cluster):
+    clones = ("redis-clone",)
+
+    def _cli(self, host, port, words, password=False):
+        return super()._cli(host, port, words, password=False)
+
+    def through_floating(self, *words, port=None):
+        return self.redis(self.promoted() or "n1", *words)
+
+    def _floating_trouble(self):
+        self.through_floating("SET", "probe:healthy", "1")
+
+
+def pytest_generate_tests(metafunc):
+    metafunc.parametrize("server", [None, *metafunc.config.getoption("--server")],
+                         ids=lambda path: path.parents[1].name if path else "installed")
+
+
+def deploy(made, server):
+    conf = re.sub(r"^(requirepass|masterauth) .*\n", "", made.example.text("redis.conf"), flags=re.M)
+    for node in made.lab.nodes:
+        node.write("/etc/redis/redis.conf", f"{conf}protected-mode no\n", 0o640, "root:redis")
+        for part in ("bin", "lib") if server else ():
+            shutil.copytree(server.parents[1] / part, Path(f"/proc/{node.pid}/root{PREFIX}/{part}"), symlinks=True)
+    binary = [f"binary={PREFIX}/bin/{server.name}"] if server else []
+    made.pcs("property", "set", "stonith-enabled=false")
+    made.pcs("resource", "create", "redis", "ocf:redis-ha:redis", *binary, f"user={SERVER}",
+             named("config=/etc/redis/redis.conf"), "promotable")
+    return OpenCluster(made.lab, made.example)
+
+
+def test_backup_and_restore_without_a_password(pytestconfig, server):
+    with seed(pytestconfig, "open") as made:
+        cluster = deploy(made, server)
+        primary = cluster.wait_healthy()
+        has_field_ttls = "hexpire" in cluster.redis(primary, "COMMAND", "INFO", "hexpire")
+        cluster.served("SET", "volatile", "value", "EX", 3600)
+        cluster.served("HSET", "hash", "field", "value")
+        if has_field_ttls:
+            cluster.served("HEXPIRE", "hash", 3600, "FIELDS", 1, "field")
+        cluster.wait(lambda: cluster.node("n1").output("redis-ha"), 90, "the cluster is OK")
+        path = cluster.make_backup()
+        assert cluster.files("n1") == [path.removeprefix(f"{BACKUPS}/")]
+        done = cluster.command("n1", "restore", path)
+        assert done.returncode == 0 and "not verified" not in done.stdout
+        assert cluster.states() == ["good"] * 3
+        for name in NODES if has_field_ttls else ():
+            assert int(cluster.redis(name, "HTTL", "hash", "FIELDS", 1, "field")) > 0

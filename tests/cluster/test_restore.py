@@ -1,0 +1,268 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""`redis-ha restore` verifies each step, keeps the previous data, and works while Redis is down."""
+
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from cluster.backup_kit import BACKUPS, DATA, NODES
+from cluster.example import REDIS
+from valkey import SERVER
+
+GOOD, SPOILT = ["good"] * 3, ["spoilt"] * 3
+
+
+def make_file(site, options, *command):
+    """Returns the path on n1 of an RDB file from a server with other settings."""
+    site.node("n1").run(f"""set -e; mkdir -p {BACKUPS}; cd {BACKUPS}
+        redis-server --port 0 --unixsocket s --save '' {options} >/dev/null &
+        until redis-cli -s s PING; do sleep 0.05; done
+        redis-cli -s s {' '.join(command)}; redis-cli -s s SHUTDOWN SAVE; wait""")
+    return f"{BACKUPS}/dump.rdb"
+
+
+@pytest.fixture
+def little_memory(site):
+    node = site.node("n1")
+    node.write("/tmp/meminfo", "MemTotal: 100000 kB\nMemFree: 1000 kB\nMemAvailable: 1000 kB\n")
+    node.run("mount --bind /tmp/meminfo /proc/meminfo")
+    yield
+    node.run("umount /proc/meminfo")
+
+
+# The previous dataset
+
+def test_every_acknowledged_write_is_in_the_saved_dataset(site):
+    """The writer never reconnects, so all its writes are from before the restore."""
+    path, settings, configured = site.make_backup("n2"), site.settings(), site.configured()
+    script = ("import redis, sys\nc = redis.Connection(sys.argv[1], password=sys.argv[2]); n = 0\n"
+              "try:\n while True:\n  c.send_command('INCR', 'counter'); n = c.read_response()\n"
+              "except redis.RedisError: print(n)")
+    with site.lab.client.popen(["/usr/bin/python3", "-c", script, site.host_of("n1"), site.example.password],
+                               stdout=subprocess.PIPE, text=True) as writer:
+        site.wait(lambda: site.redis("n1", "GET", "counter"), 30, "the client writes")
+        done = site.command("n2", "restore", path)
+        last = writer.communicate(timeout=60)[0].strip()
+    assert done.returncode == 0 and site.states() == GOOD
+    (saved,) = (file for file in site.kept_files("n2") if file in done.stdout)
+    assert site.ask_file("n2", saved, "GET", "counter") == last
+    assert (site.settings(), site.configured()) == (settings, configured)
+    assert sorted(site.files("n2", DATA)) == ["before-restore", "dump.rdb"]
+
+
+def test_a_disk_without_room_for_the_previous_dataset_is_refused(site):
+    site.fill(5000)
+    path = site.make_backup()
+    site.set_state("saved")
+    site.redis("n1", "SAVE")
+    site.set_state("spoilt")
+    size = int(site.node("n1").output(["stat", "-c", "%s", path]))
+    site.node("n1").run(f"mount -o remount,size={size * 5 // 2} {DATA}")
+    servers = site.server_processes()
+    done = site.command("n1", "restore", path)
+    assert done.returncode == 1 and "No space left" in done.stderr
+    assert site.states() == SPOILT and site.server_processes() == servers
+    assert site.files("n1", DATA) == ["dump.rdb"]
+    assert site.served("SET", "writes", "resume") == "OK"
+
+
+def test_the_previous_dataset_comes_from_the_primary_and_not_from_a_stale_replica(site):
+    path = site.make_backup("n2")
+    site.redis("n2", "CONFIG", "SET", "masterauth", "wrong")
+    site.redis("n2", "CLIENT", "KILL", "TYPE", "master")
+    site.served("SET", "state", "latest")
+    assert site.command("n2", "restore", path).returncode == 0
+    assert site.states() == GOOD and "latest" in site.kept_values("n2")
+
+
+def test_a_node_that_cannot_reach_the_primary_refuses(site):
+    path, settings = site.make_backup("n2"), site.settings()
+    site.node("n2").drop(REDIS)
+    done = site.command("n2", "restore", path)
+    assert done.returncode == 1 and site.states() == SPOILT and site.settings() == settings
+
+
+# Success and rollback
+
+def test_a_crash_before_the_replicas_have_synced_is_not_reported_as_success(site):
+    path = site.make_backup()
+    with site.configured_with("repl-diskless-sync-delay 5", ["n1"]), ThreadPoolExecutor(1) as pool:
+        running = pool.submit(site.command, "n1", "restore", path)
+        site.wait(lambda: site.redis("n1", "GET", "state") == "good" and site.info("n1")["role"] == "master",
+                  120, "n1 is primary with the backup")
+        site.kill_redis("n1")
+        done = running.result()
+    assert done.returncode == 2 and "the cluster serves the previous dataset" in done.stderr
+    assert site.states() == SPOILT
+
+
+def test_a_file_that_does_not_load_is_refused_before_anything_stops(site):
+    site.set_state("spoilt")
+    path, servers = make_file(site, "--databases 32", "-n 20 SET a b"), site.server_processes()
+    done = site.command("n1", "restore", path)
+    assert done.returncode == 1 and "databases" in done.stderr
+    assert site.states() == SPOILT and site.server_processes() == servers
+    assert not [name for name in site.files("n1", DATA) if name != "dump.rdb"]
+
+
+@pytest.mark.parametrize("line", ["loadmodule /nonexistent.so", "no-such-directive yes"])
+def test_a_configuration_that_does_not_start_is_refused(site, line):
+    path, servers = site.make_backup(), site.server_processes()
+    with site.configured_with(line, ["n1"]):
+        assert site.command("n1", "restore", path).returncode == 1
+    assert site.states() == SPOILT and site.server_processes() == servers
+
+
+def test_without_memory_the_file_is_not_verified_and_a_failure_is_rolled_back(site, little_memory):
+    site.set_state("spoilt")
+    path = make_file(site, "--databases 32", "-n 20 SET a b")
+    declined = site.command("n1", "restore", path, answer="no\n")
+    assert declined.returncode == 1 and "not verified" in declined.stdout
+    assert "Loading the file" not in declined.stdout
+    done = site.command("n1", "restore", path)
+    assert done.returncode == 2 and "the cluster serves the previous dataset" in done.stderr
+    assert site.states() == SPOILT and site.served("SET", "writes", "resume") == "OK"
+
+
+def test_a_dataset_above_maxmemory_gets_a_warning(site):
+    site.fill(3000)
+    path = site.make_backup()
+    with site.configured_with("maxmemory 2mb\nmaxmemory-policy allkeys-lru", ["n1"]):
+        assert "exceeds maxmemory" in site.command("n1", "restore", path, answer="").stdout
+
+
+def test_a_cluster_without_persistence_is_restored(site):
+    path = site.make_backup()
+    with site.configured_with('save ""'):
+        for name in NODES:
+            site.redis(name, "CONFIG", "SET", "save", "")
+        assert site.command("n1", "restore", path).returncode == 0
+        assert site.states() == GOOD and "spoilt" in site.kept_values("n1")
+        assert [site.redis(name, "CONFIG", "GET", "save") for name in NODES] == ["save"] * 3
+    assert site.command("n1", "restart").returncode == 0
+
+
+# Redis is down
+
+def damage(site, names):
+    """Leaves Redis down on these nodes, with files that it cannot load and an empty /run."""
+    site.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
+    for name in names:
+        site.node(name).run(f"echo damaged on {name} >{DATA}/dump.rdb;"
+                            " rm -r /run/redis-ha/redis /run/redis-ha/status")
+    site.pcs("resource", "enable", "redis-clone")
+    site.wait(lambda: all(site.reason(name, "start") for name in names), 90, "the starts have failed")
+    site.settle()
+
+
+def test_a_restore_works_when_no_server_can_start_and_keeps_all_files(site):
+    path = site.make_backup("n2")
+    damage(site, NODES)
+    assert site.command("n2", "restore", path).returncode == 0
+    assert site.states() == GOOD
+    for name in NODES:
+        assert site.node(name).read(f"{DATA}/before-restore/dump.rdb") == f"damaged on {name}\n"
+
+
+def test_backup_and_restore_work_when_redis_is_down_on_this_node_only(site):
+    site.set_state("good")
+    site.pcs("resource", "ban", "redis-clone", "n3", "--wait=90", timeout=120)
+    site.node("n3").run(f"echo damaged >{DATA}/dump.rdb; rm -r /run/redis-ha/redis /run/redis-ha/status")
+    try:
+        assert site.command("n3", "backup", BACKUPS).returncode == 0
+        path = f"{BACKUPS}/{site.files('n3')[0]}"
+        site.served("SET", "state", "spoilt")
+        banned = site.command("n3", "restore", path)
+    finally:
+        site.pcs("resource", "clear", "redis-clone")
+    assert banned.returncode == 1 and "cli-ban-redis-clone-on-n3" in banned.stderr
+    site.wait(lambda: site.reason("n3", "start"), 90, "the start has failed")
+    site.settle()
+    done = site.command("n3", "restore", path)
+    assert done.returncode == 0 and site.states() == GOOD
+    (saved,) = (file for file in site.kept_files("n3") if file in done.stdout)
+    assert site.ask_file("n3", saved, "GET", "state") == "spoilt"
+
+
+def test_a_disabled_resource_is_enabled_after_confirmation(site):
+    path = site.make_backup()
+    site.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
+    done = site.command("n1", "restore", path)
+    if done.returncode:
+        site.pcs("resource", "enable", "redis-clone")
+    assert done.returncode == 0 and "will enable it" in done.stdout and site.states() == GOOD
+    assert [site.kept_values(name) for name in NODES] == [["spoilt"]] * 3
+
+
+def test_a_failure_while_redis_is_down_puts_the_files_back(site, little_memory):
+    site.set_state("spoilt")
+    path = make_file(site, "--databases 32", "-n 20 SET a b")
+    site.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
+    checksum = site.node("n1").output(f"cksum {DATA}/dump.rdb")
+    try:
+        done = site.command("n1", "restore", path)
+        assert done.returncode == 2 and "in place again" in done.stderr
+        assert site.node("n1").output(f"cksum {DATA}/dump.rdb") == checksum
+        assert "Stopped" in site.configured()["resources"] and not site.roles()
+    finally:
+        site.pcs("resource", "cleanup")
+        site.pcs("resource", "enable", "redis-clone")
+    site.wait_healthy()
+    assert site.states() == SPOILT
+
+
+# Settings and privileges
+
+def test_an_interrupted_restore_changes_no_setting(site):
+    """The command is killed as soon as its constraint bans all nodes."""
+    path, settings = site.make_backup(), site.settings()
+    site.node("n1").write("/usr/local/sbin/cibadmin", """#!/bin/sh
+case "$*" in *'operation="ne"'*) kill -KILL $PPID; exit 1;; esac
+exec /usr/sbin/cibadmin "$@"
+""", 0o755)
+    try:
+        assert site.command("n1", "restore", path).returncode not in (0, 1, 2)
+    finally:
+        site.node("n1").run("rm /usr/local/sbin/cibadmin")
+        site.expire_constraint()
+    assert site.settings() == settings and site.served("SET", "writes", "resume") == "OK"
+
+
+def test_root_opens_the_file_once_and_does_not_run_redis_programs(site):
+    path = site.make_backup()
+    node = site.node("n1")
+    node.run(["strace", "-f", "-y", "-s", "200", "-o", "/tmp/trace", "-e", "trace=execve,setresuid,openat,bind",
+              "redis-ha", "restore", path], input="no\n", check=False, timeout=120)
+    lines = node.read("/tmp/trace").splitlines()
+    uid = node.output(["id", "-u", SERVER])
+    unprivileged = {line.split()[0] for line in lines if f"setresuid({uid}, {uid}, {uid}" in line}
+    started = [line for line in lines if f'execve("/usr/bin/{SERVER}-' in line]
+    assert started and {line.split()[0] for line in started} <= unprivileged
+    assert len(started) == 2, "the checker and the scratch server"
+    assert len([line for line in lines if "openat(" in line and "O_PATH" not in line and path in line]) == 1
+    own = [line for line in lines if line.split()[0] == started[1].split()[0]]
+    assert not [line for line in own if "AF_INET" in line or ".pid" in line]
+
+
+@pytest.mark.parametrize("link", ["ln -s /root-only/x.rdb x.rdb", "ln -s /root-only d", "hard"])
+def test_a_link_of_another_user_does_not_reveal_a_file_of_root(site, link):
+    node, own = site.node("n1"), f"{BACKUPS}/theirs"
+    secret = f"{BACKUPS}/root-only"
+    node.run(f"p={site.make_backup()}; chmod 755 {BACKUPS}; mkdir -m 700 {secret}; mv $p {secret}/x.rdb;"
+             f" install -d -o redis {own}")
+    if link == "hard":
+        node.run(f"ln {secret}/x.rdb {own}/x.rdb")
+    else:
+        node.run(f"cd {own} && runuser -u {SERVER} -- {link.replace('/root-only', secret)}")
+    done = site.command("n1", "restore", f"{own}/d/x.rdb" if link.endswith(" d") else f"{own}/x.rdb")
+    assert done.returncode == 1 and "Permission denied" in done.stderr and site.states() == SPOILT
+
+
+def test_files_in_another_users_directory_can_be_restored(site):
+    node, path = site.node("n1"), site.make_backup()
+    node.run(f"cd {BACKUPS}; chown backup .; install -o backup -m 600 {path} own.rdb;"
+             " runuser -u backup -- ln -s own.rdb latest.rdb; mkfifo fifo.rdb")
+    for name in (path, f"{BACKUPS}/latest.rdb"):
+        assert "to continue" in site.command("n1", "restore", name, answer="no\n").stdout
+    assert "not a regular file" in site.command("n1", "restore", f"{BACKUPS}/fifo.rdb").stderr
