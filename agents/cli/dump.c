@@ -10,6 +10,7 @@
 #include "lib/process/run.h"
 #include "lib/redis/snapshot.h"
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -225,17 +226,27 @@ static bool verification_goes_on(void *data)
     return step->dump->goes_on(step->dump->data);
 }
 
+/* Redis's user must not get a descriptor with write access. Returns a descriptor or -errno. */
+static int reopen_read_only(const struct dump *dump, int fd)
+{
+    cleanup_rights struct rights before = rights_take(&dump->server.rights);
+    int copy = open(phrase("/proc/self/fd/%d", fd), O_RDONLY | O_CLOEXEC);
+
+    return copy < 0 ? -errno : copy;
+}
+
 const char *dump_verify(const struct dump *dump, int fd, struct rdb_summary *summary)
 {
     const char *const argv[] = {find_checker(dump), "/proc/self/fd/0", NULL};
     struct step step = {dump, progress_begin("Verifying the file")};
+    cleanup_close int input = reopen_read_only(dump, fd);
     const struct run_how how = {.deadline = deadline_in(VERIFY_MS),
                                 .goes_on = verification_goes_on,
                                 .data = &step,
                                 .user = &dump->server.rights,
-                                .input = fd};
+                                .input = input};
     cleanup_run struct run_result result = {0};
-    int rc = run_program_as(&how, argv, &result);
+    int rc = input < 0 ? input : run_program_as(&how, argv, &result);
     struct stat status;
 
     if (!dump->goes_on(dump->data))

@@ -77,7 +77,8 @@ static const char *find_local_obstacle(const struct restore *run)
         return "it is in standby";
     if (ban)
         return phrase("constraint %s forbids it", ban);
-    if (here->runs || facts->disabled)
+    /* The constraint of a restore that was killed on this node is replaced by hold_take(). */
+    if (here->runs || facts->disabled || str_eq(facts->held_by, facts->here))
         return NULL;
     (void)simulate_blame(&wish, deadline_in(SCHEDULER_MS), &will_start, &constraints);
     if (!will_start && constraints.count)

@@ -212,6 +212,14 @@ def test_a_failure_while_redis_is_down_puts_the_files_back(site, little_memory):
     assert site.states() == SPOILT
 
 
+def test_a_killed_restore_can_be_repeated_at_once(site):
+    path = site.make_backup()
+    site.command_with_fault("n1", ["restore", path], "Stopping Redis", lambda pid: site.node("n1").run(
+        f"kill -CONT {pid}; while pidof redis-server; do sleep 0.01; done; kill -KILL {pid}"))
+    site.wait(lambda: site.command("n1", "restore", path).returncode == 0, 45, "the restore succeeds")
+    assert site.states() == GOOD and "spoilt" in site.kept_values("n1")
+
+
 # Settings and privileges
 
 def test_an_interrupted_restore_changes_no_setting(site):
