@@ -17,6 +17,7 @@
 #define POLL_MS    100
 #define IDLE_MS    40000 /* A step fails after this time without any sign of progress. */
 #define PROMOTE_MS 60000
+#define FORCE_MS   3000 /* `force` alone normally takes effect within this time. */
 #define LONGEST_MS (60 * 60 * 1000)
 #define FULL_SYNCS 4 /* A replica that needs more attempts than this will not succeed. */
 
@@ -143,11 +144,23 @@ static const char *load_local(struct start *start, const struct dataset *dataset
     return NULL;
 }
 
+/*
+ * A node that was down when the others stopped assumes that the last primary may still be running,
+ * and waits for it even after `force`. Pacemaker has confirmed that it is stopped.
+ */
+static void give_up_stopped_nodes(const struct report *report)
+{
+    for_each_node (node, report) {
+        if (node->awaited && node->presence == REPORT_SILENT)
+            (void)cli_order(report->resource, "give-up", node->name);
+    }
+}
+
 static const char *promote_local(struct start *start)
 {
     struct restore *run = start->run;
     struct report *report = &run->hold.report;
-    struct deadline deadline = deadline_in(PROMOTE_MS);
+    struct deadline deadline = deadline_in(PROMOTE_MS), patience = deadline_in(FORCE_MS);
 
     do {
         const char *problem = poll_local(start);
@@ -159,10 +172,12 @@ static const char *promote_local(struct start *start)
         if (cli_takes_writes(report) && str_eq(report->primary, start->here) &&
             start->local.role == REDIS_ROLE_PRIMARY)
             return NULL;
-        if (report->state != REPORT_LED) {
-            run->was_promotion_requested = true;
-            (void)cli_order(run->facts->resource, "force", start->here);
-        }
+        if (report->state == REPORT_LED)
+            continue;
+        if (deadline_passed(patience))
+            give_up_stopped_nodes(report);
+        run->was_promotion_requested = true;
+        (void)cli_order(run->facts->resource, "force", start->here);
     } while (deadline_pause(deadline, POLL_MS));
     return phrase("Redis on %s was not promoted", start->here);
 }

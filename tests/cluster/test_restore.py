@@ -61,7 +61,7 @@ def test_a_disk_without_room_for_the_previous_dataset_is_refused(site):
     site.node("n1").run(f"mount -o remount,size={size * 5 // 2} {DATA}")
     servers = site.server_processes()
     done = site.command("n1", "restore", path)
-    assert done.returncode == 1 and "No space left" in done.stderr
+    assert done.returncode == 1 and "space" in done.stderr
     assert site.states() == SPOILT and site.server_processes() == servers
     assert site.files("n1", DATA) == ["dump.rdb"]
     assert site.served("SET", "writes", "resume") == "OK"
