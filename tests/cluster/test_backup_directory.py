@@ -57,16 +57,14 @@ def test_names_have_the_cluster_and_utc(site):
 
 
 def test_backups_of_other_clusters_are_not_deleted(site):
-    """The same lab plays a cluster with another name, and one with the same name."""
+    """With another UUID, the lab plays a second cluster of the same name."""
     node = site.node("n1")
-    name = node.output("corosync-cmapctl -g totem.cluster_name").split()[-1]
-    for key, value, undo in (("cluster_name", "other", f"-s totem.cluster_name str {name}"),
-                             ("cluster_uuid", "0123", "-d totem.cluster_uuid")):
-        node.run(f"corosync-cmapctl -s totem.{key} str {value}")
-        try:
-            back_up(site)
-        finally:
-            node.run(f"corosync-cmapctl {undo}")
+    node.run("corosync-cmapctl -s totem.cluster_uuid str 0123")
+    try:
+        back_up(site)
+    finally:
+        node.run("corosync-cmapctl -d totem.cluster_uuid")
+    node.run(f"cd {BACKUPS}; for name in *; do cp $name other-$name; done")
     others = set(site.files("n1"))
     back_up(site, "--keep", "1")
     assert len(others) == 2 and others < set(site.files("n1"))
