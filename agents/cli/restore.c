@@ -43,13 +43,21 @@ static const char *find_ban(const struct restore *run, const char *node, const c
                              run->facts->resource, run->facts->clone, node, role));
 }
 
-/* While there is a primary, a server that is down is not expected to come back. */
+static bool cannot_start(const struct restore *run, const struct facts_node *node)
+{
+    return node->redis.status == PROTOCOL_STATUS_DOWN &&
+           monitor_has(run->gathered.monitor,
+                       "/all/pacemaker-result/failures/failure[@node='%s'][@op_key='%s_start_0']",
+                       node->name, run->facts->resource);
+}
+
+/* While there is a primary, a server that is stopped or cannot start is not waited for. */
 static bool must_receive_dataset(const struct restore *run, const struct facts_node *node)
 {
     if (str_eq(node->name, run->facts->here) || !node->online || node->standby)
         return false;
     if (run->primary)
-        return node->runs && node->redis.status != PROTOCOL_STATUS_DOWN;
+        return node->runs && !cannot_start(run, node);
     return node->has_redis && !find_ban(run, node->name, "not(@role) or @role='Started'");
 }
 
