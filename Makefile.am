@@ -109,6 +109,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/cli/verdict.c \
 	agents/cli/words.c \
 	agents/common/address.c agents/common/address.h \
+	agents/common/blocked.c agents/common/blocked.h \
 	agents/common/companion.c agents/common/companion.h \
 	agents/common/companion_run.c \
 	agents/common/leader.c agents/common/leader.h \
@@ -150,6 +151,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/watch/early.c \
 	agents/watch/epochs.c \
 	agents/watch/explain.c \
+	agents/watch/haproxy_fallback.c \
 	agents/watch/history.c agents/watch/history.h \
 	agents/watch/leader.c \
 	agents/watch/nodes.c \
@@ -176,8 +178,11 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/haproxy/haproxy.h \
 	agents/haproxy/params.c \
 	agents/haproxy/ports.c \
+	agents/haproxy/primaries.c \
 	agents/haproxy/route.c \
+	agents/haproxy/sections.c \
 	agents/haproxy/server.c \
+	agents/haproxy/startup.c \
 	agents/haproxy/stats.c
 
 ocf_PROGRAMS = agents/haproxy/haproxy agents/redis/redis agents/sentinel/sentinel

@@ -104,6 +104,19 @@ int leader_news_read(const void *bytes, size_t length, struct leader_news *news)
     return !rc && !news->count ? -EBADMSG : rc;
 }
 
+char *leader_resignation_write(const char *resource, uint64_t epoch)
+{
+    return xasprintf("redis-ha-resigned 1 %s %" PRIu64, resource, epoch);
+}
+
+bool leader_resignation_read(const void *bytes, size_t length, char resource[LEADER_NAME_SIZE],
+                             uint64_t *epoch)
+{
+    cleanup_free char *text = strndup(bytes, length);
+
+    return sscanf(text, "redis-ha-resigned 1 %255s %" SCNu64, resource, epoch) == 2;
+}
+
 /* A message may have waited in a corosync that stood still, and another server leads by now. */
 const struct leader_news *leader_hear(struct leader_known *known, const void *bytes, size_t length)
 {

@@ -8,6 +8,7 @@
 #ifndef RHA_COMMON_LEADER_H
 #define RHA_COMMON_LEADER_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -43,6 +44,15 @@ int leader_news_write(const struct leader_news *news, char *bytes, size_t size);
 /* Takes bytes from anybody. 0; -EPROTONOSUPPORT: another version's; -EBADMSG. All names are
  * printable and have no spaces, and no epoch is above LEADER_EPOCH_MAX. */
 int leader_news_read(const void *bytes, size_t length, struct leader_news *news);
+
+/*
+ * The redis-watch of a primary sends a resignation when its server has exited or become a replica.
+ * Release 1.0.0 neither sends nor reads this message. The caller frees the text.
+ */
+char *leader_resignation_write(const char *resource, uint64_t epoch);
+/* Parses untrusted bytes. Returns false if they are not a resignation. */
+bool leader_resignation_read(const void *bytes, size_t length, char resource[LEADER_NAME_SIZE],
+                             uint64_t *epoch);
 
 /* The last promotion of each redis resource, as a companion has heard of it. */
 struct leader_known {

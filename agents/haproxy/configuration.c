@@ -94,8 +94,8 @@ char *haproxy_config_print(const struct haproxy_params *params)
 
 /* ---- lines ---- */
 
-/* `word`: the first three, or NULL. A text ends the search. */
-typedef char *(*line_fn)(char *const word[3], void *data);
+/* Called for each line that has at least one word. Returning a text ends the search. */
+typedef char *(*line_fn)(const struct words *line, void *data);
 
 /* NULL, or FILE:LINE and that text. Caller frees. */
 static char *search_lines(const struct haproxy_params *params, line_fn fn, void *data)
@@ -109,21 +109,35 @@ static char *search_lines(const struct haproxy_params *params, line_fn fn, void 
         char *line, *rest = file_read(files.word[i], FILE_LIMIT, &text) ? NULL : text;
 
         for (int number = 1; !found && (line = strsep(&rest, "\n")); number++) {
+            cleanup_words struct words words = {0};
+            cleanup_free char *said = NULL;
             const char *at = line;
-            cleanup_free char *first = word_next(&at, true);
-            cleanup_free char *second = first ? word_next(&at, true) : NULL;
-            cleanup_free char *third = second ? word_next(&at, true) : NULL;
-            cleanup_free char *said = second ? fn((char *[]){first, second, third}, data) : NULL;
+            char *word;
 
+            while ((word = word_next(&at, true)))
+                words_add(&words, word);
+            said = words.count ? fn(&words, data) : NULL;
             found = said ? xasprintf("%s:%d: %s", files.word[i], number, said) : NULL;
         }
     }
     return found;
 }
 
-/* Of /run/a/b, unix@/run/a/b and /run/a/b,level,admin. A variable in it only HAProxy knows. */
-static char *make_folder(char *const word[3], void *data)
+static char *add_to_sections(const struct words *line, void *sections)
 {
+    haproxy_sections_add_line(sections, line);
+    return NULL;
+}
+
+void haproxy_config_sections(const struct haproxy_params *params, struct haproxy_sections *sections)
+{
+    free(search_lines(params, add_to_sections, sections));
+}
+
+/* Of /run/a/b, unix@/run/a/b and /run/a/b,level,admin. A variable in it only HAProxy knows. */
+static char *make_folder(const struct words *line, void *data)
+{
+    char *const *word = line->word;
     bool is_stats = str_eq(word[0], "stats") && str_eq(word[1], "socket");
     const char *path = is_stats ? word[2] : word[1], *end = path ? strrchr(path, '/') : NULL;
     cleanup_free char *folder = NULL;
@@ -146,10 +160,13 @@ void haproxy_config_folders(const struct haproxy_params *params)
 }
 
 /* `data`: the variables that are set; a line may add one. HAProxy sets those with its own name. */
-static char *find_unset(char *const word[3], void *data)
+static char *find_unset(const struct words *line, void *data)
 {
+    char *const *word = line->word;
     struct words *set = data;
 
+    if (line->count < 2)
+        return NULL;
     if (str_eq(word[0], "setenv") || str_eq(word[0], "presetenv"))
         words_assign(set, xasprintf("%s=", word[1]));
     if (!str_eq(word[0], "bind"))

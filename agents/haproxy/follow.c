@@ -1,37 +1,55 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Has HAProxy send clients to the Redis that leads from now on, and resets the connections of the
- * former leader's clients. route.c decides which. The news come on the loop, in the order of the
- * bus. HAProxy is told on a thread, of one promotion after the other.
+ * Keeps HAProxy's write backends on the elected primary, and disconnects the clients of other
+ * servers. primaries.c tracks the primary, and route.c decides what to change. Messages arrive on
+ * the event loop, in the order of the CPG group. One thread updates HAProxy, and another polls
+ * Pacemaker, so that a slow CIB never delays a failover.
  */
 #include "haproxy/haproxy.h"
 
+#include "common/blocked.h"
 #include "lib/base/log.h"
 #include "lib/corosync/bus.h"
+#include "lib/pacemaker/cib.h"
 #include <errno.h>
 #include <string.h>
 
-#define TELL_MS  1000 /* for each question to HAProxy */
-#define QUIET_MS 2000 /* between two looks at backends whose checks do not ask for the role */
+#define TELL_MS     1000 /* The timeout of each request to HAProxy. */
+#define PERIODIC_MS 2000
+#define CIB_MS      5000
+#define SETTLED_MS  10000 /* The interval between polls once Pacemaker's replies agree. */
+/* A successor normally announces itself within this time, and one update then does everything. */
+#define SUCCESSOR_MS 250
+/* A health check in flight, or a concurrent reload, can undo an update. So it is verified. */
+#define VERIFY_MS   200
+#define VERIFY_RUNS 5
 
-/* For the thread: one promotion, or all that were told before. */
-struct turn {
-    const struct haproxy_follow *follow; /* its first two fields */
-    struct turn *next;
-    bool is_quiet;
+/* An update of HAProxy works on a snapshot of all resources. A promoted one comes first. */
+struct update {
+    struct update *next;
+    enum route_trigger trigger;
     size_t count;
-    struct leader_news news[];
+    struct haproxy_primary primary[];
 };
 
 struct haproxy_follow {
     const struct ocf_context *context;
     const char *backend;
-    struct worker *worker;
-    struct turn *first; /* that wait */
-    struct turn *now;   /* the thread's */
-    bool was_mixed;     /* the thread's: at the last look */
-    struct loop_timer *quiet;
-    struct leader_known known;
+    struct haproxy_primaries primaries;
+    struct loop_timer *periodic, *verify;
+    int verify_runs; /* This many are still to come. */
+
+    struct worker *updater;
+    struct update *queue;
+    struct update *running; /* This and the next field belong to the updater's thread. */
+    bool was_mixed;
+
+    struct worker *poller;
+    int64_t polled_ms;
+    struct poll { /* These belong to the poller's thread while it runs. */
+        char *resource, *node;
+        int rc;
+    } polls[LEADER_KNOWN_MAX];
 };
 
 /* ---- on the thread ---- */
@@ -70,136 +88,325 @@ static int disconnect_clients(const struct ocf_context *context, const char *soc
     return rc ? rc : count;
 }
 
-static int tell(const struct turn *turn, const struct leader_news *news,
-                struct haproxy_route *route)
+static int send_commands(const struct ocf_context *context, const char *socket,
+                         const struct haproxy_route *route)
 {
-    cleanup_free char *socket = haproxy_socket(turn->follow->context), *servers = NULL,
-                      *answer = NULL;
-    cleanup_free char *up = NULL, *down = NULL, *commands = NULL;
-    cleanup_haproxy_stat struct haproxy_stat stat = {0};
-    int rc = haproxy_ask(socket, "show stat", deadline_in(TELL_MS), &servers);
+    cleanup_free char *up = words_join((const char *const *)route->up.word, "", "");
+    cleanup_free char *down = words_join((const char *const *)route->down.word, "", "");
+    /* Clients are waiting, so the same request also lists their sessions. */
+    cleanup_free char *commands =
+        xasprintf("%s%sshow info%s", up, down, route->left.count ? ";show sess" : "");
+    cleanup_free char *reply = NULL;
+    int rc;
 
-    if (!rc)
-        rc = haproxy_stat_read(servers, &stat);
+    if (!*up && !*down && !route->left.count)
+        return 0;
+    rc = haproxy_ask(socket, commands, deadline_in(TELL_MS), &reply);
     if (rc)
         return rc;
-    haproxy_route_plan(&stat, news, turn->follow->backend, turn->is_quiet, route);
-    if (!route->up.count && !route->down.count && !route->left.count)
-        return 0;
-    up = words_join((const char *const *)route->up.word, "", "");
-    down = words_join((const char *const *)route->down.word, "", "");
-    /* Its servers, and who is connected to the former leader then, in one question: clients wait.
-     */
-    commands = xasprintf("%s%sshow info;show sess", up, down);
-    rc = haproxy_ask(socket, commands, deadline_in(TELL_MS), &answer);
-    return rc ? rc : disconnect_clients(turn->follow->context, socket, &route->left, answer);
+    return disconnect_clients(context, socket, &route->left, reply);
 }
 
-static void log_told(const struct leader_news *news, const struct haproxy_route *route, int rc)
+/* Returns the number of clients that were disconnected, or -errno. */
+static int update_resource(const struct haproxy_follow *follow, size_t index,
+                           enum route_trigger trigger, struct haproxy_route *route)
+{
+    cleanup_free char *socket = haproxy_socket(follow->context), *reply = NULL, *names = NULL;
+    cleanup_haproxy_stat struct haproxy_stat stat = {0};
+    cleanup_words struct words write_backends = {0};
+    const struct haproxy_route_request request = {.primary = &follow->running->primary[index],
+                                                  .all = follow->running->primary,
+                                                  .count = follow->running->count,
+                                                  .write_backends = &write_backends,
+                                                  .backend = follow->backend,
+                                                  .trigger = trigger};
+    int rc = haproxy_ask(socket, "show stat", deadline_in(TELL_MS), &reply);
+
+    if (rc)
+        return rc;
+    rc = haproxy_stat_read(reply, &stat);
+    if (rc)
+        return rc;
+    names = note_read(follow->context->run_dir, WRITE_BACKENDS_NOTE);
+    words_split(names ? names : "", &write_backends);
+    haproxy_route_plan(&stat, &request, route);
+    return send_commands(follow->context, socket, route);
+}
+
+static void log_update(const struct haproxy_primary *primary, const struct haproxy_route *route,
+                       int rc)
 {
     cleanup_free char *backends = words_join((const char *const *)route->backends.word, " ", " ");
+    const struct leader_news *news = &primary->news;
 
     if (rc < 0)
         log_info("%s leads %s; HAProxy could not be told: %s", news->server[0].node, news->resource,
                  strerror(-rc));
-    else
+    else if (primary->state == PRIMARY_ELECTED)
         log_info("%s leads %s; backends that follow: %s; clients disconnected: %d",
                  news->server[0].node, news->resource, *backends ? backends : "none", rc);
+    else
+        log_info("%s has no primary; backends blocked: %s; clients disconnected: %d",
+                 news->resource, backends, rc);
 }
 
-/* After a reload every server is up for a moment, so a backend is mixed if two looks say so. */
-static int turn_run(void *data)
+/* This collects the results of one update over all resources. */
+struct update_result {
+    struct words served, servers, blocked;
+    char *mixed, *fails;
+    bool is_incomplete;
+};
+
+static void collect(struct update_result *result, const char *resource, struct haproxy_route *route)
+{
+    if (!result->mixed)
+        result->mixed = steal_pointer(&route->mixed);
+    if (!result->fails)
+        result->fails = steal_pointer(&route->fails);
+    if (route->serves)
+        words_add(&result->served, xstrdup(resource));
+    words_add(&result->servers, words_join((const char *const *)route->servers.word, "", ""));
+    words_add(&result->blocked, words_join((const char *const *)route->blocked.word, "", ""));
+}
+
+static void write_list(const char *directory, const char *name, const struct words *lines)
+{
+    cleanup_free char *text = words_join((const char *const *)lines->word, "", "");
+
+    (void)note_write(directory, name, *text ? text : NULL);
+}
+
+/* After a reload every server is up for a moment, so a backend is mixed if two runs find it so. */
+static void write_periodic_notes(struct haproxy_follow *follow, const struct update_result *result)
+{
+    const struct ocf_context *context = follow->context;
+    cleanup_free char *served = words_join((const char *const *)result->served.word, " ", " ");
+
+    (void)note_write(context->run_dir, FAILS_NOTE, result->fails);
+    (void)note_write(context->run_dir, "mixed", follow->was_mixed ? result->mixed : NULL);
+    follow->was_mixed = result->mixed;
+    if (result->is_incomplete)
+        return;
+    if (*served)
+        (void)note_write(context->run_dir, SERVES_NOTE, served);
+    /* This list does not depend on who is primary, so a failover never waits for the disk. */
+    if (dir_make(context->state_dir, 0700) == 0)
+        write_list(context->state_dir, SERVERS_NOTE, &result->servers);
+}
+
+static int update_run(void *data)
 {
     struct haproxy_follow *follow = data;
-    const struct turn *turn = follow->now;
-    cleanup_free char *mixed = NULL, *fails = NULL, *serves = NULL;
-    cleanup_words struct words resources = {0};
-    bool is_known = true;
+    const struct update *update = follow->running;
+    struct update_result result = {0};
 
-    for (const struct leader_news *news = turn->news; news < turn->news + turn->count; news++) {
+    for (size_t i = 0; i < update->count; i++) {
         cleanup_haproxy_route struct haproxy_route route = {0};
-        int rc = tell(turn, news, &route);
+        enum route_trigger trigger =
+            update->trigger == ROUTE_PROMOTION && i > 0 ? ROUTE_VERIFY : update->trigger;
+        int rc = update_resource(follow, i, trigger, &route);
 
-        if (!turn->is_quiet || rc > 0)
-            log_told(news, &route, rc);
-        if (route.mixed && !mixed)
-            mixed = steal_pointer(&route.mixed);
-        if (route.fails && !fails)
-            fails = steal_pointer(&route.fails);
-        if (route.serves)
-            words_add(&resources, xstrdup(news->resource));
-        is_known = is_known && rc >= 0;
+        if (trigger == ROUTE_PROMOTION || (rc >= 0 && route.down.count))
+            log_update(&update->primary[i], &route, rc);
+        collect(&result, update->primary[i].news.resource, &route);
+        if (rc < 0)
+            result.is_incomplete = true;
     }
-    if (!turn->is_quiet)
-        return 0;
-    serves = words_join((const char *const *)resources.word, " ", " ");
-    if (*serves && is_known)
-        (void)note_write(follow->context->run_dir, SERVES_NOTE, serves);
-    (void)note_write(follow->context->run_dir, FAILS_NOTE, fails);
-    (void)note_write(follow->context->run_dir, "mixed", follow->was_mixed ? mixed : NULL);
-    follow->was_mixed = mixed;
+    if (!result.is_incomplete)
+        write_list(follow->context->run_dir, BLOCKED_NOTE, &result.blocked);
+    if (update->trigger == ROUTE_PERIODIC)
+        write_periodic_notes(follow, &result);
+    words_clear(&result.served);
+    words_clear(&result.servers);
+    words_clear(&result.blocked);
+    free(result.mixed);
+    free(result.fails);
+    return result.is_incomplete ? -EAGAIN : 0;
+}
+
+static int poll_run(void *data)
+{
+    struct haproxy_follow *follow = data;
+
+    for (size_t i = 0; i < ARRAY_SIZE(follow->polls); i++) {
+        struct poll *poll = &follow->polls[i];
+
+        if (poll->resource)
+            poll->rc = cib_primary_of(poll->resource, deadline_in(CIB_MS), &poll->node);
+    }
     return 0;
 }
 
 /* ---- on the loop ---- */
 
-static void start_next(void *data, int rc)
+static void start_next_update(void *data, int rc)
 {
     struct haproxy_follow *follow = data;
 
-    if (worker_busy(follow->worker))
+    if (worker_busy(follow->updater))
         return;
-    free(follow->now);
-    follow->now = follow->first;
-    if (!follow->now)
+    /* HAProxy is probably restarting, with a list of blocked servers that may be out of date. */
+    if (rc && !loop_timer_runs(follow->verify))
+        loop_timer_start(follow->verify, VERIFY_MS);
+    free(follow->running);
+    follow->running = follow->queue;
+    if (!follow->running)
         return;
-    follow->first = follow->now->next;
-    (void)worker_start(follow->worker, turn_run, start_next);
+    follow->queue = follow->running->next;
+    (void)worker_start(follow->updater, update_run, start_next_update);
 }
 
-/* `news`: as many as `count`. */
-static void add_turn(struct haproxy_follow *follow, const struct leader_news *news, size_t count,
-                     bool is_quiet)
+/* `first` is the index of the resource to begin with. */
+static void queue_update(struct haproxy_follow *follow, enum route_trigger trigger, size_t first)
 {
-    struct turn *turn = xcalloc(1, sizeof(*turn) + count * sizeof(*news)), **last = &follow->first;
+    const struct haproxy_primaries *all = &follow->primaries;
+    struct update *update, **last = &follow->queue;
 
-    turn->follow = follow;
-    turn->is_quiet = is_quiet;
-    turn->count = count;
-    memcpy(turn->news, news, count * sizeof(*news));
+    if (!all->count)
+        return;
+    update = xcalloc(1, sizeof(*update) + all->count * sizeof(all->primary[0]));
+    update->trigger = trigger;
+    update->count = all->count;
+    for (size_t i = 0; i < all->count; i++)
+        update->primary[i] = all->primary[(first + i) % all->count];
     while (*last)
         last = &(*last)->next;
-    *last = turn;
-    start_next(follow, 0);
+    *last = update;
+    start_next_update(follow, 0);
 }
 
-static void message_came(void *data, struct bus_member from, const void *bytes, size_t length)
+static void verify_after(struct haproxy_follow *follow, int64_t delay_ms)
 {
-    struct haproxy_follow *follow = data;
-    const struct leader_news *news = leader_hear(&follow->known, bytes, length);
-
-    if (news)
-        add_turn(follow, news, 1, false);
+    follow->verify_runs = VERIFY_RUNS;
+    loop_timer_start(follow->verify, delay_ms);
 }
 
-static void all_is_quiet(void *data)
+static void on_verify_timer(void *data)
 {
     struct haproxy_follow *follow = data;
 
-    if (follow->known.count && !worker_busy(follow->worker))
-        add_turn(follow, follow->known.news, follow->known.count, true);
-    loop_timer_start(follow->quiet, QUIET_MS);
+    if (!follow->queue)
+        queue_update(follow, ROUTE_VERIFY, 0);
+    if (follow->verify_runs > 0)
+        follow->verify_runs--;
+    if (follow->verify_runs > 0)
+        loop_timer_start(follow->verify, VERIFY_MS);
 }
 
-void haproxy_follow_open(struct loop *loop, const struct ocf_context *context, const char *backend)
+static void on_message(void *data, struct bus_member from, const void *bytes, size_t length)
 {
-    static const struct bus_events events = {.message = message_came};
+    struct haproxy_follow *follow = data;
+    struct leader_news news;
+
+    if (leader_news_read(bytes, length, &news) == 0) {
+        const struct haproxy_primary *changed =
+            haproxy_primaries_announce(&follow->primaries, &news);
+
+        if (!changed)
+            return;
+        queue_update(follow, ROUTE_PROMOTION, (size_t)(changed - follow->primaries.primary));
+        verify_after(follow, VERIFY_MS);
+    } else if (leader_resignation_read(bytes, length, news.resource, &news.epoch) &&
+               haproxy_primaries_resign(&follow->primaries, news.resource, news.epoch)) {
+        verify_after(follow, SUCCESSOR_MS);
+    }
+}
+
+static void on_membership(void *data, const uint32_t *nodes, size_t count)
+{
+    struct haproxy_follow *follow = data;
+
+    haproxy_primaries_doubt(&follow->primaries, false);
+}
+
+static void on_corosync_lost(void *data, int rc)
+{
+    struct haproxy_follow *follow = data;
+
+    haproxy_primaries_doubt(&follow->primaries, true);
+}
+
+static void poll_done(void *data, int rc)
+{
+    struct haproxy_follow *follow = data;
+
+    for (size_t i = 0; i < follow->primaries.count; i++) {
+        struct haproxy_primary *primary = &follow->primaries.primary[i];
+        struct poll *poll = &follow->polls[i];
+        enum primary_state before = primary->state;
+        bool has_reply = !rc && poll->resource && (poll->rc == 0 || poll->rc == -ENOENT);
+
+        if (has_reply)
+            haproxy_primary_polled(primary, poll->rc == 0, poll->node);
+        if (primary->state != before)
+            verify_after(follow, 0);
+        free(poll->resource);
+        free(poll->node);
+        *poll = (struct poll){0};
+    }
+}
+
+/* In a healthy cluster every primary is confirmed, and Pacemaker is not polled. */
+static void poll_unconfirmed(struct haproxy_follow *follow)
+{
+    bool is_overdue = clock_ms() >= follow->polled_ms + SETTLED_MS;
+    bool is_needed = false;
+
+    if (worker_busy(follow->poller))
+        return;
+    for (size_t i = 0; i < follow->primaries.count; i++) {
+        const struct haproxy_primary *primary = &follow->primaries.primary[i];
+
+        if (primary->is_confirmed || (haproxy_primary_is_settled(primary) && !is_overdue))
+            continue;
+        follow->polls[i].resource = xstrdup(primary->news.resource);
+        is_needed = true;
+    }
+    if (!is_needed)
+        return;
+    if (is_overdue)
+        follow->polled_ms = clock_ms();
+    (void)worker_start(follow->poller, poll_run, poll_done);
+}
+
+static void on_periodic_timer(void *data)
+{
+    struct haproxy_follow *follow = data;
+
+    if (!worker_busy(follow->updater) && !follow->verify_runs)
+        queue_update(follow, ROUTE_PERIODIC, 0);
+    poll_unconfirmed(follow);
+    loop_timer_start(follow->periodic, PERIODIC_MS);
+}
+
+/* An HAProxy that release 1.0.0 has started has no such file. */
+static void ensure_write_backends(const struct ocf_context *context,
+                                  const struct haproxy_params *params)
+{
+    cleanup_free char *names = note_read(context->run_dir, WRITE_BACKENDS_NOTE);
+
+    if (names)
+        return;
+    names = haproxy_write_backends_text(params);
+    (void)note_write(context->run_dir, WRITE_BACKENDS_NOTE, names);
+}
+
+void haproxy_follow_open(struct loop *loop, const struct ocf_context *context,
+                         const struct haproxy_params *params)
+{
+    static const struct bus_events events = {
+        .message = on_message, .members = on_membership, .down = on_corosync_lost};
     struct haproxy_follow *follow = xcalloc(1, sizeof(*follow));
+    cleanup_free char *servers = note_read(context->state_dir, SERVERS_NOTE);
 
+    ensure_write_backends(context, params);
+    haproxy_primaries_restore(&follow->primaries, servers);
     follow->context = context;
-    follow->backend = backend;
-    follow->worker = worker_new(loop, follow);
+    follow->backend = params->backend;
+    follow->updater = worker_new(loop, follow);
+    follow->poller = worker_new(loop, follow);
+    follow->verify = loop_timer_new(loop, on_verify_timer, follow);
+    follow->periodic = loop_timer_new(loop, on_periodic_timer, follow);
+    loop_timer_start(follow->periodic, PERIODIC_MS);
     (void)bus_open(loop, LEADER_GROUP, &events, follow);
-    follow->quiet = loop_timer_new(loop, all_is_quiet, follow);
-    loop_timer_start(follow->quiet, QUIET_MS);
 }

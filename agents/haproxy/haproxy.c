@@ -6,6 +6,7 @@
  */
 #include "haproxy/haproxy.h"
 
+#include "common/blocked.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <string.h>
@@ -51,13 +52,28 @@ static void publish(const struct haproxy_server *server, const char *status)
     attribute_publish(&brief, name, status);
 }
 
+/* Without haproxy-watch, a blocked server would stay blocked after its promotion. */
+static void release_blocked_servers(const struct ocf_context *context)
+{
+    int count = blocked_release(context->run_dir, NULL, NULL,
+                                deadline_min(context->deadline, deadline_in(CLUSTER_MS)));
+
+    if (count <= 0)
+        return;
+    log_warning("haproxy-watch is not running, so HAProxy's health checks alone select the primary");
+    (void)note_write(context->run_dir, BLOCKED_NOTE, NULL);
+}
+
 static void keep_watch(const struct haproxy_server *server)
 {
     char line[CALLERS_LINE];
 
-    if (!companion_ping(server->context, line))
-        companion_launch(server->context, haproxy_param_table, server->params,
-                         "the end of HAProxy is noticed at monitors only");
+    if (companion_ping(server->context, line))
+        return;
+    companion_launch(server->context, haproxy_param_table, server->params,
+                     "the end of HAProxy is noticed at monitors only");
+    if (!companion_runs(server->context))
+        release_blocked_servers(server->context);
 }
 
 /* ---- reload ---- */
@@ -235,8 +251,10 @@ static enum ocf_exit haproxy_start(const struct ocf_context *context, const void
     haproxy_server_open(&server, context, params);
     if (find(&server) != PROC_ALIVE) {
         outcome = validate_all(&server);
-        if (!outcome)
-            outcome = haproxy_launch(&server);
+        if (outcome)
+            return outcome;
+        haproxy_startup_restore(context);
+        outcome = haproxy_launch(&server);
         if (outcome)
             return outcome;
         (void)note_write(context->run_dir, "token", token_of(&server));

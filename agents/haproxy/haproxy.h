@@ -143,8 +143,61 @@ enum ocf_exit haproxy_end(struct haproxy_server *server);
  * - `unreached`: a floating address at which HAProxy does not listen; else there is none.
  * - `mixed`: a backend that leads to replicas as to the primary, where none leads to the primary
  *   alone; else there is none.
- * - Those of common/notes.h.
+ * - Those of common/notes.h and common/blocked.h.
  */
+
+/* This file in the run directory names the running configuration's write backends, one per line. */
+#define WRITE_BACKENDS_NOTE "write-backends"
+/* This list in the state directory has all servers of those backends (see common/blocked.h). */
+#define SERVERS_NOTE "servers"
+
+/* ---- sections.c: the sections of the configuration ---- */
+
+struct haproxy_section {
+    char *kind;                             /* The keyword, such as "listen". */
+    char *name;                             /* NULL if the section has no name. */
+    const struct haproxy_section *defaults; /* The section that it inherits from, or NULL. */
+    size_t count;
+    struct words *line; /* Each line has at least one word. */
+    struct haproxy_section *next;
+};
+struct haproxy_sections {
+    struct haproxy_section *first, *last;
+};
+#define for_each_line(one, section)                                                                \
+    for (const struct words *one = (section)->line;                                                \
+         one && one < (section)->line + (section)->count; one++)
+
+/* Appends a copy of the configuration's next line, which must have at least one word. */
+void haproxy_sections_add_line(struct haproxy_sections *sections, const struct words *line);
+void haproxy_sections_clear(struct haproxy_sections *sections);
+#define cleanup_haproxy_sections __attribute__((cleanup(haproxy_sections_clear)))
+bool haproxy_section_is_backend(const struct haproxy_section *section);
+/* Returns the word after the last `keyword` in the line, or NULL. */
+const char *haproxy_option(const struct words *line, const char *keyword);
+/*
+ * Adds the names of the write backends to *names. A write backend carries client traffic, and its
+ * health checks require the primary role. The backend that `parameter` names (may be NULL) is also
+ * one if its checks accept any role.
+ */
+void haproxy_write_backends(const struct haproxy_sections *sections, const char *parameter,
+                            struct words *names);
+
+/* ---- startup.c: keeping servers blocked across a start or reload ---- */
+
+/* Returns the text of WRITE_BACKENDS_NOTE for the configuration on disk. The caller frees it. */
+char *haproxy_write_backends_text(const struct haproxy_params *params);
+/*
+ * Writes the files that HAProxy needs to block servers when it next loads its configuration.
+ * *directives is set in any case, to the lines for our `global` section; the caller frees it.
+ * Returns 0 or -errno.
+ */
+int haproxy_startup_prepare(const struct haproxy_server *server, char **directives);
+/*
+ * Rebuilds the list of blocked servers before the resource starts, since no haproxy-watch has kept
+ * it current. Only the primary that Pacemaker reports is left out.
+ */
+void haproxy_startup_restore(const struct ocf_context *context);
 
 /* ---- configuration.c: what has to be known before HAProxy runs; it alone parses it ---- */
 
@@ -156,6 +209,9 @@ void haproxy_command_line(const struct haproxy_server *server, const char *mode,
 int haproxy_config_check(const struct haproxy_server *server, char **problem);
 /* A number of the files' names and contents, as text; NULL: they cannot be read. Caller frees. */
 char *haproxy_config_print(const struct haproxy_params *params);
+/* Reads all files of the configuration into *sections. Files that cannot be read are skipped. */
+void haproxy_config_sections(const struct haproxy_params *params,
+                             struct haproxy_sections *sections);
 /* Makes the folders below /run that the configuration names: a boot empties /run. */
 void haproxy_config_folders(const struct haproxy_params *params);
 /* Pure: the first [ALERT] line of process `pid` (0: of any), without the values of the
@@ -182,34 +238,91 @@ bool haproxy_remains(const struct haproxy_server *server, struct proc_id *id);
  */
 int haproxy_find_clients(const struct haproxy_server *server, char **unreached, char **left_over);
 
-/* ---- route.c: another Redis leads: which of HAProxy's servers go up, which go down, and which
- * clients wait in vain. Pure ---- */
+/* ---- primaries.c: which server of each Redis resource is the elected primary ---- */
+
+enum primary_state {
+    PRIMARY_UNKNOWN, /* Only the list of servers is known, from a previous run. */
+    PRIMARY_ELECTED, /* The first server in `news` is the primary. */
+    PRIMARY_NONE,    /* The first server in `news` was the last known primary. */
+    PRIMARY_RESOURCE_DELETED,
+};
+
+struct haproxy_primary {
+    struct leader_news news;
+    enum primary_state state;
+    bool is_confirmed; /* It has announced itself since the group's membership last changed. */
+    bool has_resigned;
+    /* These hold Pacemaker's latest reply, and how many polls in a row have returned it. */
+    enum primary_state polled_state;
+    char polled_node[LEADER_NAME_SIZE];
+    int agreeing_polls;
+};
+
+struct haproxy_primaries {
+    size_t count;
+    struct haproxy_primary primary[LEADER_KNOWN_MAX];
+};
+
+/* Adds the resources and servers of SERVERS_NOTE. `list` may be NULL; its text is modified. */
+void haproxy_primaries_restore(struct haproxy_primaries *all, char *list);
+/* Records an announcement. Returns the resource's entry if the primary has changed, else NULL. */
+struct haproxy_primary *haproxy_primaries_announce(struct haproxy_primaries *all,
+                                                   const struct leader_news *news);
+/* Records a resignation. Returns false if it is outdated or the resource is not known. */
+bool haproxy_primaries_resign(struct haproxy_primaries *all, const char *resource, uint64_t epoch);
+/* Marks all primaries as unconfirmed, after a membership change or the loss of corosync. */
+void haproxy_primaries_doubt(struct haproxy_primaries *all, bool may_have_missed_messages);
+/* Returns true if an announcement or repeated replies of Pacemaker support the current state. */
+bool haproxy_primary_is_settled(const struct haproxy_primary *primary);
+/* Records Pacemaker's reply: whether the resource exists, and its primary's node or NULL. */
+void haproxy_primary_polled(struct haproxy_primary *primary, bool exists, const char *node);
+
+/* ---- route.c: which of HAProxy's servers go up or down, and which clients are disconnected.
+ * This module does no I/O. ---- */
 
 /*
- * A backend follows the role if the new leader is down in it, and nobody else of the resource is up
- * but the one who led before. The new leader may be up too, if a third server is down: then a check
- * has just found it. That is so where checks ask for the primary. It is not so where replicas are
- * read, or all servers: those stay as they are. Nothing is changed of a server that is in
- * maintenance or drained, nor of one without checks, which could never correct an error.
+ * In a write backend, every server except the elected primary is blocked: it is DOWN and its health
+ * check is disabled, so that a server cannot attract writes by claiming to be a primary. The same
+ * is done in the backend that the parameter `backend` names, once its checks have been seen to pass
+ * for the primary and for another server.
  *
- * `backend`, the parameter, names a backend that is to lead to the primary. If its checks take a
- * replica for as good, the cluster alone says who is up there: the others are down and not checked.
+ * Any other backend follows a promotion if the new primary is down in it and no server is up except
+ * the previous primary, or if the new primary is already up while a third server is down. Backends
+ * for reads do not match this pattern. Servers without checks are not changed there, because
+ * nothing would correct a mistake. Servers in maintenance or drain mode are never changed.
  */
-struct haproxy_route {
-    struct words backends; /* that follow the role */
-    struct words up, down; /* commands by which servers do. The first come first, in all backends:
-                              none is without a server, and one may track another's checks */
-    struct words left;     /* BACKEND/SERVER of each that led before and is down, or will be */
-    char *mixed; /* a backend that leads to replicas too, where none leads to the leader alone */
-    char *fails; /* while all is quiet: what a check of `backend` says that has the leader down */
-    bool serves; /* HAProxy has a server of that resource */
+enum route_trigger {
+    ROUTE_PROMOTION, /* The primary has just changed. */
+    ROUTE_VERIFY,    /* Only correct the blocking. Other backends may still be in transition. */
+    ROUTE_PERIODIC,  /* Also look for backends that mix roles, and for failing checks. */
 };
-/* `is_quiet`: the news are old, and only what these checks cannot find out is put right. */
-void haproxy_route_plan(const struct haproxy_stat *stat, const struct leader_news *news,
-                        const char *backend, bool is_quiet, struct haproxy_route *route);
+
+struct haproxy_route_request {
+    const struct haproxy_primary *primary; /* The resource to plan for, one of `all`. */
+    const struct haproxy_primary *all;
+    size_t count;
+    const struct words *write_backends;
+    const char *backend; /* The parameter, or NULL. */
+    enum route_trigger trigger;
+};
+
+struct haproxy_route {
+    struct words backends; /* These backends follow the primary. */
+    struct words up, down; /* Commands. All of `up` are sent first, so no backend is left empty. */
+    struct words left;     /* The clients of each BACKEND/SERVER are to be disconnected. */
+    struct words servers, blocked; /* The lines for SERVERS_NOTE and BLOCKED_NOTE. */
+    char *mixed; /* A backend that includes replicas, if none leads to the primary alone. */
+    char *fails; /* The result of a check in `backend` that has marked the primary DOWN. */
+    bool serves; /* HAProxy has a server of the resource. */
+};
+/* Fills *route, which the caller clears. */
+void haproxy_route_plan(const struct haproxy_stat *stat,
+                        const struct haproxy_route_request *request, struct haproxy_route *route);
 void haproxy_route_clear(struct haproxy_route *route);
 #define cleanup_haproxy_route __attribute__((cleanup(haproxy_route_clear)))
 
+/* Splits "HOST:PORT" or "[HOST]:PORT". Returns the host, which the caller frees, or NULL. */
+char *haproxy_split_address(const char *address, int *port);
 /* Whether two texts are the same address, or the same name. */
 bool haproxy_same_host(const char *a, const char *b);
 
@@ -225,10 +338,10 @@ struct haproxy_client {
  */
 bool haproxy_route_client(char **sessions, const struct words *left, struct haproxy_client *client);
 
-/* ---- follow.c: haproxy-watch hears on the bus that another Redis leads, and has HAProxy send
- * clients there at once, instead of when its next checks find out ---- */
+/* ---- follow.c: haproxy-watch keeps HAProxy's write backends on the elected primary ---- */
 
-/* As long as the program runs. Without corosync it hears nothing. `backend`: the parameter. */
-void haproxy_follow_open(struct loop *loop, const struct ocf_context *context, const char *backend);
+/* Runs until the program exits. `context` and `params` must live as long. */
+void haproxy_follow_open(struct loop *loop, const struct ocf_context *context,
+                         const struct haproxy_params *params);
 
 #endif

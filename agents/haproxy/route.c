@@ -6,6 +6,7 @@
  */
 #include "haproxy/haproxy.h"
 
+#include "common/blocked.h"
 #include <arpa/inet.h>
 #include <string.h>
 #include <strings.h>
@@ -29,17 +30,25 @@ bool haproxy_same_host(const char *a, const char *b)
     return str_eq(a, b);
 }
 
-/* "192.0.2.11:6379", "[2001:db8::11]:6379". */
+char *haproxy_split_address(const char *address, int *port)
+{
+    const char *colon = strrchr(address, ':');
+
+    if (!colon)
+        return NULL;
+    *port = (int)strtol(colon + 1, NULL, 10);
+    if (*address == '[')
+        return strndup(address + 1, strcspn(address + 1, "]"));
+    return strndup(address, (size_t)(colon - address));
+}
+
 static bool is_at(const struct haproxy_row *row, const struct leader_server *server, bool by_name)
 {
-    cleanup_free char *address = xstrdup(row->field[HAPROXY_ADDRESS]);
-    char *port = strrchr(address, ':'), *host = address;
+    int port;
+    cleanup_free char *host = haproxy_split_address(row->field[HAPROXY_ADDRESS], &port);
 
-    if (!port || strtol(port + 1, NULL, 10) != server->port)
+    if (!host || port != server->port)
         return false;
-    *port = '\0';
-    if (*host == '[')
-        *strchrnul(++host, ']') = '\0';
     return by_name ? strcasecmp(row->field[HAPROXY_NAME], server->node) == 0
                    : haproxy_same_host(host, server->host);
 }
@@ -147,7 +156,7 @@ static size_t backend_size(const struct server *servers, size_t count)
     return size;
 }
 
-/* ---- a backend whose checks do not ask for the role ---- */
+/* ---- backends in which only the elected primary may be up ---- */
 
 /* The cluster has set it so: HAProxy does not check it any more. */
 static bool is_held(const struct server *server)
@@ -183,18 +192,117 @@ static unsigned find_ups(const struct server *servers, size_t count)
     return ups;
 }
 
-static void hold_all_but_leader(struct haproxy_route *route, const struct server *servers,
-                                size_t count)
+static void block(struct haproxy_route *route, const struct server *server, bool is_promotion)
 {
-    for (const struct server *server = servers; server < servers + count; server++) {
-        bool leads = server->who == 0;
+    if (!is_free(server))
+        return;
+    if (!is_held(server))
+        turn(route, server, false, true);
+    if (is_up(server) || is_promotion)
+        words_add(&route->left, name_of(server));
+}
 
-        if (server->who == NOBODY || !is_free(server) || is_held(server) != leads)
-            continue;
-        turn(route, server, leads, true);
-        if (!leads && is_up(server))
-            words_add(&route->left, name_of(server));
+static void unblock(struct haproxy_route *route, const struct server *server, bool is_promotion)
+{
+    cleanup_free char *name = name_of(server);
+
+    /* A server that left maintenance mode while it was blocked is up, but not checked. */
+    if (has_status(server, "no check"))
+        words_add(&route->up, xasprintf("enable health %s;", name));
+    else if (is_held(server))
+        turn(route, server, true, true);
+    else if (is_promotion && has_status(server, "DOWN"))
+        turn(route, server, true, false);
+}
+
+static bool belongs_to_any_resource(const struct haproxy_row *row,
+                                    const struct haproxy_route_request *request)
+{
+    for (size_t i = 0; i < request->count; i++) {
+        const struct leader_news *news = &request->all[i].news;
+
+        for (size_t j = 0; j < news->count; j++)
+            if (is_at(row, &news->server[j], false))
+                return true;
     }
+    return false;
+}
+
+static bool has_first_server(const struct server *servers, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (servers[i].who == 0)
+            return true;
+    return false;
+}
+
+/* If the primary was not identified in the backend, an unidentified server may be the primary. */
+static bool must_be_blocked(const struct server *server, enum primary_state state,
+                            bool is_primary_identified)
+{
+    switch (state) {
+    case PRIMARY_ELECTED:
+        return server->who == NOBODY ? is_primary_identified : server->who != 0;
+    case PRIMARY_NONE:
+        return true;
+    case PRIMARY_RESOURCE_DELETED:
+        return false;
+    default:
+        return is_held(server);
+    }
+}
+
+static void list_server(struct haproxy_route *route, const struct server *server,
+                        const struct leader_news *news, bool is_blocked)
+{
+    const char *node = server->who == NOBODY ? BLOCKED_NO_NODE : news->server[server->who].node;
+    cleanup_free char *name = name_of(server);
+    char *line = blocked_line(news->resource, node, server->row->field[HAPROXY_ADDRESS], name);
+
+    if (is_blocked)
+        words_add(&route->blocked, xstrdup(line));
+    words_add(&route->servers, line);
+}
+
+static void pin_backend(struct haproxy_route *route, const struct server *servers, size_t count,
+                        const struct haproxy_route_request *request)
+{
+    const struct haproxy_primary *primary = request->primary;
+    bool is_primary_identified = has_first_server(servers, count);
+    bool is_promotion = request->trigger == ROUTE_PROMOTION;
+
+    words_add(&route->backends, xstrdup(servers->row->field[HAPROXY_PROXY]));
+    for (const struct server *server = servers; server < servers + count; server++) {
+        bool is_blocked = must_be_blocked(server, primary->state, is_primary_identified);
+
+        if (server->who == NOBODY && belongs_to_any_resource(server->row, request))
+            continue;
+        if (is_blocked)
+            block(route, server, is_promotion);
+        else
+            unblock(route, server, is_promotion && server->who == 0);
+        if (primary->state != PRIMARY_RESOURCE_DELETED)
+            list_server(route, server, &primary->news, is_blocked);
+    }
+}
+
+static bool has_server_of_resource(const struct server *servers, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (servers[i].who != NOBODY)
+            return true;
+    return false;
+}
+
+static bool must_be_pinned(const char *backend, unsigned ups, bool is_mixed,
+                           const struct haproxy_route_request *request)
+{
+    if (words_have(request->write_backends, backend))
+        return true;
+    /* This backend may feed <haproxy>-status, which has to stay `up` during a failover. */
+    if (!str_eq(backend, request->backend) || request->primary->state == PRIMARY_NONE)
+        return false;
+    return is_mixed || (ups & UP_HELD);
 }
 
 /* Whether clients come there: it listens itself, or some frontend has no servers of its own and so
@@ -216,12 +324,13 @@ static bool is_reached(const struct haproxy_stat *stat, const char *backend)
     return false;
 }
 
-/* `own`: the backend that the parameter names. It is only recognised while all is quiet, since a
- * former leader may be up for a moment anywhere. */
+/* The previous primary can stay up for a moment, so only a periodic run detects mixed roles. */
 static void plan_backends(struct haproxy_route *route, const struct haproxy_stat *stat,
                           const struct server *servers, size_t count,
-                          const struct leader_news *news, const char *own, bool is_quiet)
+                          const struct haproxy_route_request *request)
 {
+    bool is_stable =
+        request->trigger == ROUTE_PERIODIC && request->primary->state == PRIMARY_ELECTED;
     const char *mixed = NULL;
     bool is_served = false;
 
@@ -229,12 +338,14 @@ static void plan_backends(struct haproxy_route *route, const struct haproxy_stat
         const char *backend = servers[i].row->field[HAPROXY_PROXY];
         size = backend_size(servers + i, count - i);
         unsigned ups = find_ups(servers + i, size);
-        bool is_mixed = is_quiet && (ups & UP_LEADER) && (ups & UP_OTHER);
+        bool is_mixed = is_stable && (ups & UP_LEADER) && (ups & UP_OTHER);
 
-        if (!is_quiet)
-            plan_backend(route, servers + i, size, news);
-        if (str_eq(backend, own) && (is_mixed || (ups & UP_HELD)))
-            hold_all_but_leader(route, servers + i, size);
+        if (!has_server_of_resource(servers + i, size))
+            continue;
+        if (must_be_pinned(backend, ups, is_mixed, request))
+            pin_backend(route, servers + i, size, request);
+        else if (request->trigger == ROUTE_PROMOTION)
+            plan_backend(route, servers + i, size, &request->primary->news);
         else if (is_mixed)
             mixed = backend;
         is_served = is_served || ((ups & UP_LEADER) && !is_mixed && is_reached(stat, backend));
@@ -257,9 +368,10 @@ static char *find_failed_check(const struct server *servers, size_t count, const
     return NULL;
 }
 
-void haproxy_route_plan(const struct haproxy_stat *stat, const struct leader_news *news,
-                        const char *backend, bool is_quiet, struct haproxy_route *route)
+void haproxy_route_plan(const struct haproxy_stat *stat,
+                        const struct haproxy_route_request *request, struct haproxy_route *route)
 {
+    const struct leader_news *news = &request->primary->news;
     cleanup_free struct server *servers = xcalloc(stat->count + 1, sizeof(*servers));
     size_t count = 0;
 
@@ -269,8 +381,9 @@ void haproxy_route_plan(const struct haproxy_stat *stat, const struct leader_new
             servers[count++].row = &stat->row[i];
     route->serves =
         find_owners(servers, count, news, false) || find_owners(servers, count, news, true);
-    plan_backends(route, stat, servers, count, news, backend, is_quiet);
-    route->fails = is_quiet ? find_failed_check(servers, count, backend) : NULL;
+    plan_backends(route, stat, servers, count, request);
+    if (request->trigger == ROUTE_PERIODIC && request->primary->state == PRIMARY_ELECTED)
+        route->fails = find_failed_check(servers, count, request->backend);
 }
 
 void haproxy_route_clear(struct haproxy_route *route)
@@ -279,6 +392,8 @@ void haproxy_route_clear(struct haproxy_route *route)
     words_clear(&route->up);
     words_clear(&route->down);
     words_clear(&route->left);
+    words_clear(&route->servers);
+    words_clear(&route->blocked);
     free(route->mixed);
     free(route->fails);
 }

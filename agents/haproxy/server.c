@@ -167,13 +167,16 @@ static int write_own_file(const struct haproxy_server *server)
     const struct passwd *pw = user ? getpwnam(user) : NULL;
     cleanup_free char *ids =
         pw ? xasprintf("    uid %u\n    gid %u\n", pw->pw_uid, pw->pw_gid) : xstrdup("");
-    cleanup_free char *text =
-        xasprintf("global\n"
-                  "    stats socket %s/stats.sock mode 600 level admin\n"
-                  "    stats maxconn 100\n"
-                  "    mworker-max-reloads %" PRId64 "\n%s",
-                  server->context->run_dir, server->params->max_old_workers, ids);
+    cleanup_free char *startup = NULL, *text = NULL;
+    int rc = haproxy_startup_prepare(server, &startup);
 
+    if (rc)
+        return rc;
+    text = xasprintf("global\n"
+                     "    stats socket %s/stats.sock mode 600 level admin\n"
+                     "    stats maxconn 100\n"
+                     "    mworker-max-reloads %" PRId64 "\n%s%s",
+                     server->context->run_dir, server->params->max_old_workers, ids, startup);
     return file_write_atomic(server->own_file, text, 0600);
 }
 
@@ -296,6 +299,7 @@ static int reload_and_wait(struct haproxy_server *server, pid_t old, char **aler
 int haproxy_reload(struct haproxy_server *server, char **problem)
 {
     cleanup_free char *print = haproxy_config_print(server->params), *answer = NULL;
+    cleanup_free char *write_backends = note_read(server->context->run_dir, WRITE_BACKENDS_NOTE);
     int rc = haproxy_ask(server->socket, "show info", server->context->deadline, &answer);
     pid_t old = rc ? 0 : haproxy_worker(answer);
 
@@ -308,6 +312,8 @@ int haproxy_reload(struct haproxy_server *server, char **problem)
         rc = write_own_file(server);
     if (!rc)
         rc = reload_and_wait(server, old, problem);
+    if (rc) /* The previous configuration keeps running. */
+        (void)note_write(server->context->run_dir, WRITE_BACKENDS_NOTE, write_backends);
     if (!rc) {
         (void)note_write(server->context->run_dir, "configuration", print);
         (void)note_write(server->context->run_dir, "mixed", NULL); /* of the worker before */

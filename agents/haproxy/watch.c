@@ -160,7 +160,7 @@ static int watch_open(void *data)
         return rc;
     watch->status_name = xasprintf("%s-status", watch->context.instance);
     watch->manager = companion_attributes_open(watch->loop, watch->status_name);
-    haproxy_follow_open(watch->loop, &watch->context, watch->params.backend);
+    haproxy_follow_open(watch->loop, &watch->context, &watch->params);
     watch->worker = worker_new(watch->loop, watch);
     watch_on(watch, 0);
     return 0;

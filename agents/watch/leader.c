@@ -5,6 +5,9 @@
  * redis.conf asks for replicas it would refuse them before: then it says so when it has those. It
  * says so again when somebody came or went, for whoever has not heard it.
  *
+ * When the server loses the role, this module sends a resignation, so that HAProxy stops trusting
+ * that address.
+ *
  * It hears `redis-ha check`, and other nodes' sentinel-feeds that get no answer from this server.
  */
 #include "watch/watch.h"
@@ -28,6 +31,8 @@ static struct {
     uint32_t from;    /* node of who led before that; 0: nobody */
     int64_t since_ms; /* when that was, as long as it has not been said; 0: it has */
     bool is_due_again;
+    uint64_t announced; /* The epoch that was last announced, or 0 after a resignation. */
+    struct haproxy_fallback *fallback;
     struct worker *selfcheck;
 } leader;
 
@@ -59,7 +64,14 @@ static int say(const struct watch *watch, uint64_t epoch, uint32_t from)
         add_server(watch, node, &news);
     }
     length = leader_news_write(&news, bytes, sizeof(bytes));
-    return length < 0 ? length : bus_send(leader.bus, bytes, (size_t)length);
+    if (length < 0)
+        return length;
+
+    int rc = bus_send(leader.bus, bytes, (size_t)length);
+
+    if (!rc)
+        leader.announced = epoch;
+    return rc;
 }
 
 /* For want of replicas (min-replicas-to-write): ours, or the user's. */
@@ -96,6 +108,21 @@ static void say_again(struct watch *watch)
         leader.is_due_again = false;
 }
 
+/* A lost connection or a slow reply does not mean that the server has lost its role. */
+static void resign_if_deposed(const struct watch *watch)
+{
+    const struct protocol *p = &watch->protocol;
+    bool is_replica = p->server.answered && !protocol_leads(p);
+    bool has_exited = !watch->process.pid && !protocol_leads(p);
+    cleanup_free char *text = NULL;
+
+    if (!leader.announced || !(is_replica || has_exited))
+        return;
+    text = leader_resignation_write(watch->context.instance, leader.announced);
+    if (bus_send(leader.bus, text, strlen(text)) == 0)
+        leader.announced = 0;
+}
+
 static void try_again(void *data)
 {
     struct watch *watch = data;
@@ -118,7 +145,11 @@ void watch_leader_update(struct watch *watch)
     }
     if (!protocol_leads(p))
         leader.since_ms = 0;
+    resign_if_deposed(watch);
     say_when_due(watch);
+    /* HAProxy blocks a primary that was not announced, so retry as long as it accepts writes. */
+    if (protocol_is_open(p) && !leader.since_ms && leader.announced != newest->epoch)
+        leader.is_due_again = true;
     say_again(watch);
 }
 
@@ -158,6 +189,7 @@ static void message_came(void *data, struct bus_member from, const void *bytes, 
     if (from.node != watch->protocol.config.self)
         hear_witness(watch, text);
     watch_ways_hear(watch, text);
+    haproxy_fallback_on_message(leader.fallback, text);
     if (question_is(text, SELFCHECK_WORD, watch->context.instance))
         (void)selfcheck_start(leader.selfcheck, watch->context.instance, watch->context.node,
                               selfcheck_done); /* who asks while one is under way gets that one */
@@ -169,6 +201,7 @@ void watch_leader_open(struct watch *watch)
 
     leader.again = loop_timer_new(watch->loop, try_again, watch);
     leader.selfcheck = worker_new(watch->loop, watch);
+    leader.fallback = haproxy_fallback_open(watch->loop, watch->context.instance);
     leader.bus = bus_open(watch->loop, LEADER_GROUP, &events, watch);
     watch_ways_open(watch, leader.bus);
 }

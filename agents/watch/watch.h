@@ -249,6 +249,13 @@ void watch_unreached_note(struct watch *watch, const struct redis_info *info);
 /* 0: they do. Else for how long they had not when that was found. */
 uint32_t watch_unreached_ms(void);
 
+/* ---- haproxy_fallback.c: unblocking a new primary if haproxy-watch does not ---- */
+
+/* The result and `resource` live until the program exits. */
+struct haproxy_fallback *haproxy_fallback_open(struct loop *loop, const char *resource);
+/* Call this for every message in the helper daemons' CPG group. */
+void haproxy_fallback_on_message(struct haproxy_fallback *fallback, const char *text);
+
 /* ---- leader.c: what companions of all nodes are told of a new primary ---- */
 
 void watch_leader_open(struct watch *watch);

@@ -195,6 +195,27 @@ int cib_resources_of(const char *agent, struct deadline deadline, struct words *
                       ids);
 }
 
+int cib_primary_of(const char *resource, struct deadline deadline, char **node)
+{
+    /* Newer versions of Pacemaker write a time stamp for "online", and 0 for "offline". */
+    cleanup_free char *path =
+        xasprintf("//node_state[not(@crmd='offline' or @crmd='0')][transient_attributes//nvpair"
+                  "[@name='%s-status'][@value='primary' or @value='paused']]",
+                  resource);
+    cleanup_words struct words resources = {0}, nodes = {0};
+    int rc = cib_resources_of("redis", deadline, &resources);
+
+    *node = NULL;
+    if (rc)
+        return rc;
+    if (!words_have(&resources, resource))
+        return -ENOENT;
+    rc = cib_values(path, "node_state", "uname", deadline, &nodes);
+    if (nodes.count == 1)
+        *node = xstrdup(nodes.word[0]);
+    return rc;
+}
+
 /* Pacemaker writes it whenever the configuration changes, but never again once that has failed. */
 #define ON_DISK  "/var/lib/pacemaker/cib/cib.xml"
 #define TRUST_MS 600000

@@ -46,6 +46,13 @@ int cib_addresses_of(const char *resource, bool to_primary, struct deadline dead
 /* Adds to *ids those of all resources of ocf:redis-ha:AGENT. Waits for two seconds at most. */
 int cib_resources_of(const char *agent, struct deadline deadline, struct words *ids);
 
+/*
+ * Finds the online node whose attribute <resource>-status says that it has the primary. The
+ * attribute can lag a few seconds behind a failover. *node is NULL unless there is exactly one such
+ * node; the caller frees it. Returns -ENOENT if there is no such ocf:redis-ha:redis resource.
+ */
+int cib_primary_of(const char *resource, struct deadline deadline, char **node);
+
 /* Another number after each change of the configuration, and every ten minutes. Runs no tool. */
 int64_t cib_stamp(void);
 

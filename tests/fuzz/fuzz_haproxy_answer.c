@@ -45,6 +45,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     cleanup_haproxy_route struct haproxy_route route = {0};
     char *names[] = {"writes/n1", NULL};
     const struct words left = {.count = 1, .word = names};
+    char *backends[] = {"writes", NULL};
+    const struct haproxy_primary primary = {.news = news, .state = size / 6 % 4};
+    const struct haproxy_route_request request = {
+        .primary = &primary,
+        .all = &primary,
+        .count = 1,
+        .write_backends = &(struct words){.count = size % 2, .word = backends},
+        .backend = "writes",
+        .trigger = size % 3};
     bool is_unsure;
 
     (void)haproxy_worker(text);
@@ -53,7 +62,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     trouble = haproxy_trouble(&stat, NULL, &is_unsure);
     other = haproxy_trouble(&stat, "writes", &is_unsure);
-    haproxy_route_plan(&stat, &news, "writes", size % 2, &route);
+    haproxy_route_plan(&stat, &request, &route);
     check_words(&route.up);
     check_words(&route.down);
     check_words(&route.left);

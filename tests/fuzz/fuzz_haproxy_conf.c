@@ -22,6 +22,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         abort();
     if (write(fd, data, size) != (ssize_t)size)
         return 0;
+    free(haproxy_write_backends_text(&params));
     print = haproxy_config_print(&params);
     unset = search_lines(&params, find_unset, &set);
     if (!print || (unset && !str_starts(unset, path)))

@@ -36,13 +36,30 @@ static const struct leader_news news = {
     "set server " backend "/" former " health down; left " backend "/" former
 
 static bool is_quiet;
+static bool is_replaced; /* Another resource has taken over the same servers. */
+static enum primary_state primary_state = PRIMARY_ELECTED;
 
+/* The configuration declares one write backend, "pinned". */
 static void plan(const char *servers, struct haproxy_route *route)
 {
     cleanup_haproxy_stat struct haproxy_stat stat;
+    char *names[] = {"pinned", NULL};
+    struct haproxy_primary all[] = {
+        {.news = news, .state = primary_state},
+        {.news = {.resource = "cache", .count = 1, .server = {{"n1", "192.0.2.21", 6379}}},
+         .state = PRIMARY_ELECTED}};
+    const struct haproxy_route_request request = {
+        .primary = all,
+        .all = all,
+        .count = ARRAY_SIZE(all),
+        .write_backends = &(struct words){.count = 1, .word = names},
+        .backend = "own",
+        .trigger = is_quiet ? ROUTE_PERIODIC : ROUTE_PROMOTION};
 
+    if (is_replaced)
+        all[1].news = news;
     assert_int_equal(haproxy_stat_read(servers, &stat), 0);
-    haproxy_route_plan(&stat, &news, "own", is_quiet, route);
+    haproxy_route_plan(&stat, &request, route);
 }
 
 static char *text_of(const struct words *words, const char *gap)
@@ -117,7 +134,7 @@ static void the_own_backend_leads_to_the_primary_alone(void **state)
                    HOLD("n1") " left own/n1");
     check_commands(HEAD ROW("own", "n1", "192.0.2.11", "no check", "")
                        ROW("own", "n2", "192.0.2.12", "no check", ""),
-                   HOLD("n1") " left own/n1");
+                   "enable health own/n2;" HOLD("n1") " left own/n1");
     /* The first check of a new worker has no result yet. */
     check_commands(HEAD ROW("own", "n1", "192.0.2.11", "UP", "INI") N2("own", "UP"), "");
     /* It leads to replicas, or to the primary. */
@@ -127,7 +144,47 @@ static void the_own_backend_leads_to_the_primary_alone(void **state)
     check_commands(HEAD ROW("own", "n1", "192.0.2.11", "DOWN", "L4CON")
                        ROW("own", "n2", "192.0.2.12", "DOWN", "")
                            ROW("own", "n3", "192.0.2.13", "DOWN", ""),
-                   GIVE("n2") HOLD("n1") " left own/n1");
+                   GIVE("n2") HOLD("n1") " left own/n1 own/n3");
+}
+
+#define BLOCK(server)          "disable health pinned/" server ";set server pinned/" server " health down;"
+#define UNBLOCK(server)        "enable health pinned/" server ";set server pinned/" server " health up;"
+#define BLOCKED(name, address) ROW("pinned", name, address, "DOWN", "")
+
+static void a_write_backend_admits_only_the_elected_primary(void **state)
+{
+    is_quiet = true;
+    check_commands(HEAD N1("pinned", "DOWN") N2("pinned", "UP") N3("pinned", "UP"),
+                   BLOCK("n1") BLOCK("n3") " left pinned/n3");
+    /* The primary's own health check still has the last word. */
+    check_commands(HEAD BLOCKED("n1", "192.0.2.11") N2("pinned", "DOWN"), "");
+    /* A server of a removed node is blocked, but not one of another Redis resource. */
+    check_commands(HEAD N2("pinned", "UP") ROW("pinned", "n4", "192.0.2.14", "UP", "L7OK")
+                       ROW("pinned", "cache", "192.0.2.21", "UP", "L7OK"),
+                   BLOCK("n4") " left pinned/n4");
+    /* The primary may be the server with an address that the cluster does not know. */
+    check_commands(HEAD BLOCKED("n1", "192.0.2.11") BLOCKED("local", "127.0.0.1"),
+                   UNBLOCK("local"));
+    is_quiet = false;
+}
+
+static void without_a_primary_only_write_backends_are_blocked(void **state)
+{
+    const char *servers = HEAD BLOCKED("n1", "192.0.2.11") N2("pinned", "UP") N2("own", "UP")
+        ROW("own", "n1", "192.0.2.11", "DOWN", "");
+
+    is_quiet = true;
+    primary_state = PRIMARY_NONE;
+    check_commands(servers, BLOCK("n2") " left pinned/n2");
+    primary_state = PRIMARY_UNKNOWN;
+    check_commands(servers, "");
+    primary_state = PRIMARY_RESOURCE_DELETED;
+    check_commands(servers, UNBLOCK("n1") GIVE("n1"));
+    is_replaced = true;
+    check_commands(servers, "");
+    is_replaced = false;
+    primary_state = PRIMARY_ELECTED;
+    is_quiet = false;
 }
 
 static void check_mixed(const char *servers, const char *backend)
@@ -249,6 +306,8 @@ int main(void)
         cmocka_unit_test(each_backend_is_judged_alone),
         cmocka_unit_test(what_an_operator_holds_stays),
         cmocka_unit_test(the_own_backend_leads_to_the_primary_alone),
+        cmocka_unit_test(a_write_backend_admits_only_the_elected_primary),
+        cmocka_unit_test(without_a_primary_only_write_backends_are_blocked),
         cmocka_unit_test(nobody_leads_to_the_primary_alone),
         cmocka_unit_test(only_the_failed_check_of_the_leader_is_told),
         cmocka_unit_test(servers_without_checks_are_not_set),

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Tracks the elected primary of each Redis resource for haproxy-watch. This module does no I/O.
+ *
+ * The primary's redis-watch announces its promotion, repeats that whenever the membership of the
+ * CPG group changes, and resigns when its server loses the role. A redis-watch that dies or whose
+ * node is lost cannot resign. So after a membership change a primary is unconfirmed until the next
+ * announcement, and if none comes, Pacemaker's node attributes decide.
+ */
+#include "haproxy/haproxy.h"
+
+#include "common/blocked.h"
+#include <string.h>
+
+/* Node attributes lag behind a failover, and can be missing for a moment after a partition. */
+#define AGREEING_POLLS 2
+
+static struct haproxy_primary *find(struct haproxy_primaries *all, const char *resource)
+{
+    for (size_t i = 0; i < all->count; i++)
+        if (str_eq(all->primary[i].news.resource, resource))
+            return &all->primary[i];
+    return NULL;
+}
+
+static struct haproxy_primary *find_or_add(struct haproxy_primaries *all, const char *resource)
+{
+    struct haproxy_primary *primary = find(all, resource);
+
+    if (primary || all->count == ARRAY_SIZE(all->primary))
+        return primary;
+    primary = &all->primary[all->count++];
+    *primary = (struct haproxy_primary){.news.former = LEADER_SERVERS_MAX};
+    snprintf(primary->news.resource, sizeof(primary->news.resource), "%s", resource);
+    return primary;
+}
+
+/* Returns the node's server, which is added if necessary, or NULL if there is no room. */
+static struct leader_server *server_of(struct leader_news *news, const char *node)
+{
+    struct leader_server *server = news->server;
+
+    for (; server < news->server + news->count; server++)
+        if (str_eq(server->node, node))
+            return server;
+    if (news->count == LEADER_SERVERS_MAX)
+        return NULL;
+    news->count++;
+    *server = (struct leader_server){0};
+    snprintf(server->node, sizeof(server->node), "%s", node);
+    return server;
+}
+
+void haproxy_primaries_restore(struct haproxy_primaries *all, char *list)
+{
+    struct blocked_server listed;
+
+    while (blocked_next(&list, &listed)) {
+        int port;
+        cleanup_free char *host = haproxy_split_address(listed.address, &port);
+
+        if (!host || str_eq(listed.node, BLOCKED_NO_NODE))
+            continue;
+
+        struct haproxy_primary *primary = find_or_add(all, listed.resource);
+        struct leader_server *server = primary ? server_of(&primary->news, listed.node) : NULL;
+
+        if (!server)
+            continue;
+        snprintf(server->host, sizeof(server->host), "%s", host);
+        server->port = port;
+    }
+}
+
+struct haproxy_primary *haproxy_primaries_announce(struct haproxy_primaries *all,
+                                                   const struct leader_news *news)
+{
+    struct haproxy_primary *primary = find_or_add(all, news->resource);
+
+    /* A message can be delayed in a stalled corosync until another server has been promoted. */
+    if (!primary || news->epoch < primary->news.epoch)
+        return NULL;
+
+    bool is_repetition = primary->state == PRIMARY_ELECTED && news->epoch == primary->news.epoch &&
+                         str_eq(news->server[0].node, primary->news.server[0].node);
+
+    *primary =
+        (struct haproxy_primary){.news = *news, .state = PRIMARY_ELECTED, .is_confirmed = true};
+    return is_repetition ? NULL : primary;
+}
+
+bool haproxy_primaries_resign(struct haproxy_primaries *all, const char *resource, uint64_t epoch)
+{
+    struct haproxy_primary *primary = find(all, resource);
+
+    if (!primary || epoch < primary->news.epoch)
+        return false;
+    primary->state = PRIMARY_NONE;
+    primary->is_confirmed = false;
+    primary->has_resigned = true;
+    primary->agreeing_polls = 0;
+    return true;
+}
+
+void haproxy_primaries_doubt(struct haproxy_primaries *all, bool may_have_missed_messages)
+{
+    for (struct haproxy_primary *one = all->primary; one < all->primary + all->count; one++) {
+        one->is_confirmed = false;
+        one->agreeing_polls = 0;
+        if (may_have_missed_messages)
+            one->has_resigned = false;
+    }
+}
+
+bool haproxy_primary_is_settled(const struct haproxy_primary *primary)
+{
+    return primary->is_confirmed || primary->agreeing_polls >= AGREEING_POLLS;
+}
+
+static void elect(struct haproxy_primary *primary, const char *node)
+{
+    struct leader_server *server = server_of(&primary->news, node);
+    struct leader_server first = primary->news.server[0];
+
+    if (!server)
+        return;
+    primary->news.server[0] = *server;
+    *server = first;
+    primary->news.former = LEADER_SERVERS_MAX;
+    primary->state = PRIMARY_ELECTED;
+}
+
+void haproxy_primary_polled(struct haproxy_primary *primary, bool exists, const char *node)
+{
+    enum primary_state state = PRIMARY_NONE;
+
+    if (primary->is_confirmed)
+        return;
+    /* After a resignation the attribute is stale: a successor would have announced itself. */
+    if (!exists)
+        state = PRIMARY_RESOURCE_DELETED;
+    else if (node && !primary->has_resigned)
+        state = PRIMARY_ELECTED;
+    if (state != PRIMARY_ELECTED)
+        node = "";
+    if (state != primary->polled_state || !str_eq(node, primary->polled_node))
+        primary->agreeing_polls = 0;
+    primary->polled_state = state;
+    snprintf(primary->polled_node, sizeof(primary->polled_node), "%s", node);
+    if (primary->agreeing_polls < AGREEING_POLLS)
+        primary->agreeing_polls++;
+    if (primary->agreeing_polls < AGREEING_POLLS)
+        return;
+    if (state == PRIMARY_ELECTED)
+        elect(primary, node);
+    else
+        primary->state = state;
+}

@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Splits HAProxy's configuration into sections, and finds the write backends among them. HAProxy's
+ * runtime API does not show health check rules, so they have to be read from the files.
+ * Conditional blocks are not evaluated: the lines of all branches count.
+ */
+#include "haproxy/haproxy.h"
+
+#include <string.h>
+
+/* What the health checks of a backend require of a Redis server. */
+enum required_role {
+    ROLE_UNSPECIFIED, /* The section has no check rules. */
+    ROLE_ANY,         /* Every server that responds passes. */
+    ROLE_OTHER,       /* The checks look for replicas, or we cannot tell what they test. */
+    ROLE_PRIMARY,
+};
+
+/* ---- sections ---- */
+
+static bool starts_section(const char *keyword)
+{
+    static const char *const keywords[] = {
+        "global",    "defaults",    "frontend",  "backend", "listen", "peers",
+        "resolvers", "userlist",    "mailers",   "program", "cache",  "ring",
+        "fcgi-app",  "http-errors", "crt-store", "traces",  "acme",   "log-forward"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(keywords); i++)
+        if (str_eq(keyword, keywords[i]))
+            return true;
+    return false;
+}
+
+const char *haproxy_option(const struct words *line, const char *keyword)
+{
+    const char *value = NULL;
+
+    for (size_t i = 0; i + 1 < line->count; i++)
+        if (str_eq(line->word[i], keyword))
+            value = line->word[i + 1];
+    return value;
+}
+
+/* A section inherits from the defaults that it names with `from`, or else from the latest ones. */
+static const struct haproxy_section *find_defaults(const struct haproxy_section *earlier,
+                                                   const struct words *header)
+{
+    const char *name = haproxy_option(header, "from");
+    const struct haproxy_section *found = NULL;
+
+    if (!name && str_eq(header->word[0], "defaults"))
+        return NULL;
+    for (const struct haproxy_section *section = earlier; section; section = section->next)
+        if (str_eq(section->kind, "defaults") && (!name || str_eq(section->name, name)))
+            found = section;
+    return found;
+}
+
+void haproxy_sections_add_line(struct haproxy_sections *sections, const struct words *line)
+{
+    struct haproxy_section *section = sections->last;
+
+    if (starts_section(line->word[0])) {
+        section = xcalloc(1, sizeof(*section));
+        section->kind = xstrdup(line->word[0]);
+        section->name = xstrdup(line->word[1]);
+        section->defaults = find_defaults(sections->first, line);
+        *(sections->last ? &sections->last->next : &sections->first) = section;
+        sections->last = section;
+        return;
+    }
+    if (!section)
+        return;
+    section->line = reallocarray(section->line, section->count + 1, sizeof(*section->line));
+    if (!section->line)
+        abort();
+    section->line[section->count] = (struct words){0};
+    for (size_t i = 0; i < line->count; i++)
+        words_add(&section->line[section->count], xstrdup(line->word[i]));
+    section->count++;
+}
+
+void haproxy_sections_clear(struct haproxy_sections *sections)
+{
+    while (sections->first) {
+        struct haproxy_section *section = sections->first;
+
+        sections->first = section->next;
+        for (size_t i = 0; i < section->count; i++)
+            words_clear(&section->line[i]);
+        free(section->line);
+        free(section->kind);
+        free(section->name);
+        free(section);
+    }
+    sections->last = NULL;
+}
+
+bool haproxy_section_is_backend(const struct haproxy_section *section)
+{
+    return section->name && (str_eq(section->kind, "backend") || str_eq(section->kind, "listen"));
+}
+
+/* ---- health checks ---- */
+
+/* Fields such as master_link_status appear in the INFO output of replicas. */
+static bool names_primary_role(const char *pattern)
+{
+    for (const char *at = pattern; (at = strstr(at, "master")); at++)
+        if (at[strlen("master")] != '_')
+            return true;
+    return false;
+}
+
+static enum required_role role_of_expect_rule(const struct words *line)
+{
+    const char *pattern = haproxy_option(line, "string");
+
+    if (!pattern)
+        pattern = haproxy_option(line, "rstring");
+    if (!pattern)
+        return ROLE_OTHER;
+
+    bool names_replica = strstr(pattern, "slave") || strstr(pattern, "master_");
+    bool accepts_replica = names_replica && strchr(pattern, '|');
+
+    if (words_have(line, "!") && str_eq(pattern, "role:slave"))
+        return ROLE_PRIMARY;
+    if (!words_have(line, "!") && names_primary_role(pattern) && !accepts_replica)
+        return ROLE_PRIMARY;
+    return names_replica || strstr(pattern, "master") ? ROLE_OTHER : ROLE_ANY;
+}
+
+static enum required_role role_of_line(const struct words *line)
+{
+    const char *keyword = line->word[0], *argument = line->word[1];
+
+    if (str_eq(keyword, "tcp-check"))
+        return str_eq(argument, "expect") ? role_of_expect_rule(line) : ROLE_ANY;
+    if (!str_eq(keyword, "option"))
+        return ROLE_UNSPECIFIED;
+    if (str_eq(argument, "redis-check"))
+        return ROLE_ANY;
+    if (str_eq(argument, "httpchk") || str_eq(argument, "external-check"))
+        return ROLE_OTHER;
+    return ROLE_UNSPECIFIED;
+}
+
+/* A server must pass all rules, so the strictest one decides. */
+static enum required_role role_of_rules(const struct haproxy_section *section)
+{
+    enum required_role role = ROLE_UNSPECIFIED;
+
+    for (; section && role == ROLE_UNSPECIFIED; section = section->defaults) {
+        for_each_line (line, section) {
+            enum required_role of_line = role_of_line(line);
+
+            if (of_line > role)
+                role = of_line;
+        }
+    }
+    return role == ROLE_UNSPECIFIED ? ROLE_ANY : role;
+}
+
+static bool has_server_keyword(const struct haproxy_section *section, const char *keyword)
+{
+    for (; section; section = section->defaults) {
+        for_each_line (line, section) {
+            bool describes_server = str_eq(line->word[0], "server") ||
+                                    str_eq(line->word[0], "server-template") ||
+                                    str_eq(line->word[0], "default-server");
+
+            if (describes_server && words_have(line, keyword))
+                return true;
+        }
+    }
+    return false;
+}
+
+static enum required_role role_of_backend(const struct haproxy_section *backend)
+{
+    enum required_role role = ROLE_ANY;
+
+    if (has_server_keyword(backend, "track"))
+        return ROLE_OTHER;
+    if (has_server_keyword(backend, "check"))
+        role = role_of_rules(backend);
+    if (role == ROLE_ANY && has_server_keyword(backend, "agent-check"))
+        return ROLE_OTHER;
+    return role;
+}
+
+/* ---- write backends ---- */
+
+static bool line_refers_to(const struct words *line, const char *backend)
+{
+    const char *keyword = line->word[0], *target = line->word[1];
+    cleanup_free char *tracked = xasprintf("%s/", backend);
+
+    if (str_eq(keyword, "use_backend") && target && strpbrk(target, "%$"))
+        return true; /* The name is computed at run time, so it can be any backend. */
+    if (str_eq(keyword, "use_backend") || str_eq(keyword, "default_backend"))
+        return str_eq(target, backend);
+    return str_starts(haproxy_option(line, "track"), tracked);
+}
+
+/*
+ * A backend that only feeds <haproxy>-status carries no traffic. It has to keep its own slow
+ * checks, which stop the virtual IP from moving during a failover.
+ */
+static bool carries_traffic(const struct haproxy_sections *sections,
+                            const struct haproxy_section *backend)
+{
+    if (str_eq(backend->kind, "listen"))
+        return true;
+    for (const struct haproxy_section *section = sections->first; section; section = section->next)
+        for_each_line (line, section)
+            if (line_refers_to(line, backend->name))
+                return true;
+    return false;
+}
+
+void haproxy_write_backends(const struct haproxy_sections *sections, const char *parameter,
+                            struct words *names)
+{
+    for (const struct haproxy_section *section = sections->first; section;
+         section = section->next) {
+        if (!haproxy_section_is_backend(section) || !carries_traffic(sections, section))
+            continue;
+
+        enum required_role role = role_of_backend(section);
+
+        if (role == ROLE_PRIMARY || (role == ROLE_ANY && str_eq(section->name, parameter)))
+            words_add(names, xstrdup(section->name));
+    }
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Keeps servers blocked across a start or reload of HAProxy. A new worker considers every server
+ * up, and it accepts clients before haproxy-watch can send it a command. HAProxy's server state
+ * file would close that gap, but only with a directive in the user's own sections. So our `global`
+ * section loads a Lua script, which runs once, before the first client is accepted.
+ */
+#include "haproxy/haproxy.h"
+
+#include "common/blocked.h"
+#include "lib/pacemaker/cib.h"
+#include <errno.h>
+#include <string.h>
+
+#define SCRIPT_NOTE "block.lua"
+#define CIB_MS      2000
+
+/*
+ * The script matches servers by address, so that a reload may rename them. Some versions of HAProxy
+ * put an IPv6 address in brackets. An error in the script must not keep HAProxy from starting.
+ */
+#define SCRIPT                                                                                     \
+    "local run_dir = [[%s]]\n"                                                                     \
+    "local function bare(address) return (address:gsub('[][]', '')) end\n"                         \
+    "local function block_servers()\n"                                                             \
+    "    local blocked = {}\n"                                                                     \
+    "    for line in io.lines(run_dir .. '/" BLOCKED_NOTE "') do\n"                                \
+    "        blocked[bare(line:match('[^ ]+ [^ ]+ ([^ ]+)'))] = true\n"                            \
+    "    end\n"                                                                                    \
+    "    for name in io.lines(run_dir .. '/" WRITE_BACKENDS_NOTE "') do\n"                         \
+    "        local backend = core.backends[name]\n"                                                \
+    "        for _, server in pairs(backend and backend.servers or {}) do\n"                       \
+    "            if blocked[bare(server:get_addr() or '')] then\n"                                 \
+    "                server:check_disable()\n"                                                     \
+    "                server:check_force_down()\n"                                                  \
+    "            end\n"                                                                            \
+    "        end\n"                                                                                \
+    "    end\n"                                                                                    \
+    "end\n"                                                                                        \
+    "core.register_init(function() pcall(block_servers) end)\n"
+
+char *haproxy_write_backends_text(const struct haproxy_params *params)
+{
+    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_words struct words names = {0};
+
+    haproxy_config_sections(params, &sections);
+    haproxy_write_backends(&sections, params->backend, &names);
+    return words_join((const char *const *)names.word, "\n", "\n");
+}
+
+int haproxy_startup_prepare(const struct haproxy_server *server, char **directives)
+{
+    const char *run_dir = server->context->run_dir;
+    cleanup_free char *backends = haproxy_write_backends_text(server->params);
+    cleanup_free char *script = xasprintf(SCRIPT, run_dir);
+    bool needs_script = server->context->in_cluster && *backends;
+    int rc = note_write(run_dir, SCRIPT_NOTE, needs_script ? script : NULL);
+
+    *directives =
+        needs_script
+            ? xasprintf(".if feature(LUA)\n    lua-load %s/" SCRIPT_NOTE "\n.endif\n", run_dir)
+            : xstrdup("");
+    if (rc)
+        return rc;
+    return note_write(run_dir, WRITE_BACKENDS_NOTE, backends);
+}
+
+void haproxy_startup_restore(const struct ocf_context *context)
+{
+    struct deadline deadline = deadline_min(context->deadline, deadline_in(CIB_MS));
+    cleanup_free char *list = note_read(context->state_dir, SERVERS_NOTE);
+    cleanup_free char *resource = NULL, *primary = NULL, *text = NULL;
+    cleanup_words struct words lines = {0};
+    struct blocked_server server;
+    bool exists = true;
+    char *rest = list;
+
+    while (blocked_next(&rest, &server)) {
+        if (!str_eq(server.resource, resource)) {
+            free(resource);
+            free(primary);
+            resource = xstrdup(server.resource);
+            /* If Pacemaker does not respond, all stay blocked until haproxy-watch knows more. */
+            exists = cib_primary_of(resource, deadline, &primary) != -ENOENT;
+        }
+        if (exists && !str_eq(server.node, primary))
+            words_add(&lines, blocked_line(resource, server.node, server.address, server.name));
+    }
+    text = words_join((const char *const *)lines.word, "", "");
+    (void)note_write(context->run_dir, BLOCKED_NOTE, *text ? text : NULL);
+}

@@ -1,0 +1,229 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""HAProxy sends writes only to the elected primary, even if another server claims that role.
+
+In each test the user `nobody` starts a Redis of its own on the port of a cluster node, while a
+client writes through every HAProxy with a new connection for each write.
+"""
+
+import subprocess
+import sys
+import time
+from contextlib import contextmanager
+
+import pytest
+
+from cluster.example import REDIS, WRITES
+from cluster.from_setup import cluster_from_setup
+from cluster.seed import HAPROXY_CFG
+
+WATCH = "/usr/libexec/redis-ha/haproxy-watch"
+ATTEMPTS = 300  # This is how many writes the client tries in each phase of a test.
+
+# It prints one line for each line on its standard input: its attempts and acknowledged writes.
+WRITER = f"""
+import itertools, socket, sys, threading, time
+password, counts = sys.stdin.readline().strip(), [0, 0]
+def write():
+    for number, host in enumerate(itertools.cycle(sys.argv[1:])):
+        try:
+            with socket.create_connection((host, {WRITES}), timeout=0.5) as connection:
+                connection.sendall(f"AUTH {{password}}\\r\\nINCR written:{{number % 100}}\\r\\nQUIT\\r\\n".encode())
+                counts[1] += b"\\n:" in connection.makefile("rb").read()
+        except OSError:
+            pass
+        counts[0] += 1
+        time.sleep(0.002)
+threading.Thread(target=write, daemon=True).start()
+for _ in sys.stdin:
+    print(*counts, flush=True)
+"""
+
+# It has a separate frontend, other names, slow checks, and no rule that delays new connections.
+OWN_CONFIG = """global
+    stats socket /run/haproxy/admin.sock mode 600 level admin
+    user haproxy
+    chroot /var/lib/haproxy
+defaults
+    mode tcp
+    timeout connect 1s
+    timeout client 1h
+    timeout server 1h
+frontend clients
+    bind :6380
+    bind {vip}:6379 transparent
+    default_backend bk_redis
+backend bk_redis
+    option tcp-check
+    tcp-check send AUTH\\ {password}\\r\\n
+    tcp-check send INFO\\ replication\\r\\n
+    tcp-check send QUIT\\r\\n
+    tcp-check expect string role:master
+{servers}
+backend primary-in-sight
+    server anything {vip}:6379
+"""
+
+
+class Writer:
+    def __init__(self, cluster, process):
+        self.cluster, self.process = cluster, process
+
+    def counts(self):
+        self.process.stdin.write("\n")
+        self.process.stdin.flush()
+        return [int(word) for word in self.process.stdout.readline().split()]
+
+    def wait_for_attempts(self):
+        target = self.counts()[0] + ATTEMPTS
+        self.cluster.wait(lambda: self.counts()[0] >= target, 120, "the client has tried more writes")
+
+    def wait_for_writes(self):
+        target = self.counts()[1] + ATTEMPTS
+        self.cluster.wait(lambda: self.counts()[1] >= target, 120, "more writes were acknowledged")
+
+
+@contextmanager
+def writing(cluster):
+    hosts = [node.address for node in cluster.lab.nodes]
+    process = cluster.lab.client.popen([sys.executable, "-c", WRITER, *hosts], text=True,
+                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    try:
+        process.stdin.write(f"{cluster.example.password}\n")
+        yield Writer(cluster, process)
+    finally:
+        process.stdin.close()
+        process.wait(30)
+
+
+@contextmanager
+def rogue_server(cluster, name):
+    """Yields a function that returns the number of keys that the rogue server has received."""
+    node = cluster.node(name)
+    cli = f"redis-cli -h {node.address} -p {REDIS}"
+    node.run(f"cd /tmp && setpriv --reuid=nobody --regid=nogroup --clear-groups redis-server --bind {node.address}"
+             f" --port {REDIS} --protected-mode no --save '' --daemonize yes >/dev/null")
+    cluster.wait(lambda: node.output(f"{cli} PING") == "PONG", 30, "the rogue server responds")
+    try:
+        yield lambda: int(node.output(f"{cli} DBSIZE"))
+    finally:
+        node.run(f"{cli} SHUTDOWN NOSAVE", check=False)
+
+
+@contextmanager
+def standby(cluster, name):
+    cluster.pcs("node", "standby", name, "--wait", timeout=180)
+    try:
+        yield [node.name for node in cluster.lab.nodes if node.name != name]
+    finally:
+        cluster.pcs("node", "unstandby", name)
+
+
+@pytest.fixture(scope="module")
+def shared_cluster(pytestconfig):
+    with cluster_from_setup(pytestconfig, "routing") as made:
+        made.pcs("resource", "update", "haproxy", "drain_timeout=1")
+        yield made
+
+
+@pytest.fixture
+def readme(shared_cluster):
+    shared_cluster.wait_healthy()
+    shared_cluster.cleanup()
+    return shared_cluster
+
+
+def crash_haproxy(cluster, name):
+    old = set(cluster.processes(name, "haproxy"))
+    cluster.signal(name, "haproxy")
+    cluster.wait(lambda: len(set(cluster.processes(name, "haproxy")) - old) >= 2, 60, "HAProxy runs again")
+
+
+def reload_and_restart_haproxy(cluster, names, wait_for_client, rogue_keys):
+    steps = {
+        "steady state": lambda: None,
+        "reload": lambda: cluster.reload_haproxy(str(time.time()), names),
+        "crash of HAProxy": lambda: crash_haproxy(cluster, names[0]),
+        "restart of the resource": lambda: cluster.pcs("resource", "restart", "haproxy-clone", timeout=180),
+    }
+    for title, step in steps.items():
+        step()
+        wait_for_client()
+        assert rogue_keys() == 0, title
+
+
+def test_a_rogue_server_on_a_standby_node_gets_no_writes(readme):
+    name = readme.replicas()[-1]
+    with standby(readme, name) as active, rogue_server(readme, name) as rogue_keys, writing(readme) as writer:
+        writer.wait_for_writes()
+        reload_and_restart_haproxy(readme, active, writer.wait_for_writes, rogue_keys)
+        old = readme.promoted()
+        readme.kill_redis(old)
+        readme.wait_promoted_elsewhere(old)
+        writer.wait_for_writes()
+        assert rogue_keys() == 0
+
+
+def test_a_rogue_server_in_place_of_the_last_primary_gets_no_writes(readme):
+    """There is no primary, so the rogue server is the only one that passes the health check."""
+    name, names = readme.promoted(), [node.name for node in readme.lab.nodes]
+    readme.pcs("resource", "disable", "redis-clone", "--wait", timeout=180)
+    try:
+        with rogue_server(readme, name) as rogue_keys, writing(readme) as writer:
+            reload_and_restart_haproxy(readme, names, writer.wait_for_attempts, rogue_keys)
+    finally:
+        readme.pcs("resource", "enable", "redis-clone")
+    readme.wait_healthy()
+
+
+def test_a_users_own_configuration_is_protected_from_its_first_connection(readme):
+    name, original = readme.replicas()[-1], readme.node("n1").read(HAPROXY_CFG)
+    servers = "\n".join(f"    server redis_{node.name} {node.address}:{REDIS} check inter 1s" for node in readme.lab.nodes)
+    own = OWN_CONFIG.format(vip=readme.example.floating, password=readme.example.password, servers=servers)
+    try:
+        with standby(readme, name) as active, rogue_server(readme, name) as rogue_keys, writing(readme) as writer:
+            for node in readme.lab.nodes:
+                node.write(HAPROXY_CFG, own, 0o600)
+            reload_and_restart_haproxy(readme, active, writer.wait_for_writes, rogue_keys)
+    finally:
+        for node in readme.lab.nodes:
+            node.write(HAPROXY_CFG, original, 0o644)
+    readme.wait_healthy()
+    readme.reload_haproxy("original")
+
+
+def test_a_failover_succeeds_without_haproxy_watch(readme):
+    """In maintenance mode no monitor of HAProxy restarts the helper daemon."""
+    old = readme.promoted()
+    readme.pcs("resource", "meta", "haproxy-clone", "maintenance=true", "--wait")
+    try:
+        for node in readme.lab.nodes:
+            readme.signal(node.name, "haproxy-watch")
+        readme.kill_redis(old)
+        new = readme.wait_promoted_elsewhere(old)
+        readme.wait(lambda: all(readme.usable(node.name, "writes") == {new} for node in readme.lab.nodes), 30,
+                    "every HAProxy uses the new primary")
+        assert readme.served("SET", "written", "without the helper") == "OK"
+        assert not any(readme.processes(node.name, "haproxy-watch") for node in readme.lab.nodes)
+    finally:
+        readme.pcs("resource", "meta", "haproxy-clone", "maintenance=")
+
+
+def test_a_rogue_server_gets_no_writes_after_the_primarys_node_is_lost(readme):
+    """The lost primary cannot resign, and a ban keeps the others from being promoted."""
+    name, others = readme.promoted(), readme.replicas()
+    for other in others:
+        readme.pcs("resource", "ban", "redis-clone", other, "--promoted")
+    try:
+        readme.node(name).power_off()
+        readme.node(others[0]).run(["pcs", "node", "standby", name])
+        readme.wait(lambda: readme.was_fenced(name), 120, "the node was fenced")
+        readme.node(name).power_on()
+        readme.lab.wait_online()
+        with rogue_server(readme, name) as rogue_keys, writing(readme) as writer:
+            writer.wait_for_attempts()
+            readme.reload_haproxy("lost", others)
+            writer.wait_for_attempts()
+            assert rogue_keys() == 0
+    finally:
+        readme.pcs("resource", "clear", "redis-clone")
+        readme.pcs("node", "unstandby", name)
