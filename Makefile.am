@@ -62,6 +62,7 @@ lib_librha_a_SOURCES = \
 	lib/redis/info.c lib/redis/info.h \
 	lib/redis/snapshot.c lib/redis/snapshot.h \
 	lib/redis/tls.c lib/redis/tls.h \
+	lib/redis/tls_check.c lib/redis/tls_check.h \
 	lib/redis/tls_files.c
 
 # For redis-watch and for the simulation.
@@ -139,6 +140,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/redis/status_without_watch.c \
 	agents/redis/stop.c \
 	agents/redis/stored.c \
+	agents/redis/tls_copies.c \
 	agents/watch/addresses.c \
 	agents/watch/agent.c \
 	agents/watch/alone.c \
@@ -173,6 +175,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/sentinel/server.c \
 	agents/sentinel/settings.c \
 	agents/sentinel/view.c \
+	agents/haproxy/certificates.c \
 	agents/haproxy/configuration.c \
 	agents/haproxy/follow.c \
 	agents/haproxy/haproxy.h \

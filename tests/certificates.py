@@ -3,6 +3,8 @@
 
 import ssl
 import subprocess
+import time
+from types import SimpleNamespace
 
 NEW_KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
 
@@ -25,6 +27,40 @@ class Authority:
     def sign(self, name):
         return self._request(name, "-CA", self.file, "-CAkey", self.folder / f"{self.name}.key", "-days", "30", "-addext",
                              "basicConstraints=critical,CA:FALSE")
+
+
+FAULTS = ("missing intermediate", "wrong key", "server only", "client only", "expired", "not yet valid",
+          "another CA", "truncated")
+
+
+def issue(authority, name, usage="serverAuth,clientAuth", days=(-1, 30), is_ca=False):
+    """Returns the PEM text of a new certificate and of its key. `days` are relative to now."""
+    folder = authority.folder
+    dates = [time.strftime("%y%m%d%H%M%SZ", time.gmtime(time.time() + day * 86400)) for day in days]
+    extensions = "basicConstraints=CA:TRUE" if is_ca else f"extendedKeyUsage={usage}"
+    (folder / "index").write_text("")
+    (folder / "openssl.cnf").write_text("[ca]\ndefault_ca=test\n[test]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\n"
+                                        f"default_md=sha256\npolicy=any\n[any]\nCN=supplied\n[ext]\n{extensions}\n")
+    for command in (["req", *NEW_KEY, "-subj", f"/CN={name}", "-keyout", f"{name}.key", "-out", "request"],
+                    ["ca", "-batch", "-notext", "-config", "openssl.cnf", "-extensions", "ext", "-in", "request",
+                     "-cert", authority.file, "-keyfile", f"{authority.name}.key", "-out", f"{name}.crt",
+                     "-startdate", dates[0], "-enddate", dates[1]]):
+        subprocess.run(["openssl", *command], cwd=folder, check=True, capture_output=True, timeout=60)
+    return (folder / f"{name}.crt").read_text(), (folder / f"{name}.key").read_text()
+
+
+def renewal(authority, fault=None):
+    """Returns a chain and a key for "CN=renewed", issued through an intermediate CA, with one of FAULTS."""
+    if fault == "another CA":
+        authority = Authority(authority.folder, "another")
+    intermediate, _ = issue(authority, "intermediate", is_ca=True)
+    signer = SimpleNamespace(folder=authority.folder, name="intermediate", file="intermediate.crt")
+    options = {"server only": {"usage": "serverAuth"}, "client only": {"usage": "clientAuth"},
+               "expired": {"days": (-2, -1)}, "not yet valid": {"days": (1, 30)}}.get(fault, {})
+    leaf, key = issue(signer, "renewed", **options)
+    if fault == "wrong key":
+        _, key = issue(signer, "unrelated")
+    return leaf + {"missing intermediate": "", "truncated": intermediate[:200]}.get(fault, intermediate), key
 
 
 def context(authority, certificate=None):

@@ -382,7 +382,8 @@ static bool look_certificate(struct check *check, const struct facts_node *node)
 
     if (!str_is_empty(unfit))
         check_add(check, node, CHECK_ERROR, NULL,
-                  "New certificates are not taken, and the former ones go on. %s",
+                  "The previous certificates are still in use. Correct the new files before "
+                  "anything restarts; they are then loaded automatically. %s",
                   quote_told(node, unfit));
     if (!told || sscanf(told, "%" SCNu64 " %255s", &until_s, file) < 1)
         return false;

@@ -12,7 +12,7 @@
 #include "config.h"
 #include "lib/corosync/nodes.h"
 #include "lib/process/run.h"
-#include "lib/redis/tls.h"
+#include "lib/redis/tls_check.h"
 #include "redis/companion.h"
 #include "redis/last_save.h"
 #include "redis/look.h"
@@ -368,19 +368,19 @@ static void tell_start(struct redis_server *server)
 
 /* ---- all ---- */
 
-/* New ones that the server does not take. */
-static void tell_unfit_certificates(const struct redis_server *server)
+static void tell_refused_certificates(const struct redis_server *server)
 {
-    struct redis_tls_files files;
+    cleanup_tls_renewal struct tls_renewal renewal = {0};
+    char *refusal = certificate_refusals(server->context->run_dir);
     struct proc_id process;
-    char *unfit = NULL;
 
-    if (!server->speaks_tls || server_recorded(server->context, &process) != PROC_ALIVE)
-        return;
-    redis_tls_files_find(server->conf, &server->rights, NULL, NULL, NULL, true, &files);
-    (void)redis_tls_files_renewed(&files, (int64_t)proc_age_ms(&process), &unfit);
-    redis_tls_files_clear(&files);
-    tell_text("certificate-unfit", unfit);
+    /* redis-watch may not be running, or may not have tested the files yet. */
+    if (!refusal && server->speaks_tls && server_recorded(server->context, &process) == PROC_ALIVE) {
+        tls_renewal_open(&renewal, server->conf, &server->rights, server->endpoint.host,
+                         server->endpoint.port);
+        (void)tls_renewal_check(&renewal, (int64_t)proc_age_ms(&process), &refusal);
+    }
+    tell_text("certificate-unfit", refusal);
 }
 
 static void tell_redis(const struct ocf_context *context, const struct redis_params *params)
@@ -395,7 +395,7 @@ static void tell_redis(const struct ocf_context *context, const struct redis_par
     tell_running(&server);
     if (report_ask(context->instance, REPORT_NOW, deadline_in(ANSWER_MS), &report) < 0)
         report.node_count = 0;
-    tell_unfit_certificates(&server);
+    tell_refused_certificates(&server);
     if (report.certificate_s)
         tell("certificate-end", "%" PRIu64 " %s", report.certificate_s, report.certificate);
     if (report.ticks_since_s)

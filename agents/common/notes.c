@@ -6,8 +6,10 @@
  */
 #include "common/notes.h"
 
+#include "config.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
+#include <glob.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -62,6 +64,32 @@ int64_t condition_lasts_ms(const struct ocf_context *context, const char *name, 
         return now - since;
     note = xasprintf("%s%" PRId64, prefix, now);
     return note_write(context->run_dir, name, note);
+}
+
+char *certificate_refusals(const char *redis_run_dir)
+{
+    const char *const sources[][2] = {{"Redis", redis_run_dir},
+                                      {"HAProxy", HAPROXY_FOLDERS "*"},
+                                      {"Sentinel", RHA_RUN_DIR "/sentinel/*"}};
+    cleanup_words struct words programs = {0};
+    cleanup_free char *reason = NULL, *names = NULL;
+
+    for (size_t i = 0; i < ARRAY_SIZE(sources); i++) {
+        cleanup_free char *pattern = xasprintf("%s/" CERTIFICATE_REFUSAL_NOTE, sources[i][1]);
+        glob_t found = {0};
+
+        if (glob(pattern, 0, NULL, &found) == 0) {
+            words_add(&programs, xstrdup(sources[i][0]));
+            if (!reason)
+                (void)file_read(found.gl_pathv[0], NOTE_MAX, &reason);
+        }
+        globfree(&found);
+    }
+    if (!reason)
+        return NULL;
+    str_one_line(reason);
+    names = words_join((const char *const *)programs.word, ", ", " and ");
+    return xasprintf("new certificates refused for %s: %s", names, reason);
 }
 
 void attribute_publish(const struct ocf_context *context, const char *name, const char *value)

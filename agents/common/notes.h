@@ -41,6 +41,15 @@ void attribute_publish(const struct ocf_context *context, const char *name, cons
 /* In that of an HAProxy whose checks take a replica for the primary. The backend's name follows. */
 #define MIXED "leads to replicas too, which refuse writes; set backend="
 
+/* This file in any resource's run directory says why its renewed certificates were refused. */
+#define CERTIFICATE_REFUSAL_NOTE "certificate-refusal"
+/*
+ * Returns one line that names the programs on this node that have refused renewed certificates, and
+ * the first reason, or NULL. It covers every HAProxy and Sentinel, and the Redis resource with the
+ * run directory `redis_run_dir`. The caller frees the text.
+ */
+char *certificate_refusals(const char *redis_run_dir);
+
 /* Notes in HAProxy's run folder. */
 #define HAPROXY_FOLDERS RHA_RUN_DIR "/haproxy/"
 /* haproxy-watch: the Redis resources to which it leads. */

@@ -123,6 +123,33 @@ static enum ocf_exit reload(struct haproxy_server *server)
               : OCF_SUCCESS;
 }
 
+/* A refused request is not repeated, unless the monitor finds the certificates corrected. */
+static enum ocf_exit reload_on_request(struct haproxy_server *server)
+{
+    const struct ocf_context *context = server->context;
+    cleanup_free char *problem = NULL;
+
+    if (haproxy_certificates_check(server, true, &problem) != TLS_REFUSED)
+        return reload(server);
+    (void)note_write(context->run_dir, "refusal", problem);
+    (void)note_write(context->run_dir, "token", token_of(server));
+    return ocf_fail(OCF_SUCCESS, "not reloaded, the running configuration stays: %s", problem);
+}
+
+static void reload_for_certificates(struct haproxy_server *server)
+{
+    const char *run_dir = server->context->run_dir;
+    cleanup_free char *problem = NULL;
+    enum tls_renewal_state state = haproxy_certificates_check(server, false, &problem);
+
+    if (state == TLS_SETTLING)
+        return;
+    (void)note_write(run_dir, CERTIFICATE_REFUSAL_NOTE, problem);
+    /* A reload would also load a configuration that nobody has asked to load. */
+    if (state == TLS_READY && !is_file_new(server))
+        (void)reload(server);
+}
+
 static enum ocf_exit haproxy_reload_agent(const struct ocf_context *context, const void *params)
 {
     cleanup_haproxy_server struct haproxy_server server = {0};
@@ -131,7 +158,7 @@ static enum ocf_exit haproxy_reload_agent(const struct ocf_context *context, con
     haproxy_server_open(&server, context, params);
     if (find(&server) != PROC_ALIVE)
         return ocf_fail(OCF_ERR_GENERIC, "HAProxy cannot be reloaded: it does not run");
-    return str_eq(token, token_of(&server)) ? OCF_SUCCESS : reload(&server);
+    return str_eq(token, token_of(&server)) ? OCF_SUCCESS : reload_on_request(&server);
 }
 
 /* ---- monitor ---- */
@@ -177,12 +204,15 @@ static enum ocf_exit judge(const struct haproxy_server *server)
     cleanup_free char *refusal = note_read(context->run_dir, "refusal"), *problem = NULL;
     cleanup_free char *socket = note_read(context->run_dir, "socket");
     cleanup_free char *mixed = note_read(context->run_dir, "mixed"), *left_over = NULL;
+    cleanup_free char *certificate = note_read(context->run_dir, CERTIFICATE_REFUSAL_NOTE);
 
     /* Its status stays `up`: a move of the address would cut off all whom it serves. */
     if (server->limit)
         return ocf_fail(OCF_DEGRADED,
                         ALL_TAKEN ": end clients, or raise `maxconn %d` and set a new reload_token",
                         server->limit);
+    if (certificate)
+        return ocf_fail(OCF_DEGRADED, "%s; not reloaded", certificate);
     if (refusal)
         return ocf_fail(OCF_DEGRADED, "%s; not reloaded, what ran before goes on", refusal);
     if (mixed)
@@ -229,13 +259,11 @@ static enum ocf_exit haproxy_monitor(const struct ocf_context *context, const vo
         /* Pacemaker compares parameters with those of the start or of a probe after it. A monitor
          * that was degraded can take the place of that probe; then no reload is asked for. */
         if (token && !str_eq(token, token_of(&server)))
-            (void)reload(&server);
+            (void)reload_on_request(&server);
     }
     outcome = look(&server);
-    /* A configuration that nobody has asked to load stays on disk, and so do its certificates. */
-    if (!outcome && !context->is_probe && context->params_valid &&
-        haproxy_has_new_certificates(&server) && !is_file_new(&server))
-        (void)reload(&server);
+    if (!outcome && !context->is_probe && context->params_valid)
+        reload_for_certificates(&server);
     return outcome ? outcome : judge(&server);
 }
 

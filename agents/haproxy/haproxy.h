@@ -17,6 +17,7 @@
 #include "lib/ocf/ocf.h"
 #include "lib/process/proc.h"
 #include "lib/process/sockets.h"
+#include "lib/redis/tls_check.h"
 
 /* ---- params.c: the parameters ---- */
 
@@ -73,6 +74,8 @@ int haproxy_stat_read(const char *answer, struct haproxy_stat *stat);
 void haproxy_stat_clear(struct haproxy_stat *stat);
 #define cleanup_haproxy_stat __attribute__((cleanup(haproxy_stat_clear)))
 bool haproxy_row_is_server(const struct haproxy_row *row);
+/* Returns false for a server that is down or in maintenance mode. */
+bool haproxy_row_is_up(const struct haproxy_row *row);
 bool haproxy_row_is_frontend(const struct haproxy_row *row);
 
 /*
@@ -126,8 +129,6 @@ enum ocf_exit haproxy_launch(struct haproxy_server *server);
  * caller frees.
  */
 int haproxy_reload(struct haproxy_server *server, char **problem);
-/* Whether one of its certificates' files was replaced after HAProxy has read them. */
-bool haproxy_has_new_certificates(const struct haproxy_server *server);
 /* Has HAProxy stop listening, lets its sessions end for drain_timeout, then ends it and whatever is
  * left of it. server->process may have a pid of 0. OCF_SUCCESS, or an error whose exit reason was
  * given. */
@@ -217,6 +218,17 @@ void haproxy_config_folders(const struct haproxy_params *params);
 /* Pure: the first [ALERT] line of process `pid` (0: of any), without the values of the
  * configuration that it quotes; NULL: none. Caller frees. */
 char *haproxy_alert(const char *output, pid_t pid);
+
+/* ---- certificates.c: renewed certificates ---- */
+
+/*
+ * Tests the running HAProxy's certificates if one has changed on disk since it was loaded. This
+ * uses half of the action's remaining time at most. `is_requested` means that an operator asked for
+ * the reload: then files are tested at once, and only a failed handshake refuses them. With
+ * TLS_REFUSED, *problem is set; the caller frees it.
+ */
+enum tls_renewal_state haproxy_certificates_check(const struct haproxy_server *server,
+                                                  bool is_requested, char **problem);
 
 /* ---- ports.c: HAProxy shares its ports (SO_REUSEPORT), and the kernel gives each process some of
  * the connections ---- */

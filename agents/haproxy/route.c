@@ -79,7 +79,7 @@ static bool has_status(const struct server *server, const char *status)
 
 static bool is_up(const struct server *server)
 {
-    return !has_status(server, "DOWN") && !has_status(server, "MAINT");
+    return haproxy_row_is_up(server->row);
 }
 
 /* Not held by an operator's hand. */

@@ -3,13 +3,12 @@
  * Starts, reloads and ends HAProxy's process. HAProxy runs in master-worker mode and in the
  * foreground (-W -db) of a session of its own. So the master's pid is known from the start, SIGUSR2
  * reloads, and what HAProxy says at a start or reload that fails is in its log. Also drains
- * sessions, writes the agent's own `global` section, sees new certificates, and chooses `up` or
+ * sessions, writes the agent's own `global` section, and chooses `up` or
  * `degraded` for `<haproxy>-status`. configuration.c makes the command line.
  */
 #include "haproxy/haproxy.h"
 
 #include "lib/base/log.h"
-#include "lib/base/rights.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <pwd.h>
@@ -154,6 +153,7 @@ enum ocf_exit haproxy_end(struct haproxy_server *server)
                         (int)server->process.pid, proc_end_error(rc));
     (void)note_write(server->context->run_dir, "unreached", NULL); /* a start renews the others */
     (void)note_write(server->context->run_dir, "mixed", NULL);
+    (void)note_write(server->context->run_dir, CERTIFICATE_REFUSAL_NOTE, NULL);
     server_forget(server->context);
     return OCF_SUCCESS;
 }
@@ -322,28 +322,4 @@ int haproxy_reload(struct haproxy_server *server, char **problem)
                              (int)server->process.pid, strerror(-rc), server->log_path);
     }
     return rc;
-}
-
-/* The worker was forked, and read them, at the last reload. "FILE - 2 certificate(s)" */
-bool haproxy_has_new_certificates(const struct haproxy_server *server)
-{
-    struct deadline deadline =
-        deadline_min(server->context->deadline, deadline_in(SERVER_ANSWER_MS));
-    cleanup_free char *answer = NULL;
-    cleanup_words struct words files = {0};
-    struct proc_id worker;
-    char *line, *rest;
-
-    if (haproxy_ask(server->socket, "show info;show ssl cert;show ssl ca-file", deadline,
-                    &answer) ||
-        proc_identify(haproxy_worker(answer), &worker))
-        return false;
-    for (rest = answer; (line = strsep(&rest, "\n"));) {
-        char *end = strstr(line, " - ");
-
-        if (*line == '/')
-            words_add(&files, end ? strndup(line, (size_t)(end - line)) : xstrdup(line));
-    }
-    return files.count &&
-           files_renewed((const char *const *)files.word, NULL, (int64_t)proc_age_ms(&worker));
 }

@@ -134,6 +134,13 @@ bool haproxy_row_is_server(const struct haproxy_row *row)
     return str_eq(row->field[HAPROXY_TYPE], "2");
 }
 
+bool haproxy_row_is_up(const struct haproxy_row *row)
+{
+    const char *status = row->field[HAPROXY_STATUS];
+
+    return !str_starts(status, "DOWN") && !str_starts(status, "MAINT");
+}
+
 bool haproxy_row_is_frontend(const struct haproxy_row *row)
 {
     return str_eq(row->field[HAPROXY_TYPE], "0");

@@ -40,10 +40,11 @@ void redis_port_find(struct redis_server *server)
             params->tls ||
             (tls_port(server) && (server->port == tls_port(server) || !plain_port(server)));
     }
-    if (server->speaks_tls)
-        redis_tls_files_find(server->conf, &server->rights, params->tls_ca_file,
-                             params->tls_cert_file, params->tls_key_file, false,
-                             &server->tls_files);
+    if (!server->speaks_tls)
+        return;
+    redis_tls_files_find(server->conf, &server->rights, params->tls_ca_file, params->tls_cert_file,
+                         params->tls_key_file, false, &server->tls_files);
+    redis_tls_use_copies(server);
 }
 
 /* The server itself says no more than that TLS could not be configured. */
@@ -66,13 +67,22 @@ static enum ocf_exit validate_servers_files(const struct redis_server *server)
 
 static enum ocf_exit validate_tls(const struct redis_server *server)
 {
+    const struct redis_params *params = server->params;
+    struct redis_tls_files files;
     struct redis_tls *tls = NULL;
     enum ocf_exit code = validate_servers_files(server);
-    int rc = code ? 0 : redis_tls_new(&server->tls_files, &tls);
+    int rc;
 
+    if (code)
+        return code;
+    /* The next start uses the files on disk, whereas server->tls_files may name copies. */
+    redis_tls_files_find(server->conf, &server->rights, params->tls_ca_file, params->tls_cert_file,
+                         params->tls_key_file, false, &files);
+    rc = redis_tls_new(&files, &tls);
     if (rc)
         code = ocf_fail(ocf_fault(rc), "%s", redis_tls_problem(tls));
     redis_tls_free(tls);
+    redis_tls_files_clear(&files);
     return code;
 }
 

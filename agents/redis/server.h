@@ -109,6 +109,15 @@ enum ocf_exit redis_port_validate(const struct redis_server *server);
 /* Adds the words of the server's command line that say so. */
 void redis_port_options(const struct redis_server *server, struct words *command);
 
+/* ---- tls_copies.c: copies of the client certificate files that the running server accepts ---- */
+
+/* Returns true if copies of these files were saved while the current server process was running. */
+bool redis_tls_has_copies(const struct ocf_context *context, const struct redis_tls_files *files);
+/* Saves copies of the files, which the server must be known to accept. Returns 0 or -errno. */
+int redis_tls_save_copies(const struct ocf_context *context, const struct redis_tls_files *files);
+/* Points server->tls_files to the copies of those files, if there are any. */
+void redis_tls_use_copies(struct redis_server *server);
+
 /* ---- rights.c: whether the server takes all commands that a change of its role needs. An ACL may
  * forbid some, and `rename-command` may have taken their names away. The server itself is asked,
  * and nothing is changed ---- */

@@ -9,7 +9,7 @@
 #include "common/companion.h"
 #include "lib/base/log.h"
 #include "lib/corosync/nodes.h"
-#include "lib/redis/tls.h"
+#include "lib/redis/tls_check.h"
 #include <errno.h>
 #include <string.h>
 #include <time.h>
@@ -216,20 +216,23 @@ static enum ocf_exit check_tls(const struct sentinel_server *server,
     cleanup_redis_conf struct redis_conf *own = NULL;
     cleanup_free char *problem = NULL, *unread = NULL;
     cleanup_free char *spoke = note_read(server->context->run_dir, "tls");
-    struct redis_tls_files files;
+    cleanup_tls_renewal struct tls_renewal renewal = {0};
+    enum tls_renewal_state state = TLS_UNCHANGED;
     int rc = path ? redis_conf_read(path, &server->rights, &own, &unread) : 0;
 
-    redis_tls_files_find(redis_conf_value(own, "tls-port") ? own
-                         : redis->speaks_tls               ? redis->conf
-                                                           : NULL,
-                         &server->rights, NULL, NULL, NULL, true, &files);
-    if (!rc && files.cert_file)
-        rc = redis_tls_files_renewed(&files, (int64_t)proc_age_ms(&server->process), &problem);
-    redis_tls_files_clear(&files);
+    tls_renewal_open(&renewal,
+                     redis_conf_value(own, "tls-port") ? own
+                     : redis->speaks_tls               ? redis->conf
+                                                       : NULL,
+                     &server->rights, server->self.address, (int)server->params->port);
+    if (!rc)
+        state = tls_renewal_check(&renewal, (int64_t)proc_age_ms(&server->process), &problem);
+    if (state != TLS_SETTLING)
+        (void)note_write(server->context->run_dir, CERTIFICATE_REFUSAL_NOTE, problem);
     if (problem)
         return ocf_fail(OCF_DEGRADED, "%s; Sentinel goes on with the former certificate", problem);
     /* The former release left no note. */
-    *is_new = rc > 0 || (spoke && str_starts(spoke, "yes") != redis->speaks_tls);
+    *is_new = state == TLS_READY || (spoke && str_starts(spoke, "yes") != redis->speaks_tls);
     return OCF_SUCCESS;
 }
 
@@ -261,6 +264,11 @@ static enum ocf_exit sentinel_monitor(const struct ocf_context *context, const v
         log_notice(
             "Sentinel is started again, since its certificates or Redis's use of TLS changed");
         await_turn(&server);
+        /* The files may have changed again during the wait. */
+        is_new = false;
+        rc = check_tls(&server, &redis, &is_new);
+        if (!is_new)
+            return rc;
     }
     /* Or a build before this one has started it, and reached it in another way. */
     rc = replace_sentinel(&server, &redis);
@@ -284,6 +292,7 @@ static enum ocf_exit sentinel_stop(const struct ocf_context *context, const void
     cleanup_sentinel_server struct sentinel_server server = {0};
 
     sentinel_server_open(&server, context, params);
+    (void)note_write(context->run_dir, CERTIFICATE_REFUSAL_NOTE, NULL);
     end_feed(&server);
     if (server_recorded(context, &server.process) != PROC_UNKNOWN)
         return sentinel_end(&server, &server.process);

@@ -17,6 +17,33 @@ static struct {
     int rc;
 } risk; /* the thread's, while it looks */
 
+/* These are the parts of the attribute. Each is NULL if there is nothing to warn about. */
+static struct {
+    char *settings, *certificates;
+} warnings;
+
+static void publish_warnings(const struct watch *watch)
+{
+    cleanup_words struct words parts = {0};
+    cleanup_free char *text = NULL;
+
+    if (warnings.settings)
+        words_add(&parts, xstrdup(warnings.settings));
+    if (warnings.certificates)
+        words_add(&parts, xstrdup(warnings.certificates));
+    text = words_join((const char *const *)parts.word, "; ", "; ");
+    watch_status_warn(watch, parts.count ? text : NULL);
+}
+
+void watch_risk_set_certificate_refusal(const struct watch *watch, const char *text)
+{
+    if (!text && !warnings.certificates)
+        return;
+    free(warnings.certificates);
+    warnings.certificates = xstrdup(text);
+    publish_warnings(watch);
+}
+
 int watch_risk_look(const struct watch *watch, struct deadline deadline)
 {
     struct ocf_context context = watch->context;
@@ -36,8 +63,11 @@ void watch_risk_tell(struct watch *watch)
     struct redis_server *server = &watch->server;
 
     watch->is_fenced = risk.is_fenced;
-    if (!risk.rc)
-        watch_status_warn(watch, risk.text);
+    if (!risk.rc) {
+        free(warnings.settings);
+        warnings.settings = xstrdup(risk.text);
+        publish_warnings(watch);
+    }
     /* A server that does not listen there is left where the others reach it. */
     if (!*risk.address || str_eq(risk.address, server->address) || !server->conf ||
         redis_conf_bind(server->conf, risk.address) != REDIS_BIND_COVERED)

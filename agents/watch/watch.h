@@ -268,6 +268,8 @@ void watch_leader_update(struct watch *watch);
 int watch_risk_look(const struct watch *watch, struct deadline deadline);
 /* On the loop: what came of it. */
 void watch_risk_tell(struct watch *watch);
+/* Adds a refused certificate renewal to the attribute. NULL removes it. The text is copied. */
+void watch_risk_set_certificate_refusal(const struct watch *watch, const char *text);
 
 /* ---- explain.c: decisions in words ---- */
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Opening files with a user's rights, whether TLS files were replaced (files_renewed), and no core
+ * Opening files with a user's rights, the age of files, and no core
  * dumps. Linux has ids for files alone (setfsuid(2)), and keeps them for each thread. The C library
  * would change the groups of all threads, so the kernel is asked by itself.
  */
@@ -20,7 +20,6 @@
 
 #define NOBODY     65534
 #define FILE_MAX   1024
-#define SETTLED_MS 10000 /* a copy of several files, by hand or over a network, takes seconds */
 
 #ifdef SYS_setgroups32 /* the other one has groups of 16 bits there */
 #define SET_GROUPS SYS_setgroups32
@@ -103,14 +102,15 @@ void rights_return(const struct rights *before)
         apply(before);
 }
 
-bool files_renewed(const char *const *paths, const struct rights *user, int64_t since_ms)
+int64_t files_youngest_ms(const char *const *paths, size_t count, const struct rights *user)
 {
     cleanup_rights struct rights before = rights_take(user);
     int64_t youngest_ms = INT64_MAX;
 
-    for (; *paths; paths++)
-        youngest_ms = MIN(youngest_ms, file_age_ms(*paths));
-    return youngest_ms >= SETTLED_MS && youngest_ms < since_ms;
+    for (size_t i = 0; i < count; i++)
+        if (paths[i])
+            youngest_ms = MIN(youngest_ms, file_age_ms(paths[i]));
+    return youngest_ms;
 }
 
 bool path_is_root_controlled(const char *path)

@@ -37,9 +37,11 @@ struct rights rights_take(const struct rights *rights);
 void rights_return(const struct rights *before);
 #define cleanup_rights __attribute__((cleanup(rights_return), unused))
 
-/* Whether one of these files was replaced, or written to, less than `since_ms` ago, and none within
- * the last seconds: others may be about to follow. `paths` end with a NULL. */
-bool files_renewed(const char *const *paths, const struct rights *user, int64_t since_ms);
+/*
+ * Returns the milliseconds since the latest change of any of these files, or INT64_MAX if none
+ * exists. Paths that are NULL are skipped. The files are accessed with the privileges of `user`.
+ */
+int64_t files_youngest_ms(const char *const *paths, size_t count, const struct rights *user);
 
 /*
  * Returns true if only root can change what an absolute path refers to: it contains no symbolic

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * TLS by OpenSSL: the handshake, when a certificate expires, whether renewed files can be used. A
+ * TLS by OpenSSL: the handshake, and when a certificate expires. A
  * server's certificate must be signed by one of the CAs. The name in it is not looked at: Redis's
  * replicas and redis-cli do not either.
  */
@@ -16,34 +16,46 @@
 
 /* ---- OpenSSL's functions ---- */
 
-#define LIBSSL_FUNCTIONS(USE)                                                                      \
-    USE(ASN1_TIME_diff)                                                                            \
-    USE(ERR_clear_error)                                                                           \
-    USE(ERR_peek_error)                                                                            \
-    USE(ERR_reason_error_string)                                                                   \
-    USE(SSL_CTX_ctrl)                                                                              \
-    USE(SSL_CTX_free)                                                                              \
-    USE(SSL_CTX_load_verify_locations)                                                             \
-    USE(SSL_CTX_new)                                                                               \
-    USE(SSL_CTX_set_default_passwd_cb)                                                             \
-    USE(SSL_CTX_set_default_passwd_cb_userdata)                                                    \
-    USE(SSL_CTX_set_default_verify_paths)                                                          \
-    USE(SSL_CTX_set_verify)                                                                        \
-    USE(SSL_CTX_use_PrivateKey_file)                                                               \
-    USE(SSL_CTX_use_certificate_chain_file)                                                        \
-    USE(SSL_ctrl)                                                                                  \
-    USE(SSL_free)                                                                                  \
-    USE(SSL_get1_peer_certificate)                                                                 \
-    USE(SSL_get_error)                                                                             \
-    USE(SSL_get_verify_result)                                                                     \
-    USE(SSL_new)                                                                                   \
-    USE(SSL_read)                                                                                  \
-    USE(SSL_set_connect_state)                                                                     \
-    USE(SSL_set_fd)                                                                                \
-    USE(SSL_write)                                                                                 \
-    USE(TLS_client_method)                                                                         \
-    USE(X509_free)                                                                                 \
-    USE(X509_get0_notAfter)                                                                        \
+#define LIBSSL_FUNCTIONS(USE) \
+    USE(ASN1_TIME_diff) \
+    USE(ERR_clear_error) \
+    USE(ERR_peek_error) \
+    USE(ERR_reason_error_string) \
+    USE(EVP_sha1) \
+    USE(OPENSSL_sk_num) \
+    USE(OPENSSL_sk_value) \
+    USE(SSL_CTX_free) \
+    USE(SSL_CTX_load_verify_locations) \
+    USE(SSL_CTX_new) \
+    USE(SSL_CTX_set_default_passwd_cb) \
+    USE(SSL_CTX_set_default_passwd_cb_userdata) \
+    USE(SSL_CTX_set_default_verify_paths) \
+    USE(SSL_CTX_set_verify) \
+    USE(SSL_CTX_use_PrivateKey_file) \
+    USE(SSL_CTX_use_certificate_chain_file) \
+    USE(SSL_ctrl) \
+    USE(SSL_do_handshake) \
+    USE(SSL_free) \
+    USE(SSL_get1_peer_certificate) \
+    USE(SSL_get_error) \
+    USE(SSL_get_peer_cert_chain) \
+    USE(SSL_get_verify_mode) \
+    USE(SSL_get_verify_result) \
+    USE(SSL_new) \
+    USE(SSL_read) \
+    USE(SSL_set_accept_state) \
+    USE(SSL_set_connect_state) \
+    USE(SSL_set_fd) \
+    USE(SSL_set_verify) \
+    USE(SSL_shutdown) \
+    USE(SSL_write) \
+    USE(TLS_method) \
+    USE(X509_NAME_oneline) \
+    USE(X509_STORE_CTX_get_error) \
+    USE(X509_digest) \
+    USE(X509_free) \
+    USE(X509_get0_notAfter) \
+    USE(X509_get_issuer_name) \
     USE(X509_verify_cert_error_string)
 
 #define TEXT_OF(value) #value
@@ -64,6 +76,7 @@ struct redis_tls {
     SSL_CTX *context;
     SSL *session;
     bool heard; /* the server has answered by TLS, so it accepts us */
+    bool is_shut_down;
     char *problem;
 };
 
@@ -139,30 +152,12 @@ int redis_tls_new(const struct redis_tls_files *files, struct redis_tls **made)
         return -ENOTSUP;
     }
     ssl.ERR_clear_error();
-    tls->context = ssl.SSL_CTX_new(ssl.TLS_client_method());
+    tls->context = ssl.SSL_CTX_new(ssl.TLS_method());
     if (!tls->context)
         return tls_fail(tls, -ENOKEY, "OpenSSL", NULL);
     ssl.SSL_CTX_set_verify(tls->context, SSL_VERIFY_PEER, NULL);
     rc = load_authorities(tls, files);
     return rc ? rc : load_certificate(tls, files);
-}
-
-int redis_tls_files_renewed(const struct redis_tls_files *files, int64_t since_ms, char **problem)
-{
-    const char *const paths[] = {files->cert_file, files->key_file, files->ca_file, NULL};
-    struct redis_tls *tls = NULL;
-    int rc;
-
-    if (!files_renewed(paths, files->cert_user, since_ms))
-        return 0;
-    rc = redis_tls_new(files, &tls);
-    if (!rc && ssl.SSL_CTX_ctrl(tls->context, SSL_CTRL_BUILD_CERT_CHAIN,
-                                SSL_BUILD_CHAIN_FLAG_UNTRUSTED, NULL) != 1)
-        rc = tls_fail(tls, -ENOKEY, "certificate", files->cert_file);
-    if (rc)
-        *problem = xstrdup(redis_tls_problem(tls));
-    redis_tls_free(tls);
-    return rc ? rc : 1;
 }
 
 /* --- the connection --- */
@@ -197,7 +192,7 @@ static int handshake_failed(struct redis_tls *tls)
     long verified = ssl.SSL_get_verify_result(tls->session);
     bool is_alert = ERR_GET_REASON(ssl.ERR_peek_error()) > SSL_AD_REASON_OFFSET;
 
-    if (verified == X509_V_OK)
+    if (verified == X509_V_OK || ssl.SSL_get_verify_mode(tls->session) == SSL_VERIFY_NONE)
         return is_alert ? tls_fail(tls, -EKEYREJECTED, "the server refuses our certificate", NULL)
                         : tls_fail(tls, -EPROTO, "no handshake", NULL);
     free(tls->problem);
@@ -260,6 +255,102 @@ ssize_t redis_tls_receive(struct redis_tls *tls, char *bytes, size_t size, bool 
     tls->heard = tls->heard || got > 0;
     return got > 0 ? got : call_failed(tls, got, wants_write);
 }
+
+/* ---- test handshakes ---- */
+
+static int tolerate_unknown_ca(int is_valid, X509_STORE_CTX *store)
+{
+    switch (ssl.X509_STORE_CTX_get_error(store)) {
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+        return 1;
+    default:
+        return is_valid;
+    }
+}
+
+int redis_tls_begin_test(struct redis_tls *tls, int fd, enum redis_tls_side side)
+{
+    int rc = redis_tls_begin(tls, fd);
+
+    if (rc)
+        return rc;
+    if (side == REDIS_TLS_SERVER || side == REDIS_TLS_VERIFYING_SERVER)
+        ssl.SSL_set_accept_state(tls->session);
+    if (side == REDIS_TLS_SERVER || side == REDIS_TLS_CLIENT)
+        ssl.SSL_set_verify(tls->session, SSL_VERIFY_NONE, NULL);
+    else
+        ssl.SSL_set_verify(tls->session, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
+                           side == REDIS_TLS_ANY_CA_CLIENT ? tolerate_unknown_ca : NULL);
+    return 0;
+}
+
+int redis_tls_handshake(struct redis_tls *tls, bool *wants_write)
+{
+    int result;
+
+    ssl.ERR_clear_error();
+    errno = 0;
+    result = ssl.SSL_do_handshake(tls->session);
+    return result == 1 ? 1 : call_failed(tls, result, wants_write);
+}
+
+int redis_tls_shutdown(struct redis_tls *tls, bool *wants_write)
+{
+    char ignored[256];
+    ssize_t got;
+
+    /* If the server has closed the connection already, its alert can still be read. */
+    if (!tls->is_shut_down)
+        (void)ssl.SSL_shutdown(tls->session);
+    tls->is_shut_down = true;
+    tls->heard = true;
+    got = redis_tls_receive(tls, ignored, sizeof(ignored), wants_write);
+    if (got == 0 || got == -EKEYREJECTED)
+        return (int)got;
+    return 1;
+}
+
+const char *redis_tls_distrust(const struct redis_tls *tls)
+{
+    long result = ssl.SSL_get_verify_result(tls->session);
+
+    return result == X509_V_OK ? NULL : ssl.X509_verify_cert_error_string(result);
+}
+
+void redis_tls_peer_issuers(const struct redis_tls *tls, struct words *issuers)
+{
+    const OPENSSL_STACK *chain = (const OPENSSL_STACK *)ssl.SSL_get_peer_cert_chain(tls->session);
+
+    for (int i = 0; i < ssl.OPENSSL_sk_num(chain); i++) {
+        char name[1024] = "";
+
+        (void)ssl.X509_NAME_oneline(ssl.X509_get_issuer_name(ssl.OPENSSL_sk_value(chain, i)), name,
+                                    sizeof(name));
+        words_add(issuers, xstrdup(name));
+    }
+}
+
+void redis_tls_peer_fingerprint(const struct redis_tls *tls,
+                                char fingerprint[REDIS_TLS_FINGERPRINT_SIZE])
+{
+    X509 *certificate = ssl.SSL_get1_peer_certificate(tls->session);
+    unsigned char digest[EVP_MAX_MD_SIZE];
+    unsigned length = 0;
+
+    *fingerprint = '\0';
+    if (!certificate)
+        return;
+    if (ssl.X509_digest(certificate, ssl.EVP_sha1(), digest, &length) == 1)
+        for (size_t i = 0; i < length && 2 * i + 2 < REDIS_TLS_FINGERPRINT_SIZE; i++)
+            snprintf(fingerprint + 2 * i, 3, "%02X", digest[i]);
+    ssl.X509_free(certificate);
+}
+
+/* ---- the state of a connection ---- */
 
 uint64_t redis_tls_until(const struct redis_tls *tls)
 {

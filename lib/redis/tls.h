@@ -33,6 +33,34 @@ uint64_t redis_tls_until(const struct redis_tls *tls);
 /* What went wrong, "" where nothing did. NULL-safe. */
 const char *redis_tls_problem(const struct redis_tls *tls);
 
+/* ---- building blocks for the test handshakes of tls_check.h ---- */
+
+enum redis_tls_side {
+    REDIS_TLS_SERVER,
+    REDIS_TLS_VERIFYING_SERVER,
+    REDIS_TLS_CLIENT, /* It completes the handshake with any server; see redis_tls_distrust(). */
+    REDIS_TLS_VERIFYING_CLIENT,
+    REDIS_TLS_ANY_CA_CLIENT, /* It verifies everything except that it knows the server's CA. */
+};
+#define REDIS_TLS_FINGERPRINT_SIZE 41
+
+/* Use this instead of redis_tls_begin(). Returns 0 or -errno. */
+int redis_tls_begin_test(struct redis_tls *tls, int fd, enum redis_tls_side side);
+/* Advances the handshake. Returns 1 once it is complete, and otherwise as redis_tls_send(). */
+int redis_tls_handshake(struct redis_tls *tls, bool *wants_write);
+/*
+ * Closes the session. Returns 0 while the server's reaction is pending, -EKEYREJECTED if it has
+ * rejected our certificate, and 1 otherwise.
+ */
+int redis_tls_shutdown(struct redis_tls *tls, bool *wants_write);
+/* Returns a static text that says why the peer's certificate failed verification, or NULL. */
+const char *redis_tls_distrust(const struct redis_tls *tls);
+/* Adds the issuer of each certificate that the server has sent. */
+void redis_tls_peer_issuers(const struct redis_tls *tls, struct words *issuers);
+/* Writes the SHA-1 fingerprint of the peer's certificate in hexadecimal, or "" if there is none. */
+void redis_tls_peer_fingerprint(const struct redis_tls *tls,
+                                char fingerprint[REDIS_TLS_FINGERPRINT_SIZE]);
+
 /* ---- what redis.conf says of it, for a client of that server ---- */
 
 /* The files that the server itself uses as a client, as a replica does, unless others are given:
@@ -42,12 +70,6 @@ void redis_tls_files_find(const struct redis_conf *conf, const struct rights *us
                           const char *ca_file, const char *cert_file, const char *key_file,
                           bool is_shown_to_clients, struct redis_tls_files *files);
 void redis_tls_files_clear(struct redis_tls_files *files);
-/*
- * Whether a server has to read these files anew, which it did `since_ms` ago. 0: no, or others may
- * be about to follow (files_renewed); 1: yes; -ENOKEY or -ENOTSUP: they cannot be used, as one that
- * no CA there has signed. *problem says why; caller frees.
- */
-int redis_tls_files_renewed(const struct redis_tls_files *files, int64_t since_ms, char **problem);
 
 /*
  * OpenSSL and redis-cli open files by themselves, and would wait for ever at a FIFO. So they get a

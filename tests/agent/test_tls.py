@@ -237,7 +237,7 @@ def test_sentinel_takes_over_replaced_files_once_they_fit(encrypted, sentinel, r
     authority.sign("next")
     Authority(folder, "another").sign("stranger")
     for source, ends, why in (("next", ["crt"], "server.key: key values mismatch"),
-                              ("stranger", ["crt", "key"], "server.crt: certificate verify failed")):
+                              ("stranger", ["crt", "key"], "server.crt fails as a server certificate")):
         for end in ends:
             replace(folder, end, source)
         until(lambda why=why: why in (sentinel.agent("monitor", interval=5000).reason or ""), f"told: {why}")

@@ -150,7 +150,8 @@ static const struct fault faults[] = {
      .said = "n3    WARNING  The certificate /etc/redis/tls/redis.crt ends on 1970-01-01.\n"
              "               Nobody can connect after that. Replace it: docs/advanced/tls.md\n"},
     {.told = "certificate-unfit=TLS: key /etc/redis/tls/redis.crt.key: key values mismatch\n",
-     .said = "n3    ERROR    New certificates are not taken, and the former ones go on. n3\n"
+     .said = "n3    ERROR    The previous certificates are still in use. Correct the new files\n"
+             "               before anything restarts; they are then loaded automatically. n3\n"
              "               says: 'TLS: key /etc/redis/tls/redis.crt.key: key values\n"
              "               mismatch'\n"},
     {.told = "mixed=haproxy writes\n",

@@ -1,0 +1,401 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Detects renewed certificates of the running HAProxy, and tests them before a reload. Each file is
+ * tested in the role that the configuration gives it: the files of a `server` line in a handshake
+ * with that server, and the certificate of a `bind` line in a handshake with a local client.
+ */
+#include "haproxy/haproxy.h"
+
+#include "lib/redis/tls_check.h"
+#include <errno.h>
+#include <string.h>
+#include <strings.h>
+
+#define HANDSHAKE_MS 1500
+
+struct inspection {
+    const struct haproxy_server *server;
+    struct deadline deadline;
+    bool is_requested;
+    int64_t loaded_ms; /* The running worker loaded its files this long ago. */
+    struct words certificates, authorities; /* These are the paths that it has loaded. */
+    struct haproxy_sections sections;
+    struct haproxy_stat stat;
+};
+
+static void inspection_close(struct inspection *inspection)
+{
+    words_clear(&inspection->certificates);
+    words_clear(&inspection->authorities);
+    haproxy_sections_clear(&inspection->sections);
+    haproxy_stat_clear(&inspection->stat);
+}
+
+/* ---- what the running HAProxy has loaded ---- */
+
+/* Returns the reply, which the caller frees, or NULL. */
+static char *ask(const struct inspection *inspection, const char *commands)
+{
+    char *reply = NULL;
+
+    (void)haproxy_ask(inspection->server->socket, commands,
+                      deadline_min(inspection->deadline, deadline_in(SERVER_ANSWER_MS)), &reply);
+    return reply;
+}
+
+/* A line is "FILE", or "FILE - 2 certificate(s)". */
+static void list_files(const struct inspection *inspection, const char *command,
+                       struct words *files)
+{
+    cleanup_free char *reply = ask(inspection, command);
+    char *rest = reply, *line;
+
+    while ((line = strsep(&rest, "\n"))) {
+        const char *end = strstr(line, " - ");
+
+        if (*line == '/')
+            words_add(files, end ? strndup(line, (size_t)(end - line)) : xstrdup(line));
+    }
+}
+
+/* Returns the last value of a field of a loaded certificate, or NULL. The caller frees it. */
+static char *loaded_field(const struct inspection *inspection, const char *file, const char *field)
+{
+    cleanup_free char *command = xasprintf("show ssl cert %s", file);
+    cleanup_free char *reply = strpbrk(file, "; \n") ? NULL : ask(inspection, command);
+    const char *value = NULL;
+
+    for (const char *at = reply; at && (at = strstr(at, field)); at++)
+        value = at + strlen(field);
+    return value ? strndup(value, strcspn(value, "\n")) : NULL;
+}
+
+/* ---- the files on disk ---- */
+
+/* HAProxy looks for the key in the file itself, then in FILE.key, or in NAME.key for NAME.crt. */
+static char *key_file_of(const char *certificate)
+{
+    cleanup_secret char *text = NULL;
+    cleanup_free char *appended = xasprintf("%s.key", certificate), *replaced = NULL;
+    const char *extension = strrchr(certificate, '.');
+
+    if (file_read(certificate, 1 << 20, &text) == 0 && strstr(text, "PRIVATE KEY-----"))
+        return xstrdup(certificate);
+    if (access(appended, F_OK) == 0 || !str_eq(extension, ".crt"))
+        return steal_pointer(&appended);
+    replaced = xasprintf("%.*s.key", (int)(extension - certificate), certificate);
+    return access(replaced, F_OK) == 0 ? steal_pointer(&replaced) : steal_pointer(&appended);
+}
+
+/* Either path may be NULL. */
+static int64_t age_of(const char *certificate, const char *authority)
+{
+    cleanup_free char *key = certificate ? key_file_of(certificate) : NULL;
+    const char *const paths[] = {certificate, key, authority};
+
+    return files_youngest_ms(paths, ARRAY_SIZE(paths), NULL);
+}
+
+static int64_t youngest_file_ms(const struct inspection *inspection)
+{
+    int64_t youngest_ms = files_youngest_ms((const char *const *)inspection->authorities.word,
+                                            inspection->authorities.count, NULL);
+
+    for (size_t i = 0; i < inspection->certificates.count; i++) {
+        int64_t age_ms = age_of(inspection->certificates.word[i], NULL);
+
+        if (age_ms < youngest_ms)
+            youngest_ms = age_ms;
+    }
+    return youngest_ms;
+}
+
+/* Applies crt-base or ca-base to a relative path. The caller frees the result. */
+static char *resolve(const struct inspection *inspection, const char *path, const char *base_keyword)
+{
+    const char *base = NULL;
+
+    if (!path || *path == '/' || *path == '@')
+        return xstrdup(path);
+    for (const struct haproxy_section *one = inspection->sections.first; one; one = one->next)
+        for_each_line (line, one)
+            if (str_eq(line->word[0], base_keyword))
+                base = line->word[1];
+    return base ? xasprintf("%s/%s", base, path) : xstrdup(path);
+}
+
+/* ---- HAProxy as a server ---- */
+
+static bool is_trusted_by_a_configured_ca(const struct inspection *inspection,
+                                          const struct redis_tls_files *files)
+{
+    for (size_t i = 0; i < inspection->authorities.count; i++) {
+        const struct redis_tls_files client = {.ca_file = inspection->authorities.word[i]};
+        cleanup_free char *problem = NULL;
+
+        if (tls_test_locally(&(struct tls_test){.server = files, .client = &client}, &problem) == 0)
+            return true;
+    }
+    return false;
+}
+
+/*
+ * We do not know which CAs the clients trust. Unless the system or HAProxy trusts the new chain, it
+ * has to lead to the same issuer as the running one. An operator can override that with a reload.
+ */
+static char *test_listener_certificate(const struct inspection *inspection, char *certificate)
+{
+    cleanup_free char *key = key_file_of(certificate), *running_issuer = NULL;
+    cleanup_words struct words issuers = {0};
+    const struct redis_tls_files files = {.cert_file = certificate, .key_file = key}, client = {0};
+    const struct tls_test test = {.server = &files, .client = &client, .unknown_issuers = &issuers};
+    char *problem = NULL;
+
+    if (tls_test_locally(&test, &problem))
+        return problem;
+    if (!issuers.count || inspection->is_requested)
+        return NULL;
+    running_issuer = loaded_field(inspection, certificate, "Issuer: ");
+    if (running_issuer && words_have(&issuers, running_issuer))
+        return NULL;
+    if (is_trusted_by_a_configured_ca(inspection, &files))
+        return NULL;
+    return xasprintf("TLS: %s lacks an intermediate certificate or has another CA (%s); to load it "
+                     "anyway, set a new reload_token",
+                     certificate, issuers.word[issuers.count - 1]);
+}
+
+/* `crt` names a file or a directory. What a crt-list or a variable names is not resolved here. */
+static bool bind_line_loads(const struct inspection *inspection, const struct words *line,
+                            const char *certificate)
+{
+    for (size_t i = 1; i + 1 < line->count; i++) {
+        bool is_crt = str_eq(line->word[i], "crt");
+        cleanup_free char *path = resolve(inspection, line->word[i + 1], "crt-base");
+        cleanup_free char *directory = strndup(certificate, strrchr(certificate, '/') - certificate);
+
+        if (str_eq(line->word[i], "crt-list") || (is_crt && strchr(path, '$')))
+            return true;
+        if (is_crt && (file_is_same(path, certificate) || file_is_same(path, directory)))
+            return true;
+    }
+    return false;
+}
+
+static bool is_listener_certificate(const struct inspection *inspection, const char *certificate)
+{
+    for (const struct haproxy_section *one = inspection->sections.first; one; one = one->next)
+        for_each_line (line, one)
+            if (str_eq(line->word[0], "bind") && bind_line_loads(inspection, line, certificate))
+                return true;
+    return false;
+}
+
+static char *test_listeners(const struct inspection *inspection)
+{
+    char *problem = NULL;
+
+    for (size_t i = 0; !problem && i < inspection->certificates.count; i++) {
+        char *certificate = inspection->certificates.word[i];
+
+        if (age_of(certificate, NULL) < inspection->loaded_ms &&
+            is_listener_certificate(inspection, certificate))
+            problem = test_listener_certificate(inspection, certificate);
+    }
+    return problem;
+}
+
+/* ---- HAProxy as a client ---- */
+
+/* Collects the options of a server in the order in which they apply, so the last one counts. */
+static void collect_options(const struct haproxy_section *section, const char *server,
+                            struct words *options)
+{
+    if (section->defaults)
+        collect_options(section->defaults, NULL, options);
+    for_each_line (line, section) {
+        bool is_the_server = str_eq(line->word[0], "server") && str_eq(line->word[1], server);
+
+        if (!is_the_server && !str_eq(line->word[0], "default-server"))
+            continue;
+        for (size_t i = is_the_server ? 2 : 1; i < line->count; i++)
+            words_add(options, xstrdup(line->word[i]));
+        if (is_the_server)
+            return;
+    }
+}
+
+/* With these options, a plain handshake at the server's address is not what HAProxy performs. */
+static bool has_special_handshake(const struct words *options)
+{
+    static const char *const keywords[] = {"sni",        "check-sni",     "port",
+                                           "addr",       "send-proxy",    "send-proxy-v2",
+                                           "check-send-proxy"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(keywords); i++)
+        if (words_have(options, keywords[i]))
+            return true;
+    return false;
+}
+
+/* The verdicts of all servers in one backend on the renewed files. */
+struct verdicts {
+    bool is_renewed, is_accepted;
+    char *problem;      /* This is from a server that is up, or from a file itself. It is final. */
+    char *weak_problem; /* This is from a server that is down. It counts if none accepts. */
+};
+
+/* A certificate that HAProxy shares with its servers must also be fit for them. */
+static char *test_shared_certificate(const struct inspection *inspection,
+                                     const struct redis_tls_files *files,
+                                     const struct tls_peer *peer)
+{
+    cleanup_free char *fingerprint =
+        files->cert_file ? loaded_field(inspection, files->cert_file, "SHA1 FingerPrint: ") : NULL;
+    char *problem = NULL;
+
+    if (files->ca_file && fingerprint && strcasecmp(fingerprint, peer->fingerprint) == 0)
+        (void)tls_test_locally(&(struct tls_test){.server = files, .client = files}, &problem);
+    return problem;
+}
+
+static void test_server(const struct inspection *inspection, const struct haproxy_row *row,
+                        const struct redis_tls_files *files, struct verdicts *verdicts)
+{
+    const char *name = row->field[HAPROXY_NAME];
+    struct deadline deadline = deadline_min(inspection->deadline, deadline_in(HANDSHAKE_MS));
+    cleanup_tls_peer struct tls_peer peer = {0};
+    cleanup_free char *problem = NULL;
+    int port = 0;
+    cleanup_free char *host = haproxy_split_address(row->field[HAPROXY_ADDRESS], &port);
+    int rc = host && port ? tls_test_server(files, host, port, deadline, &peer) : -EPROTO;
+
+    if (rc == -EPROTO) /* The server does not speak TLS yet, so it has no opinion. */
+        verdicts->is_accepted = true;
+    if (rc)
+        return;
+    verdicts->problem = test_shared_certificate(inspection, files, &peer);
+    if (peer.rejection)
+        problem = xasprintf("TLS: server %s rejects %s as a client certificate", name,
+                            files->cert_file ? files->cert_file : "HAProxy");
+    else if (peer.distrust && files->ca_file)
+        problem = xasprintf("TLS: %s does not verify server %s: %s", files->ca_file, name,
+                            peer.distrust);
+    else
+        verdicts->is_accepted = true;
+
+    char **slot = haproxy_row_is_up(row) ? &verdicts->problem : &verdicts->weak_problem;
+
+    if (!*slot)
+        *slot = steal_pointer(&problem);
+}
+
+static char *test_loading(const struct redis_tls_files *files)
+{
+    struct redis_tls *tls = NULL;
+    char *problem = redis_tls_new(files, &tls) ? xstrdup(redis_tls_problem(tls)) : NULL;
+
+    redis_tls_free(tls);
+    return problem;
+}
+
+/* Returns the absolute path that a `server` option names, or NULL. The caller frees it. */
+static char *option_path(const struct inspection *inspection, const struct words *options,
+                         bool is_authority)
+{
+    cleanup_free char *path =
+        resolve(inspection, haproxy_option(options, is_authority ? "ca-file" : "crt"),
+                is_authority ? "ca-base" : "crt-base");
+
+    return path && *path == '/' && !strchr(path, '$') ? steal_pointer(&path) : NULL;
+}
+
+static void judge_server(const struct inspection *inspection, const struct haproxy_section *backend,
+                         const struct haproxy_row *row, struct verdicts *verdicts)
+{
+    cleanup_words struct words options = {0};
+    struct redis_tls_files files = {0};
+
+    collect_options(backend, row->field[HAPROXY_NAME], &options);
+    files.cert_file = option_path(inspection, &options, false);
+    files.key_file = files.cert_file ? key_file_of(files.cert_file) : NULL;
+    if (!str_eq(haproxy_option(&options, "verify"), "none"))
+        files.ca_file = option_path(inspection, &options, true);
+    if (age_of(files.cert_file, files.ca_file) < inspection->loaded_ms) {
+        verdicts->is_renewed = true;
+        verdicts->problem = test_loading(&files);
+        if (has_special_handshake(&options))
+            verdicts->is_accepted = true;
+        else if (!verdicts->problem)
+            test_server(inspection, row, &files, verdicts);
+    }
+    redis_tls_files_clear(&files);
+}
+
+static char *test_backend(const struct inspection *inspection,
+                          const struct haproxy_section *backend)
+{
+    const struct haproxy_stat *stat = &inspection->stat;
+    struct verdicts verdicts = {0};
+
+    /* The servers that are up come first. Those that are down may only time out. */
+    for (int wants_up = 1; wants_up >= 0 && !verdicts.is_accepted; wants_up--)
+        for (const struct haproxy_row *row = stat->row; row < stat->row + stat->count; row++)
+            if (!verdicts.problem && haproxy_row_is_server(row) &&
+                str_eq(row->field[HAPROXY_PROXY], backend->name) &&
+                haproxy_row_is_up(row) == wants_up)
+                judge_server(inspection, backend, row, &verdicts);
+
+    cleanup_free char *weak_problem = verdicts.weak_problem;
+
+    if (verdicts.problem || !verdicts.is_renewed || verdicts.is_accepted)
+        return verdicts.problem;
+    if (weak_problem || inspection->is_requested)
+        return steal_pointer(&weak_problem);
+    return xasprintf("TLS: no server of backend %s responds, so the new files cannot be tested yet",
+                     backend->name);
+}
+
+static char *test_backends(const struct inspection *inspection)
+{
+    char *problem = NULL;
+
+    for (const struct haproxy_section *one = inspection->sections.first; one && !problem;
+         one = one->next)
+        if (haproxy_section_is_backend(one))
+            problem = test_backend(inspection, one);
+    return problem;
+}
+
+/* ---- all files ---- */
+
+enum tls_renewal_state haproxy_certificates_check(const struct haproxy_server *server,
+                                                  bool is_requested, char **problem)
+{
+    __attribute__((cleanup(inspection_close))) struct inspection inspection = {
+        .server = server,
+        .deadline = deadline_in(deadline_left_ms(server->context->deadline) / 2),
+        .is_requested = is_requested};
+    cleanup_free char *reply = ask(&inspection, "show info;show stat");
+    struct proc_id worker;
+
+    /* Without a reply nothing is known, so the caller must neither reload nor report. */
+    if (!reply || proc_identify(haproxy_worker(reply), &worker) ||
+        haproxy_stat_read(reply, &inspection.stat))
+        return TLS_SETTLING;
+    inspection.loaded_ms = (int64_t)proc_age_ms(&worker);
+    list_files(&inspection, "show ssl cert", &inspection.certificates);
+    list_files(&inspection, "show ssl ca-file", &inspection.authorities);
+    if (youngest_file_ms(&inspection) >= inspection.loaded_ms)
+        return TLS_UNCHANGED;
+    if (!is_requested && youngest_file_ms(&inspection) < TLS_SETTLE_MS)
+        return TLS_SETTLING;
+    haproxy_config_sections(server->params, &inspection.sections);
+    *problem = test_listeners(&inspection);
+    if (!*problem)
+        *problem = test_backends(&inspection);
+    if (*problem)
+        return TLS_REFUSED;
+    /* A file that changed during the tests has not been tested. */
+    return youngest_file_ms(&inspection) < TLS_SETTLE_MS ? TLS_SETTLING : TLS_READY;
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The agent, redis-watch and redis-ha connect with the server's own certificates. If they read a
+ * faulty renewal from disk, the server would reject them, and no failover would be possible. So
+ * redis-watch keeps a root-only copy of the accepted files in the run directory, and they use that.
+ */
+#include "redis/server.h"
+
+#include "common/notes.h"
+#include "common/process.h"
+#include "lib/redis/tls.h"
+#include <errno.h>
+#include <inttypes.h>
+
+#define CA_COPY       "tls-ca.pem"
+#define IDENTITY_COPY "tls-client.pem" /* This has the certificate chain and the key. */
+#define ORIGIN_NOTE   "tls-origin"
+#define COPY_MAX      (2 << 20)
+
+/* Copies are valid for one server process and one set of paths. The caller frees the text. */
+static char *describe_origin(const struct ocf_context *context, const struct redis_tls_files *files)
+{
+    struct proc_id process;
+
+    if (server_recorded(context, &process) != PROC_ALIVE || !files->cert_file || !files->key_file)
+        return NULL;
+    return xasprintf("%d %" PRIu64 "\n%s\n%s\n%s\n%s\n", (int)process.pid, process.start_ticks,
+                     files->cert_file, files->key_file, files->ca_file ? files->ca_file : "",
+                     files->ca_dir ? files->ca_dir : "");
+}
+
+bool redis_tls_has_copies(const struct ocf_context *context, const struct redis_tls_files *files)
+{
+    cleanup_free char *noted = note_read(context->run_dir, ORIGIN_NOTE);
+    cleanup_free char *origin = noted ? describe_origin(context, files) : NULL;
+
+    return origin && str_eq(origin, noted);
+}
+
+/* Reads with the privileges of the server's user. Returns NULL on failure. */
+static char *read_as(const struct rights *user, const char *file, const char *directory)
+{
+    cleanup_free char *path = NULL, *problem = NULL;
+    cleanup_close int fd = redis_tls_copy(user, file, directory, &path, &problem);
+    char *text = NULL;
+
+    return fd >= 0 && file_read(path, COPY_MAX, &text) == 0 ? text : NULL;
+}
+
+int redis_tls_save_copies(const struct ocf_context *context, const struct redis_tls_files *files)
+{
+    cleanup_free char *origin = describe_origin(context, files);
+    cleanup_free char *authorities = read_as(files->ca_user, files->ca_file, files->ca_dir);
+    cleanup_secret char *chain = read_as(files->cert_user, files->cert_file, NULL);
+    cleanup_secret char *key = read_as(files->cert_user, files->key_file, NULL);
+    cleanup_secret char *identity = chain && key ? xasprintf("%s%s", chain, key) : NULL;
+    int rc;
+
+    if (!origin || !authorities || !identity)
+        return -ENOKEY;
+    rc = note_write(context->run_dir, CA_COPY, authorities);
+    if (rc)
+        return rc;
+    rc = note_write(context->run_dir, IDENTITY_COPY, identity);
+    if (rc)
+        return rc;
+    return note_write(context->run_dir, ORIGIN_NOTE, origin);
+}
+
+void redis_tls_use_copies(struct redis_server *server)
+{
+    struct redis_tls_files *files = &server->tls_files;
+    const char *run_dir = server->context->run_dir;
+    bool has_authorities = files->ca_file || files->ca_dir;
+    char *password;
+
+    if (!redis_tls_has_copies(server->context, files))
+        return;
+    password = steal_pointer(&files->key_password);
+    redis_tls_files_clear(files);
+    files->ca_file = has_authorities ? xasprintf("%s/" CA_COPY, run_dir) : NULL;
+    files->cert_file = xasprintf("%s/" IDENTITY_COPY, run_dir);
+    files->key_file = xstrdup(files->cert_file);
+    files->key_password = password;
+}

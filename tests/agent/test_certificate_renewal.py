@@ -1,0 +1,161 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The monitors of HAProxy and Sentinel test renewed certificates before they load them.
+
+The agents leave changed files alone for ten seconds. To wait only once, each test runs one resource
+per kind of fault, side by side.
+"""
+
+import socket
+import ssl
+
+import pytest
+
+import ocf
+from certificates import FAULTS, Authority, issue, renewal
+from haproxy_kit import Proxy
+from sentinel_kit import note
+
+
+def certificate_at(port):
+    """Returns the PEM certificate that the port presents."""
+    return ssl.get_server_certificate(("127.0.0.1", port), timeout=30)
+
+
+class Pair:
+    """A certificate file, and the key file that HAProxy looks for beside it."""
+
+    def __init__(self, folder, authority):
+        folder.mkdir(mode=0o755)
+        self.folder, self.crt, self.key = folder, folder / "tls.crt", folder / "tls.crt.key"
+        self.write(*issue(authority, "original"))
+
+    def write(self, chain, key):
+        self.chain = chain
+        self.crt.write_text(chain)
+        self.key.write_text(key)
+
+    def is_presented_at(self, port):
+        return self.chain.startswith(certificate_at(port))
+
+
+@pytest.fixture
+def authority(folder):
+    return Authority(folder)
+
+
+@pytest.fixture
+def backend(folder, authority, spawn, port, until):
+    """backend(PAIR) starts a Redis that requires client certificates, and returns its port."""
+    def start(pair):
+        number = port()
+        spawn("redis-server", "--port", 0, "--tls-port", number, "--save", "", "--dir", folder,
+              "--tls-cert-file", pair.crt, "--tls-key-file", pair.key, "--tls-ca-cert-file", authority.file)
+
+        def listens():
+            with socket.socket() as client:
+                return client.connect_ex(("127.0.0.1", number)) == 0
+        until(listens, "Redis listens")
+        return number
+    return start
+
+
+def monitor(resource):
+    return resource.agent("monitor", interval=5000)
+
+
+def refuses_then_accepts(resources, authority, until, identity):
+    """`resources` maps a fault to (resource, pair). `identity` changes when a resource loads files."""
+    before = {fault: identity(resource) for fault, (resource, _) in resources.items()}
+    for fault, (_, pair) in resources.items():
+        pair.write(*renewal(authority, fault))
+    loaded = []
+    for fault, (resource, pair) in resources.items():
+        until(lambda one=resource, fault=fault: monitor(one).reason or identity(one) != before[fault], f"{fault}: a verdict")
+        if identity(resource) != before[fault]:
+            loaded.append(fault)
+    assert loaded == []
+    for fault, (resource, pair) in resources.items():
+        result = monitor(resource)
+        assert result.code == ocf.DEGRADED and str(pair.crt) in result.reason, fault
+        pair.write(*renewal(authority))
+    for fault, (resource, _) in resources.items():
+        until(lambda one=resource, fault=fault: monitor(one).code == ocf.SUCCESS and identity(one) != before[fault],
+              f"{fault}: the corrected files are loaded")
+
+
+def test_haproxy_tests_the_certificate_that_it_shares_with_redis(agent, folder, port, authority, backend, until):
+    resources = {}
+    for number, fault in enumerate(FAULTS):
+        pair = Pair(folder / str(number), authority)
+        proxy = Proxy(agent, pair.folder, port)
+        proxy.write(server=backend(pair), check=f"check check-ssl verify required ca-file {authority.file} crt {pair.crt}")
+        proxy.agent.must("start")
+        resources[fault] = proxy, pair
+    refuses_then_accepts(resources, authority, until, lambda proxy: proxy.worker)
+
+
+def test_haproxy_tests_the_certificate_of_a_listener(agent, folder, port, authority, until):
+    resources = {}
+    for number, fault in enumerate(fault for fault in FAULTS if fault != "server only"):
+        pair = Pair(folder / str(number), authority)
+        proxy = Proxy(agent, pair.folder, port)
+        proxy.write(f"listen tls\n    bind 127.0.0.1:{port()} ssl crt {pair.crt}\n")
+        proxy.agent.must("start")
+        resources[fault] = proxy, pair
+    refuses_then_accepts(resources, authority, until, lambda proxy: proxy.worker)
+
+
+def test_a_requested_reload_tests_haproxys_own_client_certificate(proxy, folder, authority, backend):
+    pair, server = Pair(folder / "client", authority), backend(Pair(folder / "server", authority))
+    proxy.write(server=server, check=f"ssl verify required ca-file {authority.file} crt {pair.crt}")
+    proxy.agent.must("start")
+    worker = proxy.worker
+    pair.write(*renewal(authority, "missing intermediate"))
+    reason = proxy.agent.must("reload-agent", reload_token="2").reason
+    assert proxy.worker == worker and f"rejects {pair.crt}" in reason
+    pair.write(*renewal(authority, "client only"))
+    proxy.agent.must("reload-agent", reload_token="3")
+    assert proxy.worker != worker
+
+
+class OwnSentinel:
+    """A Sentinel whose own configuration file has the TLS settings."""
+
+    def __init__(self, agent, redis_id, number, pair, ca_file, *lines):
+        self.port, config = number, pair.folder / "sentinel.conf"
+        config.write_text("\n".join(["port 0", f"tls-port {number}", f"tls-cert-file {pair.crt}",
+                                     f"tls-key-file {pair.key}", f"tls-ca-cert-file {ca_file}", *lines, ""]))
+        self.agent = agent("sentinel", config=config, port=number, redis=redis_id, address="127.0.0.1")
+        self.agent.must("start")
+
+
+@pytest.fixture
+def sentinel_with(agent, redis_id, redis_port, port):
+    note(redis_id, redis_port)
+    return lambda *arguments: OwnSentinel(agent, redis_id, port(), *arguments)
+
+
+def test_sentinel_tests_its_certificate_as_server_and_as_client(sentinel_with, folder, authority, until):
+    pairs = {fault: Pair(folder / str(number), authority) for number, fault in enumerate(FAULTS)}
+    resources = {fault: (sentinel_with(pair, authority.file), pair) for fault, pair in pairs.items()}
+    refuses_then_accepts(resources, authority, until, lambda sentinel: sentinel.agent.recorded_pid())
+
+
+def test_a_server_only_certificate_is_enough_without_client_authentication(sentinel_with, folder, authority, until):
+    pair = Pair(folder / "pair", authority)
+    sentinel = sentinel_with(pair, authority.file, "tls-auth-clients no")
+    pair.write(*renewal(authority, "server only"))
+    until(lambda: monitor(sentinel).code == ocf.SUCCESS and pair.is_presented_at(sentinel.port), "it is loaded")
+
+
+def test_a_new_ca_is_accepted_only_beside_the_previous_one(sentinel_with, folder, authority, until):
+    pair, ca_file = Pair(folder / "pair", authority), folder / "trusted.crt"
+    ca_file.write_text(authority.file.read_text())
+    sentinel = sentinel_with(pair, ca_file)
+    pid = sentinel.agent.recorded_pid()
+    pair.write(*renewal(authority, "another CA"))
+    ca_file.write_text((folder / "another.crt").read_text())
+    until(lambda: monitor(sentinel).reason or sentinel.agent.recorded_pid() != pid, "a verdict")
+    assert sentinel.agent.recorded_pid() == pid and "is from another CA" in monitor(sentinel).reason
+    ca_file.write_text(authority.file.read_text() + ca_file.read_text())
+    until(lambda: monitor(sentinel).code == ocf.SUCCESS and sentinel.agent.recorded_pid() != pid, "it is loaded")
