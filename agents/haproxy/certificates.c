@@ -17,7 +17,7 @@ struct inspection {
     const struct haproxy_server *server;
     struct deadline deadline;
     bool is_requested;
-    int64_t loaded_ms; /* The running worker loaded its files this long ago. */
+    int64_t loaded_ms;                      /* The running worker loaded its files this long ago. */
     struct words certificates, authorities; /* These are the paths that it has loaded. */
     struct haproxy_sections sections;
     struct haproxy_stat stat;
@@ -111,7 +111,8 @@ static int64_t youngest_file_ms(const struct inspection *inspection)
 }
 
 /* Applies crt-base or ca-base to a relative path. The caller frees the result. */
-static char *resolve(const struct inspection *inspection, const char *path, const char *base_keyword)
+static char *resolve(const struct inspection *inspection, const char *path,
+                     const char *base_keyword)
 {
     const char *base = NULL;
 
@@ -172,7 +173,8 @@ static bool bind_line_loads(const struct inspection *inspection, const struct wo
     for (size_t i = 1; i + 1 < line->count; i++) {
         bool is_crt = str_eq(line->word[i], "crt");
         cleanup_free char *path = resolve(inspection, line->word[i + 1], "crt-base");
-        cleanup_free char *directory = strndup(certificate, strrchr(certificate, '/') - certificate);
+        cleanup_free char *directory =
+            strndup(certificate, strrchr(certificate, '/') - certificate);
 
         if (str_eq(line->word[i], "crt-list") || (is_crt && strchr(path, '$')))
             return true;
@@ -228,9 +230,8 @@ static void collect_options(const struct haproxy_section *section, const char *s
 /* With these options, a plain handshake at the server's address is not what HAProxy performs. */
 static bool has_special_handshake(const struct words *options)
 {
-    static const char *const keywords[] = {"sni",        "check-sni",     "port",
-                                           "addr",       "send-proxy",    "send-proxy-v2",
-                                           "check-send-proxy"};
+    static const char *const keywords[] = {
+        "sni", "check-sni", "port", "addr", "send-proxy", "send-proxy-v2", "check-send-proxy"};
 
     for (size_t i = 0; i < ARRAY_SIZE(keywords); i++)
         if (words_have(options, keywords[i]))
@@ -279,8 +280,8 @@ static void test_server(const struct inspection *inspection, const struct haprox
         problem = xasprintf("TLS: server %s rejects %s as a client certificate", name,
                             files->cert_file ? files->cert_file : "HAProxy");
     else if (peer.distrust && files->ca_file)
-        problem = xasprintf("TLS: %s does not verify server %s: %s", files->ca_file, name,
-                            peer.distrust);
+        problem =
+            xasprintf("TLS: %s does not verify server %s: %s", files->ca_file, name, peer.distrust);
     else
         verdicts->is_accepted = true;
 
@@ -338,6 +339,9 @@ static char *test_backend(const struct inspection *inspection,
     const struct haproxy_stat *stat = &inspection->stat;
     struct verdicts verdicts = {0};
 
+    if (!haproxy_section_has_server_option(backend, "crt") &&
+        !haproxy_section_has_server_option(backend, "ca-file"))
+        return NULL;
     /* The servers that are up come first. Those that are down may only time out. */
     for (int wants_up = 1; wants_up >= 0 && !verdicts.is_accepted; wants_up--)
         for (const struct haproxy_row *row = stat->row; row < stat->row + stat->count; row++)

@@ -60,7 +60,8 @@ static void release_blocked_servers(const struct ocf_context *context)
 
     if (count <= 0)
         return;
-    log_warning("haproxy-watch is not running, so HAProxy's health checks alone select the primary");
+    log_warning(
+        "haproxy-watch is not running, so HAProxy's health checks alone select the primary");
     (void)note_write(context->run_dir, BLOCKED_NOTE, NULL);
 }
 

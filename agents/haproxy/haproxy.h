@@ -163,7 +163,7 @@ struct haproxy_section {
     struct haproxy_section *next;
 };
 struct haproxy_sections {
-    struct haproxy_section *first, *last;
+    struct haproxy_section *first, *last, *latest_defaults;
 };
 #define for_each_line(one, section)                                                                \
     for (const struct words *one = (section)->line;                                                \
@@ -174,6 +174,8 @@ void haproxy_sections_add_line(struct haproxy_sections *sections, const struct w
 void haproxy_sections_clear(struct haproxy_sections *sections);
 #define cleanup_haproxy_sections __attribute__((cleanup(haproxy_sections_clear)))
 bool haproxy_section_is_backend(const struct haproxy_section *section);
+/* Returns true if a server line of the section, or of its defaults, has the keyword. */
+bool haproxy_section_has_server_option(const struct haproxy_section *section, const char *keyword);
 /* Returns the word after the last `keyword` in the line, or NULL. */
 const char *haproxy_option(const struct words *line, const char *keyword);
 /*
@@ -252,11 +254,12 @@ int haproxy_find_clients(const struct haproxy_server *server, char **unreached, 
 
 /* ---- primaries.c: which server of each Redis resource is the elected primary ---- */
 
+/* If two resources have the same servers, the one with the later of these states controls them. */
 enum primary_state {
-    PRIMARY_UNKNOWN, /* Only the list of servers is known, from a previous run. */
-    PRIMARY_ELECTED, /* The first server in `news` is the primary. */
-    PRIMARY_NONE,    /* The first server in `news` was the last known primary. */
     PRIMARY_RESOURCE_DELETED,
+    PRIMARY_UNKNOWN, /* Only the list of servers is known, from a previous run. */
+    PRIMARY_NONE,    /* The first server in `news` was the last known primary. */
+    PRIMARY_ELECTED, /* The first server in `news` is the primary. */
 };
 
 struct haproxy_primary {

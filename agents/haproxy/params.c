@@ -73,8 +73,9 @@ const struct param haproxy_param_table[] = {
         .default_shown = "all",
         .shortdesc = "Backend whose usable servers count",
         .longdesc = "The backend (or listen section) that must have a usable server for this "
-                    "HAProxy to count as up. Without it, any usable server counts. If its checks "
-                    "take a replica for the primary, the cluster itself keeps it at the primary.",
+                    "HAProxy to count as up. Without it, any usable server counts. Backends "
+                    "whose checks expect the primary role only ever lead to the elected primary. "
+                    "So does this backend if its checks accept any role.",
     },
     {
         .name = "drain_timeout",

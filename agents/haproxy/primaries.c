@@ -30,7 +30,8 @@ static struct haproxy_primary *find_or_add(struct haproxy_primaries *all, const 
     if (primary || all->count == ARRAY_SIZE(all->primary))
         return primary;
     primary = &all->primary[all->count++];
-    *primary = (struct haproxy_primary){.news.former = LEADER_SERVERS_MAX};
+    *primary =
+        (struct haproxy_primary){.news.former = LEADER_SERVERS_MAX, .state = PRIMARY_UNKNOWN};
     snprintf(primary->news.resource, sizeof(primary->news.resource), "%s", resource);
     return primary;
 }

@@ -215,17 +215,17 @@ static void unblock(struct haproxy_route *route, const struct server *server, bo
         turn(route, server, true, false);
 }
 
-static bool belongs_to_any_resource(const struct haproxy_row *row,
-                                    const struct haproxy_route_request *request)
+/* Returns the best state among the resources that have this server, or -1 if none has it. */
+static int best_claim_on(const struct haproxy_row *row, const struct haproxy_route_request *request)
 {
-    for (size_t i = 0; i < request->count; i++) {
-        const struct leader_news *news = &request->all[i].news;
+    int best = -1;
 
-        for (size_t j = 0; j < news->count; j++)
-            if (is_at(row, &news->server[j], false))
-                return true;
-    }
-    return false;
+    for (const struct haproxy_primary *one = request->all; one < request->all + request->count;
+         one++)
+        for (size_t i = 0; i < one->news.count; i++)
+            if (is_at(row, &one->news.server[i], false) && (int)one->state > best)
+                best = (int)one->state;
+    return best;
 }
 
 static bool has_first_server(const struct server *servers, size_t count)
@@ -275,7 +275,7 @@ static void pin_backend(struct haproxy_route *route, const struct server *server
     for (const struct server *server = servers; server < servers + count; server++) {
         bool is_blocked = must_be_blocked(server, primary->state, is_primary_identified);
 
-        if (server->who == NOBODY && belongs_to_any_resource(server->row, request))
+        if (server->who == NOBODY && best_claim_on(server->row, request) >= 0)
             continue;
         if (is_blocked)
             block(route, server, is_promotion);
@@ -286,12 +286,20 @@ static void pin_backend(struct haproxy_route *route, const struct server *server
     }
 }
 
-static bool has_server_of_resource(const struct server *servers, size_t count)
+/* A resource that was replaced by one with another ID must leave their servers to the new one. */
+static bool belongs_to_resource(const struct server *servers, size_t count,
+                                const struct haproxy_route_request *request)
 {
-    for (size_t i = 0; i < count; i++)
-        if (servers[i].who != NOBODY)
-            return true;
-    return false;
+    bool has_server = false;
+
+    for (const struct server *server = servers; server < servers + count; server++) {
+        if (server->who == NOBODY)
+            continue;
+        if (best_claim_on(server->row, request) > (int)request->primary->state)
+            return false;
+        has_server = true;
+    }
+    return has_server;
 }
 
 static bool must_be_pinned(const char *backend, unsigned ups, bool is_mixed,
@@ -340,7 +348,7 @@ static void plan_backends(struct haproxy_route *route, const struct haproxy_stat
         unsigned ups = find_ups(servers + i, size);
         bool is_mixed = is_stable && (ups & UP_LEADER) && (ups & UP_OTHER);
 
-        if (!has_server_of_resource(servers + i, size))
+        if (!belongs_to_resource(servers + i, size, request))
             continue;
         if (must_be_pinned(backend, ups, is_mixed, request))
             pin_backend(route, servers + i, size, request);
@@ -381,6 +389,8 @@ void haproxy_route_plan(const struct haproxy_stat *stat,
             servers[count++].row = &stat->row[i];
     route->serves =
         find_owners(servers, count, news, false) || find_owners(servers, count, news, true);
+    if (request->primary->state == PRIMARY_RESOURCE_DELETED)
+        route->serves = false;
     plan_backends(route, stat, servers, count, request);
     if (request->trigger == ROUTE_PERIODIC && request->primary->state == PRIMARY_ELECTED)
         route->fails = find_failed_check(servers, count, request->backend);

@@ -42,18 +42,17 @@ const char *haproxy_option(const struct words *line, const char *keyword)
 }
 
 /* A section inherits from the defaults that it names with `from`, or else from the latest ones. */
-static const struct haproxy_section *find_defaults(const struct haproxy_section *earlier,
+static const struct haproxy_section *find_defaults(const struct haproxy_sections *earlier,
                                                    const struct words *header)
 {
     const char *name = haproxy_option(header, "from");
-    const struct haproxy_section *found = NULL;
 
-    if (!name && str_eq(header->word[0], "defaults"))
-        return NULL;
-    for (const struct haproxy_section *section = earlier; section; section = section->next)
-        if (str_eq(section->kind, "defaults") && (!name || str_eq(section->name, name)))
-            found = section;
-    return found;
+    if (!name)
+        return str_eq(header->word[0], "defaults") ? NULL : earlier->latest_defaults;
+    for (const struct haproxy_section *section = earlier->first; section; section = section->next)
+        if (str_eq(section->kind, "defaults") && str_eq(section->name, name))
+            return section;
+    return NULL;
 }
 
 void haproxy_sections_add_line(struct haproxy_sections *sections, const struct words *line)
@@ -64,7 +63,9 @@ void haproxy_sections_add_line(struct haproxy_sections *sections, const struct w
         section = xcalloc(1, sizeof(*section));
         section->kind = xstrdup(line->word[0]);
         section->name = xstrdup(line->word[1]);
-        section->defaults = find_defaults(sections->first, line);
+        section->defaults = find_defaults(sections, line);
+        if (str_eq(section->kind, "defaults"))
+            sections->latest_defaults = section;
         *(sections->last ? &sections->last->next : &sections->first) = section;
         sections->last = section;
         return;
@@ -93,7 +94,7 @@ void haproxy_sections_clear(struct haproxy_sections *sections)
         free(section->name);
         free(section);
     }
-    sections->last = NULL;
+    *sections = (struct haproxy_sections){0};
 }
 
 bool haproxy_section_is_backend(const struct haproxy_section *section)
@@ -162,7 +163,7 @@ static enum required_role role_of_rules(const struct haproxy_section *section)
     return role == ROLE_UNSPECIFIED ? ROLE_ANY : role;
 }
 
-static bool has_server_keyword(const struct haproxy_section *section, const char *keyword)
+bool haproxy_section_has_server_option(const struct haproxy_section *section, const char *keyword)
 {
     for (; section; section = section->defaults) {
         for_each_line (line, section) {
@@ -181,11 +182,11 @@ static enum required_role role_of_backend(const struct haproxy_section *backend)
 {
     enum required_role role = ROLE_ANY;
 
-    if (has_server_keyword(backend, "track"))
+    if (haproxy_section_has_server_option(backend, "track"))
         return ROLE_OTHER;
-    if (has_server_keyword(backend, "check"))
+    if (haproxy_section_has_server_option(backend, "check"))
         role = role_of_rules(backend);
-    if (role == ROLE_ANY && has_server_keyword(backend, "agent-check"))
+    if (role == ROLE_ANY && haproxy_section_has_server_option(backend, "agent-check"))
         return ROLE_OTHER;
     return role;
 }
@@ -195,13 +196,13 @@ static enum required_role role_of_backend(const struct haproxy_section *backend)
 static bool line_refers_to(const struct words *line, const char *backend)
 {
     const char *keyword = line->word[0], *target = line->word[1];
-    cleanup_free char *tracked = xasprintf("%s/", backend);
+    const char *tracked = haproxy_option(line, "track");
 
     if (str_eq(keyword, "use_backend") && target && strpbrk(target, "%$"))
         return true; /* The name is computed at run time, so it can be any backend. */
     if (str_eq(keyword, "use_backend") || str_eq(keyword, "default_backend"))
         return str_eq(target, backend);
-    return str_starts(haproxy_option(line, "track"), tracked);
+    return str_starts(tracked, backend) && tracked[strlen(backend)] == '/';
 }
 
 /*
@@ -225,12 +226,14 @@ void haproxy_write_backends(const struct haproxy_sections *sections, const char 
 {
     for (const struct haproxy_section *section = sections->first; section;
          section = section->next) {
-        if (!haproxy_section_is_backend(section) || !carries_traffic(sections, section))
+        if (!haproxy_section_is_backend(section))
             continue;
 
         enum required_role role = role_of_backend(section);
+        bool is_for_writes =
+            role == ROLE_PRIMARY || (role == ROLE_ANY && str_eq(section->name, parameter));
 
-        if (role == ROLE_PRIMARY || (role == ROLE_ANY && str_eq(section->name, parameter)))
+        if (is_for_writes && carries_traffic(sections, section))
             words_add(names, xstrdup(section->name));
     }
 }

@@ -225,8 +225,9 @@ enum tls_renewal_state tls_renewal_check(const struct tls_renewal *renewal, int6
     if (tls_test_locally(&test, problem))
         return TLS_REFUSED;
     if (replaces_the_ca_abruptly(renewal)) {
-        *problem = xasprintf("TLS: %s is from another CA; keep both CAs in the CA file on all nodes",
-                             renewal->server.cert_file);
+        *problem =
+            xasprintf("TLS: %s is from another CA; keep both CAs in the CA file on all nodes",
+                      renewal->server.cert_file);
         return TLS_REFUSED;
     }
     /* A file that changed during the tests has not been tested. */
