@@ -164,6 +164,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/watch/server.c \
 	agents/watch/status.c \
 	agents/watch/ticks.c \
+	agents/watch/vips.c \
 	agents/watch/ways.c \
 	agents/watch/witness.c \
 	agents/watch/watch.h \
@@ -256,7 +257,9 @@ unit_tests = \
 	tests/unit/test_former \
 	tests/unit/test_haproxy_config \
 	tests/unit/test_haproxy_follow \
+	tests/unit/test_haproxy_primaries \
 	tests/unit/test_haproxy_route \
+	tests/unit/test_haproxy_sections \
 	tests/unit/test_haproxy_stats \
 	tests/unit/test_credentials \
 	tests/unit/test_dataset \

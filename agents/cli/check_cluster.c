@@ -7,6 +7,7 @@
 #include "cli/check.h"
 
 #include "cli/judge.h"
+#include "lib/pacemaker/cib.h"
 #include <ctype.h>
 #include <inttypes.h>
 #include <string.h>
@@ -230,6 +231,22 @@ static bool look_parameters(struct check *check, const struct facts_node *all)
     return true;
 }
 
+/* If Redis has no other client endpoint, its clients may well be using this address. */
+static bool check_foreign_addresses(struct check *check, const struct facts_node *all)
+{
+    const struct facts *facts = check->facts;
+
+    for (size_t i = 0; i < facts->foreign_count; i++)
+        check_add(
+            check, all, facts->way_count ? CHECK_NOTE : CHECK_WARNING,
+            phrase("pcs resource meta %s " CIB_ENDPOINT_META "=true", typed(facts->foreign[i].id)),
+            "%s (%s) is colocated with the primary, but is not configured for Redis, so it "
+            "is neither added to `bind` nor monitored. If it belongs to another service, set "
+            "its meta attribute " CIB_ENDPOINT_META "=false. Only if Redis clients use it:",
+            facts->foreign[i].ip, facts->foreign[i].id);
+    return facts->foreign_count > 0;
+}
+
 /* ---- what has to be alike ---- */
 
 static bool look_heirs(struct check *check, const struct facts_node *all)
@@ -322,6 +339,7 @@ const struct check_item check_of_cluster[] = {
     {"no rule is left of a move by hand", look_leftovers},
     {"a promotion that fails costs no data", look_promote},
     {"each parameter has an effect", look_parameters},
+    {"addresses that follow the primary are configured for Redis", check_foreign_addresses},
     {"somebody could take over", look_heirs},
     {"constraints let another node lead", look_rules},
     {"versions and settings are alike", look_alike},

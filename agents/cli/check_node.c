@@ -262,6 +262,34 @@ static bool check_save_fits(struct check *check, const struct facts_node *node)
     return fit.verdict != SAVE_NOT_NEEDED;
 }
 
+/* Release 1.0.0 added every colocated address to `bind`, where it stays until Redis restarts. */
+static bool check_foreign_bind(struct check *check, const struct facts_node *node)
+{
+    const struct facts *facts = check->facts;
+    const char *running = check_told(check, node, "running-bind");
+    cleanup_words struct words bound = {0}, own = {0}, foreign = {0};
+
+    if (!running || !facts->foreign_count)
+        return false;
+    words_split(running, &bound);
+    for (size_t i = 0; i < bound.count; i++) {
+        const char *address = bound.word[i] + (bound.word[i][0] == '-');
+        bool is_foreign = false;
+
+        for (size_t j = 0; j < facts->foreign_count; j++)
+            is_foreign = is_foreign || str_eq(address, facts->foreign[j].ip);
+        words_add(is_foreign ? &foreign : &own, xstrdup(is_foreign ? address : bound.word[i]));
+    }
+    if (foreign.count)
+        check_add(check, node, CHECK_WARNING,
+                  phrase("%s CONFIG SET bind %s", check_redis_cli(check, node),
+                         typed(kept(words_join((const char *const *)own.word, " ", " ")))),
+                  "The running server has %s in `bind`, which is not configured for Redis. Unless "
+                  "Redis clients use it, remove it:",
+                  kept(words_join((const char *const *)foreign.word, ", ", " and ")));
+    return true;
+}
+
 /* ---- the machine ---- */
 
 static bool look_overcommit(struct check *check, const struct facts_node *node)
@@ -423,6 +451,7 @@ const struct check_item check_of_node[] = {
     {"writes go on after one failure", look_min_replicas},
     {"Redis saves its data", look_saves},
     {"a save fits in the stop timeout", check_save_fits},
+    {"Redis is not bound to another service's address", check_foreign_bind},
     {"vm.overcommit_memory", look_overcommit},
     {"there is memory to save", look_memory},
     {"there is room on the disk", look_disk},

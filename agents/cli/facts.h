@@ -112,6 +112,11 @@ struct facts {
     struct facts_plan plan;
     size_t way_count;
     struct facts_way ways[FACTS_WAYS_MAX];
+    /* These virtual IPs are colocated with the primary, but are not configured for Redis. */
+    size_t foreign_count;
+    struct facts_foreign {
+        char id[REPORT_NAME_SIZE], ip[REPORT_NAME_SIZE];
+    } foreign[REPORT_FOREIGN_MAX];
 };
 
 /* Of facts, or of a report. */

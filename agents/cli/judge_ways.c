@@ -348,4 +348,9 @@ void say_ways(const struct facts *facts, struct verdict *verdict)
                                         : " Whether that works is not known: no other node has got "
                                           "an answer there yet.");
     }
+    for (size_t i = 0; i < facts->foreign_count; i++)
+        verdict_say(verdict, "",
+                    "%s (%s) follows the primary, but is not configured for Redis. If Redis "
+                    "clients use it, see `redis-ha check`.",
+                    facts->foreign[i].ip, facts->foreign[i].id);
 }

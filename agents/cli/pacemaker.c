@@ -262,13 +262,43 @@ static void add_way(const struct monitor *monitor, struct facts *facts, const ch
     read_failure(monitor, way);
 }
 
+#define HAS_IP "[instance_attributes/nvpair[@name='ip' and @value='%s']]"
+
+/*
+ * Returns true for an address that redis-watch reports as foreign, and records it. Also returns
+ * true for the service behind such an address: a resource in its group that has no address itself.
+ */
+static bool skip_foreign(const struct monitor *monitor, struct facts *facts, const char *id)
+{
+    const char *ip = pacemaker_param(monitor, id, "ip");
+
+    for (size_t i = 0; i < facts->report.foreign_count; i++) {
+        const char *address = facts->report.foreign[i];
+
+        if (!ip &&
+            monitor_has(monitor, CONFIGURATION "//group[primitive/@id='%s']/primitive" HAS_IP, id,
+                        address))
+            return true;
+        if (!str_eq(ip, address) || facts->foreign_count == ARRAY_SIZE(facts->foreign))
+            continue;
+
+        struct facts_foreign *foreign = &facts->foreign[facts->foreign_count++];
+
+        copy(foreign->id, sizeof(foreign->id), id);
+        copy(foreign->ip, sizeof(foreign->ip), ip);
+        return true;
+    }
+    return false;
+}
+
 static void find_ways(const struct all_nodes *nodes, const char *resource, bool to_primary)
 {
     cleanup_free char *path = cib_ways_path(resource, to_primary);
     cleanup_words struct words ids = monitor_all(nodes->monitor, "%s/@id", path);
 
     for (size_t i = 0; i < ids.count; i++)
-        add_way(nodes->monitor, nodes->facts, ids.word[i], to_primary);
+        if (!to_primary || !skip_foreign(nodes->monitor, nodes->facts, ids.word[i]))
+            add_way(nodes->monitor, nodes->facts, ids.word[i], to_primary);
 }
 
 /* ---- all ---- */

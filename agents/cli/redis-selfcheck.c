@@ -236,6 +236,14 @@ static void report_save_without_login(const struct redis_server *server)
     tell("save.bytes", "%" PRId64, pages * sysconf(_SC_PAGESIZE));
 }
 
+static void print_running_bind(struct redis_client *client)
+{
+    cleanup_words struct words reply = {0};
+
+    if (redis_ask_words(client, deadline_in(ANSWER_MS), &reply, "CONFIG", "GET", "bind") == 0)
+        tell_text("running-bind", xstrdup(redis_field(&reply, "bind")));
+}
+
 static void tell_running(const struct redis_server *server)
 {
     cleanup_redis_client struct redis_client *client = NULL;
@@ -254,6 +262,7 @@ static void tell_running(const struct redis_server *server)
     tell("limit", "%" PRId64, info.memory_limit);
     tell_saves(client, &info);
     report_save(server, client, &info);
+    print_running_bind(client);
     tell_text("restart",
               redis_data_changes(server, &(struct redis_view){.client = client,
                                                               .state = info.loading ? REDIS_LOADING
@@ -375,7 +384,8 @@ static void tell_refused_certificates(const struct redis_server *server)
     struct proc_id process;
 
     /* redis-watch may not be running, or may not have tested the files yet. */
-    if (!refusal && server->speaks_tls && server_recorded(server->context, &process) == PROC_ALIVE) {
+    if (!refusal && server->speaks_tls &&
+        server_recorded(server->context, &process) == PROC_ALIVE) {
         tls_renewal_open(&renewal, server->conf, &server->rights, server->endpoint.host,
                          server->endpoint.port);
         (void)tls_renewal_check(&renewal, (int64_t)proc_age_ms(&process), &refusal);

@@ -12,6 +12,7 @@
  *     haproxy NAME
  *     ticks SINCE LATE
  *     certificate UNTIL FILE
+ *     foreign ADDRESS
  *     end
  *
  * A name that is not known is `-`. The `0` and the `-` above are only there for redis-ha of older
@@ -92,8 +93,11 @@ char *report_write(const struct report *report)
         fprintf(out, "way %s %s %d %d %" PRIu64 "\n", report->ways[i].node, report->ways[i].host,
                 report->ways[i].port, report->ways[i].error, report->ways[i].open_s);
     fprintf(out, "ticks %" PRIu64 " %" PRId64 "\n", report->ticks_since_s, report->late_ms);
-    fprintf(out, "certificate %" PRIu64 " %s\nhaproxy %s\nend", report->certificate_s,
+    fprintf(out, "certificate %" PRIu64 " %s\nhaproxy %s\n", report->certificate_s,
             word(report->certificate), word(report->haproxy));
+    for (size_t i = 0; i < report->foreign_count; i++)
+        fprintf(out, "foreign %s\n", report->foreign[i]);
+    fputs("end", out);
     if (fclose(out))
         abort();
     return text;
@@ -190,6 +194,13 @@ static bool read_way(const char *line, struct report *report)
                   &way->error, &way->open_s) == 5;
 }
 
+static void read_foreign(const char *line, struct report *report)
+{
+    if (report->foreign_count < ARRAY_SIZE(report->foreign) &&
+        sscanf(line, "foreign %63s", report->foreign[report->foreign_count]) == 1)
+        report->foreign_count++;
+}
+
 static int read_head(const char *line, struct report *report)
 {
     int version;
@@ -227,6 +238,8 @@ int report_read(const char *text, struct report *report)
         else if (str_starts(line, "certificate "))
             good = sscanf(line, "certificate %" SCNu64 " %255s", &report->certificate_s,
                           report->certificate) >= 1;
+        else if (str_starts(line, "foreign "))
+            read_foreign(line, report);
         else if (str_starts(line, "ticks "))
             good = sscanf(line, "ticks %" SCNu64 " %" SCNd64, &report->ticks_since_s,
                           &report->late_ms) == 2;

@@ -77,6 +77,8 @@ struct report_way {
     uint64_t open_s; /* when one last did, asked from there; 0: never */
 };
 
+#define REPORT_FOREIGN_MAX 16
+
 struct report {
     char resource[REPORT_NAME_SIZE], node[REPORT_NAME_SIZE]; /* `node` was asked */
     enum report_state state;
@@ -96,6 +98,9 @@ struct report {
     char certificate[256];          /* its file */
     uint64_t ticks_since_s;         /* since when corosync's ring was seen to turn; 0: never */
     int64_t late_ms;                /* the longest that it took, while no node came or went */
+    /* These addresses are colocated with the primary, but are not configured for Redis. */
+    size_t foreign_count;
+    char foreign[REPORT_FOREIGN_MAX][REPORT_NAME_SIZE];
 };
 
 /* Caller frees. */

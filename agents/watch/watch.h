@@ -223,6 +223,26 @@ typedef void watch_change_fn(struct watch *watch);
  * HAProxy here who came by one that leaves are disconnected. 0 or -errno. */
 int watch_addresses_open(struct watch *watch, watch_change_fn *changed);
 
+/* ---- vips.c: which virtual IPs belong to Redis. These functions block. ---- */
+
+struct watch_vips {
+    /* The caller sets these. */
+    const char *config; /* The path of redis.conf, or NULL. */
+    struct rights rights;
+    pid_t server; /* 0 if the server is not running. */
+
+    struct words colocated, declared; /* watch_vips_query() sets these from the CIB. */
+
+    /* watch_vips_classify() sorts each colocated address into one of these. */
+    struct words configured; /* These may be added to `bind`. */
+    struct words covered;    /* The server already listens on these, through a wildcard. */
+    struct words foreign;
+};
+
+/* Returns 0, or -errno of Pacemaker's tools. */
+int watch_vips_query(struct watch_vips *vips, const char *resource, struct deadline deadline);
+void watch_vips_classify(struct watch_vips *vips);
+
 /* ---- ways.c: how clients come to the primary, and whether they do ---- */
 
 /* `bus`: that of all companions. */

@@ -2,7 +2,8 @@
 /*
  * The clients' way to the primary. Every node connects to the floating addresses, as a client does,
  * and tells the others what came of it: when redis-ha asks, and some seconds after a change of the
- * primary. One of them does so each minute. The primary's watch has its server listen there.
+ * primary. One of them does so each minute. The primary's watch makes its server listen on
+ * the addresses that are configured for Redis (vips.c).
  *
  * The CIB, which is root's, names these addresses. What other nodes tell is only passed on to
  * redis-ha: nobody connects to an address because of it. No password is sent.
@@ -37,6 +38,7 @@ struct way {
     struct report_way told; /* what this node tells of it */
     bool follows_role;      /* else it leads to an HAProxy, */
     bool is_plain;          /* which may speak TLS to the servers alone */
+    bool may_bind;          /* The address is configured for Redis. */
     struct redis_async *connection;
 };
 
@@ -58,6 +60,7 @@ static struct {
     struct ways known;
     struct ways found;             /* the thread's, while it runs */
     int port;                      /* for it: of this node's server */
+    struct watch_vips vips;        /* These also belong to the thread while it runs. */
     size_t pending;                /* tries under way */
     int missing;                   /* nodes that have yet to answer that */
     watch_tried_fn *tried[ASKERS]; /* who waits for them; NULL */
@@ -121,7 +124,7 @@ static void add_ways_by_haproxy(struct ways *found, const struct words *addresse
 /* On a thread. 0, or -errno of Pacemaker's tools. */
 static int find_run(void *data)
 {
-    static struct words addresses, theirs; /* as the CIB had them at that stamp */
+    static struct words theirs; /* as the CIB had them at that stamp */
     struct deadline deadline = deadline_in(FIND_MS);
     const struct watch *watch = data;
     struct ways *found = &ways.found;
@@ -132,17 +135,20 @@ static int find_run(void *data)
 
     find_haproxy(watch->context.instance, haproxy, &master);
     if (stamp != found->stamp || !str_eq(haproxy, found->haproxy)) {
-        words_clear(&addresses);
         words_clear(&theirs);
         risk = watch_risk_look(watch, deadline);
-        rc = cib_addresses_of(watch->context.instance, true, deadline, &addresses);
+        rc = watch_vips_query(&ways.vips, watch->context.instance, deadline);
         if (!rc && *haproxy)
             rc = cib_addresses_of(haproxy, false, deadline, &theirs);
         found->stamp = rc || risk ? -1 : stamp;
         memcpy(found->haproxy, haproxy, sizeof(haproxy));
     }
     found->count = 0;
-    add_ways(found, &addresses, ways.port, true);
+    watch_vips_classify(&ways.vips);
+    add_ways(found, &ways.vips.configured, ways.port, true);
+    for (size_t i = 0; i < found->count; i++)
+        found->way[i].may_bind = true;
+    add_ways(found, &ways.vips.covered, ways.port, true);
     if (theirs.count && master.pid)
         add_ways_by_haproxy(found, &theirs, master.pid);
     found->own = found->count;
@@ -171,7 +177,7 @@ static void bind_told(void *data, const struct redis_answer *answer)
     for (size_t i = 0; i < ways.known.own; i++) {
         cleanup_free char *word = xasprintf("-%s", ways.known.way[i].told.host);
 
-        if (ways.known.way[i].follows_role && !words_have(&words, word) &&
+        if (ways.known.way[i].may_bind && !words_have(&words, word) &&
             !words_have(&words, word + 1))
             words_add(&words, steal_pointer(&word));
     }
@@ -195,7 +201,8 @@ static void look_for_arrivals(struct watch *watch)
             continue;
         bool has_come = leads && address_is_here(way->told.host);
         is_awaited = is_awaited || !has_come;
-        is_refused = is_refused || (has_come && !port_is_open(way->told.host, way->told.port));
+        if (has_come && way->may_bind && !port_is_open(way->told.host, way->told.port))
+            is_refused = true;
     }
     if (is_refused)
         (void)watch_command(watch, bind_told, watch,
@@ -338,6 +345,14 @@ static const struct way *find_known(const struct report_way *way)
     return NULL;
 }
 
+static void report_foreign_addresses(struct report *report, const struct words *addresses)
+{
+    report->foreign_count = 0;
+    for (size_t i = 0; i < addresses->count && i < ARRAY_SIZE(report->foreign); i++)
+        snprintf(report->foreign[report->foreign_count++], sizeof(report->foreign[0]), "%s",
+                 addresses->word[i]);
+}
+
 static void find_done(void *data, int rc)
 {
     struct watch *watch = data;
@@ -348,11 +363,14 @@ static void find_done(void *data, int rc)
         return;
     for (size_t i = 0; i < ways.found.count; i++) {
         const struct way *known = find_known(&ways.found.way[i].told);
+        bool may_bind = ways.found.way[i].may_bind;
 
         is_due = is_due || !known;
         if (known)
             ways.found.way[i] = *known;
+        ways.found.way[i].may_bind = may_bind;
     }
+    report_foreign_addresses(&watch->known, &ways.vips.foreign);
     ways.known = ways.found;
     ways.is_due = false;
     memcpy(watch->known.haproxy, ways.known.haproxy, sizeof(watch->known.haproxy));
@@ -377,7 +395,14 @@ static void find_anew(void *data)
         ways.is_due = ways.is_due || watch_is_first(&ways.watch->protocol);
     }
     ways.port = ways.watch->server.port;
-    if (is_time || ways.is_due || !ways.known.own || cib_stamp() != ways.known.stamp)
+    ways.vips.config = ways.watch->server.config;
+    ways.vips.rights = ways.watch->server.rights;
+    ways.vips.server = ways.watch->process.pid;
+
+    /* A foreign address becomes one of Redis when the operator adds it to redis.conf. */
+    bool may_have_changed = ways.vips.foreign.count || cib_stamp() != ways.known.stamp;
+
+    if (is_time || ways.is_due || !ways.known.own || may_have_changed)
         (void)worker_start(ways.worker, find_run, find_done);
 }
 

@@ -18,8 +18,8 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
-#define NOBODY     65534
-#define FILE_MAX   1024
+#define NOBODY   65534
+#define FILE_MAX 1024
 
 #ifdef SYS_setgroups32 /* the other one has groups of 16 bits there */
 #define SET_GROUPS SYS_setgroups32

@@ -164,9 +164,17 @@ int cib_name_nodes(struct nodes *nodes, struct deadline deadline)
 #define TIES           TIED("with-rsc", "rsc") " | " TIED("rsc", "with-rsc") " | " IN_SET
 #define PROMOTED(role) (to_primary ? "[@" role "='Promoted' or @" role "='Master']" : "")
 
+/* The meta attribute may be set on the resource or on its group. */
+#define ENDPOINT_META "ancestor-or-self::*/meta_attributes/nvpair[@name='" CIB_ENDPOINT_META "']"
+/* These are the IDs that `redis-ha setup` gives a virtual IP and its colocation constraint. */
+#define MADE_BY_SETUP                                                                              \
+    "((starts-with(@id, 'floating-ip') or @id = '%s-ip') and @id = "                               \
+    "//rsc_colocation[@id = 'floating-ip-place' or @id = concat(@rsc, '-place')]/@rsc)"
+
 char *cib_ways_path(const char *resource, bool to_primary)
 {
     return xasprintf("//resources//primitive[not(@provider='redis-ha')]"
+                     "[not(" ENDPOINT_META CIB_IS_FALSE ")]"
                      "[ancestor-or-self::*/@id = (" TIES ") or parent::group[primitive[@id='%s']]]",
                      resource, PROMOTED("with-rsc-role"), resource, PROMOTED("rsc-role"), resource,
                      PROMOTED("role"), resource);
@@ -180,6 +188,19 @@ int cib_addresses_of(const char *resource, bool to_primary, struct deadline dead
 
     return strchr(resource, '\'') ? -EINVAL
                                   : cib_values(path, "nvpair", "value", deadline, addresses);
+}
+
+int cib_declared_addresses_of(const char *resource, struct deadline deadline,
+                              struct words *addresses)
+{
+    cleanup_free char *colocated = cib_ways_path(resource, true);
+    cleanup_free char *path = xasprintf("%s[" ENDPOINT_META CIB_IS_TRUE " or " MADE_BY_SETUP
+                                        "]/instance_attributes/nvpair[@name = 'ip']",
+                                        colocated, resource);
+
+    if (strchr(resource, '\''))
+        return -EINVAL;
+    return cib_values(path, "nvpair", "value", deadline, addresses);
 }
 
 /* ---- resources ---- */

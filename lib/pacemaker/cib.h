@@ -43,6 +43,17 @@ char *cib_ways_path(const char *resource, bool to_primary);
 /* The floating addresses among them: their parameter `ip`. Adds to *addresses. */
 int cib_addresses_of(const char *resource, bool to_primary, struct deadline deadline,
                      struct words *addresses);
+/*
+ * This meta attribute of a colocated resource says whether Redis clients use it. With `false`, the
+ * two functions above leave the resource out.
+ */
+#define CIB_ENDPOINT_META "redis-ha-endpoint"
+/*
+ * Adds the virtual IPs that are colocated with the primary and declared as Redis's own, either by
+ * CIB_ENDPOINT_META or because `redis-ha setup` created them.
+ */
+int cib_declared_addresses_of(const char *resource, struct deadline deadline,
+                              struct words *addresses);
 /* Adds to *ids those of all resources of ocf:redis-ha:AGENT. Waits for two seconds at most. */
 int cib_resources_of(const char *agent, struct deadline deadline, struct words *ids);
 

@@ -505,6 +505,21 @@ enum redis_bind redis_conf_bind(const struct redis_conf *conf, const char *addre
     return result;
 }
 
+bool redis_conf_bind_lists(const struct redis_conf *conf, const char *address)
+{
+    cleanup_addrinfo struct addrinfo *number = addresses_of(address);
+    cleanup_addrinfo struct addrinfo *any = addresses_of(strchr(address, ':') ? "::" : "0.0.0.0");
+    const char *word;
+
+    for (size_t i = 0; (word = redis_conf_word(conf, "bind", i)); i++) {
+        if (!*word || bind_covers(word, number) != REDIS_BIND_COVERED)
+            continue;
+        if (bind_covers(word, any) != REDIS_BIND_COVERED) /* Only a wildcard covers `any`. */
+            return true;
+    }
+    return false;
+}
+
 char *redis_conf_bind_text(const struct redis_conf *conf)
 {
     cleanup_words struct words words = {0};

@@ -70,6 +70,8 @@ enum redis_bind {
     REDIS_BIND_UNKNOWN, /* others, and names that cannot be looked up now */
 };
 enum redis_bind redis_conf_bind(const struct redis_conf *conf, const char *address);
+/* Returns true if `bind` names this address explicitly, and not only through a wildcard. */
+bool redis_conf_bind_lists(const struct redis_conf *conf, const char *address);
 /* The `bind` line's words, joined by blanks, for a message; "" without one. Caller frees. */
 char *redis_conf_bind_text(const struct redis_conf *conf);
 

@@ -80,7 +80,7 @@ def test_redis_listens_at_the_address_that_follows_it(cluster, own_address_only,
 
     def write():
         return cluster._cli(address, REDIS, ("SET", "probe:way", "1")) == "OK"
-    tie("ocf:heartbeat:IPaddr2", f"ip={address}", "cidr_netmask=24")
+    tie("ocf:heartbeat:IPaddr2", f"ip={address}", "cidr_netmask=24", "meta", "redis-ha-endpoint=true")
     cluster.wait(write, 90, "clients can write there")
     old = cluster.wait_healthy()
     done = cluster.node("n1").run(["redis-ha", "switchover"])
