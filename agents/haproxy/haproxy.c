@@ -6,7 +6,6 @@
  */
 #include "haproxy/haproxy.h"
 
-#include "common/blocked.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <string.h>
@@ -52,19 +51,6 @@ static void publish(const struct haproxy_server *server, const char *status)
     attribute_publish(&brief, name, status);
 }
 
-/* Without haproxy-watch, a blocked server would stay blocked after its promotion. */
-static void release_blocked_servers(const struct ocf_context *context)
-{
-    int count = blocked_release(context->run_dir, NULL, NULL,
-                                deadline_min(context->deadline, deadline_in(CLUSTER_MS)));
-
-    if (count <= 0)
-        return;
-    log_warning(
-        "haproxy-watch is not running, so HAProxy's health checks alone select the primary");
-    (void)note_write(context->run_dir, BLOCKED_NOTE, NULL);
-}
-
 static void keep_watch(const struct haproxy_server *server)
 {
     char line[CALLERS_LINE];
@@ -74,7 +60,7 @@ static void keep_watch(const struct haproxy_server *server)
     companion_launch(server->context, haproxy_param_table, server->params,
                      "the end of HAProxy is noticed at monitors only");
     if (!companion_runs(server->context))
-        release_blocked_servers(server->context);
+        haproxy_release_servers(server->context);
 }
 
 /* ---- reload ---- */

@@ -201,6 +201,11 @@ int haproxy_startup_prepare(const struct haproxy_server *server, char **directiv
  * it current. Only the primary that Pacemaker reports is left out.
  */
 void haproxy_startup_restore(const struct ocf_context *context);
+/*
+ * Unblocks all servers, now and for later reloads. Call this if no haproxy-watch is going to run,
+ * since a blocked server would stay blocked after its promotion. It takes two seconds at most.
+ */
+void haproxy_release_servers(const struct ocf_context *context);
 
 /* ---- configuration.c: what has to be known before HAProxy runs; it alone parses it ---- */
 

@@ -8,11 +8,13 @@
 #include "haproxy/haproxy.h"
 
 #include "common/blocked.h"
+#include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
 #include <string.h>
 
 #define SCRIPT_NOTE "block.lua"
+#define HAPROXY_MS  2000
 #define CIB_MS      2000
 
 /*
@@ -89,4 +91,12 @@ void haproxy_startup_restore(const struct ocf_context *context)
     }
     text = words_join((const char *const *)lines.word, "", "");
     (void)note_write(context->run_dir, BLOCKED_NOTE, *text ? text : NULL);
+}
+
+void haproxy_release_servers(const struct ocf_context *context)
+{
+    if (blocked_release(context->run_dir, NULL, NULL, deadline_in(HAPROXY_MS)) <= 0)
+        return;
+    log_warning("without haproxy-watch, HAProxy's health checks alone select the primary");
+    (void)note_write(context->run_dir, BLOCKED_NOTE, NULL);
 }

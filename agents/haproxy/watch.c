@@ -8,6 +8,8 @@
  * HAProxy, and it ends by itself when it leaves HAProxy to Pacemaker.
  */
 #include "haproxy/haproxy.h"
+
+#include "common/blocked.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/run.h"
@@ -19,6 +21,7 @@
 #define LOOK_AGAIN_MS 100   /* after one without an answer */
 #define HANGS_LOOKS   3     /* so many without an answer */
 #define START_MS      10000 /* for a restart */
+#define EXIT_MS       1000  /* The CIB may take this long when the program exits. */
 #define RESTARTS_MAX  3     /* within */
 #define RESTARTS_MS   60000
 
@@ -166,6 +169,23 @@ static int watch_open(void *data)
     return 0;
 }
 
+/*
+ * An operator who stops this program in maintenance mode is taking HAProxy out of the cluster, for
+ * example to return to Sentinel. In all other cases the agent stops HAProxy or restarts us.
+ */
+static void release_servers_if_unmanaged(const struct ocf_context *context)
+{
+    cleanup_free char *blocked = note_read(context->run_dir, BLOCKED_NOTE);
+    bool is_managed;
+
+    if (!blocked)
+        return;
+    if (cib_is_managed(context->node, context->instance, deadline_in(EXIT_MS), &is_managed))
+        return;
+    if (!is_managed)
+        haproxy_release_servers(context);
+}
+
 int main(int argc, char **argv)
 {
     static struct haproxy_watch watch;
@@ -174,5 +194,8 @@ int main(int argc, char **argv)
         return 2;
     if (companion_params_read(&watch.context, haproxy_param_table, &watch.params) < 0)
         return 1;
-    return companion_run(&watch.loop, watch_open, &watch) ? 1 : 0;
+    if (companion_run(&watch.loop, watch_open, &watch))
+        return 1;
+    release_servers_if_unmanaged(&watch.context);
+    return 0;
 }

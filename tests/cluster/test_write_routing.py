@@ -5,6 +5,7 @@ In each test the user `nobody` starts a Redis of its own on the port of a cluste
 client writes through every HAProxy with a new connection for each write.
 """
 
+import csv
 import subprocess
 import sys
 import time
@@ -14,9 +15,8 @@ import pytest
 
 from cluster.example import REDIS, WRITES
 from cluster.from_setup import cluster_from_setup
-from cluster.seed import HAPROXY_CFG
+from cluster.seed import HAPROXY_CFG, STATS_SOCKET
 
-WATCH = "/usr/libexec/redis-ha/haproxy-watch"
 ATTEMPTS = 300  # This is how many writes the client tries in each phase of a test.
 
 # It prints one line for each line on its standard input: its attempts and acknowledged writes.
@@ -132,6 +132,14 @@ def readme(shared_cluster):
     return shared_cluster
 
 
+def is_checked(cluster, name, server):
+    """Returns whether the HAProxy of a node runs its health check for a server of `writes`."""
+    script = (f"import socket; s = socket.socket(socket.AF_UNIX); s.connect('{STATS_SOCKET}');"
+              "s.sendall(b'show stat\\n'); print(s.makefile().read())")
+    rows = csv.DictReader(cluster.node(name).output(["python3", "-c", script]).splitlines())
+    return any(row["check_status"] for row in rows if (row["# pxname"], row["svname"]) == ("writes", server))
+
+
 def crash_haproxy(cluster, name):
     old = set(cluster.processes(name, "haproxy"))
     cluster.signal(name, "haproxy")
@@ -206,6 +214,16 @@ def test_a_failover_succeeds_without_haproxy_watch(readme):
         assert not any(readme.processes(node.name, "haproxy-watch") for node in readme.lab.nodes)
     finally:
         readme.pcs("resource", "meta", "haproxy-clone", "maintenance=")
+
+
+def test_stopping_haproxy_watch_in_maintenance_mode_unblocks_all_servers(readme):
+    """The way back to Sentinel in docs/advanced/takeover.md relies on this."""
+    name, replica = readme.promoted(), readme.replicas()[0]
+    with readme.maintenance():
+        readme.signal(name, "haproxy-watch", "TERM")
+        readme.wait(lambda: not readme.processes(name, "haproxy-watch"), 30, "haproxy-watch has exited")
+        readme.wait(lambda: is_checked(readme, name, replica), 30, "HAProxy checks the replica again")
+    readme.wait(lambda: not is_checked(readme, name, replica), 60, "the replica is blocked again")
 
 
 def test_a_rogue_server_gets_no_writes_after_the_primarys_node_is_lost(readme):
