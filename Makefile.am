@@ -13,12 +13,12 @@ ARFLAGS = cq
 # An agent needs none of Pacemaker's, which would cost each of its starts 5 ms: tests/agent/test_conformance.py holds that.
 AM_CPPFLAGS = -D_GNU_SOURCE -I$(srcdir)/agents -DRHA_LIBEXEC_DIR='"$(residentdir)"' \
 	-DRHA_DATA_DIR='"$(pkgdatadir)"' \
-	$(QB_CFLAGS) $(CMAP_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(PACEMAKER_CFLAGS) $(XML_CFLAGS) \
-	$(HIREDIS_CFLAGS) $(OPENSSL_CFLAGS) $(CMOCKA_CFLAGS)
+	$(QB_CFLAGS) $(CMAP_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(VOTEQUORUM_CFLAGS) \
+	$(PACEMAKER_CFLAGS) $(XML_CFLAGS) $(HIREDIS_CFLAGS) $(OPENSSL_CFLAGS) $(CMOCKA_CFLAGS)
 AM_CFLAGS = $(RHA_CFLAGS) -pthread
 AM_LDFLAGS = $(RHA_LDFLAGS)
 LDADD = agents/libagents.a lib/librha.a $(CMOCKA_LIBS) $(HIREDIS_LIBS) \
-	$(CMAP_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) $(PACEMAKER_LIBS) $(XML_LIBS) $(QB_LIBS)
+	$(CMAP_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) $(VOTEQUORUM_LIBS) $(PACEMAKER_LIBS) $(XML_LIBS) $(QB_LIBS)
 
 noinst_LIBRARIES = lib/librha.a agents/libagents.a
 lib_librha_a_SOURCES = \
@@ -48,6 +48,7 @@ lib_librha_a_SOURCES = \
 	lib/corosync/private.h \
 	lib/corosync/nodes.c lib/corosync/nodes.h \
 	lib/corosync/quorum.c lib/corosync/quorum.h \
+	lib/corosync/votes.c lib/corosync/votes.h \
 	lib/pacemaker/attr_manager.c lib/pacemaker/attr_manager.h \
 	lib/pacemaker/cib.c lib/pacemaker/cib.h \
 	lib/pacemaker/monitor.c lib/pacemaker/monitor.h \

@@ -46,6 +46,7 @@ AC_ARG_ENABLE([werror],
 RHA_REQUIRE([QB], [libqb], [libqb-dev], [libqb-devel])
 RHA_REQUIRE([CPG], [libcpg], [libcpg-dev], [corosynclib-devel])
 RHA_REQUIRE([QUORUM], [libquorum], [libquorum-dev], [corosynclib-devel])
+RHA_REQUIRE([VOTEQUORUM], [libvotequorum], [libvotequorum-dev], [corosynclib-devel])
 RHA_REQUIRE([CMAP], [libcmap], [libcmap-dev], [corosynclib-devel])
 RHA_REQUIRE([PACEMAKER], [pacemaker-cib], [pacemaker-dev], [pacemaker-libs-devel])
 RHA_REQUIRE([XML], [libxml-2.0], [libxml2-dev], [libxml2-devel])

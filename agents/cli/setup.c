@@ -7,6 +7,7 @@
 #include "cli/cli.h"
 
 #include "cli/plan.h"
+#include "lib/corosync/votes.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/redis/credentials.h"
 #include <errno.h>
@@ -92,6 +93,14 @@ static int read_nodes(struct nodes *nodes)
                           rc == -ENOTCONN ? "corosync does not run here" : strerror(-rc));
     nodes_resolve(nodes);
     return CLI_DONE;
+}
+
+/* Returns true if both sides of a network partition can be quorate. */
+static bool can_split(const struct nodes *nodes)
+{
+    struct votes votes;
+
+    return votes_read(nodes, &votes) == 0 && votes_split_by(&votes);
 }
 
 static int read_options(struct plan *plan, const struct cli_words *words)
@@ -393,7 +402,7 @@ static void tell(const struct plan *plan)
     if (!plan->has.redis)
         fprintf(stderr, "%d. Delete the copies of the password, on each node: rm -r " FOLDER "\n",
                 ++step);
-    if (nodes_split_by(&plan->nodes))
+    if (can_split(&plan->nodes))
         fputs("Two nodes need fencing: without it both may take writes after a cut, and one side's "
               "are lost.\n",
               stderr);

@@ -6,7 +6,7 @@
 #include "common/risk.h"
 
 #include "lib/base/util.h"
-#include "lib/corosync/nodes.h"
+#include "lib/corosync/votes.h"
 #include "lib/pacemaker/cib.h"
 
 /* Pacemaker 3 has a second name for the first. */
@@ -25,6 +25,7 @@ int cluster_risk(struct deadline deadline, char **risk, bool *is_fenced)
     cleanup_words struct words found = {0};
     const char *split;
     struct nodes nodes;
+    struct votes votes;
     int rc = cib_values(SETTINGS " | " NEEDS_NO_FENCING, "nvpair", "name", deadline, &found);
     bool is_unfenced = words_have(&found, UNFENCED) || words_have(&found, UNFENCED_NEWER);
 
@@ -32,9 +33,11 @@ int cluster_risk(struct deadline deadline, char **risk, bool *is_fenced)
     *is_fenced = !rc && !is_unfenced && !words_have(&found, "requires");
     if (!rc)
         rc = nodes_read(&nodes);
+    if (!rc)
+        rc = votes_read(&nodes, &votes);
     if (rc)
         return rc;
-    split = nodes_split_by(&nodes);
+    split = votes_split_by(&votes);
     if (split && is_unfenced)
         *risk = xasprintf("%s without fencing: after a cut both%s may take writes, and one side's "
                           "are lost",

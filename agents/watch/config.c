@@ -22,12 +22,17 @@ int watch_config_open(struct watch *watch)
                                      .led_early = redis_server_led_early(&watch->server),
                                      .priority = (uint32_t)watch->server.priority,
                                      .current_ring = watch_corosync_current_ring(watch)};
+    struct votes votes;
     int rc = nodes_read(&watch->nodes);
 
+    if (!rc)
+        rc = votes_read(&watch->nodes, &votes);
     if (!rc)
         rc = cib_name_nodes(&watch->nodes, deadline_in(NAMES_MS));
     if (rc || watch->nodes.local >= watch->nodes.count)
         return rc ? rc : -ENOENT;
+    watch->smallest_quorum = votes_smallest_quorum(&votes);
+    log_info("a quorum needs at least %u of %zu nodes", watch->smallest_quorum, watch->nodes.count);
     set_reloadable(&config, &watch->params);
     config.self = watch->nodes.node[watch->nodes.local].id;
     config.ring_change_ms = watch->nodes.ring_change_ms;

@@ -82,7 +82,7 @@ static void ring_changed(void *data, uint64_t ring, const uint32_t *nodes, size_
 
     members->ring = ring;
     /* 1 with two_node: Pacemaker has the other node fenced before it promotes a server. */
-    members->quorum = nodes_majority(&watch->nodes);
+    members->quorum = watch->smallest_quorum;
     add_members(members, nodes, count);
     corosync.ring = *members;
     log_info("ring %llx of %zu nodes", (unsigned long long)ring, count);

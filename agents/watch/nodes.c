@@ -13,6 +13,7 @@
 
 static struct worker *reader; /* which hangs with corosync */
 static struct nodes now;      /* its own, while it reads */
+static struct votes votes;    /* It belongs to the reader as well. */
 static struct loop_timer *look;
 static struct redis_address told[NODES_MAX]; /* in the order of watch.nodes */
 
@@ -81,6 +82,8 @@ static int read_run(void *data)
     const struct watch *watch = data;
     int rc = nodes_read(&now);
 
+    if (!rc)
+        rc = votes_read(&now, &votes);
     return rc || !nodes_lack_names(&watch->nodes) ? rc : cib_name_nodes(&now, deadline_in(READ_MS));
 }
 
@@ -91,8 +94,8 @@ static int read_run(void *data)
 static void read_done(void *data, int rc)
 {
     struct watch *watch = data;
-    bool same = now.count == watch->nodes.count && now.two_node == watch->nodes.two_node &&
-                now.device_votes == watch->nodes.device_votes;
+    bool same =
+        now.count == watch->nodes.count && votes_smallest_quorum(&votes) == watch->smallest_quorum;
 
     for (size_t i = 0; same && i < now.count; i++) {
         const struct node *node = watch_find_node(&watch->nodes, now.node[i].id);
@@ -101,7 +104,7 @@ static void read_done(void *data, int rc)
     }
     if (rc || same)
         return;
-    log_notice("the cluster has other nodes, %zu now: redis-watch begins anew", now.count);
+    log_notice("the nodes or the quorum have changed (%zu nodes): redis-watch restarts", now.count);
     watch->begins_anew = true;
     loop_stop(watch->loop);
 }

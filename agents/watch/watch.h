@@ -11,7 +11,7 @@
 #ifndef RHA_WATCH_WATCH_H
 #define RHA_WATCH_WATCH_H
 
-#include "lib/corosync/nodes.h"
+#include "lib/corosync/votes.h"
 #include "lib/loop/loop.h"
 #include "lib/ocf/ocf.h"
 #include "lib/redis/async.h"
@@ -46,6 +46,7 @@ struct watch {
     struct redis_params params; /* at the start; protocol.config has what was reloaded since */
     struct redis_server server; /* its address, configuration and passwords */
     struct nodes nodes;         /* at the start */
+    uint32_t smallest_quorum;   /* in nodes, at the start; see votes_smallest_quorum() */
     struct loop *loop;
     struct protocol protocol;
     struct history history;

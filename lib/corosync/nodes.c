@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * corosync's node list from cmap (cmap_keys(7)): it numbers the nodes from 0, and each has a
- * `ring0_addr`. Also: the quorum's settings, what a majority is, which links are up, DNS look-ups.
+ * `ring0_addr`. Also: totem's timers, which links are up, DNS look-ups.
  */
 #include "lib/corosync/nodes.h"
 
@@ -22,7 +22,6 @@
     USE(cmap_get)                                                                                  \
     USE(cmap_get_string)                                                                           \
     USE(cmap_get_uint32)                                                                           \
-    USE(cmap_get_uint8)                                                                            \
     USE(cmap_initialize_map)
 
 static struct {
@@ -87,16 +86,6 @@ bool nodes_lack_names(const struct nodes *nodes)
     return false;
 }
 
-uint32_t nodes_majority(const struct nodes *nodes)
-{
-    uint32_t votes = (uint32_t)nodes->count + nodes->device_votes;
-    uint32_t quorum = votes / 2 + 1;
-
-    if (nodes->two_node || quorum <= nodes->device_votes)
-        return 1;
-    return quorum - nodes->device_votes;
-}
-
 bool address_is_number(const char *address)
 {
     struct in6_addr number;
@@ -126,6 +115,9 @@ static int node_read(cmap_handle_t handle, uint32_t place, struct node *node)
     }
     snprintf(key, sizeof(key), LIST ".%u.nodeid", place);
     (void)corosync.cmap_get_uint32(handle, key, &node->id);
+    snprintf(key, sizeof(key), LIST ".%u.quorum_votes", place);
+    if (corosync.cmap_get_uint32(handle, key, &node->configured_votes) != CS_OK)
+        node->configured_votes = 1;
     /* corosync looked the name up when it started, and knows the number also while DNS is away. */
     if (text_read(handle, "runtime.members", node->id, "ip", links) == 0 &&
         sscanf(links, "r(0) ip(%255[^)])", number) == 1 && address_is_number(number))
@@ -149,22 +141,15 @@ static size_t local_find(cmap_handle_t handle, const struct nodes *nodes)
 /* votequorum(5), corosync.conf(5). Times are those in force, with what token_coefficient adds. */
 static void settings_read(cmap_handle_t handle, struct nodes *nodes)
 {
-    cleanup_free char *model = NULL;
+    cleanup_free char *provider = NULL;
     uint32_t token = 0, consensus = 0;
-    uint8_t two_node = 0, last_man_standing = 0;
 
     if (corosync.cmap_get_uint32(handle, "runtime.config.totem.token", &token) == CS_OK &&
         corosync.cmap_get_uint32(handle, "runtime.config.totem.consensus", &consensus) == CS_OK)
         nodes->ring_change_ms = token + consensus;
     nodes->token_ms = token;
-    if (corosync.cmap_get_uint8(handle, "quorum.two_node", &two_node) == CS_OK)
-        nodes->two_node = two_node == 1;
-    if (corosync.cmap_get_uint8(handle, "quorum.last_man_standing", &last_man_standing) == CS_OK)
-        nodes->last_man_standing = last_man_standing == 1;
-    /* corosync-qdevice(8): there is a device if it has a model; it has 1 vote if none are given. */
-    if (corosync.cmap_get_string(handle, "quorum.device.model", &model) == CS_OK &&
-        corosync.cmap_get_uint32(handle, "quorum.device.votes", &nodes->device_votes) != CS_OK)
-        nodes->device_votes = 1;
+    (void)corosync.cmap_get_string(handle, "quorum.provider", &provider);
+    nodes->has_votequorum = str_eq(provider, "corosync_votequorum");
 }
 
 int nodes_read(struct nodes *nodes)
@@ -186,15 +171,6 @@ int nodes_read(struct nodes *nodes)
     }
     corosync.cmap_finalize(handle);
     return rc == -ENOENT ? 0 : rc ? rc : -E2BIG;
-}
-
-const char *nodes_split_by(const struct nodes *nodes)
-{
-    if (nodes->count < 2)
-        return NULL;
-    if (nodes->two_node) /* corosync takes it for a part of up to two nodes of any cluster */
-        return nodes->count == 2 ? "two nodes" : "two_node in corosync.conf";
-    return nodes->last_man_standing ? "last_man_standing" : NULL;
 }
 
 int nodes_read_cluster_identity(char **name, char **identity)

@@ -17,6 +17,7 @@ struct node {
     char name[256];    /* nodelist's name; ring0_addr where it has none */
     char address[256]; /* the number that corosync uses on link 0; ring0_addr until it has met it */
     bool is_unnamed;   /* the list has no name, and `name` is a number: see cib_name_nodes() */
+    uint32_t configured_votes; /* quorum_votes of the node list; votes.h has the value in force */
 };
 
 struct nodes {
@@ -25,9 +26,7 @@ struct nodes {
     size_t local;            /* index of this node; SIZE_MAX: not known */
     uint32_t ring_change_ms; /* totem's token + consensus as in force; 0: not known */
     uint32_t token_ms;       /* the token of that */
-    bool two_node;           /* votequorum's two_node: each half of a cut calls itself quorate */
-    bool last_man_standing;  /* votequorum's: the quorum falls with each node that is lost */
-    uint32_t device_votes;   /* of a quorum device; 0: there is none */
+    bool has_votequorum;     /* It is the quorum provider, so votes_read() can ask it. */
 };
 
 /* 0; -ENOTCONN: no corosync here (no cluster, or a remote node); -EAGAIN: corosync is busy; -errno.
@@ -43,10 +42,6 @@ int address_resolve(char *address, size_t size);
 void nodes_resolve(struct nodes *nodes); /* all of them */
 /* Whether one of them has a number in the place of its name. */
 bool nodes_lack_names(const struct nodes *nodes);
-/* The smallest number of nodes that is quorate if the quorum device votes for them. */
-uint32_t nodes_majority(const struct nodes *nodes);
-/* In words, what lets both sides of a cut be quorate; NULL: nothing does. */
-const char *nodes_split_by(const struct nodes *nodes);
 /* Which of them knet, corosync's transport, reaches at this moment, on one link at least. A cut
  * shows after 0.2 to 0.6 s, long before the ring changes. 0; -ENOTSUP: another transport; -errno.
  */

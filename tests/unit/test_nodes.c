@@ -2,7 +2,7 @@
 /*
  * The node list of a real corosync, alone in name spaces of its own; without root there is none.
  */
-#include "lib/corosync/nodes.h"
+#include "lib/corosync/votes.h"
 #include "lib/pacemaker/cib.h"
 
 #include <setjmp.h>
@@ -50,7 +50,6 @@ static const char config[] = "totem {\n"
                              "}\n"
                              "quorum {\n"
                              "    provider: corosync_votequorum\n"
-                             "    last_man_standing: 1\n"
                              "}\n"
                              "logging {\n"
                              "    to_stderr: yes\n"
@@ -98,13 +97,13 @@ static int tear_down(void **state)
     return scratch_remove(state);
 }
 
-static pid_t corosync_spawn(struct nodes *nodes)
+static pid_t corosync_spawn(const char *text, struct nodes *nodes)
 {
     cleanup_free char *path = scratch_path("corosync.conf");
     const char *const argv[] = {"corosync", "-f", "-c", path, NULL};
     pid_t pid;
 
-    assert_int_equal(file_write_atomic(path, config, 0600), 0);
+    assert_int_equal(file_write_atomic(path, text, 0600), 0);
     pid = server_spawn(argv);
     wait_for(nodes_read(nodes) == 0);
     nodes_resolve(nodes);
@@ -154,9 +153,8 @@ static void list_is_corosyncs(void **state)
 
     if (!alone)
         skip();
-    pid = corosync_spawn(&nodes);
+    pid = corosync_spawn(config, &nodes);
     assert_int_equal(nodes.count, 3);
-    assert_true(nodes.last_man_standing);
     assert_int_equal(nodes_find(&nodes, "n1")->id, 11);
     assert_string_equal(nodes_find(&nodes, "n1")->address, "192.0.2.1");
     assert_int_equal(nodes_find(&nodes, "n2")->id, 12);
@@ -213,35 +211,91 @@ static void a_node_without_a_name_has_pacemakers(void **state)
     assert_ptr_equal(nodes_find(&nodes, "fd00::1"), &nodes.node[0]);
 }
 
-static void the_majority_counts_nodes(void **state)
+#define VOTEQUORUM "provider: corosync_votequorum\n"
+#define DEVICE(votes, algorithm)                                                                   \
+    VOTEQUORUM "device {\nmodel: net\n" votes "net {\nalgorithm: " algorithm "\n}\n}\n"
+
+struct quorum_case {
+    size_t nodes;
+    const char *quorum;    /* the content of that section of corosync.conf */
+    const char *last_node; /* further settings of the last node, which corosync never meets */
+    uint32_t smallest;
+    const char *split_by;
+};
+
+static pid_t spawn_quorum_case(const struct quorum_case *test, struct nodes *nodes)
 {
-    assert_int_equal(nodes_majority(&(struct nodes){.count = 3}), 2);
-    assert_int_equal(nodes_majority(&(struct nodes){.count = 5}), 3);
-    assert_int_equal(nodes_majority(&(struct nodes){.count = 2}), 2);
-    assert_int_equal(nodes_majority(&(struct nodes){.count = 2, .two_node = true}), 1);
-    assert_int_equal(nodes_majority(&(struct nodes){.count = 2, .device_votes = 1}), 1);
-    assert_int_equal(nodes_majority(&(struct nodes){.count = 4, .device_votes = 3}), 1);
+    cleanup_free char *text = NULL;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+
+    fprintf(out, "%.*snodelist {\n", (int)(strstr(config, "nodelist") - config), config);
+    for (size_t i = 1; i <= test->nodes; i++)
+        fprintf(out, "node {\nname: n%zu\nnodeid: %zu\nring0_addr: %s.%zu\n%s}\n", i, i,
+                i == 2 ? "127.0.0" : "192.0.2", i, i == test->nodes ? test->last_node : "");
+    fprintf(out, "}\nquorum {\n%s}\n%s", test->quorum, strstr(config, "logging"));
+    fclose(out);
+    return corosync_spawn(text, nodes);
 }
 
-/* Three nodes with two_node are what is left of a cluster that grew. */
-static void both_sides_of_a_cut_may_be_quorate(void **state)
+static void assert_quorum(const struct nodes *nodes, uint32_t smallest, const char *split_by)
 {
-    assert_null(nodes_split_by(&(struct nodes){.count = 3}));
-    assert_null(nodes_split_by(&(struct nodes){.count = 2, .device_votes = 1}));
-    assert_null(nodes_split_by(&(struct nodes){.count = 1, .two_node = true}));
-    assert_string_equal(nodes_split_by(&(struct nodes){.count = 2, .two_node = true}), "two nodes");
-    assert_non_null(nodes_split_by(&(struct nodes){.count = 3, .two_node = true}));
-    assert_non_null(nodes_split_by(&(struct nodes){.count = 4, .last_man_standing = true}));
+    struct votes votes;
+
+    wait_for(votes_read(nodes, &votes) == 0 && votes_smallest_quorum(&votes) == smallest);
+    assert_true(str_eq(votes_split_by(&votes), split_by));
+}
+
+static void quorum_figures_are_votequorums(void **state)
+{
+    static const struct quorum_case cases[] = {
+        {3, VOTEQUORUM, "", 2, NULL},
+        {4, VOTEQUORUM, "", 3, NULL},
+        {2, VOTEQUORUM "two_node: 1\n", "", 1, "two nodes"},
+        {2, DEVICE("votes: 1\n", "ffsplit"), "", 1, NULL},
+        {4, DEVICE("votes: 1\n", "ffsplit"), "", 2, NULL},
+        {3, DEVICE("", "lms"), "", 1, NULL},
+        {3, VOTEQUORUM, "quorum_votes: 3\n", 1, NULL},
+        {4, VOTEQUORUM, "quorum_votes: 0\n", 2, NULL},
+        {4, VOTEQUORUM "auto_tie_breaker: 1\n", "", 2, NULL},
+        {5, VOTEQUORUM "last_man_standing: 1\n", "", 2, "last_man_standing"},
+        {3, "", "", 0, NULL},
+    };
+
+    if (!alone)
+        skip();
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        struct nodes nodes;
+        pid_t pid = spawn_quorum_case(&cases[i], &nodes);
+
+        assert_quorum(&nodes, cases[i].smallest, cases[i].split_by);
+        server_kill(pid);
+    }
+}
+
+static void expected_votes_can_change_at_run_time(void **state)
+{
+    static const char *const argv[] = {"corosync-quorumtool", "-e", "1", NULL};
+    struct nodes nodes;
+    pid_t pid;
+
+    if (!alone)
+        skip();
+    pid = spawn_quorum_case(&(struct quorum_case){3, VOTEQUORUM, "", 0, NULL}, &nodes);
+    assert_quorum(&nodes, 2, NULL);
+    assert_true(waitpid(server_spawn(argv), NULL, 0) > 0);
+    assert_quorum(&nodes, 1, "a low expected_votes");
+    server_kill(pid);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_majority_counts_nodes),
         cmocka_unit_test(a_node_without_a_name_has_pacemakers),
-        cmocka_unit_test(both_sides_of_a_cut_may_be_quorate),
         cmocka_unit_test(node_is_found_by_its_whole_name),
         cmocka_unit_test(without_corosync_there_is_no_list),
+        cmocka_unit_test(quorum_figures_are_votequorums),
+        cmocka_unit_test(expected_votes_can_change_at_run_time),
         cmocka_unit_test(list_is_corosyncs),
     };
 

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Reads the quorum figures with libvotequorum, and converts them from votes to nodes, which is what
+ * the protocol counts.
+ */
+#include "lib/corosync/votes.h"
+
+#include "lib/corosync/private.h"
+#include <corosync/votequorum.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+/* With this node id, votequorum_getinfo() describes the local node. */
+#define LOCAL_NODE 0
+
+static int read_figures(votequorum_handle_t handle, struct votes *votes)
+{
+    struct votequorum_info info;
+    int rc = corosync_error(votequorum_getinfo(handle, LOCAL_NODE, &info));
+
+    if (rc)
+        return rc;
+    /* The device counts even while it is not registered here, as it may vote for other nodes. */
+    votes->device = info.qdevice_votes;
+    votes->expected = info.highest_expected;
+    votes->quorum = info.quorum;
+    votes->two_node = info.flags & VOTEQUORUM_INFO_TWONODE;
+    votes->last_man_standing = info.flags & VOTEQUORUM_INFO_LAST_MAN_STANDING;
+    votes->allow_downscale = info.flags & VOTEQUORUM_INFO_ALLOW_DOWNSCALE;
+    votes->auto_tie_breaker = info.flags & VOTEQUORUM_INFO_AUTO_TIE_BREAKER;
+    votes->master_wins = info.flags & VOTEQUORUM_INFO_QDEVICE_MASTER_WINS;
+    return 0;
+}
+
+/* votequorum knows only the nodes that it has met. For the others the node list applies. */
+static int read_node(votequorum_handle_t handle, const struct node *node, uint32_t *votes)
+{
+    struct votequorum_info info;
+    int rc = node->id ? corosync_error(votequorum_getinfo(handle, node->id, &info)) : -ENOENT;
+
+    *votes = rc ? node->configured_votes : info.node_votes;
+    return rc == -ENOENT ? 0 : rc;
+}
+
+int votes_read(const struct nodes *nodes, struct votes *votes)
+{
+    votequorum_handle_t handle;
+    int rc;
+
+    *votes = (struct votes){.count = nodes->count};
+    if (!nodes->has_votequorum)
+        return 0;
+    rc = corosync_error(votequorum_initialize(&handle, NULL));
+    if (rc)
+        return rc;
+    rc = read_figures(handle, votes);
+    for (size_t i = 0; !rc && i < nodes->count; i++)
+        rc = read_node(handle, &nodes->node[i], &votes->node[i]);
+    (void)votequorum_finalize(handle);
+    return rc;
+}
+
+static int most_first(const void *left, const void *right)
+{
+    uint32_t a = *(const uint32_t *)left, b = *(const uint32_t *)right;
+
+    return (a < b) - (a > b);
+}
+
+/* Returns how many nodes it takes, at least, to collect that many votes together with the device.
+ */
+static uint32_t nodes_needed(const struct votes *votes, uint32_t needed)
+{
+    uint32_t sorted[NODES_MAX], count = 0;
+    uint64_t sum = votes->device;
+
+    memcpy(sorted, votes->node, votes->count * sizeof(*sorted));
+    qsort(sorted, votes->count, sizeof(*sorted), most_first);
+    while (count < votes->count && (count == 0 || sum < needed))
+        sum += sorted[count++];
+    return count;
+}
+
+uint32_t votes_smallest_quorum(const struct votes *votes)
+{
+    uint32_t needed = votes->quorum;
+
+    if (!votes->quorum)
+        return 0;
+    if (votes->two_node || votes->master_wins)
+        return 1;
+    if (votes->auto_tie_breaker)
+        needed = MIN(needed, votes->expected / 2);
+    /* A partition that we cannot see may have lowered its quorum step by step. That ends at two
+     * votes, or at one if ties are broken. */
+    if (votes->last_man_standing || votes->allow_downscale)
+        needed = MIN(needed, votes->auto_tie_breaker ? 1U : 2U);
+    return nodes_needed(votes, needed);
+}
+
+const char *votes_split_by(const struct votes *votes)
+{
+    uint64_t total = votes->device;
+
+    if (votes->count < 2 || !votes->quorum)
+        return NULL;
+    if (votes->two_node) /* corosync applies it to any partition of up to two nodes. */
+        return votes->count == 2 ? "two nodes" : "two_node in corosync.conf";
+    if (votes->last_man_standing)
+        return "last_man_standing";
+    for (size_t i = 0; i < votes->count; i++)
+        total += votes->node[i];
+    return 2 * (uint64_t)votes->quorum <= total ? "a low expected_votes" : NULL;
+}
