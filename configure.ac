@@ -55,6 +55,12 @@ RHA_REQUIRE([OPENSSL], [openssl >= 3.0], [libssl-dev], [openssl-devel])
 RHA_REQUIRE_HEADER([crm/common/results.h], [$PACEMAKER_CFLAGS], [pacemaker-dev], [pacemaker-libs-devel])
 RHA_REQUIRED_ALL
 
+# Pacemaker has deprecated this function. Without it, node attributes are set with attrd_updater.
+rha_libs=$LIBS
+LIBS="$LIBS $PACEMAKER_LIBS"
+AC_CHECK_FUNCS([crm_ipc_connect])
+LIBS=$rha_libs
+
 PKG_CHECK_MODULES([CMOCKA], [cmocka], [have_cmocka=yes], [have_cmocka=no])
 AM_CONDITIONAL([HAVE_CMOCKA], [test $have_cmocka = yes])
 

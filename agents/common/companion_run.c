@@ -62,7 +62,7 @@ static void log_manager_down(void *data, int rc)
 {
     const char *what = data;
 
-    log_warning("the attribute manager cannot be reached (%s): %s is written when it is back",
+    log_warning("the connection to pacemaker-attrd does not work (%s); using attrd_updater for %s",
                 strerror(-rc), what);
 }
 

@@ -4,15 +4,22 @@
  * of Pacemaker sets an attribute, so the request is written here, as attrd_updater 2.1 and 3.0
  * write it, and sent by crm_ipc. crm_ipc_send spins while the daemon does not read and waits for
  * its answer, so it runs on the seat's thread, with all that changed meanwhile in one go.
+ *
+ * That request format is private to Pacemaker. Whenever the connection cannot be made, or a request
+ * fails or is refused, a worker thread runs attrd_updater instead. It takes about 20 ms a value.
  */
+#include "config.h"
+
 #include "lib/pacemaker/attr_manager.h"
 
+#include "lib/base/log.h"
 #include "lib/base/util.h"
 #include "lib/pacemaker/private.h"
 #include <crm/common/ipc.h>
 #include <crm/crm.h>
 #include <errno.h>
 #include <libxml/parser.h>
+#include <string.h>
 /* From 3.0.0 on crm_ipc_connect is declared here only, and no other header includes it. */
 #ifdef __has_include
 #if __has_include(<crm/common/ipc_client_compat.h>)
@@ -21,6 +28,11 @@
 #endif
 
 #define ANSWER_MS 2000 /* for one request; crm_ipc counts whole seconds, so up to 3 s */
+
+#define TOOL_MS       3000  /* for one run of attrd_updater */
+#define TOOL_RETRY_MS 1000  /* after attrd_updater has failed too */
+#define REWRITE_MS    10000 /* Without a connection, a restart of attrd goes unnoticed. */
+#define IPC_RETRY_MS  60000 /* How long attrd_updater is used after a request has failed. */
 
 /* crm_exit_t in an answer: taken in; CRM_EX_INDETERMINATE: taken in, not yet seen by all. */
 #define ANSWER_OK       "0"
@@ -49,11 +61,13 @@ static int open_daemon(void *owner)
 
     daemon->ipc = crm_ipc_new(daemon->name, 0);
     errno = 0;
+#ifdef HAVE_CRM_IPC_CONNECT
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
     if (daemon->ipc && crm_ipc_connect(daemon->ipc))
         return crm_ipc_get_fd(daemon->ipc);
 #pragma GCC diagnostic pop
+#endif
     return errno == EACCES || errno == EPERM ? -EACCES : -ENOTCONN;
 }
 
@@ -121,28 +135,39 @@ struct attribute {
     bool is_due; /* `value` is to be written */
     bool told;   /* that it was */
     struct attribute *next;
+};
 
-    /* The thread's during a call. */
-    xmlDoc *request; /* NULL: this one is not written now */
+/* A copy of an attribute that the thread writes while the original may change. */
+struct update {
+    struct attribute *original;
+    char *name, *value;
+    unsigned gather_ms;
     int rc;
 };
 
 struct attr_manager {
     struct daemon daemon;
     struct seat *seat;
+    struct worker *tool;
+    struct loop_timer *rewrite;
     struct attr_manager_events events;
     void *data;
     struct attribute *attributes;
     bool repeat; /* wanted */
-    bool calls;
+    bool is_writing;
+    bool is_unreachable;        /* The connection has failed, and is not back yet. */
+    struct deadline avoids_ipc; /* until then, because a request has failed */
+    bool tool_has_failed;
 
-    /* The thread's during a call. */
-    struct attribute *first; /* new ones come before it */
+    /* These belong to the thread while it writes. Only one batch is under way at a time, so an
+     * older value can never overtake a newer one. */
+    struct update *updates;
+    size_t update_count;
     bool repeats;
 };
 
 /* `attribute` NULL: it is about none. */
-static xmlDoc *write_request(const char *task, const struct attribute *attribute)
+static xmlDoc *write_request(const char *task, const struct update *attribute)
 {
     cleanup_free char *gather = attribute ? xasprintf("%ums", attribute->gather_ms) : NULL;
     xmlDoc *document = xmlNewDoc((const xmlChar *)"1.0");
@@ -176,9 +201,11 @@ static bool is_refusal(xmlNode *answer)
     return !is_ok;
 }
 
-/* 0; -EIO: it was refused; else the connection is of no more use. */
-static int ask_manager(const struct attr_manager *manager, const xmlDoc *request)
+/* Sends an update, or a refresh if `update` is NULL. Returns 0, -EIO if it was refused, or another
+ * negative errno value. */
+static int ask_manager(const struct attr_manager *manager, const struct update *update)
 {
+    xmlDoc *request = write_request(update ? "update-both" : "refresh", update);
     xmlNode *answer = NULL;
     int rc = crm_ipc_send(manager->daemon.ipc, xmlDocGetRootElement(request),
                           crm_ipc_client_response, ANSWER_MS, &answer);
@@ -186,79 +213,185 @@ static int ask_manager(const struct attr_manager *manager, const xmlDoc *request
     if (rc >= 0)
         rc = !rc ? -ETIMEDOUT : is_refusal(answer) ? -EIO : 0;
     xmlFreeDoc(answer ? answer->doc : NULL);
+    xmlFreeDoc(request);
     return rc;
 }
 
-static int write_run(void *owner)
+/* Does the same as ask_manager() by running attrd_updater. Returns as run_tool(). */
+static int run_updater(const struct attr_manager *manager, const struct update *update)
 {
-    const struct attr_manager *manager = owner;
-    xmlDoc *refresh = manager->repeats ? write_request("refresh", NULL) : NULL;
+    cleanup_words struct words argv = {0};
+    cleanup_free char *output = NULL;
+
+    words_append(&argv, "attrd_updater", NULL);
+    if (update) {
+        words_add(&argv, xasprintf("--name=%s", update->name));
+        words_add(&argv, update->value ? xasprintf("--update-both=%s", update->value)
+                                       : xstrdup("--delete"));
+        words_add(&argv, xasprintf("--delay=%ums", update->gather_ms));
+    } else {
+        words_append(&argv, "--refresh", NULL);
+    }
+    return run_tool((const char *const *)argv.word, deadline_in(TOOL_MS), &output);
+}
+
+/* Writes the batch. It goes on after attrd_updater has refused a value, and stops at any other
+ * error, which it returns. */
+static int write_batch(const struct attr_manager *manager,
+                       int (*send)(const struct attr_manager *, const struct update *))
+{
     int rc = 0;
 
-    for (struct attribute *a = manager->first; a; a = a->next) {
-        if (a->request && (!rc || rc == -EIO))
-            rc = ask_manager(manager, a->request);
-        a->rc = rc;
+    for (size_t i = 0; i < manager->update_count; i++) {
+        struct update *update = &manager->updates[i];
+
+        update->rc = send(manager, update);
+        if (update->rc && update->rc != -EREMOTEIO)
+            return update->rc;
     }
-    if (refresh && (!rc || rc == -EIO))
-        rc = ask_manager(manager, refresh);
-    xmlFreeDoc(refresh);
-    return rc == -EIO ? 0 : rc;
+    if (manager->repeats)
+        rc = send(manager, NULL);
+    return rc == -EREMOTEIO ? 0 : rc;
+}
+
+static int ipc_run(void *manager)
+{
+    return write_batch(manager, ask_manager);
+}
+
+static int tool_run(void *manager)
+{
+    return write_batch(manager, run_updater);
+}
+
+/* Moves everything that is due into a batch. Returns false if there is nothing to write. */
+static bool begin_batch(struct attr_manager *manager)
+{
+    size_t count = 0;
+
+    for (const struct attribute *a = manager->attributes; a; a = a->next)
+        count += a->is_due;
+    if (!count && !manager->repeat)
+        return false;
+    manager->updates = xcalloc(count + 1, sizeof(*manager->updates));
+    manager->update_count = 0;
+    for (struct attribute *a = manager->attributes; a; a = a->next) {
+        if (!a->is_due)
+            continue;
+        manager->updates[manager->update_count++] = (struct update){.original = a,
+                                                                    .name = a->name,
+                                                                    .value = xstrdup(a->value),
+                                                                    .gather_ms = a->gather_ms,
+                                                                    .rc = -ECANCELED};
+        a->is_due = false;
+    }
+    manager->repeats = manager->repeat;
+    manager->repeat = false;
+    manager->is_writing = true;
+    return true;
+}
+
+/* Reports what was written or refused, and makes the rest due again. */
+static void end_batch(struct attr_manager *manager, int rc)
+{
+    for (size_t i = 0; i < manager->update_count; i++) {
+        struct update *update = &manager->updates[i];
+        struct attribute *a = update->original;
+
+        if (update->rc && update->rc != -EREMOTEIO)
+            a->is_due = true;
+        if (!a->is_due && !a->told) {
+            a->told = true;
+            manager->events.written(manager->data, a->name, a->value, update->rc);
+        }
+        free(update->value);
+    }
+    free(steal_pointer(&manager->updates));
+    if (rc && manager->repeats)
+        manager->repeat = true;
+    manager->is_writing = false;
 }
 
 static void write_wanted(struct attr_manager *manager);
 
-static void write_done(void *owner, int rc)
+static void ipc_done(void *owner, int rc)
 {
     struct attr_manager *manager = owner;
 
-    for (struct attribute *a = manager->first; a; a = a->next) {
-        if (!a->request)
-            continue;
-        xmlFreeDoc(steal_pointer(&a->request));
-        a->is_due = a->is_due || (a->rc && a->rc != -EIO);
-        if (!a->is_due && !a->told)
-            manager->events.written(manager->data, a->name, a->value, a->rc);
-        a->told = a->told || !a->is_due;
-    }
-    manager->repeat |= rc && manager->repeats;
-    manager->calls = false;
+    end_batch(manager, rc);
+    if (rc)
+        manager->avoids_ipc = deadline_in(IPC_RETRY_MS);
     write_wanted(manager);
 }
 
-/* Everything that is due, in one call. */
+static void tool_done(void *owner, int rc)
+{
+    struct attr_manager *manager = owner;
+
+    if (rc && !manager->tool_has_failed)
+        log_warning("attrd_updater failed too (%s); node attributes are written later",
+                    strerror(-rc));
+    manager->tool_has_failed = rc != 0;
+    end_batch(manager, rc);
+    if (rc || !loop_timer_runs(manager->rewrite))
+        loop_timer_start(manager->rewrite, rc ? TOOL_RETRY_MS : REWRITE_MS);
+    write_wanted(manager);
+}
+
 static void write_wanted(struct attr_manager *manager)
 {
-    if (!seat_is_open(manager->seat) || manager->calls)
+    bool avoids_ipc = !deadline_passed(manager->avoids_ipc);
+    bool tool_rests = manager->tool_has_failed && loop_timer_runs(manager->rewrite);
+
+    if (manager->is_writing)
         return;
-    manager->first = manager->attributes;
-    manager->calls = manager->repeats = manager->repeat;
-    manager->repeat = false;
-    for (struct attribute *a = manager->first; a; a = a->next) {
-        a->request = a->is_due ? write_request("update-both", a) : NULL;
-        a->is_due = false;
-        manager->calls |= a->request != NULL;
+    if (seat_is_open(manager->seat) && !avoids_ipc) {
+        if (begin_batch(manager))
+            seat_call(manager->seat, ipc_run, ipc_done);
+    } else if ((manager->is_unreachable || avoids_ipc) && !tool_rests) {
+        if (begin_batch(manager))
+            (void)worker_start(manager->tool, tool_run, tool_done);
     }
-    if (manager->calls)
-        seat_call(manager->seat, write_run, write_done);
+}
+
+/* attrd ignores a value that it already has, so this does not change the CIB. */
+static void rewrite_all(void *owner)
+{
+    struct attr_manager *manager = owner;
+
+    for (struct attribute *a = manager->attributes; a; a = a->next)
+        a->is_due = true;
+    write_wanted(manager);
+}
+
+/* If no connection can be made, the one that reports a restart of the controller may be missing
+ * too. The CIB is therefore refreshed as well; see controller_open(). */
+static void rewrite_is_due(void *owner)
+{
+    struct attr_manager *manager = owner;
+
+    if (manager->is_unreachable)
+        manager->repeat = true;
+    rewrite_all(manager);
 }
 
 static void manager_up(void *owner)
 {
     struct attr_manager *manager = owner;
 
-    for (struct attribute *a = manager->attributes; a; a = a->next) {
-        a->is_due = true;
+    manager->is_unreachable = manager->tool_has_failed = false;
+    for (struct attribute *a = manager->attributes; a; a = a->next)
         a->told = false;
-    }
-    write_wanted(manager);
+    rewrite_all(manager);
 }
 
 static void manager_down(void *owner, int rc)
 {
-    const struct attr_manager *manager = owner;
+    struct attr_manager *manager = owner;
 
+    manager->is_unreachable = true;
     manager->events.down(manager->data, rc);
+    rewrite_all(manager);
 }
 
 struct attr_manager *attr_manager_open(struct loop *loop, const struct attr_manager_events *events,
@@ -273,6 +406,8 @@ struct attr_manager *attr_manager_open(struct loop *loop, const struct attr_mana
 
     pacemaker_prepare();
     *manager = (struct attr_manager){.daemon.name = "attrd", .events = *events, .data = data};
+    manager->tool = worker_new(loop, manager);
+    manager->rewrite = loop_timer_new(loop, rewrite_is_due, manager);
     manager->seat = seat_new(loop, &kind, manager);
     return manager;
 }
@@ -301,8 +436,6 @@ void attr_manager_set(struct attr_manager *manager, const char *name, const char
 
 void attr_manager_repeat(struct attr_manager *manager)
 {
-    for (struct attribute *a = manager->attributes; a; a = a->next)
-        a->is_due = true;
     manager->repeat = true;
-    write_wanted(manager);
+    rewrite_all(manager);
 }

@@ -2,7 +2,8 @@
 /*
  * Transient node attributes of this node for companions: over an open connection to Pacemaker's
  * attribute manager, in a fraction of what a program costs. It holds what is wanted, writes what
- * changed, and after a restart of the attribute manager writes all of it again.
+ * changed, and after a restart of the attribute manager writes all of it again. Where that
+ * connection does not work, it runs attrd_updater on a thread instead.
  *
  * Works for root and group haclient only, and not on a Pacemaker Remote node's own.
  */
@@ -16,14 +17,14 @@ struct attr_manager;
 /* On the loop. */
 struct attr_manager_events {
     /*
-     * Told once until values are written again. -ENOTCONN, -EACCES, -errno: no attribute manager;
-     * -ETIMEDOUT: it does not answer. Attempts go on.
+     * Reports once that the connection does not work: -ETIMEDOUT if attrd does not respond, -EIO if
+     * it refused a request, or another negative errno value. attrd_updater is used meanwhile.
      */
     void (*down)(void *data, int rc);
     /*
      * 0: the attribute manager took this value in. The others see it a moment later, the scheduler
-     * after that. -EIO: it refused it, and is not asked again for this value. Not told of a value
-     * that was replaced before.
+     * after that. -EREMOTEIO: attrd_updater refused it too. A value that was replaced in the
+     * meantime is not reported.
      */
     void (*written)(void *data, const char *name, const char *value, int rc);
 };
