@@ -7,6 +7,7 @@
 """
 
 import re
+import time
 from contextlib import contextmanager
 
 from cluster.example import WRITES
@@ -15,6 +16,7 @@ from .picture import AFTER
 from .recording import recorded
 
 CUT_FOR, AFTER_HEAL = 12.0, 30.0
+SECOND_FAULT_AFTER = 10.0
 
 
 def crash(system, signal="KILL"):
@@ -63,6 +65,32 @@ def switchover(system):
         record.until_settled()
         record.until_back()
     return record.result
+
+
+def after_a_crash(system, second_fault):
+    """Crashes the primary, and measures a second fault that follows without a cleanup in between."""
+    with recorded(system, warm_up=0) as record:
+        first = system.primary()
+        system.seed.kill_redis(first)
+        crashed = time.monotonic()
+        record.until_moved(first)
+        old = system.primary()
+        record.go_on(max(0.0, crashed + SECOND_FAULT_AFTER - time.monotonic()))
+        record.fault(lambda: second_fault(old))
+        record.until_moved(old)
+        record.until_back()
+        record.until_settled()
+    return record.result
+
+
+def second_crash(system):
+    """A crash of the new primary, 10 s after a crash"""
+    return after_a_crash(system, system.seed.kill_redis)
+
+
+def switchover_after_crash(system):
+    """Planned switchover, 10 s after a crash"""
+    return after_a_crash(system, lambda old: system.switchover())
 
 
 def leave(system, go, come_back):
@@ -117,7 +145,8 @@ def haproxy_crash(system):
 
 
 FAULTS = {fault.__name__.replace("_", "-"): fault
-          for fault in (crash, segfault, hang, power_off, switchover, cluster_stop, standby, reboot, cut, haproxy_crash)}
+          for fault in (crash, segfault, hang, power_off, switchover, second_crash, switchover_after_crash,
+                        cluster_stop, standby, reboot, cut, haproxy_crash)}
 
 
 @contextmanager

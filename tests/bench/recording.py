@@ -28,9 +28,9 @@ class Recording:
         self.back, self.moved = True, True
         self.result = None
 
-    def warm_up(self):
+    def warm_up(self, seconds):
         self.observer.wait_writes_after(time.monotonic(), 30)
-        self.go_on(WARM_UP)
+        self.go_on(seconds)
 
     def fault(self, action):
         self.begun = time.monotonic()
@@ -96,11 +96,11 @@ class Recording:
 
 
 @contextmanager
-def recorded(system, write_to=None):
+def recorded(system, write_to=None, warm_up=WARM_UP):
     """Two writers, warmed up; at the end every acknowledged write is looked for."""
     with system.seed.observer(write_to, timeout=TIMEOUT) as observer:
         record = Recording(system, observer)
-        record.warm_up()
+        record.warm_up(warm_up)
         yield record
         record.finish()
 
