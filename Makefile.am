@@ -55,6 +55,7 @@ lib_librha_a_SOURCES = \
 	lib/pacemaker/private.h \
 	lib/pacemaker/scheduler.c lib/pacemaker/scheduler.h \
 	lib/pacemaker/simulate.c \
+	lib/pacemaker/transition.c lib/pacemaker/transition.h \
 	lib/redis/async.c lib/redis/async.h \
 	lib/redis/client.c lib/redis/client.h \
 	lib/redis/wire.c lib/redis/wire.h \
@@ -119,6 +120,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/common/process.c agents/common/process.h \
 	agents/common/risk.c agents/common/risk.h \
 	agents/redis/companion.c agents/redis/companion.h \
+	agents/redis/crash_report.c \
 	agents/redis/data.c \
 	agents/redis/owned.c \
 	agents/redis/dataset.c \
@@ -155,6 +157,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/watch/epochs.c \
 	agents/watch/explain.c \
 	agents/watch/haproxy_fallback.c \
+	agents/watch/failure.c \
 	agents/watch/history.c agents/watch/history.h \
 	agents/watch/leader.c \
 	agents/watch/nodes.c \
@@ -293,6 +296,7 @@ unit_tests = \
 	tests/unit/test_redis_record \
 	tests/unit/test_run \
 	tests/unit/test_sockets \
+	tests/unit/test_transition \
 	tests/unit/test_util \
 	tests/unit/test_watch_order \
 	tests/unit/test_words

@@ -80,6 +80,11 @@ static bool look_run(struct check *check, const struct facts_node *node)
     return true;
 }
 
+/* A demotion settles the failure of a monitor that has on-fail=demote. This takes the resource. */
+#define SETTLED_BY_DEMOTION                                                                        \
+    "@exitcode=9 and not(/all/configuration//primitive[@id='%s']//op[@name='monitor']"             \
+    "[@role='Promoted' or @role='Master'][not(@on-fail='demote')])"
+
 /* 190 and 191 are no failures: the server runs, and something needs a look. */
 static bool look_past(struct check *check, const struct facts_node *node)
 {
@@ -88,8 +93,9 @@ static bool look_past(struct check *check, const struct facts_node *node)
     if (!node->runs)
         return false;
     if (monitor_has(check->monitor,
-                    FAILURE "[contains(@op_key, '_monitor_') and not(@exitcode >= 190)]",
-                    node->name, id))
+                    FAILURE "[contains(@op_key, '_monitor_') and not(@exitcode >= 190)]"
+                            "[not(" SETTLED_BY_DEMOTION ")]",
+                    node->name, id, id))
         check_add(check, node, CHECK_WARNING, phrase("pcs resource cleanup %s", typed(id)),
                   "Pacemaker remembers that Redis failed here, and may restart it when the role "
                   "moves.");

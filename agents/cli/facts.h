@@ -102,6 +102,8 @@ struct facts {
     /* By Pacemaker. led: it has a DC; maintained: the whole cluster is in maintenance mode;
      * disabled: nobody is to run Redis. */
     bool led, quorate, managed, maintained, disabled;
+    /* The node whose failed primary Pacemaker leaves alone because of on-fail, or "". */
+    char unrecovered[REPORT_NAME_SIZE];
     bool has_bans; /* a constraint keeps the role of primary off some node, or may */
     /* A node that is in maintenance, and Redis or its HAProxy if that is; "". */
     char maintained_node[REPORT_NAME_SIZE], maintained_id[REPORT_NAME_SIZE];

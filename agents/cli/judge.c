@@ -137,6 +137,17 @@ static void say_fencing(const struct facts *facts, struct verdict *verdict, cons
             verdict_say(verdict, label, COMMAND "pcs stonith confirm %s", typed(node->name));
 }
 
+static void say_unrecovered(const struct facts *facts, struct verdict *verdict, const char *off)
+{
+    verdict_set(verdict, VERDICT_DOWN, "%s Manual intervention required.", off);
+    verdict_say(verdict, "Why",
+                "The primary on %s failed. Pacemaker does not recover it, because on-fail is block "
+                "or ignore.",
+                facts->unrecovered);
+    verdict_say(verdict, "Do now", "Let Pacemaker recover it: pcs resource cleanup %s",
+                typed(facts->resource));
+}
+
 static void judge_moves(const struct facts *facts, struct verdict *verdict)
 {
     const char *off = off_text(facts);
@@ -146,7 +157,9 @@ static void judge_moves(const struct facts *facts, struct verdict *verdict)
     uint64_t age_s = facts_leaderless_s(facts);
 
     verdict->table = VERDICT_DATA;
-    if (is_asked && !facts->managed) {
+    if (*facts->unrecovered && !facts->maintained) {
+        say_unrecovered(facts, verdict, off);
+    } else if (is_asked && !facts->managed) {
         verdict_set(verdict, VERDICT_DOWN, "%s Pacemaker promotes nobody.", off);
         say_manage(facts, verdict, facts->clone);
     } else if (*lost) {

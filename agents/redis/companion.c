@@ -63,6 +63,29 @@ void redis_watch_hear(const struct redis_server *server, struct redis_watch_word
     }
 }
 
+const char *const redis_failure_advice_names[REDIS_FAILURE_ADVICES] = {
+    [REDIS_FAILURE_MOVING] = "moving",
+    [REDIS_FAILURE_WAIT] = "wait",
+    [REDIS_FAILURE_REPORT] = "report",
+    [REDIS_FAILURE_SKIP] = "skip",
+};
+
+enum redis_failure_advice redis_watch_ask_failure(const struct redis_server *server,
+                                                  struct deadline deadline)
+{
+    cleanup_free char *request = xasprintf("failure %lld", (long long)server->context->interval_ms);
+    char line[CALLERS_LINE] = "", name[16] = "";
+
+    if (companion_exchange(server->context, request, deadline, line) ||
+        sscanf(line, "done %15s", name) != 1)
+        return REDIS_FAILURE_MOVING;
+    for (size_t i = 0; i < REDIS_FAILURE_ADVICES; i++) {
+        if (str_eq(name, redis_failure_advice_names[i]))
+            return (enum redis_failure_advice)i;
+    }
+    return REDIS_FAILURE_MOVING;
+}
+
 void redis_watch_keep(const struct redis_server *server, struct redis_watch_word *word)
 {
     cleanup_free char *missing = NULL;

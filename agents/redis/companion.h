@@ -6,6 +6,7 @@
  *   ping                               done STATE [WHY]
  *   reload, promote MS, demote MS,     done, or: refused WHY
  *     stop MS (MS: the time there is)
+ *   failure INTERVAL_MS                done ADVICE
  *   give-up NODE, force NODE, move NODE, runs NODE   redis-ha's, see watch/agent.c
  *
  *   drop                               the same: sentinel-feed's, after another server was promoted
@@ -48,6 +49,21 @@ void redis_watch_hear(const struct redis_server *server, struct redis_watch_word
  * not launched, since it stops a primary that it cannot pause: REDIS_WATCH_BARRED.
  */
 void redis_watch_keep(const struct redis_server *server, struct redis_watch_word *word);
+
+/* What a monitor is to do when it finds the promoted server crashed or hung (watch/failure.c). */
+enum redis_failure_advice {
+    REDIS_FAILURE_MOVING, /* The promotion score has dropped, so Pacemaker is moving the role. */
+    REDIS_FAILURE_WAIT,   /* Ask again in a moment. */
+    REDIS_FAILURE_REPORT, /* Report the failure now. */
+    REDIS_FAILURE_SKIP,   /* Leave the report to the monitor whose on-fail is to apply. */
+    REDIS_FAILURE_ADVICES
+};
+extern const char *const redis_failure_advice_names[REDIS_FAILURE_ADVICES];
+
+/* Asks the watch on behalf of the running monitor. Returns REDIS_FAILURE_MOVING if the watch does
+ * not respond by the deadline, or belongs to a release that does not know the request. */
+enum redis_failure_advice redis_watch_ask_failure(const struct redis_server *server,
+                                                  struct deadline deadline);
 
 enum redis_watch_answer {
     REDIS_WATCH_DONE,

@@ -149,6 +149,22 @@ static enum ocf_exit look_ahead(const struct redis_server *server, const struct 
     return rc == OCF_RUNNING_PROMOTED ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED;
 }
 
+/* Pacemaker runs its alert agents for a degraded result, but does not restart the server. */
+static enum ocf_exit add_past_crash(const struct redis_server *server,
+                                    const struct redis_watch_word *word, enum ocf_exit rc,
+                                    char **reason)
+{
+    bool is_promoted = rc == OCF_RUNNING_PROMOTED || rc == OCF_DEGRADED_PROMOTED;
+    bool is_running = is_promoted || rc == OCF_SUCCESS || rc == OCF_DEGRADED;
+    char *crash = is_running ? redis_crash_report_late(server, word) : NULL;
+
+    if (!crash)
+        return rc;
+    free(*reason);
+    *reason = crash;
+    return is_promoted ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED;
+}
+
 static enum ocf_exit find_answer(const struct redis_server *server, struct redis_view *view,
                                  const struct redis_watch_word *word)
 {
@@ -178,6 +194,7 @@ static enum ocf_exit find_answer(const struct redis_server *server, struct redis
     rc = redis_monitor_answer(&found, &reason);
     if (!reason)
         rc = look_ahead(server, view, rc, &reason);
+    rc = add_past_crash(server, word, rc, &reason);
     if (!found.is_probe && redis_reason_is_stale(server, rc == OCF_DEGRADED ? reason : NULL))
         return OCF_SUCCESS;
     return reason ? ocf_fail(rc, "%s", reason) : rc;
@@ -294,6 +311,23 @@ static void settle_with_watch(const struct redis_server *server, const struct re
     redis_watch_reload(server);
 }
 
+/* Returns false if a failure of the promoted server is left to another monitor. Otherwise it
+ * returns when the result, whatever it is, may be reported. */
+static bool await_turn_to_report(const struct redis_server *server, struct redis_view *view,
+                                 const struct redis_watch_word *word)
+{
+    bool has_failed = view->crashed || word->state == REDIS_WATCH_HUNG;
+    enum redis_failure_advice advice;
+
+    if (!has_failed || word->state == REDIS_WATCH_NONE || word->state == REDIS_WATCH_FOLLOWS ||
+        !redis_is_noted(server, "promoted"))
+        return true;
+    advice = redis_crash_await_advice(server);
+    if (advice == REDIS_FAILURE_MOVING && view->crashed && !server->context->is_probe)
+        let_the_role_move(server, view);
+    return advice != REDIS_FAILURE_SKIP;
+}
+
 static enum ocf_exit monitor_with_watch(const struct redis_server *server, struct redis_view *view)
 {
     cleanup_free char *output = redis_output_path(server);
@@ -310,9 +344,8 @@ static enum ocf_exit monitor_with_watch(const struct redis_server *server, struc
         return demote_now(server, view, &word);
     if (view->state == REDIS_STOPPED && !is_probe && redis_is_noted(server, "restart"))
         return make_up_for_restart(server, view);
-    if (word.state != REDIS_WATCH_NONE && word.state != REDIS_WATCH_FOLLOWS && view->crashed &&
-        !is_probe && redis_is_noted(server, "promoted"))
-        let_the_role_move(server, view);
+    if (!await_turn_to_report(server, view, &word))
+        return OCF_RUNNING_PROMOTED;
     complete_restart(server, view);
     if (is_probe && redis_state_is_alive(view->state))
         /* `crm_resource --cleanup` has every server probed */
@@ -321,6 +354,8 @@ static enum ocf_exit monitor_with_watch(const struct redis_server *server, struc
     if (is_reported_later(server, view, &word))
         return OCF_SUCCESS;
     rc = find_answer(server, view, &word);
+    if (rc == OCF_FAILED_PROMOTED || rc == OCF_NOT_RUNNING)
+        redis_crash_set_reported(server, view);
     if ((rc == OCF_RUNNING_PROMOTED || rc == OCF_DEGRADED_PROMOTED) &&
         !redis_is_noted(server, "promoted")) /* a primary that was adopted */
         redis_note(server, "promoted", true);

@@ -9,6 +9,8 @@
  *   tls        exists if the server speaks TLS: files that parameters name, for Sentinel's agent
  *   promoted   exists if the agent's last change of role was a promotion
  *   crashes    when the server crashed
+ *   crash-reported  the pid of the last primary whose failure a monitor has reported
+ *   crash-pending   the pid of a primary whose crash is not in Pacemaker's fail count yet
  *   restart    exists if a crashed server is to be started again as soon as its port is free
  *   appendonly exists until the server, which loads its data first, has redis.conf's `appendonly`
  *   early      exists while the server leads and Pacemaker has not given it the role; redis-watch's
@@ -60,8 +62,8 @@ bool redis_ran_beside_ours(const struct ocf_context *context, const struct proc_
 void redis_user_settings(struct redis_server *server);
 
 /*
- * The server's crashes of the last ten minutes. A single crash that is mended leaves no failure in
- * Pacemaker. Repeated crashes must, so that migration-threshold can act.
+ * Returns how often the server has crashed in the last ten minutes. After repeated crashes a
+ * demotion no longer restarts it, and leaves the recovery to Pacemaker.
  */
 size_t redis_crashes_count(const struct redis_server *server);
 /* Notes a crash that was just found; returns the count with it. */

@@ -110,6 +110,21 @@ const struct param redis_param_table[] = {
                     "itself than this, nobody is promoted; 0: no limit.",
     },
     {
+        .name = "early_promotion",
+        .type = PARAM_BOOLEAN,
+        .offset = FIELD(early_promotion),
+        .default_text = "true",
+        .reloadable = true,
+        .shortdesc = "Let the successor accept writes before Pacemaker promotes it",
+        .longdesc =
+            "If true, the successor of a primary that crashed, hangs or was switched over may "
+            "accept writes before Pacemaker has run the promote action. This happens only if "
+            "Pacemaker's scheduler would promote that server, if no action of another resource and "
+            "no fencing is ordered before that promotion, and if on-fail of every Promoted monitor "
+            "is demote or restart. If false, the successor always waits for the promote action, "
+            "which makes a failover take longer.",
+    },
+    {
         .name = "tls",
         .type = PARAM_BOOLEAN,
         .offset = FIELD(tls),

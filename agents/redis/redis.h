@@ -74,6 +74,25 @@ char *redis_cut_copy(const char *log, time_t now, int64_t memory);
  */
 enum ocf_exit redis_end(const struct redis_server *server, struct redis_view *view);
 
+/* ---- crash_report.c: gets each crash of a primary into Pacemaker's fail count, once ---- */
+
+/*
+ * A monitor calls this when it finds the promoted server crashed or hung. It waits until the watch
+ * has decided how Pacemaker is to learn of that, and never returns REDIS_FAILURE_WAIT.
+ */
+enum redis_failure_advice redis_crash_await_advice(const struct redis_server *server);
+/* Records that a monitor is about to report the failure of the process in `view`. */
+void redis_crash_set_reported(const struct redis_server *server, const struct redis_view *view);
+/* A demotion calls this when it has restarted the crashed process in `view`. Unless a monitor has
+ * reported that crash, it is left for redis_crash_report_late(). */
+void redis_crash_set_recovered(const struct redis_server *server, const struct redis_view *view);
+/*
+ * Adds such a crash to the fail count, once the role has moved. Returns the exit reason with which
+ * the monitor is to report itself degraded, or NULL if nothing is due. The caller frees it.
+ */
+char *redis_crash_report_late(const struct redis_server *server,
+                              const struct redis_watch_word *word);
+
 /* ---- role.c: promotion and demotion, whatever state the server is in. Where a redis-watch stands
  * by (redis_server_is_watched), the role of a server that runs changes by the watch's hand alone
  * ---- */

@@ -181,8 +181,10 @@ enum ocf_exit redis_demote_crashed(const struct redis_server *server,
                      redis_server_validate(server) == OCF_SUCCESS;
     cleanup_free char *reason = may_start ? redis_crashes_reason(redis_crashes_add(server)) : NULL;
 
-    if (may_start && !reason && start_again(server, word, view) == OCF_SUCCESS)
+    if (may_start && !reason && start_again(server, word, view) == OCF_SUCCESS) {
+        redis_crash_set_recovered(server, view);
         return OCF_SUCCESS;
+    }
     reason = reason ? reason : redis_damage(server);
     return leave_down(server, word, reason ? reason : "the server is not running");
 }

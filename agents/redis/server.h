@@ -24,6 +24,7 @@ struct redis_params {
     const char *auth_file;
     int64_t down_after_ms;
     int64_t max_lag_bytes; /* 0: no limit */
+    bool early_promotion;
     bool tls;
     const char *tls_ca_file, *tls_cert_file, *tls_key_file;
 };

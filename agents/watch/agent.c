@@ -25,6 +25,20 @@ static void answer_ping(struct watch *watch, struct caller *caller)
     caller_answer(caller, line);
 }
 
+/* Answers `failure INTERVAL_MS`. Returns false if the line is another request. */
+static bool answer_failure(struct watch *watch, struct caller *caller, const char *line)
+{
+    cleanup_free char *answer = NULL;
+    int64_t interval_ms;
+
+    if (sscanf(line, "failure %" SCNd64, &interval_ms) != 1)
+        return false;
+    answer =
+        xasprintf("done %s", redis_failure_advice_names[watch_failure_advise(watch, interval_ms)]);
+    caller_answer(caller, answer);
+    return true;
+}
+
 static struct callers *callers;
 
 static const struct {
@@ -135,7 +149,7 @@ static void line_came(void *data, struct caller *caller, const char *line)
         caller_answer(caller, drop_clients(watch) ? "done" : "refused the server here leads");
     else if ((answer = take_operators_request(watch, line)))
         caller_answer(caller, answer);
-    else if (!take_agent_request(watch, caller, line))
+    else if (!answer_failure(watch, caller, line) && !take_agent_request(watch, caller, line))
         caller_answer(caller, "refused this watch does not know that request; is it older than the "
                               "agent?");
 }

@@ -54,9 +54,11 @@ int watch_config_reload(struct watch *watch)
     if (rc)
         return rc;
     set_reloadable(&watch->protocol.config, &fresh);
+    watch->params.early_promotion = fresh.early_promotion;
     (void)redis_server_renew(&watch->server);
-    log_notice("from now on down_after is %lld ms, max_lag %lld bytes",
-               (long long)fresh.down_after_ms, (long long)fresh.max_lag_bytes);
+    log_notice("from now on down_after is %lld ms, max_lag %lld bytes, early_promotion %s",
+               (long long)fresh.down_after_ms, (long long)fresh.max_lag_bytes,
+               fresh.early_promotion ? "true" : "false");
     watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_WAKE});
     return 0;
 }

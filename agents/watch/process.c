@@ -72,6 +72,11 @@ void watch_process_check(struct watch *watch)
     deliver(watch);
 }
 
+bool watch_process_is_draining(void)
+{
+    return loop_timer_runs(process.deliver);
+}
+
 static void ended(void *data)
 {
     watch_process_check(data);

@@ -42,7 +42,7 @@ static void carry_out_effect(struct watch *watch, const struct protocol_effect *
         watch_witness_ask(watch, effect->node);
         break;
     case PROTOCOL_EFFECT_ASK_SCHEDULER:
-        watch_early_ask(effect->number);
+        watch_early_ask(watch, effect->number);
         break;
     case PROTOCOL_EFFECT_WRITE_FILE:
         watch_epochs_write_file(watch);
@@ -54,7 +54,7 @@ static void carry_out_effect(struct watch *watch, const struct protocol_effect *
         watch_tick();
         break;
     case PROTOCOL_EFFECT_SCORE:
-        watch_status_write_score(effect->score);
+        watch_failure_set_score(watch, effect->score);
         break;
     case PROTOCOL_EFFECT_REPLY:
         watch_agent_reply(watch, effect);
@@ -72,6 +72,7 @@ static void take_event(struct watch *watch, struct protocol_event *event)
     protocol_event(&watch->protocol, event, &effects);
     history_update(&watch->history, &watch->protocol);
     watch_status_update(watch);
+    watch_failure_update(watch);
     watch_log_changes(watch);
     /* Before the effects: one may bring an event at once, which sets the timer to its own time. */
     left = effects.wake_ms == UINT64_MAX ? PROTOCOL_TELL_MS
@@ -107,6 +108,7 @@ static int open_parts(void *data)
     wake = loop_timer_new(watch->loop, wake_protocol, watch);
     watch_nodes_open(watch);
     watch_status_open(watch);
+    watch_failure_open(watch);
     watch_witness_open(watch);
     watch_server_open(watch);
     watch_certificates_open(watch);

@@ -14,6 +14,7 @@
 #include "lib/corosync/votes.h"
 #include "lib/loop/loop.h"
 #include "lib/ocf/ocf.h"
+#include "lib/pacemaker/scheduler.h"
 #include "lib/redis/async.h"
 #include "lib/redis/info.h"
 #include "protocol/protocol.h"
@@ -24,6 +25,7 @@
 #include "watch/history.h"
 
 struct bus;
+struct watch_failure;
 
 #define WATCH_WORKERS_MAX 256 /* of HAProxy, with those from before reloads */
 
@@ -43,13 +45,15 @@ struct watch_clients {
 
 struct watch {
     struct ocf_context context; /* as the agent's actions have it */
-    struct redis_params params; /* at the start; protocol.config has what was reloaded since */
+    struct redis_params params; /* A reload updates early_promotion here, and protocol.config. */
     struct redis_server server; /* its address, configuration and passwords */
     struct nodes nodes;         /* at the start */
     uint32_t smallest_quorum;   /* in nodes, at the start; see votes_smallest_quorum() */
     struct loop *loop;
     struct protocol protocol;
     struct history history;
+    struct scheduler *scheduler;   /* early.c opens it. */
+    struct watch_failure *failure; /* It is private to failure.c. */
     struct watch_clients clients;
     struct report known; /* what no other part knows: ways, ticks, the certificate (report.c) */
     bool is_fenced;      /* a lost node, before Pacemaker promotes anybody (risk.c) */
@@ -137,6 +141,9 @@ void watch_process_open(struct watch *watch);
 bool watch_process_find(struct watch *watch);
 /* It may have ended. */
 void watch_process_check(struct watch *watch);
+/* Returns true if the process has exited, but the protocol has not been notified yet because the
+ * kernel is still sending its last data to the replicas. That takes 50 ms at most. */
+bool watch_process_is_draining(void);
 /* The more bytes of memory it has, the longer takes its end. */
 void watch_process_size(struct watch *watch, int64_t memory);
 void watch_process_is_gone(struct watch *watch);
@@ -209,11 +216,24 @@ void watch_epochs_write_file(const struct watch *watch);
 /* After each event: writes the attribute where the epoch of this node's data has changed. */
 void watch_epochs_update(const struct watch *watch);
 
+/* ---- failure.c: how a crash or hang of the promoted server reaches Pacemaker ---- */
+
+void watch_failure_open(struct watch *watch);
+/* Detects such a failure. It must be called after each event, before the effects are applied. */
+void watch_failure_update(struct watch *watch);
+/* Publishes the promotion score, or keeps it until Pacemaker has seen the failure. */
+void watch_failure_set_score(struct watch *watch, int score);
+/* Receives the answer to scheduler_ask_failure(). `data` is the watch. */
+void watch_failure_apply_rules(void *data, const struct failure_rules *rules);
+/* Returns what the monitor with this interval is to do about the failure that it has found. The
+ * interval of a probe is 0. */
+enum redis_failure_advice watch_failure_advise(struct watch *watch, int64_t interval_ms);
+
 /* ---- early.c: leading before Pacemaker has carried the move out ---- */
 
 void watch_early_open(struct watch *watch);
 /* Asks whether Pacemaker will promote the local server. The answer comes as an event. */
-void watch_early_ask(uint64_t number);
+void watch_early_ask(const struct watch *watch, uint64_t number);
 /* After each event: notes whether the server leads early. */
 void watch_early_update(struct watch *watch);
 

@@ -30,10 +30,11 @@ pcs -f "$cib" resource create redis ocf:redis-ha:redis \
 pcs -f "$cib" resource promotable redis redis-clone meta interleave=true \
     resource-stickiness=100 migration-threshold=5 failure-timeout=5min
 
-# The address for clients: it follows the primary.
+# The address for clients: it follows the primary. A symmetrical order would put its stop before
+# the promotion, which rules out early promotion.
 pcs -f "$cib" resource create floating-ip ocf:heartbeat:IPaddr2 ip=192.0.2.10 cidr_netmask=24 \
     meta resource-stickiness=100 migration-threshold=5 failure-timeout=5min
 pcs -f "$cib" constraint colocation add floating-ip with Promoted redis-clone id=floating-ip-place
-pcs -f "$cib" constraint order promote redis-clone then start floating-ip id=floating-ip-order
+pcs -f "$cib" constraint order promote redis-clone then start floating-ip symmetrical=false id=floating-ip-order
 
 pcs cluster cib-push "$cib" diff-against="$cib.before"

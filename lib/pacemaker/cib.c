@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 
 /* ---- the tools: exit codes of crm/common/results.h ---- */
 
@@ -264,6 +265,22 @@ int attr_set(const char *name, const char *value, struct deadline deadline)
         strstr(update, "++") || strstr(update, "+=") ? -EINVAL : run_tool(argv, deadline, &output);
 
     return !value && rc == -ENODATA ? 0 : rc;
+}
+
+/* The time is written first, because a fail count without it would never expire. */
+int attr_add_failure(const char *resource, int64_t interval_ms, struct deadline deadline)
+{
+    cleanup_free char *operation = xasprintf("%s#monitor_%lld", resource, (long long)interval_ms);
+    cleanup_free char *time_name = xasprintf("last-failure-%s", operation);
+    cleanup_free char *now = xasprintf("%lld", (long long)time(NULL));
+    cleanup_free char *count_option = xasprintf("--name=fail-count-%s", operation);
+    const char *const argv[] = {"attrd_updater", count_option, "--update=value++", NULL};
+    cleanup_free char *output = NULL;
+    int rc = attr_set(time_name, now, deadline);
+
+    if (rc)
+        return rc;
+    return run_tool(argv, deadline, &output);
 }
 
 int attr_set_permanent(const char *node, const char *name, const char *value,

@@ -77,6 +77,12 @@ void cib_names_read(const char *xml, struct nodes *nodes);
 /* Sets a transient attribute of this node; NULL removes it. -EINVAL: a value that attrd would take
  * for a sum, since it has "++" or "+=". */
 int attr_set(const char *name, const char *value, struct deadline deadline);
+/*
+ * Adds one to the fail count of a resource on this node and updates the time of its last failure,
+ * as Pacemaker does when the monitor with that interval fails. Both count towards
+ * migration-threshold, expire with failure-timeout, and are removed by a cleanup.
+ */
+int attr_add_failure(const char *resource, int64_t interval_ms, struct deadline deadline);
 /* Sets a permanent one of any node, in the configuration, so Pacemaker calculates anew. */
 int attr_set_permanent(const char *node, const char *name, const char *value,
                        struct deadline deadline);

@@ -25,9 +25,11 @@ void xml_set_value(xmlNode *nvpair, void *value); /* for xml_find() */
 /*
  * What the scheduler makes of a CIB, as crm_simulate prints it in XML, after all that it wants is
  * done. `folder` is the caller's alone, and gets files of a moment. The caller frees the plan.
+ * Unless `graph` is NULL, it receives the transition graph, which the caller frees after success.
  * 0; as run_tool(); -EBADMSG.
  */
-int simulate(const char *folder, const char *cib, struct deadline deadline, struct monitor **plan);
+int simulate(const char *folder, const char *cib, struct deadline deadline, struct monitor **plan,
+             xmlDoc **graph);
 /* A resource there; `%s` is its id without a clone number, twice. And that it is promoted. */
 #define SIMULATED          "//revised_cluster_status//resource[@id='%s' or starts-with(@id, '%s:')]"
 #define SIMULATED_PROMOTED SIMULATED "[@role='Promoted' or @role='Master']"

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Would Pacemaker promote this node's server if the primary were lost? The CIB comes over a lasting
- * connection, which a thread uses. crm_simulate gets a copy of it with the scores of the moment
- * after the loss, and shows who has the role in the end.
+ * A worker thread reads the CIB over a persistent connection, edits a copy of it to describe the
+ * situation in question, and passes that copy to crm_simulate.
  */
 #include "lib/pacemaker/scheduler.h"
 
@@ -10,6 +9,7 @@
 #include "lib/base/log.h"
 #include "lib/base/util.h"
 #include "lib/pacemaker/private.h"
+#include "lib/pacemaker/transition.h"
 #include <crm/cib.h>
 #include <string.h>
 
@@ -18,23 +18,37 @@
 #define REST         5 /* times as long as it took: a large CIB that changes often is never quiet */
 #define VERSION_SIZE 64
 
+#define NO_ANSWER "Pacemaker's scheduler could not be asked"
+
 struct scheduler {
     struct scheduler_question question;
+    struct scheduler_events events;
+    void *data;
     struct worker *worker;
     struct loop_timer *look;
-    bool is_asked;
-    uint64_t number;
-    scheduler_fn answer;
-    void *data;
+    enum scheduler_topic prepared_topic;
+    bool promotion_is_asked, failure_is_asked;
+    uint64_t number; /* of the last question about a promotion */
 
-    /* The thread's during a job. */
-    cib_t *cib;                 /* NULL: not connected */
-    bool is_question;           /* this job answers one */
-    char version[VERSION_SIZE]; /* by the last job; "": not known */
-    char planned[VERSION_SIZE]; /* for which these two hold: */
-    bool promotes, bars;
-    char *simulated; /* what the scheduler was asked last; NULL: nothing */
-    int64_t took_ms; /* for that, by this job; 0: it was not asked */
+    /* The remaining fields belong to the thread while a job runs. */
+    cib_t *cib; /* NULL: not connected */
+    struct {
+        enum scheduler_topic topic;
+        bool is_question;           /* Somebody waits for the answer. */
+        char version[VERSION_SIZE]; /* of the CIB; "" if it could not be read */
+        int64_t took_ms;            /* to work out the answer; 0 if it was still valid */
+    } job;
+    struct {
+        char version[VERSION_SIZE]; /* of the CIB for which the answer is valid */
+        char *input;                /* of the last successful simulation, or NULL */
+        char *obstacle;             /* NULL if early promotion is allowed */
+        bool is_barred;
+    } promotion;
+    struct {
+        char version[VERSION_SIZE];
+        char *input; /* the configuration from which rules.monitors follows, or NULL */
+        struct failure_rules rules;
+    } failure;
 };
 
 /* --- on the thread --- */
@@ -95,22 +109,6 @@ static bool move_scores(const struct scheduler *scheduler, xmlDoc *document)
     return xml_find(document, own, xml_set_value, (void *)scheduler->question.best_score) > 0;
 }
 
-/* Who has the role when all that the scheduler wants is done. The role does not come early where a
- * node has to be fenced first, which may fail. */
-static void read_plan(struct scheduler *scheduler, const struct monitor *plan)
-{
-    const char *id = scheduler->question.resource, *node = scheduler->question.node;
-
-    scheduler->promotes = monitor_has(plan, SIMULATED_PROMOTED "/node[@name='%s']", id, id, node) &&
-                          !monitor_has(plan, "//transition/fencing_action");
-    scheduler->bars =
-        !monitor_has(plan, SIMULATED_PROMOTED, id, id) &&
-        monitor_has(plan,
-                    SIMULATED "[@role='Unpromoted' or @role='Slave']"
-                              "[@managed='true' and @blocked='false']/node[@name='%s']",
-                    id, id, node);
-}
-
 /* The CIB as it will be after the loss. The number of its updates is left out: in those very
  * milliseconds the scores change, to what they are here. NULL: this node's instance has no score.
  * Caller frees. */
@@ -123,76 +121,235 @@ static char *write_question(const struct scheduler *scheduler, xmlDoc *document)
     return simulate_text(document);
 }
 
-static void ask_scheduler(struct scheduler *scheduler, xmlDoc *document)
+static void append_xml(xmlNode *node, void *buffer)
 {
-    cleanup_free char *question = write_question(scheduler, document);
-    cleanup_monitor struct monitor *plan = NULL;
+    xmlNodeDump(buffer, node->doc, node, 0, 0);
+}
 
-    if (question && str_eq(question, scheduler->simulated))
+/* Returns the parts of the configuration that can set on-fail. The caller frees the text. */
+static char *operation_settings(xmlDoc *cib)
+{
+    xmlBuffer *buffer = xmlBufferCreate();
+    char *text;
+
+    xml_find(cib, "/cib/configuration/resources | /cib/configuration/op_defaults", append_xml,
+             buffer);
+    text = xstrdup((const char *)xmlBufferContent(buffer));
+    xmlBufferFree(buffer);
+    return text;
+}
+
+/* A graph without a Promoted monitor proves nothing about on-fail, so it is not cached. */
+static void cache_monitors(struct scheduler *scheduler, const struct promoted_monitors *monitors,
+                           const char *settings)
+{
+    scheduler->failure.rules.monitors = *monitors;
+    free(scheduler->failure.input);
+    scheduler->failure.input = monitors->on_fail == ON_FAIL_UNKNOWN ? NULL : xstrdup(settings);
+}
+
+static bool is_barred(const struct scheduler *scheduler, const struct monitor *plan)
+{
+    const char *id = scheduler->question.resource, *node = scheduler->question.node;
+
+    return !monitor_has(plan, SIMULATED_PROMOTED, id, id) &&
+           monitor_has(plan,
+                       SIMULATED "[@role='Unpromoted' or @role='Slave']"
+                                 "[@managed='true' and @blocked='false']/node[@name='%s']",
+                       id, id, node);
+}
+
+/* Returns why the local instance must wait for Pacemaker, or NULL. The caller frees the text. */
+static char *find_obstacle(struct scheduler *scheduler, xmlDoc *cib, const struct monitor *plan,
+                           xmlDoc *graph)
+{
+    const char *id = scheduler->question.resource, *node = scheduler->question.node;
+    struct promoted_monitors monitors = transition_promoted_monitors(graph, id);
+    cleanup_free char *settings = operation_settings(cib);
+    char *obstacle;
+
+    if (!monitor_has(plan, SIMULATED_PROMOTED "/node[@name='%s']", id, id, node))
+        return xstrdup("Pacemaker would not promote this server");
+    obstacle = transition_promotion_obstacle(graph, id, node);
+    if (obstacle)
+        return obstacle;
+    /* A graph that has the promotion also starts all Promoted monitors. Keeping them saves a
+     * simulation once the local instance is the primary. */
+    cache_monitors(scheduler, &monitors, settings);
+    if (monitors.any_other)
+        return xstrdup("on-fail of a Promoted monitor is neither demote nor restart");
+    if (xml_find(cib, "//date_expression", NULL, NULL))
+        return xstrdup("the configuration has a rule that depends on the time");
+    return NULL;
+}
+
+static void update_promotion(struct scheduler *scheduler, xmlDoc *cib)
+{
+    cleanup_free char *input = write_question(scheduler, cib);
+    cleanup_monitor struct monitor *plan = NULL;
+    xmlDoc *graph = NULL;
+
+    if (input && str_eq(input, scheduler->promotion.input))
         return;
-    free(steal_pointer(&scheduler->simulated));
-    scheduler->promotes = scheduler->bars = false;
-    if (!question)
+    free(steal_pointer(&scheduler->promotion.input));
+    free(scheduler->promotion.obstacle);
+    scheduler->promotion.is_barred = false;
+    if (!input ||
+        simulate(scheduler->question.folder, input, deadline_in(SIMULATE_MS), &plan, &graph)) {
+        scheduler->promotion.obstacle = xstrdup(NO_ANSWER);
         return;
-    if (simulate(scheduler->question.folder, question, deadline_in(SIMULATE_MS), &plan) == 0) {
-        read_plan(scheduler, plan);
-        scheduler->simulated = steal_pointer(&question);
     }
-    /* What holds now may not hold when it matters, though the CIB is the same. */
-    if (xml_find(document, "//date_expression", NULL, NULL))
-        scheduler->promotes = false;
+    scheduler->promotion.obstacle = find_obstacle(scheduler, cib, plan, graph);
+    scheduler->promotion.is_barred = is_barred(scheduler, plan);
+    scheduler->promotion.input = steal_pointer(&input);
+    xmlFreeDoc(graph);
+}
+
+/* These select the constraints that name the resource, its group or its clone, and test whether a
+ * constraint or one of its resource sets has one of the given words as a value. */
+#define ITS_CONSTRAINTS                                                                            \
+    "/cib/configuration/constraints/*[descendant-or-self::*/@* = "                                 \
+    "/cib/configuration/resources//primitive[@id='%s']/ancestor-or-self::*/@id]"
+#define MENTIONS(words) "[descendant-or-self::*/@*[contains('" words "', concat(' ', ., ' '))]]"
+
+/*
+ * Returns true if a constraint ties another resource to a role or to a change of role, or if a rule
+ * that depends on the time prevents early promotion. A wrong answer costs time but not safety.
+ */
+static bool is_role_urgent(const struct scheduler *scheduler, xmlDoc *cib)
+{
+    const char *id = scheduler->question.resource;
+    cleanup_free char *colocations = xasprintf(
+        ITS_CONSTRAINTS "[self::rsc_colocation]" MENTIONS(" Promoted Unpromoted Master Slave "),
+        id);
+    cleanup_free char *orders = xasprintf(
+        ITS_CONSTRAINTS "[self::rsc_order][not(@kind='Optional')]" MENTIONS(" promote demote "),
+        id);
+
+    return xml_find(cib, colocations, NULL, NULL) || xml_find(cib, orders, NULL, NULL) ||
+           xml_find(cib, "//date_expression", NULL, NULL);
+}
+
+static void remove_node(xmlNode *node, void *data)
+{
+    xmlUnlinkNode(node);
+    xmlFreeNode(node);
+}
+
+/*
+ * Pacemaker resolves on-fail for each monitor that it starts. To see the result, the history of the
+ * running monitors is removed, along with any setting that would keep them from being started.
+ */
+static void update_failure(struct scheduler *scheduler, xmlDoc *cib)
+{
+    const char *id = scheduler->question.resource;
+    cleanup_free char *settings = operation_settings(cib);
+    cleanup_free char *removed =
+        xasprintf("//lrm_resource[@id='%s']/lrm_rsc_op[@interval!='0'] | "
+                  "//nvpair[@name='maintenance-mode' or @name='maintenance' or @name='is-managed']",
+                  id);
+    cleanup_free char *input = NULL;
+    cleanup_monitor struct monitor *plan = NULL;
+    struct promoted_monitors monitors;
+    xmlDoc *graph = NULL;
+
+    scheduler->failure.rules.role_is_urgent = is_role_urgent(scheduler, cib);
+    if (str_eq(settings, scheduler->failure.input))
+        return;
+    xml_find(cib, removed, remove_node, NULL);
+    input = simulate_text(cib);
+    if (simulate(scheduler->question.folder, input, deadline_in(SIMULATE_MS), &plan, &graph))
+        return;
+    monitors = transition_promoted_monitors(graph, id);
+    cache_monitors(scheduler, &monitors, settings);
+    xmlFreeDoc(graph);
 }
 
 static int job_run(void *data)
 {
     struct scheduler *scheduler = data;
-    cleanup_free char *seen = xstrdup(scheduler->version);
+    bool is_promotion = scheduler->job.topic == SCHEDULER_PROMOTION;
+    char *answered = is_promotion ? scheduler->promotion.version : scheduler->failure.version;
+    char *version = scheduler->job.version;
+    cleanup_free char *previous = xstrdup(version);
     xmlNode *root = read_cib(scheduler, cib_no_children);
+    int64_t began_ms;
 
-    scheduler->took_ms = 0;
-    get_version(root, scheduler->version);
+    scheduler->job.took_ms = 0;
+    get_version(root, version);
     xmlFreeDoc(root ? root->doc : NULL);
-    if (str_eq(scheduler->version, scheduler->planned) ||
-        !(scheduler->is_question || str_eq(scheduler->version, seen)))
+    if (str_eq(version, answered))
         return 0;
+    if (!scheduler->job.is_question && !str_eq(version, previous))
+        return 0; /* The CIB is not quiet yet. */
     root = read_cib(scheduler, 0);
-    get_version(root, scheduler->version);
+    get_version(root, version);
     if (!root)
         return 0;
-    scheduler->took_ms = -clock_ms();
-    ask_scheduler(scheduler, root->doc);
-    scheduler->took_ms += clock_ms() + 1;
-    memcpy(scheduler->planned, scheduler->version, VERSION_SIZE);
+    began_ms = clock_ms();
+    if (is_promotion)
+        update_promotion(scheduler, root->doc);
+    else
+        update_failure(scheduler, root->doc);
+    scheduler->job.took_ms = clock_ms() - began_ms + 1;
+    memcpy(answered, version, VERSION_SIZE);
     xmlFreeDoc(root->doc);
     return 0;
 }
 
 /* --- on the loop --- */
 
-static void start_job(struct scheduler *scheduler, bool is_question);
+static void start_next_job(struct scheduler *scheduler, enum scheduler_topic otherwise);
+
+static void answer_promotion(struct scheduler *scheduler, int rc)
+{
+    const char *version = scheduler->job.version;
+    bool is_valid = !rc && *version && str_eq(version, scheduler->promotion.version);
+    /* The callback may start a job, which frees the original. */
+    cleanup_free char *obstacle = xstrdup(is_valid ? scheduler->promotion.obstacle : NO_ANSWER);
+
+    scheduler->promotion_is_asked = false;
+    scheduler->events.promotion(scheduler->data, scheduler->number, obstacle);
+}
+
+static void answer_failure(struct scheduler *scheduler)
+{
+    struct failure_rules rules = scheduler->failure.rules;
+
+    scheduler->failure_is_asked = false;
+    scheduler->events.failure(scheduler->data, &rules);
+}
 
 static void job_done(void *data, int rc)
 {
     struct scheduler *scheduler = data;
-    bool holds = !rc && *scheduler->version && str_eq(scheduler->version, scheduler->planned);
+    bool is_promotion = scheduler->job.topic == SCHEDULER_PROMOTION;
+    int64_t took_ms = scheduler->job.took_ms;
 
-    if (scheduler->took_ms && loop_timer_runs(scheduler->look))
-        loop_timer_start(scheduler->look, LOOK_MS + REST * scheduler->took_ms);
-    if (scheduler->is_question && scheduler->is_asked) {
-        scheduler->is_asked = false;
-        scheduler->answer(scheduler->data, scheduler->number, holds && scheduler->promotes, false);
-    } else if (scheduler->is_asked) {
-        start_job(scheduler, true);
-    } else if (scheduler->took_ms) {
-        scheduler->answer(scheduler->data, 0, false, scheduler->bars);
-    }
+    if (took_ms && loop_timer_runs(scheduler->look))
+        loop_timer_start(scheduler->look, LOOK_MS + REST * took_ms);
+    if (scheduler->job.is_question && is_promotion)
+        answer_promotion(scheduler, rc);
+    else if (scheduler->job.is_question)
+        answer_failure(scheduler);
+    else if (is_promotion && took_ms && !scheduler->promotion_is_asked)
+        scheduler->events.prepared(scheduler->data, scheduler->promotion.is_barred);
+    start_next_job(scheduler, SCHEDULER_NOTHING);
 }
 
-static void start_job(struct scheduler *scheduler, bool is_question)
+/* Answers an open question if there is one, and else prepares the answer about `otherwise`. */
+static void start_next_job(struct scheduler *scheduler, enum scheduler_topic otherwise)
 {
-    if (worker_busy(scheduler->worker))
-        return; /* job_done begins what is due */
-    scheduler->is_question = is_question;
+    enum scheduler_topic topic = otherwise;
+
+    if (scheduler->promotion_is_asked)
+        topic = SCHEDULER_PROMOTION;
+    else if (scheduler->failure_is_asked)
+        topic = SCHEDULER_FAILURE;
+    if (topic == SCHEDULER_NOTHING || worker_busy(scheduler->worker))
+        return;
+    scheduler->job.topic = topic;
+    scheduler->job.is_question = scheduler->promotion_is_asked || scheduler->failure_is_asked;
     (void)worker_start(scheduler->worker, job_run, job_done);
 }
 
@@ -200,35 +357,40 @@ static void look(void *data)
 {
     struct scheduler *scheduler = data;
 
-    start_job(scheduler, false);
+    start_next_job(scheduler, scheduler->prepared_topic);
     loop_timer_start(scheduler->look, LOOK_MS);
 }
 
-void scheduler_prepare(struct scheduler *scheduler, bool wanted)
+void scheduler_prepare(struct scheduler *scheduler, enum scheduler_topic topic)
 {
-    if (wanted == loop_timer_runs(scheduler->look))
-        return;
-    if (wanted)
-        loop_timer_start(scheduler->look, LOOK_MS);
-    else
+    scheduler->prepared_topic = topic;
+    if (topic == SCHEDULER_NOTHING)
         loop_timer_stop(scheduler->look);
+    else if (!loop_timer_runs(scheduler->look))
+        loop_timer_start(scheduler->look, LOOK_MS);
 }
 
-void scheduler_ask(struct scheduler *scheduler, uint64_t number)
+void scheduler_ask_promotion(struct scheduler *scheduler, uint64_t number)
 {
-    scheduler->is_asked = true;
+    scheduler->promotion_is_asked = true;
     scheduler->number = number;
-    start_job(scheduler, true);
+    start_next_job(scheduler, SCHEDULER_NOTHING);
+}
+
+void scheduler_ask_failure(struct scheduler *scheduler)
+{
+    scheduler->failure_is_asked = true;
+    start_next_job(scheduler, SCHEDULER_NOTHING);
 }
 
 struct scheduler *scheduler_open(struct loop *loop, const struct scheduler_question *question,
-                                 scheduler_fn answer, void *data)
+                                 const struct scheduler_events *events, void *data)
 {
     struct scheduler *scheduler = xcalloc(1, sizeof(*scheduler));
 
     pacemaker_prepare();
     scheduler->question = *question;
-    scheduler->answer = answer;
+    scheduler->events = *events;
     scheduler->data = data;
     scheduler->look = loop_timer_new(loop, look, scheduler);
     scheduler->worker = worker_new(loop, scheduler);

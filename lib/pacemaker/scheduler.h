@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Says in advance whether Pacemaker would promote this node's instance, if the promoted one lost
- * its score. Pacemaker's scheduler is asked in quiet times, since that takes a tenth of a second.
- * When it matters, the CIB's version tells in a millisecond whether that answer is still of what is
- * in force: configuration, fail counts, and all other attributes. If it is not, the scheduler is
- * asked anew.
+ * Predicts what Pacemaker would do if the primary failed. A replica asks whether it may be promoted
+ * early, and the primary asks how its own failure is to be handled.
+ *
+ * Running the scheduler (crm_simulate) takes about 0.1 s, so the answers are prepared while the CIB
+ * is quiet. When an answer is needed, the CIB's version shows within a millisecond whether the
+ * prepared one is still valid. If it is not, the scheduler runs again.
  */
 #ifndef RHA_LIB_PACEMAKER_SCHEDULER_H
 #define RHA_LIB_PACEMAKER_SCHEDULER_H
@@ -13,25 +14,62 @@
 
 struct scheduler;
 
+/* The strings must remain valid as long as the program runs. */
 struct scheduler_question {
     const char *node, *resource; /* the instance's node; the resource without its clone number */
     const char *best_score;      /* of the promoted instance, and of whoever is to be promoted */
     const char *yielding_score;  /* of the promoted instance while it gives way to another */
-    const char *folder;          /* for files of a moment, which hold the CIB: root's alone */
+    const char *folder;          /* a directory that only root can read, for copies of the CIB */
 };
 
-/*
- * `promotes` false: no, or not known. With the number 0 it comes unasked, and only `bars` counts:
- * Pacemaker manages this instance and would promote none, though this one has the best score.
- */
-typedef void (*scheduler_fn)(void *data, uint64_t number, bool promotes, bool bars);
+enum scheduler_topic {
+    SCHEDULER_NOTHING,
+    SCHEDULER_PROMOTION, /* May the local instance be promoted early? */
+    SCHEDULER_FAILURE,   /* How is a failure of the local, promoted instance to be handled? */
+};
 
-/* As long as the program runs, like the question's texts. */
+/* What on-fail asks for when a monitor of the Promoted role fails. */
+enum on_fail {
+    ON_FAIL_UNKNOWN, /* No such monitor is known. */
+    ON_FAIL_DEMOTE,
+    ON_FAIL_RESTART, /* This is also Pacemaker's default. */
+    ON_FAIL_OTHER,   /* block, stop, fence, standby, ignore, or a value that we do not know */
+};
+
+struct promoted_monitors {
+    int64_t interval_ms;  /* of the most frequent monitor, which normally detects a crash */
+    enum on_fail on_fail; /* of that monitor */
+    bool any_other;       /* At least one of the monitors has ON_FAIL_OTHER. */
+};
+
+/* What the configuration says about a failure of the promoted instance. */
+struct failure_rules {
+    struct promoted_monitors monitors;
+    /* Writes or other resources may have to wait until Pacemaker has moved the Promoted role. */
+    bool role_is_urgent;
+};
+
+/* These are called on the loop. Their pointer arguments are valid only during the call. */
+struct scheduler_events {
+    /* Answers scheduler_ask_promotion(). `obstacle` is NULL if early promotion is allowed, and
+     * otherwise gives the reason for the log. */
+    void (*promotion)(void *data, uint64_t number, const char *obstacle);
+    /* Follows each prepared answer about a promotion. `is_barred` means that Pacemaker manages the
+     * local instance and would promote none, although this one has the best score. */
+    void (*prepared)(void *data, bool is_barred);
+    /* Answers scheduler_ask_failure(). If the CIB cannot be read, these are the last known rules.
+     */
+    void (*failure)(void *data, const struct failure_rules *rules);
+};
+
+/* The result lives as long as the program. No event is delivered before this function returns. */
 struct scheduler *scheduler_open(struct loop *loop, const struct scheduler_question *question,
-                                 scheduler_fn answer, void *data);
-/* Whether the scheduler is to be asked in quiet times. At first it is not. */
-void scheduler_prepare(struct scheduler *scheduler, bool wanted);
-/* Exactly one answer comes, with this number, unless another question follows before. */
-void scheduler_ask(struct scheduler *scheduler, uint64_t number);
+                                 const struct scheduler_events *events, void *data);
+/* Selects the answer that is kept ready. Initially there is none. */
+void scheduler_prepare(struct scheduler *scheduler, enum scheduler_topic topic);
+/* Exactly one answer arrives, with this number, unless the question is asked again before that. */
+void scheduler_ask_promotion(struct scheduler *scheduler, uint64_t number);
+/* Exactly one answer arrives, even if the question is asked again before that. */
+void scheduler_ask_failure(struct scheduler *scheduler);
 
 #endif

@@ -34,26 +34,37 @@ static void remove_copies(const char *folder)
     globfree(&found);
 }
 
-int simulate(const char *folder, const char *cib, struct deadline deadline, struct monitor **plan)
+static xmlDoc *read_result(const char *path)
+{
+    return xmlReadFile(path, NULL, XML_PARSE_NONET | XML_PARSE_NOERROR);
+}
+
+int simulate(const char *folder, const char *cib, struct deadline deadline, struct monitor **plan,
+             xmlDoc **graph)
 {
     cleanup_free char *input = xasprintf("%s/cib.xml", folder);
     cleanup_free char *output = xasprintf("%s/plan.xml", folder);
+    cleanup_free char *graph_file = xasprintf("%s/graph.xml", folder);
     cleanup_free char *to = xasprintf("--output-to=%s", output);
     cleanup_free char *copies = xasprintf("CIB_shadow_dir=%s", folder);
-    const char *const argv[] = {"env",        copies, "crm_simulate",    "--simulate",
-                                "--xml-file", input,  "--output-as=xml", to,
-                                NULL};
+    const char *const argv[] = {
+        "env", copies,         "crm_simulate", "--simulate", "--xml-file", input, "--output-as=xml",
+        to,    "--save-graph", graph_file,     NULL};
     cleanup_free char *printed = NULL;
     int rc = file_write_atomic(input, cib, 0600);
 
     if (!rc)
         rc = run_tool(argv, deadline, &printed);
-    *plan = rc ? NULL
-               : (struct monitor *)xmlReadFile(output, NULL, XML_PARSE_NONET | XML_PARSE_NOERROR);
+    *plan = rc ? NULL : (struct monitor *)read_result(output);
+    if (graph)
+        *graph = *plan ? read_result(graph_file) : NULL;
     unlink(input);
     unlink(output);
+    unlink(graph_file);
     remove_copies(folder);
-    return rc || *plan ? rc : -EBADMSG;
+    if (rc)
+        return rc;
+    return *plan && (!graph || *graph) ? 0 : -EBADMSG;
 }
 
 char *simulate_text(xmlDoc *cib)
@@ -135,7 +146,7 @@ static int try_with(struct search *search, size_t kept)
     }
     text = simulate_text(search->cib);
     if (!search->rc)
-        search->rc = simulate(search->folder, text, search->deadline, &plan);
+        search->rc = simulate(search->folder, text, search->deadline, &plan, NULL);
     return plan ? find_reach(search, plan) : 0;
 }
 

@@ -14,14 +14,14 @@ RNG = "/usr/share/pcs/data/ocf-1.1.rng"
 # Parameter -> its default; None: it has none, or one that configure gives. A change here changes the clusters of users.
 PARAMETERS = {
     "redis": {"binary": None, "config": None, "user": None, "port": None, "address": None, "auth_file": None,
-              "down_after": "2000", "max_lag": "0", "tls": None, "tls_ca_file": None, "tls_cert_file": None,
-              "tls_key_file": None},
+              "down_after": "2000", "max_lag": "0", "early_promotion": "true", "tls": None, "tls_ca_file": None,
+              "tls_cert_file": None, "tls_key_file": None},
     "sentinel": {"binary": None, "user": None, "redis": None, "port": "26379", "master_name": "mymaster",
                  "quorum": "2", "down_after": "1000", "config": None, "auth_file": None, "address": None},
     "haproxy": {"binary": None, "user": None, "config": "/etc/haproxy/haproxy.cfg", "stats_socket": None,
                 "extra_config": None, "environment": None, "backend": None, "drain_timeout": "10", "max_old_workers": "8", "reload_token": None},
 }
-RELOADABLE = {"redis": {"down_after", "max_lag"}, "sentinel": {"down_after"},
+RELOADABLE = {"redis": {"down_after", "max_lag", "early_promotion"}, "sentinel": {"down_after"},
               "haproxy": {"drain_timeout", "max_old_workers", "reload_token"}}
 GONE = {"redis": {"authority": "sentinel"}, "sentinel": {"failover_timeout": "9s", "parallel_syncs": "3"}}
 UNIQUE = {"redis": {"config", "port"}, "sentinel": {"port"}, "haproxy": {"config"}}

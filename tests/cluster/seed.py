@@ -27,6 +27,7 @@ RELOADED = "/run/redis-ha/haproxy/haproxy/token"  # of the last reload that succ
 HEALTHY_WITHIN = 180.0
 HELPERS = ("haproxy_monitor_19000", "sentinel_monitor_23000")  # the example's deep monitors
 DEGRADED = ("190", "191")  # by crm_mon's words for it the versions of Pacemaker differ
+FAILED_PROMOTED = "9"
 SECTIONS = ("resources", "rsc_defaults", "constraints")
 ERRORS = ("(error)", "ERR", "NOAUTH", "WRONGPASS", "LOADING", "READONLY", "MASTERDOWN", "NOREPLICAS",
           "Could not connect", "Error:")
@@ -103,6 +104,10 @@ class Seed:
             self.cleanup(expected)
             self.settle()
         return self.failures(expected=expected)
+
+    def failures_but_crashes(self):
+        """Returns failures() without the reports of a failed primary, and without degraded results."""
+        return [f for f in self.failures() if f[2] not in (FAILED_PROMOTED, *DEGRADED) or "_monitor_" not in f[1]]
 
     def reason(self, node, action):
         """The exit reason that crm_mon shows for a failed action of Redis on a node; None without one."""

@@ -232,7 +232,7 @@ def test_this_build_over_what_such_a_one_took_over(pytestconfig, package, early_
 
         put_over(field, later(package, tmp_path), name_all)
         assert all(field.written_through(node.name) for node in field.lab.nodes)
-        assert field.lasting_failures() == []
+        assert field.failures_but_crashes() == []
 
 
 def test_an_archive_of_sos_has_what_support_needs_and_no_password(packaged):

@@ -68,7 +68,7 @@ def test_the_rights_suffice_for_a_move_and_a_crash(users):
     users.wait_sentinels_name(new)
     users.wait_attributes("sentinel-status", dict.fromkeys(NODES, "ok"), 60)
     users.settle()
-    assert (refused(users), users.lasting_failures()) == (set(), [])
+    assert (refused(users), users.failures_but_crashes()) == (set(), [])
 
 
 def test_the_permissions_suffice_for_backup_and_restore(users):

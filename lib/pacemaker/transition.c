@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A transition graph consists of synapses. Each has one action and refers to its inputs by id:
+ *
+ *     <synapse>
+ *       <action_set><rsc_op id="7" operation="promote" on_node="n2"> ... </rsc_op></action_set>
+ *       <inputs><trigger><pseudo_event id="21"/></trigger></inputs>
+ *     </synapse>
+ */
+#include "lib/pacemaker/transition.h"
+
+#include "lib/base/util.h"
+#include "lib/base/words.h"
+#include "lib/pacemaker/private.h"
+#include <strings.h>
+
+#define ACTIONS "/transition_graph/synapse/action_set/*"
+/* This predicate takes the resource id twice. */
+#define OF_RESOURCE "[primitive[@id='%s' or starts-with(@id, '%s:')]]"
+
+/* Returns "" if the element has no such attribute. The caller frees the result. */
+static char *get_attribute(xmlNode *element, const char *name)
+{
+    xmlChar *value = xmlGetProp(element, (const xmlChar *)name);
+    char *copy = xstrdup(value ? (const char *)value : "");
+
+    xmlFree(value);
+    return copy;
+}
+
+/* ---- on-fail ---- */
+
+static enum on_fail parse_on_fail(const char *value)
+{
+    if (!*value || strcasecmp(value, "restart") == 0)
+        return ON_FAIL_RESTART;
+    return strcasecmp(value, "demote") == 0 ? ON_FAIL_DEMOTE : ON_FAIL_OTHER;
+}
+
+static void add_monitor(xmlNode *attributes, void *data)
+{
+    struct promoted_monitors *monitors = data;
+    cleanup_free char *role = get_attribute(attributes, "CRM_meta_role");
+    cleanup_free char *interval = get_attribute(attributes, "CRM_meta_interval");
+    cleanup_free char *value = get_attribute(attributes, "CRM_meta_on_fail");
+    bool is_promoted = strcasecmp(role, "Promoted") == 0 || strcasecmp(role, "Master") == 0;
+    enum on_fail on_fail = parse_on_fail(value);
+    int64_t interval_ms;
+
+    if (!is_promoted || parse_int64(interval, 1, INT64_MAX, &interval_ms))
+        return;
+    if (on_fail == ON_FAIL_OTHER)
+        monitors->any_other = true;
+    if (monitors->on_fail == ON_FAIL_UNKNOWN || interval_ms < monitors->interval_ms) {
+        monitors->interval_ms = interval_ms;
+        monitors->on_fail = on_fail;
+    }
+}
+
+struct promoted_monitors transition_promoted_monitors(xmlDoc *graph, const char *resource)
+{
+    cleanup_free char *path =
+        xasprintf(ACTIONS "[@operation='monitor']" OF_RESOURCE "/attributes", resource, resource);
+    struct promoted_monitors monitors = {.on_fail = ON_FAIL_UNKNOWN};
+
+    xml_find(graph, path, add_monitor, &monitors);
+    return monitors;
+}
+
+/* ---- ordering ---- */
+
+struct walk {
+    struct words ids; /* of the promotion and of the actions found to precede it, each once */
+    char *obstacle;
+};
+
+static void add_action(xmlNode *action, void *data)
+{
+    struct walk *walk = data;
+    cleanup_free char *id = get_attribute(action, "id");
+
+    if (!words_have(&walk->ids, id))
+        words_add(&walk->ids, steal_pointer(&id));
+}
+
+static void set_obstacle(xmlNode *action, void *data)
+{
+    struct walk *walk = data;
+    cleanup_free char *key = get_attribute(action, "operation_key");
+    cleanup_free char *node = get_attribute(action, "on_node");
+
+    free(walk->obstacle);
+    walk->obstacle = xasprintf("%s on %s is ordered before the promotion", key, node);
+}
+
+char *transition_promotion_obstacle(xmlDoc *graph, const char *resource, const char *node)
+{
+    cleanup_free char *promotion = xasprintf(
+        ACTIONS "[@operation='promote' and @on_node='%s']" OF_RESOURCE, node, resource, resource);
+    struct walk walk = {0};
+
+    if (!xml_find(graph, promotion, add_action, &walk))
+        return xstrdup("Pacemaker would not promote this server");
+    /* The list grows while it is read, which makes this a breadth-first search. Pseudo actions only
+     * pass an ordering on, so they are followed but are no obstacle themselves. */
+    for (size_t i = 0; i < walk.ids.count && !walk.obstacle; i++) {
+        const char *id = walk.ids.word[i];
+        cleanup_free char *foreign = xasprintf(
+            ACTIONS "[@id='%s'][@operation='stonith' or (primitive and not(self::*" OF_RESOURCE
+                    "))]",
+            id, resource, resource);
+        cleanup_free char *inputs = xasprintf(ACTIONS "[@id='%s']/../../inputs/trigger/*", id);
+
+        xml_find(graph, foreign, set_obstacle, &walk);
+        xml_find(graph, inputs, add_action, &walk);
+    }
+    words_clear(&walk.ids);
+    return walk.obstacle;
+}

@@ -1,0 +1,316 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Pacemaker's configuration holds when the primary fails: order constraints, on-fail, the fail count
+and alerts. All tests share one cluster, which is built as README describes.
+"""
+
+import json
+import time
+
+import pytest
+
+from bench.with_address import Readme
+
+from .conftest import new_lab
+from .example import WATCH_LOG
+from .test_early import leads_by_itself, scheduler_stands_still, wait_named
+from .test_remedies import ACTION, remedy, run_as_printed
+
+OPEN, WAITING, ALERTS = "/run/gate-is-open", "/run/gate-is-waiting", "/tmp/alerts"
+
+# The start and stop of this resource agent block until the test opens the gate on that node.
+GATE_AGENT = f"""#!/bin/sh
+state=/run/$OCF_RESOURCE_INSTANCE.state
+pass() {{
+    [ "$OCF_RESKEY_blocks" = "$1" ] || return 0
+    until [ -e {OPEN} ]; do touch {WAITING}; sleep 0.1; done
+}}
+case $1 in
+start) pass start; touch "$state" ;;
+stop) pass stop; rm -f "$state" ;;
+monitor) [ -e "$state" ] || exit 7 ;;
+meta-data) echo '<resource-agent name="gate"><version>1.0</version>
+    <parameters><parameter name="blocks"><content type="string"/></parameter></parameters>
+    <actions><action name="start" timeout="120s"/><action name="stop" timeout="120s"/></actions>
+    </resource-agent>' ;;
+esac
+"""
+ALERT_AGENT = f"""#!/bin/sh
+[ "$CRM_alert_rsc $CRM_alert_task $CRM_alert_status" = "redis monitor 0" ] || exit 0
+[ "$CRM_alert_interval" != 0 ] && [ "$CRM_alert_rc" != "$CRM_alert_target_rc" ] || exit 0
+echo "$CRM_alert_rc" >>{ALERTS}
+"""
+NO_OP_DEFAULTS = "cibadmin --replace --xml-text '<op_defaults/>'"
+FAST_MONITOR = "//primitive[@id='redis']//op[@name='monitor' and @interval='1s']"
+DEEP_MONITOR = "//primitive[@id='redis']//op[@name='monitor' and @interval='15s']"
+
+
+@pytest.fixture(scope="module")
+def _readme(pytestconfig, tmp_path_factory):
+    with new_lab(pytestconfig, "settings") as lab:
+        system = Readme(lab, tmp_path_factory.mktemp("settings") / "example")
+        for node in lab.nodes:
+            node.write("/usr/lib/ocf/resource.d/test/gate", GATE_AGENT, 0o755)
+            node.write("/usr/local/bin/record-alert", ALERT_AGENT, 0o755)
+        system.deploy()
+        lab.nodes[0].run("pcs alert create path=/usr/local/bin/record-alert")
+        lab.nodes[0].run("cibadmin --modify --allow-create --scope configuration --xml-text '<op_defaults/>'")
+        yield system
+
+
+@pytest.fixture
+def readme(_readme):
+    """Provides the healthy cluster, and restores its configuration after the test."""
+    seed = _readme.seed
+    on_all(seed, f"rm -f {ALERTS} {WAITING} /run/redis-ha/redis/redis/crashes; touch {OPEN}")
+    yield seed
+    on_all(seed, f"touch {OPEN}")
+    first = seed.lab.nodes_on()[0]
+    first.run(NO_OP_DEFAULTS)
+    first.run("cibadmin --replace --scope constraints --xml-pipe", input=seed.deployed["constraints"])
+    _readme.restore()
+
+
+def on_all(seed, command):
+    for node in seed.lab.nodes_on():
+        node.run(command)
+
+
+def run(seed, *commands):
+    for command in commands:
+        seed.lab.nodes_on()[0].run(command, timeout=90)
+
+
+def exists(seed, node, path):
+    return seed.node(node).run(["test", "-e", path], check=False).returncode == 0
+
+
+def primaries(seed, but):
+    return [node.name for node in seed.lab.nodes_on()
+            if node.name != but and seed.info(node.name)["role"] == "master"]
+
+
+def fail_count(seed, node):
+    said = seed.node(node).output(["crm_failcount", "--query", "--resource", "redis", "--node", node])
+    return int(said.rpartition("value=")[2])
+
+
+def alerts(seed, node):
+    """Returns the exit codes of the failed monitors for which the alert agent has run on a node."""
+    return seed.node(node).run(["cat", ALERTS], check=False).stdout.split()
+
+
+def status(seed):
+    return json.loads(seed.lab.nodes_on()[0].run("redis-ha --json", check=False).stdout)
+
+
+def crash(seed, node):
+    seed.kill_redis(node)
+
+
+def hang(seed, node):
+    seed.kill_redis(node, "STOP")
+
+
+def switch_over(seed, node):
+    seed.node(node).popen(["sh", "-c", "redis-ha switchover >/dev/null 2>&1"])
+
+
+# ---- order constraints ----
+
+def gate(name, blocks):
+    return [f"pcs resource create {name} ocf:test:gate blocks={blocks} --force op start timeout=120s stop timeout=120s",
+            f"pcs constraint colocation add {name} with Promoted redis-clone"]
+
+
+ORDERS = {
+    "direct": [*gate("gate", "start"), "pcs constraint order start gate then promote redis-clone"],
+    "before-demote": [*gate("gate", "stop"), "pcs constraint order promote redis-clone then start gate"],
+    "optional-set": [*gate("gate", "start"),
+                     "pcs constraint order set gate action=start set redis-clone action=promote"
+                     " setoptions kind=Optional symmetrical=false"],
+}
+
+
+@pytest.mark.parametrize("order, fault", [("direct", crash), ("direct", hang), ("direct", switch_over),
+                                          ("before-demote", crash), ("optional-set", crash)])
+def test_no_successor_accepts_writes_before_an_action_that_is_ordered_first(readme, order, fault):
+    run(readme, *ORDERS[order])
+    readme.settle()
+    old = wait_named(readme)
+    on_all(readme, f"rm {OPEN}")
+    fault(readme, old)
+
+    def is_blocked():
+        return any(exists(readme, node.name, WAITING) for node in readme.lab.nodes)
+    readme.wait(lambda: is_blocked() or primaries(readme, but=old), 60, "Pacemaker has reached the gate")
+    wait_until_quiet(readme)
+    assert primaries(readme, but=old) == []
+    on_all(readme, f"touch {OPEN}")
+    readme.wait_promoted_elsewhere(old, 60)
+
+
+def wait_until_quiet(seed):
+    """Waits until the CIB stops changing, so that Pacemaker and the watches have done what they can."""
+    last = {"version": None, "since": 0.0}
+
+    def is_quiet():
+        version = seed.lab.nodes_on()[0].output(["cibadmin", "--query", "--no-children"])
+        if version != last["version"]:
+            last.update(version=version, since=time.monotonic())
+        return time.monotonic() > last["since"] + 3
+    seed.wait(is_quiet, 90, "the CIB does not change", every=0.5)
+
+
+def assert_promoted_early(seed, fault=crash):
+    old = wait_named(seed)
+    with scheduler_stands_still(seed):
+        fault(seed, old)
+        new = leads_by_itself(seed, old)
+    assert seed.wait_promoted_elsewhere(old) == new
+    return old
+
+
+def test_an_action_that_is_ordered_after_the_promotion_allows_early_promotion(readme):
+    """These are the constraints of the smallest example. There the role moves before the monitor can
+    report the crash, so the crash is counted afterwards."""
+    run(readme, *gate("gate", "nothing"), "pcs constraint order promote redis-clone then start gate symmetrical=false")
+    readme.settle()
+    old = assert_promoted_early(readme)
+    readme.wait(lambda: fail_count(readme, old) and alerts(readme, old), 30, "the crash is counted and alerted")
+    pids = readme.server_processes()
+    readme.wait(lambda: status(readme)["state"] == "ok", 30, "redis-ha says OK")
+    wait_until_quiet(readme)
+    assert (fail_count(readme, old), readme.server_processes()) == (1, pids)
+
+
+# ---- early_promotion ----
+
+def test_early_promotion_is_switched_off_and_on_in_a_running_cluster(readme):
+    def configure(value):
+        pids = readme.server_processes()
+        before = readme.logged_everywhere(WATCH_LOG, f"early_promotion {value}")
+        readme.pcs("resource", "update", "redis", f"early_promotion={value}", "--force")
+        readme.wait(lambda: all(len(lines) > len(before[node]) for node, lines
+                                in readme.logged_everywhere(WATCH_LOG, f"early_promotion {value}").items()),
+                    30, "every watch has reloaded the parameter")
+        readme.settle()
+        assert readme.server_processes() == pids
+
+    readme.forget_probes()
+    configure("false")
+    old = wait_named(readme)
+    with scheduler_stands_still(readme):
+        crash(readme, old)
+        readme.wait(lambda: any(readme.logged_everywhere(WATCH_LOG, "early_promotion is false").values()),
+                    30, "the successor has decided to wait")
+        assert primaries(readme, but=old) == []
+    readme.wait_promoted_elsewhere(old)
+    readme.wait_healthy()
+    configure("true")
+    assert_promoted_early(readme)
+
+
+# ---- on-fail ----
+
+def edit_monitor(seed, path, attribute="", children=""):
+    """Replaces on-fail=demote of a monitor with that attribute, and adds child elements."""
+    first = seed.lab.nodes_on()[0]
+    xml = first.output(["cibadmin", "--query", "--xpath", path]).replace('on-fail="demote"', attribute)
+    xml = xml.removesuffix("/>") + ">" if xml.endswith("/>") else xml.removesuffix("</op>")
+    first.run(["cibadmin", "--replace", "--xml-text", f"{xml}{children}</op>"])
+
+
+def set_in_op(seed, value):
+    edit_monitor(seed, FAST_MONITOR, f'on-fail="{value}"')
+
+
+def set_in_meta_attributes(seed, value):
+    edit_monitor(seed, FAST_MONITOR, children=f'<meta_attributes id="meta"><nvpair id="meta-on-fail" name="on-fail"'
+                                              f' value="{value}"/></meta_attributes>')
+
+
+def set_in_op_defaults(seed, value):
+    edit_monitor(seed, FAST_MONITOR)
+    run(seed, f"pcs resource op defaults set create meta on-fail={value} rule resource ocf:redis-ha:redis and op monitor")
+
+
+@pytest.mark.parametrize("configure, value, fault", [
+    (set_in_op, "block", crash), (set_in_op_defaults, "block", hang), (set_in_meta_attributes, "ignore", crash)])
+def test_nothing_is_recovered_until_the_operator_acts(readme, configure, value, fault):
+    readme.served("SET", "kept", value)
+    readme.wait_replicated()
+    old = readme.wait_healthy()
+    configure(readme, value)
+    fault(readme, old)
+    readme.wait(lambda: fail_count(readme, old) or primaries(readme, but=old), 60, "Pacemaker has seen the failure")
+    wait_until_quiet(readme)
+    assert (primaries(readme, but=old), readme.promoted()) == ([], old)
+    assert "9" in alerts(readme, old)
+    commands = remedy(readme.node(old).run("redis-ha", check=False).stdout, ACTION)
+    assert commands == ["pcs resource cleanup redis"]
+    run_as_printed(readme, commands, old)
+    readme.wait_healthy()
+    assert readme.served("GET", "kept") == value
+
+
+def test_on_fail_stop_stops_redis(readme):
+    old = readme.wait_healthy()
+    set_in_op(readme, "stop")
+    crash(readme, old)
+    readme.wait(lambda: not readme.roles(), 60, "Redis is stopped on all nodes")
+
+
+def test_on_fail_standby_puts_the_node_in_standby(readme):
+    old = readme.wait_healthy()
+    set_in_op(readme, "standby")
+    crash(readme, old)
+    readme.wait_promoted_elsewhere(old, 60)
+    readme.wait(lambda: old not in readme.roles("haproxy-clone"), 30, f"HAProxy has left {old} too")
+    assert readme.view().find(f"nodes/node[@name='{old}']").get("standby_onfail") == "true"
+
+
+def test_on_fail_fence_fences_the_node_before_the_promotion(readme):
+    old = readme.wait_healthy()
+    set_in_op(readme, "fence")
+    crash(readme, old)
+    readme.wait(lambda: primaries(readme, but=old), 90, "another server is the primary")
+    assert readme.was_fenced(old)
+    readme.lab.wait_online()
+
+
+def test_on_fail_restart_allows_early_promotion(readme):
+    edit_monitor(readme, FAST_MONITOR)
+    edit_monitor(readme, DEEP_MONITOR, 'on-fail="restart"')
+    old = assert_promoted_early(readme)
+    readme.wait(lambda: fail_count(readme, old) and alerts(readme, old), 30, "the crash is counted and alerted")
+
+
+# ---- the fail count and alerts ----
+
+@pytest.mark.parametrize("fault", [crash, hang])
+def test_a_failure_is_counted_once_and_disturbs_nothing(readme, fault):
+    old = wait_named(readme)
+    fault(readme, old)
+    new = leads_by_itself(readme, old)
+    readme.wait(lambda: fail_count(readme, old) and alerts(readme, old), 30, "the failure is counted and alerted")
+    assert readme.wait_healthy() == new
+    pids = readme.server_processes()
+    wait_until_quiet(readme)
+    assert (fail_count(readme, old), status(readme)["state"]) == (1, "ok")
+    assert "9" in alerts(readme, old)
+    assert "Pacemaker remembers" not in readme.node(old).run("redis-ha check", check=False).stdout
+    for target in (old, new, old):
+        readme.node(old).run(["redis-ha", "switchover", target])
+        assert readme.wait_healthy() == target
+    assert readme.server_processes() == pids
+
+
+def test_the_failure_expires_without_a_restart(readme):
+    readme.pcs("resource", "meta", "redis-clone", "failure-timeout=10s")
+    old = wait_named(readme)
+    crash(readme, old)
+    readme.wait(lambda: fail_count(readme, old), 30, "the crash is counted")
+    new, pids = readme.wait_healthy(), readme.server_processes()
+    readme.wait(lambda: not fail_count(readme, old), 60, "the failure has expired")
+    readme.settle()
+    assert (readme.promoted(), readme.server_processes()) == (new, pids)
