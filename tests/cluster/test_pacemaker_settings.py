@@ -248,6 +248,8 @@ def test_nothing_is_recovered_until_the_operator_acts(readme, configure, value, 
     assert "9" in alerts(readme, old)
     commands = remedy(readme.node(old).run("redis-ha", check=False).stdout, ACTION)
     assert commands == ["pcs resource cleanup redis"]
+    if fault is hang:
+        readme.signal(old, "redis-server")  # Otherwise the probe fails too, and op_defaults blocks again.
     run_as_printed(readme, commands, old)
     readme.wait_healthy()
     assert readme.served("GET", "kept") == value
