@@ -10,6 +10,7 @@ import re
 import pytest
 
 from .terminal import GIVE_UP, Terminal, confirm_all
+from .test_files import all_off_and_on
 from .test_outage import wait_noted
 
 DUMP = "/var/lib/redis/dump.rdb"
@@ -35,14 +36,6 @@ def save(cluster, name):
     wait_noted(cluster, name, offset)
 
 
-def power_cycle(cluster):
-    for node in cluster.lab.nodes:
-        node.power_off()
-    for node in cluster.lab.nodes:
-        node.power_on()
-    cluster.lab.wait_online()
-
-
 def lose_newest_file(cluster, replacement, keys_on_n3=200):
     """Leaves 200 keys in the file of n2. The file of n1 had 300; `replacement` is the shell command that damages it."""
     start_empty(cluster)
@@ -60,7 +53,7 @@ def lose_newest_file(cluster, replacement, keys_on_n3=200):
     grow_to(cluster, 300)
     save(cluster, "n1")
     cluster.node("n1").run(f"{replacement}; rm -f {DUMP}.old")
-    power_cycle(cluster)
+    all_off_and_on(cluster)
 
 
 def wait_for_advice(cluster, name="n1"):
