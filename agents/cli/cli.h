@@ -38,9 +38,12 @@ int cli_append_config(const struct cli_words *words);
 
 /* ---- what a verb does for another one ---- */
 
-/* Moves the role to the best replica, as `switchover`, and tells it in one line. `report` is a new
- * one afterwards. Returns an exit code. */
-int cli_hand_over(struct report *report);
+/*
+ * Switches over to the best replica, prints the result in one line, and updates `report`. Returns
+ * an exit code. Sets `other_took_over` if it failed because a node other than that replica was
+ * promoted.
+ */
+int cli_hand_over(struct report *report, bool *other_took_over);
 /* Prints the first line of `status`, once all is well or the time is over. CLI_WRONG: clients
  * cannot write. */
 int cli_tell_state(const char *resource, int64_t settle_ms);

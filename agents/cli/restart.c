@@ -142,8 +142,9 @@ static const char *find_incident(const struct restart *run, const struct report 
         return phrase("%s has lost quorum.", report->node);
     for (size_t i = 0; i < report->promotion_count; i++) {
         const struct report_promotion *promotion = &report->promotions[i];
+        bool is_clean_switchover = promotion->cause == REDIS_CAUSE_MOVED && promotion->lost == 0;
 
-        if (promotion->when_s > run->last_promotion_s && promotion->cause != REDIS_CAUSE_MOVED)
+        if (promotion->when_s > run->last_promotion_s && !is_clean_switchover)
             return phrase("there was a failover to %s during the restart (%s). `redis-ha history` "
                           "shows whether writes were lost.",
                           promotion->to, words_cause(promotion));
@@ -337,17 +338,22 @@ static bool restart_replica(struct restart *run, const char *name)
 /* Returns true if the run can continue, which may be with another attempt. */
 static bool switch_over(struct restart *run, const char *name)
 {
+    const char *incident;
+    bool other_took_over;
     int rc;
 
     if (!hold_goes_on(&run->hold))
         return fail(run, NULL);
     printf("%s: is the primary, switching over\n", name);
     fflush(stdout);
-    rc = cli_hand_over(&run->hold.report);
+    rc = cli_hand_over(&run->hold.report, &other_took_over);
     fflush(stdout);
     if (rc != CLI_NOT_DONE)
         run->changed = true;
-    if (rc == CLI_DONE || (rc == CLI_WRONG && ++run->switchovers < SWITCHOVER_TRIES))
+    incident = find_incident(run, &run->hold.report);
+    if (incident)
+        return fail(run, incident);
+    if (rc == CLI_DONE || (other_took_over && ++run->switchovers < SWITCHOVER_TRIES))
         return true;
     return fail(run,
                 phrase("the switchover from %s failed, so Redis was not stopped there.", name));

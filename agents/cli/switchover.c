@@ -177,12 +177,20 @@ static int move(struct report *report, const char *node, bool in_steps)
     return finish(report, from, to, in_steps);
 }
 
-int cli_hand_over(struct report *report)
+int cli_hand_over(struct report *report, bool *other_took_over)
 {
     const struct report_node *node = NULL;
+    const char *target;
     int rc = find_target(report, NULL, &node);
 
-    return rc ? rc : move(report, node->name, false);
+    *other_took_over = false;
+    if (rc)
+        return rc;
+    target = phrase("%s", node->name); /* The next report overwrites `node`. */
+    rc = move(report, target, false);
+    *other_took_over =
+        rc == CLI_WRONG && cli_takes_writes(report) && !str_eq(report->primary, target);
+    return rc;
 }
 
 int cli_switchover(const struct cli_words *words)

@@ -137,7 +137,9 @@ def assert_report_is_true(readme, run, code, output):
     if code == 0:
         assert restarted == set(readme.names)
         assert "Clients can write" in output.splitlines()[-1]
-        assert run.step == "switchover" or primary_at(run) not in run.crashed, "a failover was not reported"
+        assert "may be lost" not in output
+        if primary_at(run) in run.crashed:  # This is harmless only if it had already handed over.
+            assert run.step == "switchover" and "takes over from n2" in output, "a failover was not reported"
     elif code == 2:
         done, incomplete, untouched = (listed(output, label) for label in ("Restarted", "Incomplete", "Not restarted"))
         assert sorted(done + incomplete + untouched) == readme.names
