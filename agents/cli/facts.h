@@ -158,6 +158,11 @@ struct gathered {
 void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms,
             struct gathered *gathered);
 #define GATHER_WATCH_MS 200 /* a healthy one answers at once */
+/*
+ * Opens one connection to the primary, for a fraction of a second at most. Returns false if the
+ * server does not respond, and true if it does or if the report has no address to try.
+ */
+bool gather_probe_primary(const struct report *report, struct deadline deadline);
 void gathered_clear(struct gathered *gathered);
 #define cleanup_gathered __attribute__((cleanup(gathered_clear)))
 

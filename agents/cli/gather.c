@@ -50,21 +50,19 @@ static void add_report(struct facts *facts, struct deadline deadline, int64_t wa
 /* ---- the primary itself ---- */
 
 /* The cluster knows only after two seconds that it hangs, or that its node has no power. */
-static void ask_primary(struct facts *facts, struct deadline deadline)
+bool gather_probe_primary(const struct report *report, struct deadline deadline)
 {
-    const struct report_node *primary = report_find(&facts->report, facts->report.primary);
+    const struct report_node *primary = report_find(report, report->primary);
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
     int rc;
 
-    facts->reaches_primary = true; /* as far as nothing else was found */
     if (!primary || !*primary->host)
-        return;
+        return true;
     rc = redis_client_open(&(struct redis_endpoint){.host = primary->host, .port = primary->port},
                            deadline_min(deadline, deadline_in(PRIMARY_MS)), &client, &problem);
     /* Anything else is an answer, though not to this question: of a server that wants TLS, say. */
-    facts->reaches_primary =
-        rc != -ETIMEDOUT && rc != -ECONNREFUSED && rc != -EHOSTUNREACH && rc != -ENETUNREACH;
+    return rc != -ETIMEDOUT && rc != -ECONNREFUSED && rc != -EHOSTUNREACH && rc != -ENETUNREACH;
 }
 
 /* ---- the clients' way ---- */
@@ -197,7 +195,8 @@ void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms, struct
         add_unknown(gathered, cli_resources());
     for (size_t i = 0; i < gathered->count; i++) {
         add_report(gathered->facts[i], deadline, watch_ms);
-        ask_primary(gathered->facts[i], deadline);
+        gathered->facts[i]->reaches_primary =
+            gather_probe_primary(&gathered->facts[i]->report, deadline);
     }
     for (size_t i = 0; i < gathered->count; i++)
         try_ways(gathered->facts[i]);

@@ -19,6 +19,7 @@
 #define PROGRESS_MAX     65536
 #define SETTLE_MS        10000 /* Sentinels and HAProxies need a moment after the last restart. */
 #define FAILOVER_MS      20000 /* A failed run waits this long for a failover before it reports. */
+#define PROBE_MS         2000  /* A healthy primary may pause this long, for example to fork. */
 #define POLL_MS          100
 #define SWITCHOVER_TRIES 3
 
@@ -203,26 +204,31 @@ static bool wait_for_replicas(struct restart *run)
 
 /*
  * Verifies that another server has the dataset right now. The cluster notices a dead or hung
- * primary only after seconds, so the primary itself has to respond.
+ * primary only after seconds, so the primary itself has to respond, as the last step before the
+ * stop.
  */
 static bool verify_other_copy(struct restart *run, const char *name)
 {
-    cleanup_gathered struct gathered gathered = {0};
-    const struct report *report;
-    const char *incident;
+    struct deadline deadline = deadline_in(PROBE_MS);
+    struct report *report = &run->hold.report;
 
-    gather(run->hold.report.resource, GATHER_WATCH_MS * 5, PACEMAKER_MS, &gathered);
-    report = &gathered.facts[0]->report;
-    incident = find_incident(run, report);
-    if (incident)
-        return fail(run, incident);
-    if (str_eq(report->primary, name))
-        return fail(run, phrase("%s has just become the primary, so it was not stopped.", name));
-    if (!cli_takes_writes(report) || !gathered.facts[0]->reaches_primary)
-        return fail(run, phrase("the primary does not respond or accepts no writes. %s may have "
-                                "the only up-to-date copy, so it was not stopped.",
-                                name));
-    return true;
+    do {
+        const char *incident;
+
+        if (!cli_ask_report(report->resource, report))
+            return fail(run, "the state of the cluster is not known on this node.");
+        incident = find_incident(run, report);
+        if (incident)
+            return fail(run, incident);
+        if (str_eq(report->primary, name))
+            return fail(run,
+                        phrase("%s has just become the primary, so it was not stopped.", name));
+        if (cli_takes_writes(report) && gather_probe_primary(report, deadline))
+            return true;
+    } while (deadline_pause(deadline, POLL_MS));
+    return fail(run, phrase("the primary does not respond or accepts no writes. %s may have "
+                            "the only up-to-date copy, so it was not stopped.",
+                            name));
 }
 
 /* A disk may have filled up since the check at the start. NULL selects all nodes. */

@@ -189,6 +189,17 @@ def test_the_only_copy_is_not_stopped_while_the_primary_hangs(shared):
     assert readme.run_ids()["n1"] == before["n1"]
 
 
+def test_a_short_pause_of_the_primary_does_not_end_the_run(shared):
+    """The primary pauses just before the stop, as it does when it forks with a large dataset."""
+    readme = shared
+    prepare(readme, "pause:")
+    pid = readme.info("n2")["process_id"]
+    pause = f"kill -STOP {pid}; (sleep 1; kill -CONT {pid}) >/dev/null 2>&1 &"
+    readme.node("n2").write(f"{GATE}/ssh", f'#!/bin/sh\n[ "$5" = true ] || exit 0\n{pause}\n', 0o755)
+    readme.node("n2").run(f"rm -f {GATE}/cibadmin")
+    assert "n1: started" in readme.shell("n2", f"PATH={GATE}:$PATH redis-ha restart n1 --run upgrade").stdout
+
+
 def test_a_node_that_goes_offline_is_not_reported_as_restarted(shared):
     readme = shared
     prepare(readme, "offline:")
