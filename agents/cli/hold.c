@@ -217,7 +217,10 @@ int hold_begin(struct hold *hold, const char *resource)
                          resource))
         return cli_refuse(ANOTHER);
     else if (!cli_ask_report(resource, &hold->report))
-        return CLI_NOT_DONE;
+        return cli_refuse("this command needs Redis to run on this node. Use another node or, if "
+                          "Redis failed to start here, fix the cause and run:\n"
+                          "pcs resource cleanup %s",
+                          typed(gathered.facts[0]->clone));
     if (!gathered.facts[0]->managed)
         return cli_refuse("Pacemaker does not manage Redis now. See redis-ha status.");
     rc = hold_take(hold, gathered.facts[0]);

@@ -452,6 +452,23 @@ static void print_nodes(const char *label, const struct words *nodes)
                 kept(words_join((const char *const *)nodes->word, ", ", ", ")));
 }
 
+/* Another run can start a failed server on any node but this one, where it needs redis-watch. */
+static void print_action(const struct restart *run)
+{
+    const struct report *report = &run->hold.report;
+    struct report current;
+
+    if (report_ask(report->resource, REPORT_NOW, deadline_in(PROBE_MS), &current) == 0) {
+        fprintf(stderr, "  %-15sSee `redis-ha status`%s.\n", "Action",
+                any_pending(run) ? ", fix the cause, and run this command again" : "");
+        return;
+    }
+    fprintf(stderr, "  %-15sFix the cause, and let Pacemaker start Redis on this node:\n",
+            "Action");
+    fprintf(stderr, "  %-15s  pcs resource cleanup %s\n", "", typed(run->hold.clone));
+    fprintf(stderr, "  %-15sWhen Redis runs here, run this command again.\n", "Follow-up");
+}
+
 /* Says how far the run got and whether clients can write now. Returns the exit code. */
 static int report_failure(struct restart *run)
 {
@@ -470,8 +487,7 @@ static int report_failure(struct restart *run)
     if (run->unfinished)
         fprintf(stderr, "  %-15s%s\n", "Incomplete", run->unfinished);
     print_nodes("Not restarted", &untouched);
-    fprintf(stderr, "  %-15sSee `redis-ha status`%s.\n", "Action",
-            any_pending(run) ? ", fix the cause, and run this command again" : "");
+    print_action(run);
 
     while (hold_goes_on(&run->hold) &&
            !report_ask(report->resource, REPORT_NOW, deadline, report)) {

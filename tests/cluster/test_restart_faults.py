@@ -200,6 +200,23 @@ def test_a_short_pause_of_the_primary_does_not_end_the_run(shared):
     assert "n1: started" in readme.shell("n2", f"PATH={GATE}:$PATH redis-ha restart n1 --run upgrade").stdout
 
 
+def test_the_remedy_works_when_the_local_server_does_not_start(shared):
+    readme = shared
+    prepare(readme, "typo:")
+    readme.configure('save ""', "no-such-setting 1")
+    failed = readme.shell("n1", "redis-ha restart n1", check=False)
+    readme.configure('save ""')
+    refused = readme.shell("n1", "redis-ha restart n1", check=False)
+    assert (failed.returncode, refused.returncode) == (2, 1)
+    remedy = re.search(r"^ +(pcs resource cleanup .*)$", failed.stderr, re.M)[1]
+    assert remedy in refused.stderr
+
+    readme.shell("n1", remedy)
+    readme.wait_healthy()
+    readme.shell("n1", "redis-ha restart n1")
+    assert readme.count("n1", "typo:") == KEYS
+
+
 def test_a_node_that_goes_offline_is_not_reported_as_restarted(shared):
     readme = shared
     prepare(readme, "offline:")
