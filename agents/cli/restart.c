@@ -409,6 +409,7 @@ static int prepare(struct restart *run)
 {
     const struct report *report = &run->hold.report;
     const struct report_node *named = run->only ? report_find(report, run->only) : NULL;
+    bool needs_switchover = !run->only || str_eq(run->only, report->primary);
 
     if (run->only && !named)
         return cli_refuse("%s runs no Redis.", run->only);
@@ -416,10 +417,12 @@ static int prepare(struct restart *run)
         return cli_refuse("%s is offline.", run->only);
     if (!cli_takes_writes(report))
         return cli_refuse("no primary accepts writes. See redis-ha status.");
-    if (!run->skips_save_check && cli_require_save_fits(report->resource)) {
-        fputs("With --force the servers are restarted anyway, and may need a full sync.\n", stderr);
-        return CLI_NOT_DONE;
-    }
+    if (!run->skips_save_check &&
+        !cli_save_fits(report->resource, needs_switchover ? NULL : run->only))
+        return cli_refuse(
+            "Redis may be unable to save its dataset within the stop timeout. No server was "
+            "stopped.\n"
+            "With --force the servers are restarted anyway, and may need a full sync.");
 
     run->last_promotion_s = facts_last_change(report)->when_s;
     for_each_node (node, report) {

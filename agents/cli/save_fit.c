@@ -186,7 +186,7 @@ const char *save_fit_problem(const struct save_fit *fit)
                       words_bytes(fit->bytes), timeout);
     case SAVE_FAILS:
         return "Redis could not save its dataset at a stop: its last save failed, or its disk has "
-               "no space for another RDB file.";
+               "no space for another RDB file. Fix that first, and then save again.";
     case SAVE_UNKNOWN:
         return phrase("It is not known whether a save fits in the stop timeout, because %s.",
                       fit->timeout_ms < 0 ? "the value of that timeout cannot be parsed"
@@ -203,5 +203,7 @@ const char *save_fit_remedy(const struct save_fit *fit, const char *resource, co
     if (fit->verdict == SAVE_TOO_SLOW)
         return phrase("pcs resource update %s op stop timeout=%" PRId64 "s", typed(resource),
                       minutes * 60);
-    return fit->verdict == SAVE_UNMEASURED ? phrase("%s BGSAVE", cli) : NULL;
+    if (fit->verdict == SAVE_UNMEASURED || fit->verdict == SAVE_FAILS)
+        return phrase("%s BGSAVE", cli);
+    return NULL;
 }

@@ -87,14 +87,16 @@ def test_an_append_only_file_needs_no_save(readme):
 
 
 def test_a_server_whose_save_fails_is_not_stopped(readme):
-    replica = next(name for name in readme.names if name != readme.wait_healthy())
+    replica, other = (name for name in readme.names if name != readme.wait_healthy())
     readme.shell(replica, f"chmod 500 {DATA}")
     try:
         save(readme, replica)
-        assert_restart_refuses(readme, f"{replica}: Redis could not save")
+        refusal = assert_restart_refuses(readme, f"{replica}: Redis could not save")
+        readme.shell("n1", f"redis-ha restart {other}")
     finally:
         readme.shell(replica, f"chmod 750 {DATA}")
-        save(readme, replica)
+    readme.shell(replica, re.search(r"^ +(.* BGSAVE)$", refusal, re.M)[1])
+    readme.wait(lambda: "could not save" not in readme.check(), 60, "the remedy has cleared the finding")
 
 
 def test_force_restarts_a_server_that_cannot_save_in_time_and_the_stop_does_not_fail(readme):
