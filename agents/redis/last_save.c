@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Keeps the measurement of the last background save. The state file has one line:
- * "ENDED DURATION BYTES".
+ * "ENDED DURATION BYTES FORKS".
  */
 #include "redis/last_save.h"
 
@@ -15,8 +15,8 @@ static struct last_save read_last_save(const struct ocf_context *context)
     cleanup_free char *text = note_read(context->run_dir, STATE_FILE);
     struct last_save last;
 
-    if (!text || sscanf(text, "%" SCNd64 " %" SCNd64 " %" SCNd64, &last.ended_s, &last.duration_s,
-                        &last.bytes) != 3)
+    if (!text || sscanf(text, "%" SCNd64 " %" SCNd64 " %" SCNd64 " %" SCNd64, &last.ended_s,
+                        &last.duration_s, &last.bytes, &last.forks) != 4)
         return (struct last_save){.duration_s = -1};
     return last;
 }
@@ -25,18 +25,30 @@ struct last_save last_save_update(const struct ocf_context *context, const struc
 {
     struct last_save last = read_last_save(context);
     cleanup_free char *text = NULL;
+    bool has_saved, has_forked;
+    int64_t forks;
 
-    if (!info || info->loading || info->rdb_saved_s == last.ended_s)
+    if (!info || info->loading)
+        return last;
+    forks = info->forks - (info->rdb_saving || info->aof_rewriting ? 1 : 0);
+    has_saved = info->rdb_saved_s != last.ended_s;
+    has_forked = forks != last.forks;
+    if (!has_saved && !has_forked)
         return last;
 
-    /* A restart and FLUSHALL also change rdb_last_save_time, without a background save. */
-    last.ended_s = info->rdb_saved_s;
-    if (info->rdb_last_duration_s >= 0 && info->keys > 0) {
+    /*
+     * SAVE, FLUSHALL and a restart also change rdb_last_save_time. They do not fork, and the
+     * duration in INFO then belongs to an earlier dataset.
+     */
+    if (has_saved && (has_forked || info->forks < 0) && info->rdb_last_duration_s >= 0 &&
+        info->keys > 0) {
         last.duration_s = info->rdb_last_duration_s;
         last.bytes = info->memory_used;
     }
-    text = xasprintf("%" PRId64 " %" PRId64 " %" PRId64 "\n", last.ended_s, last.duration_s,
-                     last.bytes);
+    last.ended_s = info->rdb_saved_s;
+    last.forks = forks;
+    text = xasprintf("%" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 "\n", last.ended_s,
+                     last.duration_s, last.bytes, last.forks);
     (void)note_write(context->run_dir, STATE_FILE, text);
     return last;
 }

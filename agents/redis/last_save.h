@@ -16,6 +16,7 @@ struct last_save {
     int64_t ended_s;    /* The value of rdb_last_save_time that was last seen. */
     int64_t duration_s; /* Whole seconds, as Redis reports them; -1 if no save was measured. */
     int64_t bytes;      /* The value of used_memory when that save was first seen. */
+    int64_t forks;      /* The number of child processes that had ended when it was last read. */
 };
 
 /*

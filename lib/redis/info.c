@@ -47,6 +47,7 @@ static const struct field info_fields[] = {
     {"rdb_last_save_time", FIELD_INT64, IN(rdb_saved_s)},
     {"rdb_last_bgsave_time_sec", FIELD_INT64, IN(rdb_last_duration_s)},
     {"rdb_current_bgsave_time_sec", FIELD_INT64, IN(rdb_current_duration_s)},
+    {"total_forks", FIELD_INT64, IN(forks)},
     {"sync_full", FIELD_INT64, IN(full_syncs)},
     {"rdb_changes_since_last_save", FIELD_INT64, IN(changes)},
     {"master_replid", FIELD_TEXT, IN(replid)},
@@ -159,6 +160,7 @@ int redis_info_parse(const char *text, struct redis_info *info)
     *info = (struct redis_info){
         .rdb_last_duration_s = -1,
         .rdb_current_duration_s = -1,
+        .forks = -1,
         .offset = -1,
         .replica_offset = -1,
         .link_down_s = -1,

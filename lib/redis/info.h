@@ -48,6 +48,7 @@ struct redis_info {
     int64_t rdb_last_duration_s;    /* rdb_last_bgsave_time_sec; -1 */
     int64_t rdb_current_duration_s; /* rdb_current_bgsave_time_sec; -1 */
     /* Stats */
+    int64_t forks;      /* total_forks; -1 before Redis 6.2 */
     int64_t full_syncs; /* sync_full */
     /* Replication */
     enum redis_role role;

@@ -78,6 +78,22 @@ def test_one_slow_node_is_found_by_its_last_save_and_the_remedy_works(readme):
     assert readme.count("n3", "key") == KEYS
 
 
+def test_a_foreground_save_is_not_taken_for_a_measurement(readme):
+    """After SAVE, INFO still has the duration of the background save of a much smaller dataset."""
+    readme.shell("n1", STOP_TIMEOUT.format("20s"))
+    readme.redis("n3", "CONFIG", "SET", "rdb-key-save-delay", "4000")
+    save(readme, "n3")
+    readme.redis("n3", "CONFIG", "SET", "rdb-key-save-delay", "0")
+    assert warned_nodes(readme) == []
+
+    readme.redis(None, "SETRANGE", "large", "40000000", "x")
+    readme.wait(lambda: readme.count("n3", "large") == 1, 60, "the large key is replicated")
+    readme.redis("n3", "SAVE")
+    assert warned_nodes(readme) == ["n3"]
+    save(readme, "n3")
+    assert warned_nodes(readme) == []
+
+
 def test_an_append_only_file_needs_no_save(readme):
     readme.set_everywhere("appendonly", "yes")
     readme.wait(lambda: all(readme.info(name)["aof_rewrite_in_progress"] == "0" for name in readme.names), 60,
