@@ -10,6 +10,7 @@ import re
 import pytest
 
 from cluster.conftest import keep
+from documents import commands
 from observer.resp import fields
 from valkey import named
 
@@ -109,6 +110,56 @@ def test_a_line_was_changed_on_all_nodes(cluster, kept, conf, line):
     else:
         cluster.wait(lambda: is_served(cluster, **reached), 90, "the keys are served")
         cluster.wait(cluster.promoted, 60, "somebody leads")
+
+
+def restart_with_command(cluster, command):
+    """Runs the documented restart with --run. Nodes have no sshd, so the test runs what `ssh` is given."""
+    [documented] = commands("docs/operations.md", "Another port, folder or way to keep the data")
+    n1 = cluster.node("n1")
+    n1.run("rm -f /tmp/ssh-request")
+    n1.write("/tmp/relay/ssh", """#!/bin/sh
+[ "$5" = true ] && exit 0
+echo "$4 $5" >/tmp/ssh-request
+while [ -e /tmp/ssh-request ]; do sleep 0.1; done
+""", 0o755)
+    process = n1.popen(f"PATH=/tmp/relay:$PATH {documented} --run '{command}'")
+    for _ in cluster.lab.nodes:
+        request = cluster.wait(lambda: n1.run("cat /tmp/ssh-request", check=False).stdout, 90, "a server is stopped")
+        name, received = request.split(" ", 1)
+        cluster.node(name).run(received)
+        n1.run("rm /tmp/ssh-request")
+    assert process.wait(120) == 0
+
+
+def test_the_documented_change_of_the_data_directory(cluster, conf):
+    for node in cluster.lab.nodes:
+        node.run(f"install -d -o redis -g redis {OTHER}")
+    for old, new in (("/var/lib/redis", OTHER), (OTHER, "/var/lib/redis")):
+        conf(f"dir {new}")
+        restart_with_command(cluster, f"runuser -u redis -- mv {old}/dump.rdb {new}")
+        assert is_served(cluster)
+        assert all(ask(cluster, node.name, "CONFIG", "GET", "dir").split() == ["dir", new] for node in cluster.lab.nodes)
+
+
+def test_the_documented_change_of_the_port(cluster, conf):
+    haproxy_cfg, n1 = "/etc/haproxy/haproxy.cfg", cluster.node("n1")
+    before = {node.name: node.read(haproxy_cfg) for node in cluster.lab.nodes}
+    primary, replicas = cluster.promoted(), cluster.replicas()
+    conf("port 6400")
+    try:
+        for name in [*replicas, primary]:
+            if name == primary:
+                n1.run("redis-ha switchover", timeout=120)
+            for node in cluster.lab.nodes:
+                node.run(["sed", "-i", f"/server {name} /s/:6379/:6400/", haproxy_cfg])
+            n1.run(f"pcs resource update haproxy reload_token={name} && crm_resource --wait", timeout=120)
+            n1.run(["redis-ha", "restart", name], timeout=120)
+        assert is_served(cluster, port=6400)
+        assert cluster.served("SET", "written", "later") == "OK"
+    finally:
+        for node in cluster.lab.nodes:
+            node.write(haproxy_cfg, before[node.name])
+        n1.run("pcs resource update haproxy reload_token= && crm_resource --wait", timeout=120)
 
 
 def test_an_empty_database_is_told_with_its_cause(cluster, conf):
