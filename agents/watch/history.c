@@ -334,11 +334,14 @@ static void look_for_loss(struct history *h, struct protocol *p)
 
 /* ---- why our server would be promoted ---- */
 
-static bool has_primary_handed_over(const struct protocol *p)
+/* A restart makes the last primary forget its handover, so that is remembered for the election. */
+static bool has_primary_handed_over(const struct history *h, const struct protocol *p)
 {
     const struct protocol_member *m = protocol_find_member(p, protocol_newest(p)->primary);
 
-    return m && m->last.yields;
+    if (!m)
+        return false;
+    return m->last.yields || (h->handed_over && p->election.held && !m->last.live);
 }
 
 static enum redis_cause find_cause(const struct history *h, const struct protocol *p)
@@ -413,7 +416,7 @@ void history_update(struct history *h, struct protocol *p)
                 (h->killed && !(p->server.answered && p->server.live));
     h->hung = protocol_primary_is(p, MEMBER_SERVER_HUNG) || (h->hung && p->election.held);
     h->crashed = protocol_primary_is(p, MEMBER_SERVER_GONE) || (h->crashed && p->election.held);
-    h->handed_over = has_primary_handed_over(p) || (h->handed_over && p->election.held);
+    h->handed_over = has_primary_handed_over(h, p);
     if (writer)
         note_served(h, p, writer);
     else if (h->writer || p->election.held)

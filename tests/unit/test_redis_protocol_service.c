@@ -177,11 +177,12 @@ static void a_process_that_runs_on_did_not_end(void **unused)
 {
     follow();
     demote_the_primary();
-    assert_int_equal(cause_if(1030, false, true), REDIS_CAUSE_DETACHED);
-    assert_int_equal(cause_if(1031, false, false), REDIS_CAUSE_CRASHED);
-    assert_int_equal(cause_if(1032, true, true), REDIS_CAUSE_MOVED);
+    assert_int_equal(cause_if(1030, true, true), REDIS_CAUSE_MOVED);
+    assert_int_equal(cause_if(1031, false, true), REDIS_CAUSE_DETACHED);
+    assert_int_equal(cause_if(1032, false, false), REDIS_CAUSE_CRASHED);
+    assert_int_equal(cause_if(1033, true, true), REDIS_CAUSE_MOVED);
     /* A restart after the handover does not turn it into a crash. */
-    assert_int_equal(cause_if(1033, false, false), REDIS_CAUSE_MOVED);
+    assert_int_equal(cause_if(1034, false, false), REDIS_CAUSE_MOVED);
 }
 
 /* Its lease ran out, and it did not confirm the pause. No witness had called it hung yet. */
