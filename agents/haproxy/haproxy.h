@@ -231,7 +231,8 @@ char *haproxy_alert(const char *output, pid_t pid);
 /*
  * Tests the running HAProxy's certificates if one has changed on disk since it was loaded. This
  * uses half of the action's remaining time at most. `is_requested` means that an operator asked for
- * the reload: then files are tested at once, and only a failed handshake refuses them. With
+ * the reload: then files are tested at once, including those that the configuration on disk
+ * adds, and only a failed handshake refuses them. With
  * TLS_REFUSED, *problem is set; the caller frees it.
  */
 enum tls_renewal_state haproxy_certificates_check(const struct haproxy_server *server,
@@ -272,6 +273,7 @@ struct haproxy_primary {
     enum primary_state state;
     bool is_confirmed; /* It has announced itself since the group's membership last changed. */
     bool has_resigned;
+    int contradicting_polls; /* Polls in a row that have named a primary despite the resignation. */
     /* These hold Pacemaker's latest reply, and how many polls in a row have returned it. */
     enum primary_state polled_state;
     char polled_node[LEADER_NAME_SIZE];

@@ -14,6 +14,8 @@
 
 /* Node attributes lag behind a failover, and can be missing for a moment after a partition. */
 #define AGREEING_POLLS 2
+/* An attribute that outlasts a resignation by this many polls (ten seconds) is not stale. */
+#define CONTRADICTING_POLLS 5
 
 static struct haproxy_primary *find(struct haproxy_primaries *all, const char *resource)
 {
@@ -99,6 +101,7 @@ bool haproxy_primaries_resign(struct haproxy_primaries *all, const char *resourc
     primary->state = PRIMARY_NONE;
     primary->is_confirmed = false;
     primary->has_resigned = true;
+    primary->contradicting_polls = 0;
     primary->agreeing_polls = 0;
     return true;
 }
@@ -115,7 +118,9 @@ void haproxy_primaries_doubt(struct haproxy_primaries *all, bool may_have_missed
 
 bool haproxy_primary_is_settled(const struct haproxy_primary *primary)
 {
-    return primary->is_confirmed || primary->agreeing_polls >= AGREEING_POLLS;
+    if (primary->is_confirmed)
+        return true;
+    return primary->agreeing_polls >= AGREEING_POLLS && !primary->contradicting_polls;
 }
 
 static void elect(struct haproxy_primary *primary, const char *node)
@@ -125,10 +130,26 @@ static void elect(struct haproxy_primary *primary, const char *node)
 
     if (!server)
         return;
+    /* The epoch is not that of this primary, and may be from a deleted resource of the same name.
+     */
+    if (primary->state != PRIMARY_ELECTED || server != primary->news.server)
+        primary->news.epoch = 0;
     primary->news.server[0] = *server;
     *server = first;
     primary->news.former = LEADER_SERVERS_MAX;
     primary->state = PRIMARY_ELECTED;
+}
+
+/* Right after a resignation the attribute is stale: a successor would have announced itself. */
+static void expire_resignation(struct haproxy_primary *primary, bool exists, const char *node)
+{
+    bool is_contradicted = primary->has_resigned && exists && node;
+
+    primary->contradicting_polls = is_contradicted ? primary->contradicting_polls + 1 : 0;
+    if (exists && primary->contradicting_polls < CONTRADICTING_POLLS)
+        return;
+    primary->has_resigned = false;
+    primary->contradicting_polls = 0;
 }
 
 void haproxy_primary_polled(struct haproxy_primary *primary, bool exists, const char *node)
@@ -137,7 +158,7 @@ void haproxy_primary_polled(struct haproxy_primary *primary, bool exists, const 
 
     if (primary->is_confirmed)
         return;
-    /* After a resignation the attribute is stale: a successor would have announced itself. */
+    expire_resignation(primary, exists, node);
     if (!exists)
         state = PRIMARY_RESOURCE_DELETED;
     else if (node && !primary->has_resigned)
@@ -152,6 +173,8 @@ void haproxy_primary_polled(struct haproxy_primary *primary, bool exists, const 
         primary->agreeing_polls++;
     if (primary->agreeing_polls < AGREEING_POLLS)
         return;
+    if (state == PRIMARY_RESOURCE_DELETED)
+        primary->news.epoch = 0;
     if (state == PRIMARY_ELECTED)
         elect(primary, node);
     else

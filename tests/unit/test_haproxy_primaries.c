@@ -71,6 +71,26 @@ static void a_stale_attribute_does_not_undo_a_resignation(void **state)
     assert_int_equal(redis->state, PRIMARY_RESOURCE_DELETED);
 }
 
+static void a_recreated_resource_may_begin_with_a_lower_epoch(void **state)
+{
+    haproxy_primaries_resign(&all, "redis", 7);
+    poll_twice(false, NULL);
+    assert_true(announce(1));
+}
+
+static void pacemaker_overrules_a_resignation_after_some_polls(void **state)
+{
+    haproxy_primaries_resign(&all, "redis", 7);
+    assert_false(announce(1));
+    poll_twice(true, "n1");
+    assert_false(haproxy_primary_is_settled(redis));
+    poll_twice(true, "n1");
+    assert_int_equal(redis->state, PRIMARY_NONE);
+    poll_twice(true, "n1");
+    assert_int_equal(redis->state, PRIMARY_ELECTED);
+    assert_true(announce(2));
+}
+
 static void servers_are_restored_without_a_primary(void **state)
 {
     char list[] = "redis n1 [2001:db8::11]:6379 a/n1\nredis n1 [2001:db8::11]:6379 b/n1\n"
@@ -89,6 +109,8 @@ int main(void)
         cmocka_unit_test_setup(outdated_messages_are_ignored, elect_n1),
         cmocka_unit_test_setup(pacemaker_decides_only_about_an_unconfirmed_primary, elect_n1),
         cmocka_unit_test_setup(a_stale_attribute_does_not_undo_a_resignation, elect_n1),
+        cmocka_unit_test_setup(a_recreated_resource_may_begin_with_a_lower_epoch, elect_n1),
+        cmocka_unit_test_setup(pacemaker_overrules_a_resignation_after_some_polls, elect_n1),
         cmocka_unit_test(servers_are_restored_without_a_primary),
     };
 
