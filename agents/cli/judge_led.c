@@ -9,6 +9,7 @@
 
 #include "common/notes.h"
 #include "config.h"
+#include "lib/pacemaker/cib.h"
 #include "redis/redis.h"
 #include <ctype.h>
 #include <string.h>
@@ -548,6 +549,30 @@ static void tell_agreement(const struct facts *facts, struct verdict *verdict,
     say_ways(facts, verdict);
 }
 
+/*
+ * Release 1.0.0 bound Redis to every colocated address. If Redis has no other client endpoint, its
+ * clients may depend on such an address, so the operator has to say whose it is.
+ */
+static void check_undeclared_address(const struct facts *facts, struct verdict *verdict,
+                                     const struct facts_node *primary)
+{
+    const struct facts_foreign *address = &facts->foreign[0];
+    const char *command;
+
+    if (facts->way_count || !facts->foreign_count)
+        return;
+    command = phrase("pcs resource meta %s " CIB_ENDPOINT_META, typed(address->id));
+    if (verdict->state == VERDICT_OK)
+        verdict_set(verdict, VERDICT_DEGRADED,
+                    "%s accepts writes, but %s is not configured for Redis.", primary->name,
+                    address->ip);
+    else
+        verdict_say(verdict, "Also", "%s is not configured for Redis.", address->ip);
+    verdict_say(verdict, "Action", "If Redis clients use that address:\n" COMMAND "%s=true",
+                command);
+    verdict_say(verdict, "", "If it belongs to another service:\n" COMMAND "%s=false", command);
+}
+
 void judge_led(const struct facts *facts, struct verdict *verdict)
 {
     const struct facts_node *primary = facts_primary(facts);
@@ -562,6 +587,7 @@ void judge_led(const struct facts *facts, struct verdict *verdict)
     check_sentinels(facts, verdict, primary);
     check_parts(facts, verdict, primary);
     check_cluster(facts, verdict, primary);
+    check_undeclared_address(facts, verdict, primary);
     if (verdict->state == VERDICT_OK)
         tell_agreement(facts, verdict, primary);
     tell_last_change(facts, verdict);

@@ -1362,6 +1362,24 @@ static void every_cause_of_a_promotion_can_be_read(void **unused)
     }
 }
 
+static void an_undeclared_address_degrades_only_a_cluster_without_another_endpoint(void **state)
+{
+    struct verdict verdict;
+
+    begin();
+    put_nodes_into_report();
+    facts.foreign_count = 1;
+    facts.foreign[0] = (struct facts_foreign){.id = "vip", .ip = "192.0.2.30"};
+    judge(&facts, &verdict);
+    assert_int_equal(verdict.state, VERDICT_OK);
+    facts.way_count = 0;
+    judge(&facts, &verdict);
+    assert_int_equal(verdict.state, VERDICT_DEGRADED);
+    assert_non_null(strstr(verdict.headline, "192.0.2.30"));
+    assert_non_null(strstr(verdict.said[0].text, "pcs resource meta vip redis-ha-endpoint=true"));
+    assert_non_null(strstr(verdict.said[1].text, "pcs resource meta vip redis-ha-endpoint=false"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1381,6 +1399,7 @@ int main(void)
         cmocka_unit_test(a_long_command_is_complete_and_on_one_line),
         cmocka_unit_test(what_is_to_be_pasted_is_quoted),
         cmocka_unit_test(the_way_of_clients_is_explained),
+        cmocka_unit_test(an_undeclared_address_degrades_only_a_cluster_without_another_endpoint),
         cmocka_unit_test(the_json_to_the_letter),
         cmocka_unit_test(the_metrics_to_the_letter),
         cmocka_unit_test(the_metrics_of_each_state_can_be_parsed),
