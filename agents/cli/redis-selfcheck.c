@@ -377,19 +377,31 @@ static void tell_start(struct redis_server *server)
 
 /* ---- all ---- */
 
-static void tell_refused_certificates(const struct redis_server *server)
+/* Returns why the files on disk are faulty, or NULL. The caller frees the text. */
+static char *test_certificates(const struct redis_server *server, const struct proc_id *process)
 {
     cleanup_tls_renewal struct tls_renewal renewal = {0};
+    struct tls_test test = {.server = &renewal.server, .client = &renewal.client};
+    char *problem = NULL;
+
+    tls_renewal_open(&renewal, server->conf, &server->rights, server->endpoint.host,
+                     server->endpoint.port);
+    renewal.loaded_ca_file = redis_tls_ca_copy(server->context, &renewal.client);
+    test.verifies_client = renewal.verifies_client;
+    /* A restart would not wait for the files to settle. */
+    if (tls_renewal_check(&renewal, (int64_t)proc_age_ms(process), &problem) == TLS_SETTLING)
+        (void)tls_test_locally(&test, &problem);
+    return problem;
+}
+
+static void tell_refused_certificates(const struct redis_server *server)
+{
     char *refusal = certificate_refusals(server->context->run_dir);
     struct proc_id process;
 
     /* redis-watch may not be running, or may not have tested the files yet. */
-    if (!refusal && server->speaks_tls &&
-        server_recorded(server->context, &process) == PROC_ALIVE) {
-        tls_renewal_open(&renewal, server->conf, &server->rights, server->endpoint.host,
-                         server->endpoint.port);
-        (void)tls_renewal_check(&renewal, (int64_t)proc_age_ms(&process), &refusal);
-    }
+    if (!refusal && server->speaks_tls && server_recorded(server->context, &process) == PROC_ALIVE)
+        refusal = test_certificates(server, &process);
     tell_text("certificate-unfit", refusal);
 }
 

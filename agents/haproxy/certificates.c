@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
 
 #define HANDSHAKE_MS 1500
 
@@ -110,6 +111,20 @@ static int64_t youngest_file_ms(const struct inspection *inspection)
     return youngest_ms;
 }
 
+/* Returns true if a requested reload would load a path that is not among `loaded`. */
+static bool is_new_path(const struct inspection *inspection, const struct words *loaded,
+                        const char *path)
+{
+    return inspection->is_requested && path && !words_have(loaded, path);
+}
+
+static bool is_directory(const char *path)
+{
+    struct stat status;
+
+    return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
+}
+
 /* Applies crt-base or ca-base to a relative path. The caller frees the result. */
 static char *resolve(const struct inspection *inspection, const char *path,
                      const char *base_keyword)
@@ -134,6 +149,9 @@ static bool is_trusted_by_a_configured_ca(const struct inspection *inspection,
         const struct redis_tls_files client = {.ca_file = inspection->authorities.word[i]};
         cleanup_free char *problem = NULL;
 
+        /* A CA that arrives together with the certificate says nothing about the clients. */
+        if (age_of(NULL, client.ca_file) < inspection->loaded_ms)
+            continue;
         if (tls_test_locally(&(struct tls_test){.server = files, .client = &client}, &problem) == 0)
             return true;
     }
@@ -207,6 +225,33 @@ static char *test_listeners(const struct inspection *inspection)
     return problem;
 }
 
+static char *test_new_paths_of_bind_line(const struct inspection *inspection,
+                                         const struct words *line)
+{
+    char *problem = NULL;
+
+    for (size_t i = 1; !problem && i + 1 < line->count; i++) {
+        cleanup_free char *path = resolve(inspection, line->word[i + 1], "crt-base");
+        bool is_file = *path == '/' && access(path, F_OK) == 0 && !is_directory(path);
+
+        if (str_eq(line->word[i], "crt") && is_file &&
+            is_new_path(inspection, &inspection->certificates, path))
+            problem = test_listener_certificate(inspection, path);
+    }
+    return problem;
+}
+
+static char *test_new_listener_paths(const struct inspection *inspection)
+{
+    char *problem = NULL;
+
+    for (const struct haproxy_section *one = inspection->sections.first; one; one = one->next)
+        for_each_line (line, one)
+            if (!problem && str_eq(line->word[0], "bind"))
+                problem = test_new_paths_of_bind_line(inspection, line);
+    return problem;
+}
+
 /* ---- HAProxy as a client ---- */
 
 /* Collects the options of a server in the order in which they apply, so the last one counts. */
@@ -260,15 +305,33 @@ static char *test_shared_certificate(const struct inspection *inspection,
     return problem;
 }
 
-static void test_server(const struct inspection *inspection, const struct haproxy_row *row,
-                        const struct redis_tls_files *files, struct verdicts *verdicts)
+/* The reload may also move the server, so a numeric address in the configuration counts first. */
+static const char *address_of(const struct haproxy_section *backend, const struct haproxy_row *row)
+{
+    for_each_line (line, backend) {
+        if (line->count < 3 || !str_eq(line->word[0], "server") ||
+            !str_eq(line->word[1], row->field[HAPROXY_NAME]))
+            continue;
+
+        const char *address = line->word[2];
+        bool is_ipv4 = !address[strspn(address, "0123456789.:")] && strchr(address, ':');
+
+        if (is_ipv4 || *address == '[')
+            return address;
+    }
+    return row->field[HAPROXY_ADDRESS];
+}
+
+static void test_server(const struct inspection *inspection, const struct haproxy_section *backend,
+                        const struct haproxy_row *row, const struct redis_tls_files *files,
+                        struct verdicts *verdicts)
 {
     const char *name = row->field[HAPROXY_NAME];
     struct deadline deadline = deadline_min(inspection->deadline, deadline_in(HANDSHAKE_MS));
     cleanup_tls_peer struct tls_peer peer = {0};
     cleanup_free char *problem = NULL;
     int port = 0;
-    cleanup_free char *host = haproxy_split_address(row->field[HAPROXY_ADDRESS], &port);
+    cleanup_free char *host = haproxy_split_address(address_of(backend, row), &port);
     int rc = host && port ? tls_test_server(files, host, port, deadline, &peer) : -EPROTO;
 
     if (rc == -EPROTO) /* The server does not speak TLS yet, so it has no opinion. */
@@ -308,7 +371,9 @@ static char *option_path(const struct inspection *inspection, const struct words
         resolve(inspection, haproxy_option(options, is_authority ? "ca-file" : "crt"),
                 is_authority ? "ca-base" : "crt-base");
 
-    return path && *path == '/' && !strchr(path, '$') ? steal_pointer(&path) : NULL;
+    if (!path || *path != '/' || strchr(path, '$') || is_directory(path))
+        return NULL;
+    return steal_pointer(&path);
 }
 
 static void judge_server(const struct inspection *inspection, const struct haproxy_section *backend,
@@ -322,13 +387,15 @@ static void judge_server(const struct inspection *inspection, const struct hapro
     files.key_file = files.cert_file ? key_file_of(files.cert_file) : NULL;
     if (!str_eq(haproxy_option(&options, "verify"), "none"))
         files.ca_file = option_path(inspection, &options, true);
-    if (age_of(files.cert_file, files.ca_file) < inspection->loaded_ms) {
+    if (age_of(files.cert_file, files.ca_file) < inspection->loaded_ms ||
+        is_new_path(inspection, &inspection->certificates, files.cert_file) ||
+        is_new_path(inspection, &inspection->authorities, files.ca_file)) {
         verdicts->is_renewed = true;
         verdicts->problem = test_loading(&files);
         if (has_special_handshake(&options))
             verdicts->is_accepted = true;
         else if (!verdicts->problem)
-            test_server(inspection, row, &files, verdicts);
+            test_server(inspection, backend, row, &files, verdicts);
     }
     redis_tls_files_clear(&files);
 }
@@ -390,12 +457,14 @@ enum tls_renewal_state haproxy_certificates_check(const struct haproxy_server *s
     inspection.loaded_ms = (int64_t)proc_age_ms(&worker);
     list_files(&inspection, "show ssl cert", &inspection.certificates);
     list_files(&inspection, "show ssl ca-file", &inspection.authorities);
-    if (youngest_file_ms(&inspection) >= inspection.loaded_ms)
+    if (!is_requested && youngest_file_ms(&inspection) >= inspection.loaded_ms)
         return TLS_UNCHANGED;
     if (!is_requested && youngest_file_ms(&inspection) < TLS_SETTLE_MS)
         return TLS_SETTLING;
     haproxy_config_sections(server->params, &inspection.sections);
     *problem = test_listeners(&inspection);
+    if (!*problem)
+        *problem = test_new_listener_paths(&inspection);
     if (!*problem)
         *problem = test_backends(&inspection);
     if (*problem)

@@ -47,24 +47,61 @@ static char *read_as(const struct rights *user, const char *file, const char *di
     return fd >= 0 && file_read(path, COPY_MAX, &text) == 0 ? text : NULL;
 }
 
-int redis_tls_save_copies(const struct ocf_context *context, const struct redis_tls_files *files)
+char *redis_tls_ca_copy(const struct ocf_context *context, const struct redis_tls_files *files)
 {
-    cleanup_free char *origin = describe_origin(context, files);
-    cleanup_free char *authorities = read_as(files->ca_user, files->ca_file, files->ca_dir);
+    bool has_authorities = files->ca_file || files->ca_dir;
+
+    if (!has_authorities || !redis_tls_has_copies(context, files))
+        return NULL;
+    return xasprintf("%s/" CA_COPY, context->run_dir);
+}
+
+void redis_tls_copies_clear(struct redis_tls_copies *copies)
+{
+    free(copies->origin);
+    free(copies->authorities);
+    secret_free(copies->identity);
+    *copies = (struct redis_tls_copies){0};
+}
+
+void redis_tls_copies_read(const struct ocf_context *context, const struct redis_tls_files *files,
+                           struct redis_tls_copies *copies)
+{
     cleanup_secret char *chain = read_as(files->cert_user, files->cert_file, NULL);
     cleanup_secret char *key = read_as(files->cert_user, files->key_file, NULL);
-    cleanup_secret char *identity = chain && key ? xasprintf("%s%s", chain, key) : NULL;
+
+    redis_tls_copies_clear(copies);
+    copies->origin = describe_origin(context, files);
+    copies->authorities = read_as(files->ca_user, files->ca_file, files->ca_dir);
+    copies->identity = chain && key ? xasprintf("%s%s", chain, key) : NULL;
+    if (!copies->origin || !copies->authorities || !copies->identity)
+        redis_tls_copies_clear(copies);
+}
+
+int redis_tls_copies_save(const struct ocf_context *context, const struct redis_tls_copies *copies)
+{
     int rc;
 
-    if (!origin || !authorities || !identity)
+    if (!copies->origin)
         return -ENOKEY;
-    rc = note_write(context->run_dir, CA_COPY, authorities);
+    rc = note_write(context->run_dir, CA_COPY, copies->authorities);
     if (rc)
         return rc;
-    rc = note_write(context->run_dir, IDENTITY_COPY, identity);
+    rc = note_write(context->run_dir, IDENTITY_COPY, copies->identity);
     if (rc)
         return rc;
-    return note_write(context->run_dir, ORIGIN_NOTE, origin);
+    return note_write(context->run_dir, ORIGIN_NOTE, copies->origin);
+}
+
+void redis_tls_ensure_copies(const struct ocf_context *context, const struct redis_tls_files *files)
+{
+    struct redis_tls_copies copies = {0};
+
+    if (redis_tls_has_copies(context, files))
+        return;
+    redis_tls_copies_read(context, files, &copies);
+    (void)redis_tls_copies_save(context, &copies);
+    redis_tls_copies_clear(&copies);
 }
 
 void redis_tls_use_copies(struct redis_server *server)

@@ -10,6 +10,7 @@
 #include "lib/base/log.h"
 #include "lib/corosync/nodes.h"
 #include "lib/redis/tls_check.h"
+#include "redis/server.h"
 #include <errno.h>
 #include <string.h>
 #include <time.h>
@@ -225,8 +226,11 @@ static enum ocf_exit check_tls(const struct sentinel_server *server,
                      : redis->speaks_tls               ? redis->conf
                                                        : NULL,
                      &server->rights, server->self.address, (int)server->params->port);
+    renewal.loaded_ca_file = redis_tls_ca_copy(server->context, &renewal.client);
     if (!rc)
         state = tls_renewal_check(&renewal, (int64_t)proc_age_ms(&server->process), &problem);
+    if (!rc && state == TLS_UNCHANGED && renewal.client.cert_file)
+        redis_tls_ensure_copies(server->context, &renewal.client);
     if (state != TLS_SETTLING)
         (void)note_write(server->context->run_dir, CERTIFICATE_REFUSAL_NOTE, problem);
     if (problem)

@@ -11,13 +11,15 @@
 #include "lib/redis/tls_check.h"
 #include <string.h>
 
-#define POLL_MS 2000
+#define POLL_MS      2000
+#define HANDSHAKE_MS 2000
 
 static struct {
     struct worker *worker;
     struct loop_timer *timer;
-    int64_t load_sent_ms; /* When the server was last told to load the files, or 0. */
-    int64_t loaded_ms;    /* The same, once the server has confirmed it. */
+    int64_t load_sent_ms;         /* When the server was last told to load the files, or 0. */
+    int64_t loaded_ms;            /* The same, once the server has confirmed it. */
+    struct redis_tls_copies sent; /* These are saved when the server confirms that it has them. */
 
     /* These belong to the worker's thread while it runs. */
     struct rights rights;
@@ -25,20 +27,34 @@ static struct {
     int64_t loaded_ago_ms;
     enum tls_renewal_state state;
     char *problem;
+    struct redis_tls_copies tested;
+    bool is_usable_now; /* The new files can connect to the server before it has loaded them. */
 } certificates;
+
+static bool can_connect_with(const struct tls_renewal *renewal)
+{
+    cleanup_tls_peer struct tls_peer peer = {0};
+    int rc = tls_test_server(&renewal->client, renewal->host, renewal->port,
+                             deadline_in(HANDSHAKE_MS), &peer);
+
+    return !rc && !peer.distrust && !peer.rejection;
+}
 
 /* This runs on a thread, because the files may be on a slow file system. */
 static int check_run(void *data)
 {
     const struct watch *watch = data;
-    const struct redis_tls_files *client = &certificates.renewal.client;
-    enum tls_renewal_state state =
-        tls_renewal_check(&certificates.renewal, certificates.loaded_ago_ms, &certificates.problem);
-    bool lacks_copies = state == TLS_UNCHANGED && !redis_tls_has_copies(&watch->context, client);
+    struct tls_renewal *renewal = &certificates.renewal;
 
-    if (state == TLS_READY || lacks_copies)
-        (void)redis_tls_save_copies(&watch->context, client);
-    certificates.state = state;
+    renewal->loaded_ca_file = redis_tls_ca_copy(&watch->context, &renewal->client);
+    certificates.state =
+        tls_renewal_check(renewal, certificates.loaded_ago_ms, &certificates.problem);
+    if (certificates.state == TLS_UNCHANGED)
+        redis_tls_ensure_copies(&watch->context, &renewal->client);
+    if (certificates.state == TLS_READY) {
+        redis_tls_copies_read(&watch->context, &renewal->client, &certificates.tested);
+        certificates.is_usable_now = can_connect_with(renewal);
+    }
     return 0;
 }
 
@@ -54,6 +70,8 @@ static void report_refusal(const struct watch *watch, const char *problem)
 
 static void on_loaded(void *data, const struct redis_answer *answer)
 {
+    struct watch *watch = data;
+
     if (answer->rc) {
         cleanup_free char *problem = xasprintf("Redis could not load the files: %s",
                                                answer->text ? answer->text : strerror(-answer->rc));
@@ -61,6 +79,8 @@ static void on_loaded(void *data, const struct redis_answer *answer)
         report_refusal(data, problem);
         return;
     }
+    (void)redis_tls_copies_save(&watch->context, &certificates.sent);
+    redis_tls_use_copies(&watch->server);
     certificates.loaded_ms = certificates.load_sent_ms;
     report_refusal(data, NULL);
     log_notice("the server has read its new certificates");
@@ -68,22 +88,34 @@ static void on_loaded(void *data, const struct redis_answer *answer)
     watch_disconnect(data);
 }
 
-static void check_done(void *data, int rc)
+static void load_files(struct watch *watch)
 {
-    struct watch *watch = data;
     const struct redis_tls_files *files = &certificates.renewal.server;
-    cleanup_free char *problem = steal_pointer(&certificates.problem);
     /* Setting any TLS file makes the server reload all of them. */
     const char *const load[] = {
         "CONFIG", "SET", "tls-cert-file", files->cert_file, "tls-key-file", files->key_file, NULL};
+
+    redis_tls_copies_clear(&certificates.sent);
+    certificates.sent = certificates.tested;
+    certificates.tested = (struct redis_tls_copies){0};
+    if (watch_command(watch, on_loaded, watch, load) == 0)
+        certificates.load_sent_ms = clock_ms();
+    else if (certificates.is_usable_now) /* Our previous client certificate may have expired. */
+        (void)redis_tls_copies_save(&watch->context, &certificates.sent);
+}
+
+static void check_done(void *data, int rc)
+{
+    struct watch *watch = data;
+    cleanup_free char *problem = steal_pointer(&certificates.problem);
 
     if (rc)
         return;
     redis_tls_use_copies(&watch->server);
     if (certificates.state == TLS_UNCHANGED || certificates.state == TLS_REFUSED)
         report_refusal(watch, problem);
-    if (certificates.state == TLS_READY && watch_command(watch, on_loaded, watch, load) == 0)
-        certificates.load_sent_ms = clock_ms();
+    if (certificates.state == TLS_READY)
+        load_files(watch);
 }
 
 static void start_check(const struct watch *watch)

@@ -176,6 +176,7 @@ void tls_renewal_open(struct tls_renewal *renewal, const struct redis_conf *conf
     renewal->verifies_client = !redis_conf_says(conf, "tls-auth-clients", "no");
     renewal->host = xstrdup(host);
     renewal->port = port;
+    renewal->loaded_ca_file = NULL;
 }
 
 void tls_renewal_close(struct tls_renewal *renewal)
@@ -184,6 +185,8 @@ void tls_renewal_close(struct tls_renewal *renewal)
     redis_tls_files_clear(&renewal->client);
     free(renewal->host);
     renewal->host = NULL;
+    free(renewal->loaded_ca_file);
+    renewal->loaded_ca_file = NULL;
 }
 
 static int64_t youngest_file_ms(const struct tls_renewal *renewal)
@@ -195,15 +198,46 @@ static int64_t youngest_file_ms(const struct tls_renewal *renewal)
     return files_youngest_ms(paths, ARRAY_SIZE(paths), renewal->server.cert_user);
 }
 
+/* The result borrows its strings from both arguments. */
+static struct redis_tls_files with_ca(struct redis_tls_files files, char *ca_file)
+{
+    files.ca_file = ca_file;
+    files.ca_dir = NULL;
+    files.ca_user = NULL;
+    return files;
+}
+
 /*
- * New files can fit each other and still lock the server out, if they come with another CA. The
- * running server stands in for the peers and clients that have not been renewed. Trust in one
- * direction is enough, so that a server that was started with faulty files can be repaired.
+ * New files can fit each other and still lock the server out, because peers and clients may trust
+ * only the CAs that it has loaded so far. There is nothing to lose, though, if those CAs do not
+ * verify the running certificate either, for example because it has expired.
+ */
+static bool is_unknown_to_loaded_cas(const struct tls_renewal *renewal)
+{
+    const struct redis_tls_files server = with_ca(renewal->server, renewal->loaded_ca_file);
+    const struct redis_tls_files client = with_ca(renewal->client, renewal->loaded_ca_file);
+    const struct tls_test test = {
+        .server = &server, .client = &client, .verifies_client = renewal->verifies_client};
+    cleanup_tls_peer struct tls_peer running = {0};
+    cleanup_free char *problem = NULL;
+
+    if (tls_test_locally(&test, &problem) != -EKEYREJECTED)
+        return false;
+    if (tls_test_server(&client, renewal->host, renewal->port, deadline_in(SERVER_MS), &running))
+        return true;
+    return !running.distrust;
+}
+
+/*
+ * Without a copy of the loaded CAs, the running server stands in for its peers. Trust in one
+ * direction has to be enough then, since the running certificate may be the faulty one.
  */
 static bool replaces_the_ca_abruptly(const struct tls_renewal *renewal)
 {
     cleanup_tls_peer struct tls_peer running = {0};
 
+    if (renewal->loaded_ca_file)
+        return is_unknown_to_loaded_cas(renewal);
     if (tls_test_server(&renewal->client, renewal->host, renewal->port, deadline_in(SERVER_MS),
                         &running))
         return false;
@@ -225,9 +259,9 @@ enum tls_renewal_state tls_renewal_check(const struct tls_renewal *renewal, int6
     if (tls_test_locally(&test, problem))
         return TLS_REFUSED;
     if (replaces_the_ca_abruptly(renewal)) {
-        *problem =
-            xasprintf("TLS: %s is from another CA; keep both CAs in the CA file on all nodes",
-                      renewal->server.cert_file);
+        *problem = xasprintf(
+            "TLS: %s is from another CA; load both CAs with the previous certificate first",
+            renewal->server.cert_file);
         return TLS_REFUSED;
     }
     /* A file that changed during the tests has not been tested. */

@@ -56,6 +56,7 @@ struct tls_renewal {
     bool verifies_client;
     char *host; /* The running server listens here. */
     int port;
+    char *loaded_ca_file; /* A copy of the CAs that it has loaded, or NULL if there is none. */
 };
 
 enum tls_renewal_state {

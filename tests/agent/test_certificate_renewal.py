@@ -118,6 +118,29 @@ def test_a_requested_reload_tests_haproxys_own_client_certificate(proxy, folder,
     assert proxy.worker != worker
 
 
+@pytest.mark.parametrize("role, fault", [("server", "missing intermediate"), ("bind", "expired"), ("ca-file", None)])
+def test_a_requested_reload_tests_files_under_a_new_path(proxy, folder, authority, backend, port, role, fault):
+    old, new = Pair(folder / "old", authority), Pair(folder / "new", authority)
+    server, listener, ca_file = backend(Pair(folder / "server", authority)), port(), new.folder / "ca.crt"
+
+    def configure(**changed):
+        paths = {"server": old.crt, "bind": old.crt, "ca-file": authority.file, **changed}
+        proxy.write(f"listen tls\n    bind 127.0.0.1:{listener} ssl crt {paths['bind']}\n", server=server,
+                    check=f"ssl verify required ca-file {paths['ca-file']} crt {paths['server']}")
+    configure()
+    proxy.agent.must("start")
+    worker, path = proxy.worker, ca_file if role == "ca-file" else new.crt
+    new.write(*renewal(authority, fault))
+    ca_file.write_text(Authority(folder, "wrong").file.read_text())
+    configure(**{role: path})
+    reason = proxy.agent.must("reload-agent", reload_token="2").reason
+    assert proxy.worker == worker and str(path) in reason
+    new.write(*renewal(authority))
+    ca_file.write_text(authority.file.read_text())
+    proxy.agent.must("reload-agent", reload_token="3")
+    assert proxy.worker != worker
+
+
 class OwnSentinel:
     """A Sentinel whose own configuration file has the TLS settings."""
 
@@ -148,14 +171,36 @@ def test_a_server_only_certificate_is_enough_without_client_authentication(senti
     until(lambda: monitor(sentinel).code == ocf.SUCCESS and pair.is_presented_at(sentinel.port), "it is loaded")
 
 
-def test_a_new_ca_is_accepted_only_beside_the_previous_one(sentinel_with, folder, authority, until):
+def test_a_new_ca_has_to_be_loaded_before_its_certificate(sentinel_with, folder, authority, until):
+    new_files = renewal(authority, "another CA")
+    old_ca, new_ca = authority.file.read_text(), (folder / "another.crt").read_text()
+    cases = []
+    for number, (trusted, verifies) in enumerate([(new_ca, "yes"), (new_ca, "no"), (old_ca + new_ca, "yes")]):
+        pair = Pair(folder / str(number), authority)
+        ca_file = pair.folder / "ca.crt"
+        ca_file.write_text(old_ca)
+        sentinel = sentinel_with(pair, ca_file, f"tls-auth-clients {verifies}")
+        assert monitor(sentinel).code == ocf.SUCCESS
+        cases.append((sentinel, sentinel.agent.recorded_pid(), pair, (pair.chain, pair.key.read_text())))
+        pair.write(*new_files)
+        ca_file.write_text(trusted)
+    for sentinel, pid, pair, old_files in cases:
+        until(lambda one=sentinel, pid=pid: monitor(one).reason or one.agent.recorded_pid() != pid, "a verdict")
+        assert sentinel.agent.recorded_pid() == pid and "is from another CA" in monitor(sentinel).reason
+
+    # The last Sentinel has both CAs in its file. It now gets the two changes one after the other.
+    for files in (old_files, new_files):
+        pid = sentinel.agent.recorded_pid()
+        pair.write(*files)
+        until(lambda pid=pid: monitor(sentinel).code == ocf.SUCCESS and sentinel.agent.recorded_pid() != pid, "it is loaded")
+        assert monitor(sentinel).code == ocf.SUCCESS
+
+
+def test_a_ca_file_that_does_not_verify_the_running_certificate_can_be_corrected(sentinel_with, folder, authority, until):
     pair, ca_file = Pair(folder / "pair", authority), folder / "trusted.crt"
-    ca_file.write_text(authority.file.read_text())
+    ca_file.write_text(Authority(folder, "wrong").file.read_text())
     sentinel = sentinel_with(pair, ca_file)
+    monitor(sentinel)
     pid = sentinel.agent.recorded_pid()
-    pair.write(*renewal(authority, "another CA"))
-    ca_file.write_text((folder / "another.crt").read_text())
-    until(lambda: monitor(sentinel).reason or sentinel.agent.recorded_pid() != pid, "a verdict")
-    assert sentinel.agent.recorded_pid() == pid and "is from another CA" in monitor(sentinel).reason
-    ca_file.write_text(authority.file.read_text() + ca_file.read_text())
+    ca_file.write_text(authority.file.read_text())
     until(lambda: monitor(sentinel).code == ocf.SUCCESS and sentinel.agent.recorded_pid() != pid, "it is loaded")
