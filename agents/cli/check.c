@@ -234,3 +234,38 @@ int cli_require_save_fits(const char *resource)
     return cli_refuse("Redis may be unable to save its dataset within the stop timeout. No server "
                       "was stopped.");
 }
+
+/* Returns EXIT_FAILURE if a node reports refused certificates. `data` is the resource's name. */
+static int query_certificates(const void *data)
+{
+    /* These are static for the same reason as in query_save_fits(). */
+    static struct check check;
+    static struct gathered gathered;
+    int result = EXIT_SUCCESS;
+
+    gather(data, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
+    check.facts = gathered.facts[0];
+    check.monitor = gathered.monitor;
+    ask_all(&check);
+    for_each_node (node, check.facts) {
+        const char *refusal = check_told(&check, node, "certificate-unfit");
+
+        if (str_is_empty(refusal))
+            continue;
+        fprintf(stderr, "%s: %s\n", node->name, refusal);
+        result = EXIT_FAILURE;
+    }
+    return result;
+}
+
+int cli_require_accepted_certificates(const char *resource)
+{
+    int rc = run_function(query_certificates, resource);
+
+    if (rc == EXIT_SUCCESS)
+        return CLI_DONE;
+    if (rc < 0)
+        return cli_refuse("cannot query the nodes: %s", strerror(-rc));
+    return cli_refuse("a restarted server would load certificates that were refused. No server was "
+                      "stopped.\nCorrect the files, or use --force to restart anyway.");
+}

@@ -56,6 +56,11 @@ int cli_tell_state(const char *resource, int64_t settle_ms);
 int cli_require_save_fits(const char *resource);
 /* Does the same for one node, or for all if `node` is NULL, but prints no "Not done" line. */
 bool cli_save_fits(const char *resource, const char *node);
+/*
+ * Returns CLI_DONE unless a node reports that it has refused new certificates. Otherwise prints the
+ * reasons on standard error and returns CLI_NOT_DONE. Changes nothing. Requires root.
+ */
+int cli_require_accepted_certificates(const char *resource);
 
 /* ---- watch.c ---- */
 

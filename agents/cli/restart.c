@@ -423,6 +423,8 @@ static int prepare(struct restart *run)
             "Redis may be unable to save its dataset within the stop timeout. No server was "
             "stopped.\n"
             "With --force the servers are restarted anyway, and may need a full sync.");
+    if (!run->skips_save_check && cli_require_accepted_certificates(report->resource))
+        return CLI_NOT_DONE;
 
     run->last_promotion_s = facts_last_change(report)->when_s;
     for_each_node (node, report) {
