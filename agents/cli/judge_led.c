@@ -99,13 +99,21 @@ static void explain_copy(const struct facts *facts, struct verdict *verdict,
                     facts->resource);
 }
 
+/* Returns true if the node is up but Redis does not run there, as opposed to hanging. */
+static bool is_stopped(const struct facts_node *node)
+{
+    if (node->redis.presence == REPORT_OFF || node->redis.hangs)
+        return false;
+    return node->redis.presence == REPORT_SILENT || node->redis.status == PROTOCOL_STATUS_DOWN;
+}
+
 static void explain_replica(const struct facts *facts, struct verdict *verdict,
                             const struct facts_node *node, const struct facts_node *primary)
 {
     const char *name = node->name, *said = told_after(node, REDIS_SAYS);
     const char *cuts = told_after(primary, REDIS_CUTS); /* it begins with the MB that it needs */
 
-    if (node->standby) {
+    if (node->standby || is_stopped(node)) {
         say_down(facts, verdict, node);
     } else if (node->redis.presence == REPORT_OFF) {
         verdict_say(verdict, "Why", "%s is off, or cut off from the others.", name);
@@ -118,9 +126,6 @@ static void explain_replica(const struct facts *facts, struct verdict *verdict,
     } else if (node->redis.hangs) {
         verdict_say(verdict, "Why", "Redis on %s gives no answer.", name);
         verdict_say(verdict, "Do now", "See its log there, and: crm_mon -1rf");
-    } else if (node->redis.presence == REPORT_SILENT ||
-               node->redis.status == PROTOCOL_STATUS_DOWN) {
-        say_down(facts, verdict, node);
     } else if (cuts && atoi(cuts)) {
         verdict_say(verdict, "Why", "%s needs a copy of all data, and %s cuts it off.", name,
                     primary->name);
