@@ -140,10 +140,11 @@ static void say_fencing(const struct facts *facts, struct verdict *verdict, cons
 static void say_unrecovered(const struct facts *facts, struct verdict *verdict, const char *off)
 {
     verdict_set(verdict, VERDICT_DOWN, "%s Manual intervention required.", off);
-    verdict_say(verdict, "Why",
-                "The primary on %s failed. Pacemaker does not recover it, because on-fail is block "
-                "or ignore. If its process still hangs, kill it before the cleanup.",
-                facts->unrecovered);
+    verdict_say(
+        verdict, "Why",
+        "The primary on %s failed. Pacemaker does not recover it, because on-fail is block. "
+        "If it hung, redis-watch has suspended the process (SIGSTOP): kill it before the cleanup.",
+        facts->unrecovered);
     verdict_say(verdict, "Do now", "Let Pacemaker recover it: pcs resource cleanup %s",
                 typed(facts->resource));
 }

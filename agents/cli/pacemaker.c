@@ -329,7 +329,7 @@ static void read_operators_wishes(const struct monitor *monitor, struct facts *f
                      facts->resource);
     COPY(monitor, facts->unrecovered,
          STATUS "/resources//resource[@id='%s'][@role='Promoted' or @role='Master']"
-                "[@failure_ignored='true' or (@failed='true' and @blocked='true')]/node/@name",
+                "[@failed='true' and @blocked='true']/node/@name",
          facts->resource);
     facts->disabled =
         monitor_has(monitor, STATUS "/resources//resource[@id='%s' and @target_role='Stopped']",

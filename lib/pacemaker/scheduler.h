@@ -33,13 +33,14 @@ enum on_fail {
     ON_FAIL_UNKNOWN, /* No such monitor is known. */
     ON_FAIL_DEMOTE,
     ON_FAIL_RESTART, /* This is also Pacemaker's default. */
-    ON_FAIL_OTHER,   /* block, stop, fence, standby, ignore, or a value that we do not know */
+    ON_FAIL_IGNORE,
+    ON_FAIL_OTHER, /* block, stop, fence, standby, or a value that we do not know */
 };
 
 struct promoted_monitors {
     int64_t interval_ms;  /* of the most frequent monitor, which normally detects a crash */
     enum on_fail on_fail; /* of that monitor */
-    bool any_other;       /* At least one of the monitors has ON_FAIL_OTHER. */
+    bool any_other;       /* At least one of the monitors has neither demote nor restart. */
 };
 
 /* What the configuration says about a failure of the promoted instance. */

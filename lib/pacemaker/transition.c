@@ -34,6 +34,8 @@ static enum on_fail parse_on_fail(const char *value)
 {
     if (!*value || strcasecmp(value, "restart") == 0)
         return ON_FAIL_RESTART;
+    if (strcasecmp(value, "ignore") == 0 || strcasecmp(value, "nothing") == 0)
+        return ON_FAIL_IGNORE;
     return strcasecmp(value, "demote") == 0 ? ON_FAIL_DEMOTE : ON_FAIL_OTHER;
 }
 
@@ -49,7 +51,7 @@ static void add_monitor(xmlNode *attributes, void *data)
 
     if (!is_promoted || parse_int64(interval, 1, INT64_MAX, &interval_ms))
         return;
-    if (on_fail == ON_FAIL_OTHER)
+    if (on_fail != ON_FAIL_DEMOTE && on_fail != ON_FAIL_RESTART)
         monitors->any_other = true;
     if (monitors->on_fail == ON_FAIL_UNKNOWN || interval_ms < monitors->interval_ms) {
         monitors->interval_ms = interval_ms;

@@ -235,7 +235,7 @@ def set_in_op_defaults(seed, value):
 
 
 @pytest.mark.parametrize("configure, value, fault", [
-    (set_in_op, "block", crash), (set_in_op_defaults, "block", hang), (set_in_meta_attributes, "ignore", crash)])
+    (set_in_op, "block", crash), (set_in_op_defaults, "block", hang), (set_in_meta_attributes, "block", crash)])
 def test_nothing_is_recovered_until_the_operator_acts(readme, configure, value, fault):
     readme.served("SET", "kept", value)
     readme.wait_replicated()
@@ -246,13 +246,28 @@ def test_nothing_is_recovered_until_the_operator_acts(readme, configure, value, 
     wait_until_quiet(readme)
     assert (primaries(readme, but=old), readme.promoted()) == ([], old)
     assert "9" in alerts(readme, old)
-    commands = remedy(readme.node(old).run("redis-ha", check=False).stdout, ACTION)
+    screen = readme.node(old).run("redis-ha", check=False).stdout
+    assert "SIGSTOP" in screen
+    commands = remedy(screen, ACTION)
     assert commands == ["pcs resource cleanup redis"]
     if fault is hang:
         readme.signal(old, "redis-server")  # Otherwise the probe fails too, and op_defaults blocks again.
     run_as_printed(readme, commands, old)
     readme.wait_healthy()
     assert readme.served("GET", "kept") == value
+
+
+@pytest.mark.parametrize("fault", [crash, hang])
+def test_on_fail_ignore_lets_pacemaker_move_the_role(readme, fault):
+    set_in_op(readme, "ignore")
+    readme.settle()
+    old = readme.wait_healthy()
+    refusal = "neither demote nor restart"
+    before = readme.logged_everywhere(WATCH_LOG, refusal)
+    fault(readme, old)
+    new = readme.wait_promoted_elsewhere(old, 60)
+    assert len(readme.logged_everywhere(WATCH_LOG, refusal)[new]) > len(before[new])
+    assert readme.wait_healthy() == new
 
 
 def test_on_fail_stop_stops_redis(readme):
