@@ -258,8 +258,8 @@ static const struct ocf_agent redis_agent = {
         "server's own configuration file is read and never written. In a cluster each server has a "
         "companion, redis-watch, started and ended with it, which tells the others of its position "
         "over corosync, sees a crash at once, and allows or pauses writes. A crash or hang of the "
-        "primary is added to Pacemaker's fail count, and on-fail of the Promoted monitor is "
-        "obeyed.",
+        "primary is added to Pacemaker's fail count, and on-fail of the most frequent "
+        "Promoted monitor is obeyed.",
     .params = redis_param_table,
     .params_size = sizeof(struct redis_params),
     .actions = redis_actions,

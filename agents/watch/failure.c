@@ -151,6 +151,11 @@ enum redis_failure_advice watch_failure_advise(struct watch *watch, int64_t inte
     /* A probe follows a cleanup. Pacemaker has then forgotten that this instance was promoted. */
     if (!interval_ms && delays_score(failure))
         release_score(failure);
+    /* Only the most frequent monitor's on-fail was examined. Pacemaker keeps just the last failure,
+     * so a report by another monitor would replace it. */
+    if (delays_score(failure) && failure->state != FAILURE_AWAITS_RULES &&
+        interval_ms > failure->interval_ms)
+        return REDIS_FAILURE_SKIP;
     switch (failure->state) {
     case FAILURE_AWAITS_RULES:
     case FAILURE_AWAITS_SUCCESSOR:
@@ -160,8 +165,7 @@ enum redis_failure_advice watch_failure_advise(struct watch *watch, int64_t inte
         release_score(failure);
         return REDIS_FAILURE_REPORT;
     case FAILURE_AWAITS_PACEMAKER:
-        /* Pacemaker keeps only the last failure, so a second monitor would replace its on-fail. */
-        return interval_ms > failure->interval_ms ? REDIS_FAILURE_SKIP : REDIS_FAILURE_REPORT;
+        return REDIS_FAILURE_REPORT;
     case FAILURE_NONE:
     case FAILURE_RELEASED:
         break;
