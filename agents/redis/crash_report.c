@@ -48,13 +48,12 @@ void redis_crash_set_recovered(const struct redis_server *server, const struct r
         (void)note_write(server->context->run_dir, "crash-pending", pid);
 }
 
-char *redis_crash_report_late(const struct redis_server *server,
-                              const struct redis_watch_word *word)
+char *redis_crash_pending_reason(const struct redis_server *server,
+                                 const struct redis_watch_word *word)
 {
     const struct ocf_context *context = server->context;
     bool role_moves = word->state == REDIS_WATCH_MOVING || word->state == REDIS_WATCH_FOLLOWS;
     cleanup_free char *pid = NULL;
-    int rc;
 
     /* Without a watch it is not known whether the role has moved. */
     if (role_moves || word->state == REDIS_WATCH_NONE)
@@ -65,13 +64,19 @@ char *redis_crash_report_late(const struct redis_server *server,
     pid = note_read(context->run_dir, "crash-pending");
     if (!pid)
         return NULL;
-    rc = attr_add_failure(context->instance, context->interval_ms,
-                          deadline_min(context->deadline, deadline_in(UPDATE_MS)));
+    return xasprintf("the primary on this node (pid %s) crashed or hung, and was restarted", pid);
+}
+
+void redis_crash_count_pending(const struct redis_server *server)
+{
+    const struct ocf_context *context = server->context;
+    int rc = attr_add_failure(context->instance, context->interval_ms,
+                              deadline_min(context->deadline, deadline_in(UPDATE_MS)));
+
     if (rc) {
         log_warning("the fail count could not be updated (%s); the next monitor tries again",
                     strerror(-rc));
-        return NULL;
+        return;
     }
     (void)note_write(context->run_dir, "crash-pending", NULL);
-    return xasprintf("the primary on this node (pid %s) crashed or hung, and was restarted", pid);
 }

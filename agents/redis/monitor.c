@@ -150,19 +150,14 @@ static enum ocf_exit look_ahead(const struct redis_server *server, const struct 
 }
 
 /* Pacemaker runs its alert agents for a degraded result, but does not restart the server. */
-static enum ocf_exit add_past_crash(const struct redis_server *server,
-                                    const struct redis_watch_word *word, enum ocf_exit rc,
-                                    char **reason)
+static enum ocf_exit report_past_crash(const struct redis_server *server, bool is_promoted,
+                                       const char *reason)
 {
-    bool is_promoted = rc == OCF_RUNNING_PROMOTED || rc == OCF_DEGRADED_PROMOTED;
-    bool is_running = is_promoted || rc == OCF_SUCCESS || rc == OCF_DEGRADED;
-    char *crash = is_running ? redis_crash_report_late(server, word) : NULL;
-
-    if (!crash)
-        return rc;
-    free(*reason);
-    *reason = crash;
-    return is_promoted ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED;
+    /* The crash remains pending while a success separates it from an earlier degraded result. */
+    if (redis_reason_is_stale(server, is_promoted ? NULL : reason))
+        return OCF_SUCCESS;
+    redis_crash_count_pending(server);
+    return ocf_fail(is_promoted ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED, "%s", reason);
 }
 
 static enum ocf_exit find_answer(const struct redis_server *server, struct redis_view *view,
@@ -194,7 +189,13 @@ static enum ocf_exit find_answer(const struct redis_server *server, struct redis
     rc = redis_monitor_answer(&found, &reason);
     if (!reason)
         rc = look_ahead(server, view, rc, &reason);
-    rc = add_past_crash(server, word, rc, &reason);
+
+    bool is_promoted = rc == OCF_RUNNING_PROMOTED || rc == OCF_DEGRADED_PROMOTED;
+    bool is_running = is_promoted || rc == OCF_SUCCESS || rc == OCF_DEGRADED;
+    cleanup_free char *crash = is_running ? redis_crash_pending_reason(server, word) : NULL;
+
+    if (crash)
+        return report_past_crash(server, is_promoted, crash);
     if (!found.is_probe && redis_reason_is_stale(server, rc == OCF_DEGRADED ? reason : NULL))
         return OCF_SUCCESS;
     return reason ? ocf_fail(rc, "%s", reason) : rc;

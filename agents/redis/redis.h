@@ -84,14 +84,16 @@ enum redis_failure_advice redis_crash_await_advice(const struct redis_server *se
 /* Records that a monitor is about to report the failure of the process in `view`. */
 void redis_crash_set_reported(const struct redis_server *server, const struct redis_view *view);
 /* A demotion calls this when it has restarted the crashed process in `view`. Unless a monitor has
- * reported that crash, it is left for redis_crash_report_late(). */
+ * reported that crash, it is left for redis_crash_pending_reason(). */
 void redis_crash_set_recovered(const struct redis_server *server, const struct redis_view *view);
 /*
- * Adds such a crash to the fail count, once the role has moved. Returns the exit reason with which
- * the monitor is to report itself degraded, or NULL if nothing is due. The caller frees it.
+ * Returns the exit reason with which the monitor is to report such a crash once the role has moved,
+ * or NULL if nothing is due. The caller frees it.
  */
-char *redis_crash_report_late(const struct redis_server *server,
-                              const struct redis_watch_word *word);
+char *redis_crash_pending_reason(const struct redis_server *server,
+                                 const struct redis_watch_word *word);
+/* Adds that crash to the fail count. If this fails, the crash remains pending. */
+void redis_crash_count_pending(const struct redis_server *server);
 
 /* ---- role.c: promotion and demotion, whatever state the server is in. Where a redis-watch stands
  * by (redis_server_is_watched), the role of a server that runs changes by the watch's hand alone

@@ -322,6 +322,20 @@ def test_a_failure_is_counted_once_and_disturbs_nothing(readme, fault):
     assert readme.server_processes() == pids
 
 
+def test_an_earlier_degraded_result_does_not_swallow_the_alert(readme):
+    edit_monitor(readme, FAST_MONITOR)
+    readme.settle()
+    old = wait_named(readme)
+    # A replica that is promoted while it is degraded leaves such a file for its Unpromoted monitor.
+    readme.node(old).run("for s in $(seq 20); do echo earlier >/run/redis-ha/redis/redis/reason-${s}000; done")
+    crash(readme, old)
+    readme.wait(lambda: fail_count(readme, old) and alerts(readme, old), 30, "the crash is counted and alerted")
+    history = "//lrm_rsc_op[contains(@exit-reason, 'crashed or hung')]"
+    readme.wait(lambda: readme.node(old).run(["cibadmin", "--query", "--xpath", history], check=False).returncode == 0,
+                30, "Pacemaker has recorded the reason")
+    assert fail_count(readme, old) == 1
+
+
 def test_the_failure_expires_without_a_restart(readme):
     readme.pcs("resource", "meta", "redis-clone", "failure-timeout=10s")
     old = wait_named(readme)
