@@ -72,6 +72,24 @@ static int find_degraded(const struct monitor *monitor, const char *node, const 
     return interval && time_of(monitor, failed) >= time_of(monitor, content) ? atoi(interval) : 0;
 }
 
+/*
+ * Returns a predicate for a crash of the primary that Pacemaker has recovered from by a demotion.
+ * The history keeps only the last action, so a later promotion or stop counts too, unless that stop
+ * can be the result of the crash.
+ */
+static const char *recovered_crash(const char *node, const char *resource)
+{
+    const char *history = phrase(HISTORY, node, resource);
+    const char *stays_stopped =
+        phrase("%s/parent::*[@fail-count >= @migration-threshold] or " CONFIGURATION
+               "//primitive[@id='%s']//op[@name='monitor' and @on-fail='stop']",
+               history, resource);
+
+    return phrase("@exitcode=9 and contains(@op_key, '_monitor_') and @call < %s[@rc='0']"
+                  "[@task='demote' or @task='promote' or (@task='stop' and not(%s))]/@call",
+                  history, stays_stopped);
+}
+
 /* Of such a monitor, else of its death: of a start, or whatever failed last. */
 static void read_trouble(const struct all_nodes *nodes, const char *node, const char *resource,
                          struct facts_trouble *trouble)
@@ -87,9 +105,9 @@ static void read_trouble(const struct all_nodes *nodes, const char *node, const 
              phrase("monitor_%d_", interval));
     for (size_t i = 0; !interval && !*trouble->why && i < ARRAY_SIZE(actions); i++)
         COPY(nodes->monitor, trouble->why,
-             "(" REASON "[@exitcode < 190]"
+             "(" REASON "[@exitcode < 190][not(%s)]"
              "[not(@call < " HISTORY "[@task='start' and @rc='0']/@call)])[last()]/@exitreason",
-             node, resource, actions[i], node, resource);
+             node, resource, actions[i], recovered_crash(node, resource), node, resource);
 }
 
 /* A lasting rule keeps Redis away from it; `ban` makes one that is to go again. */

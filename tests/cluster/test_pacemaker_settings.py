@@ -322,6 +322,18 @@ def test_a_failure_is_counted_once_and_disturbs_nothing(readme, fault):
     assert readme.server_processes() == pids
 
 
+def test_a_recovered_crash_is_not_given_as_the_cause_of_a_later_stop(readme):
+    old = wait_named(readme)
+    crash(readme, old)
+    readme.wait(lambda: "9" in alerts(readme, old), 30, "the monitor has reported the crash")
+    new = readme.wait_healthy()
+    run(readme, f"pcs resource ban redis-clone {old}")
+    readme.wait(lambda: old not in readme.roles(), 60, f"Redis has stopped on {old}")
+    readme.settle()
+    for command in ("redis-ha", "redis-ha check"):
+        assert "died" not in readme.node(new).run(command, check=False).stdout
+
+
 def test_an_earlier_degraded_result_does_not_swallow_the_alert(readme):
     edit_monitor(readme, FAST_MONITOR)
     readme.settle()
