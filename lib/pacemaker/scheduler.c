@@ -46,7 +46,8 @@ struct scheduler {
     } promotion;
     struct {
         char version[VERSION_SIZE];
-        char *input; /* the configuration from which rules.monitors follows, or NULL */
+        char *input;       /* the configuration from which rules.monitors follows, or NULL */
+        char *constraints; /* those from which rules.role_is_urgent follows, or NULL */
         struct failure_rules rules;
     } failure;
 };
@@ -126,17 +127,22 @@ static void append_xml(xmlNode *node, void *buffer)
     xmlNodeDump(buffer, node->doc, node, 0, 0);
 }
 
-/* Returns the parts of the configuration that can set on-fail. The caller frees the text. */
-static char *operation_settings(xmlDoc *cib)
+/* Returns the elements that an XPath expression selects. The caller frees the text. */
+static char *select_xml(xmlDoc *cib, const char *path)
 {
     xmlBuffer *buffer = xmlBufferCreate();
     char *text;
 
-    xml_find(cib, "/cib/configuration/resources | /cib/configuration/op_defaults", append_xml,
-             buffer);
+    xml_find(cib, path, append_xml, buffer);
     text = xstrdup((const char *)xmlBufferContent(buffer));
     xmlBufferFree(buffer);
     return text;
+}
+
+/* Returns the parts of the configuration that can set on-fail. The caller frees the text. */
+static char *operation_settings(xmlDoc *cib)
+{
+    return select_xml(cib, "/cib/configuration/resources | /cib/configuration/op_defaults");
 }
 
 /* A graph without a Promoted monitor proves nothing about on-fail, so it is not cached. */
@@ -205,29 +211,48 @@ static void update_promotion(struct scheduler *scheduler, xmlDoc *cib)
     xmlFreeDoc(graph);
 }
 
-/* These select the constraints that name the resource, its group or its clone, and test whether a
- * constraint or one of its resource sets has one of the given words as a value. */
-#define ITS_CONSTRAINTS                                                                            \
-    "/cib/configuration/constraints/*[descendant-or-self::*/@* = "                                 \
-    "/cib/configuration/resources//primitive[@id='%s']/ancestor-or-self::*/@id]"
-#define MENTIONS(words) "[descendant-or-self::*/@*[contains('" words "', concat(' ', ., ' '))]]"
-
 /*
- * Returns true if a constraint ties another resource to a role or to a change of role, or if a rule
- * that depends on the time prevents early promotion. A wrong answer costs time but not safety.
+ * Simulates the move of the role to any other instance that may be promoted. Returns true unless
+ * the move succeeds and involves no other resource. A wrong answer costs time but not safety.
  */
 static bool is_role_urgent(const struct scheduler *scheduler, xmlDoc *cib)
 {
-    const char *id = scheduler->question.resource;
-    cleanup_free char *colocations = xasprintf(
-        ITS_CONSTRAINTS "[self::rsc_colocation]" MENTIONS(" Promoted Unpromoted Master Slave "),
-        id);
-    cleanup_free char *orders = xasprintf(
-        ITS_CONSTRAINTS "[self::rsc_order][not(@kind='Optional')]" MENTIONS(" promote demote "),
-        id);
+    const struct scheduler_question *question = &scheduler->question;
+    cleanup_free char *own = xasprintf("//node_state[@uname='%s']//nvpair[@name='master-%s']",
+                                       question->node, question->resource);
+    cleanup_free char *others = xasprintf(
+        "//node_state//nvpair[@name='master-%s'][@value!='-INFINITY'][@value!='-1000000']",
+        question->resource);
+    cleanup_free char *input = NULL;
+    cleanup_monitor struct monitor *plan = NULL;
+    xmlDoc *copy, *graph = NULL;
+    bool is_urgent;
 
-    return xml_find(cib, colocations, NULL, NULL) || xml_find(cib, orders, NULL, NULL) ||
-           xml_find(cib, "//date_expression", NULL, NULL);
+    /* Such a rule prevents early promotion. */
+    if (xml_find(cib, "//date_expression", NULL, NULL))
+        return true;
+    copy = xmlCopyDoc(cib, 1);
+    xml_find(copy, others, xml_set_value, (void *)question->best_score);
+    xml_find(copy, own, xml_set_value, "-INFINITY");
+    input = simulate_text(copy);
+    xmlFreeDoc(copy);
+    if (simulate(question->folder, input, deadline_in(SIMULATE_MS), &plan, &graph))
+        return true;
+    is_urgent = !transition_only_moves_role(graph, question->resource);
+    xmlFreeDoc(graph);
+    return is_urgent;
+}
+
+/* After a failure the prepared answer is used, unless the constraints have changed since. */
+static void update_urgency(struct scheduler *scheduler, xmlDoc *cib)
+{
+    cleanup_free char *constraints = select_xml(cib, "/cib/configuration/constraints");
+
+    if (scheduler->job.is_question && str_eq(constraints, scheduler->failure.constraints))
+        return;
+    scheduler->failure.rules.role_is_urgent = is_role_urgent(scheduler, cib);
+    free(scheduler->failure.constraints);
+    scheduler->failure.constraints = steal_pointer(&constraints);
 }
 
 static void remove_node(xmlNode *node, void *data)
@@ -253,7 +278,7 @@ static void update_failure(struct scheduler *scheduler, xmlDoc *cib)
     struct promoted_monitors monitors;
     xmlDoc *graph = NULL;
 
-    scheduler->failure.rules.role_is_urgent = is_role_urgent(scheduler, cib);
+    update_urgency(scheduler, cib);
     if (str_eq(settings, scheduler->failure.input))
         return;
     xml_find(cib, removed, remove_node, NULL);

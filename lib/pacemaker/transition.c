@@ -17,6 +17,8 @@
 #define ACTIONS "/transition_graph/synapse/action_set/*"
 /* This predicate takes the resource id twice. */
 #define OF_RESOURCE "[primitive[@id='%s' or starts-with(@id, '%s:')]]"
+/* This predicate selects fencing and the actions of other resources. It takes the id twice too. */
+#define FOREIGN "[@operation='stonith' or (primitive and not(self::*" OF_RESOURCE "))]"
 
 /* Returns "" if the element has no such attribute. The caller frees the result. */
 static char *get_attribute(xmlNode *element, const char *name)
@@ -107,10 +109,8 @@ char *transition_promotion_obstacle(xmlDoc *graph, const char *resource, const c
      * pass an ordering on, so they are followed but are no obstacle themselves. */
     for (size_t i = 0; i < walk.ids.count && !walk.obstacle; i++) {
         const char *id = walk.ids.word[i];
-        cleanup_free char *foreign = xasprintf(
-            ACTIONS "[@id='%s'][@operation='stonith' or (primitive and not(self::*" OF_RESOURCE
-                    "))]",
-            id, resource, resource);
+        cleanup_free char *foreign =
+            xasprintf(ACTIONS "[@id='%s']" FOREIGN, id, resource, resource);
         cleanup_free char *inputs = xasprintf(ACTIONS "[@id='%s']/../../inputs/trigger/*", id);
 
         xml_find(graph, foreign, set_obstacle, &walk);
@@ -118,4 +118,14 @@ char *transition_promotion_obstacle(xmlDoc *graph, const char *resource, const c
     }
     words_clear(&walk.ids);
     return walk.obstacle;
+}
+
+bool transition_only_moves_role(xmlDoc *graph, const char *resource)
+{
+    cleanup_free char *promotion =
+        xasprintf(ACTIONS "[@operation='promote']" OF_RESOURCE, resource, resource);
+    cleanup_free char *foreign =
+        xasprintf(ACTIONS "[@operation!='monitor']" FOREIGN, resource, resource);
+
+    return xml_find(graph, promotion, NULL, NULL) && !xml_find(graph, foreign, NULL, NULL);
 }

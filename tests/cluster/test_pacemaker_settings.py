@@ -183,6 +183,24 @@ def test_an_action_that_is_ordered_after_the_promotion_allows_early_promotion(re
     assert (fail_count(readme, old), readme.server_processes()) == (1, pids)
 
 
+def test_the_score_is_not_delayed_if_no_replica_can_be_promoted_early(readme):
+    """The constraints name a tag, so only the transition graph shows that they concern Redis."""
+    run(readme, gate("gate", "nothing")[0], "pcs tag create database redis-clone",
+        "cibadmin --modify --allow-create --scope constraints --xml-text '<constraints>"
+        '<rsc_colocation id="place" rsc="gate" with-rsc="database" with-rsc-role="Promoted" score="INFINITY"/>'
+        '<rsc_order id="first" first="gate" then="database" then-action="promote"/>'
+        "</constraints>'")
+    readme.settle()
+    old = wait_named(readme)
+    timeout = "no monitor has reported the failure in time"
+    before = readme.logged_everywhere(WATCH_LOG, timeout)
+    crash(readme, old)
+    readme.wait_promoted_elsewhere(old)
+    after = readme.logged_everywhere(WATCH_LOG, timeout)
+    run(readme, "pcs constraint delete place first", "pcs tag delete database")
+    assert after == before
+
+
 # ---- early_promotion ----
 
 def test_early_promotion_is_switched_off_and_on_in_a_running_cluster(readme):

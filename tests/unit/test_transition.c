@@ -80,6 +80,23 @@ static void a_cycle_ends_the_search(void **state)
     assert_obstacle(PROMOTION(AFTER(2)) PSEUDO(2, AFTER(1)), NULL);
 }
 
+static bool only_moves_role(const char *synapses)
+{
+    xmlDoc *graph = parse(synapses);
+    bool result = transition_only_moves_role(graph, "redis");
+
+    xmlFreeDoc(graph);
+    return result;
+}
+
+static void a_plain_move_has_a_promotion_and_no_other_resource(void **state)
+{
+    assert_true(only_moves_role(PROMOTION("") ACTION(2, "vip", "monitor", "")));
+    assert_false(only_moves_role(PROMOTION("") ACTION(2, "vip", "start", AFTER(1))));
+    assert_false(only_moves_role(PROMOTION("") FENCING(2)));
+    assert_false(only_moves_role(ACTION(1, "redis", "demote", "")));
+}
+
 static struct promoted_monitors monitors_of(const char *synapses)
 {
     xmlDoc *graph = parse(synapses);
@@ -119,6 +136,7 @@ int main(void)
         cmocka_unit_test(fencing_counts_only_if_it_is_ordered_first),
         cmocka_unit_test(the_promotion_must_be_in_the_graph),
         cmocka_unit_test(a_cycle_ends_the_search),
+        cmocka_unit_test(a_plain_move_has_a_promotion_and_no_other_resource),
         cmocka_unit_test(the_most_frequent_promoted_monitor_decides),
         cmocka_unit_test(other_roles_and_resources_do_not_count),
     };
