@@ -340,6 +340,33 @@ def test_a_failure_is_counted_once_and_disturbs_nothing(readme, fault):
     assert readme.server_processes() == pids
 
 
+def test_the_commands_need_no_cleanup_after_a_crash(readme):
+    def crash_primary():
+        old = wait_named(readme)
+        count = fail_count(readme, old)
+        crash(readme, old)
+        readme.wait(lambda: fail_count(readme, old) > count, 30, "the crash is counted")
+        readme.wait(lambda: status(readme)["state"] == "ok", 30, "redis-ha says OK")
+        return readme.node(old)
+
+    def findings():
+        result = readme.lab.nodes[0].run("redis-ha check", check=False)
+        return result.returncode, sorted(line for line in result.stdout.splitlines() if "cleanup" in line)
+
+    readme.served("SET", "state", "saved")
+    readme.wait_replicated()
+    before = findings()
+    node = crash_primary()
+    assert findings() == before
+    node.run("mkdir -p /tmp/backups && redis-ha backup /tmp/backups", timeout=90)
+    node.run(["redis-ha", "switchover", node.name], timeout=90)
+    readme.served("SET", "state", "changed")
+    node.run("redis-ha restore /tmp/backups/*.rdb", input="restore\n", timeout=180)
+    assert readme.served("GET", "state") == "saved"
+    crash_primary().run("redis-ha restart", input="restart\n", timeout=240)
+    readme.wait(lambda: status(readme)["state"] == "ok", 30, "redis-ha says OK")
+
+
 def test_a_recovered_crash_is_not_given_as_the_cause_of_a_later_stop(readme):
     old = wait_named(readme)
     crash(readme, old)
