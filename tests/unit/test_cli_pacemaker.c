@@ -162,6 +162,36 @@ static void the_last_attempt_to_fence_counts(void **unused)
     assert_false(facts_find(&facts, "n4")->fencing_failed);
 }
 
+/* Returns true if a crash is still given as a cause after this action, at this fail count. */
+static bool blames_crash(const char *action, int fail_count)
+{
+    cleanup_free char *xml = xasprintf(
+        "<pacemaker-result><nodes>" NODE(
+            "n1", "true") "</nodes><node_history><node name='n1'>"
+                          "<resource_history id='redis' migration-threshold='5' fail-count='%d'>"
+                          "<operation_history call='12' task='%s' "
+                          "rc='0'/></resource_history></node></node_history>"
+                          "<failures><failure node='n1' op_key='redis_monitor_1000' call='9' "
+                          "exitcode='9' "
+                          "exitreason='died'/></failures></pacemaker-result>",
+        fail_count, action);
+    cleanup_monitor struct monitor *monitor = NULL;
+    struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
+
+    assert_int_equal(monitor_parse(xml, configuration, &monitor), 0);
+    pacemaker_add_facts(monitor, &facts);
+    return str_eq(facts_find(&facts, "n1")->redis_trouble.why, "died");
+}
+
+static void a_recovered_crash_is_no_cause(void **unused)
+{
+    assert_false(blames_crash("demote", 1));
+    assert_false(blames_crash("promote", 1));
+    assert_false(blames_crash("stop", 1));
+    assert_true(blames_crash("stop", 5));
+    assert_true(blames_crash("notify", 1));
+}
+
 static void what_is_no_xml_is_refused(void **unused)
 {
     struct monitor *monitor = NULL;
@@ -179,6 +209,7 @@ int main(void)
         cmocka_unit_test(what_follows_the_primary_leads_clients_there),
         cmocka_unit_test(a_trouble_lasts_until_its_monitor_is_content),
         cmocka_unit_test(the_last_attempt_to_fence_counts),
+        cmocka_unit_test(a_recovered_crash_is_no_cause),
         cmocka_unit_test(what_is_no_xml_is_refused),
     };
 
