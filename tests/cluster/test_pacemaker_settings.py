@@ -185,11 +185,12 @@ def test_an_action_that_is_ordered_after_the_promotion_allows_early_promotion(re
 
 def test_the_score_is_not_delayed_if_no_replica_can_be_promoted_early(readme):
     """The constraints name a tag, so only the transition graph shows that they concern Redis."""
-    run(readme, gate("gate", "nothing")[0], "pcs tag create database redis-clone",
-        "cibadmin --modify --allow-create --scope constraints --xml-text '<constraints>"
-        '<rsc_colocation id="place" rsc="gate" with-rsc="database" with-rsc-role="Promoted" score="INFINITY"/>'
-        '<rsc_order id="first" first="gate" then="database" then-action="promote"/>'
-        "</constraints>'")
+    run(readme, gate("gate", "nothing")[0], "pcs tag create database redis-clone")
+    create = "cibadmin --create --scope constraints --xml-text"
+    run(readme, f"""{create} '<rsc_colocation id="place" rsc="gate" with-rsc="database" with-rsc-role="Promoted"
+                                              score="INFINITY"/>'""")
+    readme.settle()  # If the gate moved after the order exists, Pacemaker would repeat the promotion.
+    run(readme, f"""{create} '<rsc_order id="first" first="gate" then="database" then-action="promote"/>'""")
     readme.settle()
     old = wait_named(readme)
     timeout = "no monitor has reported the failure in time"
