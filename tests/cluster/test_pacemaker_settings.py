@@ -197,6 +197,7 @@ def test_the_score_is_not_delayed_if_no_replica_can_be_promoted_early(readme):
     before = readme.logged_everywhere(WATCH_LOG, timeout)
     crash(readme, old)
     readme.wait_promoted_elsewhere(old)
+    readme.wait(lambda: fail_count(readme, old) and alerts(readme, old), 30, "the crash is counted and alerted")
     after = readme.logged_everywhere(WATCH_LOG, timeout)
     run(readme, "pcs constraint delete place first", "pcs tag delete database")
     assert after == before
@@ -286,6 +287,7 @@ def test_on_fail_ignore_lets_pacemaker_move_the_role(readme, fault):
     fault(readme, old)
     new = readme.wait_promoted_elsewhere(old, 60)
     assert len(readme.logged_everywhere(WATCH_LOG, refusal)[new]) > len(before[new])
+    readme.wait(lambda: fail_count(readme, old) and alerts(readme, old), 30, "the failure is counted and alerted")
     assert readme.wait_healthy() == new
 
 
