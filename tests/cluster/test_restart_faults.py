@@ -174,8 +174,8 @@ def test_a_fault_at_each_step(shared, fault, step):
 def test_the_only_copy_is_not_stopped_while_the_primary_hangs(shared):
     """The primary hangs just before the first stop. A long `down_after` keeps the cluster from noticing."""
     readme = shared
+    readme.shell("n1", "pcs resource update redis down_after=60000 && crm_resource --wait")  # This may move the primary.
     prepare(readme, "hang:")
-    readme.shell("n1", "pcs resource update redis down_after=60000 && crm_resource --wait")
     before, pid = readme.run_ids(), readme.info("n2")["process_id"]
     readme.node("n2").write(f"{GATE}/ssh", f'#!/bin/sh\n[ "$5" = true ] && kill -STOP {pid}\nexit 0\n', 0o755)
     readme.node("n2").run(f"rm -f {GATE}/cibadmin")
