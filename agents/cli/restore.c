@@ -74,7 +74,8 @@ static const char *find_local_obstacle(const struct restore *run)
 {
     const struct facts *facts = run->facts;
     const struct facts_node *here = facts_find(run->gathered.facts[0], facts->here);
-    const struct simulate_wish wish = {.resource = facts->resource, .node = facts->here};
+    const struct simulate_wish wish = {
+        .resource = facts->resource, .node = facts->here, .promotes = true};
     const char *ban = find_ban(run, facts->here, "true()");
     cleanup_words struct words constraints = {0};
     bool will_start = false;
@@ -85,12 +86,12 @@ static const char *find_local_obstacle(const struct restore *run)
         return "it is in standby";
     if (ban)
         return phrase("constraint %s forbids it", ban);
-    /* The constraint of a restore that was killed on this node is replaced by hold_take(). */
-    if (here->runs || facts->disabled || str_eq(facts->held_by, facts->here))
-        return NULL;
     (void)simulate_blame(&wish, deadline_in(SCHEDULER_MS), &will_start, &constraints);
-    if (!will_start && constraints.count)
-        return phrase("constraint %s forbids it", join_names(&constraints));
+    for (size_t i = 0; i < constraints.count; i++) {
+        /* hold_take() deals with the constraint of another restore or restart. */
+        if (!str_eq(constraints.word[i], phrase("%s-restart", facts->resource)))
+            return phrase("constraint %s forbids it", constraints.word[i]);
+    }
     return NULL;
 }
 
@@ -183,6 +184,7 @@ static void describe_backup(const struct restore *run)
 
 static void describe_cluster(const struct restore *run)
 {
+    const struct facts_node *here = facts_find(run->gathered.facts[0], run->facts->here);
     bool has_primary = run->primary;
 
     if (!has_primary)
@@ -202,6 +204,10 @@ static void describe_cluster(const struct restore *run)
             printf("Note:     Redis is down on %s. Its data will be overwritten when it rejoins.\n",
                    node->name);
     }
+    if (has_primary && cannot_start(run, here))
+        printf("Warning:  Redis failed to start on this node: %s\n"
+               "          Unless its data files are the cause, run the restore on another node.\n",
+               here->redis_trouble.why);
     if (run->facts->disabled)
         printf("Note:     %s is disabled. The restore will enable it.\n", run->facts->clone);
 }
@@ -290,6 +296,22 @@ static void stop_pausing(struct write_pause **pause)
               stderr);
 }
 
+/* No new epoch has begun, so the other nodes can continue with the files that they saved. */
+static void roll_back_without_this_node(struct restore *run, const char *local_problem)
+{
+    int64_t keys = 0;
+    const char *primary = restore_release_servers(run, &keys);
+
+    fflush(stdout);
+    if (primary)
+        fprintf(stderr,
+                "Rolled back: %s is primary with its own data files, and has %s.\n"
+                "This node could not serve the previous dataset: %s.\n",
+                primary, words_keys((uint64_t)keys), local_problem);
+    else
+        fprintf(stderr, "The rollback failed: %s. No other node was promoted.\n", local_problem);
+}
+
 static void roll_back_to_previous(struct restore *run, struct write_pause **pause)
 {
     bool accepted_writes = run->was_promoted;
@@ -307,6 +329,8 @@ static void roll_back_to_previous(struct restore *run, struct write_pause **paus
     else if (run->was_promoted)
         fprintf(stderr, "Rolled back: %s was promoted with the previous dataset, but %s.\n",
                 run->facts->here, problem);
+    else if (!run->was_promotion_requested)
+        roll_back_without_this_node(run, problem);
     else
         fprintf(stderr, "The rollback failed: %s.\n", problem);
     if (accepted_writes)

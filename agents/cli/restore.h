@@ -64,5 +64,8 @@ const char *restore_stop_servers(struct restore *run);
 /* Starts the local server from the installed dataset, promotes it, and starts the replicas. It
  * succeeds once all of them are confirmed to have that dataset. */
 const char *restore_start_servers(struct restore *run, const struct dataset *dataset);
+/* Lets Pacemaker start all servers from their own files. Returns the node that becomes primary and
+ * sets *keys to its key count, or returns NULL if none does in time. */
+const char *restore_release_servers(struct restore *run, int64_t *keys);
 
 #endif

@@ -14,12 +14,13 @@
 #include <string.h>
 #include <time.h>
 
-#define POLL_MS    100
-#define IDLE_MS    40000 /* A step fails after this time without any sign of progress. */
-#define PROMOTE_MS 60000
-#define FORCE_MS   3000 /* `force` alone normally takes effect within this time. */
-#define LONGEST_MS (60 * 60 * 1000)
-#define FULL_SYNCS 4 /* A replica that needs more attempts than this will not succeed. */
+#define POLL_MS     100
+#define CIB_POLL_MS 1000
+#define IDLE_MS     40000 /* A step fails after this time without any sign of progress. */
+#define PROMOTE_MS  60000
+#define FORCE_MS    3000 /* `force` alone normally takes effect within this time. */
+#define LONGEST_MS  (60 * 60 * 1000)
+#define FULL_SYNCS  4 /* A replica that needs more attempts than this will not succeed. */
 
 struct start {
     struct restore *run;
@@ -113,11 +114,25 @@ static const char *explain_failed_start(const struct start *start)
     return phrase("Redis on %s did not start", start->here);
 }
 
+/* Returns the call ID of the failed start that Pacemaker has recorded for this node, or NULL. */
+static const char *find_failed_start(const struct start *start)
+{
+    cleanup_monitor struct monitor *monitor = NULL;
+
+    if (monitor_ask(deadline_in(IDLE_MS), &monitor))
+        return NULL;
+    return kept(monitor_text(
+        monitor, "/all/pacemaker-result/failures/failure[@node='%s'][@op_key='%s_start_0']/@call",
+        start->here, start->run->facts->resource));
+}
+
 static const char *load_local(struct start *start, const struct dataset *dataset)
 {
     struct hold *hold = &start->run->hold;
     struct progress progress = progress_begin(phrase("Starting Redis on %s", start->here));
     struct deadline last = deadline_in(LONGEST_MS), deadline = deadline_in(IDLE_MS);
+    struct deadline next_query = deadline_in(CIB_POLL_MS);
+    const char *old_failure = find_failed_start(start);
 
     /* Pacemaker may have given up on servers that could not load their old files. */
     (void)hold_run(
@@ -133,6 +148,13 @@ static const char *load_local(struct start *start, const struct dataset *dataset
             break;
         if (start->responds)
             deadline = deadline_min(last, deadline_in(IDLE_MS));
+        if (!start->responds && deadline_passed(next_query)) {
+            const char *failure = find_failed_start(start);
+
+            if (failure && !str_eq(failure, old_failure))
+                return explain_failed_start(start);
+            next_query = deadline_in(CIB_POLL_MS);
+        }
         if (!deadline_pause(deadline, POLL_MS))
             return explain_failed_start(start);
         progress_update(&progress, -1, -1);
@@ -299,4 +321,33 @@ const char *restore_start_servers(struct restore *run, const struct dataset *dat
     printf("%s is primary and accepts writes.\n", start.here);
     problem = start_replicas(&start);
     return problem ? problem : wait_for_replicas(&start);
+}
+
+const char *restore_release_servers(struct restore *run, int64_t *keys)
+{
+    struct progress progress = progress_begin("Starting Redis on the other nodes");
+    struct deadline last = deadline_in(LONGEST_MS), deadline = deadline_in(IDLE_MS);
+
+    hold_end(&run->hold);
+    do {
+        cleanup_gathered struct gathered gathered = {0};
+
+        gather(run->facts->resource, GATHER_WATCH_MS, IDLE_MS, &gathered);
+        dump_locate_servers(&run->dump, gathered.facts[0]);
+        for_each_node (node, gathered.facts[0]) {
+            struct redis_endpoint endpoint = dump_endpoint(&run->dump, &node->redis);
+            struct redis_info info = {0};
+
+            if (!node->runs || dump_ask_info(&endpoint, &info))
+                continue;
+            if (info.loading) {
+                deadline = deadline_min(last, deadline_in(IDLE_MS));
+            } else if (node->promoted && info.role == REDIS_ROLE_PRIMARY) {
+                *keys = info.keys;
+                return phrase("%s", node->name);
+            }
+        }
+        progress_update(&progress, -1, -1);
+    } while (deadline_pause(deadline, CIB_POLL_MS));
+    return NULL;
 }

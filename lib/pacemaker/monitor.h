@@ -46,7 +46,8 @@ struct simulate_wish {
     const char *resource; /* without its clone number */
     const char *node;     /* it is to run there; NULL: it is to be promoted, or at least to run */
     const char *lost;     /* as if the promoted server, on that node, had just died; NULL */
-    bool keeps_ties;      /* what ties it to Redis or HAProxy is never blamed */
+    bool promotes; /* It is to be promoted on `node`, as the only candidate and after a cleanup. */
+    bool keeps_ties; /* what ties it to Redis or HAProxy is never blamed */
 };
 
 /*

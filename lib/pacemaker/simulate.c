@@ -122,11 +122,44 @@ static void lose_primary(const struct search *search)
     xml_find(search->cib, lost, xml_set_value, "-INFINITY");
 }
 
+static void add_promotion_score(xmlNode *attributes, void *name)
+{
+    xmlNode *nvpair = xmlNewChild(attributes, NULL, (const xmlChar *)"nvpair", NULL);
+
+    xmlSetProp(nvpair, (const xmlChar *)"id", (const xmlChar *)"redis-ha-simulated-score");
+    xmlSetProp(nvpair, (const xmlChar *)"name", name);
+    xml_set_value(nvpair, "1000");
+}
+
+/* Enables the resource, clears its fail counts, and gives only the wanted node a score. */
+static void make_only_candidate(const struct search *search)
+{
+    const char *id = search->wish->resource;
+    cleanup_free char *name = xasprintf("master-%s", id);
+    cleanup_free char *scores = xasprintf("//nvpair[@name='%s']", name);
+    cleanup_free char *node = xasprintf("//node_state[@uname='%s']", search->wish->node);
+    cleanup_free char *own = xasprintf("%s%s", node, scores);
+    cleanup_free char *unscored = xasprintf(
+        "%s/transient_attributes/instance_attributes[not(nvpair/@name='%s')]", node, name);
+    cleanup_free char *failures = xasprintf("//nvpair[starts-with(@name, 'fail-count-%s#')]", id);
+    cleanup_free char *disabled = xasprintf(
+        "//resources/*[.//primitive[@id='%s']]//nvpair[@name='target-role'][@value='Stopped']", id);
+
+    xml_find(search->cib, scores, xml_set_value, "-INFINITY");
+    xml_find(search->cib, own, xml_set_value, "1000");
+    xml_find(search->cib, unscored, add_promotion_score, name);
+    xml_find(search->cib, failures, xml_set_value, "0");
+    xml_find(search->cib, disabled, xml_set_value, "Started");
+}
+
 /* How near the wish the scheduler comes: 0 is farthest. */
 static int find_reach(const struct search *search, const struct monitor *plan)
 {
     const char *id = search->wish->resource, *node = search->wish->node;
 
+    if (search->wish->promotes)
+        return monitor_has(plan, SIMULATED "[@active='true']/node[@name='%s']", id, id, node) +
+               monitor_has(plan, SIMULATED_PROMOTED "/node[@name='%s']", id, id, node);
     if (node)
         return monitor_has(plan, SIMULATED "[@active='true']/node[@name='%s']", id, id, node);
     return monitor_has(plan, SIMULATED "[@active='true']", id, id) +
@@ -205,6 +238,8 @@ int simulate_blame(const struct simulate_wish *wish, struct deadline deadline, b
              &search);
     if (wish->lost)
         lose_primary(&search);
+    if (wish->promotes)
+        make_only_candidate(&search);
     if (!search.rc)
         find_culprits(&search);
     *comes = search.comes && !search.rc;

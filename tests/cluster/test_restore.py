@@ -125,6 +125,34 @@ def test_without_memory_the_file_is_not_verified_and_a_failure_is_rolled_back(si
     assert site.states() == SPOILT and site.served("SET", "writes", "resume") == "OK"
 
 
+@pytest.mark.parametrize("name", ["n2", "n1"], ids=["replica", "primary"])
+def test_the_other_nodes_take_over_if_redis_cannot_start_on_this_one(site, name):
+    """The scratch server listens on no address, so it does not notice the bad one."""
+    path = site.make_backup(name)
+    bind = f"bind 127.0.0.1 {site.host_of(name)} 203.0.113.99"
+    with site.configured_with(bind, [name]):
+        done = site.command(name, "restore", path)
+        assert done.returncode == 2 and "is primary with its own data files" in done.stderr
+        assert [site.redis(other, "GET", "state") for other in NODES if other != name] == ["spoilt"] * 2
+        assert "failed to start on this node" in site.command(name, "restore", path, answer="").stdout
+    site.pcs("resource", "cleanup")
+    site.wait_healthy()
+    assert site.states() == SPOILT
+
+
+def test_a_rule_that_forbids_the_promotion_is_found_before_anything_stops(site):
+    path, servers = site.make_backup("n2"), site.server_processes()
+    site.node("n1").run(["cibadmin", "--create", "--scope", "constraints", "--xml-text", """
+        <rsc_location id="not-n2" rsc="redis-clone"><rule id="not-n2-rule" role="Promoted" score="-INFINITY">
+        <expression id="not-n2-name" attribute="#uname" operation="eq" value="n2"/></rule></rsc_location>"""])
+    try:
+        done = site.command("n2", "restore", path)
+        assert "to continue" in site.command("n3", "restore", site.make_backup("n3"), answer="").stdout
+    finally:
+        site.pcs("constraint", "delete", "not-n2")
+    assert done.returncode == 1 and "not-n2" in done.stderr and site.server_processes() == servers
+
+
 def test_a_dataset_above_maxmemory_gets_a_warning(site):
     site.fill(3000)
     path = site.make_backup()
