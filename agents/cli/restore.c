@@ -13,7 +13,6 @@
 #include "cli/restore.h"
 
 #include "cli/write_pause.h"
-#include "redis/set_aside.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -188,7 +187,9 @@ static void describe_cluster(const struct restore *run)
     bool has_primary = run->primary;
 
     if (!has_primary)
-        puts("Current:  There is no primary. The existing data files will be kept.");
+        puts(
+            "Current:  There is no primary. The existing data files will be kept, except on nodes\n"
+            "          that still have release 1.0.0 of the agents.");
     for_each_node (node, run->facts) {
         struct redis_endpoint endpoint = dump_endpoint(&run->dump, &node->redis);
         bool is_shown = has_primary ? node == run->primary : node->runs;
@@ -272,28 +273,27 @@ static const char *secure_current_data(struct restore *run, struct write_pause *
 
 /* ---- steps 3 and 4, and their rollback ---- */
 
-static void report_kept_files(const struct restore *run, FILE *out)
+static void report_kept_files(struct restore *run, FILE *out)
 {
     const char *here = run->facts->here;
 
-    if (run->previous.path) {
+    if (run->previous.path)
         fprintf(out, "The previous dataset (%s) was saved to %s on %s.\n",
                 words_keys((uint64_t)run->previous.summary.keys), run->previous.path, here);
-        return;
-    }
-    fprintf(out, "Any previous data files of %s are in %s.\n", here, run->kept_dir);
-    if (run->were_replicas_started)
-        fputs("Each other node that was started moved its files to a new " SET_ASIDE_NAME
-              " directory.\n",
-              out);
+    if (run->may_lack_writes)
+        fprintf(out,
+                "Warning: that file may lack the last writes, because it is not confirmed that "
+                "they stayed paused.\nIf persistence is on, the data files of %s have them.\n",
+                run->primary->name);
+    if (!run->previous.path || run->may_lack_writes)
+        fprintf(out, "Any previous data files of %s are in %s.\n", here, run->kept_dir);
+    restore_report_replica_files(run, out);
 }
 
-static void stop_pausing(struct write_pause **pause)
+static void stop_pausing(struct restore *run, struct write_pause **pause)
 {
     if (write_pause_close(pause))
-        fputs("Warning: writes did not stay paused until the primary stopped. The saved dataset "
-              "may lack the last ones.\n",
-              stderr);
+        run->may_lack_writes = true;
 }
 
 /* No new epoch has begun, so the other nodes can continue with the files that they saved. */
@@ -317,7 +317,7 @@ static void roll_back_to_previous(struct restore *run, struct write_pause **paus
     bool accepted_writes = run->was_promoted;
     const char *problem = restore_stop_servers(run);
 
-    stop_pausing(pause);
+    stop_pausing(run, pause);
     run->was_promoted = false;
     if (!problem)
         problem = restore_install_previous(run);
@@ -381,14 +381,14 @@ static const char *activate_backup(struct restore *run, struct write_pause **pau
 
     if (problem)
         return problem;
-    stop_pausing(pause);
+    stop_pausing(run, pause);
     problem = restore_install_backup(run);
     if (!problem && run->facts->disabled)
         problem = enable_resource(run);
     return problem ? problem : restore_start_servers(run, &run->backup);
 }
 
-static void report_success(const struct restore *run)
+static void report_success(struct restore *run)
 {
     const char *here = run->facts->here;
 

@@ -32,7 +32,7 @@ struct restore {
     const char *kept_dir;    /* It holds the previous dataset, and remains. */
     bool was_promotion_requested;
     bool was_promoted;
-    bool were_replicas_started;
+    bool may_lack_writes; /* The primary may have accepted writes that `previous` lacks. */
 };
 
 /* ---- restore_files.c ---- */
@@ -64,6 +64,9 @@ const char *restore_stop_servers(struct restore *run);
 /* Starts the local server from the installed dataset, promotes it, and starts the replicas. It
  * succeeds once all of them are confirmed to have that dataset. */
 const char *restore_start_servers(struct restore *run, const struct dataset *dataset);
+/* Prints where each replica moved its files, if it was asked to. This waits for their answers, so
+ * that the request is not withdrawn before they have seen it. */
+void restore_report_replica_files(struct restore *run, FILE *out);
 /* Lets Pacemaker start all servers from their own files. Returns the node that becomes primary and
  * sets *keys to its key count, or returns NULL if none does in time. */
 const char *restore_release_servers(struct restore *run, int64_t *keys);

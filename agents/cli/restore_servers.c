@@ -9,6 +9,7 @@
 #include "cli/restore.h"
 
 #include "cli/progress.h"
+#include "lib/pacemaker/cib.h"
 #include "redis/set_aside.h"
 #include <errno.h>
 #include <string.h>
@@ -208,14 +209,14 @@ static const char *promote_local(struct start *start)
 
 /*
  * The other nodes may start, but not be promoted: they do not have the dataset yet. If there is no
- * backup of a primary, their files may be the only copy of the previous data, or be damaged, so
- * their agents set them aside.
+ * complete backup of a primary, their files may be the only copy of the previous data, or be
+ * damaged, so their agents set them aside.
  */
 static const char *start_replicas(struct start *start)
 {
     struct restore *run = start->run;
 
-    if (!run->previous.path) {
+    if ((!run->previous.path || run->may_lack_writes) && !run->hold.expression_id) {
         const char *request =
             phrase(SET_ASIDE_REQUEST "%lld", run->facts->resource, (long long)time(NULL));
 
@@ -224,9 +225,41 @@ static const char *start_replicas(struct start *start)
         run->hold.expression_id = request;
     }
     run->hold.bans_promotion_only = true;
-    run->were_replicas_started = true;
     return hold_off(&run->hold, true, start->here) ? NULL
                                                    : "the constraint cannot be updated in the CIB";
+}
+
+/* Returns the directory to which the node has moved its files for this restore, or NULL. */
+static const char *ask_set_aside_directory(const struct restore *run, const char *node)
+{
+    const char *prefix = phrase("%s:", run->hold.expression_id);
+    cleanup_free char *value = NULL;
+
+    (void)attr_get(node, phrase(SET_ASIDE_ATTRIBUTE, run->facts->resource), deadline_in(IDLE_MS),
+                   &value);
+    return value && str_starts(value, prefix) ? phrase("%s", value + strlen(prefix)) : NULL;
+}
+
+void restore_report_replica_files(struct restore *run, FILE *out)
+{
+    struct deadline deadline = deadline_in(IDLE_MS);
+
+    if (!run->hold.expression_id)
+        return;
+    for (size_t i = 0; i < run->replicas.count; i++) {
+        const char *node = run->replicas.word[i], *directory;
+
+        do {
+            directory = ask_set_aside_directory(run, node);
+        } while (!directory && hold_goes_on(&run->hold) && deadline_pause(deadline, CIB_POLL_MS));
+        if (directory)
+            fprintf(out, "Any previous data files of %s are in %s.\n", node, directory);
+        else
+            fprintf(out,
+                    "Warning: %s did not confirm that it kept its previous data files. A full sync "
+                    "overwrites them.\n",
+                    node);
+    }
 }
 
 enum sync_state {

@@ -5,12 +5,14 @@
  */
 #include "cli/write_pause.h"
 
+#include "lib/redis/info.h"
+#include <errno.h>
 #include <pthread.h>
 #include <stdatomic.h>
 
 #define PAUSE_MS   3000
 #define PAUSE_TEXT "3000"
-#define RENEW_MS   200
+#define RENEW_MS   50
 #define ANSWER_MS  2000
 
 struct write_pause {
@@ -18,24 +20,49 @@ struct write_pause {
     struct redis_client *client;
     pthread_t thread;
     _Atomic int64_t until_ms; /* Writes are paused at least until this clock_ms(). */
+    int64_t changes;          /* The server's write counter at the last renewal. */
     atomic_bool had_gap, is_closing;
+    atomic_bool has_ended; /* The server was demoted or has exited, so it accepts no writes. */
 };
 
-static bool renew(struct write_pause *pause)
+/* Returns 0 or -errno. */
+static int pause_and_ask_info(struct write_pause *pause, struct redis_info *info)
 {
     struct deadline deadline = deadline_in(ANSWER_MS);
+    cleanup_words struct words reply = {0};
     cleanup_free char *problem = NULL;
-    int64_t sent_ms;
+    int rc = 0;
 
     if (!pause->client)
-        (void)redis_client_open(&pause->endpoint, deadline, &pause->client, &problem);
-    sent_ms = clock_ms();
-    if (redis_ask_words(pause->client, deadline, NULL, "CLIENT", "PAUSE", PAUSE_TEXT, "WRITE")) {
+        rc = redis_client_open(&pause->endpoint, deadline, &pause->client, &problem);
+    if (rc)
+        return rc;
+    rc = redis_ask_words(pause->client, deadline, NULL, "CLIENT", "PAUSE", PAUSE_TEXT, "WRITE");
+    if (rc)
+        return rc;
+    rc = redis_ask_words(pause->client, deadline, &reply, "INFO");
+    return rc ? rc : redis_info_parse(reply.word[0], info);
+}
+
+/* The write counter reveals a CLIENT UNPAUSE of somebody else. Only a save makes it decrease. */
+static bool renew(struct write_pause *pause)
+{
+    struct redis_info info = {0};
+    int64_t sent_ms = clock_ms();
+    int rc = pause_and_ask_info(pause, &info);
+    bool is_renewal = pause->until_ms != 0;
+
+    if (is_renewal && clock_ms() > pause->until_ms)
+        pause->had_gap = true;
+    if (rc) {
+        pause->has_ended = rc == -ECONNREFUSED;
         redis_client_close(&pause->client);
         return false;
     }
-    if (pause->until_ms && clock_ms() > pause->until_ms)
+    if (is_renewal && info.changes > pause->changes)
         pause->had_gap = true;
+    pause->changes = info.changes;
+    pause->has_ended = info.role != REDIS_ROLE_PRIMARY;
     pause->until_ms = sent_ms + PAUSE_MS;
     return true;
 }
@@ -44,7 +71,7 @@ static void *keep_renewing(void *data)
 {
     struct write_pause *pause = data;
 
-    while (!pause->is_closing) {
+    while (!pause->is_closing && !pause->has_ended) {
         (void)renew(pause);
         (void)deadline_pause(deadline_in(RENEW_MS), RENEW_MS);
     }
@@ -65,7 +92,7 @@ struct write_pause *write_pause_open(const struct redis_endpoint *endpoint)
 
 bool write_pause_is_intact(const struct write_pause *pause)
 {
-    return clock_ms() < pause->until_ms && !pause->had_gap;
+    return clock_ms() < pause->until_ms && !pause->had_gap && !pause->has_ended;
 }
 
 bool write_pause_close(struct write_pause **pause)
@@ -76,7 +103,7 @@ bool write_pause_close(struct write_pause **pause)
         return false;
     (*pause)->is_closing = true;
     pthread_join((*pause)->thread, NULL);
-    had_gap = (*pause)->had_gap;
+    had_gap = (*pause)->had_gap || (!(*pause)->has_ended && !write_pause_is_intact(*pause));
     redis_client_close(&(*pause)->client);
     free(steal_pointer(pause));
     return had_gap;

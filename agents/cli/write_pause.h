@@ -21,7 +21,7 @@ bool write_pause_is_intact(const struct write_pause *pause);
 
 /*
  * Stops renewing the pause and sets *pause to NULL, which it may be already. Returns true if the
- * pause had expired before one of its renewals.
+ * server may have accepted writes since the pause began.
  */
 bool write_pause_close(struct write_pause **pause);
 

@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 
 #define DIRECTORIES_MAX 10000
 #define CIB_MS          5000
@@ -67,12 +68,25 @@ int set_aside_mark_done(const struct redis_server *server, const char *request)
     return note_write(server->context->state_dir, STATE_FILE, request);
 }
 
+/* A killed restore leaves its constraint in the CIB, so an expired one must not count. */
+static char *make_request_xpath(const char *resource)
+{
+    time_t now = time(NULL);
+    struct tm utc = {0};
+    char digits[32] = "";
+
+    gmtime_r(&now, &utc);
+    (void)strftime(digits, sizeof(digits), "%Y%m%d%H%M%S", &utc);
+    return xasprintf("//constraints//rule[translate(date_expression/@end, '-:TZ', '') >= %s]"
+                     "/expression[starts-with(@id, '" SET_ASIDE_REQUEST "')]",
+                     digits, resource);
+}
+
 /* Returns the ID of a request that this node has not carried out, or NULL. The caller frees it. */
 static char *find_request(const struct redis_server *server)
 {
     const struct ocf_context *context = server->context;
-    cleanup_free char *path = xasprintf(
-        "//constraints//expression[starts-with(@id, '" SET_ASIDE_REQUEST "')]", context->instance);
+    cleanup_free char *path = make_request_xpath(context->instance);
     cleanup_free char *done = note_read(context->state_dir, STATE_FILE);
     cleanup_words struct words ids = {0};
     struct deadline deadline = deadline_min(context->deadline, deadline_in(CIB_MS));
@@ -82,6 +96,16 @@ static char *find_request(const struct redis_server *server)
     if (rc)
         log_warning("cannot check whether a restore is in progress: %s", strerror(-rc));
     return ids.count && !str_eq(ids.word[0], done) ? xstrdup(ids.word[0]) : NULL;
+}
+
+static void confirm(const struct ocf_context *context, const char *request, const char *directory)
+{
+    cleanup_free char *name = xasprintf(SET_ASIDE_ATTRIBUTE, context->instance);
+    cleanup_free char *value = xasprintf("%s:%s", request, directory);
+    int rc = attr_set(name, value, deadline_min(context->deadline, deadline_in(CIB_MS)));
+
+    if (rc)
+        log_warning("cannot set the node attribute %s: %s", name, strerror(-rc));
 }
 
 enum ocf_exit set_aside_if_requested(const struct redis_server *server)
@@ -101,5 +125,6 @@ enum ocf_exit set_aside_if_requested(const struct redis_server *server)
         return ocf_fail(OCF_ERR_GENERIC, "restore: cannot move the data files to %s: %s", directory,
                         strerror(-rc));
     log_notice("restore: the previous data files were moved to %s", directory);
+    confirm(server->context, request, directory);
     return OCF_SUCCESS;
 }

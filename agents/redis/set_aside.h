@@ -17,6 +17,9 @@
  */
 #define SET_ASIDE_REQUEST "%s-restart-set-aside-"
 
+/* A node confirms a request by setting this transient attribute to "ID:DIRECTORY". */
+#define SET_ASIDE_ATTRIBUTE "%s-set-aside"
+
 /* Creates a new directory in the data directory. Returns 0 or -errno. The caller frees *path. */
 int set_aside_make_directory(const struct redis_server *server, char **path);
 

@@ -44,11 +44,46 @@ def test_every_acknowledged_write_is_in_the_saved_dataset(site):
         site.wait(lambda: site.redis("n1", "GET", "counter"), 30, "the client writes")
         done = site.command("n2", "restore", path)
         last = writer.communicate(timeout=60)[0].strip()
-    assert done.returncode == 0 and site.states() == GOOD
+    assert done.returncode == 0 and site.states() == GOOD and "Warning" not in done.stdout
     (saved,) = (file for file in site.kept_files("n2") if file in done.stdout)
     assert site.ask_file("n2", saved, "GET", "counter") == last
     assert (site.settings(), site.configured()) == (settings, configured)
     assert sorted(site.files("n2", DATA)) == ["before-restore", "dump.rdb"]
+
+
+def test_an_overwrite_during_the_pause_is_noticed(site):
+    """The number of keys stays the same."""
+    path = site.make_backup("n2")
+    overwrite = (f"printf 'CLIENT UNPAUSE\\nSET state latest\\n' |"
+                 f" REDISCLI_AUTH={site.example.password} redis-cli -h {site.host_of('n1')}")
+    done = site.command_with_fault("n2", ["restore", path], "Copying the dataset",
+                                   lambda pid: site.node("n1").run(overwrite))
+    assert done.returncode == 1 and "did not stay paused" in done.stdout
+    assert site.served("GET", "state") == "latest"
+
+
+def test_writes_after_a_lost_pause_are_kept_in_the_files_of_the_primary(site):
+    """The link fails after the backup, and returns when the primary has stopped."""
+    path = site.make_backup("n2")
+    node = site.node("n2")
+    node.write("/usr/local/sbin/cibadmin", """#!/bin/sh
+case "$*" in *'operation="ne"'*) touch /tmp/stopping; until [ -e /tmp/go ]; do sleep 0.05; done;; esac
+exec /usr/sbin/cibadmin "$@"
+""", 0o755)
+    try:
+        with ThreadPoolExecutor(1) as pool:
+            running = pool.submit(site.command, "n2", "restore", path)
+            site.wait(lambda: node.run("ls /tmp/stopping"), 60, "the backup is complete")
+            node.drop(REDIS)
+            site.wait(lambda: site.redis("n1", "SET", "state", "latest") == "OK", 30, "the pause expires")
+            node.run("touch /tmp/go")
+            site.wait(lambda: not site.processes("n1", "redis-server"), 60, "the primary has stopped")
+            site.lab.clear()
+            done = running.result()
+    finally:
+        node.run("rm -f /usr/local/sbin/cibadmin /tmp/stopping /tmp/go")
+    assert done.returncode == 0 and "may lack the last writes" in done.stdout
+    assert site.states() == GOOD and site.kept_values("n1") == ["latest"]
 
 
 def test_a_disk_without_room_for_the_previous_dataset_is_refused(site):
@@ -187,9 +222,10 @@ def damage(site, names):
 def test_a_restore_works_when_no_server_can_start_and_keeps_all_files(site):
     path = site.make_backup("n2")
     damage(site, NODES)
-    assert site.command("n2", "restore", path).returncode == 0
-    assert site.states() == GOOD
+    done = site.command("n2", "restore", path)
+    assert done.returncode == 0 and site.states() == GOOD
     for name in NODES:
+        assert f"files of {name} are in {DATA}/before-restore." in done.stdout
         assert site.node(name).read(f"{DATA}/before-restore/dump.rdb") == f"damaged on {name}\n"
 
 
@@ -221,6 +257,31 @@ def test_a_disabled_resource_is_enabled_after_confirmation(site):
         site.pcs("resource", "enable", "redis-clone")
     assert done.returncode == 0 and "will enable it" in done.stdout and site.states() == GOOD
     assert [site.kept_values(name) for name in NODES] == [["spoilt"]] * 3
+
+
+def test_an_interrupted_restore_waits_until_the_other_nodes_have_kept_their_files(site):
+    path = site.make_backup()
+    site.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
+    done = site.command_with_fault("n1", ["restore", path], "is primary and accepts",
+                                   lambda pid: site.node("n1").run(["kill", "-TERM", pid]))
+    assert done.returncode == 2 and "did not confirm" not in done.stdout
+    assert [site.kept_values(name) for name in NODES] == [["spoilt"]] * 3
+
+
+def test_an_expired_request_moves_no_files(site):
+    site.node("n1").run(["cibadmin", "--create", "--scope", "constraints", "--xml-text", """
+        <rsc_location id="redis-restart" rsc="redis-clone">
+        <rule id="redis-restart-rule" score="-INFINITY" boolean-op="and" role="Promoted">
+        <expression id="redis-restart-set-aside-1" attribute="#uname" operation="ne" value="n1"/>
+        <date_expression id="redis-restart-by-n1" operation="lt" end="2020-01-01T00:00:00Z"/>
+        </rule></rsc_location>"""])
+    try:
+        site.pcs("resource", "ban", "redis-clone", "n3", "--wait=90", timeout=120)
+        site.pcs("resource", "clear", "redis-clone")
+        site.wait_healthy()
+    finally:
+        site.expire_constraint()
+    assert not site.kept_files("n3")
 
 
 def test_a_failure_while_redis_is_down_puts_the_files_back(site, little_memory):
