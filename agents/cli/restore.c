@@ -21,6 +21,7 @@
 
 #define PACEMAKER_MS 10000
 #define SCHEDULER_MS 30000
+#define POLL_MS      200
 #define SETTLE_MS    10000
 
 #define refuse_unchanged(...) cli_refuse("%s. Nothing was changed.", phrase(__VA_ARGS__))
@@ -94,6 +95,42 @@ static const char *find_local_obstacle(const struct restore *run)
     return NULL;
 }
 
+static bool is_replicating(const struct restore *run, const struct facts_node *node)
+{
+    struct redis_endpoint endpoint = dump_endpoint(&run->dump, &node->redis);
+    struct redis_info info = {0};
+
+    return !dump_ask_info(&endpoint, &info) &&
+           (info.link_up || info.sync_in_progress || info.loading);
+}
+
+/*
+ * A replica that cannot synchronize would cause a rollback after clients have written to the
+ * restored dataset. A link that is only being reestablished gets some time.
+ */
+static int check_replicas(struct restore *run)
+{
+    struct redis_endpoint endpoint = dump_endpoint(&run->dump, &run->primary->redis);
+    struct deadline deadline = deadline_in(SETTLE_MS);
+    struct redis_info info = {0};
+
+    if (dump_ask_info(&endpoint, &info))
+        return refuse_unchanged("the primary %s does not respond to this node", run->primary->name);
+    for_each_node (node, run->facts) {
+        if (node == run->primary || !words_have(&run->replicas, node->name))
+            continue;
+        while (!is_replicating(run, node)) {
+            if (!deadline_pause(deadline, POLL_MS))
+                return cli_refuse("replica %s is unreachable or its replication link is down, so "
+                                  "it would not receive the backup. Nothing was changed.\n"
+                                  "Fix that, or leave the node out and run the restore again:\n"
+                                  "pcs node standby %s",
+                                  node->name, typed(node->name));
+        }
+    }
+    return CLI_DONE;
+}
+
 /* Verifies that the restore can finish, and determines the replicas. Returns an exit code. */
 static int check_cluster(struct restore *run)
 {
@@ -119,6 +156,8 @@ static int check_cluster(struct restore *run)
                                 "restore on another node",
                                 facts->here, obstacle);
     dump_locate_servers(&run->dump, run->gathered.facts[0]);
+    if (run->primary && check_replicas(run) != CLI_DONE)
+        return CLI_NOT_DONE;
     return cli_require_save_fits(facts->resource);
 }
 

@@ -111,6 +111,22 @@ def test_the_previous_dataset_comes_from_the_primary_and_not_from_a_stale_replic
     assert site.states() == GOOD and "latest" in site.kept_values("n2")
 
 
+def test_another_replica_without_a_link_is_refused_with_a_remedy(site):
+    path = site.make_backup("n2")
+    site.redis("n3", "CONFIG", "SET", "masterauth", "wrong")
+    site.redis("n3", "CLIENT", "KILL", "TYPE", "master")
+    done = site.command("n2", "restore", path)
+    try:
+        assert done.returncode == 1 and "to continue" not in done.stdout
+        site.node("n2").run(done.stderr.splitlines()[-1], timeout=60)
+        site.wait(lambda: not site.processes("n3", "redis-server"), 60, "n3 has stopped")
+        assert site.command("n2", "restore", path).returncode == 0
+    finally:
+        site.pcs("node", "unstandby", "n3")
+    site.wait_healthy()
+    assert site.states() == GOOD
+
+
 def test_a_node_that_cannot_reach_the_primary_refuses(site):
     path, settings = site.make_backup("n2"), site.settings()
     site.node("n2").drop(REDIS)
