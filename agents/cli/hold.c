@@ -182,10 +182,13 @@ bool hold_wait_back(struct hold *hold, const char *name)
 void hold_catch_signals(void)
 {
     const struct sigaction action = {.sa_handler = interrupt};
+    struct sigaction hangup = {0};
 
     (void)sigaction(SIGINT, &action, NULL);
     (void)sigaction(SIGTERM, &action, NULL);
-    (void)sigaction(SIGHUP, &action, NULL);
+    /* Under nohup, the signal must stay ignored. */
+    if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
+        (void)sigaction(SIGHUP, &action, NULL);
 }
 
 int hold_take(struct hold *hold, const struct facts *facts)

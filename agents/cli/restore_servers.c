@@ -12,6 +12,7 @@
 #include "lib/pacemaker/cib.h"
 #include "redis/set_aside.h"
 #include <errno.h>
+#include <signal.h>
 #include <string.h>
 #include <time.h>
 
@@ -351,6 +352,8 @@ const char *restore_start_servers(struct restore *run, const struct dataset *dat
     if (problem)
         return problem;
     run->was_promoted = true;
+    /* Clients write from now on, and a lost SSH session is no reason to discard their writes. */
+    (void)signal(SIGHUP, SIG_IGN);
     printf("%s is primary and accepts writes.\n", start.here);
     problem = start_replicas(&start);
     return problem ? problem : wait_for_replicas(&start);

@@ -43,10 +43,14 @@ class Cluster(Seed):
         done = self.node(name).run(["redis-ha", *words], input=answer, check=False, timeout=LONG)
         return show(name, words, done)
 
-    def command_with_fault(self, name, words, step, inject):
-        """Freezes the command when it prints `step`, and calls inject(PID) before it continues."""
+    def command_with_fault(self, name, words, step, inject, hangup="default"):
+        """Freezes the command when it prints `step`, and calls inject(PID) before it continues.
+
+        `hangup` is the inherited handling of SIGHUP: "default" or "ignore".
+        """
         node = self.node(name)
-        process = node.popen(["sh", "-c", 'echo $$; exec redis-ha "$@"', "sh", *words], text=True,
+        script = f'echo $$; exec env --{hangup}-signal=HUP redis-ha "$@"'
+        process = node.popen(["sh", "-c", script, "sh", *words], text=True,
                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         # A shell that is already running sends the signal sooner than a new process could.
         with process, node.popen(["sh"], stdin=subprocess.PIPE, text=True) as shell:

@@ -204,6 +204,17 @@ def test_a_rule_that_forbids_the_promotion_is_found_before_anything_stops(site):
     assert done.returncode == 1 and "not-n2" in done.stderr and site.server_processes() == servers
 
 
+@pytest.mark.parametrize("hangup, step, code, states", [
+    ("ignore", "Stopping Redis", 0, GOOD),
+    ("default", "Stopping Redis", 2, SPOILT),
+    ("default", "is primary and accepts", 0, GOOD),
+], ids=["nohup", "early", "late"])
+def test_a_hangup_interrupts_only_before_the_promotion_and_without_nohup(site, hangup, step, code, states):
+    done = site.command_with_fault("n1", ["restore", site.make_backup()], step,
+                                   lambda pid: site.node("n1").run(["kill", "-HUP", pid]), hangup)
+    assert (done.returncode, site.states()) == (code, states)
+
+
 def test_a_dataset_above_maxmemory_gets_a_warning(site):
     site.fill(3000)
     path = site.make_backup()
