@@ -46,6 +46,33 @@ static const char *check_memory(const struct rdb_summary *summary)
     return NULL;
 }
 
+/*
+ * Redis resolves a relative module path in its working directory, and no option can override a
+ * `loadmodule` line. The first component of such a path therefore gets a symbolic link to the real
+ * directory. Returns NULL, or why the scratch server cannot load a module.
+ */
+static const char *link_modules(const struct redis_server *server, const char *directory)
+{
+    const struct words *modules = redis_conf_modules(server->conf);
+    cleanup_rights struct rights before = rights_take(&server->rights);
+
+    for (size_t i = 0; i < modules->count; i++) {
+        const char *path = modules->word[i], *first, *target;
+
+        if (*path == '/')
+            continue;
+        while (str_starts(path, "./"))
+            path += 1 + strspn(path + 1, "/");
+        first = phrase("%.*s", (int)strcspn(path, "/"), path);
+        if (str_eq(first, ".."))
+            return phrase("a scratch server needs an absolute path for the module %s", path);
+        target = phrase("%s/%s", redis_conf_folder(server->conf), first);
+        if (symlink(target, phrase("%s/%s", directory, first)) < 0 && errno != EEXIST)
+            return phrase("the module %s cannot be linked: %s", path, strerror(errno));
+    }
+    return NULL;
+}
+
 /* Options on the command line override redis.conf. */
 static void build_command(const struct scratch *scratch, const char *directory, struct words *argv)
 {
@@ -136,10 +163,12 @@ struct scratch_result scratch_load(const struct dump *dump, const char *director
                                    const struct rdb_summary *summary)
 {
     struct scratch scratch = {.dump = dump, .endpoint = dump->server.endpoint};
-    const char *shortage = check_memory(summary);
+    const char *obstacle = check_memory(summary);
 
-    if (shortage)
-        return not_verified(shortage);
+    if (!obstacle)
+        obstacle = link_modules(&dump->server, directory);
+    if (obstacle)
+        return not_verified(obstacle);
     scratch.endpoint.unix_path = phrase("%s/" SCRATCH_SOCKET, directory);
     scratch.endpoint.tls = NULL;
     if (strlen(scratch.endpoint.unix_path) >= sizeof(((struct sockaddr_un *)NULL)->sun_path))

@@ -39,6 +39,7 @@ struct redis_conf {
     void *settings; /* each as its last line has it: a tree (tsearch(3)) */
     size_t count;
     struct words watched; /* by a Sentinel */
+    struct words modules; /* The paths of all `loadmodule` lines. */
     char *folder;         /* that the server works in, and where a relative path begins */
 };
 
@@ -90,6 +91,7 @@ void redis_conf_free(struct redis_conf **conf)
         return;
     tdestroy((*conf)->settings, setting_free);
     words_clear(&(*conf)->watched);
+    words_clear(&(*conf)->modules);
     free((*conf)->folder);
     free(steal_pointer(conf));
 }
@@ -110,6 +112,11 @@ const struct words *redis_conf_watched(const struct redis_conf *conf)
     static const struct words none;
 
     return conf ? &conf->watched : &none;
+}
+
+const struct words *redis_conf_modules(const struct redis_conf *conf)
+{
+    return &conf->modules;
 }
 
 const char *redis_conf_value(const struct redis_conf *conf, const char *key)
@@ -226,6 +233,8 @@ static int reader_add(struct reader *reader, const struct source *source, sds *w
         if (strcasecmp(words[1], "monitor") == 0)
             words_add(&conf->watched, xstrdup(words[2]));
     }
+    if (count > 1 && strcasecmp(words[0], "loadmodule") == 0)
+        words_add(&conf->modules, xstrdup(words[1]));
     setting = xcalloc(1, sizeof(*setting));
     *setting = (struct setting){.key = key_canonical(words[0]), .words = words, .count = count};
     place = tsearch(setting, &conf->settings, compare_keys);

@@ -63,6 +63,9 @@ const char *redis_conf_word(const struct redis_conf *conf, const char *key, size
  * Sentinel have two words, of which the second is word 0, too. */
 const struct words *redis_conf_watched(const struct redis_conf *conf);
 
+/* Returns the paths of all `loadmodule` lines as they are written. `conf` owns them. */
+const struct words *redis_conf_modules(const struct redis_conf *conf);
+
 /* Whether the server listens at an address of this node, by its last `bind` line. */
 enum redis_bind {
     REDIS_BIND_COVERED, /* that address, or all of its family (*, 0.0.0.0; ::*, ::), or no line */

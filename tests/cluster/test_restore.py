@@ -165,6 +165,25 @@ def test_a_configuration_that_does_not_start_is_refused(site, line):
     assert site.states() == SPOILT and site.server_processes() == servers
 
 
+def test_a_module_with_a_relative_path_is_loaded_by_the_scratch_server(site):
+    node, path = site.node("n1"), site.make_backup()
+    node.run(f"mkdir {DATA}/modules && cc -shared -fPIC -x c -o {DATA}/modules/empty.so -", input="""
+        int RedisModule_OnLoad(void **context) {
+            void (*set_name)(void *, const char *, int, int);
+            ((int (*)(const char *, void *))*context)("RedisModule_SetModuleAttribs", &set_name);
+            set_name(context, "empty", 1, 1);
+            return 0;
+        }""", timeout=60)
+    try:
+        for module, is_verified in (("./modules/empty.so", True), ("../redis/modules/empty.so", False)):
+            with site.configured_with(f"loadmodule {module}", ["n1"]):
+                said = site.command("n1", "restore", path, answer="").stdout
+            assert "to continue" in said and ("not verified" not in said) == is_verified
+        assert site.files("n1", f"{DATA}/modules") == ["empty.so"]
+    finally:
+        node.run(f"rm -r {DATA}/modules")
+
+
 def test_without_memory_the_file_is_not_verified_and_a_failure_is_rolled_back(site, little_memory):
     site.set_state("spoilt")
     path = make_file(site, "--databases 32", "-n 20 SET a b")
