@@ -232,7 +232,7 @@ int cli_require_save_fits(const char *resource)
     if (cli_save_fits(resource, NULL))
         return CLI_DONE;
     return cli_refuse("Redis may be unable to save its dataset within the stop timeout. No server "
-                      "was stopped.");
+                      "was stopped, and nothing was changed.");
 }
 
 /* Returns EXIT_FAILURE if a node reports refused certificates. `data` is the resource's name. */

@@ -187,7 +187,7 @@ def test_a_restore_is_named_while_it_lasts(cluster, backup):
                      "n2 says who restores", every=0)
         assert done.result().returncode == 0
     documented = without_paths(shown(OPERATIONS, "Go back to a backup")[0])
-    assert set(words(documented)) <= set(words(done.result().stdout))
+    assert set(words(documented)) - set(words(done.result().stdout)) == {"restore"}, "only the typed answer is missing"
     told = cluster.node("n2").output("redis-ha history").splitlines()[1]
     assert "an operator chose the data" in told
     cluster.wait_healthy()
