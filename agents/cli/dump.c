@@ -251,6 +251,11 @@ const char *dump_verify(const struct dump *dump, int fd, struct rdb_summary *sum
 
     if (!dump->goes_on(dump->data))
         return DUMP_INTERRUPTED;
+    if (input == -EACCES)
+        return phrase(
+            "%s runs as Redis's user, who may not read files in this directory. Check its "
+            "mount options and default ACL, or use another directory",
+            argv[0]);
     if (rc || fstat(fd, &status) < 0)
         return phrase("%s cannot be run: %s", argv[0], strerror(rc ? -rc : errno));
     *summary = (struct rdb_summary){.size = status.st_size};

@@ -6,6 +6,7 @@ import re
 import time
 
 from cluster.backup_kit import BACKUPS
+from valkey import SERVER
 
 
 def back_up(site, *options, directory=BACKUPS):
@@ -106,3 +107,16 @@ def test_the_owner_of_the_directory_cannot_redirect_root(site):
     assert done.returncode == 1 and site.files("n1", "/tmp/root") == ["file"]
     node.run(f"ln -s /tmp/root {BACKUPS}/by-root")
     back_up(site, directory=f"{BACKUPS}/by-root/redis")
+
+
+def test_a_directory_whose_files_redis_cannot_read_is_named_as_the_cause(site):
+    """A default ACL has the same effect as a CIFS or FUSE mount that only root may use."""
+    site.node("n1").run(["/usr/bin/python3", "-c", f"""import os, pwd, struct
+entries = [(1, 7, -1), (2, 0, pwd.getpwnam("{SERVER}").pw_uid), (4, 5, -1), (16, 5, -1), (32, 5, -1)]
+acl = struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *entry) for entry in entries)
+os.makedirs("{BACKUPS}")
+os.system("mount -t tmpfs tmpfs {BACKUPS}")
+os.setxattr("{BACKUPS}", "system.posix_acl_default", acl)"""])
+    done = site.command("n1", "backup", BACKUPS)
+    assert done.returncode == 1 and "may not read files in this directory" in done.stderr
+    assert not site.files("n1")
