@@ -335,20 +335,21 @@ static void stop_pausing(struct restore *run, struct write_pause **pause)
         run->may_lack_writes = true;
 }
 
-/* No new epoch has begun, so the other nodes can continue with the files that they saved. */
-static void roll_back_without_this_node(struct restore *run, const char *local_problem)
+/*
+ * No new epoch has begun, so the other nodes can continue with the files that they saved. They wait
+ * for this node, however, and only a running redis-watch can pass on the order not to.
+ */
+static void advise_promoting_another_node(const struct restore *run)
 {
-    int64_t keys = 0;
-    const char *primary = restore_release_servers(run, &keys);
+    const char *here = run->facts->here, *other = run->primary->name;
 
-    fflush(stdout);
-    if (primary)
-        fprintf(stderr,
-                "Rolled back: %s is primary with its own data files, and has %s.\n"
-                "This node could not serve the previous dataset: %s.\n",
-                primary, words_keys((uint64_t)keys), local_problem);
-    else
-        fprintf(stderr, "The rollback failed: %s. No other node was promoted.\n", local_problem);
+    if (str_eq(other, here))
+        other = run->replicas.word[0];
+    fprintf(stderr,
+            "The other nodes start from their own files, which were not replaced, but they wait "
+            "for %s.\nTo serve the previous dataset without it, run this on %s:\n"
+            "redis-ha force-promote %s --resource %s\n",
+            here, other, typed(other), typed(run->facts->resource));
 }
 
 static void roll_back_to_previous(struct restore *run, struct write_pause **pause)
@@ -368,14 +369,14 @@ static void roll_back_to_previous(struct restore *run, struct write_pause **paus
     else if (run->was_promoted)
         fprintf(stderr, "Rolled back: %s was promoted with the previous dataset, but %s.\n",
                 run->facts->here, problem);
-    else if (!run->was_promotion_requested)
-        roll_back_without_this_node(run, problem);
     else
         fprintf(stderr, "The rollback failed: %s.\n", problem);
     if (accepted_writes)
         fprintf(stderr, "Writes that were made to the restored dataset were discarded.\n");
     report_kept_files(run, stderr);
-    if (problem)
+    if (problem && !run->was_promotion_requested && run->replicas.count)
+        advise_promoting_another_node(run);
+    else if (problem)
         fprintf(stderr,
                 "Check redis-ha status. If the previous dataset is not served, run:\n"
                 "redis-ha restore %s\n",

@@ -67,8 +67,5 @@ const char *restore_start_servers(struct restore *run, const struct dataset *dat
 /* Prints where each replica moved its files, if it was asked to. This waits for their answers, so
  * that the request is not withdrawn before they have seen it. */
 void restore_report_replica_files(struct restore *run, FILE *out);
-/* Lets Pacemaker start all servers from their own files. Returns the node that becomes primary and
- * sets *keys to its key count, or returns NULL if none does in time. */
-const char *restore_release_servers(struct restore *run, int64_t *keys);
 
 #endif

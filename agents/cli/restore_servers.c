@@ -358,32 +358,3 @@ const char *restore_start_servers(struct restore *run, const struct dataset *dat
     problem = start_replicas(&start);
     return problem ? problem : wait_for_replicas(&start);
 }
-
-const char *restore_release_servers(struct restore *run, int64_t *keys)
-{
-    struct progress progress = progress_begin("Starting Redis on the other nodes");
-    struct deadline last = deadline_in(LONGEST_MS), deadline = deadline_in(IDLE_MS);
-
-    hold_end(&run->hold);
-    do {
-        cleanup_gathered struct gathered gathered = {0};
-
-        gather(run->facts->resource, GATHER_WATCH_MS, IDLE_MS, &gathered);
-        dump_locate_servers(&run->dump, gathered.facts[0]);
-        for_each_node (node, gathered.facts[0]) {
-            struct redis_endpoint endpoint = dump_endpoint(&run->dump, &node->redis);
-            struct redis_info info = {0};
-
-            if (!node->runs || dump_ask_info(&endpoint, &info))
-                continue;
-            if (info.loading) {
-                deadline = deadline_min(last, deadline_in(IDLE_MS));
-            } else if (node->promoted && info.role == REDIS_ROLE_PRIMARY) {
-                *keys = info.keys;
-                return phrase("%s", node->name);
-            }
-        }
-        progress_update(&progress, -1, -1);
-    } while (deadline_pause(deadline, CIB_POLL_MS));
-    return NULL;
-}

@@ -196,13 +196,17 @@ def test_without_memory_the_file_is_not_verified_and_a_failure_is_rolled_back(si
 
 
 @pytest.mark.parametrize("name", ["n2", "n1"], ids=["replica", "primary"])
-def test_the_other_nodes_take_over_if_redis_cannot_start_on_this_one(site, name):
+def test_the_printed_remedy_works_if_redis_cannot_start_on_this_node(site, name):
     """The scratch server listens on no address, so it does not notice the bad one."""
     path = site.make_backup(name)
     bind = f"bind 127.0.0.1 {site.host_of(name)} 203.0.113.99"
     with site.configured_with(bind, [name]):
         done = site.command(name, "restore", path)
-        assert done.returncode == 2 and "is primary with its own data files" in done.stderr
+        assert done.returncode == 2 and "The rollback failed" in done.stderr
+        _, *remedy = done.stderr.splitlines()[-1].split()
+        target = remedy[1]
+        site.wait_attributes("redis-status", {other: "down" if other == name else "waiting" for other in NODES}, 60)
+        site.wait(lambda: site.command(target, *remedy, "--give-up", name).returncode == 0, 60, "the remedy works")
         assert [site.redis(other, "GET", "state") for other in NODES if other != name] == ["spoilt"] * 2
         assert "failed to start on this node" in site.command(name, "restore", path, answer="").stdout
     site.pcs("resource", "cleanup")
