@@ -260,6 +260,10 @@ def test_nodes_that_are_no_use_to_ask(unfenced, operator):
 def test_all_were_off_and_one_is_missing(unfenced, operator):
     cluster = unfenced
     cluster.move_primary_to("n1")
+    cluster.served("MSET", "saved", "1", "also saved", "1")
+    cluster.wait_replicated()
+    for name in ("n2", "n3"):
+        cluster.redis(name, "SAVE")
     for name in ("n2", "n3", "n1"):
         cluster.node(name).power_off()
     for name in ("n2", "n3"):
