@@ -214,6 +214,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/cli.h \
 	agents/cli/restore_files.c \
 	agents/cli/restore_servers.c \
 	agents/cli/scratch.c agents/cli/scratch.h \
+	agents/cli/startable.c agents/cli/startable.h \
 	agents/cli/setup.c \
 	agents/cli/status.c \
 	agents/cli/switchover.c \

@@ -12,6 +12,7 @@
  */
 #include "cli/restore.h"
 
+#include "cli/startable.h"
 #include "cli/write_pause.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -154,6 +155,12 @@ static int check_cluster(struct restore *run)
     if (obstacle)
         return refuse_unchanged("%s cannot become primary, because %s. Change that, or run the "
                                 "restore on another node",
+                                facts->here, obstacle);
+    obstacle = startable_find_obstacle(&run->dump, facts->here,
+                                       facts_find(run->gathered.facts[0], facts->here)->runs);
+    if (obstacle)
+        return refuse_unchanged("Redis would not start on %s: %s. Fix that, or run the restore on "
+                                "another node",
                                 facts->here, obstacle);
     dump_locate_servers(&run->dump, run->gathered.facts[0]);
     if (run->primary && check_replicas(run) != CLI_DONE)

@@ -59,6 +59,13 @@ static const char *param_from_env(const char *name, void *data)
     return getenv(variable);
 }
 
+static char **captured_reason;
+
+void ocf_capture_reasons(char **reason)
+{
+    captured_reason = reason;
+}
+
 enum ocf_exit ocf_fail(enum ocf_exit code, const char *format, ...)
 {
     cleanup_free char *text = NULL;
@@ -69,6 +76,11 @@ enum ocf_exit ocf_fail(enum ocf_exit code, const char *format, ...)
     va_end(args);
     /* Pacemaker takes what follows the last prefix, up to the end of its line (128 bytes of it). */
     str_one_line(text);
+    if (captured_reason) {
+        free(*captured_reason);
+        *captured_reason = steal_pointer(&text);
+        return code;
+    }
     log_error("%s", text);
     fprintf(stderr, "ocf-exit-reason:%s\n", text);
     return code;

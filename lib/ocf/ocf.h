@@ -99,6 +99,11 @@ int ocf_main(const struct ocf_agent *agent, int argc, char **argv);
  * so that an action can end with it.
  */
 enum ocf_exit ocf_fail(enum ocf_exit code, const char *format, ...) PRINTF(2, 3);
+/*
+ * From now on ocf_fail() stores its reason in *reason, which the caller frees, and neither prints
+ * nor logs it. NULL ends that. This is for programs that are not agents.
+ */
+void ocf_capture_reasons(char **reason);
 
 /*
  * Whose fault an error (-errno) of a file, a program or a look-up is. OCF_ERR_INSTALLED: it is not

@@ -3,6 +3,7 @@
 
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 
 import pytest
 
@@ -195,20 +196,36 @@ def test_without_memory_the_file_is_not_verified_and_a_failure_is_rolled_back(si
     assert site.states() == SPOILT and site.served("SET", "writes", "resume") == "OK"
 
 
+@pytest.mark.parametrize("name, line, cause", [
+    ("n1", "bind 127.0.0.1 {host} 203.0.113.99", "203.0.113.99"),
+    ("n2", "bind 127.0.0.1", "bind 127.0.0.1"),
+    ("n2", "logfile /var/log/missing/redis.log", "logfile"),
+    ("n1", "unixsocket /root/redis.sock", "unixsocket"),
+    ("n2", "cluster-enabled yes", "cluster-enabled"),
+], ids=["foreign address", "loopback only", "log file", "socket", "cluster mode"])
+def test_a_node_where_redis_would_not_start_is_refused_before_anything_stops(site, name, line, cause):
+    """The scratch server has no port, socket or log file, so it notices none of these."""
+    path, servers = site.make_backup(name), site.server_processes()
+    with site.configured_with(line.format(host=site.host_of(name)), [name]):
+        done = site.command(name, "restore", path)
+    assert done.returncode == 1 and "would not start" in done.stderr and cause in done.stderr
+    assert site.server_processes() == servers and site.states() == SPOILT
+
+
 @pytest.mark.parametrize("name", ["n2", "n1"], ids=["replica", "primary"])
-def test_the_printed_remedy_works_if_redis_cannot_start_on_this_node(site, name):
-    """The scratch server listens on no address, so it does not notice the bad one."""
+def test_the_printed_remedy_works_if_redis_conf_breaks_during_the_restore(site, name):
     path = site.make_backup(name)
     bind = f"bind 127.0.0.1 {site.host_of(name)} 203.0.113.99"
-    with site.configured_with(bind, [name]):
-        done = site.command(name, "restore", path)
-        assert done.returncode == 2 and "The rollback failed" in done.stderr
-        _, *remedy = done.stderr.splitlines()[-1].split()
+    with ExitStack() as broken:
+        done = site.command_with_fault(name, ["restore", path], "Pausing writes",
+                                       lambda _: broken.enter_context(site.configured_with(bind, [name])))
+        assert done.returncode == 2 and "The rollback failed" in done.stdout
+        (printed,) = [line for line in done.stdout.splitlines() if line.startswith("redis-ha force-promote")]
+        _, *remedy = printed.split()
         target = remedy[1]
         site.wait_attributes("redis-status", {other: "down" if other == name else "waiting" for other in NODES}, 60)
         site.wait(lambda: site.command(target, *remedy, "--give-up", name).returncode == 0, 60, "the remedy works")
         assert [site.redis(other, "GET", "state") for other in NODES if other != name] == ["spoilt"] * 2
-        assert "failed to start on this node" in site.command(name, "restore", path, answer="").stdout
     site.pcs("resource", "cleanup")
     site.wait_healthy()
     assert site.states() == SPOILT
