@@ -12,12 +12,17 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #define OPEN_MS     10000
 #define ANSWER_MS   3000
 #define VERIFY_MS   (60 * 60 * 1000)
 #define DOWNLOAD_MS (24 * 60 * 60 * 1000)
+#define COPY_CHUNK  (16 << 20)
+/* A temporary copy must leave this many bytes free for the state files and the CIB. */
+#define DISK_RESERVE (INT64_C(64) << 20)
 
 struct step {
     const struct dump *dump;
@@ -235,11 +240,11 @@ static int reopen_read_only(const struct dump *dump, int fd)
     return copy < 0 ? -errno : copy;
 }
 
-const char *dump_verify(const struct dump *dump, int fd, struct rdb_summary *summary)
+/* Has the checker read `input`, which Redis's user has opened. */
+static const char *run_checker(const struct dump *dump, int input, struct rdb_summary *summary)
 {
     const char *const argv[] = {find_checker(dump), "/proc/self/fd/0", NULL};
     struct step step = {dump, progress_begin("Verifying the file")};
-    cleanup_close int input = reopen_read_only(dump, fd);
     const struct run_how how = {.deadline = deadline_in(VERIFY_MS),
                                 .goes_on = verification_goes_on,
                                 .data = &step,
@@ -247,20 +252,70 @@ const char *dump_verify(const struct dump *dump, int fd, struct rdb_summary *sum
                                 .input = input};
     cleanup_run struct run_result result = {0};
     int rc = input < 0 ? input : run_program_as(&how, argv, &result);
-    struct stat status;
 
     if (!dump->goes_on(dump->data))
         return DUMP_INTERRUPTED;
-    if (input == -EACCES)
-        return phrase(
-            "%s runs as Redis's user, who may not read files in this directory. Check its "
-            "mount options and default ACL, or use another directory",
-            argv[0]);
-    if (rc || fstat(fd, &status) < 0)
-        return phrase("%s cannot be run: %s", argv[0], strerror(rc ? -rc : errno));
-    *summary = (struct rdb_summary){.size = status.st_size};
+    if (rc)
+        return phrase("%s cannot be run: %s", argv[0], strerror(-rc));
     if (result.exit_code || !parse_summary(result.output, summary))
         return phrase("%s refuses the file: it is damaged, or from a newer server version",
                       argv[0]);
     return NULL;
+}
+
+/* Copies `size` bytes into the empty file `copy`, and lets everybody read it. Returns 0 or -errno.
+ */
+static int copy_readably(const struct dump *dump, int from, int copy, int64_t size)
+{
+    struct progress progress = progress_begin("Copying the file to the local disk to verify it");
+    struct statvfs disk;
+    off_t copied = 0;
+
+    if (fchmod(copy, 0644) < 0 || fstatvfs(copy, &disk) < 0)
+        return -errno;
+    if (disk.f_blocks && (int64_t)(disk.f_bavail * disk.f_frsize) < size + DISK_RESERVE)
+        return -ENOSPC;
+    while (copied < size) {
+        ssize_t count = sendfile(copy, from, &copied, COPY_CHUNK);
+
+        if (count <= 0)
+            return count < 0 ? -errno : -EIO;
+        if (!dump->goes_on(dump->data))
+            return -ECANCELED;
+        progress_update(&progress, copied, size);
+    }
+    return 0;
+}
+
+/*
+ * Some mounts are for root only (FUSE, CIFS), so the checker gets a copy of what was written. The
+ * copy has no name, so nobody else can open it, and it disappears even if this process is killed.
+ */
+static const char *verify_copy(const struct dump *dump, int fd, struct rdb_summary *summary)
+{
+    cleanup_close int copy = open(dump->context.state_dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    cleanup_close int input = -1;
+    int rc = copy < 0 ? -errno : copy_readably(dump, fd, copy, summary->size);
+
+    if (rc == -ECANCELED)
+        return DUMP_INTERRUPTED;
+    if (rc)
+        return phrase("Redis's user may not read files in this directory, and a copy for "
+                      "verification cannot be made in %s: %s",
+                      dump->context.state_dir, strerror(-rc));
+    input = reopen_read_only(dump, copy);
+    return run_checker(dump, input, summary);
+}
+
+const char *dump_verify(const struct dump *dump, int fd, struct rdb_summary *summary)
+{
+    cleanup_close int input = reopen_read_only(dump, fd);
+    struct stat status;
+
+    if (fstat(fd, &status) < 0)
+        return phrase("the file cannot be read: %s", strerror(errno));
+    *summary = (struct rdb_summary){.size = status.st_size};
+    if (input == -EACCES || input == -EPERM)
+        return verify_copy(dump, fd, summary);
+    return run_checker(dump, input, summary);
 }

@@ -64,7 +64,10 @@ int dump_ask_info(const struct redis_endpoint *endpoint, struct redis_info *info
 const char *dump_download(const struct dump *dump, const struct report_node *node, int fd,
                           bool *write_failed);
 
-/* Has redis-check-rdb read the whole file. It runs as Redis's user, who needs read permission. */
+/*
+ * Has redis-check-rdb read the whole file, as Redis's user. If that user may not read it, the
+ * checker gets a temporary copy in the state directory.
+ */
 const char *dump_verify(const struct dump *dump, int fd, struct rdb_summary *summary);
 
 #endif

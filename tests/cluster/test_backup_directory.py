@@ -109,7 +109,7 @@ def test_the_owner_of_the_directory_cannot_redirect_root(site):
     back_up(site, directory=f"{BACKUPS}/by-root/redis")
 
 
-def test_a_directory_whose_files_redis_cannot_read_is_named_as_the_cause(site):
+def test_a_directory_whose_files_redis_cannot_read_gets_a_verified_backup(site):
     """A default ACL has the same effect as a CIFS or FUSE mount that only root may use."""
     site.node("n1").run(["/usr/bin/python3", "-c", f"""import os, pwd, struct
 entries = [(1, 7, -1), (2, 0, pwd.getpwnam("{SERVER}").pw_uid), (4, 5, -1), (16, 5, -1), (32, 5, -1)]
@@ -118,5 +118,6 @@ os.makedirs("{BACKUPS}")
 os.system("mount -t tmpfs tmpfs {BACKUPS}")
 os.setxattr("{BACKUPS}", "system.posix_acl_default", acl)"""])
     done = site.command("n1", "backup", BACKUPS)
-    assert done.returncode == 1 and "may not read files in this directory" in done.stderr
-    assert not site.files("n1")
+    assert done.returncode == 0 and "to the local disk" in done.stdout
+    (name,) = site.files("n1")
+    assert site.ask_file("n1", f"{BACKUPS}/{name}", "DBSIZE") == site.served("DBSIZE")
