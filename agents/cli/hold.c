@@ -167,8 +167,10 @@ bool hold_wait_back(struct hold *hold, const char *name)
         const struct report_node *node = report_ask(report->resource, REPORT_NOW, deadline, report)
                                              ? NULL
                                              : report_find(report, name);
+        /* A read-only interim primary hands its role to the first replica that catches up. */
+        bool is_back = node && (cli_follows(report, node) || str_eq(report->primary, name));
 
-        if (node && cli_follows(report, node) && cli_takes_writes(report))
+        if (is_back && cli_takes_writes(report))
             return true;
         if (node &&
             (node->status == PROTOCOL_STATUS_LOADING || node->status == PROTOCOL_STATUS_SYNCING))

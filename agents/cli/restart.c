@@ -28,6 +28,7 @@ struct restart {
     const char *command;       /* The value of --run, or "". */
     const char *only;          /* The node that was named, or NULL for all nodes. */
     bool skips_save_check;     /* --force */
+    bool is_repair;            /* The primary refuses writes, and `only` cannot connect to it. */
     const char *progress_path; /* This file has the command, then one line per node of `done`. */
     struct words done;         /* The nodes that this run, or the one that it resumes, completed. */
     struct words offline;      /* The nodes that were offline at the start. */
@@ -202,6 +203,16 @@ static bool wait_for_replicas(struct restart *run)
     }
 }
 
+/* A primary may refuse writes precisely because it lacks the replica that is being repaired. */
+static bool is_primary_usable(const struct restart *run)
+{
+    const struct report *report = &run->hold.report;
+
+    if (cli_takes_writes(report))
+        return true;
+    return run->is_repair && report->state == REPORT_LED;
+}
+
 /*
  * Verifies that another server has the dataset right now. The cluster notices a dead or hung
  * primary only after seconds, so the primary itself has to respond, as the last step before the
@@ -223,7 +234,7 @@ static bool verify_other_copy(struct restart *run, const char *name)
         if (str_eq(report->primary, name))
             return fail(run,
                         phrase("%s has just become the primary, so it was not stopped.", name));
-        if (cli_takes_writes(report) && gather_probe_primary(report, deadline))
+        if (is_primary_usable(run) && gather_probe_primary(report, deadline))
             return true;
     } while (deadline_pause(deadline, POLL_MS));
     return fail(run, phrase("the primary does not respond or accepts no writes. %s may have "
@@ -321,7 +332,10 @@ static bool start_server(struct restart *run, const char *name)
                                 name));
     if (!hold_wait_back(&run->hold, name))
         return fail_not_replicating(run, name, "is not replicating after its restart");
-    print_step(name, phrase("started, replicates from %s", run->hold.report.primary), begun_ms);
+    if (str_eq(run->hold.report.primary, name))
+        print_step(name, "started, and has been promoted", begun_ms);
+    else
+        print_step(name, phrase("started, replicates from %s", run->hold.report.primary), begun_ms);
     return true;
 }
 
@@ -369,6 +383,8 @@ static bool switch_over(struct restart *run, const char *name)
 
 static bool restart_all(struct restart *run)
 {
+    if (run->is_repair)
+        return restart_replica(run, run->only);
     while (wait_for_replicas(run)) {
         const struct report_node *next = find_next(run);
         const char *name;
@@ -415,7 +431,8 @@ static int prepare(struct restart *run)
         return cli_refuse("%s runs no Redis.", run->only);
     if (named && named->presence == REPORT_OFF)
         return cli_refuse("%s is offline.", run->only);
-    if (!cli_takes_writes(report))
+    run->is_repair = named && !cli_takes_writes(report) && is_due_and_disconnected(run, named);
+    if (!is_primary_usable(run))
         return cli_refuse("no primary accepts writes. See redis-ha status.");
     if (!run->skips_save_check &&
         !cli_save_fits(report->resource, needs_switchover ? NULL : run->only))
