@@ -83,7 +83,7 @@ def test_the_damaged_files_had_the_newest_data(unfenced, persistence):
     unfenced.node("n1").run(MOVE_AWAY)
     unfenced.pcs("resource", "cleanup", "redis-clone")
     until_said(unfenced, "n2", "All wait for you.", "The files of n1 held more than any server has now.")
-    assert force(unfenced, "n3", "n1\n").returncode == 0
+    assert force(unfenced, "n3", "n1").returncode == 0
     unfenced.wait_healthy()
     assert unfenced.served("GET", "newest") == "write 0"
 

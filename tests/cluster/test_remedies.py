@@ -10,11 +10,13 @@ import re
 
 import pytest
 
+from .conftest import new_lab
 from .follow import by_ssh
 from .terminal import Terminal
 from .test_causes import DAMAGE, MOVE_AWAY, until_said
 from .test_files import bring_back, hide
 from .test_force_promote import assert_serves, grow_to, save, start_empty
+from .test_layouts import PORT, Shape, confirm
 from .test_outage import start_with_different_origins, wait_noted
 
 KEYS = 200
@@ -177,6 +179,51 @@ def test_the_cluster_is_stopped(filled):
     by_ssh(filled.lab, "n3", *remedy(status, "Ask there"))
 
 
+def test_the_primary_fails_with_on_fail_block(filled):
+    """Pacemaker obeys on-fail of the Promoted monitor."""
+    monitor = "//primitive[@id='redis']//op[@name='monitor' and @role='Promoted']"
+    before = filled.node("n1").output(["cibadmin", "--query", "--xpath", f"({monitor})[1]"])
+    blocking = re.sub(r' on-fail="\w+"', "", before).replace("<op ", '<op on-fail="block" ')
+    filled.node("n1").run(["cibadmin", "--replace", "--xml-text", blocking])
+    filled.settle()
+    filled.kill_redis("n1")
+    follow_advice(filled, ACTION, "on-fail is block")
+    assert_serves(filled, KEYS)
+    filled.node("n1").run(["cibadmin", "--replace", "--xml-text", before])
+
+
+def test_pacemaker_does_not_respond(filled):
+    """The command only helps with the diagnosis, so the data must be as they were."""
+    filled.pcs("resource", "disable", "redis-clone", "--wait=60")
+    filled.signal("n2", "pacemaker-based", "STOP")
+    try:
+        status = until_said(filled, "n2", "systemctl status pacemaker")
+        assert "active" in run_as_printed(filled, remedy(status, ACTION))
+    finally:
+        filled.signal("n2", "pacemaker-based", "CONT")
+    follow_advice(filled, ACTION, "switched off")
+    assert_serves(filled, KEYS)
+
+
+@pytest.mark.parametrize("cause, text", [
+    ("pcs node standby --all --wait=80", "is in standby"),
+    ("pcs resource ban redis-clone n2 --promoted; pcs resource ban redis-clone n3 --promoted;"
+     " pcs resource ban redis-clone n1 --promoted", "A move by hand"),
+    ("pcs property set maintenance-mode=true; crm_resource --wait; pkill -KILL redis-server", "does not manage"),
+], ids=["standby", "banned", "maintenance"])
+def test_the_remedies_of_check(filled, cause, text):
+    def remedies():
+        lines = filled.node("n2").run("redis-ha check", check=False).stdout.splitlines()
+        print(*lines, sep="\n")
+        return text in " ".join(" ".join(lines).split()) and [
+            line.strip() for line in lines if re.match(r" +pcs (node unstandby|resource clear|property set maint)", line)]
+
+    filled.node("n1").run(cause, timeout=120)
+    until_said(filled, "n2", "DOWN")
+    run_as_printed(filled, filled.wait(remedies, 60, "check names the cause"))
+    assert_serves(filled, KEYS)
+
+
 # The newest data are on a node that does not run Redis.
 
 @pytest.mark.parametrize("cause, text", [("resource ban redis-clone n1", "Constraints keep Redis off n1."),
@@ -323,3 +370,104 @@ def test_the_replicas_lag_and_the_primary_cannot_be_fenced(cluster):
     power_on(cluster, "n1")
     cluster.pcs("stonith", "enable", "fence-lab")
     assert_serves(cluster, KEYS)
+
+
+def test_force_promote_is_refused_until_fencing_is_confirmed(cluster):
+    fill(cluster).pcs("stonith", "disable", "fence-lab")
+    cluster.node("n1").power_off()
+    until_said(cluster, "n2", "n1 cannot be fenced.")
+    refusal = cluster.node("n2").run("redis-ha force-promote n2", check=False)
+    assert refusal.returncode == 1
+    run_as_printed(cluster, [refusal.stderr.splitlines()[-1].strip()])
+    cluster.wait_promoted_elsewhere("n1", 120)
+    cluster.pcs("stonith", "enable", "fence-lab")
+    power_on(cluster, "n1")
+    assert_serves(cluster, KEYS)
+
+
+def test_every_replica_lags_by_more_than_max_lag(filled):
+    """With a long down_after, the replicas still count as connected when the primary is lost."""
+    filled.pcs("resource", "update", "redis", "max_lag=1000", "down_after=30000")
+    filled.settle()
+    filled.node("n1").drop(filled.redis_port)
+    filled.redis("n1", "SET", "unreplicated", "x" * 100000)
+    until_said(filled, "n2", " kB ")
+    filled.node("n1").power_off()
+    force_as_advised(filled, ACTION, "n2", KEYS, "max_lag")
+    filled.lab.clear()
+    power_on(filled, "n1")
+    filled.pcs("resource", "update", "redis", "max_lag=", "down_after=")
+    assert_serves(filled, KEYS)
+
+
+# The primary has the newest data but replica-priority 0, so it is read-only until a replica has them.
+
+@pytest.fixture
+def interim(pytestconfig):
+    """n1 is the primary, and n3 has priority 0."""
+    with new_lab(pytestconfig, "interim") as lab:
+        shape = Shape(lab, 3, own={"n3": "replica-priority 0\n"})
+        if confirm(lab, shape, "first") != "n1":
+            lab.wait(lambda: lab.node("n1").run("redis-ha switchover n1", check=False).returncode == 0, 60, "n1 is primary")
+            confirm(lab, shape, "second")
+        yield shape
+
+
+def await_interim_primary(shape, *texts):
+    """Returns the status of n3 once it is the primary and says all of the texts."""
+    def status():
+        printed = shape.lab.node("n3").run("redis-ha", check=False).stdout
+        print(printed)
+        return all(text in " ".join(printed.split()) for text in ("n3 is the primary", *texts)) and printed
+
+    return shape.lab.wait(status, 90, f"redis-ha says {texts}")
+
+
+def write_without_n2(shape):
+    shape.lab.node("n2").drop(PORT)
+    assert shape.ask("n1", "SET", "last write", "kept") == "OK"
+    shape.lab.wait(lambda: shape.ask("n3", "GET", "last write") == "kept", 30, "n3 has the write")
+
+
+def assert_last_write_is_served(shape):
+    primary = shape.lab.wait(shape.writable, 90, "a primary accepts writes")
+    assert primary != "n3" and shape.ask(primary, "GET", "last write") == "kept"
+
+
+def test_the_interim_primary_waits_for_a_node_without_cluster_services(interim):
+    n1 = interim.lab.node("n1")
+    n1.run("systemctl disable corosync pacemaker")
+    write_without_n2(interim)
+    n1.power_off()
+    n1.power_on()
+    run_as_printed(interim.lab, remedy(await_interim_primary(interim, "pcs cluster start"), ACTION), "n1")
+    assert_last_write_is_served(interim)
+
+
+def test_the_interim_primary_waits_for_a_node_in_standby(interim):
+    n1 = interim.lab.node("n1")
+    write_without_n2(interim)
+    n1.power_off()
+    await_interim_primary(interim)
+    interim.lab.node("n3").run("pcs node standby n1")
+    n1.power_on()
+    run_as_printed(interim.lab, remedy(await_interim_primary(interim, "n1 is in standby"), ACTION), "n3")
+    assert_last_write_is_served(interim)
+
+
+def test_the_interim_primary_waits_for_a_replica_with_a_wrong_setting(interim):
+    """n1 is lost for good and is removed. n2 then replicates once it has been restarted."""
+    lab = interim.lab
+    for node in lab.nodes:
+        node.run("echo PCSD_WORKER_COUNT=2 >>/etc/default/pcsd; echo hacluster:secret | chpasswd; systemctl start pcsd")
+    lab.wait(lambda: lab.node("n3").run("pcs host auth -u hacluster -p secret n1 n2 n3", check=False).returncode == 0,
+             90, "pcs is authenticated")
+    assert interim.ask("n2", "CONFIG", "SET", "masterauth", "wrong") == "OK"
+    write_without_n2(interim)
+    lab.node("n1").power_off()
+    lab.clear()
+    run_as_printed(lab, remedy(await_interim_primary(interim, "lost for good"), ALTERNATIVE), "n3")
+    check, restart = remedy(await_interim_primary(interim, "redis-ha restart n2"), ACTION)
+    assert "n2" in lab.node("n3").run(check, check=False).stdout
+    run_as_printed(lab, [restart], "n3")
+    assert_last_write_is_served(interim)
