@@ -209,7 +209,7 @@ def test_pacemaker_does_not_respond(filled):
     ("pcs node standby --all --wait=80", "is in standby"),
     ("pcs resource ban redis-clone n2 --promoted; pcs resource ban redis-clone n3 --promoted;"
      " pcs resource ban redis-clone n1 --promoted", "A move by hand"),
-    ("pcs property set maintenance-mode=true; crm_resource --wait; pkill -KILL redis-server", "does not manage"),
+    ("pcs property set maintenance-mode=true", "does not manage"),
 ], ids=["standby", "banned", "maintenance"])
 def test_the_remedies_of_check(filled, cause, text):
     def remedies():
@@ -218,7 +218,11 @@ def test_the_remedies_of_check(filled, cause, text):
         return text in " ".join(" ".join(lines).split()) and [
             line.strip() for line in lines if re.match(r" +pcs (node unstandby|resource clear|property set maint)", line)]
 
+    filled.settle()
     filled.node("n1").run(cause, timeout=120)
+    if "maintenance" in cause:
+        filled.settle()
+        filled.kill_redis("n1")
     until_said(filled, "n2", "DOWN")
     run_as_printed(filled, filled.wait(remedies, 60, "check names the cause"))
     assert_serves(filled, KEYS)
