@@ -390,18 +390,23 @@ def test_force_promote_is_refused_until_fencing_is_confirmed(cluster):
 
 
 def test_every_replica_lags_by_more_than_max_lag(filled):
-    """With a long down_after, the replicas still count as connected when the primary is lost."""
-    filled.pcs("resource", "update", "redis", "max_lag=1000", "down_after=30000")
+    """The replicas stay connected, but their links are too slow for the last 20 MB."""
+    filled.pcs("resource", "update", "redis", "max_lag=100000")
     filled.settle()
-    filled.node("n1").drop(filled.redis_port)
-    filled.redis("n1", "SET", "unreplicated", "x" * 100000)
-    until_said(filled, "n2", " kB ")
-    filled.node("n1").power_off()
-    force_as_advised(filled, ACTION, "n2", KEYS, "max_lag")
-    filled.lab.clear()
+    filled.served("SET", "large", "x")
+    filled.wait_replicated()
+    n1 = filled.node("n1")
+    n1.run(["nft", "-f", "-"], input=f"""table inet slow {{ chain out {{ type filter hook output priority 0;
+        oifname != lo tcp sport {filled.redis_port} meta length > 500 limit rate over 300 kbytes/second drop; }}; }}""")
+    filled.redis("n1", "EVAL", "for i = 1, 10000 do redis.call('SET', 'large', string.rep('x', 2000)) end", 0)
+    until_said(filled, "n2", " MB ")
+    n1.power_off()
+    status = until_said(filled, "n2", "DOWN", "max_lag")
+    assert f"with {KEYS + 1} keys" in run_as_printed(filled, remedy(status, ACTION))
     power_on(filled, "n1")
-    filled.pcs("resource", "update", "redis", "max_lag=", "down_after=")
-    assert_serves(filled, KEYS)
+    n1.run("nft delete table inet slow", check=False)
+    filled.pcs("resource", "update", "redis", "max_lag=")
+    assert_serves(filled, KEYS + 1)
 
 
 # The primary has the newest data but replica-priority 0, so it is read-only until a replica has them.
