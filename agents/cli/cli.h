@@ -107,6 +107,7 @@ struct hold {
     bool bans_promotion_only;  /* Redis may run on the banned nodes, but not be promoted there. */
     const char *expression_id; /* An ID in the constraint for agents to find; NULL: the default. */
     bool ignores_signals;      /* If set, hold_goes_on() is true even after a signal. */
+    bool tolerates_paused_primary; /* If set, hold_wait_back() does not wait for writes. */
     /* The rest is hold.c's. */
     char clone[REPORT_NAME_SIZE];
     bool on_others;

@@ -269,11 +269,12 @@ static int copy_readably(const struct dump *dump, int from, int copy, int64_t si
 {
     struct progress progress = progress_begin("Copying the file to the local disk to verify it");
     struct statvfs disk;
+    int64_t needed = 2 * size + DISK_RESERVE; /* Redis may have to save on the same disk. */
     off_t copied = 0;
 
     if (fchmod(copy, 0644) < 0 || fstatvfs(copy, &disk) < 0)
         return -errno;
-    if (disk.f_blocks && (int64_t)(disk.f_bavail * disk.f_frsize) < size + DISK_RESERVE)
+    if (disk.f_blocks && (int64_t)(disk.f_bavail * disk.f_frsize) < needed)
         return -ENOSPC;
     while (copied < size) {
         ssize_t count = sendfile(copy, from, &copied, COPY_CHUNK);

@@ -170,7 +170,7 @@ bool hold_wait_back(struct hold *hold, const char *name)
         /* A read-only interim primary hands its role to the first replica that catches up. */
         bool is_back = node && (cli_follows(report, node) || str_eq(report->primary, name));
 
-        if (is_back && cli_takes_writes(report))
+        if (is_back && (hold->tolerates_paused_primary || cli_takes_writes(report)))
             return true;
         if (node &&
             (node->status == PROTOCOL_STATUS_LOADING || node->status == PROTOCOL_STATUS_SYNCING))

@@ -381,10 +381,22 @@ static bool switch_over(struct restart *run, const char *name)
 
 /* ---- The whole run ---- */
 
+/* The other replicas are not waited for, because they may need a repair of their own. */
+static bool repair_replica(struct restart *run)
+{
+    const char *incident;
+
+    run->hold.tolerates_paused_primary = true;
+    if (!restart_replica(run, run->only))
+        return false;
+    incident = find_incident(run, &run->hold.report);
+    return incident ? fail(run, incident) : true;
+}
+
 static bool restart_all(struct restart *run)
 {
     if (run->is_repair)
-        return restart_replica(run, run->only);
+        return repair_replica(run);
     while (wait_for_replicas(run)) {
         const struct report_node *next = find_next(run);
         const char *name;

@@ -44,7 +44,9 @@ static const char *try_bind(const char *address)
     fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     rc = fd < 0 || bind(fd, found->ai_addr, found->ai_addrlen) < 0 ? errno : 0;
     freeaddrinfo(found);
-    return rc ? strerror(rc) : NULL;
+    if (!rc || rc == EAFNOSUPPORT)
+        return NULL; /* Redis skips an address family that the kernel lacks. */
+    return strerror(rc);
 }
 
 /* Redis exits if it cannot bind to an address, unless that address begins with "-". */
@@ -67,9 +69,10 @@ static const char *check_port(const struct redis_server *server, bool is_running
 {
     int port = redis_port_of_start(server);
     bool is_own_port = is_running && port == server->port;
+    struct proc_id owner;
 
-    if (!is_own_port && port_is_open(server->address, port))
-        return phrase("another process listens on port %d", port);
+    if (!is_own_port && listener_owner(NULL, server->address, port, NULL, &owner) == 0)
+        return phrase("process %d listens on port %d", (int)owner.pid, port);
     return NULL;
 }
 
@@ -95,7 +98,8 @@ static const char *check_writable(const struct redis_server *server, const char 
     directory = dirname(copy);
     if (is_created_by_agent(directory))
         return NULL;
-    rc = server_user_may(user, path, W_OK);
+    /* Redis replaces an existing socket, so only the directory matters for that. */
+    rc = str_eq(setting, "unixsocket") ? -ENOENT : server_user_may(user, path, W_OK);
     if (rc == -ENOENT)
         rc = server_user_may(user, directory, W_OK | X_OK);
     return rc ? phrase("user %s cannot write the %s %s: %s", user, setting, path, strerror(-rc))
