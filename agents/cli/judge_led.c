@@ -121,8 +121,9 @@ static void explain_replica(const struct facts *facts, struct verdict *verdict,
                     name);
         verdict_say(verdict, "Do now", "If it is on already, type there: pcs cluster start");
         verdict_say(verdict, "Or else",
-                    "If %s is lost for good: pcs cluster node remove %s --skip-offline", name,
-                    typed(name));
+                    "If %s is lost for good:\n" COMMAND
+                    "pcs cluster node remove %s --skip-offline --force",
+                    name, typed(name));
     } else if (node->redis.hangs) {
         verdict_say(verdict, "Why", "Redis on %s gives no answer.", name);
         verdict_say(verdict, "Do now", "See its log there, and: crm_mon -1rf");
