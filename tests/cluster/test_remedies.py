@@ -393,12 +393,12 @@ def test_every_replica_lags_by_more_than_max_lag(filled):
     """The replicas stay connected, but their links are too slow for the last 20 MB."""
     filled.pcs("resource", "update", "redis", "max_lag=100000")
     filled.settle()
-    filled.served("SET", "large", "x")
+    filled.served("SET", "key-large", "x")
     filled.wait_replicated()
     n1 = filled.node("n1")
     n1.run(["nft", "-f", "-"], input=f"""table inet slow {{ chain out {{ type filter hook output priority 0;
         oifname != lo tcp sport {filled.redis_port} meta length > 500 limit rate over 500 kbytes/second burst 200 kbytes drop; }}; }}""")
-    filled.redis("n1", "-r", 2000, "SET", "large", "x" * 10000)
+    filled.redis("n1", "-r", 2000, "SET", "key-large", "x" * 10000)
     until_said(filled, "n2", " MB ")
     n1.power_off()
     status = until_said(filled, "n2", "DOWN", "max_lag")
