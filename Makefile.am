@@ -23,13 +23,13 @@ LDADD = agents/libagents.a lib/librha.a $(CMOCKA_LIBS) $(HIREDIS_LIBS) \
 noinst_LIBRARIES = lib/librha.a agents/libagents.a
 lib_librha_a_SOURCES = \
 	lib/base/clock.c lib/base/clock.h \
-	lib/base/copies.c lib/base/copies.h \
+	lib/base/dual_file.c lib/base/dual_file.h \
 	lib/base/library.c lib/base/library.h \
 	lib/base/log.c lib/base/log.h \
-	lib/base/rights.c lib/base/rights.h \
+	lib/base/privileges.c lib/base/privileges.h \
 	lib/base/untrusted.c lib/base/untrusted.h \
 	lib/base/util.c lib/base/util.h \
-	lib/base/words.c lib/base/words.h \
+	lib/base/strlist.c lib/base/strlist.h \
 	lib/process/child.c lib/process/child.h \
 	lib/process/memory.c lib/process/memory.h \
 	lib/process/proc.c lib/process/proc.h \
@@ -40,18 +40,18 @@ lib_librha_a_SOURCES = \
 	lib/ocf/meta.c \
 	lib/ocf/ocf.c lib/ocf/ocf.h \
 	lib/ocf/param.c lib/ocf/param.h \
-	lib/loop/callers.c \
+	lib/loop/request_server.c \
 	lib/loop/loop.c lib/loop/loop.h \
-	lib/loop/seat.c \
+	lib/loop/reconnector.c \
 	lib/loop/worker.c \
-	lib/corosync/bus.c lib/corosync/bus.h \
+	lib/corosync/cpg_group.c lib/corosync/cpg_group.h \
 	lib/corosync/private.h \
 	lib/corosync/nodes.c lib/corosync/nodes.h \
 	lib/corosync/quorum.c lib/corosync/quorum.h \
 	lib/corosync/votes.c lib/corosync/votes.h \
 	lib/pacemaker/attr_manager.c lib/pacemaker/attr_manager.h \
 	lib/pacemaker/cib.c lib/pacemaker/cib.h \
-	lib/pacemaker/monitor.c lib/pacemaker/monitor.h \
+	lib/pacemaker/cluster_status.c lib/pacemaker/cluster_status.h \
 	lib/pacemaker/private.h \
 	lib/pacemaker/scheduler.c lib/pacemaker/scheduler.h \
 	lib/pacemaker/simulate.c \
@@ -85,12 +85,12 @@ protocol_sources = \
 	agents/protocol/core/rank.c agents/protocol/core/rank.h \
 	agents/protocol/core/server.c \
 	agents/protocol/core/state.h \
-	agents/protocol/policy/early.c \
+	agents/protocol/policy/early_promotion.c \
 	agents/protocol/policy/hang.c \
 	agents/protocol/policy/policy.h \
-	agents/protocol/policy/relief.c \
+	agents/protocol/policy/auto_switchover.c \
 	agents/protocol/policy/score.c \
-	agents/protocol/policy/tell.c
+	agents/protocol/policy/state_message.c
 
 # All but the main programs.
 agents_libagents_a_SOURCES = $(protocol_sources) \
@@ -110,40 +110,40 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/cli/print.c \
 	agents/cli/save_fit.c agents/cli/save_fit.h \
 	agents/cli/verdict.c \
-	agents/cli/words.c \
+	agents/cli/format.c \
 	agents/common/address.c agents/common/address.h \
 	agents/common/blocked.c agents/common/blocked.h \
-	agents/common/companion.c agents/common/companion.h \
-	agents/common/companion_run.c \
-	agents/common/leader.c agents/common/leader.h \
-	agents/common/notes.c agents/common/notes.h \
+	agents/common/helper.c agents/common/helper.h \
+	agents/common/helper_main.c \
+	agents/common/announcement.c agents/common/announcement.h \
+	agents/common/state_file.c agents/common/state_file.h \
 	agents/common/process.c agents/common/process.h \
 	agents/common/risk.c agents/common/risk.h \
-	agents/redis/companion.c agents/redis/companion.h \
+	agents/common/redis/watch_client.c agents/common/redis/watch_client.h \
 	agents/redis/crash_report.c \
-	agents/redis/data.c \
-	agents/redis/owned.c \
-	agents/redis/dataset.c \
-	agents/redis/last_save.c agents/redis/last_save.h \
-	agents/redis/last_words.c \
-	agents/redis/look.c agents/redis/look.h \
+	agents/common/redis/data_files.c \
+	agents/common/redis/file_conflicts.c \
+	agents/common/redis/dataset.c \
+	agents/common/redis/last_save.c agents/common/redis/last_save.h \
+	agents/common/redis/log_parser.c \
+	agents/common/redis/probe.c agents/common/redis/probe.h \
 	agents/redis/monitor.c \
-	agents/redis/monitor_answer.c \
-	agents/redis/notes.c agents/redis/notes.h \
-	agents/redis/params.c \
-	agents/redis/port.c \
+	agents/redis/monitor_result.c \
+	agents/common/redis/state_files.c agents/common/redis/state_files.h \
+	agents/common/redis/params.c \
+	agents/common/redis/port.c \
 	agents/redis/redis.h \
-	agents/redis/rights.c \
-	agents/redis/report.c agents/redis/report.h \
+	agents/common/redis/acl_check.c \
+	agents/common/redis/report.c agents/common/redis/report.h \
 	agents/redis/role.c \
-	agents/redis/selfcheck.c \
-	agents/redis/server.c agents/redis/server.h \
-	agents/redis/set_aside.c agents/redis/set_aside.h \
+	agents/common/redis/selfcheck.c \
+	agents/common/redis/server.c agents/common/redis/server.h \
+	agents/common/redis/set_aside.c agents/common/redis/set_aside.h \
 	agents/redis/start.c \
 	agents/redis/status_without_watch.c \
 	agents/redis/stop.c \
-	agents/redis/stored.c \
-	agents/redis/tls_copies.c \
+	agents/common/redis/stored.c \
+	agents/common/redis/tls_copies.c \
 	agents/watch/addresses.c \
 	agents/watch/agent.c \
 	agents/watch/alone.c \
@@ -173,7 +173,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/watch/witness.c \
 	agents/watch/watch.h \
 	agents/sentinel/file.c \
-	agents/sentinel/former.c \
+	agents/sentinel/takeover.c \
 	agents/sentinel/params.c \
 	agents/sentinel/redis.c \
 	agents/sentinel/sentinel.h \
@@ -206,7 +206,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/cli.h \
 	agents/cli/force_promote.c \
 	agents/cli/gather.c \
 	agents/cli/history.c \
-	agents/cli/hold.c \
+	agents/cli/maintenance_lock.c \
 	agents/cli/paths.c \
 	agents/cli/progress.c agents/cli/progress.h \
 	agents/cli/restart.c \
@@ -251,15 +251,15 @@ LOG_DRIVER = env AM_TAP_AWK='$(AWK)' $(SHELL) $(top_srcdir)/build-aux/tap-driver
 unit_tests = \
 	tests/unit/test_addresses \
 	tests/unit/test_attr \
-	tests/unit/test_callers \
+	tests/unit/test_request_server \
 	tests/unit/test_cli_check \
 	tests/unit/test_cli_judge \
 	tests/unit/test_cli_pacemaker \
 	tests/unit/test_cli_plan \
 	tests/unit/test_cli_save_fit \
 	tests/unit/test_clock \
-	tests/unit/test_copies \
-	tests/unit/test_former \
+	tests/unit/test_dual_file \
+	tests/unit/test_compatibility \
 	tests/unit/test_haproxy_config \
 	tests/unit/test_haproxy_follow \
 	tests/unit/test_haproxy_primaries \
@@ -268,7 +268,7 @@ unit_tests = \
 	tests/unit/test_haproxy_stats \
 	tests/unit/test_credentials \
 	tests/unit/test_dataset \
-	tests/unit/test_leader \
+	tests/unit/test_announcement \
 	tests/unit/test_log \
 	tests/unit/test_loop \
 	tests/unit/test_meta \
@@ -281,7 +281,7 @@ unit_tests = \
 	tests/unit/test_redis_client \
 	tests/unit/test_redis_conf \
 	tests/unit/test_redis_info \
-	tests/unit/test_redis_monitor_answer \
+	tests/unit/test_redis_monitor_result \
 	tests/unit/test_redis_message \
 	tests/unit/test_redis_protocol_claim \
 	tests/unit/test_redis_protocol_early \
@@ -301,7 +301,7 @@ unit_tests = \
 	tests/unit/test_util \
 	tests/unit/test_watch_failure \
 	tests/unit/test_watch_order \
-	tests/unit/test_words
+	tests/unit/test_strlist
 
 unit_headers = tests/unit/agent_call.h tests/unit/protocol_machine.h tests/unit/sample_agent.h tests/unit/scratch.h tests/unit/server_run.h
 

@@ -66,9 +66,9 @@ static int append(int fd, const char *path, const char *lines)
     return cli_end(ftruncate(fd, size) < 0, "cannot write to %s: %s", path, error);
 }
 
-int cli_append_config(const struct cli_words *words)
+int cli_append_config(const struct cli_args *words)
 {
-    const char *given = words_value(&words->options, "file");
+    const char *given = strlist_lookup(&words->options, "file");
     const char *path = given ? given : redis_config_default();
     cleanup_secret char *input = xcalloc(INPUT_MAX + 1, 1);
     const char *lines = words->name ? words->name : input;

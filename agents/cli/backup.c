@@ -32,7 +32,8 @@ static const struct facts_node *find_replica(const struct facts *facts)
     const struct facts_node *best = NULL;
 
     for_each_node (node, facts) {
-        bool is_usable = node != facts_primary(facts) && facts_follows(node) && *node->redis.host;
+        bool is_usable =
+            node != facts_primary(facts) && facts_is_replicating(node) && *node->redis.host;
 
         if (is_usable && (!best || str_eq(node->name, facts->here)))
             best = node;
@@ -48,12 +49,12 @@ static const char *copy_from(struct backup *backup, const struct facts_node *sou
 
     if (ftruncate(fd, 0) < 0 || lseek(fd, 0, SEEK_SET) < 0) {
         *is_final = true;
-        return phrase("the file cannot be written: %s", strerror(errno));
+        return text_format("the file cannot be written: %s", strerror(errno));
     }
     problem = dump_download(&backup->dump, &source->redis, fd, is_final);
     if (!problem)
         problem = dump_verify(&backup->dump, fd, &backup->summary);
-    if (!backup->dump.goes_on(backup->dump.data))
+    if (!backup->dump.should_continue(backup->dump.data))
         *is_final = true;
     return problem;
 }
@@ -66,11 +67,11 @@ static const char *copy_dataset(struct backup *backup)
     bool is_final = false;
 
     if (replica) {
-        int64_t lag = facts_behind(backup->facts, replica);
+        int64_t lag = facts_lag_bytes(backup->facts, replica);
         const char *problem;
 
         printf("Source: replica %s, replication lag %s.\n", replica->name,
-               lag < 0 ? "unknown" : words_bytes(lag));
+               lag < 0 ? "unknown" : format_bytes(lag));
         problem = copy_from(backup, replica, &is_final);
         if (!problem || is_final || !primary)
             return problem;
@@ -87,12 +88,12 @@ static void report_backup(const struct backup *backup)
     const struct rdb_summary *summary = &backup->summary;
     const struct facts *facts = backup->facts;
 
-    printf("Verified backup of %s (%s) as of %s:\n%s/%s\n", words_keys((uint64_t)summary->keys),
-           words_bytes(summary->size), words_utc((uint64_t)summary->saved_s), backup->path,
+    printf("Verified backup of %s (%s) as of %s:\n%s/%s\n", format_keys((uint64_t)summary->keys),
+           format_bytes(summary->size), format_utc((uint64_t)summary->saved_s), backup->path,
            backup->dir.name);
     fflush(stdout);
-    if (attr_set_permanent(facts->here, phrase("%s-backup", facts->resource),
-                           phrase("%" PRId64, summary->saved_s), deadline_in(PACEMAKER_MS)))
+    if (attr_set_permanent(facts->here, text_format("%s-backup", facts->resource),
+                           text_format("%" PRId64, summary->saved_s), deadline_in(PACEMAKER_MS)))
         fputs("Warning: the time of this backup could not be recorded in the CIB.\n", stderr);
 }
 
@@ -143,19 +144,20 @@ static int run_backup(struct backup *backup)
                                     : cli_refuse("%s: %s", state_dir, strerror(errno));
     if (!facts_primary(backup->facts) && !find_replica(backup->facts))
         return cli_refuse("there is no primary and no connected replica. See redis-ha status.");
-    hold_catch_signals();
+    catch_interrupts();
     rc = write_backup(backup);
     backup_dir_close(&backup->dir);
     return rc;
 }
 
-int cli_backup(const struct cli_words *words)
+int cli_backup(const struct cli_args *words)
 {
-    const char *keep = words_value(&words->options, "keep");
+    const char *keep = strlist_lookup(&words->options, "keep");
     cleanup_gathered struct gathered gathered = {0};
-    struct hold no_hold = {0}; /* It only reports signals. */
-    struct backup backup = {.path = words->name,
-                            .dump = {.goes_on = hold_callback, .data = &no_hold}};
+    struct maintenance_lock no_hold = {0}; /* It only reports signals. */
+    struct backup backup = {
+        .path = words->name,
+        .dump = {.should_continue = lock_keep_alive_callback, .data = &no_hold}};
     int rc;
 
     if (!words->name)

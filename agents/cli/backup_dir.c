@@ -45,7 +45,7 @@ static const char *choose_names(struct backup_dir *dir, const char *resource)
     char *prefix;
 
     if (rc)
-        return phrase("the cluster's name cannot be read from corosync: %s", strerror(-rc));
+        return text_format("the cluster's name cannot be read from corosync: %s", strerror(-rc));
     prefix = xasprintf("%.64s-%s-", cluster ? cluster : "cluster", resource);
     for (char *c = prefix; *c; c++) {
         bool is_plain = isalnum((unsigned char)*c) || (c > prefix && strchr("-.", *c));
@@ -53,8 +53,9 @@ static const char *choose_names(struct backup_dir *dir, const char *resource)
         if (!is_plain)
             *c = '_';
     }
-    dir->prefix = kept(prefix);
-    dir->suffix = phrase("keys-%08" PRIx32 ".rdb", hash_of(phrase("%s %s", identity, resource)));
+    dir->prefix = text_own(prefix);
+    dir->suffix =
+        text_format("keys-%08" PRIx32 ".rdb", hash_of(text_format("%s %s", identity, resource)));
     return NULL;
 }
 
@@ -81,18 +82,18 @@ static int compare_descending(const void *a, const void *b)
 }
 
 /* Lists the names that begin with `prefix`. For backups, the newest comes first. */
-static struct words list_names(const struct backup_dir *dir, const char *prefix)
+static struct strlist list_names(const struct backup_dir *dir, const char *prefix)
 {
-    cleanup_closedir DIR *listing = opendir(phrase("/proc/self/fd/%d", dir->fd));
-    struct words names = {0};
+    cleanup_closedir DIR *listing = opendir(text_format("/proc/self/fd/%d", dir->fd));
+    struct strlist names = {0};
     const struct dirent *entry;
 
     while (listing && (entry = readdir(listing))) {
         if (str_starts(entry->d_name, prefix))
-            words_add(&names, xstrdup(entry->d_name));
+            strlist_add(&names, xstrdup(entry->d_name));
     }
     if (names.count)
-        qsort((void *)names.word, names.count, sizeof(*names.word), compare_descending);
+        qsort((void *)names.item, names.count, sizeof(*names.item), compare_descending);
     return names;
 }
 
@@ -133,7 +134,7 @@ static int create_file(struct backup_dir *dir)
 
 const char *backup_dir_open(struct backup_dir *dir, const char *path, const struct facts *facts)
 {
-    cleanup_words struct words leftovers = {0};
+    cleanup_strlist struct strlist leftovers = {0};
     char random[RANDOM_DIGITS + 1] = "";
     const char *problem, *work_prefix;
     int rc;
@@ -144,19 +145,20 @@ const char *backup_dir_open(struct backup_dir *dir, const char *path, const stru
         return problem;
     dir->fd = untrusted_open_directory(path);
     if (dir->fd == -EPERM)
-        return phrase("%s is not permitted, or leads through another user's symbolic link", path);
+        return text_format("%s is not permitted, or leads through another user's symbolic link",
+                           path);
     if (dir->fd < 0)
-        return phrase("%s: %s", path, strerror(-dir->fd));
-    work_prefix = phrase(".%s%08" PRIx32 ".part-", dir->prefix,
-                         hash_of(phrase("%s %s", dir->suffix, facts->here)));
+        return text_format("%s: %s", path, strerror(-dir->fd));
+    work_prefix = text_format(".%s%08" PRIx32 ".part-", dir->prefix,
+                              hash_of(text_format("%s %s", dir->suffix, facts->here)));
     leftovers = list_names(dir, work_prefix);
     for (size_t i = 0; i < leftovers.count; i++)
-        remove_work_directory(dir, leftovers.word[i]);
-    rc = word_draw(random, sizeof(random));
-    dir->work_name = phrase("%s%s", work_prefix, random);
+        remove_work_directory(dir, leftovers.item[i]);
+    rc = random_hex(random, sizeof(random));
+    dir->work_name = text_format("%s%s", work_prefix, random);
     if (!rc)
         rc = create_file(dir);
-    return rc ? phrase("no file can be created in %s: %s", path, strerror(-rc)) : NULL;
+    return rc ? text_format("no file can be created in %s: %s", path, strerror(-rc)) : NULL;
 }
 
 int backup_dir_publish(struct backup_dir *dir, const struct rdb_summary *summary)
@@ -168,7 +170,7 @@ int backup_dir_publish(struct backup_dir *dir, const struct rdb_summary *summary
 
     gmtime_r(&saved, &utc);
     (void)strftime(time, sizeof(time), TIME_FORMAT, &utc);
-    dir->name = phrase("%s%s-%" PRId64 "%s", dir->prefix, time, summary->keys, dir->suffix);
+    dir->name = text_format("%s%s-%" PRId64 "%s", dir->prefix, time, summary->keys, dir->suffix);
     if (fstat(dir->work, &work) < 0)
         return -errno;
     if (!(work.st_mode & 077) && fchmod(dir->file, 0600) < 0)
@@ -190,7 +192,7 @@ void backup_dir_close(struct backup_dir *dir)
 /* ---- retention ---- */
 
 /* Only regular files with the same owner as the new backup count, so nobody can plant one. */
-static size_t find_backups(const struct backup_dir *dir, const struct words *names,
+static size_t find_backups(const struct backup_dir *dir, const struct strlist *names,
                            struct backup_file *files)
 {
     struct stat own, status;
@@ -199,7 +201,7 @@ static size_t find_backups(const struct backup_dir *dir, const struct words *nam
     if (fstat(dir->file, &own) < 0)
         return 0;
     for (size_t i = 0; i < names->count; i++) {
-        const char *name = names->word[i];
+        const char *name = names->item[i];
         int64_t keys = parse_name(dir, name);
 
         if (keys < 0 || fstatat(dir->fd, name, &status, AT_SYMLINK_NOFOLLOW) < 0)
@@ -217,7 +219,7 @@ static bool can_replace(const struct backup_file *newer, const struct backup_fil
 
 struct retention backup_dir_prune(const struct backup_dir *dir, size_t keep)
 {
-    cleanup_words struct words names = list_names(dir, dir->prefix);
+    cleanup_strlist struct strlist names = list_names(dir, dir->prefix);
     cleanup_free struct backup_file *files = xcalloc(names.count + 1, sizeof(*files));
     size_t count = find_backups(dir, &names, files), remaining = 0;
     struct retention result = {0};

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * redis-ha check: what would fail on the day it is needed, on all nodes. Asks every node by the
- * companions' group on the bus (redis/selfcheck.c), and this one by itself, since no redis-watch
- * may run here. The checks are in check_node.c and check_cluster.c.
+ * companions' group on the bus (common/redis/selfcheck.c), and this one by itself, since no
+ * redis-watch may run here. The checks are in check_node.c and check_cluster.c.
  */
 #include "cli/check.h"
 
 #include "cli/cli.h"
 #include "cli/judge.h"
 #include "cli/save_fit.h"
-#include "common/leader.h"
+#include "common/announcement.h"
+#include "common/redis/report.h"
 #include "common/risk.h"
-#include "lib/corosync/bus.h"
+#include "lib/corosync/cpg_group.h"
 #include "lib/loop/loop.h"
 #include "lib/process/run.h"
-#include "redis/report.h"
 #include <inttypes.h>
 #include <string.h>
 #include <time.h>
@@ -24,7 +24,7 @@
 
 struct asking {
     struct loop *loop;
-    struct bus *bus;
+    struct cpg_group *group;
     struct check *check;
     time_t begun;
 };
@@ -34,7 +34,7 @@ static bool can_answer(const struct facts *facts, const struct facts_node *node)
 {
     /* Without a local redis-watch, only Pacemaker knows where the others run. */
     bool has_watch =
-        facts->watch == FACTS_ANSWERS ? node->redis.presence == REPORT_HEARD : node->runs;
+        facts->watch == FACTS_ANSWERS ? node->redis.presence == REPORT_PRESENT : node->runs;
 
     return node->has_redis && (str_eq(node->name, facts->here) || (node->online && has_watch));
 }
@@ -50,20 +50,20 @@ static void end_if_all_told(const struct asking *asking)
 }
 
 /* It was written between the question and now. */
-static void compare_clocks(const struct asking *asking, struct words *told)
+static void compare_clocks(const struct asking *asking, struct strlist *told)
 {
-    const char *clock = words_value(told, "clock");
+    const char *clock = strlist_lookup(told, "clock");
     int64_t theirs = clock ? strtoll(clock, NULL, 10) : 0, now = (int64_t)time(NULL);
     int64_t off = theirs < asking->begun ? asking->begun - theirs : theirs > now ? theirs - now : 0;
 
     if (clock)
-        words_assign(told, xasprintf("clock-off=%" PRId64, off));
+        strlist_assign(told, xasprintf("clock-off=%" PRId64, off));
 }
 
 static void take_answer(const struct asking *asking, const void *bytes, size_t length)
 {
     const struct facts *facts = asking->check->facts;
-    cleanup_words struct words told = {0};
+    cleanup_strlist struct strlist told = {0};
     char name[SELFCHECK_NODE_SIZE];
     const struct facts_node *node;
 
@@ -74,19 +74,20 @@ static void take_answer(const struct asking *asking, const void *bytes, size_t l
         return; /* what runs no Redis needs none of it */
     compare_clocks(asking, &told);
     asking->check->told[node - facts->nodes] = told;
-    told = (struct words){0};
+    told = (struct strlist){0};
     end_if_all_told(asking);
 }
 
-static void ask_others(void *data, struct bus_member self)
+static void ask_others(void *data, struct cpg_group_member self)
 {
     const struct asking *asking = data;
     cleanup_free char *question = xasprintf(SELFCHECK_QUESTION, asking->check->facts->resource);
 
-    (void)bus_send(asking->bus, question, strlen(question)); /* else they have not answered */
+    (void)cpg_group_send(asking->group, question,
+                         strlen(question)); /* else they have not answered */
 }
 
-static void message_came(void *data, struct bus_member from, const void *bytes, size_t length)
+static void message_came(void *data, struct cpg_group_member from, const void *bytes, size_t length)
 {
     take_answer(data, bytes, length);
 }
@@ -103,7 +104,7 @@ static void lose_primary(const struct gathered *gathered)
 {
     struct facts *facts = gathered->facts[0];
     const struct facts_node *primary = facts_primary(facts);
-    struct simulate_wish wish = {.resource = facts->resource,
+    struct simulate_goal wish = {.resource = facts->resource,
                                  .lost = primary ? primary->name : NULL};
 
     pacemaker_add_plan(gathered->monitor, &wish, deadline_in(PACEMAKER_MS), facts);
@@ -116,18 +117,18 @@ static void end(void *data)
 
 static void ask_all(struct check *check)
 {
-    static const struct bus_events events = {.up = ask_others, .message = message_came};
+    static const struct cpg_group_events events = {.up = ask_others, .message = message_came};
     static struct asking asking; /* it ends with the program */
 
     asking = (struct asking){.check = check, .loop = loop_new(), .begun = time(NULL)};
     loop_timer_start(loop_timer_new(asking.loop, end, asking.loop), ANSWERS_MS);
-    asking.bus = bus_open(asking.loop, LEADER_GROUP, &events, &asking);
+    asking.group = cpg_group_open(asking.loop, HELPER_CPG_GROUP, &events, &asking);
     (void)selfcheck_start(worker_new(asking.loop, &asking), check->facts->resource,
                           check->facts->here, here_told);
     loop_run(asking.loop);
 }
 
-int cli_check(const struct cli_words *words)
+int cli_check(const struct cli_args *words)
 {
     static struct check check;
     static struct gathered gathered; /* until the program has ended: a thread may still read it */
@@ -150,7 +151,7 @@ int cli_check(const struct cli_words *words)
     check.monitor = gathered.monitor;
     (void)cluster_risk(deadline_in(PACEMAKER_MS), &check.risk, &is_fenced);
     ask_all(&check);
-    check.all = words_value(&words->options, "all");
+    check.all = strlist_lookup(&words->options, "all");
     return check_judge(&check, check_of_node, check_of_cluster, stdout) ? 1 : 0;
 }
 

@@ -19,11 +19,12 @@ enum check_level {
 
 struct check {
     const struct facts *facts;
-    const struct monitor *monitor;
-    const char *outage;                 /* redis-ha's first line if clients cannot write; NULL */
-    char *risk;                         /* common/risk.h */
-    struct words told[FACTS_NODES_MAX]; /* by each node (redis/selfcheck.c); empty: nothing */
-    bool all;                           /* what passed is told too */
+    const struct cluster_status *monitor;
+    const char *outage; /* redis-ha's first line if clients cannot write; NULL */
+    char *risk;         /* common/risk.h */
+    struct strlist
+        told[FACTS_NODES_MAX]; /* by each node (common/redis/selfcheck.c); empty: nothing */
+    bool all;                  /* what passed is told too */
     size_t count, counts[CHECK_LEVELS];
     struct check_block { /* what is told of a node, by its place in facts->nodes, and last of all */
         FILE *out;       /* NULL: it was not looked at */
@@ -51,7 +52,7 @@ bool check_judge(struct check *check, const struct check_item *of_node,
 /* `remedy`: commands, to be pasted on that node, of CHECK_ALL on any; NULL: none. What a node tells
  * may be any text, so it stands in them as typed() has it. */
 #define check_add(check, node, level, remedy, ...)                                                 \
-    check_tell(check, node, level, remedy, phrase(__VA_ARGS__))
+    check_tell(check, node, level, remedy, text_format(__VA_ARGS__))
 void check_tell(struct check *check, const struct facts_node *node, enum check_level level,
                 const char *remedy, const char *text);
 /* NULL: that node told nothing of it. */
@@ -59,7 +60,7 @@ const char *check_told(const struct check *check, const struct facts_node *node,
 int64_t check_number(const struct check *check, const struct facts_node *node,
                      const char *name); /* -1 */
 /* A line at the end of that node's redis.conf, where it counts more than those before. */
-#define check_setting(check, node, ...) check_setting_line(check, node, phrase(__VA_ARGS__))
+#define check_setting(check, node, ...) check_setting_line(check, node, text_format(__VA_ARGS__))
 const char *check_setting_line(const struct check *check, const struct facts_node *node,
                                const char *line);
 /* Returns the redis-cli command that reaches the server on its own node: "redis-cli -p 6380". */

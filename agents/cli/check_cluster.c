@@ -27,12 +27,12 @@
 
 static bool is_fenced(const struct check *check)
 {
-    return !monitor_has(check->monitor, PACEMAKER_UNFENCED);
+    return !cluster_status_has(check->monitor, PACEMAKER_UNFENCED);
 }
 
 static bool has_sbd(const struct check *check)
 {
-    return monitor_has(check->monitor, PACEMAKER_WATCHDOG);
+    return cluster_status_has(check->monitor, PACEMAKER_WATCHDOG);
 }
 
 /* What every node can tell; NULL: nobody does. */
@@ -49,7 +49,7 @@ static const char *find_told(const struct check *check, const char *name)
 static bool look_fencing(struct check *check, const struct facts_node *all)
 {
     const char *risk = check->risk;
-    bool has_device = monitor_has(check->monitor, PRIMITIVE "[@class='stonith']");
+    bool has_device = cluster_status_has(check->monitor, PRIMITIVE "[@class='stonith']");
     const char *fix = has_device ? "pcs property set stonith-enabled=true" : "pcs stonith list";
     const char *which = has_device ? "" : " Which devices there are:";
 
@@ -72,21 +72,21 @@ static bool look_fencing(struct check *check, const struct facts_node *all)
 
 static bool look_devices(struct check *check, const struct facts_node *all)
 {
-    cleanup_words struct words ids =
-        monitor_all(check->monitor, PRIMITIVE "[@class='stonith']/@id");
+    cleanup_strlist struct strlist ids =
+        cluster_status_all(check->monitor, PRIMITIVE "[@class='stonith']/@id");
 
     for (size_t i = 0; is_fenced(check) && i < ids.count; i++)
-        if (!monitor_has(
+        if (!cluster_status_has(
                 check->monitor,
                 "/all/pacemaker-result/resources//resource[@id='%s' and @active='true' and "
                 "@failed='false']",
-                ids.word[i]))
+                ids.item[i]))
             check_add(check, all, CHECK_ERROR,
-                      phrase("pcs stonith enable %s; pcs stonith cleanup %s", typed(ids.word[i]),
-                             typed(ids.word[i])),
+                      text_format("pcs stonith enable %s; pcs stonith cleanup %s",
+                                  shell_quoted(ids.item[i]), shell_quoted(ids.item[i])),
                       "The fence device %s does not run. Without it nobody may take over from a "
                       "node that is lost.",
-                      ids.word[i]);
+                      ids.item[i]);
     return is_fenced(check);
 }
 
@@ -99,10 +99,10 @@ static bool look_devices(struct check *check, const struct facts_node *all)
 
 static bool look_on_board(struct check *check, const struct facts_node *all)
 {
-    if (!is_fenced(check) || !monitor_has(check->monitor, PRIMITIVE "[@class='stonith']"))
+    if (!is_fenced(check) || !cluster_status_has(check->monitor, PRIMITIVE "[@class='stonith']"))
         return false;
-    if (!has_sbd(check) &&
-        !monitor_has(check->monitor, PRIMITIVE "[@class='stonith'][not(self::*" ON_BOARD ")]"))
+    if (!has_sbd(check) && !cluster_status_has(check->monitor, PRIMITIVE
+                                               "[@class='stonith'][not(self::*" ON_BOARD ")]"))
         check_add(
             check, all, CHECK_WARNING, "pcs stonith confirm NODE",
             "Nodes are fenced by their own management boards only. If a node loses its power, "
@@ -135,7 +135,8 @@ static bool note_shorter_token(struct check *check, int token, int ring_change)
         return true;
     check_add(
         check, CHECK_ALL, CHECK_NOTE,
-        phrase(SET_TOTEM "token=%" PRId64 "\n" SET_TOTEM "token_coefficient=0 consensus=", shorter),
+        text_format(SET_TOTEM "token=%" PRId64 "\n" SET_TOTEM "token_coefficient=0 consensus=",
+                    shorter),
         "A lost node costs %.1f s. In %" PRId64 " days redis-watch's own ticks were never "
         "later than %" PRId64 " ms, so token=%" PRId64 " would have given no false alarm, and "
         "a lost node would cost %.1f s:",
@@ -154,7 +155,7 @@ static bool look_token(struct check *check, const struct facts_node *all)
         return false;
     if (!note_shorter_token(check, token, ring_change) && token < TOKEN_MS && is_fenced(check) &&
         find_told(check, "virtual"))
-        check_add(check, all, CHECK_WARNING, phrase(SET_TOTEM "token=%d", TOKEN_MS),
+        check_add(check, all, CHECK_WARNING, text_format(SET_TOTEM "token=%d", TOKEN_MS),
                   "corosync's token is %d ms: a virtual machine that pauses longer is fenced.",
                   token);
     return true;
@@ -183,16 +184,17 @@ static bool look_managed(struct check *check, const struct facts_node *all)
 
 static bool look_leftovers(struct check *check, const struct facts_node *all)
 {
-    cleanup_words struct words held =
-        monitor_all(check->monitor, CONFIGURATION
-                    "/constraints/rsc_location[starts-with(@id, 'cli-')]"
-                    "[not(@rsc = preceding-sibling::rsc_location[starts-with(@id, 'cli-')]/@rsc)]"
-                    "/@rsc");
+    cleanup_strlist struct strlist held = cluster_status_all(
+        check->monitor,
+        CONFIGURATION "/constraints/rsc_location[starts-with(@id, 'cli-')]"
+                      "[not(@rsc = preceding-sibling::rsc_location[starts-with(@id, 'cli-')]/@rsc)]"
+                      "/@rsc");
 
     for (size_t i = 0; i < held.count; i++)
-        check_add(check, all, CHECK_WARNING, phrase("pcs resource clear %s", typed(held.word[i])),
+        check_add(check, all, CHECK_WARNING,
+                  text_format("pcs resource clear %s", shell_quoted(held.item[i])),
                   "A move by hand has left a rule that holds %s, or keeps it away from a node.",
-                  held.word[i]);
+                  held.item[i]);
     return true;
 }
 
@@ -200,13 +202,15 @@ static bool look_promote(struct check *check, const struct facts_node *all)
 {
     const char *id = check->facts->resource;
 
-    if (!monitor_has(check->monitor,
-                     PRIMITIVE "[@id='%s']/operations/op[@name='promote'][@on-fail='demote' or "
-                               ".//nvpair[@name='on-fail' and @value='demote']]",
-                     id))
+    if (!cluster_status_has(check->monitor,
+                            PRIMITIVE
+                            "[@id='%s']/operations/op[@name='promote'][@on-fail='demote' or "
+                            ".//nvpair[@name='on-fail' and @value='demote']]",
+                            id))
         check_add(
             check, all, CHECK_WARNING,
-            phrase("pcs resource update %s op promote on-fail=demote timeout=30s", typed(id)),
+            text_format("pcs resource update %s op promote on-fail=demote timeout=30s",
+                        shell_quoted(id)),
             "If a promotion fails, Pacemaker restarts that Redis, and what it had not saved is "
             "gone.");
     return true;
@@ -217,16 +221,16 @@ static bool look_parameters(struct check *check, const struct facts_node *all)
     static const char *const names[] = {"authority", "failover_timeout", "parallel_syncs"};
 
     for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        cleanup_words struct words ids = monitor_all(
+        cleanup_strlist struct strlist ids = cluster_status_all(
             check->monitor,
             PRIMITIVE "[@provider='redis-ha'][instance_attributes/nvpair/@name='%s']/@id",
             names[i]);
 
         for (size_t j = 0; j < ids.count; j++)
-            check_add(check, all, CHECK_WARNING,
-                      phrase("pcs resource update %s %s=", typed(ids.word[j]), names[i]),
-                      "%s is no parameter of %s any more, and does nothing.", names[i],
-                      ids.word[j]);
+            check_add(
+                check, all, CHECK_WARNING,
+                text_format("pcs resource update %s %s=", shell_quoted(ids.item[j]), names[i]),
+                "%s is no parameter of %s any more, and does nothing.", names[i], ids.item[j]);
     }
     return true;
 }
@@ -237,31 +241,31 @@ static bool check_foreign_addresses(struct check *check, const struct facts_node
     const struct facts *facts = check->facts;
 
     for (size_t i = 0; i < facts->foreign_count; i++)
-        check_add(
-            check, all, facts->way_count ? CHECK_NOTE : CHECK_WARNING,
-            phrase("pcs resource meta %s " CIB_ENDPOINT_META "=true", typed(facts->foreign[i].id)),
-            "%s (%s) is colocated with the primary, but is not configured for Redis, so it "
-            "is neither added to `bind` nor monitored. If it belongs to another service, set "
-            "its meta attribute " CIB_ENDPOINT_META "=false. Only if Redis clients use it:",
-            facts->foreign[i].ip, facts->foreign[i].id);
+        check_add(check, all, facts->endpoint_count ? CHECK_NOTE : CHECK_WARNING,
+                  text_format("pcs resource meta %s " CIB_ENDPOINT_META "=true",
+                              shell_quoted(facts->foreign[i].id)),
+                  "%s (%s) is colocated with the primary, but is not configured for Redis, so it "
+                  "is neither added to `bind` nor monitored. If it belongs to another service, set "
+                  "its meta attribute " CIB_ENDPOINT_META "=false. Only if Redis clients use it:",
+                  facts->foreign[i].ip, facts->foreign[i].id);
     return facts->foreign_count > 0;
 }
 
 /* ---- what has to be alike ---- */
 
-static bool look_heirs(struct check *check, const struct facts_node *all)
+static bool look_successors(struct check *check, const struct facts_node *all)
 {
     const struct facts_node *last = NULL;
-    size_t heirs = 0, told = 0;
+    size_t successors = 0, told = 0;
 
     for_each_node (node, check->facts) {
         int64_t priority = check_number(check, node, "priority");
 
         told += priority >= 0;
-        heirs += priority > 0;
+        successors += priority > 0;
         last = priority == 0 ? node : last;
     }
-    if (told > 1 && heirs < 2)
+    if (told > 1 && successors < 2)
         check_add(check, last, CHECK_ERROR, check_setting(check, last, "replica-priority 100"),
                   "replica-priority is 0 on all nodes but one: nobody could take over.");
     return told > 1;
@@ -272,7 +276,7 @@ static bool look_rules(struct check *check, const struct facts_node *all)
     const struct facts_plan *plan = &check->facts->plan;
 
     if (*plan->rules)
-        check_add(check, all, CHECK_ERROR, phrase("pcs constraint delete %s", plan->rules),
+        check_add(check, all, CHECK_ERROR, text_format("pcs constraint delete %s", plan->rules),
                   "If the primary failed, constraints would let nobody take over. Look at them "
                   "(pcs constraint --full), and delete what is wrong:");
     return plan->is_known;
@@ -310,12 +314,12 @@ static void compare(struct check *check, const char *name, const char *what)
         if (what)
             check_add(check, node, CHECK_WARNING, NULL,
                       "%s is %s here, and %s on other nodes. Install the same version on all.",
-                      what, typed(value), typed(common));
+                      what, shell_quoted(value), shell_quoted(common));
         else
             check_add(check, node, CHECK_WARNING,
                       check_setting(check, node, "%s %s", name + strlen("same."), common),
                       "%s is %s here, and %s on other nodes: a failover would change it.",
-                      name + strlen("same."), typed(value), typed(common));
+                      name + strlen("same."), shell_quoted(value), shell_quoted(common));
     }
 }
 
@@ -340,7 +344,7 @@ const struct check_item check_of_cluster[] = {
     {"a promotion that fails costs no data", look_promote},
     {"each parameter has an effect", look_parameters},
     {"addresses that follow the primary are configured for Redis", check_foreign_addresses},
-    {"somebody could take over", look_heirs},
+    {"somebody could take over", look_successors},
     {"constraints let another node lead", look_rules},
     {"versions and settings are alike", look_alike},
     {NULL, NULL},

@@ -6,7 +6,7 @@
 #include "cli/check.h"
 
 #include "cli/judge.h"
-#include "redis/server.h"
+#include "common/redis/server.h"
 #include <string.h>
 
 #define LEVEL_WIDTH 9
@@ -52,7 +52,7 @@ void check_tell(struct check *check, const struct facts_node *node, enum check_l
 
 const char *check_told(const struct check *check, const struct facts_node *node, const char *name)
 {
-    return words_value(&check->told[node - check->facts->nodes], name);
+    return strlist_lookup(&check->told[node - check->facts->nodes], name);
 }
 
 int64_t check_number(const struct check *check, const struct facts_node *node, const char *name)
@@ -73,12 +73,12 @@ const char *check_setting_line(const struct check *check, const struct facts_nod
     const char *resource = check->facts->resource;
     const char *path = pacemaker_param(check->monitor, resource, "config");
     const char *reported = check_told(check, node, "config");
-    const char *command = phrase("redis-ha append-config %s", typed(line));
+    const char *command = text_format("redis-ha append-config %s", shell_quoted(line));
 
     /* With another binary the default file may differ. A node must not name an arbitrary one. */
     if (!path && pacemaker_param(check->monitor, resource, "binary"))
         path = redis_config_is_usual(reported) ? reported : "redis.conf";
-    return path ? phrase("%s --file %s", command, typed(path)) : command;
+    return path ? text_format("%s --file %s", command, shell_quoted(path)) : command;
 }
 
 static void go_through(struct check *check, const struct facts_node *node,
@@ -110,7 +110,7 @@ static const char *count_of(const struct check *check, enum check_level level, c
 {
     size_t count = check->counts[level];
 
-    return phrase("%zu %s%s", count, what, count == 1 ? "" : "s");
+    return text_format("%zu %s%s", count, what, count == 1 ? "" : "s");
 }
 
 bool check_judge(struct check *check, const struct check_item *of_node,

@@ -6,7 +6,7 @@
 #include "cli/check.h"
 
 #include "cli/save_fit.h"
-#include "redis/server.h"
+#include "common/redis/server.h"
 #include <inttypes.h>
 #include <string.h>
 
@@ -22,22 +22,22 @@ const char *check_redis_cli(const struct check *check, const struct facts_node *
     const char *tls = told && strstr(told, " --tls") ? " --tls" : "";
     int64_t port = check_number(check, node, "port");
 
-    return port > 0 && port != 6379 ? phrase("%s%s -p %" PRId64, cli, tls, port)
-                                    : phrase("%s%s", cli, tls);
+    return port > 0 && port != 6379 ? text_format("%s%s -p %" PRId64, cli, tls, port)
+                                    : text_format("%s%s", cli, tls);
 }
 
 /* For the server that runs there, and for its next start. */
 static const char *set_for_good(const struct check *check, const struct facts_node *node,
                                 const char *name, const char *value)
 {
-    return phrase("%s CONFIG SET %s %s\n%s", check_redis_cli(check, node), name, typed(value),
-                  check_setting(check, node, "%s %s", name, value));
+    return text_format("%s CONFIG SET %s %s\n%s", check_redis_cli(check, node), name,
+                       shell_quoted(value), check_setting(check, node, "%s %s", name, value));
 }
 
 /* A node may tell any text: in quotes it is no advice of ours. */
 static const char *quote_told(const struct facts_node *node, const char *told)
 {
-    return phrase("%s says: %s", node->name, typed(told));
+    return text_format("%s says: %s", node->name, shell_quoted(told));
 }
 
 /* ---- whether it takes part ---- */
@@ -49,15 +49,18 @@ static bool look_presence(struct check *check, const struct facts_node *node)
     if (!node->online)
         check_add(check, node, CHECK_WARNING, NULL, "%s is off, and was not asked.", name);
     else if (node->standby)
-        check_add(check, node, CHECK_WARNING, phrase("pcs node unstandby %s", typed(name)),
+        check_add(check, node, CHECK_WARNING,
+                  text_format("pcs node unstandby %s", shell_quoted(name)),
                   "%s is in standby: nothing runs there.", name);
-    else if (monitor_has(check->monitor,
-                         "/all/pacemaker-result/nodes/node[@name='%s' and @maintenance='true']",
-                         name))
-        check_add(check, node, CHECK_WARNING, phrase("pcs node unmaintenance %s", typed(name)),
+    else if (cluster_status_has(
+                 check->monitor,
+                 "/all/pacemaker-result/nodes/node[@name='%s' and @maintenance='true']", name))
+        check_add(check, node, CHECK_WARNING,
+                  text_format("pcs node unmaintenance %s", shell_quoted(name)),
                   "%s is in maintenance: Pacemaker does nothing there.", name);
     else if (node->has_redis && !check_told(check, node, "same.redis-ha"))
-        check_add(check, node, CHECK_WARNING, phrase("ssh %s redis-ha check", typed(name)),
+        check_add(check, node, CHECK_WARNING,
+                  text_format("ssh %s redis-ha check", shell_quoted(name)),
                   "%s gave no answer. Ask there.", name);
     else if (node->has_redis && !check_told(check, node, "end"))
         check_add(check, node, CHECK_WARNING, "redis-ha check",
@@ -75,7 +78,8 @@ static bool look_run(struct check *check, const struct facts_node *node)
     if (!check_is_used(node) || check->facts->disabled)
         return false;
     if (!node->runs)
-        check_add(check, node, CHECK_ERROR, phrase("pcs resource cleanup %s", typed(id)),
+        check_add(check, node, CHECK_ERROR,
+                  text_format("pcs resource cleanup %s", shell_quoted(id)),
                   "Redis does not run here%s%s. When that is mended:", *why ? ": " : "", why);
     return true;
 }
@@ -92,11 +96,12 @@ static bool look_past(struct check *check, const struct facts_node *node)
 
     if (!node->runs)
         return false;
-    if (monitor_has(check->monitor,
-                    FAILURE "[contains(@op_key, '_monitor_') and not(@exitcode >= 190)]"
-                            "[not(" SETTLED_BY_DEMOTION ")]",
-                    node->name, id, id))
-        check_add(check, node, CHECK_WARNING, phrase("pcs resource cleanup %s", typed(id)),
+    if (cluster_status_has(check->monitor,
+                           FAILURE "[contains(@op_key, '_monitor_') and not(@exitcode >= 190)]"
+                                   "[not(" SETTLED_BY_DEMOTION ")]",
+                           node->name, id, id))
+        check_add(check, node, CHECK_WARNING,
+                  text_format("pcs resource cleanup %s", shell_quoted(id)),
                   "Pacemaker remembers that Redis failed here, and may restart it when the role "
                   "moves.");
     return true;
@@ -109,7 +114,8 @@ static const char *own_auth_file(const struct check *check)
 {
     const char *file = pacemaker_param(check->monitor, check->facts->resource, "auth_file");
 
-    return file ? phrase("chown root %s\nchmod 600 %s", typed(file), typed(file)) : NULL;
+    return file ? text_format("chown root %s\nchmod 600 %s", shell_quoted(file), shell_quoted(file))
+                : NULL;
 }
 
 static bool look_start(struct check *check, const struct facts_node *node)
@@ -164,10 +170,11 @@ static const char *rules_remedy(const char *told, const char *cli)
     if (!begin || !strstr(told + begin, ": "))
         return NULL;
     rules = strndup(told + begin, (size_t)(strstr(told + begin, ": ") - told - begin));
-    if (!redis_right_is_known(rules))
+    if (!redis_permission_is_known(rules))
         return NULL;
     for (char *rule = strtok_r(rules, " ", &state); rule; rule = strtok_r(NULL, " ", &state))
-        remedy = phrase("%s%s ACL SETUSER %s %s\n", remedy, cli, typed(user), typed(rule));
+        remedy = text_format("%s%s ACL SETUSER %s %s\n", remedy, cli, shell_quoted(user),
+                             shell_quoted(rule));
     return remedy;
 }
 
@@ -191,7 +198,7 @@ static bool look_way(struct check *check, const struct facts_node *node)
     bool is_told = false;
 
     for_each_node (other, check->facts) {
-        const char *way = check_told(check, node, phrase("way.%s", other->name));
+        const char *way = check_told(check, node, text_format("way.%s", other->name));
         const char *cli = check_redis_cli(check, other);
         char word[16], host[256], port[8];
 
@@ -211,8 +218,8 @@ static bool look_way(struct check *check, const struct facts_node *node)
         else
             check_add(
                 check, node, CHECK_ERROR,
-                phrase("%.*s -h %s -p %s PING", (int)strcspn(cli, " "), cli, typed(host),
-                       typed(port)),
+                text_format("%.*s -h %s -p %s PING", (int)strcspn(cli, " "), cli,
+                            shell_quoted(host), shell_quoted(port)),
                 "Redis on %s %s, though the cluster hears it. This has to answer:", other->name,
                 str_eq(word, "closed") ? "refuses connections from here" : "gives no answer here");
         return true;
@@ -230,7 +237,7 @@ static bool look_min_replicas(struct check *check, const struct facts_node *node
     left = left < 0 ? 0 : left;
     if (wanted > left)
         check_add(check, node, CHECK_WARNING,
-                  set_for_good(check, node, "min-replicas-to-write", phrase("%" PRId64, left)),
+                  set_for_good(check, node, "min-replicas-to-write", text_format("%" PRId64, left)),
                   "min-replicas-to-write is %" PRId64 ": after one failure nobody takes writes.",
                   wanted);
     return wanted >= 0;
@@ -273,26 +280,27 @@ static bool check_foreign_bind(struct check *check, const struct facts_node *nod
 {
     const struct facts *facts = check->facts;
     const char *running = check_told(check, node, "running-bind");
-    cleanup_words struct words bound = {0}, own = {0}, foreign = {0};
+    cleanup_strlist struct strlist bound = {0}, own = {0}, foreign = {0};
 
     if (!running || !facts->foreign_count)
         return false;
-    words_split(running, &bound);
+    strlist_split(running, &bound);
     for (size_t i = 0; i < bound.count; i++) {
-        const char *address = bound.word[i] + (bound.word[i][0] == '-');
+        const char *address = bound.item[i] + (bound.item[i][0] == '-');
         bool is_foreign = false;
 
         for (size_t j = 0; j < facts->foreign_count; j++)
             is_foreign = is_foreign || str_eq(address, facts->foreign[j].ip);
-        words_add(is_foreign ? &foreign : &own, xstrdup(is_foreign ? address : bound.word[i]));
+        strlist_add(is_foreign ? &foreign : &own, xstrdup(is_foreign ? address : bound.item[i]));
     }
     if (foreign.count)
         check_add(check, node, CHECK_WARNING,
-                  phrase("%s CONFIG SET bind %s", check_redis_cli(check, node),
-                         typed(kept(words_join((const char *const *)own.word, " ", " ")))),
+                  text_format("%s CONFIG SET bind %s", check_redis_cli(check, node),
+                              shell_quoted(
+                                  text_own(strlist_join((const char *const *)own.item, " ", " ")))),
                   "The running server has %s in `bind`, which is not configured for Redis. Unless "
                   "Redis clients use it, remove it:",
-                  kept(words_join((const char *const *)foreign.word, ", ", " and ")));
+                  text_own(strlist_join((const char *const *)foreign.item, ", ", " and ")));
     return true;
 }
 
@@ -317,21 +325,21 @@ static bool look_memory(struct check *check, const struct facts_node *node)
 {
     int64_t memory = check_number(check, node, "memory"), data = check_number(check, node, "data");
     int64_t limit = check_number(check, node, "limit"), half = memory / 2;
-    const char *has = words_bytes(memory);
+    const char *has = format_bytes(memory);
 
     if (memory <= 0 || data < 0)
         return false;
     if (limit > half)
         check_add(check, node, CHECK_WARNING,
-                  set_for_good(check, node, "maxmemory", phrase("%" PRId64 "mb", half >> 20)),
+                  set_for_good(check, node, "maxmemory", text_format("%" PRId64 "mb", half >> 20)),
                   "maxmemory is %s, and the node has %s: while Redis saves, it may need its data's "
                   "memory twice, and be killed.",
-                  words_bytes(limit), has);
+                  format_bytes(limit), has);
     else if (data > half)
         check_add(check, node, CHECK_WARNING, NULL,
                   "Redis has %s of data, and the node %s of memory: while Redis saves, it may need "
                   "twice as much, and be killed. Give the node more memory.",
-                  words_bytes(data), has);
+                  format_bytes(data), has);
     return true;
 }
 
@@ -343,7 +351,8 @@ static const char *disk_usage_command(const struct check *check, const struct fa
 
     if (!user)
         user = str_starts(check_told(check, node, "cli"), "valkey-cli") ? "valkey" : "redis";
-    return phrase("runuser -u %s -- du -xah %s | sort -h | tail", typed(user), typed(dir));
+    return text_format("runuser -u %s -- du -xah %s | sort -h | tail", shell_quoted(user),
+                       shell_quoted(dir));
 }
 
 static bool look_disk(struct check *check, const struct facts_node *node)
@@ -358,7 +367,7 @@ static bool look_disk(struct check *check, const struct facts_node *node)
         check_add(check, node, CHECK_WARNING, disk_usage_command(check, node, dir),
                   "The disk of %s has %s left: Redis will soon be unable to save. What takes the "
                   "room:",
-                  dir, words_bytes(left));
+                  dir, format_bytes(left));
     return true;
 }
 
@@ -369,8 +378,8 @@ static bool look_disk(struct check *check, const struct facts_node *node)
 
 static bool manages(const struct check *check, const char *type)
 {
-    return monitor_has(check->monitor,
-                       "/all/configuration//primitive[@provider='redis-ha' and @type='%s']", type);
+    return cluster_status_has(
+        check->monitor, "/all/configuration//primitive[@provider='redis-ha' and @type='%s']", type);
 }
 
 /* A boot, or an update of the package, starts what is enabled or active. */
@@ -385,9 +394,10 @@ static bool look_units(struct check *check, const struct facts_node *node)
     for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
         const char *name = units[i][0];
 
-        if (check_told(check, node, phrase("unit.%s", name)) && manages(check, units[i][1]) &&
-            !(str_eq(name, "haproxy") && monitor_has(check->monitor, HAS_OWN_FILE)))
-            check_add(check, node, CHECK_ERROR, phrase("systemctl mask %s", typed(name)),
+        if (check_told(check, node, text_format("unit.%s", name)) && manages(check, units[i][1]) &&
+            !(str_eq(name, "haproxy") && cluster_status_has(check->monitor, HAS_OWN_FILE)))
+            check_add(check, node, CHECK_ERROR,
+                      text_format("systemctl mask %s", shell_quoted(name)),
                       "systemd may start or restart %s behind Pacemaker's back, at a boot or an "
                       "update.",
                       name);
@@ -425,23 +435,23 @@ static bool look_certificate(struct check *check, const struct facts_node *node)
         check_add(check, node, CHECK_WARNING, NULL,
                   "The certificate %sends on %.10s. Nobody can connect after that. "
                   "Replace it: docs/advanced/tls.md",
-                  *file ? phrase("%s ", typed(file)) : "", words_utc(until_s));
+                  *file ? text_format("%s ", shell_quoted(file)) : "", format_utc(until_s));
     return true;
 }
 
 static bool look_haproxy(struct check *check, const struct facts_node *node)
 {
     const char *mixed = check_told(check, node, "mixed"), *at = mixed;
-    const char *haproxy = mixed ? kept(word_next(&at, false)) : NULL;
-    const char *backend = mixed ? kept(word_next(&at, false)) : NULL;
+    const char *haproxy = mixed ? text_own(shell_next_word(&at, false)) : NULL;
+    const char *backend = mixed ? text_own(shell_next_word(&at, false)) : NULL;
 
     if (backend)
         check_add(check, node, CHECK_ERROR,
-                  phrase("pcs resource update %s %s", typed(haproxy),
-                         typed(phrase("backend=%s", backend))),
+                  text_format("pcs resource update %s %s", shell_quoted(haproxy),
+                              shell_quoted(text_format("backend=%s", backend))),
                   "`%s` of HAProxy leads to replicas too, which refuse writes: its checks do not "
                   "ask for the primary. For the cluster to keep it there:",
-                  typed(backend));
+                  shell_quoted(backend));
     return check_told(check, node, "same.redis-ha") && manages(check, "haproxy");
 }
 

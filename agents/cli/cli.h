@@ -6,35 +6,35 @@
 #define RHA_CLI_CLI_H
 
 #include "cli/facts.h"
-#include "common/companion.h"
-#include "redis/server.h"
+#include "common/helper.h"
+#include "common/redis/server.h"
 
 enum cli_exit { /* of a verb that changes something; `status` has those of enum verdict_state */
     CLI_DONE = 0,
     CLI_NOT_DONE = 1, /* nothing has changed */
-    CLI_WRONG = 2,    /* something has */
+    CLI_FAILED = 2,   /* something has */
     CLI_UNKNOWN = 3,  /* of `status`: it could not find out */
 };
 
 /* What was typed behind the verb. */
-struct cli_words {
-    struct words options; /* NAME=VALUE, or `NAME=` */
-    const char *name;     /* the word that is no option; NULL */
-    const char *resource; /* of a verb that is about one; of others NULL if none was given */
+struct cli_args {
+    struct strlist options; /* NAME=VALUE, or `NAME=` */
+    const char *name;       /* the word that is no option; NULL */
+    const char *resource;   /* of a verb that is about one; of others NULL if none was given */
 };
 
 /* Each returns an exit code, and has told what there is to tell. */
-int cli_status(const struct cli_words *words);
-int cli_switchover(const struct cli_words *words);
-int cli_check(const struct cli_words *words);
-int cli_history(const struct cli_words *words);
-int cli_force_promote(const struct cli_words *words);
-int cli_metrics(const struct cli_words *words);
-int cli_restart(const struct cli_words *words);
-int cli_backup(const struct cli_words *words);
-int cli_restore(const struct cli_words *words);
-int cli_setup(const struct cli_words *words);
-int cli_append_config(const struct cli_words *words);
+int cli_status(const struct cli_args *words);
+int cli_switchover(const struct cli_args *words);
+int cli_check(const struct cli_args *words);
+int cli_history(const struct cli_args *words);
+int cli_force_promote(const struct cli_args *words);
+int cli_metrics(const struct cli_args *words);
+int cli_restart(const struct cli_args *words);
+int cli_backup(const struct cli_args *words);
+int cli_restore(const struct cli_args *words);
+int cli_setup(const struct cli_args *words);
+int cli_append_config(const struct cli_args *words);
 
 /* ---- what a verb does for another one ---- */
 
@@ -44,9 +44,9 @@ int cli_append_config(const struct cli_words *words);
  * promoted.
  */
 int cli_hand_over(struct report *report, bool *other_took_over);
-/* Prints the first line of `status`, once all is well or the time is over. CLI_WRONG: clients
+/* Prints the first line of `status`, once all is well or the time is over. CLI_FAILED: clients
  * cannot write. */
-int cli_tell_state(const char *resource, int64_t settle_ms);
+int cli_print_state(const char *resource, int64_t settle_ms);
 /*
  * Verifies that every running server could save its dataset within Pacemaker's stop timeout.
  * Returns CLI_DONE if so, or if no server runs or needs to save. Otherwise, and if a node's answer
@@ -64,26 +64,26 @@ int cli_require_accepted_certificates(const char *resource);
 
 /* ---- watch.c ---- */
 
-/* Says why, on standard error. Returns CLI_WRONG if something has changed, else CLI_NOT_DONE. */
-#define cli_end(changed, ...) cli_end_because(changed, phrase(__VA_ARGS__))
+/* Says why, on standard error. Returns CLI_FAILED if something has changed, else CLI_NOT_DONE. */
+#define cli_end(changed, ...) cli_end_because(changed, text_format(__VA_ARGS__))
 #define cli_refuse(...)       cli_end(false, __VA_ARGS__)
 int cli_end_because(bool changed, const char *why);
 /* Those that have a redis-watch on this node. The caller clears them. */
-struct words cli_resources(void);
+struct strlist cli_resources(void);
 /* The only one that there is. NULL, with the reason on standard error: there is none, or there are
  * several. */
 const char *cli_find_resource(void);
 /* Root's order to the redis-watch. NULL: it is done; else why not, as phrase(). */
-const char *cli_order(const char *resource, const char *order, const char *node);
-/* report_ask() for a verb that cannot do without. False, with the reason on standard error. */
-bool cli_ask_report(const char *resource, struct report *report);
+const char *cli_watch_request(const char *resource, const char *order, const char *node);
+/* report_query() for a verb that cannot do without. False, with the reason on standard error. */
+bool cli_query_report(const char *resource, struct report *report);
 /* Asks again until it is so of that node. False: in vain. */
 bool cli_wait(struct report *report, int64_t ms, const char *node,
               bool (*is_so)(const struct report *report, const char *node));
 /* It has data of the primary's epoch, which come from the primary. */
-bool cli_follows(const struct report *report, const struct report_node *node);
+bool cli_is_replicating(const struct report *report, const struct report_node *node);
 /* Somebody leads, and takes writes. */
-bool cli_takes_writes(const struct report *report);
+bool cli_accepts_writes(const struct report *report);
 
 /* ---- paths.c ---- */
 
@@ -101,13 +101,13 @@ int cli_open_parent(const char *path, const char **name);
  * Redis off the nodes that he wants. It ends by itself, a minute after its last renewal, so servers
  * come back even if this command is killed.
  */
-struct hold {
+struct maintenance_lock {
     struct report report; /* the last one that was asked for */
-    /* The next two take effect at the next hold_off(). */
+    /* The next two take effect at the next lock_ban(). */
     bool bans_promotion_only;  /* Redis may run on the banned nodes, but not be promoted there. */
     const char *expression_id; /* An ID in the constraint for agents to find; NULL: the default. */
-    bool ignores_signals;      /* If set, hold_goes_on() is true even after a signal. */
-    bool tolerates_paused_primary; /* If set, hold_wait_back() does not wait for writes. */
+    bool ignores_signals;      /* If set, lock_keep_alive() is true even after a signal. */
+    bool tolerates_paused_primary; /* If set, lock_wait_replicating() does not wait for writes. */
     /* The rest is hold.c's. */
     char clone[REPORT_NAME_SIZE];
     bool on_others;
@@ -117,30 +117,30 @@ struct hold {
 
 /*
  * Returns an exit code, and says why it is not CLI_DONE. No server is touched yet. From here on
- * INT, TERM and HUP do not end this process: hold_goes_on() tells of them.
+ * INT, TERM and HUP do not end this process: lock_keep_alive() tells of them.
  */
-int hold_begin(struct hold *hold, const char *resource);
-/* These are the two parts of hold_begin(), for a caller that has checked the facts itself. They
- * need no local redis-watch. hold_take() returns an exit code and prints the reason. */
-int hold_take(struct hold *hold, const struct facts *facts);
-void hold_catch_signals(void);
+int lock_begin(struct maintenance_lock *hold, const char *resource);
+/* These are the two parts of lock_begin(), for a caller that has checked the facts itself. They
+ * need no local redis-watch. lock_acquire() returns an exit code and prints the reason. */
+int lock_acquire(struct maintenance_lock *hold, const struct facts *facts);
+void catch_interrupts(void);
 /* If that fails the constraint ends by itself. */
-void hold_end(struct hold *hold);
+void lock_release(struct maintenance_lock *hold);
 
 /* Keeps Redis off `node`, or off all others if `on_others`. NULL is a node that there is not: Redis
  * may run everywhere, or nowhere. `node` stays the caller's. False: somebody else has hold now, or
  * Pacemaker gives no answer. */
-bool hold_off(struct hold *hold, bool on_others, const char *node);
+bool lock_ban(struct maintenance_lock *hold, bool on_others, const char *node);
 /* The same, and waits until the servers there have ended. */
-bool hold_stop(struct hold *hold, bool on_others, const char *node);
+bool lock_stop_servers(struct maintenance_lock *hold, bool on_others, const char *node);
 /* Until the server there follows, as long as it gives a sign of life. False: in vain. `name` must
  * not be part of the report, which is asked for anew. */
-bool hold_wait_back(struct hold *hold, const char *name);
+bool lock_wait_replicating(struct maintenance_lock *hold, const char *name);
 /* Runs one of Pacemaker's tools. 0, -errno or its exit code. */
-int hold_run(const char *const *argv);
+int run_pacemaker_tool(const char *const *argv);
 /* To be called at least each 30 s. False: this process was asked to end. */
-bool hold_goes_on(struct hold *hold);
-/* Calls hold_goes_on(), and has the signature of a callback. */
-bool hold_callback(void *hold);
+bool lock_keep_alive(struct maintenance_lock *hold);
+/* Calls lock_keep_alive(), and has the signature of a callback. */
+bool lock_keep_alive_callback(void *hold);
 
 #endif

@@ -35,9 +35,9 @@ int dump_open(struct dump *dump, const char *resource)
 {
     int rc;
 
-    dump->context = companion_context("redis", resource, "");
+    dump->context = helper_context("redis", resource, "");
     dump->context.deadline = deadline_in(OPEN_MS);
-    rc = companion_params_read(&dump->context, redis_param_table, &dump->params);
+    rc = helper_params_read(&dump->context, redis_param_table, &dump->params);
     if (rc)
         return cli_refuse("the parameters of %s cannot be read here: %s", resource, strerror(-rc));
     redis_server_open(&dump->server, &dump->context, &dump->params);
@@ -57,7 +57,7 @@ static int open_from_cib(struct dump *dump, const char *resource, const struct g
 
     if (!gathered->monitor)
         return cli_refuse("neither redis-watch nor Pacemaker responds on this node.");
-    dump->context = companion_context("redis", resource, "");
+    dump->context = helper_context("redis", resource, "");
     dump->context.deadline = deadline_in(OPEN_MS);
     if (params_parse(redis_param_table, &dump->params, param_from_cib, (void *)gathered,
                      &problem) == -EINVAL)
@@ -69,7 +69,7 @@ static int open_from_cib(struct dump *dump, const char *resource, const struct g
 int dump_open_gathered(struct dump *dump, const struct gathered *gathered)
 {
     const struct facts *facts = gathered->facts[0];
-    const char *resource = phrase("%s", facts->resource);
+    const char *resource = text_format("%s", facts->resource);
     const struct redis_server *server = &dump->server;
     int rc;
 
@@ -102,7 +102,7 @@ void dump_locate_servers(const struct dump *dump, struct facts *facts)
         const struct node *member = nodes_find(nodes, node->name);
         cleanup_free char *address = NULL;
 
-        (void)attr_get(node->name, phrase("%s-address", facts->resource), deadline_in(OPEN_MS),
+        (void)attr_get(node->name, text_format("%s-address", facts->resource), deadline_in(OPEN_MS),
                        &address);
         if (address || member)
             snprintf(node->redis.host, sizeof(node->redis.host), "%s",
@@ -122,30 +122,31 @@ struct redis_endpoint dump_endpoint(const struct dump *dump, const struct report
     return endpoint;
 }
 
-int dump_ask(const struct redis_endpoint *endpoint, const char *const *command, struct words *reply,
-             const char **problem)
+int dump_command(const struct redis_endpoint *endpoint, const char *const *command,
+                 struct strlist *reply, const char **problem)
 {
     struct deadline deadline = deadline_in(ANSWER_MS);
     cleanup_redis_client struct redis_client *client = NULL;
     char *refusal = NULL;
     int rc = redis_client_open(endpoint, deadline, &client, &refusal);
 
-    *problem = kept(refusal);
+    *problem = text_own(refusal);
     if (rc)
         return rc;
-    rc = redis_ask(client, deadline, reply, command);
+    rc = redis_command(client, deadline, reply, command);
     if (rc)
-        *problem = phrase("%s", rc == -EREMOTEIO ? redis_client_error_text(client) : strerror(-rc));
+        *problem =
+            text_format("%s", rc == -EREMOTEIO ? redis_client_error_text(client) : strerror(-rc));
     return rc;
 }
 
-int dump_ask_info(const struct redis_endpoint *endpoint, struct redis_info *info)
+int dump_query_info(const struct redis_endpoint *endpoint, struct redis_info *info)
 {
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
     const char *problem;
-    int rc = dump_ask(endpoint, (const char *const[]){"INFO", NULL}, &reply, &problem);
+    int rc = dump_command(endpoint, (const char *const[]){"INFO", NULL}, &reply, &problem);
 
-    return rc ? rc : redis_info_parse(reply.word[0], info);
+    return rc ? rc : redis_info_parse(reply.item[0], info);
 }
 
 /* ---- files ---- */
@@ -155,7 +156,7 @@ static bool download_goes_on(const struct redis_snapshot *snapshot, void *data)
     struct step *step = data;
 
     progress_update(&step->progress, snapshot->received, snapshot->total);
-    return step->dump->goes_on(step->dump->data);
+    return step->dump->should_continue(step->dump->data);
 }
 
 const char *dump_download(const struct dump *dump, const struct report_node *node, int fd,
@@ -163,7 +164,8 @@ const char *dump_download(const struct dump *dump, const struct report_node *nod
 {
     const struct credentials *credentials = &dump->server.credentials;
     struct redis_endpoint endpoint = dump_endpoint(dump, node);
-    struct step step = {dump, progress_begin(phrase("Copying the dataset from %s", node->name))};
+    struct step step = {dump,
+                        progress_begin(text_format("Copying the dataset from %s", node->name))};
     struct redis_snapshot snapshot = {.fd = fd, .on_progress = download_goes_on, .data = &step};
     cleanup_free char *problem = NULL;
     int rc;
@@ -181,15 +183,16 @@ const char *dump_download(const struct dump *dump, const struct report_node *nod
     if (rc == -ECANCELED)
         return DUMP_INTERRUPTED;
     if (snapshot.write_failed)
-        return phrase("the file cannot be written: %s", strerror(-rc));
-    return rc ? phrase("the transfer from %s failed: %s", node->name, problem) : NULL;
+        return text_format("the file cannot be written: %s", strerror(-rc));
+    return rc ? text_format("the transfer from %s failed: %s", node->name, problem) : NULL;
 }
 
 /* The checker is installed next to the server: redis-check-rdb or valkey-check-rdb. */
 static const char *find_checker(const struct dump *dump)
 {
     const char *server = dump->server.binary, *suffix = strrchr(server, '-');
-    const char *path = suffix ? phrase("%.*s-check-rdb", (int)(suffix - server), server) : NULL;
+    const char *path =
+        suffix ? text_format("%.*s-check-rdb", (int)(suffix - server), server) : NULL;
 
     return file_is_program(path) ? path : "redis-check-rdb";
 }
@@ -228,14 +231,14 @@ static bool verification_goes_on(void *data)
     struct step *step = data;
 
     progress_update(&step->progress, -1, -1);
-    return step->dump->goes_on(step->dump->data);
+    return step->dump->should_continue(step->dump->data);
 }
 
 /* Redis's user must not get a descriptor with write access. Returns a descriptor or -errno. */
 static int reopen_read_only(const struct dump *dump, int fd)
 {
-    cleanup_rights struct rights before = rights_take(&dump->server.rights);
-    int copy = open(phrase("/proc/self/fd/%d", fd), O_RDONLY | O_CLOEXEC);
+    cleanup_privileges struct privileges before = privileges_assume(&dump->server.privileges);
+    int copy = open(text_format("/proc/self/fd/%d", fd), O_RDONLY | O_CLOEXEC);
 
     return copy < 0 ? -errno : copy;
 }
@@ -245,21 +248,21 @@ static const char *run_checker(const struct dump *dump, int input, struct rdb_su
 {
     const char *const argv[] = {find_checker(dump), "/proc/self/fd/0", NULL};
     struct step step = {dump, progress_begin("Verifying the file")};
-    const struct run_how how = {.deadline = deadline_in(VERIFY_MS),
-                                .goes_on = verification_goes_on,
-                                .data = &step,
-                                .user = &dump->server.rights,
-                                .input = input};
+    const struct run_options how = {.deadline = deadline_in(VERIFY_MS),
+                                    .should_continue = verification_goes_on,
+                                    .data = &step,
+                                    .user = &dump->server.privileges,
+                                    .input = input};
     cleanup_run struct run_result result = {0};
     int rc = input < 0 ? input : run_program_as(&how, argv, &result);
 
-    if (!dump->goes_on(dump->data))
+    if (!dump->should_continue(dump->data))
         return DUMP_INTERRUPTED;
     if (rc)
-        return phrase("%s cannot be run: %s", argv[0], strerror(-rc));
+        return text_format("%s cannot be run: %s", argv[0], strerror(-rc));
     if (result.exit_code || !parse_summary(result.output, summary))
-        return phrase("%s refuses the file: it is damaged, or from a newer server version",
-                      argv[0]);
+        return text_format("%s refuses the file: it is damaged, or from a newer server version",
+                           argv[0]);
     return NULL;
 }
 
@@ -281,7 +284,7 @@ static int copy_readably(const struct dump *dump, int from, int copy, int64_t si
 
         if (count <= 0)
             return count < 0 ? -errno : -EIO;
-        if (!dump->goes_on(dump->data))
+        if (!dump->should_continue(dump->data))
             return -ECANCELED;
         progress_update(&progress, copied, size);
     }
@@ -301,9 +304,9 @@ static const char *verify_copy(const struct dump *dump, int fd, struct rdb_summa
     if (rc == -ECANCELED)
         return DUMP_INTERRUPTED;
     if (rc)
-        return phrase("Redis's user may not read files in this directory, and a copy for "
-                      "verification cannot be made in %s: %s",
-                      dump->context.state_dir, strerror(-rc));
+        return text_format("Redis's user may not read files in this directory, and a copy for "
+                           "verification cannot be made in %s: %s",
+                           dump->context.state_dir, strerror(-rc));
     input = reopen_read_only(dump, copy);
     return run_checker(dump, input, summary);
 }
@@ -314,7 +317,7 @@ const char *dump_verify(const struct dump *dump, int fd, struct rdb_summary *sum
     struct stat status;
 
     if (fstat(fd, &status) < 0)
-        return phrase("the file cannot be read: %s", strerror(errno));
+        return text_format("the file cannot be read: %s", strerror(errno));
     *summary = (struct rdb_summary){.size = status.st_size};
     if (input == -EACCES || input == -EPERM)
         return verify_copy(dump, fd, summary);

@@ -10,15 +10,15 @@
 #define RHA_CLI_DUMP_H
 
 #include "cli/facts.h"
+#include "common/redis/server.h"
 #include "lib/redis/info.h"
-#include "redis/server.h"
 
 struct dump {
     struct ocf_context context;
     struct redis_params params;
     struct redis_server server; /* The caller closes this with redis_server_close(). */
     /* Long operations call this regularly. Returning false cancels them. */
-    bool (*goes_on)(void *data);
+    bool (*should_continue)(void *data);
     void *data;
 };
 
@@ -52,10 +52,10 @@ struct redis_endpoint dump_endpoint(const struct dump *dump, const struct report
  * Runs one command on a new connection, with a timeout of a few seconds. `reply` may be NULL.
  * Returns 0 or -errno, and sets *problem, which need not be freed, on failure.
  */
-int dump_ask(const struct redis_endpoint *endpoint, const char *const *command, struct words *reply,
-             const char **problem);
+int dump_command(const struct redis_endpoint *endpoint, const char *const *command,
+                 struct strlist *reply, const char **problem);
 /* Reads INFO in the same way. Returns 0 or -errno. */
-int dump_ask_info(const struct redis_endpoint *endpoint, struct redis_info *info);
+int dump_query_info(const struct redis_endpoint *endpoint, struct redis_info *info);
 
 /*
  * Downloads a node's dataset into the empty file `fd`, and syncs it. *write_failed is set if the

@@ -35,19 +35,19 @@ const struct report_promotion *facts_last_change(const struct report *report)
     return report->promotion_count ? &report->promotions[report->promotion_count - 1] : &never;
 }
 
-uint64_t facts_leaderless_s(const struct facts *facts)
+uint64_t facts_no_primary_s(const struct facts *facts)
 {
     const struct report_node *here = report_find(&facts->report, facts->here);
-    uint64_t since_s = facts->report.off_s;
+    uint64_t since_s = facts->report.down_since_s;
 
     if (here && here->since_s > since_s)
         since_s = here->since_s;
     return since_s && since_s < facts->now_s ? facts->now_s - since_s : 0;
 }
 
-bool facts_follows(const struct facts_node *node)
+bool facts_is_replicating(const struct facts_node *node)
 {
-    return node->has_redis && node->redis.presence == REPORT_HEARD && !node->redis.hangs &&
+    return node->has_redis && node->redis.presence == REPORT_PRESENT && !node->redis.hangs &&
            node->redis.status == PROTOCOL_STATUS_REPLICA;
 }
 
@@ -56,11 +56,11 @@ size_t facts_count_linked(const struct facts *facts)
     size_t count = 0;
 
     for_each_node (node, facts)
-        count += node != facts_primary(facts) && facts_follows(node);
+        count += node != facts_primary(facts) && facts_is_replicating(node);
     return count;
 }
 
-int64_t facts_behind(const struct facts *facts, const struct facts_node *node)
+int64_t facts_lag_bytes(const struct facts *facts, const struct facts_node *node)
 {
     const struct facts_node *primary = facts_primary(facts);
 
@@ -76,7 +76,7 @@ const char *facts_role(const struct facts *facts, const struct facts_node *node)
 {
     if (node == facts_primary(facts))
         return "primary";
-    if (node->redis.presence == REPORT_OFF)
+    if (node->redis.presence == REPORT_OFFLINE)
         return "offline";
     if (node->redis.presence == REPORT_SILENT || node->redis.hangs)
         return "down";

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * All that a verb can know of one Redis resource, from the node where it is asked: what its
- * redis-watch tells (redis/report.h), what Pacemaker tells, and whether the primary answers.
+ * redis-watch tells (common/redis/report.h), what Pacemaker tells, and whether the primary answers.
  */
 #ifndef RHA_CLI_FACTS_H
 #define RHA_CLI_FACTS_H
 
-#include "lib/pacemaker/monitor.h"
-#include "redis/report.h"
+#include "common/redis/report.h"
+#include "lib/pacemaker/cluster_status.h"
 
-#define FACTS_NODES_MAX REDIS_NODES_MAX
-#define FACTS_WAYS_MAX  16
-#define FACTS_WHY_SIZE  160
-#define FACTS_WAY_HERE  "docs/advanced/heartbeat.md moves it to these agents while clients write."
+#define FACTS_NODES_MAX     REDIS_NODES_MAX
+#define FACTS_ENDPOINTS_MAX 16
+#define FACTS_WHY_SIZE      160
+#define FACTS_WAY_HERE      "docs/advanced/heartbeat.md moves it to these agents while clients write."
 
 /* Why one of those who were asked tells nothing. */
 enum facts_source {
@@ -48,7 +48,7 @@ struct facts_node {
 };
 
 /* What Pacemaker places with the primary, or with HAProxy: clients come that way. */
-struct facts_way {
+struct facts_endpoint {
     char id[REPORT_NAME_SIZE];
     char ip[REPORT_NAME_SIZE];   /* "": no address that can be tried */
     char node[REPORT_NAME_SIZE]; /* "": it is nowhere, as far as Pacemaker knows */
@@ -85,9 +85,9 @@ struct facts {
     char loose[REPORT_NAME_SIZE];     /* HAProxy's clone, if it is unmanaged or disabled; "" */
     bool loose_is_disabled;
     char haproxy_file[FACTS_WHY_SIZE];   /* its parameter `config`; "" */
-    char check_says[2 * FACTS_WHY_SIZE]; /* that HAProxy's FAILS_NOTE on this node; "" */
-    char held_by[REPORT_NAME_SIZE];      /* the node where `restart` or `restore` is at work; "" */
-#define HOLD_MADE_BY "%s-restart-by-"    /* with that node's name: the id of its date (hold.c) */
+    char check_says[2 * FACTS_WHY_SIZE]; /* that HAProxy's FAILED_CHECK_FILE on this node; "" */
+    char locked_by[REPORT_NAME_SIZE];    /* the node where `restart` or `restore` is at work; "" */
+#define LOCK_OWNER_ID "%s-restart-by-"   /* with that node's name: the id of its date (hold.c) */
     /* The clones of Redis and of its Sentinels, as Pacemaker has them; "": not known. */
     char clone[REPORT_NAME_SIZE], sentinel[REPORT_NAME_SIZE];
     char here[REPORT_NAME_SIZE]; /* the node that was asked */
@@ -112,8 +112,8 @@ struct facts {
     size_t node_count;
     struct facts_node nodes[FACTS_NODES_MAX]; /* by name */
     struct facts_plan plan;
-    size_t way_count;
-    struct facts_way ways[FACTS_WAYS_MAX];
+    size_t endpoint_count;
+    struct facts_endpoint endpoints[FACTS_ENDPOINTS_MAX];
     /* These virtual IPs are colocated with the primary, but are not configured for Redis. */
     size_t foreign_count;
     struct facts_foreign {
@@ -129,14 +129,14 @@ struct facts {
 struct facts_node *facts_find(struct facts *facts, const char *name);
 const struct facts_node *facts_primary(const struct facts *facts);
 /* For how long nobody has led, or been here after an outage of all. */
-uint64_t facts_leaderless_s(const struct facts *facts);
+uint64_t facts_no_primary_s(const struct facts *facts);
 /* The last promotion. If there is none it has no time, and nothing of it is known. */
 const struct report_promotion *facts_last_change(const struct report *report);
 /* Whether it follows the primary, and has all but the last moment. */
-bool facts_follows(const struct facts_node *node);
+bool facts_is_replicating(const struct facts_node *node);
 size_t facts_count_linked(const struct facts *facts); /* replicas that do */
 /* How many bytes it lacks of what the primary has; -1: not known, or it leads. */
-int64_t facts_behind(const struct facts *facts, const struct facts_node *node);
+int64_t facts_lag_bytes(const struct facts *facts, const struct facts_node *node);
 /* primary, replica, waits, down or offline. */
 const char *facts_role(const struct facts *facts, const struct facts_node *node);
 /* Of a replica: up, down or syncing; else NULL. */
@@ -150,7 +150,7 @@ int facts_names_width(const struct facts *facts); /* of a table's first column *
 struct gathered {
     size_t count; /* at least 1: where no resource is known, its facts have no name */
     struct facts *facts[GATHER_MAX];
-    struct monitor *monitor; /* NULL: Pacemaker tells nothing */
+    struct cluster_status *monitor; /* NULL: Pacemaker tells nothing */
 };
 
 /* `resource` NULL: all that there are. Each redis-watch gets `watch_ms`, Pacemaker's tools get
@@ -169,12 +169,12 @@ void gathered_clear(struct gathered *gathered);
 /* ---- pacemaker.c: what Pacemaker's view has of one Redis resource ---- */
 
 /* Fills in what Pacemaker knows of `facts->resource`; the report must be there already. */
-void pacemaker_add_facts(const struct monitor *monitor, struct facts *facts);
+void pacemaker_add_facts(const struct cluster_status *monitor, struct facts *facts);
 /* Fills in `facts->plan`. */
-void pacemaker_add_plan(const struct monitor *monitor, const struct simulate_wish *wish,
+void pacemaker_add_plan(const struct cluster_status *monitor, const struct simulate_goal *wish,
                         struct deadline deadline, struct facts *facts);
 /* The ids of every ocf:redis-ha:redis of the cluster. The caller clears them. */
-struct words pacemaker_resources(const struct monitor *monitor);
+struct strlist pacemaker_resources(const struct cluster_status *monitor);
 
 /* There is something at these paths if fencing is switched off, and if a watchdog fences. */
 #define PACEMAKER_UNFENCED                                                                         \
@@ -188,48 +188,49 @@ struct words pacemaker_resources(const struct monitor *monitor);
     "/all/configuration//primitive[@provider='heartbeat' and @type='redis']/@id"
 
 /* What commands call a resource: its clone, else itself. */
-const char *pacemaker_clone(const struct monitor *monitor, const char *id);
+const char *pacemaker_clone(const struct cluster_status *monitor, const char *id);
 /* The resource's parameter; NULL: not given. */
-const char *pacemaker_param(const struct monitor *monitor, const char *resource, const char *name);
+const char *pacemaker_param(const struct cluster_status *monitor, const char *resource,
+                            const char *name);
 
 /* ---- words.c: texts that nobody frees, since a verb ends soon ---- */
 
 /* Takes the text over, which may be NULL. */
-const char *kept(char *text);
+const char *text_own(char *text);
 /* All of them, for whoever goes on: `status --watch`. */
-void forget_texts(void);
-#define phrase(...) kept(xasprintf(__VA_ARGS__))
+void text_free_all(void);
+#define text_format(...) text_own(xasprintf(__VA_ARGS__))
 /* The word as it has to be in a command that is to be pasted. */
-const char *typed(const char *word);
+const char *shell_quoted(const char *word);
 
 /* "03:11:54", "Dec 15 09:14" of another day, "Dec 15 2024" of another year; "-" for 0. */
-const char *words_time(uint64_t time_s, uint64_t now_s);
+const char *format_time(uint64_t time_s, uint64_t now_s);
 /* "2026-12-22T17:40:00Z"; "" for 0. */
-const char *words_utc(uint64_t time_s);
+const char *format_utc(uint64_t time_s);
 /* "14 s", "25 min", "3 h", "5 days". */
-const char *words_age(uint64_t age_s);
+const char *format_age(uint64_t age_s);
 /* "0.3 s", "25 min". */
-const char *words_length(uint64_t length_ms);
+const char *format_duration(uint64_t length_ms);
 /* "0 B", "212 MB"; "-" for less than 0. */
-const char *words_bytes(int64_t bytes);
+const char *format_bytes(int64_t bytes);
 /* Formats a count with thousands separators: "1,204,311". */
-const char *words_number(uint64_t number);
+const char *format_number(uint64_t number);
 /* "1 key", "1,204,311 keys". */
-const char *words_keys(uint64_t keys);
+const char *format_keys(uint64_t keys);
 
 /* What the promotion lost at least, as nobody else knows what the last primary took at its end:
  * "2,001 keys" if the database began empty, else "212 MB" of writes, or "unknown"; "-" if there was
  * no previous primary. */
-const char *words_lost(const struct report_promotion *promotion);
+const char *format_loss(const struct report_promotion *promotion);
 /* How long nobody took writes: "0.3 s"; "up to 25 min" after all had been off. */
-const char *words_off(const struct report_promotion *promotion);
+const char *format_downtime(const struct report_promotion *promotion);
 /* The new primary has no keys, and the last one had some. */
-bool words_is_emptied(const struct report_promotion *promotion);
+bool promotion_emptied_database(const struct report_promotion *promotion);
 /* "n2 -> n3", or the only one. */
-const char *words_move(const struct report_promotion *promotion);
+const char *format_role_change(const struct report_promotion *promotion);
 /* Pacemaker had the last primary demoted, and clients could write much later only. */
-bool words_was_long(const struct report_promotion *promotion);
+bool promotion_was_slow(const struct report_promotion *promotion);
 /* Why the primary changed. */
-const char *words_cause(const struct report_promotion *promotion);
+const char *format_cause(const struct report_promotion *promotion);
 
 #endif

@@ -35,18 +35,19 @@ struct promotion {
 /* Pacemaker promotes nothing while a node that may still accept writes has not been fenced. */
 static int require_no_unclean_node(void)
 {
-    cleanup_monitor struct monitor *monitor = NULL;
+    cleanup_cluster_status struct cluster_status *monitor = NULL;
     const char *node;
 
-    if (monitor_ask(deadline_in(PACEMAKER_MS), &monitor))
+    if (cluster_status_query(deadline_in(PACEMAKER_MS), &monitor))
         return cli_refuse("Pacemaker does not respond here. Use a node where it is running.");
-    node = kept(monitor_text(monitor, "/all/pacemaker-result/nodes/node[@unclean='true']/@name"));
+    node = text_own(
+        cluster_status_text(monitor, "/all/pacemaker-result/nodes/node[@unclean='true']/@name"));
     if (!node)
         return CLI_DONE;
     return cli_refuse("%s has not been fenced and may still accept writes.\n"
                       "Make sure that it is powered off, then run:\n"
                       "pcs stonith confirm %s",
-                      node, typed(node));
+                      node, shell_quoted(node));
 }
 
 static int require_watch_on(const char *resource, const char *node)
@@ -54,8 +55,8 @@ static int require_watch_on(const char *resource, const char *node)
     struct deadline deadline = deadline_in(WATCH_START_MS);
     const char *error;
 
-    while ((error = cli_order(resource, "runs", node))) {
-        if (!deadline_pause(deadline, POLL_MS))
+    while ((error = cli_watch_request(resource, "runs", node))) {
+        if (!deadline_sleep(deadline, POLL_MS))
             return cli_refuse("%s", error);
     }
     return CLI_DONE;
@@ -66,7 +67,7 @@ static bool is_interim_primary(const struct report *report, const char *name)
 {
     const struct report_node *node = report_find(report, name);
 
-    return node && node->hands_on && str_eq(report->primary, name);
+    return node && node->is_interim && str_eq(report->primary, name);
 }
 
 /* Gathers the facts once no election is in progress. The caller clears them in any case. */
@@ -81,11 +82,11 @@ static int gather_settled(const char *resource, struct gathered *gathered)
         facts = gathered->facts[0];
         if (facts->watch != FACTS_ANSWERS)
             return cli_refuse("redis-watch does not respond here. See redis-ha status.");
-        if (facts->report.state == REPORT_APART)
+        if (facts->report.state == REPORT_NO_QUORUM)
             return cli_refuse("this node has no quorum. Start more nodes, or use another node.");
-        if (gathered->monitor && facts->report.state != REPORT_MOVES)
+        if (gathered->monitor && facts->report.state != REPORT_ELECTING)
             return CLI_DONE;
-        if (!deadline_pause(deadline, POLL_MS))
+        if (!deadline_sleep(deadline, POLL_MS))
             return cli_refuse("the cluster is not waiting for a decision about data. See redis-ha "
                               "status for why there is no primary.");
         gathered_clear(gathered);
@@ -96,7 +97,7 @@ static int gather_settled(const char *resource, struct gathered *gathered)
 static int require_no_unwatched_server(const struct facts *facts)
 {
     for_each_node (node, facts) {
-        bool is_unwatched = node->runs && node->redis.presence != REPORT_HEARD;
+        bool is_unwatched = node->runs && node->redis.presence != REPORT_PRESENT;
 
         if (is_unwatched && node->redis.awaited)
             return cli_refuse("Redis is running on %s, but its redis-watch does not respond.\n"
@@ -133,15 +134,15 @@ static void find_losses(struct promotion *promotion)
 
 static const char *describe_loss(const struct report_node *node, const struct report_node *target)
 {
-    const char *keys = words_keys(node->keys);
+    const char *keys = format_keys(node->keys);
 
     if (!report_has_dataset(node))
         return "cannot be inspected and may have newer data. It is overwritten when it rejoins.";
     if (node->dataset.files_missing)
-        return phrase("has %s, but its data files held newer data than that.", keys);
+        return text_format("has %s, but its data files held newer data than that.", keys);
     if (node->keys > target->keys)
-        return phrase("has %s, which is MORE than %s has.", keys, target->name);
-    return phrase("has %s, with writes that %s may lack.", keys, target->name);
+        return text_format("has %s, which is MORE than %s has.", keys, target->name);
+    return text_format("has %s, with writes that %s may lack.", keys, target->name);
 }
 
 static void show_losses(const struct promotion *promotion)
@@ -152,7 +153,7 @@ static void show_losses(const struct promotion *promotion)
     bool has_losses = false;
 
     printf("This promotes %s with %s%s. All other nodes will replace their data with it.\n",
-           target->name, target->keys ? "" : "an EMPTY database of ", words_keys(target->keys));
+           target->name, target->keys ? "" : "an EMPTY database of ", format_keys(target->keys));
     print_datasets(stdout, facts, promotion->gives_up);
     putchar('\n');
     for_each_node (node, facts) {
@@ -169,7 +170,7 @@ static void show_losses(const struct promotion *promotion)
         printf("No other node has data that %s lacks.\n", target->name);
     else if (best && report_has_more_data(best, target) && best->keys)
         printf("\n%s has more data (%s). To keep those instead, run:\n  %s\n", best->name,
-               words_keys(best->keys), force_promote_command(facts, best->name));
+               format_keys(best->keys), force_promote_command(facts, best->name));
     if (target->priority == 0)
         printf("Note: %s has replica-priority 0, and will accept writes nevertheless. Move the "
                "role\naway afterwards with redis-ha switchover, which loses nothing.\n",
@@ -185,18 +186,18 @@ static int refuse_without_terminal(const struct promotion *promotion)
     const char *command = force_promote_command(promotion->facts, promotion->target->name);
 
     for_each_loser (node, promotion)
-        command = phrase("%s --give-up %s", command, typed(node->name));
+        command = text_format("%s --give-up %s", command, shell_quoted(node->name));
     return cli_refuse("this would discard data, and there is no terminal to confirm it on.\n"
                       "Nothing was changed. To accept the losses listed above, run:\n%s",
                       command);
 }
 
-static int confirm_losses(const struct promotion *promotion, const struct words *options)
+static int confirm_losses(const struct promotion *promotion, const struct strlist *options)
 {
     for_each_loser (node, promotion) {
         char answer[2 * REPORT_NAME_SIZE] = "";
 
-        if (words_have(options, phrase("give-up=%s", node->name)))
+        if (strlist_contains(options, text_format("give-up=%s", node->name)))
             continue;
         if (!isatty(STDIN_FILENO))
             return refuse_without_terminal(promotion);
@@ -256,8 +257,8 @@ static int require_unchanged(const struct promotion *promotion, const struct rep
 static void give_up_awaited_node(const struct promotion *promotion, const struct report *report)
 {
     for_each_node (node, report) {
-        if (node->awaited && node->presence != REPORT_HEARD && is_loss_confirmed(promotion, node))
-            (void)cli_order(report->resource, "give-up", node->name);
+        if (node->awaited && node->presence != REPORT_PRESENT && is_loss_confirmed(promotion, node))
+            (void)cli_watch_request(report->resource, "give-up", node->name);
     }
 }
 
@@ -269,25 +270,25 @@ static int promote(const struct promotion *promotion, struct report *report)
 {
     const char *resource = promotion->facts->resource, *target = promotion->target->name;
     struct deadline deadline = deadline_in(PROMOTION_MS);
-    const char *error = cli_order(resource, "force", target);
+    const char *error = cli_watch_request(resource, "force", target);
 
     if (error)
         return cli_refuse("%s", error);
-    while (!cli_takes_writes(report)) {
-        if (!deadline_pause(deadline, POLL_MS))
+    while (!cli_accepts_writes(report)) {
+        if (!deadline_sleep(deadline, POLL_MS))
             return cli_end(true, "%s does not accept writes yet. See redis-ha status.", target);
-        (void)report_ask(resource, REPORT_NOW, deadline, report); /* It is retried on failure. */
+        (void)report_query(resource, REPORT_NOW, deadline, report); /* It is retried on failure. */
         give_up_awaited_node(promotion, report);
     }
     if (!str_eq(report->primary, target))
         return cli_end(true, "%s has become the primary instead of %s. See redis-ha status.",
                        report->primary, target);
     printf("%s is now the primary, with %s.\n", target,
-           words_keys(report_find(report, target)->keys));
-    return cli_tell_state(resource, SETTLE_MS);
+           format_keys(report_find(report, target)->keys));
+    return cli_print_state(resource, SETTLE_MS);
 }
 
-static int force(struct facts *facts, const char *name, const struct words *options)
+static int force(struct facts *facts, const char *name, const struct strlist *options)
 {
     struct promotion promotion = {.facts = facts, .target = facts_find(facts, name)};
     struct report report;
@@ -302,12 +303,12 @@ static int force(struct facts *facts, const char *name, const struct words *opti
     show_losses(&promotion);
     if (confirm_losses(&promotion, options))
         return CLI_NOT_DONE;
-    if (!cli_ask_report(facts->resource, &report) || require_unchanged(&promotion, &report))
+    if (!cli_query_report(facts->resource, &report) || require_unchanged(&promotion, &report))
         return CLI_NOT_DONE;
     return promote(&promotion, &report);
 }
 
-int cli_force_promote(const struct cli_words *words)
+int cli_force_promote(const struct cli_args *words)
 {
     cleanup_gathered struct gathered gathered = {0};
     const char *resource = words->resource, *name = words->name;
@@ -324,15 +325,15 @@ int cli_force_promote(const struct cli_words *words)
         return CLI_NOT_DONE;
     report = &gathered.facts[0]->report;
     is_other_primary = *report->primary && !str_eq(report->primary, name);
-    if (is_other_primary && !cli_takes_writes(report))
+    if (is_other_primary && !cli_accepts_writes(report))
         return cli_refuse("%s is the primary, but does not accept writes. See redis-ha status.",
                           report->primary);
     if (is_other_primary)
         return cli_refuse("%s is the primary.\n"
                           "To move the role: redis-ha switchover %s\n"
                           "To go back to a backup: redis-ha restore FILE",
-                          report->primary, typed(name));
-    if (report->state == REPORT_LED && !is_interim_primary(report, name)) {
+                          report->primary, shell_quoted(name));
+    if (report->state == REPORT_HAS_PRIMARY && !is_interim_primary(report, name)) {
         printf("%s is already the primary.\n", name);
         return CLI_DONE;
     }

@@ -6,7 +6,7 @@
 
 #include "cli/cli.h"
 #include "cli/dump.h"
-#include "common/notes.h"
+#include "common/state_file.h"
 #include "config.h"
 #include "lib/redis/client.h"
 #include <errno.h>
@@ -35,8 +35,8 @@ static enum facts_source source_of(int rc)
 static void add_report(struct facts *facts, struct deadline deadline, int64_t watch_ms)
 {
     facts->watch =
-        source_of(report_ask(facts->resource, REPORT_NOW,
-                             deadline_min(deadline, deadline_in(watch_ms)), &facts->report));
+        source_of(report_query(facts->resource, REPORT_NOW,
+                               deadline_min(deadline, deadline_in(watch_ms)), &facts->report));
     memcpy(facts->here, facts->report.node, sizeof(facts->here));
     for (size_t i = 0; i < facts->report.node_count; i++) {
         struct facts_node *node = &facts->nodes[facts->node_count++];
@@ -71,12 +71,12 @@ static void try_ways(struct facts *facts)
 {
     struct report tried;
 
-    if (facts->watch != FACTS_ANSWERS || facts->report.state != REPORT_LED ||
-        report_ask(facts->resource, REPORT_TRY, deadline_in(REPORT_TRY_MS), &tried))
+    if (facts->watch != FACTS_ANSWERS || facts->report.state != REPORT_HAS_PRIMARY ||
+        report_query(facts->resource, REPORT_PROBE, deadline_in(REPORT_PROBE_MS), &tried))
         return;
     facts->has_tried = true;
-    facts->report.way_count = tried.way_count;
-    memcpy(facts->report.ways, tried.ways, sizeof(tried.ways));
+    facts->report.endpoint_count = tried.endpoint_count;
+    memcpy(facts->report.endpoints, tried.endpoints, sizeof(tried.endpoints));
 }
 
 /* ---- this node ---- */
@@ -97,13 +97,14 @@ static void read_redis_conf(struct facts *facts)
 
     if (geteuid() != 0 || dump_open(&dump, facts->resource))
         return;
-    facts->keeps_nothing = dump.server.conf && !redis_conf_keeps(dump.server.conf);
+    facts->keeps_nothing = dump.server.conf && !redis_conf_is_persistent(dump.server.conf);
     redis_server_close(&dump.server);
 }
 
 static void read_failed_check(struct facts *facts)
 {
-    const char *said = kept(note_read(phrase(HAPROXY_FOLDERS "%s", facts->haproxy), FAILS_NOTE));
+    const char *said = text_own(
+        state_file_read(text_format(HAPROXY_RUN_DIRS "%s", facts->haproxy), FAILED_CHECK_FILE));
 
     snprintf(facts->check_says, sizeof(facts->check_says), "%s", said ? said : "");
 }
@@ -164,12 +165,12 @@ static bool is_known(const struct gathered *gathered, const char *resource)
     return false;
 }
 
-static void add_unknown(struct gathered *gathered, struct words resources)
+static void add_unknown(struct gathered *gathered, struct strlist resources)
 {
     for (size_t i = 0; i < resources.count; i++)
-        if (gathered->count < GATHER_MAX && !is_known(gathered, resources.word[i]))
-            (void)add_resource(gathered, resources.word[i]);
-    words_clear(&resources);
+        if (gathered->count < GATHER_MAX && !is_known(gathered, resources.item[i]))
+            (void)add_resource(gathered, resources.item[i]);
+    strlist_clear(&resources);
 }
 
 static int compare_nodes(const void *a, const void *b)
@@ -185,7 +186,7 @@ static int compare(const void *a, const void *b)
 void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms, struct gathered *gathered)
 {
     struct deadline deadline = deadline_in(WATCHES_MS + watch_ms);
-    cleanup_words struct words local = cli_resources();
+    cleanup_strlist struct strlist local = cli_resources();
     enum facts_source pacemaker;
 
     *gathered = (struct gathered){0};
@@ -200,7 +201,7 @@ void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms, struct
     }
     for (size_t i = 0; i < gathered->count; i++)
         try_ways(gathered->facts[i]);
-    pacemaker = source_of(monitor_ask(deadline_in(pacemaker_ms), &gathered->monitor));
+    pacemaker = source_of(cluster_status_query(deadline_in(pacemaker_ms), &gathered->monitor));
     if (gathered->monitor && !resource)
         add_unknown(gathered, pacemaker_resources(gathered->monitor));
     if (!gathered->count)
@@ -212,7 +213,7 @@ void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms, struct
         facts->is_one_of_several = local.count > 1;
         if (gathered->monitor)
             pacemaker_add_facts(gathered->monitor, facts);
-        if (words_is_emptied(facts_last_change(&facts->report)))
+        if (promotion_emptied_database(facts_last_change(&facts->report)))
             read_redis_conf(facts);
         read_failed_check(facts);
         read_corosync_conf(facts);
@@ -226,5 +227,5 @@ void gathered_clear(struct gathered *gathered)
 {
     for (size_t i = 0; i < gathered->count; i++)
         free(gathered->facts[i]);
-    monitor_free(&gathered->monitor);
+    cluster_status_free(&gathered->monitor);
 }

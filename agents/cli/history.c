@@ -15,15 +15,15 @@ static void print_table(const struct report *report)
     int width = (int)strlen("PRIMARY");
 
     for (size_t i = 0; i < report->promotion_count; i++)
-        width = MAX(width, (int)strlen(words_move(&report->promotions[i])));
+        width = MAX(width, (int)strlen(format_role_change(&report->promotions[i])));
     printf(ROW, "WHEN", width, "PRIMARY", "WRITES OFF", "LOST AT LEAST", "WHY");
     for (size_t i = report->promotion_count; i-- > 0;) {
         const struct report_promotion *promotion = &report->promotions[i];
 
         /* The time is as of another day: a list has dates. */
-        printf(ROW, words_time(promotion->when_s, promotion->when_s + 86400), width,
-               words_move(promotion), words_off(promotion), words_lost(promotion),
-               words_cause(promotion));
+        printf(ROW, format_time(promotion->when_s, promotion->when_s + 86400), width,
+               format_role_change(promotion), format_downtime(promotion), format_loss(promotion),
+               format_cause(promotion));
     }
 }
 
@@ -34,11 +34,11 @@ static void print_list(const struct report *report)
     for (size_t i = report->promotion_count; i-- > 0;) {
         const struct report_promotion *promotion = &report->promotions[i];
 
-        print_json_text(stdout, "{\"when\": ", words_utc(promotion->when_s));
+        print_json_text(stdout, "{\"when\": ", format_utc(promotion->when_s));
         print_json_text(stdout, ", \"from\": ", promotion->from);
         print_json_text(stdout, ", \"to\": ", promotion->to);
-        print_json_number(
-            stdout, ", \"writes_off_ms\": ", promotion->off_ms ? (int64_t)promotion->off_ms : -1);
+        print_json_number(stdout, ", \"writes_off_ms\": ",
+                          promotion->downtime_ms ? (int64_t)promotion->downtime_ms : -1);
         print_json_number(stdout, ", \"lost_bytes\": ", promotion->lost);
         print_json_text(stdout, ", \"why\": ", redis_cause_names[promotion->cause]);
         fputs(i ? "}, " : "}", stdout);
@@ -46,13 +46,13 @@ static void print_list(const struct report *report)
     puts("]}");
 }
 
-int cli_history(const struct cli_words *words)
+int cli_history(const struct cli_args *words)
 {
     struct report report;
 
-    if (!cli_ask_report(words->resource, &report))
+    if (!cli_query_report(words->resource, &report))
         return CLI_NOT_DONE;
-    if (words_value(&words->options, "json"))
+    if (strlist_lookup(&words->options, "json"))
         print_list(&report);
     else
         print_table(&report);

@@ -45,15 +45,15 @@ void print_json(FILE *out, const struct facts *facts, const struct verdict *verd
     print_json_text(out, ", \"says\": ", verdict->headline);
     print_json_text(out, ", \"primary\": ", primary ? primary->name : NULL);
     print_json_number(out, ", \"replicas_linked\": ", (int64_t)facts_count_linked(facts));
-    print_json_text(out, ", \"writes_off_since\": ", words_utc(verdict->off_s));
+    print_json_text(out, ", \"writes_off_since\": ", format_utc(verdict->off_s));
     for_each_node (node, facts) {
         if (!node->has_redis)
             continue;
         print_json_text(out, before, node->name);
         print_json_text(out, ", \"role\": ", facts_role(facts, node));
         print_json_text(out, ", \"link\": ", facts_link(facts, node));
-        print_json_number(out, ", \"behind_bytes\": ", facts_behind(facts, node));
-        print_json_text(out, ", \"since\": ", words_utc(node->redis.since_s));
+        print_json_number(out, ", \"behind_bytes\": ", facts_lag_bytes(facts, node));
+        print_json_text(out, ", \"since\": ", format_utc(node->redis.since_s));
         before = "}, {\"name\": ";
     }
     fputs(*before == '}' ? "}]}" : ", \"nodes\": []}", out);

@@ -32,7 +32,7 @@ static void judge_apart(const struct facts *facts, struct verdict *verdict)
 
     verdict_set(verdict, VERDICT_UNKNOWN, "%s is cut off%s%s. %s", facts->here,
                 self && self->since_s ? " since " : "",
-                self && self->since_s ? words_time(self->since_s, facts->now_s) : "",
+                self && self->since_s ? format_time(self->since_s, facts->now_s) : "",
                 writes ? "Writes that it takes now may be lost." : "It takes no writes.");
     if (*others)
         verdict_say(verdict, "", "Do not judge the cluster from here: it cannot see %s.", others);
@@ -79,26 +79,27 @@ static void judge_disabled(const struct facts *facts, struct verdict *verdict)
 {
     verdict_set(verdict, VERDICT_DOWN, "Redis is switched off on all nodes.");
     verdict_say(verdict, "Why", "An operator has disabled the resource.");
-    verdict_say(verdict, "Do now", COMMAND "pcs resource enable %s", typed(facts->clone));
+    verdict_say(verdict, "Do now", COMMAND "pcs resource enable %s", shell_quoted(facts->clone));
 }
 
 /* "Nobody takes writes since 02:47:31 (25 min).", or only what was noted before all were off. */
 static const char *off_text(const struct facts *facts)
 {
-    uint64_t off_s = facts->report.off_s;
+    uint64_t off_s = facts->report.down_since_s;
 
     if (!off_s || off_s > facts->now_s)
         return "Nobody takes writes.";
     if (!facts->report.saw_end)
-        return phrase("Nobody takes writes since %s or later.", words_time(off_s, facts->now_s));
-    return phrase("Nobody takes writes since %s (%s).", words_time(off_s, facts->now_s),
-                  words_age(facts->now_s - off_s));
+        return text_format("Nobody takes writes since %s or later.",
+                           format_time(off_s, facts->now_s));
+    return text_format("Nobody takes writes since %s (%s).", format_time(off_s, facts->now_s),
+                       format_age(facts->now_s - off_s));
 }
 
 static void judge_held(const struct facts *facts, struct verdict *verdict)
 {
     verdict_set(verdict, VERDICT_DOWN, "%s redis-ha is at work on %s.", off_text(facts),
-                facts->held_by);
+                facts->locked_by);
     say_held(facts, verdict);
 }
 
@@ -134,7 +135,7 @@ static void say_fencing(const struct facts *facts, struct verdict *verdict, cons
     verdict_say(verdict, label, "Switch %s off yourself. Once it is surely off:", lost);
     for_each_node (node, facts)
         if (node->unclean)
-            verdict_say(verdict, label, COMMAND "pcs stonith confirm %s", typed(node->name));
+            verdict_say(verdict, label, COMMAND "pcs stonith confirm %s", shell_quoted(node->name));
 }
 
 static void say_unrecovered(const struct facts *facts, struct verdict *verdict, const char *off)
@@ -146,7 +147,7 @@ static void say_unrecovered(const struct facts *facts, struct verdict *verdict, 
         "If it hung, redis-watch has suspended the process (SIGSTOP): kill it before the cleanup.",
         facts->unrecovered);
     verdict_say(verdict, "Do now", "Let Pacemaker recover it: pcs resource cleanup %s",
-                typed(facts->resource));
+                shell_quoted(facts->resource));
 }
 
 static void judge_moves(const struct facts *facts, struct verdict *verdict)
@@ -155,7 +156,7 @@ static void judge_moves(const struct facts *facts, struct verdict *verdict)
     const char *lost = name_nodes(facts, is_unclean);
     const char *stuck = name_nodes(facts, cannot_be_fenced);
     bool is_asked = facts->pacemaker == FACTS_ANSWERS;
-    uint64_t age_s = facts_leaderless_s(facts);
+    uint64_t age_s = facts_no_primary_s(facts);
 
     verdict->table = VERDICT_DATA;
     if (*facts->unrecovered && !facts->maintained) {
@@ -197,8 +198,8 @@ static void say_force_promote(const struct facts *facts, struct verdict *verdict
         return;
     }
     if (best->keys)
-        outcome = phrase("Of the available servers, %s has the most data (%s).", best->name,
-                         words_keys(best->keys));
+        outcome = text_format("Of the available servers, %s has the most data (%s).", best->name,
+                              format_keys(best->keys));
     else
         outcome = "No available server has any keys, so the database would be EMPTY.";
     verdict_say(verdict, label,
@@ -210,7 +211,7 @@ static void say_force_promote(const struct facts *facts, struct verdict *verdict
 static void say_absent(const struct facts *facts, struct verdict *verdict, const char *awaited)
 {
     const struct facts_node *node = facts_find((struct facts *)facts, awaited);
-    bool is_on = node && node->redis.presence != REPORT_OFF;
+    bool is_on = node && node->redis.presence != REPORT_OFFLINE;
 
     verdict_say(verdict, "Why", "%s %s have newer data than the others.", awaited,
                 is_on ? "may" : "is off, and may");
@@ -227,25 +228,25 @@ static void say_absent(const struct facts *facts, struct verdict *verdict, const
                     "If %s is surely off: " COMMAND
                     "pcs stonith confirm %s\nThe cluster does nothing before "
                     "it knows that.",
-                    awaited, typed(awaited));
+                    awaited, shell_quoted(awaited));
 }
 
 /* An unmounted volume, an older copy, a file that was cut. */
 static void say_missing(const struct facts *facts, struct verdict *verdict, const char *node)
 {
     const struct facts_node *about = facts_find((struct facts *)facts, node);
-    char folder[FACTS_WHY_SIZE] = "";
+    char directory[FACTS_WHY_SIZE] = "";
 
     if (about) /* Pacemaker knows it some seconds later */
-        (void)sscanf(about->redis_trouble.why, REPORT_MISSED "/%158s", folder);
+        (void)sscanf(about->redis_trouble.why, REPORT_MISSED "/%158s", directory);
     verdict_say(verdict, "Why", "The files of %s held more than any server has now.", node);
     verdict_say(
         verdict, "Do now",
         "Is %s%s mounted on %s? Stop Redis first, or it overwrites the files:\n" COMMAND
         "pcs resource disable %s --wait=60\nThen bring the files back, and start it:\n" COMMAND
         "pcs resource enable %s",
-        *folder ? "the volume of /" : "their volume", folder, node, typed(facts->clone),
-        typed(facts->clone));
+        *directory ? "the volume of /" : "their volume", directory, node,
+        shell_quoted(facts->clone), shell_quoted(facts->clone));
 }
 
 static void say_reason(const struct facts *facts, struct verdict *verdict, const char *awaited)
@@ -253,9 +254,10 @@ static void say_reason(const struct facts *facts, struct verdict *verdict, const
     static const char *const why[] = {
         [RANK_REASON_AHEAD] = "It has newer data, and its Redis gives no answer or refuses orders.",
         [RANK_REASON_LAG] = "Every server lacks more than `max_lag` allows.",
-        [RANK_REASON_STRANGERS] = "The nodes have data of different origins.",
+        [RANK_REASON_UNRELATED_DATA] = "The nodes have data of different origins.",
         [RANK_REASON_NO_POSITION] = "Append only files do not tell whose data are the newest.",
-        [RANK_REASON_NOBODY] = "No server with the newest data may lead: see `replica-priority`.",
+        [RANK_REASON_NO_CANDIDATE] =
+            "No server with the newest data may lead: see `replica-priority`.",
     };
     enum rank_reason reason = facts->report.reason;
     const struct facts_node *node = facts_find((struct facts *)facts, awaited);
@@ -265,8 +267,8 @@ static void say_reason(const struct facts *facts, struct verdict *verdict, const
         verdict_say(verdict, "Why", "%s", why[reason]);
     if (reason == RANK_REASON_HOLDER_ABSENT) {
         say_absent(facts, verdict, awaited);
-        when = phrase("If %s is lost for good:", awaited);
-    } else if (reason == RANK_REASON_LACKS) {
+        when = text_format("If %s is lost for good:", awaited);
+    } else if (reason == RANK_REASON_FILES_MISSING) {
         say_missing(facts, verdict, awaited);
         when = "If they are lost:";
     } else if (reason == RANK_REASON_AHEAD && node && node->redis_trouble.lasts) {
@@ -277,7 +279,7 @@ static void say_reason(const struct facts *facts, struct verdict *verdict, const
     } else {
         label = "Do now";
     }
-    if (reason == RANK_REASON_STRANGERS || reason == RANK_REASON_NO_POSITION)
+    if (reason == RANK_REASON_UNRELATED_DATA || reason == RANK_REASON_NO_POSITION)
         when = "Choose the node whose data to keep, for example:";
     say_force_promote(facts, verdict, label, when);
 }
@@ -371,27 +373,27 @@ static void judge_by_pacemaker(const struct facts *facts, struct verdict *verdic
 
 void judge(const struct facts *facts, struct verdict *verdict)
 {
-    *verdict = (struct verdict){.off_s = facts->report.off_s};
+    *verdict = (struct verdict){.off_s = facts->report.down_since_s};
     if (facts->watch != FACTS_ANSWERS && facts->pacemaker != FACTS_ANSWERS) {
         judge_nobody_tells(facts, verdict);
     } else if (facts->pacemaker == FACTS_ANSWERS && facts->disabled && !facts_primary(facts)) {
         judge_disabled(facts, verdict);
-    } else if (*facts->held_by && !facts_primary(facts)) {
+    } else if (*facts->locked_by && !facts_primary(facts)) {
         judge_held(facts, verdict);
     } else if (facts->watch != FACTS_ANSWERS) {
         judge_by_pacemaker(facts, verdict);
     } else {
         switch (facts->report.state) {
-        case REPORT_LED:
+        case REPORT_HAS_PRIMARY:
             judge_led(facts, verdict);
             break;
-        case REPORT_MOVES:
+        case REPORT_ELECTING:
             judge_moves(facts, verdict);
             break;
-        case REPORT_WAITS:
+        case REPORT_BLOCKED:
             judge_waits(facts, verdict);
             break;
-        case REPORT_APART:
+        case REPORT_NO_QUORUM:
         case REPORT_STATES:
             judge_apart(facts, verdict);
             break;

@@ -55,9 +55,9 @@ bool explain_haproxy(const struct facts *facts, struct verdict *verdict,
                      const struct facts_node *node);
 void say_ways(const struct facts *facts, struct verdict *verdict); /* all is well with them */
 
-#define verdict_set(verdict, state, ...) verdict_begin(verdict, state, phrase(__VA_ARGS__))
+#define verdict_set(verdict, state, ...) verdict_begin(verdict, state, text_format(__VA_ARGS__))
 void verdict_begin(struct verdict *verdict, enum verdict_state state, const char *headline);
-#define verdict_say(verdict, label, ...) verdict_add(verdict, label, phrase(__VA_ARGS__))
+#define verdict_say(verdict, label, ...) verdict_add(verdict, label, text_format(__VA_ARGS__))
 void verdict_add(struct verdict *verdict, const char *label, const char *text);
 /* "n1, n2 and n3". */
 const char *name_nodes(const struct facts *facts,

@@ -7,7 +7,7 @@
  */
 #include "cli/judge.h"
 
-#include "common/notes.h"
+#include "common/state_file.h"
 #include "config.h"
 #include "lib/pacemaker/cib.h"
 #include "redis/redis.h"
@@ -38,17 +38,18 @@ static const char *followers_text(const struct facts *facts)
     if (!all)
         return "It has no replica.";
     if (linked == all)
-        return phrase("%zu of %zu replicas follow%s it.", linked, all, all == 1 ? "s" : "");
+        return text_format("%zu of %zu replicas follow%s it.", linked, all, all == 1 ? "s" : "");
     if (!linked)
         return "No replica follows it.";
-    return phrase("Only %zu of %zu replicas follow%s it.", linked, all, linked == 1 ? "s" : "");
+    return text_format("Only %zu of %zu replicas follow%s it.", linked, all,
+                       linked == 1 ? "s" : "");
 }
 
 /* ---- a replica that does not follow ---- */
 
 static bool is_missing(const struct facts *facts, const struct facts_node *node)
 {
-    return is_replica(facts, node) && !facts_follows(node);
+    return is_replica(facts, node) && !facts_is_replicating(node);
 }
 
 /* The first one. NULL: all follow. */
@@ -84,12 +85,12 @@ static void explain_copy(const struct facts *facts, struct verdict *verdict,
     if (said && strstr(said, "RDB format version"))
         verdict_say(verdict, "Do now",
                     "Install the primary's version of Redis on %s, then: redis-ha restart %s", name,
-                    typed(name));
+                    shell_quoted(name));
     else if (said)
         verdict_say(verdict, "Do now",
                     "Put that right on %s. A line of redis.conf counts after this:\n"
                     "redis-ha restart %s",
-                    name, typed(name));
+                    name, shell_quoted(name));
     else if (loads || copies)
         verdict_say(verdict, "Do now", "Nothing. It takes as long as the data take.");
     else if (facts->now_s < node->redis.since_s + BRIEF_S)
@@ -102,7 +103,7 @@ static void explain_copy(const struct facts *facts, struct verdict *verdict,
 /* Returns true if the node is up but Redis does not run there, as opposed to hanging. */
 static bool is_stopped(const struct facts_node *node)
 {
-    if (node->redis.presence == REPORT_OFF || node->redis.hangs)
+    if (node->redis.presence == REPORT_OFFLINE || node->redis.hangs)
         return false;
     return node->redis.presence == REPORT_SILENT || node->redis.status == PROTOCOL_STATUS_DOWN;
 }
@@ -115,7 +116,7 @@ static void explain_replica(const struct facts *facts, struct verdict *verdict,
 
     if (node->standby || is_stopped(node)) {
         say_down(facts, verdict, node);
-    } else if (node->redis.presence == REPORT_OFF) {
+    } else if (node->redis.presence == REPORT_OFFLINE) {
         verdict_say(verdict, "Why", "%s is off, or cut off from the others.", name);
         verdict_say(verdict, "Do now", "Start %s, or repair its network. It catches up by itself.",
                     name);
@@ -123,7 +124,7 @@ static void explain_replica(const struct facts *facts, struct verdict *verdict,
         verdict_say(verdict, "Or else",
                     "If %s is lost for good:\n" COMMAND
                     "pcs cluster node remove %s --skip-offline --force",
-                    name, typed(name));
+                    name, shell_quoted(name));
     } else if (node->redis.hangs) {
         verdict_say(verdict, "Why", "Redis on %s gives no answer.", name);
         verdict_say(verdict, "Do now", "See its log there, and: crm_mon -1rf");
@@ -143,7 +144,7 @@ static void explain_replica(const struct facts *facts, struct verdict *verdict,
         verdict_say(verdict, "Do now",
                     "redis-ha check\nIt says what is in the way. What you change in redis.conf of "
                     "%s counts after: redis-ha restart %s",
-                    name, typed(name));
+                    name, shell_quoted(name));
     } else if (node->redis.status == PROTOCOL_STATUS_PAUSED) {
         if (facts->pacemaker == FACTS_ANSWERS && !facts->managed)
             say_manage(facts, verdict, facts->clone);
@@ -163,10 +164,10 @@ static void say_paused(const struct facts *facts, struct verdict *verdict,
     const struct facts_node *missing = find_missing(facts);
 
     verdict_set(verdict, VERDICT_DOWN, "%s is the primary, and takes no writes since %s.",
-                primary->name, words_time(primary->redis.since_s, facts->now_s));
+                primary->name, format_time(primary->redis.since_s, facts->now_s));
     if (facts->now_s < primary->redis.since_s + BRIEF_S) {
         verdict_say(verdict, "Do now", "Ask again in 5 s: a change of the primary takes a moment.");
-    } else if (primary->redis.hands_on) {
+    } else if (primary->redis.is_interim) {
         verdict_say(verdict, "Why", "%s has the newest data, and leads only to hand them on.",
                     primary->name);
         if (missing)
@@ -267,14 +268,14 @@ static bool is_first(struct verdict *verdict, const struct facts_node *primary, 
 
 static bool can_take_over(const struct facts *facts, const struct facts_node *node)
 {
-    return is_replica(facts, node) && facts_follows(node) &&
+    return is_replica(facts, node) && facts_is_replicating(node) &&
            (!node->is_heard || node->redis.priority);
 }
 
 static void check_replicas(const struct facts *facts, struct verdict *verdict,
                            const struct facts_node *primary)
 {
-    const char *heirs = name_nodes(facts, can_take_over);
+    const char *successors = name_nodes(facts, can_take_over);
     const char *followers = followers_text(facts);
     const struct facts_node *first = find_missing(facts);
 
@@ -289,12 +290,12 @@ static void check_replicas(const struct facts *facts, struct verdict *verdict,
         if (node != first && node->has_redis && node->standby)
             verdict_say(verdict, "Also",
                         "%s is in standby. When it may work again:\npcs node unstandby %s",
-                        node->name, typed(node->name));
+                        node->name, shell_quoted(node->name));
         else if (node != first && is_missing(facts, node))
             verdict_say(verdict, "Also", "%s may have another cause. Ask again when %s follows.",
                         node->name, first->name);
-    verdict_say(verdict, "Risk", "Nobody%s%s can take over until then.", *heirs ? " but " : "",
-                heirs);
+    verdict_say(verdict, "Risk", "Nobody%s%s can take over until then.", *successors ? " but " : "",
+                successors);
 }
 
 /* A Sentinel that lags sends its clients to a replica. */
@@ -306,15 +307,15 @@ static void check_sentinels(const struct facts *facts, struct verdict *verdict,
             str_eq(node->named, primary->name))
             continue;
         if (!is_first(verdict, primary,
-                      phrase("the Sentinel on %s sends %s to %s", node->name,
-                             verdict->state == VERDICT_OK ? "them" : "clients", node->named)))
+                      text_format("the Sentinel on %s sends %s to %s", node->name,
+                                  verdict->state == VERDICT_OK ? "them" : "clients", node->named)))
             continue;
         verdict->is_about[node - facts->nodes] |= node != primary;
         verdict_say(verdict, "Do now",
                     "Ask again in 10 s: the cluster corrects it. If not:\n"
                     "pcs resource restart %s %s\n"
                     "That touches neither Redis nor the other Sentinels.",
-                    typed(facts->sentinel), typed(node->name));
+                    shell_quoted(facts->sentinel), shell_quoted(node->name));
         verdict_say(verdict, "Risk", "Clients of that Sentinel are refused (READONLY).");
     }
 }
@@ -355,8 +356,8 @@ static void check_part(const struct facts *facts, struct verdict *verdict, const
     if (!words && trouble->lasts)
         words = "needs a look";
     if (!words || !is_first(verdict, facts_primary(facts),
-                            phrase("%s on %s %s%s%s", part, node->name, words, is_later ? ": " : "",
-                                   is_later ? why : "")))
+                            text_format("%s on %s %s%s%s", part, node->name, words,
+                                        is_later ? ": " : "", is_later ? why : "")))
         return;
     if (str_eq(state, "degraded") && explain_haproxy(facts, verdict, node))
         return;
@@ -376,7 +377,7 @@ static void check_parts(const struct facts *facts, struct verdict *verdict,
         if (has_just_moved(facts) || !node->online || node->leaves || node->standby ||
             facts->now_s < node->redis.since_s + BRIEF_S)
             continue;
-        if (node == primary ? !verdict->is_about[node - facts->nodes] : facts_follows(node))
+        if (node == primary ? !verdict->is_about[node - facts->nodes] : facts_is_replicating(node))
             check_part(facts, verdict, "Redis", node, "", &node->redis_trouble);
         if (!str_eq(node->haproxy, "up") || !str_starts(node->haproxy_trouble.why, UNSERVED))
             check_part(facts, verdict, "HAProxy", node, node->haproxy, &node->haproxy_trouble);
@@ -399,7 +400,7 @@ static void check_cluster(const struct facts *facts, struct verdict *verdict,
     const char *voters = name_nodes(facts, is_lost_voter);
 
     if (facts->pacemaker != FACTS_ANSWERS) {
-        if (is_first(verdict, primary, phrase("Pacemaker on %s gives no answer", facts->here)))
+        if (is_first(verdict, primary, text_format("Pacemaker on %s gives no answer", facts->here)))
             verdict_say(verdict, "Do now", "On %s: systemctl status pacemaker", facts->here);
         verdict_say(verdict, "Not asked", "HAProxy, Sentinel, and the clients' addresses.");
         return;
@@ -408,7 +409,7 @@ static void check_cluster(const struct facts *facts, struct verdict *verdict,
         is_first(verdict, primary,
                  !facts->maintained && *facts->maintained_node &&
                          !str_eq(facts->maintained_node, primary->name)
-                     ? phrase("%s would not take over from it", facts->maintained_node)
+                     ? text_format("%s would not take over from it", facts->maintained_node)
                      : "nobody would take over from it"))
         say_manage(facts, verdict, facts->clone);
     if (facts->plan.is_for_loss && *facts->plan.rules &&
@@ -417,11 +418,11 @@ static void check_cluster(const struct facts *facts, struct verdict *verdict,
     for_each_node (node, facts) {
         if (!*node->device)
             continue;
-        if (is_first(verdict, primary, phrase("nothing would fence %s", node->name)))
+        if (is_first(verdict, primary, text_format("nothing would fence %s", node->name)))
             say_device(verdict, node);
         break;
     }
-    if (*voters && is_first(verdict, primary, phrase("%s, which votes, is off", voters)))
+    if (*voters && is_first(verdict, primary, text_format("%s, which votes, is off", voters)))
         verdict_say(verdict, "Risk", "With too few votes nobody takes over, and writes stop.");
 }
 
@@ -431,22 +432,22 @@ static bool is_failover(const struct report_promotion *promotion)
 {
     return promotion->cause == REDIS_CAUSE_CRASHED || promotion->cause == REDIS_CAUSE_HUNG ||
            promotion->cause == REDIS_CAUSE_LOST || promotion->cause == REDIS_CAUSE_DETACHED ||
-           promotion->cause == REDIS_CAUSE_UNREACHED || promotion->cause == REDIS_CAUSE_KILLED;
+           promotion->cause == REDIS_CAUSE_UNREACHABLE || promotion->cause == REDIS_CAUSE_KILLED;
 }
 
 /* Describes a known loss in keys and in time. Returns NULL if none is known. */
 static const char *name_lost(const struct facts *facts, const struct report_promotion *last)
 {
-    bool is_emptied = words_is_emptied(last);
+    bool is_emptied = promotion_emptied_database(last);
     const char *lost =
-        phrase(is_emptied ? "%s when last counted" : "at least %s", words_lost(last));
+        text_format(is_emptied ? "%s when last counted" : "at least %s", format_loss(last));
 
     if (last->lost <= 0 && !is_emptied)
         return NULL;
     if (last->until_s)
-        return phrase("The writes from %s to the outage, %s.",
-                      words_time(last->until_s, facts->now_s), lost);
-    return phrase(is_emptied ? "%s." : "The last writes, %s.", lost);
+        return text_format("The writes from %s to the outage, %s.",
+                           format_time(last->until_s, facts->now_s), lost);
+    return text_format(is_emptied ? "%s." : "The last writes, %s.", lost);
 }
 
 /* For a change of the primary after which no loss is known. That does not mean there was none. */
@@ -457,14 +458,14 @@ static const char *describe_possible_loss(const struct facts *facts,
         return "Nothing.";
     if (!last->until_s)
         return "Unknown. The last writes before the outage may be missing.";
-    return phrase("Unknown. Writes after %s may be missing.",
-                  words_time(last->until_s, facts->now_s));
+    return text_format("Unknown. Writes after %s may be missing.",
+                       format_time(last->until_s, facts->now_s));
 }
 
 /* The last primary has not been back since. It drops what it has when it follows. */
 static bool may_have_lost(const struct facts *facts, const struct facts_node *from)
 {
-    return from && from->redis.presence == REPORT_OFF &&
+    return from && from->redis.presence == REPORT_OFFLINE &&
            from->redis.epoch < facts_primary(facts)->redis.epoch;
 }
 
@@ -472,7 +473,7 @@ static bool may_have_lost(const struct facts *facts, const struct facts_node *fr
 static void say_restore(const struct facts *facts, struct verdict *verdict,
                         const struct report_promotion *last)
 {
-    bool is_emptied = words_is_emptied(last), is_known = last->until_s || is_emptied;
+    bool is_emptied = promotion_emptied_database(last), is_known = last->until_s || is_emptied;
     bool has_some = is_known && facts->backup_s > last->until_s && facts->backup_s < last->when_s;
 
     if (!is_emptied && (last->lost <= 0 || !has_some))
@@ -480,38 +481,38 @@ static void say_restore(const struct facts *facts, struct verdict *verdict,
     else
         verdict_say(verdict, "Do now", "If the lost data matter: redis-ha restore FILE%s%s",
                     has_some ? ". The last backup is of " : "",
-                    has_some ? words_time(facts->backup_s, facts->now_s) : "");
+                    has_some ? format_time(facts->backup_s, facts->now_s) : "");
 }
 
 static void tell_failover(const struct facts *facts, struct verdict *verdict,
                           const struct report_promotion *last)
 {
     const char *lost = name_lost(facts, last);
-    uint64_t off_s = is_failover(last) || words_was_long(last) ? last->off_ms / 1000 : 0;
-    const char *when = words_time(last->when_s - off_s, facts->now_s);
+    uint64_t off_s = is_failover(last) || promotion_was_slow(last) ? last->downtime_ms / 1000 : 0;
+    const char *when = format_time(last->when_s - off_s, facts->now_s);
     struct facts_node *from = facts_find((struct facts *)facts, last->from);
     bool is_news = verdict->state == VERDICT_OK;
     bool is_chosen = last->cause == REDIS_CAUSE_FORCED || last->cause == REDIS_CAUSE_MOVED;
 
-    if (words_is_emptied(last) && is_news)
+    if (promotion_emptied_database(last) && is_news)
         verdict_set(verdict, VERDICT_DEGRADED, "Clients can write. The database is EMPTY since %s.",
-                    words_time(last->when_s, facts->now_s));
-    verdict->below =
-        phrase("%s %s ago, %s%s%s.", is_failover(last) ? "Failover" : "Change",
-               words_age(facts->now_s - last->when_s), words_move(last),
-               last->off_ms ? ": writes were off for " : "", last->off_ms ? words_off(last) : "");
+                    format_time(last->when_s, facts->now_s));
+    verdict->below = text_format("%s %s ago, %s%s%s.", is_failover(last) ? "Failover" : "Change",
+                                 format_age(facts->now_s - last->when_s), format_role_change(last),
+                                 last->downtime_ms ? ": writes were off for " : "",
+                                 last->downtime_ms ? format_downtime(last) : "");
     if (!lost)
         verdict->lost = describe_possible_loss(facts, last);
     else if (may_have_lost(facts, from))
-        verdict->lost = phrase("%s They may still be on %s.", lost, from->name);
+        verdict->lost = text_format("%s They may still be on %s.", lost, from->name);
     else
         verdict->lost = lost;
     if (!is_news)
         return;
     if (from)
         verdict->is_about[from - facts->nodes] = true;
-    verdict_say(verdict, "Why", "%s, at %s.", words_cause(last), when);
-    if (words_is_emptied(last) && !is_chosen)
+    verdict_say(verdict, "Why", "%s, at %s.", format_cause(last), when);
+    if (promotion_emptied_database(last) && !is_chosen)
         verdict_say(verdict, "Why", "All copies were lost.%s",
                     facts->keeps_nothing ? " Redis keeps nothing on disk here (save \"\")." : "");
     say_restore(facts, verdict, last);
@@ -526,13 +527,14 @@ static void tell_last_change(const struct facts *facts, struct verdict *verdict)
 
     if (!last->when_s)
         return;
-    if ((is_failover(last) || words_is_emptied(last) || last->lost > 0 || words_was_long(last)) &&
+    if ((is_failover(last) || promotion_emptied_database(last) || last->lost > 0 ||
+         promotion_was_slow(last)) &&
         facts->now_s < last->when_s + RECENT_S) {
         tell_failover(facts, verdict, last);
         return;
     }
-    verdict_say(verdict, "", "Last change: %s, %s, %s.", words_time(last->when_s, facts->now_s),
-                words_move(last), words_cause(last));
+    verdict_say(verdict, "", "Last change: %s, %s, %s.", format_time(last->when_s, facts->now_s),
+                format_role_change(last), format_cause(last));
 }
 
 /* "Pacemaker and 3 Sentinels agree on n2. 3 HAProxies are up." */
@@ -547,9 +549,9 @@ static void tell_agreement(const struct facts *facts, struct verdict *verdict,
         proxies += str_eq(node->haproxy, "up");
     }
     if (sentinels)
-        some = phrase(" and %zu Sentinel%s agree", sentinels, sentinels == 1 ? "" : "s");
+        some = text_format(" and %zu Sentinel%s agree", sentinels, sentinels == 1 ? "" : "s");
     if (proxies)
-        up = phrase(" %zu HAProx%s up.", proxies, proxies == 1 ? "y is" : "ies are");
+        up = text_format(" %zu HAProx%s up.", proxies, proxies == 1 ? "y is" : "ies are");
     if (primary->promoted)
         verdict_say(verdict, "", "Pacemaker%s on %s.%s", some, primary->name, up);
     say_ways(facts, verdict);
@@ -565,9 +567,9 @@ static void check_undeclared_address(const struct facts *facts, struct verdict *
     const struct facts_foreign *address = &facts->foreign[0];
     const char *command;
 
-    if (facts->way_count || !facts->foreign_count)
+    if (facts->endpoint_count || !facts->foreign_count)
         return;
-    command = phrase("pcs resource meta %s " CIB_ENDPOINT_META, typed(address->id));
+    command = text_format("pcs resource meta %s " CIB_ENDPOINT_META, shell_quoted(address->id));
     if (verdict->state == VERDICT_OK)
         verdict_set(verdict, VERDICT_DEGRADED,
                     "%s accepts writes, but %s is not configured for Redis.", primary->name,

@@ -6,7 +6,7 @@
  */
 #include "cli/judge.h"
 
-#include "common/notes.h"
+#include "common/state_file.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -25,11 +25,11 @@ struct way_look {
     bool is_reached;                       /* by HAProxy, or from another node */
     size_t failed;                         /* nodes that once came to a port, and do not now */
     const char *from[FACTS_NODES_MAX + 1]; /* those */
-    const struct report_way *last;         /* of those, who came through last */
+    const struct report_endpoint_probe *last; /* of those, who came through last */
 };
 
 /* HAProxy's attribute follows a change of the primary a second later. */
-static bool is_placed(const struct facts *facts, const struct facts_way *way, bool has_moved)
+static bool is_placed(const struct facts *facts, const struct facts_endpoint *way, bool has_moved)
 {
     const struct facts_node *node = facts_find((struct facts *)facts, way->node);
 
@@ -40,13 +40,13 @@ static bool is_placed(const struct facts *facts, const struct facts_way *way, bo
 
 /* Who once came to that port, if nobody does now. What a node says of its own address is nothing:
  * clients are elsewhere. */
-static size_t find_failed(const struct report *report, const struct facts_way *way, int port,
+static size_t find_failed(const struct report *report, const struct facts_endpoint *way, int port,
                           const char **from)
 {
     size_t count = 0;
 
-    for (size_t i = 0; i < report->way_count; i++) {
-        const struct report_way *one = &report->ways[i];
+    for (size_t i = 0; i < report->endpoint_count; i++) {
+        const struct report_endpoint_probe *one = &report->endpoints[i];
 
         if (!str_eq(one->host, way->ip) || one->port != port || str_eq(one->node, way->node))
             continue;
@@ -58,12 +58,12 @@ static size_t find_failed(const struct report *report, const struct facts_way *w
     return count;
 }
 
-static void look_at(const struct facts *facts, const struct facts_way *way, bool has_moved,
+static void look_at(const struct facts *facts, const struct facts_endpoint *way, bool has_moved,
                     struct way_look *look)
 {
     *look = (struct way_look){.is_placed = is_placed(facts, way, has_moved)};
-    for (size_t i = 0; i < facts->report.way_count; i++) {
-        const struct report_way *one = &facts->report.ways[i];
+    for (size_t i = 0; i < facts->report.endpoint_count; i++) {
+        const struct report_endpoint_probe *one = &facts->report.endpoints[i];
         const char *from[FACTS_NODES_MAX + 1] = {0};
         size_t failed = 0;
 
@@ -92,16 +92,16 @@ static void look_at(const struct facts *facts, const struct facts_way *way, bool
 }
 
 /* What is wrong with it, after the primary was named. */
-static const char *trouble_text(const struct facts_way *way, const struct way_look *look)
+static const char *trouble_text(const struct facts_endpoint *way, const struct way_look *look)
 {
     const char *name = *way->ip ? way->ip : way->id;
 
     if (!*way->node)
-        return phrase("%s is stopped%s", way->id, way->follows_role ? " there" : "");
+        return text_format("%s is stopped%s", way->id, way->follows_role ? " there" : "");
     if (look->is_placed)
-        return phrase("nobody %s %s", look->is_refused ? "listens at" : "reaches", name);
-    return way->follows_role ? phrase("%s is on %s", name, way->node)
-                             : phrase("HAProxy on %s serves no clients", way->node);
+        return text_format("nobody %s %s", look->is_refused ? "listens at" : "reaches", name);
+    return way->follows_role ? text_format("%s is on %s", name, way->node)
+                             : text_format("HAProxy on %s serves no clients", way->node);
 }
 
 /* That HAProxy has no server to which it would send a client. Its own node knows why. */
@@ -109,11 +109,11 @@ static void explain_checks(const struct facts *facts, struct verdict *verdict,
                            const struct facts_node *node)
 {
     const char *file = *facts->haproxy_file ? facts->haproxy_file : "/etc/haproxy/haproxy.cfg";
-    const char *reload =
-        phrase("pcs resource update %s reload_token=%" PRIu64, typed(facts->haproxy), facts->now_s);
+    const char *reload = text_format("pcs resource update %s reload_token=%" PRIu64,
+                                     shell_quoted(facts->haproxy), facts->now_s);
 
     if (!str_eq(node->name, facts->here)) {
-        verdict_say(verdict, "Ask there", "ssh %s redis-ha", typed(node->name));
+        verdict_say(verdict, "Ask there", "ssh %s redis-ha", shell_quoted(node->name));
         return;
     }
     if (!*facts->check_says) {
@@ -132,7 +132,7 @@ static void explain_checks(const struct facts *facts, struct verdict *verdict,
                 file, reload);
     if (!str_starts(facts->check_says, "L4"))
         verdict_say(verdict, "Mind", "If you write the password into it: chmod 600 %s",
-                    typed(file));
+                    shell_quoted(file));
 }
 
 bool explain_haproxy(const struct facts *facts, struct verdict *verdict,
@@ -166,7 +166,7 @@ bool explain_haproxy(const struct facts *facts, struct verdict *verdict,
 
 /* It is stopped, or not with the primary. */
 static void explain_place(const struct facts *facts, struct verdict *verdict,
-                          const struct facts_way *way)
+                          const struct facts_endpoint *way)
 {
     bool is_asked = facts->plan.is_known && str_eq(facts->plan.way, way->id);
 
@@ -177,30 +177,30 @@ static void explain_place(const struct facts *facts, struct verdict *verdict,
                     way->lock);
         verdict_say(verdict, "Do now",
                     "Start %s, or:\ncrm_resource --refresh --resource %s --node %s", way->lock,
-                    typed(way->id), typed(way->lock));
+                    shell_quoted(way->id), shell_quoted(way->lock));
     } else if (is_asked && *facts->plan.rules) {
         say_rules(facts, verdict);
     } else if (is_asked && !facts->plan.comes && *way->node && !*way->failed) {
         verdict_say(verdict, "Why", "No constraint makes %s follow the primary.", way->id);
         verdict_say(verdict, "Do now", "pcs constraint colocation add %s with Promoted %s --force",
-                    typed(way->id), typed(facts->clone));
+                    shell_quoted(way->id), shell_quoted(facts->clone));
     } else {
         verdict_say(verdict, "Do now",
                     is_asked && facts->plan.comes ? "Ask again in 5 s." : "See why: crm_mon -1rf");
     }
 }
 
-static void explain(const struct facts *facts, struct verdict *verdict, const struct facts_way *way,
-                    const struct way_look *look, bool has_moved)
+static void explain(const struct facts *facts, struct verdict *verdict,
+                    const struct facts_endpoint *way, const struct way_look *look, bool has_moved)
 {
-    const char *from = kept(words_join(look->from, ", ", " and "));
+    const char *from = text_own(strlist_join(look->from, ", ", " and "));
     const struct facts_node *proxy =
         way->follows_role ? NULL : facts_find((struct facts *)facts, way->node);
 
     if (look->last)
         verdict_say(verdict, "Tried", "%s:%d from %s: %s (since %s)", way->ip, look->last->port,
                     from, strerror(look->last->error),
-                    words_time(look->last->open_s, facts->now_s));
+                    format_time(look->last->open_s, facts->now_s));
     if (!*way->node && *way->failed)
         verdict_say(verdict, "Why", "%s %s%s%s", way->id, way->failed, *way->why ? ": " : " failed",
                     way->why);
@@ -208,14 +208,14 @@ static void explain(const struct facts *facts, struct verdict *verdict, const st
         verdict_say(verdict, "Why",
                     "No interface there fits its `nic`, `ip` and `cidr_netmask`. Compare:\n"
                     "pcs resource config %s; ip -brief address",
-                    typed(way->id));
+                    shell_quoted(way->id));
     if (has_moved || look->state == WAY_UNSURE)
         verdict_say(verdict, "Do now", "Ask again in 5 s.");
     else if (!*way->node && way->disabled)
-        verdict_say(verdict, "Do now", "pcs resource enable %s", typed(way->id));
+        verdict_say(verdict, "Do now", "pcs resource enable %s", shell_quoted(way->id));
     else if (!*way->node && *way->failed)
         verdict_say(verdict, "Do now", "Put that right, then: pcs resource cleanup %s",
-                    typed(way->id));
+                    shell_quoted(way->id));
     else if (look->is_refused) /* Redis skips an address that comes after it, but for the sysctl */
         verdict_say(
             verdict, "Do now",
@@ -252,7 +252,7 @@ static void say_no_haproxy(const struct facts *facts, struct verdict *verdict, b
                 facts_primary(facts)->name);
     if (facts->loose_is_disabled) {
         verdict_say(verdict, "Why", "An operator has disabled %s.", facts->loose);
-        verdict_say(verdict, "Do now", "pcs resource enable %s", typed(facts->loose));
+        verdict_say(verdict, "Do now", "pcs resource enable %s", shell_quoted(facts->loose));
         return;
     }
     if (*facts->loose) {
@@ -282,8 +282,8 @@ static bool say_mixed(const struct facts *facts, struct verdict *verdict)
         verdict_say(verdict, "Why",
                     "Its checks on %s take a replica for as good. Clients get READONLY there.",
                     node->name);
-        verdict_say(verdict, "Do now", "pcs resource update %s %s", typed(facts->haproxy),
-                    typed(phrase("backend=%s", said + strlen(MIXED))));
+        verdict_say(verdict, "Do now", "pcs resource update %s %s", shell_quoted(facts->haproxy),
+                    shell_quoted(text_format("backend=%s", said + strlen(MIXED))));
         return true;
     }
     return false;
@@ -292,7 +292,7 @@ static bool say_mixed(const struct facts *facts, struct verdict *verdict)
 bool judge_ways(const struct facts *facts, struct verdict *verdict, bool has_moved, bool *reached)
 {
     const char *primary = facts_primary(facts)->name;
-    const struct facts_way *way = NULL; /* the worst */
+    const struct facts_endpoint *way = NULL; /* the worst */
     const char *trouble;
     struct way_look look = {0};
     bool is_any_open = false;
@@ -301,14 +301,14 @@ bool judge_ways(const struct facts *facts, struct verdict *verdict, bool has_mov
         say_no_haproxy(facts, verdict, has_moved);
         return false;
     }
-    for (size_t i = 0; i < facts->way_count; i++) {
+    for (size_t i = 0; i < facts->endpoint_count; i++) {
         struct way_look one;
 
-        look_at(facts, &facts->ways[i], has_moved, &one);
+        look_at(facts, &facts->endpoints[i], has_moved, &one);
         is_any_open = is_any_open || one.state == WAY_OPEN || one.state == WAY_PARTLY;
         *reached = *reached || (one.is_reached && facts->has_tried);
         if (one.state > look.state) {
-            way = &facts->ways[i];
+            way = &facts->endpoints[i];
             look = one;
         }
     }
@@ -337,8 +337,8 @@ bool judge_ways(const struct facts *facts, struct verdict *verdict, bool has_mov
 
 void say_ways(const struct facts *facts, struct verdict *verdict)
 {
-    for (size_t i = 0; i < facts->way_count; i++) {
-        const struct facts_way *way = &facts->ways[i];
+    for (size_t i = 0; i < facts->endpoint_count; i++) {
+        const struct facts_endpoint *way = &facts->endpoints[i];
         struct way_look look;
 
         look_at(facts, way, true, &look);

@@ -75,17 +75,17 @@ static double find_value(enum metric metric, const struct facts *facts,
     const struct report_promotion *last = facts_last_change(&facts->report);
     uint64_t off_s = verdict->off_s;
     bool is_off_known = facts->watch == FACTS_ANSWERS && (off_s || verdict->state != VERDICT_DOWN);
-    int64_t behind = node ? facts_behind(facts, node) : -1;
+    int64_t behind = node ? facts_lag_bytes(facts, node) : -1;
     const double values[METRICS] = {
         [STATE] = verdict->state,
         [OFF] = known(is_off_known, off_s ? (double)facts->now_s - (double)off_s : 0),
         [CHANGED] = known(last->when_s, (double)last->when_s),
-        [CHANGE_OFF] = known(last->off_ms, last->off_ms / 1000.0),
+        [CHANGE_OFF] = known(last->downtime_ms, last->downtime_ms / 1000.0),
         [LOST] = known(last->when_s, find_lost(facts)),
         [BACKUP] = known(facts->backup_s, (double)facts->backup_s),
         [CERTIFICATE] = known(facts->report.certificate_s, (double)facts->report.certificate_s),
         [PRIMARY] = node == facts_primary(facts),
-        [LINKED] = known(node != facts_primary(facts), node && facts_follows(node)),
+        [LINKED] = known(node != facts_primary(facts), node && facts_is_replicating(node)),
         [BEHIND] = known(behind >= 0, (double)behind),
     };
 
@@ -123,7 +123,7 @@ static const char *without_command_marks(const char *text)
             *end++ = *text;
     }
     *end = '\0';
-    return kept(copy);
+    return text_own(copy);
 }
 
 /* For the texts of alerts. There is none while all is well. */

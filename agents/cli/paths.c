@@ -11,7 +11,7 @@
 int cli_open_parent(const char *path, const char **name)
 {
     const char *slash = strrchr(path, '/');
-    const char *parent = slash ? phrase("%.*s", (int)(slash - path + 1), path) : ".";
+    const char *parent = slash ? text_format("%.*s", (int)(slash - path + 1), path) : ".";
     /* untrusted_open_directory() would create a missing directory. */
     int fd = access(parent, F_OK) < 0 ? -errno : untrusted_open_directory(parent);
 

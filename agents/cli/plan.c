@@ -43,18 +43,18 @@ bool plan_is_needed(const struct plan *plan)
 /* ---- an example with other nodes ---- */
 
 /* `words`: behind each the one that takes its place. */
-static void print_line(const char *line, const struct words *words, FILE *out)
+static void print_line(const char *line, const struct strlist *words, FILE *out)
 {
     while (*line && *line != '\n') {
         size_t i = 0;
 
-        while (i < words->count && !str_starts(line, words->word[i]))
+        while (i < words->count && !str_starts(line, words->item[i]))
             i += 2;
         if (i < words->count)
-            fputs(words->word[i + 1], out);
+            fputs(words->item[i + 1], out);
         else
             fputc(*line, out);
-        line += i < words->count ? strlen(words->word[i]) : 1;
+        line += i < words->count ? strlen(words->item[i]) : 1;
     }
     fputc('\n', out);
 }
@@ -69,17 +69,17 @@ static bool print_for_nodes(const struct plan *plan, const char *line, FILE *out
 
     for (size_t i = 0; number == '1' && i < plan->nodes.count; i++) {
         const struct node *node = &plan->nodes.node[i];
-        cleanup_words struct words own = {0};
+        cleanup_strlist struct strlist own = {0};
 
-        words_append(&own, "n1", is_server ? node->name : typed(node->name), "192.0.2.11",
-                     node->address, NULL);
+        strlist_append(&own, "n1", is_server ? node->name : shell_quoted(node->name), "192.0.2.11",
+                       node->address, NULL);
         if (!is_server || !plan->only_votes[i])
             print_line(line, &own, out);
     }
     return number;
 }
 
-static void print_text(const struct plan *plan, const char *text, const struct words *words,
+static void print_text(const struct plan *plan, const char *text, const struct strlist *words,
                        FILE *out)
 {
     for (; *text; text += strcspn(text, "\n") + 1)
@@ -88,42 +88,43 @@ static void print_text(const struct plan *plan, const char *text, const struct w
 }
 
 /* Clients come to port 6379 of the address, so Redis listens at its node's own address. */
-static void give_port(const struct plan *plan, struct words *words)
+static void give_port(const struct plan *plan, struct strlist *words)
 {
-    cleanup_words struct words own = {0};
+    cleanup_strlist struct strlist own = {0};
 
-    words_add(&own, xstrdup("bind 127.0.0.1 -::1"));
+    strlist_add(&own, xstrdup("bind 127.0.0.1 -::1"));
     for (size_t i = 0; i < plan->nodes.count; i++) /* Redis passes over those of other nodes */
         if (!plan->only_votes[i])
-            words_add(&own, xasprintf("-%s", plan->nodes.node[i].address));
-    words_add_pair(words, "bind * -::*", kept(words_join((const char *const *)own.word, " ", " ")));
-    words_add_pair(words, "#bind 192.0.2.10:6379", phrase("bind %s:6379", plan->address));
+            strlist_add(&own, xasprintf("-%s", plan->nodes.node[i].address));
+    strlist_add_pair(words, "bind * -::*",
+                     text_own(strlist_join((const char *const *)own.item, " ", " ")));
+    strlist_add_pair(words, "#bind 192.0.2.10:6379", text_format("bind %s:6379", plan->address));
 }
 
 void plan_print_file(const struct plan *plan, const char *example, const char *password, FILE *out)
 {
     const char *kind = plan->valkey ? "valkey" : "redis";
-    cleanup_words struct words words = {0};
+    cleanup_strlist struct strlist words = {0};
     size_t servers = 0;
 
     for (size_t i = 0; i < plan->nodes.count; i++)
         servers += !plan->only_votes[i];
-    words_add_pair(&words, "\"change-me\"", kept(line_quote(password)));
-    words_add_pair(&words, "change-me", password);
-    words_add_pair(&words, "nbsrv(reads) lt 3", phrase("nbsrv(reads) lt %zu", servers));
+    strlist_add_pair(&words, "\"change-me\"", text_own(redis_conf_quote(password)));
+    strlist_add_pair(&words, "change-me", password);
+    strlist_add_pair(&words, "nbsrv(reads) lt 3", text_format("nbsrv(reads) lt %zu", servers));
     if (plan_adds_haproxy(plan) && *plan->address && !plan->has.redis)
         give_port(plan, &words);
     if (plan->has.services) {
-        words_add_pair(&words, "haproxy/haproxy.cfg", "haproxy/redis.cfg");
-        words_add_pair(&words, "haproxy/admin.sock", "haproxy/redis.sock");
+        strlist_add_pair(&words, "haproxy/haproxy.cfg", "haproxy/redis.cfg");
+        strlist_add_pair(&words, "haproxy/admin.sock", "haproxy/redis.sock");
     }
     if (*plan->second) {
-        words_add_pair(&words, "port 6379", phrase("port %d", plan->port));
-        words_add_pair(&words, "lib/redis", phrase("lib/%s-%s", kind, plan->second));
-        words_add_pair(&words, "/redis/redis-server", phrase("/%s/%s", kind, plan->second));
+        strlist_add_pair(&words, "port 6379", text_format("port %d", plan->port));
+        strlist_add_pair(&words, "lib/redis", text_format("lib/%s-%s", kind, plan->second));
+        strlist_add_pair(&words, "/redis/redis-server", text_format("/%s/%s", kind, plan->second));
     }
-    words_add_pair(&words, "/redis/redis", phrase("/%s/%s", kind, kind));
-    words_add_pair(&words, "lib/redis", phrase("lib/%s", kind));
+    strlist_add_pair(&words, "/redis/redis", text_format("/%s/%s", kind, kind));
+    strlist_add_pair(&words, "lib/redis", text_format("lib/%s", kind));
     print_text(plan, example, &words, out);
 }
 
@@ -133,8 +134,8 @@ void plan_print_file(const struct plan *plan, const char *example, const char *p
 static const char *name_here(const struct plan *plan, const char *word)
 {
     for (size_t i = 0; i < plan->words.count; i += 2)
-        if (str_eq(plan->words.word[i], word))
-            return plan->words.word[i + 1];
+        if (str_eq(plan->words.item[i], word))
+            return plan->words.item[i + 1];
     return word;
 }
 
@@ -178,7 +179,7 @@ static void print_voters(const struct plan *plan, FILE *out)
     const char *clone = name_here(plan, " redis-clone");
 
     for (size_t i = 0; i < plan->nodes.count; i++) {
-        const char *name = typed(plan->nodes.node[i].name);
+        const char *name = shell_quoted(plan->nodes.node[i].name);
 
         if (plan->only_votes[i] && plan->crmsh)
             fprintf(out, "location%s-not-on-%s%s -inf: %s\n", name_here(plan, " redis"), name,
@@ -204,7 +205,7 @@ static void print_freed_address(const struct plan *plan, const char *paragraph, 
 static void print_readers(const struct plan *plan, const char *example, FILE *out)
 {
     const char *from = strstr(example, READERS);
-    const char *paragraph = from ? kept(str_paragraph(&from)) : "";
+    const char *paragraph = from ? text_own(str_paragraph(&from)) : "";
 
     fputc('\n', out);
     print_text(plan, paragraph, &plan->words, out);
@@ -217,13 +218,13 @@ void plan_print(const struct plan *plan, const char *whole, const char *smallest
     const char *follows = strstr(smallest, ADDRESS), *gap = "";
     const char *paragraph;
 
-    while ((paragraph = kept(str_paragraph(&whole)))) {
+    while ((paragraph = text_own(str_paragraph(&whole)))) {
         if (str_starts(paragraph, ADDRESS) && plan_adds_readers(plan))
             print_readers(plan, readers, out);
         if (!is_wanted(plan, paragraph))
             continue;
         if (str_starts(paragraph, ADDRESS) && !plan->haproxy && follows)
-            paragraph = kept(str_paragraph(&follows));
+            paragraph = text_own(str_paragraph(&follows));
         fputs(gap, out);
         gap = "\n";
         if (str_starts(paragraph, ADDRESS) && frees_address(plan)) {

@@ -32,7 +32,7 @@ struct plan {
         bool opt_in;          /* nothing runs where no constraint allows it */
     } has;
     /* What stands in the examples' configuration of Pacemaker, and behind each what stands here. */
-    struct words words;
+    struct strlist words;
 };
 
 /* Whether HAProxy is wanted, and not there. */

@@ -80,9 +80,9 @@ static void print_link(FILE *out, const struct facts *facts, const struct facts_
     uint64_t since_s = node->redis.since_s;
 
     fprintf(out, "%-7s  %8s  %s", link ? capitals(link) : "-",
-            words_bytes(facts_behind(facts, node)), words_time(since_s, facts->now_s));
+            format_bytes(facts_lag_bytes(facts, node)), format_time(since_s, facts->now_s));
     if (is_about && since_s && facts->now_s < since_s + 3600)
-        fprintf(out, "  (%s)", words_age(facts->now_s - since_s));
+        fprintf(out, "  (%s)", format_age(facts->now_s - since_s));
 }
 
 static void print_links(FILE *out, const struct facts *facts, const bool *is_about)
@@ -108,8 +108,8 @@ static const char *format_position(const struct report_node *node)
         return "unknown";
     if (!node->dataset.epoch)
         return node->keys ? "unknown" : "none";
-    return phrase("%" PRIu64 ":%s%" PRIu64, node->dataset.epoch, node->dataset.is_exact ? "" : "~",
-                  node->dataset.offset);
+    return text_format("%" PRIu64 ":%s%" PRIu64, node->dataset.epoch,
+                       node->dataset.is_exact ? "" : "~", node->dataset.offset);
 }
 
 void print_datasets(FILE *out, const struct facts *facts, const bool *is_about)
@@ -130,9 +130,9 @@ void print_datasets(FILE *out, const struct facts *facts, const bool *is_about)
             continue;
         fprintf(
             out, row, is_about[node - facts->nodes] ? '>' : ' ', name_width, node->name,
-            capitals(facts_role(facts, node)), is_known ? words_number(server->keys) : "unknown",
+            capitals(facts_role(facts, node)), is_known ? format_number(server->keys) : "unknown",
             position_width, format_position(server),
-            is_known && server->until_s ? words_time(server->until_s, facts->now_s) : "unknown");
+            is_known && server->until_s ? format_time(server->until_s, facts->now_s) : "unknown");
     }
 }
 
@@ -159,13 +159,13 @@ static const char *name_followed(const struct facts *facts, const struct facts_n
     if (node->redis.status == PROTOCOL_STATUS_PRIMARY ||
         node->redis.status == PROTOCOL_STATUS_PAUSED)
         return "itself";
-    return facts_follows(node) ? facts->report.primary : "nobody";
+    return facts_is_replicating(node) ? facts->report.primary : "nobody";
 }
 
 static void fill(const struct facts *facts, const struct facts_node *node, struct column *column)
 {
     const struct report_node *redis = &node->redis;
-    bool is_heard = redis->presence == REPORT_HEARD && node->is_heard;
+    bool is_heard = redis->presence == REPORT_PRESENT && node->is_heard;
     const char *const cells[] = {
         node->name,
         name_pacemakers_view(node),
@@ -174,9 +174,9 @@ static void fill(const struct facts *facts, const struct facts_node *node, struc
         node->has_redis ? report_status_names[redis->status] : "",
         name_followed(facts, node),
         node->has_redis ? facts_link(facts, node) : "",
-        phrase("%" PRIu64, redis->epoch),
-        phrase("%" PRIu64, redis->offset),
-        phrase("%" PRIu32, redis->priority),
+        text_format("%" PRIu64, redis->epoch),
+        text_format("%" PRIu64, redis->offset),
+        text_format("%" PRIu32, redis->priority),
         node->sentinel,
         node->named,
         node->haproxy,
@@ -201,8 +201,8 @@ void print_all(FILE *out, const struct facts *facts)
                     columns[i].cells[row]);
     }
     if (facts->backup_s)
-        fprintf(out, "\n\n  Last backup: %s (%s ago)", words_time(facts->backup_s, facts->now_s),
-                words_age(facts->now_s - facts->backup_s));
+        fprintf(out, "\n\n  Last backup: %s (%s ago)", format_time(facts->backup_s, facts->now_s),
+                format_age(facts->now_s - facts->backup_s));
     fprintf(out, "\n\n  redis-ha-agents %s, Pacemaker %s\n", PACKAGE_VERSION,
             *facts->version ? facts->version : "not asked");
 }

@@ -27,13 +27,13 @@ void progress_update(struct progress *progress, int64_t done, int64_t total)
     if (now < progress->next_ms)
         return;
     progress->next_ms = now + (elapsed < EARLY_MS ? EARLY_INTERVAL_MS : LATE_INTERVAL_MS);
-    time = words_length((uint64_t)elapsed);
+    time = format_duration((uint64_t)elapsed);
     if (done < 0)
         printf("  still in progress after %s\n", time);
     else if (total <= 0)
-        printf("  %s after %s\n", words_bytes(done), time);
+        printf("  %s after %s\n", format_bytes(done), time);
     else
-        printf("  %s of %s (%d %%) after %s\n", words_bytes(done), words_bytes(total),
+        printf("  %s of %s (%d %%) after %s\n", format_bytes(done), format_bytes(total),
                (int)(100 * done / total), time);
     fflush(stdout);
 }

@@ -7,7 +7,7 @@
 #include "cli/cli.h"
 
 #include "config.h"
-#include "lib/base/rights.h"
+#include "lib/base/privileges.h"
 #include <getopt.h>
 #include <signal.h>
 #include <string.h>
@@ -17,7 +17,7 @@
 /* A verb takes the options that its usage names, `[--NAME]` or `[--NAME VALUE]`. */
 static const struct verb {
     const char *name;
-    int (*run)(const struct cli_words *words);
+    int (*run)(const struct cli_args *words);
     int names;   /* how many words it takes that are no options */
     bool is_one; /* it is about one resource, whose redis-watch is asked here */
     const char *usage;
@@ -59,7 +59,7 @@ static const struct verb {
 };
 
 /* argv[0] is passed over. */
-static int read_words(const struct verb *verb, int argc, char **argv, struct cli_words *words)
+static int read_words(const struct verb *verb, int argc, char **argv, struct cli_args *words)
 {
     struct option options[OPTIONS_MAX + 1] = {0}, *next = options;
     const char *at = verb->usage;
@@ -69,16 +69,17 @@ static int read_words(const struct verb *verb, int argc, char **argv, struct cli
     while ((at = strstr(at, "[--"))) {
         size_t length = strcspn(at += strlen("[--"), " ]");
 
-        *next++ = (struct option){.name = kept(strndup(at, length)), .has_arg = at[length] == ' '};
+        *next++ =
+            (struct option){.name = text_own(strndup(at, length)), .has_arg = at[length] == ' '};
     }
     while ((option = getopt_long(argc, argv, "", options, &place)) != -1) {
         if (option == '?')
             return CLI_NOT_DONE;
         text = xasprintf("%s=%s", options[place].name, optarg ? optarg : "");
         if (str_starts(text, "give-up=") || str_starts(text, "voter="))
-            words_add(&words->options, text); /* one for each node */
+            strlist_add(&words->options, text); /* one for each node */
         else
-            words_assign(&words->options, text);
+            strlist_assign(&words->options, text);
     }
     words->name = argv[optind];
     return argc - optind > verb->names
@@ -88,11 +89,11 @@ static int read_words(const struct verb *verb, int argc, char **argv, struct cli
 
 static int run(const struct verb *verb, int argc, char **argv)
 {
-    static struct cli_words words; /* they last as long as the program */
+    static struct cli_args words; /* they last as long as the program */
 
     if (read_words(verb, argc, argv, &words))
         return verb->run == cli_status ? CLI_UNKNOWN : CLI_NOT_DONE;
-    words.resource = words_value(&words.options, "resource");
+    words.resource = strlist_lookup(&words.options, "resource");
     if (verb->is_one && !words.resource && !(words.resource = cli_find_resource()))
         return CLI_NOT_DONE;
     return verb->run(&words);
@@ -109,7 +110,7 @@ static int usage(FILE *out)
 
 int main(int argc, char **argv)
 {
-    rights_leave_no_core();
+    disable_core_dumps();
     signal(SIGPIPE, SIG_IGN); /* a watch that ends while it is asked */
     if (argc > 1 && (str_eq(argv[1], "--help") || str_eq(argv[1], "help")))
         return usage(stdout);

@@ -1,23 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * redis-selfcheck RESOURCE NODE: what this node knows of itself, a line NAME=VALUE for each fact
- * (redis/selfcheck.c). What may hang comes last. cli/check_node.c judges, and has the words. A
- * setting in tell_settings() is compared between nodes only if look_alike() in cli/check_cluster.c
- * names it. A unit in tell_units() needs a line in look_units() of cli/check_node.c.
+ * (common/redis/selfcheck.c). What may hang comes last. cli/check_node.c judges, and has the words.
+ * A setting in tell_settings() is compared between nodes only if look_alike() in
+ * cli/check_cluster.c names it. A unit in tell_units() needs a line in look_units() of
+ * cli/check_node.c.
  */
 #include "cli/facts.h"
-#include "common/companion.h"
-#include "common/notes.h"
+#include "common/helper.h"
 #include "common/process.h"
+#include "common/redis/last_save.h"
+#include "common/redis/probe.h"
+#include "common/redis/server.h"
+#include "common/redis/state_files.h"
+#include "common/redis/watch_client.h"
+#include "common/state_file.h"
 #include "config.h"
 #include "lib/corosync/nodes.h"
 #include "lib/process/run.h"
 #include "lib/redis/tls_check.h"
-#include "redis/companion.h"
-#include "redis/last_save.h"
-#include "redis/look.h"
-#include "redis/notes.h"
-#include "redis/server.h"
 #include <errno.h>
 #include <glob.h>
 #include <inttypes.h>
@@ -37,7 +38,7 @@ static void tell_text(const char *name, char *value)
 {
     if (value)
         str_one_line(value);
-    printf("%s=%s\n", name, value ? kept(value) : "");
+    printf("%s=%s\n", name, value ? text_own(value) : "");
 }
 #define tell(name, ...) tell_text(name, xasprintf(__VA_ARGS__))
 
@@ -59,13 +60,13 @@ static void tell_machine(void)
 /* One of systemctl's blocks, a line for each property. */
 static void tell_unit(const char *block)
 {
-    cleanup_words struct words unit = {0};
+    cleanup_strlist struct strlist unit = {0};
     const char *id, *state, *file;
 
-    words_split(block, &unit);
-    id = words_value(&unit, "Id");
-    state = words_value(&unit, "ActiveState");
-    file = words_value(&unit, "UnitFileState");
+    strlist_split(block, &unit);
+    id = strlist_lookup(&unit, "Id");
+    state = strlist_lookup(&unit, "ActiveState");
+    file = strlist_lookup(&unit, "UnitFileState");
     if (id && state && file && !str_eq(file, "masked") &&
         (str_starts(file, "enabled") || str_eq(state, "active")))
         printf("unit.%.*s=%s\n", (int)strcspn(id, "."), id, state);
@@ -110,9 +111,9 @@ static void tell_version(const char *info)
 
 static void tell_saves(struct redis_client *client, const struct redis_info *info)
 {
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
 
-    if (redis_ask_words(client, deadline_in(ANSWER_MS), &reply, "CONFIG", "GET", "save") == 0)
+    if (redis_command_args(client, deadline_in(ANSWER_MS), &reply, "CONFIG", "GET", "save") == 0)
         tell("saves", "%d", info->aof_enabled || !str_is_empty(redis_field(&reply, "save")));
 }
 
@@ -121,11 +122,11 @@ static void tell_saves(struct redis_client *client, const struct redis_info *inf
 /* Returns the running server's value of a setting, or NULL if the server does not report it. */
 static const char *running_setting(struct redis_client *client, const char *name)
 {
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
 
-    if (redis_ask_words(client, deadline_in(ANSWER_MS), &reply, "CONFIG", "GET", name) < 0)
+    if (redis_command_args(client, deadline_in(ANSWER_MS), &reply, "CONFIG", "GET", name) < 0)
         return NULL;
-    return kept(xstrdup(redis_field(&reply, name)));
+    return text_own(xstrdup(redis_field(&reply, name)));
 }
 
 static bool aof_has_failed(const struct redis_info *info)
@@ -144,14 +145,15 @@ static bool aof_is_incomplete(const struct redis_server *server, struct redis_cl
     const char *dir = running_setting(client, "dir");
     const char *subdir = running_setting(client, "appenddirname");
     const char *name = running_setting(client, "appendfilename");
-    cleanup_rights struct rights before = rights_take(&server->rights);
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     struct stat file;
 
     if (!info->aof_rewriting)
         return info->aof_rewrite_due;
     if (!dir || !subdir || !name)
         return true;
-    return stat(phrase("%s/%s/temp-%s.incr", dir, subdir, name), &file) == 0 || errno != ENOENT;
+    return stat(text_format("%s/%s/temp-%s.incr", dir, subdir, name), &file) == 0 ||
+           errno != ENOENT;
 }
 
 /* Returns true if a stop has to write the whole dataset. This mirrors send_shutdown() in stop.c. */
@@ -161,7 +163,7 @@ static bool stop_needs_save(const struct redis_server *server, struct redis_clie
     if (info->aof_enabled)
         return aof_has_failed(info) || aof_is_incomplete(server, client, info);
     return !str_eq(running_setting(client, "save"), "") ||
-           (server->conf && redis_conf_keeps(server->conf));
+           (server->conf && redis_conf_is_persistent(server->conf));
 }
 
 /* Redis writes the new RDB file before it removes the old one, so it needs that space again. */
@@ -169,13 +171,13 @@ static bool lacks_space_for_save(const struct redis_server *server, struct redis
 {
     const char *dir = running_setting(client, "dir");
     const char *name = running_setting(client, "dbfilename");
-    cleanup_rights struct rights before = rights_take(&server->rights);
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     struct statvfs disk;
     struct stat file;
 
     if (!dir || !name || statvfs(dir, &disk) < 0)
         return false;
-    if (stat(phrase("%s/%s", dir, name), &file) < 0)
+    if (stat(text_format("%s/%s", dir, name), &file) < 0)
         file.st_size = 0;
     return (uint64_t)disk.f_bavail * disk.f_frsize <= (uint64_t)file.st_size;
 }
@@ -228,7 +230,7 @@ static void report_save_without_login(const struct redis_server *server)
     int64_t pages;
 
     if (server_recorded(server->context, &process) != PROC_ALIVE ||
-        file_read(phrase("/proc/%d/statm", (int)process.pid), 256, &statm) < 0 ||
+        file_read(text_format("/proc/%d/statm", (int)process.pid), 256, &statm) < 0 ||
         sscanf(statm, "%*s %" SCNd64, &pages) != 1)
         return;
     tell("save.needed", "1");
@@ -238,9 +240,9 @@ static void report_save_without_login(const struct redis_server *server)
 
 static void print_running_bind(struct redis_client *client)
 {
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
 
-    if (redis_ask_words(client, deadline_in(ANSWER_MS), &reply, "CONFIG", "GET", "bind") == 0)
+    if (redis_command_args(client, deadline_in(ANSWER_MS), &reply, "CONFIG", "GET", "bind") == 0)
         tell_text("running-bind", xstrdup(redis_field(&reply, "bind")));
 }
 
@@ -248,16 +250,16 @@ static void tell_running(const struct redis_server *server)
 {
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
     struct redis_info info;
 
     if (redis_client_open(&server->endpoint, deadline_in(ANSWER_MS), &client, &problem) < 0 ||
-        redis_ask_words(client, deadline_in(ANSWER_MS), &reply, "INFO") < 0 ||
-        redis_info_parse(reply.word[0], &info) < 0) {
+        redis_command_args(client, deadline_in(ANSWER_MS), &reply, "INFO") < 0 ||
+        redis_info_parse(reply.item[0], &info) < 0) {
         report_save_without_login(server);
         return;
     }
-    tell_version(reply.word[0]);
+    tell_version(reply.item[0]);
     tell("data", "%" PRId64, info.memory_used);
     tell("limit", "%" PRId64, info.memory_limit);
     tell_saves(client, &info);
@@ -268,14 +270,14 @@ static void tell_running(const struct redis_server *server)
                                                               .state = info.loading ? REDIS_LOADING
                                                                                     : REDIS_REPLICA,
                                                               .info = info}));
-    tell_text("right", redis_missing_right(server, deadline_in(ANSWER_MS)));
+    tell_text("right", redis_missing_permission(server, deadline_in(ANSWER_MS)));
 }
 
 /* ---- redis.conf ---- */
 
 static void tell_disk(const struct redis_server *server)
 {
-    cleanup_rights struct rights before = rights_take(&server->rights);
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     const char *dir = redis_conf_value(server->conf, "dir");
     struct statvfs disk;
 
@@ -292,14 +294,14 @@ static void tell_settings(const struct redis_server *server)
 
     tell("config", "%s", server->config);
     tell("cli", "%s-cli%s", server_is_valkey(server->binary) ? "valkey" : "redis",
-         server->speaks_tls ? " --tls" : "");
+         server->uses_tls ? " --tls" : "");
     tell("port", "%d", server->port);
     tell("priority", "%d", server->priority);
     tell("min-replicas", "%d", server->min_replicas);
     for (size_t i = 0; i < ARRAY_SIZE(settings); i++) {
         const char *value = redis_conf_value(server->conf, settings[i][0]);
 
-        tell(phrase("same.%s", settings[i][0]), "%s", value ? value : settings[i][1]);
+        tell(text_format("same.%s", settings[i][0]), "%s", value ? value : settings[i][1]);
     }
     tell_disk(server);
 }
@@ -324,7 +326,7 @@ static void tell_peers(const struct redis_server *server, const struct report *r
             .port = peer->port,
             .username = server->credentials.replication_username,
             .password = server->credentials.replication_password,
-            .tls = server->speaks_tls ? &server->tls_files : NULL,
+            .tls = server->uses_tls ? &server->tls_files : NULL,
         };
         cleanup_free char *problem = NULL;
         cleanup_redis_client struct redis_client *client = NULL;
@@ -333,7 +335,7 @@ static void tell_peers(const struct redis_server *server, const struct report *r
         if (!*peer->host || str_eq(peer->name, report->node))
             continue;
         rc = redis_client_open(&endpoint, deadline_in(PEER_MS), &client, &problem);
-        tell(phrase("way.%s", peer->name), "%s %s %d", name_way(rc), peer->host, peer->port);
+        tell(text_format("way.%s", peer->name), "%s %s %d", name_way(rc), peer->host, peer->port);
     }
 }
 
@@ -342,9 +344,9 @@ static void tell_mixed(void)
 {
     glob_t notes = {0};
 
-    (void)glob(HAPROXY_FOLDERS "*/mixed", 0, NULL, &notes);
+    (void)glob(HAPROXY_RUN_DIRS "*/mixed", 0, NULL, &notes);
     for (size_t i = 0; i < notes.gl_pathc; i++) {
-        const char *path = notes.gl_pathv[i], *name = path + strlen(HAPROXY_FOLDERS);
+        const char *path = notes.gl_pathv[i], *name = path + strlen(HAPROXY_RUN_DIRS);
         cleanup_free char *backend = NULL;
 
         if (file_read(path, 256, &backend) == 0)
@@ -371,7 +373,7 @@ static void tell_start(struct redis_server *server)
             tell_text("auth-file", NULL);
     } else if (server->conf &&
                redis_conf_bind(server->conf, server->address) == REDIS_BIND_MISSING) {
-        tell("bind", "%s %s", kept(redis_conf_bind_text(server->conf)), server->address);
+        tell("bind", "%s %s", text_own(redis_conf_bind_text(server->conf)), server->address);
     }
 }
 
@@ -384,7 +386,7 @@ static char *test_certificates(const struct redis_server *server, const struct p
     struct tls_test test = {.server = &renewal.server, .client = &renewal.client};
     char *problem = NULL;
 
-    tls_renewal_open(&renewal, server->conf, &server->rights, server->endpoint.host,
+    tls_renewal_open(&renewal, server->conf, &server->privileges, server->endpoint.host,
                      server->endpoint.port);
     renewal.loaded_ca_file = redis_tls_ca_copy(server->context, &renewal.client);
     test.verifies_client = renewal.verifies_client;
@@ -400,7 +402,7 @@ static void tell_refused_certificates(const struct redis_server *server)
     struct proc_id process;
 
     /* redis-watch may not be running, or may not have tested the files yet. */
-    if (!refusal && server->speaks_tls && server_recorded(server->context, &process) == PROC_ALIVE)
+    if (!refusal && server->uses_tls && server_recorded(server->context, &process) == PROC_ALIVE)
         refusal = test_certificates(server, &process);
     tell_text("certificate-unfit", refusal);
 }
@@ -415,7 +417,7 @@ static void tell_redis(const struct ocf_context *context, const struct redis_par
     if (server.conf)
         tell_settings(&server);
     tell_running(&server);
-    if (report_ask(context->instance, REPORT_NOW, deadline_in(ANSWER_MS), &report) < 0)
+    if (report_query(context->instance, REPORT_NOW, deadline_in(ANSWER_MS), &report) < 0)
         report.node_count = 0;
     tell_refused_certificates(&server);
     if (report.certificate_s)
@@ -442,11 +444,11 @@ int main(int argc, char **argv)
     }
     signal(SIGPIPE, SIG_IGN);
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
-    context = companion_context("redis", argv[1], argv[2]);
+    context = helper_context("redis", argv[1], argv[2]);
     context.deadline = deadline_in(SELFCHECK_MS);
     tell("same.redis-ha", "%s", PACKAGE_VERSION);
     tell_machine();
-    if (companion_params_read(&context, redis_param_table, &params) == 0)
+    if (helper_params_read(&context, redis_param_table, &params) == 0)
         tell_redis(&context, &params);
     tell_text("end", NULL);
     return 0;

@@ -24,14 +24,14 @@
 #define SWITCHOVER_TRIES 3
 
 struct restart {
-    struct hold hold;
+    struct maintenance_lock hold;
     const char *command;       /* The value of --run, or "". */
     const char *only;          /* The node that was named, or NULL for all nodes. */
     bool skips_save_check;     /* --force */
     bool is_repair;            /* The primary refuses writes, and `only` cannot connect to it. */
     const char *progress_path; /* This file has the command, then one line per node of `done`. */
-    struct words done;         /* The nodes that this run, or the one that it resumes, completed. */
-    struct words offline;      /* The nodes that were offline at the start. */
+    struct strlist done;       /* The nodes that this run, or the one that it resumes, completed. */
+    struct strlist offline;    /* The nodes that were offline at the start. */
     const char *unfinished;    /* The node whose restart has begun but is not complete, or NULL. */
     uint64_t last_promotion_s; /* The time of the last promotion before this run. */
     int switchovers;           /* The number of attempts so far. */
@@ -42,7 +42,7 @@ struct restart {
 /* Records why the run ends. Returns false, so that a step can return it. */
 static bool fail(struct restart *run, const char *reason)
 {
-    run->failure = hold_goes_on(&run->hold) ? reason : "the command was interrupted.";
+    run->failure = lock_keep_alive(&run->hold) ? reason : "the command was interrupted.";
     return false;
 }
 
@@ -50,16 +50,16 @@ static bool fail(struct restart *run, const char *reason)
 
 static void read_progress(struct restart *run)
 {
-    const char *first_line = phrase("%s\n", run->command);
+    const char *first_line = text_format("%s\n", run->command);
     cleanup_free char *text = NULL;
 
     if (run->only || file_age_ms(run->progress_path) > RESUME_MS)
         return;
     if (file_read(run->progress_path, PROGRESS_MAX, &text) < 0 || !str_starts(text, first_line))
         return;
-    words_split(text + strlen(first_line), &run->done);
+    strlist_split(text + strlen(first_line), &run->done);
     for (size_t i = 0; i < run->done.count; i++)
-        printf("%s: skipped, restarted by the previous run\n", run->done.word[i]);
+        printf("%s: skipped, restarted by the previous run\n", run->done.item[i]);
 }
 
 static void record_done(struct restart *run, const char *node)
@@ -67,12 +67,12 @@ static void record_done(struct restart *run, const char *node)
     const char *nodes;
     int rc;
 
-    words_add(&run->done, xstrdup(node));
+    strlist_add(&run->done, xstrdup(node));
     run->unfinished = NULL;
     if (run->only)
         return;
-    nodes = kept(words_join((const char *const *)run->done.word, "\n", "\n"));
-    rc = file_write_atomic(run->progress_path, phrase("%s\n%s\n", run->command, nodes), 0600);
+    nodes = text_own(strlist_join((const char *const *)run->done.item, "\n", "\n"));
+    rc = file_write_atomic(run->progress_path, text_format("%s\n%s\n", run->command, nodes), 0600);
     if (rc)
         fprintf(stderr, "Warning: cannot write %s: %s. Another run would restart %s again.\n",
                 run->progress_path, strerror(-rc), node);
@@ -82,7 +82,8 @@ static void record_done(struct restart *run, const char *node)
 
 static bool is_pending(const struct restart *run, const struct report_node *node)
 {
-    return !words_have(&run->done, node->name) && (!run->only || str_eq(run->only, node->name));
+    return !strlist_contains(&run->done, node->name) &&
+           (!run->only || str_eq(run->only, node->name));
 }
 
 static bool any_pending(const struct restart *run)
@@ -96,13 +97,13 @@ static bool any_pending(const struct restart *run)
 
 static bool is_due(const struct restart *run, const struct report_node *node)
 {
-    return node->presence != REPORT_OFF && is_pending(run, node);
+    return node->presence != REPORT_OFFLINE && is_pending(run, node);
 }
 
 /* Returns true for a running replica that cannot connect. Its restart may be the remedy. */
 static bool is_due_and_disconnected(const struct restart *run, const struct report_node *node)
 {
-    return is_due(run, node) && node->presence == REPORT_HEARD &&
+    return is_due(run, node) && node->presence == REPORT_PRESENT &&
            node->status == PROTOCOL_STATUS_DISCONNECTED;
 }
 
@@ -112,9 +113,9 @@ static const struct report_node *find_missing_replica(const struct restart *run)
     const struct report *report = &run->hold.report;
 
     for_each_node (node, report) {
-        if (node->presence == REPORT_OFF || str_eq(node->name, report->primary))
+        if (node->presence == REPORT_OFFLINE || str_eq(node->name, report->primary))
             continue;
-        if (!cli_follows(report, node) && !is_due_and_disconnected(run, node))
+        if (!cli_is_replicating(report, node) && !is_due_and_disconnected(run, node))
             return node;
     }
     return NULL;
@@ -140,20 +141,21 @@ static const struct report_node *find_next(const struct restart *run)
 /* Returns the failure of a primary or a node since the run began, or NULL if there was none. */
 static const char *find_incident(const struct restart *run, const struct report *report)
 {
-    if (report->state == REPORT_APART)
-        return phrase("%s has lost quorum.", report->node);
+    if (report->state == REPORT_NO_QUORUM)
+        return text_format("%s has lost quorum.", report->node);
     for (size_t i = 0; i < report->promotion_count; i++) {
         const struct report_promotion *promotion = &report->promotions[i];
         bool is_clean_switchover = promotion->cause == REDIS_CAUSE_MOVED && promotion->lost == 0;
 
         if (promotion->when_s > run->last_promotion_s && !is_clean_switchover)
-            return phrase("there was a failover to %s during the restart (%s). `redis-ha history` "
-                          "shows whether writes were lost.",
-                          promotion->to, words_cause(promotion));
+            return text_format(
+                "there was a failover to %s during the restart (%s). `redis-ha history` "
+                "shows whether writes were lost.",
+                promotion->to, format_cause(promotion));
     }
     for_each_node (node, report) {
-        if (node->presence == REPORT_OFF && !words_have(&run->offline, node->name))
-            return phrase("%s went offline during the restart.", node->name);
+        if (node->presence == REPORT_OFFLINE && !strlist_contains(&run->offline, node->name))
+            return text_format("%s went offline during the restart.", node->name);
     }
     return NULL;
 }
@@ -171,10 +173,10 @@ static bool fail_not_replicating(struct restart *run, const char *name, const ch
     if (incident)
         return fail(run, incident);
     if (node && node->standby)
-        return fail(run, phrase("%s is in standby, so Redis does not run there.", name));
-    if (node && !facts_follows(node) && *node->redis_trouble.why)
-        return fail(run, phrase("Redis on %s %s: %s", name, what, node->redis_trouble.why));
-    return fail(run, phrase("Redis on %s %s.", name, what));
+        return fail(run, text_format("%s is in standby, so Redis does not run there.", name));
+    if (node && !facts_is_replicating(node) && *node->redis_trouble.why)
+        return fail(run, text_format("Redis on %s %s: %s", name, what, node->redis_trouble.why));
+    return fail(run, text_format("Redis on %s %s.", name, what));
 }
 
 /* Waits until every online replica replicates. An earlier run may have left one stopped. */
@@ -182,7 +184,7 @@ static bool wait_for_replicas(struct restart *run)
 {
     struct report *report = &run->hold.report;
 
-    if (!cli_ask_report(report->resource, report))
+    if (!cli_query_report(report->resource, report))
         return fail(run, "the state of the cluster is not known on this node.");
     for (;;) {
         const char *incident = find_incident(run, report), *name;
@@ -192,13 +194,13 @@ static bool wait_for_replicas(struct restart *run)
             return fail(run, incident);
         if (!missing)
             return true;
-        name = phrase("%s", missing->name); /* The next report overwrites `missing`. */
+        name = text_format("%s", missing->name); /* The next report overwrites `missing`. */
 
         /* Pacemaker may have given up on that server. */
         if (missing->presence == REPORT_SILENT || missing->status == PROTOCOL_STATUS_DOWN)
-            (void)hold_run((const char *const[]){"crm_resource", "--cleanup", "--resource",
-                                                 run->hold.clone, "--node", name, NULL});
-        if (!hold_wait_back(&run->hold, name))
+            (void)run_pacemaker_tool((const char *const[]){
+                "crm_resource", "--cleanup", "--resource", run->hold.clone, "--node", name, NULL});
+        if (!lock_wait_replicating(&run->hold, name))
             return fail_not_replicating(run, name, "is not replicating from the primary");
     }
 }
@@ -208,9 +210,9 @@ static bool is_primary_usable(const struct restart *run)
 {
     const struct report *report = &run->hold.report;
 
-    if (cli_takes_writes(report))
+    if (cli_accepts_writes(report))
         return true;
-    return run->is_repair && report->state == REPORT_LED;
+    return run->is_repair && report->state == REPORT_HAS_PRIMARY;
 }
 
 /*
@@ -226,20 +228,20 @@ static bool verify_other_copy(struct restart *run, const char *name)
     do {
         const char *incident;
 
-        if (!cli_ask_report(report->resource, report))
+        if (!cli_query_report(report->resource, report))
             return fail(run, "the state of the cluster is not known on this node.");
         incident = find_incident(run, report);
         if (incident)
             return fail(run, incident);
         if (str_eq(report->primary, name))
-            return fail(run,
-                        phrase("%s has just become the primary, so it was not stopped.", name));
+            return fail(
+                run, text_format("%s has just become the primary, so it was not stopped.", name));
         if (is_primary_usable(run) && gather_probe_primary(report, deadline))
             return true;
-    } while (deadline_pause(deadline, POLL_MS));
-    return fail(run, phrase("the primary does not respond or accepts no writes. %s may have "
-                            "the only up-to-date copy, so it was not stopped.",
-                            name));
+    } while (deadline_sleep(deadline, POLL_MS));
+    return fail(run, text_format("the primary does not respond or accepts no writes. %s may have "
+                                 "the only up-to-date copy, so it was not stopped.",
+                                 name));
 }
 
 /* A disk may have filled up since the check at the start. NULL selects all nodes. */
@@ -259,7 +261,8 @@ static bool verify_stopped(struct restart *run, const char *name)
     gather(run->hold.report.resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
     node = facts_find(gathered.facts[0], name);
     if (!gathered.monitor || !node || !node->online || node->runs)
-        return fail(run, phrase("Pacemaker does not confirm that Redis on %s has stopped.", name));
+        return fail(run,
+                    text_format("Pacemaker does not confirm that Redis on %s has stopped.", name));
     return true;
 }
 
@@ -272,21 +275,22 @@ static bool verify_stopped(struct restart *run, const char *name)
 static const char *run_on_node(struct restart *run, const char *node, const char *command)
 {
     const char *const argv[] = {"ssh", "-o", "BatchMode=yes", "--", node, command, NULL};
-    const struct run_how how = {
-        .deadline = deadline_in(COMMAND_MS), .goes_on = hold_callback, .data = &run->hold};
+    const struct run_options how = {.deadline = deadline_in(COMMAND_MS),
+                                    .should_continue = lock_keep_alive_callback,
+                                    .data = &run->hold};
     cleanup_run struct run_result result = {0};
     int rc = run_program_as(&how, argv, &result);
 
     if (rc)
-        return phrase("%s", strerror(-rc));
+        return text_format("%s", strerror(-rc));
     if (result.exit_code)
-        return phrase("exit code %d: %s", result.exit_code, run_last_line(&result));
+        return text_format("exit code %d: %s", result.exit_code, run_last_line(&result));
     return NULL;
 }
 
 static void print_step(const char *node, const char *step, int64_t begun_ms)
 {
-    printf("%s: %s (%s)\n", node, step, words_length((uint64_t)(clock_ms() - begun_ms)));
+    printf("%s: %s (%s)\n", node, step, format_duration((uint64_t)(clock_ms() - begun_ms)));
     fflush(stdout);
 }
 
@@ -296,13 +300,13 @@ static bool stop_server(struct restart *run, const char *name)
 
     if (!verify_other_copy(run, name))
         return false;
-    if (!hold_goes_on(&run->hold))
+    if (!lock_keep_alive(&run->hold))
         return fail(run, NULL);
     begun_ms = clock_ms();
     run->changed = true;
     run->unfinished = name;
-    if (!hold_stop(&run->hold, false, name))
-        return fail(run, phrase("Pacemaker did not stop Redis on %s.", name));
+    if (!lock_stop_servers(&run->hold, false, name))
+        return fail(run, text_format("Pacemaker did not stop Redis on %s.", name));
     if (!verify_stopped(run, name))
         return false;
     print_step(name, "stopped", begun_ms);
@@ -315,10 +319,11 @@ static const char *run_command(struct restart *run, const char *name)
     int64_t begun_ms = clock_ms();
     const char *error = run_on_node(run, name, run->command);
 
-    if (!hold_goes_on(&run->hold) && error)
+    if (!lock_keep_alive(&run->hold) && error)
         print_step(name, "command interrupted, and may still be running there", begun_ms);
     else
-        print_step(name, error ? phrase("command failed, %s", error) : "command done", begun_ms);
+        print_step(name, error ? text_format("command failed, %s", error) : "command done",
+                   begun_ms);
     return error;
 }
 
@@ -326,16 +331,18 @@ static bool start_server(struct restart *run, const char *name)
 {
     int64_t begun_ms = clock_ms();
 
-    if (!hold_off(&run->hold, false, NULL))
-        return fail(run, phrase("Pacemaker did not accept the change that lets Redis on %s start. "
+    if (!lock_ban(&run->hold, false, NULL))
+        return fail(run,
+                    text_format("Pacemaker did not accept the change that lets Redis on %s start. "
                                 "The constraint expires within a minute.",
                                 name));
-    if (!hold_wait_back(&run->hold, name))
+    if (!lock_wait_replicating(&run->hold, name))
         return fail_not_replicating(run, name, "is not replicating after its restart");
     if (str_eq(run->hold.report.primary, name))
         print_step(name, "started, and has been promoted", begun_ms);
     else
-        print_step(name, phrase("started, replicates from %s", run->hold.report.primary), begun_ms);
+        print_step(name, text_format("started, replicates from %s", run->hold.report.primary),
+                   begun_ms);
     return true;
 }
 
@@ -350,7 +357,7 @@ static bool restart_replica(struct restart *run, const char *name)
     if (!start_server(run, name))
         return false;
     if (command_error)
-        return fail(run, phrase("the command failed on %s. Redis runs there again.", name));
+        return fail(run, text_format("the command failed on %s. Redis runs there again.", name));
     record_done(run, name);
     return true;
 }
@@ -362,7 +369,7 @@ static bool switch_over(struct restart *run, const char *name)
     bool other_took_over;
     int rc;
 
-    if (!hold_goes_on(&run->hold))
+    if (!lock_keep_alive(&run->hold))
         return fail(run, NULL);
     printf("%s: is the primary, switching over\n", name);
     fflush(stdout);
@@ -375,8 +382,8 @@ static bool switch_over(struct restart *run, const char *name)
         return fail(run, incident);
     if (rc == CLI_DONE || (other_took_over && ++run->switchovers < SWITCHOVER_TRIES))
         return true;
-    return fail(run,
-                phrase("the switchover from %s failed, so Redis was not stopped there.", name));
+    return fail(
+        run, text_format("the switchover from %s failed, so Redis was not stopped there.", name));
 }
 
 /* ---- The whole run ---- */
@@ -404,7 +411,7 @@ static bool restart_all(struct restart *run)
 
         if (!next)
             return true;
-        name = phrase("%s", next->name); /* The next report overwrites `next`. */
+        name = text_format("%s", next->name); /* The next report overwrites `next`. */
         is_primary = str_eq(name, run->hold.report.primary);
 
         /* A switchover must not promote a server that cannot save, so all nodes count then. */
@@ -441,9 +448,9 @@ static int prepare(struct restart *run)
 
     if (run->only && !named)
         return cli_refuse("%s runs no Redis.", run->only);
-    if (named && named->presence == REPORT_OFF)
+    if (named && named->presence == REPORT_OFFLINE)
         return cli_refuse("%s is offline.", run->only);
-    run->is_repair = named && !cli_takes_writes(report) && is_due_and_disconnected(run, named);
+    run->is_repair = named && !cli_accepts_writes(report) && is_due_and_disconnected(run, named);
     if (!is_primary_usable(run))
         return cli_refuse("no primary accepts writes. See redis-ha status.");
     if (!run->skips_save_check &&
@@ -457,10 +464,10 @@ static int prepare(struct restart *run)
 
     run->last_promotion_s = facts_last_change(report)->when_s;
     for_each_node (node, report) {
-        if (node->presence == REPORT_OFF)
-            words_add(&run->offline, xstrdup(node->name));
+        if (node->presence == REPORT_OFFLINE)
+            strlist_add(&run->offline, xstrdup(node->name));
     }
-    run->progress_path = phrase(RHA_STATE_DIR "/redis/%s/restart", report->resource);
+    run->progress_path = text_format(RHA_STATE_DIR "/redis/%s/restart", report->resource);
     read_progress(run);
     return *run->command ? require_ssh(run) : CLI_DONE;
 }
@@ -472,18 +479,18 @@ static bool account_for_offline_nodes(struct restart *run)
         if (!is_pending(run, node))
             continue;
         if (*run->command)
-            return fail(run,
-                        phrase("%s is offline, so the command did not run there.", node->name));
+            return fail(
+                run, text_format("%s is offline, so the command did not run there.", node->name));
         printf("%s: skipped, the node is offline\n", node->name);
     }
     return true;
 }
 
-static void print_nodes(const char *label, const struct words *nodes)
+static void print_nodes(const char *label, const struct strlist *nodes)
 {
     if (nodes->count)
         fprintf(stderr, "  %-15s%s\n", label,
-                kept(words_join((const char *const *)nodes->word, ", ", ", ")));
+                text_own(strlist_join((const char *const *)nodes->item, ", ", ", ")));
 }
 
 /* Another run can start a failed server on any node but this one, where it needs redis-watch. */
@@ -492,14 +499,14 @@ static void print_action(const struct restart *run)
     const struct report *report = &run->hold.report;
     struct report current;
 
-    if (report_ask(report->resource, REPORT_NOW, deadline_in(PROBE_MS), &current) == 0) {
+    if (report_query(report->resource, REPORT_NOW, deadline_in(PROBE_MS), &current) == 0) {
         fprintf(stderr, "  %-15sSee `redis-ha status`%s.\n", "Action",
                 any_pending(run) ? ", fix the cause, and run this command again" : "");
         return;
     }
     fprintf(stderr, "  %-15sFix the cause, and let Pacemaker start Redis on this node:\n",
             "Action");
-    fprintf(stderr, "  %-15s  pcs resource cleanup %s\n", "", typed(run->hold.clone));
+    fprintf(stderr, "  %-15s  pcs resource cleanup %s\n", "", shell_quoted(run->hold.clone));
     fprintf(stderr, "  %-15sWhen Redis runs here, run this command again.\n", "Follow-up");
 }
 
@@ -508,14 +515,14 @@ static int report_failure(struct restart *run)
 {
     struct report *report = &run->hold.report;
     struct deadline deadline = deadline_in(FAILOVER_MS);
-    cleanup_words struct words untouched = {0};
+    cleanup_strlist struct strlist untouched = {0};
     int rc;
 
     fflush(stdout);
     rc = cli_end(run->changed, "%s", run->failure);
     for_each_node (node, report) {
         if (is_pending(run, node) && !str_eq(node->name, run->unfinished))
-            words_add(&untouched, xstrdup(node->name));
+            strlist_add(&untouched, xstrdup(node->name));
     }
     print_nodes("Restarted", &run->done);
     if (run->unfinished)
@@ -523,12 +530,12 @@ static int report_failure(struct restart *run)
     print_nodes("Not restarted", &untouched);
     print_action(run);
 
-    while (hold_goes_on(&run->hold) &&
-           !report_ask(report->resource, REPORT_NOW, deadline, report)) {
-        if (cli_takes_writes(report) || !deadline_pause(deadline, POLL_MS))
+    while (lock_keep_alive(&run->hold) &&
+           !report_query(report->resource, REPORT_NOW, deadline, report)) {
+        if (cli_accepts_writes(report) || !deadline_sleep(deadline, POLL_MS))
             break;
     }
-    (void)cli_tell_state(report->resource, 0);
+    (void)cli_print_state(report->resource, 0);
     return rc;
 }
 
@@ -540,26 +547,26 @@ static int run_with_hold(struct restart *run)
     if (rc)
         return rc;
     is_complete = restart_all(run) && account_for_offline_nodes(run);
-    hold_end(&run->hold);
+    lock_release(&run->hold);
     if (!run->only && (is_complete || !any_pending(run)))
         (void)file_remove(run->progress_path);
     if (!is_complete)
         return report_failure(run);
-    return cli_tell_state(run->hold.report.resource, SETTLE_MS);
+    return cli_print_state(run->hold.report.resource, SETTLE_MS);
 }
 
-int cli_restart(const struct cli_words *words)
+int cli_restart(const struct cli_args *words)
 {
-    const char *command = words_value(&words->options, "run");
+    const char *command = strlist_lookup(&words->options, "run");
     struct restart run = {.command = command ? command : "",
                           .only = words->name,
-                          .skips_save_check = words_value(&words->options, "force")};
-    int rc = hold_begin(&run.hold, words->resource);
+                          .skips_save_check = strlist_lookup(&words->options, "force")};
+    int rc = lock_begin(&run.hold, words->resource);
 
     if (rc == CLI_DONE)
         rc = run_with_hold(&run);
-    hold_end(&run.hold);
-    words_clear(&run.done);
-    words_clear(&run.offline);
+    lock_release(&run.hold);
+    strlist_clear(&run.done);
+    strlist_clear(&run.offline);
     return rc;
 }

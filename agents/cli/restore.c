@@ -25,11 +25,11 @@
 #define POLL_MS      200
 #define SETTLE_MS    10000
 
-#define refuse_unchanged(...) cli_refuse("%s. Nothing was changed.", phrase(__VA_ARGS__))
+#define refuse_unchanged(...) cli_refuse("%s. Nothing was changed.", text_format(__VA_ARGS__))
 
-static const char *join_names(const struct words *names)
+static const char *join_names(const struct strlist *names)
 {
-    return kept(words_join((const char *const *)names->word, ", ", " and "));
+    return text_own(strlist_join((const char *const *)names->item, ", ", " and "));
 }
 
 /* ---- the cluster ---- */
@@ -38,18 +38,20 @@ static const char *join_names(const struct words *names)
  * condition on the constraint. */
 static const char *find_ban(const struct restore *run, const char *node, const char *role)
 {
-    return kept(monitor_text(run->gathered.monitor,
-                             "/all/configuration/constraints/rsc_location[@rsc='%s' or @rsc='%s']"
-                             "[@node='%s' and @score='-INFINITY'][%s]/@id",
-                             run->facts->resource, run->facts->clone, node, role));
+    return text_own(
+        cluster_status_text(run->gathered.monitor,
+                            "/all/configuration/constraints/rsc_location[@rsc='%s' or @rsc='%s']"
+                            "[@node='%s' and @score='-INFINITY'][%s]/@id",
+                            run->facts->resource, run->facts->clone, node, role));
 }
 
 static bool cannot_start(const struct restore *run, const struct facts_node *node)
 {
     return node->redis.status == PROTOCOL_STATUS_DOWN &&
-           monitor_has(run->gathered.monitor,
-                       "/all/pacemaker-result/failures/failure[@node='%s'][@op_key='%s_start_0']",
-                       node->name, run->facts->resource);
+           cluster_status_has(
+               run->gathered.monitor,
+               "/all/pacemaker-result/failures/failure[@node='%s'][@op_key='%s_start_0']",
+               node->name, run->facts->resource);
 }
 
 /* While there is a primary, a server that is stopped or cannot start is not waited for. */
@@ -75,10 +77,10 @@ static const char *find_local_obstacle(const struct restore *run)
 {
     const struct facts *facts = run->facts;
     const struct facts_node *here = facts_find(run->gathered.facts[0], facts->here);
-    const struct simulate_wish wish = {
+    const struct simulate_goal wish = {
         .resource = facts->resource, .node = facts->here, .promotes = true};
     const char *ban = find_ban(run, facts->here, "true()");
-    cleanup_words struct words constraints = {0};
+    cleanup_strlist struct strlist constraints = {0};
     bool will_start = false;
 
     if (!here || !here->online)
@@ -86,12 +88,12 @@ static const char *find_local_obstacle(const struct restore *run)
     if (here->standby)
         return "it is in standby";
     if (ban)
-        return phrase("constraint %s forbids it", ban);
-    (void)simulate_blame(&wish, deadline_in(SCHEDULER_MS), &will_start, &constraints);
+        return text_format("constraint %s forbids it", ban);
+    (void)simulate_find_constraints(&wish, deadline_in(SCHEDULER_MS), &will_start, &constraints);
     for (size_t i = 0; i < constraints.count; i++) {
-        /* hold_take() deals with the constraint of another restore or restart. */
-        if (!str_eq(constraints.word[i], phrase("%s-restart", facts->resource)))
-            return phrase("constraint %s forbids it", constraints.word[i]);
+        /* lock_acquire() deals with the constraint of another restore or restart. */
+        if (!str_eq(constraints.item[i], text_format("%s-restart", facts->resource)))
+            return text_format("constraint %s forbids it", constraints.item[i]);
     }
     return NULL;
 }
@@ -101,7 +103,7 @@ static bool is_replicating(const struct restore *run, const struct facts_node *n
     struct redis_endpoint endpoint = dump_endpoint(&run->dump, &node->redis);
     struct redis_info info = {0};
 
-    return !dump_ask_info(&endpoint, &info) &&
+    return !dump_query_info(&endpoint, &info) &&
            (info.link_up || info.sync_in_progress || info.loading);
 }
 
@@ -115,18 +117,18 @@ static int check_replicas(struct restore *run)
     struct deadline deadline = deadline_in(SETTLE_MS);
     struct redis_info info = {0};
 
-    if (dump_ask_info(&endpoint, &info))
+    if (dump_query_info(&endpoint, &info))
         return refuse_unchanged("the primary %s does not respond to this node", run->primary->name);
     for_each_node (node, run->facts) {
-        if (node == run->primary || !words_have(&run->replicas, node->name))
+        if (node == run->primary || !strlist_contains(&run->replicas, node->name))
             continue;
         while (!is_replicating(run, node)) {
-            if (!deadline_pause(deadline, POLL_MS))
+            if (!deadline_sleep(deadline, POLL_MS))
                 return cli_refuse("replica %s is unreachable or its replication link is down, so "
                                   "it would not receive the backup. Nothing was changed.\n"
                                   "Fix that, or leave the node out and run the restore again:\n"
                                   "pcs node standby %s",
-                                  node->name, typed(node->name));
+                                  node->name, shell_quoted(node->name));
         }
     }
     return CLI_DONE;
@@ -144,12 +146,12 @@ static int check_cluster(struct restore *run)
         return refuse_unchanged("this node has no quorum");
     if (!facts->managed)
         return refuse_unchanged("Pacemaker does not manage Redis now; see redis-ha status");
-    words_clear(&run->replicas);
+    strlist_clear(&run->replicas);
     for_each_node (node, facts) {
         if (node->unclean)
             return refuse_unchanged("%s has not been fenced; see redis-ha status", node->name);
         if (must_receive_dataset(run, node))
-            words_add(&run->replicas, xstrdup(node->name));
+            strlist_add(&run->replicas, xstrdup(node->name));
     }
     obstacle = find_local_obstacle(run);
     if (obstacle)
@@ -171,21 +173,21 @@ static int check_cluster(struct restore *run)
 /* The constraint keeps the servers stopped while the resource is being enabled. */
 static const char *enable_resource(const struct restore *run)
 {
-    const char *path = phrase("//resources/*[.//primitive[@id='%s']]//meta_attributes"
-                              "/nvpair[@name='target-role']",
-                              run->facts->resource);
+    const char *path = text_format("//resources/*[.//primitive[@id='%s']]//meta_attributes"
+                                   "/nvpair[@name='target-role']",
+                                   run->facts->resource);
 
-    if (hold_run(
+    if (run_pacemaker_tool(
             (const char *const[]){"cibadmin", "--delete-all", "--force", "--xpath", path, NULL}))
-        return phrase("%s cannot be enabled", run->facts->clone);
+        return text_format("%s cannot be enabled", run->facts->clone);
     return NULL;
 }
 
 static void disable_resource(const struct restore *run)
 {
-    if (hold_run((const char *const[]){"crm_resource", "--resource", run->facts->clone, "--meta",
-                                       "--set-parameter", "target-role", "--parameter-value",
-                                       "Stopped", NULL}))
+    if (run_pacemaker_tool((const char *const[]){"crm_resource", "--resource", run->facts->clone,
+                                                 "--meta", "--set-parameter", "target-role",
+                                                 "--parameter-value", "Stopped", NULL}))
         fprintf(stderr, "Warning: %s could not be disabled again.\n", run->facts->clone);
 }
 
@@ -198,7 +200,7 @@ static int prove_file_loads(struct restore *run)
     if (problem)
         return refuse_unchanged("%s cannot be restored: %s", run->source, problem);
     run->scratch = scratch_load(&run->dump, run->staging_dir, &run->backup.summary);
-    if (!hold_goes_on(&run->hold))
+    if (!lock_keep_alive(&run->hold))
         return refuse_unchanged(DUMP_INTERRUPTED);
     if (run->scratch.outcome == SCRATCH_FAILED)
         return cli_refuse("Redis cannot load %s with the settings in %s. Nothing was changed.\n"
@@ -214,15 +216,15 @@ static void describe_backup(const struct restore *run)
     const struct rdb_summary *summary = &run->backup.summary;
     const struct scratch_result *scratch = &run->scratch;
 
-    printf("Backup:   %s as of %s\n", words_keys((uint64_t)summary->keys),
-           summary->saved_s ? words_utc((uint64_t)summary->saved_s) : "an unknown time");
+    printf("Backup:   %s as of %s\n", format_keys((uint64_t)summary->keys),
+           summary->saved_s ? format_utc((uint64_t)summary->saved_s) : "an unknown time");
     if (scratch->outcome != SCRATCH_LOADED) {
         printf("Warning:  It is not verified that Redis can load the file: %s.\n", scratch->reason);
         return;
     }
     if (scratch->keys < summary->keys)
         printf("Note:     %s will remain, because the others have expired.\n",
-               words_keys((uint64_t)scratch->keys));
+               format_keys((uint64_t)scratch->keys));
     if (scratch->exceeds_maxmemory)
         puts("Warning:  The dataset exceeds maxmemory. Redis will evict keys or refuse writes.");
 }
@@ -240,11 +242,11 @@ static void describe_cluster(const struct restore *run)
         struct redis_endpoint endpoint = dump_endpoint(&run->dump, &node->redis);
         bool is_shown = has_primary ? node == run->primary : node->runs;
         bool takes_part =
-            str_eq(node->name, run->facts->here) || words_have(&run->replicas, node->name);
+            str_eq(node->name, run->facts->here) || strlist_contains(&run->replicas, node->name);
         struct redis_info info = {0};
 
-        if (is_shown && dump_ask_info(&endpoint, &info) == 0 && !info.loading)
-            printf("Current:  %s on %s\n", words_keys((uint64_t)info.keys), node->name);
+        if (is_shown && dump_query_info(&endpoint, &info) == 0 && !info.loading)
+            printf("Current:  %s on %s\n", format_keys((uint64_t)info.keys), node->name);
         else if (is_shown)
             printf("Current:  an unknown number of keys on %s\n", node->name);
         if (node->has_redis && !takes_part)
@@ -288,8 +290,8 @@ static const char *back_up_primary(struct restore *run, struct write_pause **pau
 
     printf("Pausing writes on %s to back up the current dataset.\n", name);
     *pause = write_pause_open(&endpoint);
-    if (!*pause || dump_ask_info(&endpoint, &before))
-        return phrase("%s does not respond, or refuses to pause writes", name);
+    if (!*pause || dump_query_info(&endpoint, &before))
+        return text_format("%s does not respond, or refuses to pause writes", name);
     problem = restore_download_previous(run);
     if (problem)
         return problem;
@@ -297,11 +299,12 @@ static const char *back_up_primary(struct restore *run, struct write_pause **pau
     problem = restore_save_volatile_servers(run);
     if (problem)
         printf("Warning: %s.\n", problem);
-    if (dump_ask_info(&endpoint, &after) || after.role != REDIS_ROLE_PRIMARY ||
+    if (dump_query_info(&endpoint, &after) || after.role != REDIS_ROLE_PRIMARY ||
         !str_eq(after.replid, before.replid))
-        return phrase("%s failed or was demoted during the backup", name);
+        return text_format("%s failed or was demoted during the backup", name);
     if (!write_pause_is_intact(*pause) || after.keys != run->previous.summary.keys)
-        return phrase("writes on %s did not stay paused, so the backup may be incomplete", name);
+        return text_format("writes on %s did not stay paused, so the backup may be incomplete",
+                           name);
     return NULL;
 }
 
@@ -314,7 +317,7 @@ static const char *secure_current_data(struct restore *run, struct write_pause *
     problem = run->primary ? back_up_primary(run, pause) : restore_save_volatile_servers(run);
     if (problem)
         return problem;
-    return hold_goes_on(&run->hold) ? NULL : DUMP_INTERRUPTED;
+    return lock_keep_alive(&run->hold) ? NULL : DUMP_INTERRUPTED;
 }
 
 /* ---- steps 3 and 4, and their rollback ---- */
@@ -325,7 +328,7 @@ static void report_kept_files(struct restore *run, FILE *out)
 
     if (run->previous.path)
         fprintf(out, "The previous dataset (%s) was saved to %s on %s.\n",
-                words_keys((uint64_t)run->previous.summary.keys), run->previous.path, here);
+                format_keys((uint64_t)run->previous.summary.keys), run->previous.path, here);
     if (run->may_lack_writes)
         fprintf(out,
                 "Warning: that file may lack the last writes, because it is not confirmed that "
@@ -351,12 +354,12 @@ static void advise_promoting_another_node(const struct restore *run)
     const char *here = run->facts->here, *other = run->primary->name;
 
     if (str_eq(other, here))
-        other = run->replicas.word[0];
+        other = run->replicas.item[0];
     fprintf(stderr,
             "The other nodes start from their own files, which were not replaced, but they wait "
             "for %s.\nTo serve the previous dataset without it, run this on %s:\n"
             "redis-ha force-promote %s --resource %s\n",
-            here, other, typed(other), typed(run->facts->resource));
+            here, other, shell_quoted(other), shell_quoted(run->facts->resource));
 }
 
 static void roll_back_to_previous(struct restore *run, struct write_pause **pause)
@@ -387,7 +390,7 @@ static void roll_back_to_previous(struct restore *run, struct write_pause **paus
         fprintf(stderr,
                 "Check redis-ha status. If the previous dataset is not served, run:\n"
                 "redis-ha restore %s\n",
-                typed(run->previous.path));
+                shell_quoted(run->previous.path));
 }
 
 /*
@@ -474,7 +477,7 @@ static int replace_dataset(struct restore *run)
         roll_back_to_previous(run, &pause);
     else
         roll_back_to_old_files(run);
-    return CLI_WRONG;
+    return CLI_FAILED;
 }
 
 /* ---- the command ---- */
@@ -482,7 +485,7 @@ static int replace_dataset(struct restore *run)
 /* The operator may take minutes to answer, so the cluster is read again. */
 static int run_confirmed(struct restore *run)
 {
-    const char *resource = phrase("%s", run->facts->resource);
+    const char *resource = text_format("%s", run->facts->resource);
     bool had_primary = run->primary, was_disabled = run->facts->disabled;
     int rc;
 
@@ -492,20 +495,20 @@ static int run_confirmed(struct restore *run)
         return rc;
     if (had_primary != (run->primary != NULL) || was_disabled != run->facts->disabled)
         return refuse_unchanged("the state of the cluster has changed; run the command again");
-    rc = hold_take(&run->hold, run->facts);
+    rc = lock_acquire(&run->hold, run->facts);
     if (rc)
         return rc;
     rc = replace_dataset(run);
-    hold_end(&run->hold);
+    lock_release(&run->hold);
     if (rc != CLI_NOT_DONE)
-        (void)cli_tell_state(resource, SETTLE_MS);
+        (void)cli_print_state(resource, SETTLE_MS);
     return rc;
 }
 
 static int run_restore(struct restore *run)
 {
     const struct redis_server *server = &run->dump.server;
-    const char *lock_path = phrase("%s/restore.lock", run->dump.context.state_dir);
+    const char *lock_path = text_format("%s/restore.lock", run->dump.context.state_dir);
     cleanup_close int lock = open(lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     int rc;
 
@@ -517,7 +520,7 @@ static int run_restore(struct restore *run)
     rc = check_cluster(run);
     if (rc)
         return rc;
-    hold_catch_signals();
+    catch_interrupts();
     rc = prove_file_loads(run);
     if (!rc)
         rc = ask_for_confirmation(run);
@@ -527,7 +530,7 @@ static int run_restore(struct restore *run)
     return rc;
 }
 
-int cli_restore(const struct cli_words *words)
+int cli_restore(const struct cli_args *words)
 {
     struct restore run = {.source = words->name};
     int rc;
@@ -536,14 +539,14 @@ int cli_restore(const struct cli_words *words)
         return cli_refuse("specify the file to restore.");
     if (geteuid() != 0)
         return cli_refuse("run this command as root.");
-    run.dump.goes_on = hold_callback;
+    run.dump.should_continue = lock_keep_alive_callback;
     run.dump.data = &run.hold;
     read_cluster(&run, words->resource);
     rc = dump_open_gathered(&run.dump, &run.gathered);
     if (!rc)
         rc = run_restore(&run);
     redis_server_close(&run.dump.server);
-    words_clear(&run.replicas);
+    strlist_clear(&run.replicas);
     gathered_clear(&run.gathered);
     return rc;
 }

@@ -20,11 +20,11 @@ struct dataset {
 struct restore {
     const char *source; /* The file that the operator named. */
     struct dump dump;
-    struct hold hold;
+    struct maintenance_lock hold;
     struct gathered gathered;
     const struct facts *facts;        /* The cluster before anything was stopped. */
     const struct facts_node *primary; /* The primary at that time; NULL if there was none. */
-    struct words replicas;            /* The other nodes that must receive the dataset. */
+    struct strlist replicas;          /* The other nodes that must receive the dataset. */
     struct scratch_result scratch;
     struct dataset backup;   /* The private copy of `source`. */
     struct dataset previous; /* The backup of the primary; its path is NULL if there is none. */

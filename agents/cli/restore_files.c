@@ -6,9 +6,9 @@
 #include "cli/restore.h"
 
 #include "cli/progress.h"
+#include "common/redis/set_aside.h"
+#include "common/redis/state_files.h"
 #include "lib/base/untrusted.h"
-#include "redis/notes.h"
-#include "redis/set_aside.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -23,18 +23,18 @@
 
 static const char *describe_error(const char *path, int error)
 {
-    return phrase("%s: %s", path, strerror(error));
+    return text_format("%s: %s", path, strerror(error));
 }
 
 static const char *in_kept_dir(const struct restore *run, const char *name)
 {
-    return phrase("%s/%s", run->kept_dir, name);
+    return text_format("%s/%s", run->kept_dir, name);
 }
 
 /* Returns a descriptor or -errno. */
 static int create_file(const struct restore *run, const char *path)
 {
-    cleanup_rights struct rights before = rights_take(&run->dump.server.rights);
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
     int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
     return fd < 0 ? -errno : fd;
@@ -44,7 +44,7 @@ static int create_file(const struct restore *run, const char *path)
 static int rename_into(const struct restore *run, const char *path, const char *directory,
                        const char *name)
 {
-    cleanup_rights struct rights before = rights_take(&run->dump.server.rights);
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
     cleanup_close int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     return fd < 0 || renameat(AT_FDCWD, path, fd, name) < 0 || fsync(fd) < 0 ? -errno : 0;
@@ -69,7 +69,7 @@ static int remove_entry(const char *path, const struct stat *status, int type, s
 /* A module of the scratch server may have created files there. */
 static void remove_staging_dir(const struct restore *run)
 {
-    cleanup_rights struct rights before = rights_take(&run->dump.server.rights);
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
 
     (void)nftw(run->staging_dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
 }
@@ -77,19 +77,19 @@ static void remove_staging_dir(const struct restore *run)
 /* The free space is checked first, because a full disk would disturb the running server. */
 static const char *make_staging_dir(struct restore *run, int64_t size)
 {
-    const char *data = redis_conf_folder(run->dump.server.conf);
-    cleanup_rights struct rights before = rights_take(&run->dump.server.rights);
+    const char *data = redis_conf_data_dir(run->dump.server.conf);
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
     struct statvfs disk;
     int64_t free_bytes;
 
-    run->staging_dir = phrase("%s/restore-%s.tmp", data, run->dump.context.instance);
+    run->staging_dir = text_format("%s/restore-%s.tmp", data, run->dump.context.instance);
     remove_staging_dir(run); /* A restore that was killed leaves it behind. */
     if (statvfs(data, &disk) < 0)
         return describe_error(data, errno);
     free_bytes = (int64_t)(disk.f_bavail * disk.f_frsize);
     if (disk.f_blocks && free_bytes < size)
-        return phrase("not enough disk space in %s: the file needs %s, and %s is free", data,
-                      words_bytes(size), words_bytes(free_bytes));
+        return text_format("not enough disk space in %s: the file needs %s, and %s is free", data,
+                           format_bytes(size), format_bytes(free_bytes));
     return mkdir(run->staging_dir, 0700) < 0 ? describe_error(run->staging_dir, errno) : NULL;
 }
 
@@ -105,16 +105,17 @@ static bool has_rdb_signature(int fd)
 
 static const char *copy_file(struct restore *run, int from, int to, int64_t size)
 {
-    struct progress progress = progress_begin(phrase("Copying %s", run->source));
+    struct progress progress = progress_begin(text_format("Copying %s", run->source));
     int64_t copied = 0;
 
     while (copied < size) {
         ssize_t count = sendfile(to, from, NULL, COPY_CHUNK);
 
-        if (!hold_goes_on(&run->hold))
+        if (!lock_keep_alive(&run->hold))
             return DUMP_INTERRUPTED;
         if (count < 0)
-            return phrase("it cannot be copied to %s", describe_error(run->staging_dir, errno));
+            return text_format("it cannot be copied to %s",
+                               describe_error(run->staging_dir, errno));
         if (!count)
             break;
         copied += count;
@@ -137,7 +138,7 @@ const char *restore_stage_backup(struct restore *run)
     problem = make_staging_dir(run, status.st_size);
     if (problem)
         return problem;
-    run->backup.path = phrase("%s/" SCRATCH_RDB, run->staging_dir);
+    run->backup.path = text_format("%s/" SCRATCH_RDB, run->staging_dir);
     to = create_file(run, run->backup.path);
     if (to < 0)
         return describe_error(run->backup.path, -to);
@@ -150,13 +151,13 @@ const char *restore_stage_backup(struct restore *run)
 /* The subdirectory is created now, so that a rollback needs no free disk space. */
 const char *restore_make_kept_dir(struct restore *run)
 {
-    cleanup_rights struct rights before = rights_take(&run->dump.server.rights);
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
     char *path = NULL;
     int rc = set_aside_make_directory(&run->dump.server, &path);
 
     if (rc)
-        return describe_error(kept(path), -rc);
-    run->kept_dir = kept(path);
+        return describe_error(text_own(path), -rc);
+    run->kept_dir = text_own(path);
     if (mkdir(in_kept_dir(run, RESTORE_FAILED_DIR), 0700) < 0)
         return describe_error(run->kept_dir, errno);
     return NULL;
@@ -174,7 +175,7 @@ const char *restore_download_previous(struct restore *run)
         return describe_error(unfinished, -fd);
     problem = dump_download(&run->dump, &run->primary->redis, fd, &write_failed);
     if (write_failed)
-        return phrase("%s: %s", run->kept_dir, problem);
+        return text_format("%s: %s", run->kept_dir, problem);
     if (!problem)
         problem = verify_dataset(run, fd, &run->previous);
     if (problem)
@@ -188,7 +189,7 @@ const char *restore_download_previous(struct restore *run)
 
 void restore_discard_previous(struct restore *run)
 {
-    cleanup_rights struct rights before = rights_take(&run->dump.server.rights);
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
 
     if (!run->kept_dir)
         return;
@@ -201,15 +202,16 @@ void restore_discard_previous(struct restore *run)
 
 static const char *install(const struct restore *run, const char *path, const char *old_files_dir)
 {
-    const char *data = redis_conf_folder(run->dump.server.conf);
-    cleanup_words struct words settings = {0};
+    const char *data = redis_conf_data_dir(run->dump.server.conf);
+    cleanup_strlist struct strlist settings = {0};
     int rc = set_aside_files(&run->dump.server, old_files_dir);
 
     if (rc)
-        return phrase("the data files cannot be moved to %s", describe_error(old_files_dir, -rc));
+        return text_format("the data files cannot be moved to %s",
+                           describe_error(old_files_dir, -rc));
     redis_data_configured(&run->dump.server, &settings);
-    rc = rename_into(run, path, data, words_value(&settings, "dbfilename"));
-    return rc ? phrase("the file cannot be moved to %s", describe_error(data, -rc)) : NULL;
+    rc = rename_into(run, path, data, strlist_lookup(&settings, "dbfilename"));
+    return rc ? text_format("the file cannot be moved to %s", describe_error(data, -rc)) : NULL;
 }
 
 const char *restore_install_backup(const struct restore *run)
@@ -221,7 +223,7 @@ const char *restore_install_backup(const struct restore *run)
 const char *restore_install_previous(const struct restore *run)
 {
     const char *link_path = in_kept_dir(run, UNFINISHED);
-    cleanup_rights struct rights before = rights_take(&run->dump.server.rights);
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
 
     if (link(run->previous.path, link_path) < 0)
         return describe_error(run->previous.path, errno);
@@ -230,7 +232,7 @@ const char *restore_install_previous(const struct restore *run)
 
 const char *restore_reinstall_old_files(const struct restore *run)
 {
-    cleanup_rights struct rights before = rights_take(&run->dump.server.rights);
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
     struct stat status;
     bool was_installed = lstat(run->backup.path, &status) < 0 && errno == ENOENT;
     int rc = 0;
@@ -244,7 +246,7 @@ const char *restore_reinstall_old_files(const struct restore *run)
 
 void restore_remove_temporary_files(const struct restore *run)
 {
-    cleanup_rights struct rights before = rights_take(&run->dump.server.rights);
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
 
     if (run->staging_dir)
         remove_staging_dir(run);

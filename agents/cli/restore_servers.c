@@ -9,8 +9,8 @@
 #include "cli/restore.h"
 
 #include "cli/progress.h"
+#include "common/redis/set_aside.h"
 #include "lib/pacemaker/cib.h"
-#include "redis/set_aside.h"
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
@@ -42,19 +42,19 @@ static const char *save_server(struct restore *run, const struct facts_node *nod
     struct progress progress;
     const char *problem;
 
-    if (dump_ask_info(&endpoint, &info) || info.loading || !info.keys)
+    if (dump_query_info(&endpoint, &info) || info.loading || !info.keys)
         return NULL;
-    progress = progress_begin(phrase("Saving the in-memory dataset of %s", node->name));
-    if (dump_ask(&endpoint, (const char *const[]){"BGSAVE", NULL}, NULL, &problem))
+    progress = progress_begin(text_format("Saving the in-memory dataset of %s", node->name));
+    if (dump_command(&endpoint, (const char *const[]){"BGSAVE", NULL}, NULL, &problem))
         return problem;
     for (;;) {
-        if (dump_ask_info(&endpoint, &info))
+        if (dump_query_info(&endpoint, &info))
             return "it does not respond";
         if (!info.rdb_saving)
             break;
-        if (!hold_goes_on(&run->hold))
+        if (!lock_keep_alive(&run->hold))
             return DUMP_INTERRUPTED;
-        if (!deadline_pause(deadline, POLL_MS))
+        if (!deadline_sleep(deadline, POLL_MS))
             return "the save did not finish in time";
         progress_update(&progress, -1, -1);
     }
@@ -63,13 +63,13 @@ static const char *save_server(struct restore *run, const struct facts_node *nod
 
 const char *restore_save_volatile_servers(struct restore *run)
 {
-    if (redis_conf_keeps(run->dump.server.conf))
+    if (redis_conf_is_persistent(run->dump.server.conf))
         return NULL;
     for_each_node (node, run->facts) {
         const char *problem = node->runs ? save_server(run, node) : NULL;
 
         if (problem)
-            return phrase("Redis on %s cannot save its dataset: %s", node->name, problem);
+            return text_format("Redis on %s cannot save its dataset: %s", node->name, problem);
     }
     return NULL;
 }
@@ -78,9 +78,9 @@ const char *restore_stop_servers(struct restore *run)
 {
     (void)progress_begin("Stopping Redis on all nodes");
     run->hold.bans_promotion_only = false;
-    if (hold_stop(&run->hold, true, NULL))
+    if (lock_stop_servers(&run->hold, true, NULL))
         return NULL;
-    return hold_goes_on(&run->hold) ? "Pacemaker did not stop all servers" : DUMP_INTERRUPTED;
+    return lock_keep_alive(&run->hold) ? "Pacemaker did not stop all servers" : DUMP_INTERRUPTED;
 }
 
 /* ---- the local server ---- */
@@ -89,13 +89,13 @@ const char *restore_stop_servers(struct restore *run)
 static const char *poll_local(struct start *start)
 {
     struct redis_info info = {0};
-    int rc = dump_ask_info(&start->run->dump.server.endpoint, &info);
+    int rc = dump_query_info(&start->run->dump.server.endpoint, &info);
     bool has_exited = rc ? rc == -ECONNREFUSED : !str_eq(info.run_id, start->run_id);
 
-    if (!hold_goes_on(&start->run->hold))
+    if (!lock_keep_alive(&start->run->hold))
         return DUMP_INTERRUPTED;
     if (*start->run_id && has_exited)
-        return phrase("Redis on %s exited unexpectedly; see its log", start->here);
+        return text_format("Redis on %s exited unexpectedly; see its log", start->here);
     start->responds = !rc;
     if (start->responds) {
         start->local = info;
@@ -112,34 +112,34 @@ static const char *explain_failed_start(const struct start *start)
     gather(start->run->facts->resource, GATHER_WATCH_MS, IDLE_MS, &gathered);
     node = facts_find(gathered.facts[0], start->here);
     if (node && *node->redis_trouble.why)
-        return phrase("Redis on %s did not start: %s", start->here, node->redis_trouble.why);
-    return phrase("Redis on %s did not start", start->here);
+        return text_format("Redis on %s did not start: %s", start->here, node->redis_trouble.why);
+    return text_format("Redis on %s did not start", start->here);
 }
 
 /* Returns the call ID of the failed start that Pacemaker has recorded for this node, or NULL. */
 static const char *find_failed_start(const struct start *start)
 {
-    cleanup_monitor struct monitor *monitor = NULL;
+    cleanup_cluster_status struct cluster_status *monitor = NULL;
 
-    if (monitor_ask(deadline_in(IDLE_MS), &monitor))
+    if (cluster_status_query(deadline_in(IDLE_MS), &monitor))
         return NULL;
-    return kept(monitor_text(
+    return text_own(cluster_status_text(
         monitor, "/all/pacemaker-result/failures/failure[@node='%s'][@op_key='%s_start_0']/@call",
         start->here, start->run->facts->resource));
 }
 
 static const char *load_local(struct start *start, const struct dataset *dataset)
 {
-    struct hold *hold = &start->run->hold;
-    struct progress progress = progress_begin(phrase("Starting Redis on %s", start->here));
+    struct maintenance_lock *hold = &start->run->hold;
+    struct progress progress = progress_begin(text_format("Starting Redis on %s", start->here));
     struct deadline last = deadline_in(LONGEST_MS), deadline = deadline_in(IDLE_MS);
     struct deadline next_query = deadline_in(CIB_POLL_MS);
     const char *old_failure = find_failed_start(start);
 
     /* Pacemaker may have given up on servers that could not load their old files. */
-    (void)hold_run(
+    (void)run_pacemaker_tool(
         (const char *const[]){"crm_resource", "--cleanup", "--resource", hold->clone, NULL});
-    if (!hold_off(hold, true, start->here))
+    if (!lock_ban(hold, true, start->here))
         return "the constraint cannot be updated in the CIB";
     for (;;) {
         const char *problem = poll_local(start);
@@ -157,14 +157,14 @@ static const char *load_local(struct start *start, const struct dataset *dataset
                 return explain_failed_start(start);
             next_query = deadline_in(CIB_POLL_MS);
         }
-        if (!deadline_pause(deadline, POLL_MS))
+        if (!deadline_sleep(deadline, POLL_MS))
             return explain_failed_start(start);
         progress_update(&progress, -1, -1);
     }
     if (start->local.keys < dataset->min_keys || start->local.keys > dataset->summary.keys)
-        return phrase("Redis on %s loaded %s, but the file has %s", start->here,
-                      words_keys((uint64_t)start->local.keys),
-                      words_keys((uint64_t)dataset->summary.keys));
+        return text_format("Redis on %s loaded %s, but the file has %s", start->here,
+                           format_keys((uint64_t)start->local.keys),
+                           format_keys((uint64_t)dataset->summary.keys));
     return NULL;
 }
 
@@ -176,7 +176,7 @@ static void give_up_stopped_nodes(const struct report *report)
 {
     for_each_node (node, report) {
         if (node->awaited && node->presence == REPORT_SILENT)
-            (void)cli_order(report->resource, "give-up", node->name);
+            (void)cli_watch_request(report->resource, "give-up", node->name);
     }
 }
 
@@ -191,19 +191,19 @@ static const char *promote_local(struct start *start)
 
         if (problem)
             return problem;
-        if (report_ask(run->facts->resource, REPORT_NOW, deadline, report))
+        if (report_query(run->facts->resource, REPORT_NOW, deadline, report))
             continue;
-        if (cli_takes_writes(report) && str_eq(report->primary, start->here) &&
+        if (cli_accepts_writes(report) && str_eq(report->primary, start->here) &&
             start->local.role == REDIS_ROLE_PRIMARY)
             return NULL;
-        if (report->state == REPORT_LED)
+        if (report->state == REPORT_HAS_PRIMARY)
             continue;
         if (deadline_passed(patience))
             give_up_stopped_nodes(report);
         run->was_promotion_requested = true;
-        (void)cli_order(run->facts->resource, "force", start->here);
-    } while (deadline_pause(deadline, POLL_MS));
-    return phrase("Redis on %s was not promoted", start->here);
+        (void)cli_watch_request(run->facts->resource, "force", start->here);
+    } while (deadline_sleep(deadline, POLL_MS));
+    return text_format("Redis on %s was not promoted", start->here);
 }
 
 /* ---- the replicas ---- */
@@ -219,26 +219,26 @@ static const char *start_replicas(struct start *start)
 
     if ((!run->previous.path || run->may_lack_writes) && !run->hold.expression_id) {
         const char *request =
-            phrase(SET_ASIDE_REQUEST "%lld", run->facts->resource, (long long)time(NULL));
+            text_format(SET_ASIDE_REQUEST "%lld", run->facts->resource, (long long)time(NULL));
 
         if (set_aside_mark_done(&run->dump.server, request))
-            return phrase("no file can be written in %s", run->dump.context.state_dir);
+            return text_format("no file can be written in %s", run->dump.context.state_dir);
         run->hold.expression_id = request;
     }
     run->hold.bans_promotion_only = true;
-    return hold_off(&run->hold, true, start->here) ? NULL
+    return lock_ban(&run->hold, true, start->here) ? NULL
                                                    : "the constraint cannot be updated in the CIB";
 }
 
 /* Returns the directory to which the node has moved its files for this restore, or NULL. */
 static const char *ask_set_aside_directory(const struct restore *run, const char *node)
 {
-    const char *prefix = phrase("%s:", run->hold.expression_id);
+    const char *prefix = text_format("%s:", run->hold.expression_id);
     cleanup_free char *value = NULL;
 
-    (void)attr_get(node, phrase(SET_ASIDE_ATTRIBUTE, run->facts->resource), deadline_in(IDLE_MS),
-                   &value);
-    return value && str_starts(value, prefix) ? phrase("%s", value + strlen(prefix)) : NULL;
+    (void)attr_get(node, text_format(SET_ASIDE_ATTRIBUTE, run->facts->resource),
+                   deadline_in(IDLE_MS), &value);
+    return value && str_starts(value, prefix) ? text_format("%s", value + strlen(prefix)) : NULL;
 }
 
 void restore_report_replica_files(struct restore *run, FILE *out)
@@ -248,11 +248,12 @@ void restore_report_replica_files(struct restore *run, FILE *out)
     if (!run->hold.expression_id)
         return;
     for (size_t i = 0; i < run->replicas.count; i++) {
-        const char *node = run->replicas.word[i], *directory;
+        const char *node = run->replicas.item[i], *directory;
 
         do {
             directory = ask_set_aside_directory(run, node);
-        } while (!directory && hold_goes_on(&run->hold) && deadline_pause(deadline, CIB_POLL_MS));
+        } while (!directory && lock_keep_alive(&run->hold) &&
+                 deadline_sleep(deadline, CIB_POLL_MS));
         if (directory)
             fprintf(out, "Any previous data files of %s are in %s.\n", node, directory);
         else
@@ -277,33 +278,33 @@ static enum sync_state poll_replica(const struct start *start, const char *name,
     struct redis_endpoint endpoint;
     struct redis_info info = {0};
 
-    if (!node || node->presence != REPORT_HEARD)
+    if (!node || node->presence != REPORT_PRESENT)
         return SYNC_IDLE;
     endpoint = dump_endpoint(&start->run->dump, node);
-    if (dump_ask_info(&endpoint, &info))
+    if (dump_query_info(&endpoint, &info))
         return SYNC_IDLE;
     if (info.loading || info.sync_in_progress)
         return SYNC_IN_PROGRESS;
     if (!info.link_up)
         return start->local.rdb_saving ? SYNC_IN_PROGRESS : SYNC_IDLE;
     if (str_eq(info.replid, start->local.replid) && redis_info_offset(&info) >= offset &&
-        cli_follows(report, node))
+        cli_is_replicating(report, node))
         return SYNC_COMPLETE;
     return SYNC_IDLE;
 }
 
 /* Adds the replicas that lack the dataset to *missing. Returns true if one of them progresses. */
-static bool poll_replicas(struct start *start, int64_t offset, struct words *missing)
+static bool poll_replicas(struct start *start, int64_t offset, struct strlist *missing)
 {
     struct restore *run = start->run;
     bool is_progressing = false;
 
-    (void)report_ask(run->facts->resource, REPORT_NOW, deadline_in(IDLE_MS), &run->hold.report);
+    (void)report_query(run->facts->resource, REPORT_NOW, deadline_in(IDLE_MS), &run->hold.report);
     for (size_t i = 0; i < run->replicas.count; i++) {
-        enum sync_state state = poll_replica(start, run->replicas.word[i], offset);
+        enum sync_state state = poll_replica(start, run->replicas.item[i], offset);
 
         if (state != SYNC_COMPLETE)
-            words_add(missing, xstrdup(run->replicas.word[i]));
+            strlist_add(missing, xstrdup(run->replicas.item[i]));
         if (state == SYNC_IN_PROGRESS)
             is_progressing = true;
     }
@@ -318,23 +319,24 @@ static const char *wait_for_replicas(struct start *start)
     int64_t most_syncs = FULL_SYNCS * (int64_t)start->run->facts->node_count;
 
     for (;;) {
-        cleanup_words struct words missing = {0};
+        cleanup_strlist struct strlist missing = {0};
         bool is_progressing = poll_replicas(start, offset, &missing);
         const char *problem = poll_local(start);
 
         if (problem)
             return problem;
         if (start->local.role != REDIS_ROLE_PRIMARY)
-            return phrase("Redis on %s was demoted", start->here);
+            return text_format("Redis on %s was demoted", start->here);
         if (start->responds && !missing.count)
             return NULL;
         if (is_progressing && start->local.full_syncs <= most_syncs)
             deadline = deadline_min(last, deadline_in(IDLE_MS));
-        if (!deadline_pause(deadline, POLL_MS))
+        if (!deadline_sleep(deadline, POLL_MS))
             return missing.count
-                       ? phrase("%s did not synchronize",
-                                kept(words_join((const char *const *)missing.word, ", ", " and ")))
-                       : phrase("Redis on %s does not respond", start->here);
+                       ? text_format("%s did not synchronize",
+                                     text_own(strlist_join((const char *const *)missing.item, ", ",
+                                                           " and ")))
+                       : text_format("Redis on %s does not respond", start->here);
         progress_update(&progress, -1, -1);
     }
 }

@@ -65,12 +65,12 @@ static int64_t parse_duration_ms(const char *text)
 }
 
 /* Rules can select one of several values. They are not evaluated here, so the shortest counts. */
-static int64_t shortest_ms(const struct words *durations)
+static int64_t shortest_ms(const struct strlist *durations)
 {
     int64_t shortest = INT64_MAX;
 
     for (size_t i = 0; i < durations->count; i++)
-        shortest = MIN(shortest, parse_duration_ms(durations->word[i]));
+        shortest = MIN(shortest, parse_duration_ms(durations->item[i]));
     return shortest;
 }
 
@@ -80,11 +80,11 @@ static int64_t shortest_ms(const struct words *durations)
     "/all/configuration/op_defaults/meta_attributes"                                               \
     "[not(.//op_expression) or .//op_expression/@name='stop']"
 
-int64_t save_fit_stop_timeout_ms(const struct monitor *monitor, const char *resource)
+int64_t save_fit_stop_timeout_ms(const struct cluster_status *monitor, const char *resource)
 {
-    cleanup_words struct words own = monitor_all(
+    cleanup_strlist struct strlist own = cluster_status_all(
         monitor, STOP_OP "/@timeout | " STOP_OP "/meta_attributes" TIMEOUT, resource, resource);
-    cleanup_words struct words defaults = monitor_all(monitor, OP_DEFAULTS TIMEOUT);
+    cleanup_strlist struct strlist defaults = cluster_status_all(monitor, OP_DEFAULTS TIMEOUT);
 
     if (own.count)
         return shortest_ms(&own);
@@ -97,16 +97,16 @@ bool save_fit_applies(const struct facts_node *node)
 {
     if (!node->has_redis || !node->online)
         return false;
-    if (node->redis.presence != REPORT_HEARD)
+    if (node->redis.presence != REPORT_PRESENT)
         return node->runs;
     return node->redis.status != PROTOCOL_STATUS_DOWN &&
            node->redis.status != PROTOCOL_STATUS_LOADING;
 }
 
 /* Returns -1 if the node did not report that number. */
-static int64_t reported_number(const struct words *reported, const char *name)
+static int64_t reported_number(const struct strlist *reported, const char *name)
 {
-    const char *text = words_value(reported, name);
+    const char *text = strlist_lookup(reported, name);
     int64_t number;
 
     return text && parse_int64(text, 0, INT64_MAX, &number) == 0 ? number : -1;
@@ -124,7 +124,7 @@ static struct save_fit with_estimate(struct save_fit fit, double save_ms, enum s
     return fit;
 }
 
-static struct save_fit estimate(struct save_fit fit, const struct words *reported)
+static struct save_fit estimate(struct save_fit fit, const struct strlist *reported)
 {
     double least_ms = (double)reported_number(reported, "save.least-ms");
     double last_ms = (double)reported_number(reported, "save.last-s") * 1000;
@@ -145,7 +145,7 @@ static struct save_fit estimate(struct save_fit fit, const struct words *reporte
     return with_estimate(fit, assumed_ms, SAVE_UNMEASURED);
 }
 
-struct save_fit save_fit_evaluate(const struct words *reported, int64_t timeout_ms)
+struct save_fit save_fit_evaluate(const struct strlist *reported, int64_t timeout_ms)
 {
     struct save_fit fit = {.verdict = SAVE_UNKNOWN,
                            .timeout_ms = timeout_ms,
@@ -170,27 +170,29 @@ struct save_fit save_fit_evaluate(const struct words *reported, int64_t timeout_
 
 const char *save_fit_problem(const struct save_fit *fit)
 {
-    const char *timeout = phrase("%g s", (double)fit->timeout_ms / 1000);
+    const char *timeout = text_format("%g s", (double)fit->timeout_ms / 1000);
 
     switch (fit->verdict) {
     case SAVE_NOT_NEEDED:
     case SAVE_FITS:
         break;
     case SAVE_TOO_SLOW:
-        return phrase("Saving the dataset (%s) takes about %s, which does not fit safely in the "
-                      "stop timeout of %s. A stop would kill Redis before it has saved.",
-                      words_bytes(fit->bytes), words_length((uint64_t)fit->save_ms), timeout);
+        return text_format(
+            "Saving the dataset (%s) takes about %s, which does not fit safely in the "
+            "stop timeout of %s. A stop would kill Redis before it has saved.",
+            format_bytes(fit->bytes), format_duration((uint64_t)fit->save_ms), timeout);
     case SAVE_UNMEASURED:
-        return phrase("It is not known whether saving the dataset (%s) fits in the stop timeout of "
-                      "%s, because no save of that size has been measured.",
-                      words_bytes(fit->bytes), timeout);
+        return text_format(
+            "It is not known whether saving the dataset (%s) fits in the stop timeout of "
+            "%s, because no save of that size has been measured.",
+            format_bytes(fit->bytes), timeout);
     case SAVE_FAILS:
         return "Redis could not save its dataset at a stop: its last save failed, or its disk has "
                "no space for another RDB file. Fix that first, and then save again.";
     case SAVE_UNKNOWN:
-        return phrase("It is not known whether a save fits in the stop timeout, because %s.",
-                      fit->timeout_ms < 0 ? "the value of that timeout cannot be parsed"
-                                          : "the size of the dataset was not reported");
+        return text_format("It is not known whether a save fits in the stop timeout, because %s.",
+                           fit->timeout_ms < 0 ? "the value of that timeout cannot be parsed"
+                                               : "the size of the dataset was not reported");
     }
     return NULL;
 }
@@ -201,9 +203,9 @@ const char *save_fit_remedy(const struct save_fit *fit, const char *resource, co
     int64_t minutes = (2 * fit->save_ms + AGENT_RESERVE_MS) / 60000 + 1;
 
     if (fit->verdict == SAVE_TOO_SLOW)
-        return phrase("pcs resource update %s op stop timeout=%" PRId64 "s", typed(resource),
-                      minutes * 60);
+        return text_format("pcs resource update %s op stop timeout=%" PRId64 "s",
+                           shell_quoted(resource), minutes * 60);
     if (fit->verdict == SAVE_UNMEASURED || fit->verdict == SAVE_FAILS)
-        return phrase("%s BGSAVE", cli);
+        return text_format("%s BGSAVE", cli);
     return NULL;
 }

@@ -28,13 +28,13 @@ struct save_fit {
 };
 
 /* Returns the resource's stop timeout in milliseconds, or -1 if its value cannot be parsed. */
-int64_t save_fit_stop_timeout_ms(const struct monitor *monitor, const char *resource);
+int64_t save_fit_stop_timeout_ms(const struct cluster_status *monitor, const char *resource);
 
 /* Returns true if the node runs a server that may have writes that are not on its disk. */
 bool save_fit_applies(const struct facts_node *node);
 
 /* Evaluates the facts that redis-selfcheck reported on one node. They may be empty. */
-struct save_fit save_fit_evaluate(const struct words *reported, int64_t timeout_ms);
+struct save_fit save_fit_evaluate(const struct strlist *reported, int64_t timeout_ms);
 
 /*
  * Both return texts that need not be freed. The problem is NULL if the server can be stopped

@@ -41,8 +41,8 @@ static const char *check_memory(const struct rdb_summary *summary)
     if (available < 0)
         return "the amount of available memory is unknown";
     if (available < needed)
-        return phrase("a scratch server needs about %s of memory, and %s is available",
-                      words_bytes(needed), words_bytes(available));
+        return text_format("a scratch server needs about %s of memory, and %s is available",
+                           format_bytes(needed), format_bytes(available));
     return NULL;
 }
 
@@ -53,52 +53,53 @@ static const char *check_memory(const struct rdb_summary *summary)
  */
 static const char *link_modules(const struct redis_server *server, const char *directory)
 {
-    const struct words *modules = redis_conf_modules(server->conf);
-    cleanup_rights struct rights before = rights_take(&server->rights);
+    const struct strlist *modules = redis_conf_modules(server->conf);
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
 
     for (size_t i = 0; i < modules->count; i++) {
-        const char *path = modules->word[i], *first, *target;
+        const char *path = modules->item[i], *first, *target;
 
         if (*path == '/')
             continue;
         while (str_starts(path, "./"))
             path += 1 + strspn(path + 1, "/");
-        first = phrase("%.*s", (int)strcspn(path, "/"), path);
+        first = text_format("%.*s", (int)strcspn(path, "/"), path);
         if (str_eq(first, ".."))
-            return phrase("a scratch server needs an absolute path for the module %s", path);
-        target = phrase("%s/%s", redis_conf_folder(server->conf), first);
-        if (symlink(target, phrase("%s/%s", directory, first)) < 0 && errno != EEXIST)
-            return phrase("the module %s cannot be linked: %s", path, strerror(errno));
+            return text_format("a scratch server needs an absolute path for the module %s", path);
+        target = text_format("%s/%s", redis_conf_data_dir(server->conf), first);
+        if (symlink(target, text_format("%s/%s", directory, first)) < 0 && errno != EEXIST)
+            return text_format("the module %s cannot be linked: %s", path, strerror(errno));
     }
     return NULL;
 }
 
 /* Options on the command line override redis.conf. */
-static void build_command(const struct scratch *scratch, const char *directory, struct words *argv)
+static void build_command(const struct scratch *scratch, const char *directory,
+                          struct strlist *argv)
 {
     /* A server that was built without one of these features rejects its option. */
     static const char *const other_ports[] = {"tls-port", "rdma-port"};
     const struct redis_server *server = &scratch->dump->server;
     cleanup_free char *aclfile = redis_conf_path(server->conf, "aclfile");
 
-    words_append(argv, server->binary, server->config, NULL);
-    words_append(argv, "--dir", directory, "--dbfilename", SCRATCH_RDB, NULL);
-    words_append(argv, "--port", "0", "--unixsocket", scratch->endpoint.unix_path, NULL);
-    words_append(argv, "--unixsocketperm", "700", "--replicaof", "no", "one", NULL);
-    words_append(argv, "--appendonly", "no", "--save", "", "--pidfile", "", NULL);
-    words_append(argv, "--daemonize", "no", "--supervised", "no", NULL);
-    words_append(argv, "--logfile", "", "--syslog-enabled", "no", NULL);
-    words_append(argv, "--maxmemory-policy", "noeviction", NULL);
+    strlist_append(argv, server->binary, server->config, NULL);
+    strlist_append(argv, "--dir", directory, "--dbfilename", SCRATCH_RDB, NULL);
+    strlist_append(argv, "--port", "0", "--unixsocket", scratch->endpoint.unix_path, NULL);
+    strlist_append(argv, "--unixsocketperm", "700", "--replicaof", "no", "one", NULL);
+    strlist_append(argv, "--appendonly", "no", "--save", "", "--pidfile", "", NULL);
+    strlist_append(argv, "--daemonize", "no", "--supervised", "no", NULL);
+    strlist_append(argv, "--logfile", "", "--syslog-enabled", "no", NULL);
+    strlist_append(argv, "--maxmemory-policy", "noeviction", NULL);
     /* If memory runs out after all, the kernel must kill this server and not the real one. */
-    words_append(argv, "--oom-score-adj", "absolute", NULL);
-    words_append(argv, "--oom-score-adj-values", "1000", "1000", "1000", NULL);
+    strlist_append(argv, "--oom-score-adj", "absolute", NULL);
+    strlist_append(argv, "--oom-score-adj-values", "1000", "1000", "1000", NULL);
     for (size_t i = 0; i < ARRAY_SIZE(other_ports); i++) {
         if (redis_conf_value(server->conf, other_ports[i]))
-            words_add_pair(argv, phrase("--%s", other_ports[i]), "0");
+            strlist_add_pair(argv, text_format("--%s", other_ports[i]), "0");
     }
     if (redis_conf_value(server->conf, "tls-replication"))
-        words_add_pair(argv, "--tls-replication", "no");
-    words_add_pair(argv, "--aclfile", aclfile); /* It may be relative to the real directory. */
+        strlist_add_pair(argv, "--tls-replication", "no");
+    strlist_add_pair(argv, "--aclfile", aclfile); /* It may be relative to the real directory. */
 }
 
 /* Returns false to end the server. */
@@ -106,7 +107,7 @@ static bool poll_server(void *data)
 {
     struct scratch *scratch = data;
     struct redis_info info = {0};
-    int rc = dump_ask_info(&scratch->endpoint, &info);
+    int rc = dump_query_info(&scratch->endpoint, &info);
 
     if (!rc && !info.loading) {
         scratch->result =
@@ -119,7 +120,7 @@ static bool poll_server(void *data)
         scratch->result = not_verified("memory ran low while the scratch server was loading it");
     } else {
         progress_update(&scratch->progress, -1, -1);
-        return scratch->dump->goes_on(scratch->dump->data);
+        return scratch->dump->should_continue(scratch->dump->data);
     }
     scratch->is_decided = true;
     return false;
@@ -128,29 +129,30 @@ static bool poll_server(void *data)
 static const char *explain_exit(const struct redis_server *server, struct run_result *run)
 {
     bool in_config;
-    char *words = redis_last_words(run->output, server->config, &server->rights, &in_config);
+    char *words =
+        redis_log_exit_reason(run->output, server->config, &server->privileges, &in_config);
 
     if (!words)
-        return phrase("the server exited with code %d", run->exit_code);
+        return text_format("the server exited with code %d", run->exit_code);
     str_one_line(words);
-    return kept(words);
+    return text_own(words);
 }
 
 static struct scratch_result run_server(struct scratch *scratch, const char *directory)
 {
     const struct redis_server *server = &scratch->dump->server;
-    const struct run_how how = {.deadline = deadline_in(LOAD_MS),
-                                .goes_on = poll_server,
-                                .data = scratch,
-                                .user = &server->rights};
-    cleanup_words struct words argv = {0};
+    const struct run_options how = {.deadline = deadline_in(LOAD_MS),
+                                    .should_continue = poll_server,
+                                    .data = scratch,
+                                    .user = &server->privileges};
+    cleanup_strlist struct strlist argv = {0};
     cleanup_run struct run_result run = {0};
     struct scratch_result failure = {.outcome = SCRATCH_FAILED};
     int rc;
 
     build_command(scratch, directory, &argv);
     scratch->progress = progress_begin("Loading the file in a scratch server");
-    rc = run_program_as(&how, (const char *const *)argv.word, &run);
+    rc = run_program_as(&how, (const char *const *)argv.item, &run);
     if (scratch->is_decided)
         return scratch->result;
     if (!rc && run.exit_code == 128 + SIGKILL)
@@ -169,7 +171,7 @@ struct scratch_result scratch_load(const struct dump *dump, const char *director
         obstacle = link_modules(&dump->server, directory);
     if (obstacle)
         return not_verified(obstacle);
-    scratch.endpoint.unix_path = phrase("%s/" SCRATCH_SOCKET, directory);
+    scratch.endpoint.unix_path = text_format("%s/" SCRATCH_SOCKET, directory);
     scratch.endpoint.tls = NULL;
     if (strlen(scratch.endpoint.unix_path) >= sizeof(((struct sockaddr_un *)NULL)->sun_path))
         return not_verified("the path of the data directory is too long for a Unix socket");

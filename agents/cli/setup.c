@@ -15,7 +15,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define FOLDER      "files"
+#define DIRECTORY   "files"
 #define EXAMPLE_MAX 65536
 #define NAMES_MS    10000
 #define INSTALLED   "/etc/redis-ha/auth"
@@ -42,9 +42,9 @@ static int read_address(struct plan *plan, const char *option, const char *given
         if (str_eq(plan->nodes.node[i].address, text))
             return cli_refuse("%s: a node has it; expected a free one", option);
     snprintf(address, sizeof(plan->address), "%s", text);
-    words_add_pair(
-        &plan->words, phrase("ip=%s cidr_netmask=24", shown),
-        phrase("ip=%s%s%s", text, slash ? " cidr_netmask=" : "", slash ? slash + 1 : ""));
+    strlist_add_pair(
+        &plan->words, text_format("ip=%s cidr_netmask=24", shown),
+        text_format("ip=%s%s%s", text, slash ? " cidr_netmask=" : "", slash ? slash + 1 : ""));
     return CLI_DONE;
 }
 
@@ -62,13 +62,13 @@ static int read_second(struct plan *plan, const char *text)
         return cli_refuse("--second: expected a name and a free port, such as cache:6390");
     snprintf(plan->second, sizeof(plan->second), "%.*s", (int)length, text);
     plan->port = (int)port;
-    words_add_pair(&plan->words, " ocf:redis-ha:redis",
-                   phrase(" ocf:redis-ha:redis config=/etc/%s/%s.conf",
-                          plan->valkey ? "valkey" : "redis", plan->second));
-    words_add_pair(&plan->words, " redis-clone", phrase(" %s-clone", plan->second));
-    words_add_pair(&plan->words, " redis", phrase(" %s", plan->second));
-    words_add_pair(&plan->words, " floating-ip", phrase(" %s-ip", plan->second));
-    words_add_pair(&plan->words, "floating-ip", phrase("%s-ip", plan->second));
+    strlist_add_pair(&plan->words, " ocf:redis-ha:redis",
+                     text_format(" ocf:redis-ha:redis config=/etc/%s/%s.conf",
+                                 plan->valkey ? "valkey" : "redis", plan->second));
+    strlist_add_pair(&plan->words, " redis-clone", text_format(" %s-clone", plan->second));
+    strlist_add_pair(&plan->words, " redis", text_format(" %s", plan->second));
+    strlist_add_pair(&plan->words, " floating-ip", text_format(" %s-ip", plan->second));
+    strlist_add_pair(&plan->words, "floating-ip", text_format("%s-ip", plan->second));
     return CLI_DONE;
 }
 
@@ -103,20 +103,20 @@ static bool can_split(const struct nodes *nodes)
     return votes_read(nodes, &votes) == 0 && votes_split_by(&votes);
 }
 
-static int read_options(struct plan *plan, const struct cli_words *words)
+static int read_options(struct plan *plan, const struct cli_args *words)
 {
-    const char *address = words_value(&words->options, "address");
+    const char *address = strlist_lookup(&words->options, "address");
     int rc =
         address ? read_address(plan, "--address", address, "192.0.2.10", plan->address) : CLI_DONE;
 
-    plan->crmsh = words_value(&words->options, "crmsh");
-    plan->haproxy =
-        words_value(&words->options, "haproxy") || (address && !*plan->second && !plan->has.redis &&
-                                                    !words_value(&words->options, "no-haproxy"));
-    plan->sentinel = words_value(&words->options, "sentinel");
+    plan->crmsh = strlist_lookup(&words->options, "crmsh");
+    plan->haproxy = strlist_lookup(&words->options, "haproxy") ||
+                    (address && !*plan->second && !plan->has.redis &&
+                     !strlist_lookup(&words->options, "no-haproxy"));
+    plan->sentinel = strlist_lookup(&words->options, "sentinel");
     for (size_t i = 0; !rc && i < words->options.count; i++)
-        if (str_starts(words->options.word[i], "voter="))
-            rc = read_voter(plan, words->options.word[i] + strlen("voter="));
+        if (str_starts(words->options.item[i], "voter="))
+            rc = read_voter(plan, words->options.item[i] + strlen("voter="));
     if (rc || !*plan->readers)
         return rc;
     if (str_eq(plan->readers, plan->address))
@@ -168,78 +168,81 @@ static int read_options(struct plan *plan, const struct cli_words *words)
 #define SENTINEL_PORTS 20000 /* 6379 and 26379, 6390 and 26390 */
 
 /* What nothing is called yet. */
-static const char *free_id(const struct monitor *monitor, const char *wanted)
+static const char *free_id(const struct cluster_status *monitor, const char *wanted)
 {
     const char *id = wanted;
 
-    for (int i = 2; monitor_has(monitor, CONFIGURATION "//*[@id='%s' or @id='%s-clone']", id, id);
-         i++)
-        id = phrase("%s-%d", wanted, i);
+    for (int i = 2;
+         cluster_status_has(monitor, CONFIGURATION "//*[@id='%s' or @id='%s-clone']", id, id); i++)
+        id = text_format("%s-%d", wanted, i);
     return id;
 }
 
 /* The resource that is `example` in the examples has the id to which the path leads. If there is
  * none it gets a free one. Returns whether there is one. */
-static bool name_resource(struct plan *plan, const struct monitor *monitor, const char *example,
-                          const char *path)
+static bool name_resource(struct plan *plan, const struct cluster_status *monitor,
+                          const char *example, const char *path)
 {
-    const char *found = kept(monitor_text(monitor, "%s", path));
+    const char *found = text_own(cluster_status_text(monitor, "%s", path));
     const char *id = found ? found : free_id(monitor, example);
 
-    words_add_pair(&plan->words, phrase(" %s-clone", example),
-                   found ? phrase(" %s", pacemaker_clone(monitor, id)) : phrase(" %s-clone", id));
-    words_add_pair(&plan->words, phrase(" %s", example), phrase(" %s", id));
+    strlist_add_pair(&plan->words, text_format(" %s-clone", example),
+                     found ? text_format(" %s", pacemaker_clone(monitor, id))
+                           : text_format(" %s-clone", id));
+    strlist_add_pair(&plan->words, text_format(" %s", example), text_format(" %s", id));
     return found;
 }
 
-static int name_readers(struct plan *plan, const struct monitor *monitor)
+static int name_readers(struct plan *plan, const struct cluster_status *monitor)
 {
     const char *id =
-        free_id(monitor, phrase("%s%sreaders-ip", plan->second, *plan->second ? "-" : ""));
+        free_id(monitor, text_format("%s%sreaders-ip", plan->second, *plan->second ? "-" : ""));
 
-    words_append(&plan->words, " readers-ip", phrase(" %s", id), "readers-ip", id, NULL);
-    plan->has.readers = monitor_has(monitor, HAS_IP "[@id = " READERS "]", plan->readers);
-    if (!plan->has.readers && monitor_has(monitor, HAS_IP, plan->readers))
+    strlist_append(&plan->words, " readers-ip", text_format(" %s", id), "readers-ip", id, NULL);
+    plan->has.readers = cluster_status_has(monitor, HAS_IP "[@id = " READERS "]", plan->readers);
+    if (!plan->has.readers && cluster_status_has(monitor, HAS_IP, plan->readers))
         return cli_refuse("--readers: a resource has it; expected a free one");
     return CLI_DONE;
 }
 
 static int look_what_is_there(struct plan *plan)
 {
-    cleanup_monitor struct monitor *monitor = NULL;
-    int rc = monitor_ask(deadline_in(NAMES_MS), &monitor);
+    cleanup_cluster_status struct cluster_status *monitor = NULL;
+    int rc = cluster_status_query(deadline_in(NAMES_MS), &monitor);
 
     if (rc)
         return cli_refuse("Pacemaker does not say what it has: %s", strerror(-rc));
-    plan->has.redis = name_resource(plan, monitor, "redis", phrase(OURS "/@id", "redis"));
-    plan->has.sentinel =
-        name_resource(plan, monitor, "sentinel",
-                      *plan->second ? phrase(OURS "[.//nvpair[@name='redis' and @value='%s']]/@id",
-                                             "sentinel", plan->second)
-                                    : phrase(OURS "/@id", "sentinel"));
+    plan->has.redis = name_resource(plan, monitor, "redis", text_format(OURS "/@id", "redis"));
+    plan->has.sentinel = name_resource(
+        plan, monitor, "sentinel",
+        *plan->second ? text_format(OURS "[.//nvpair[@name='redis' and @value='%s']]/@id",
+                                    "sentinel", plan->second)
+                      : text_format(OURS "/@id", "sentinel"));
     if (*plan->second)
-        words_add_pair(&plan->words, ":sentinel",
-                       phrase(":sentinel redis=%s port=%d", plan->second,
-                              SENTINEL_PORTS + plan->port % SENTINEL_PORTS));
-    plan->has.haproxy = name_resource(plan, monitor, "haproxy", phrase(OURS "/@id", "haproxy"));
+        strlist_add_pair(&plan->words, ":sentinel",
+                         text_format(":sentinel redis=%s port=%d", plan->second,
+                                     SENTINEL_PORTS + plan->port % SENTINEL_PORTS));
+    plan->has.haproxy =
+        name_resource(plan, monitor, "haproxy", text_format(OURS "/@id", "haproxy"));
     plan->has.address =
-        name_resource(plan, monitor, "floating-ip", phrase(ADDRESS, "redis", "haproxy"));
-    plan->has.follows_primary = monitor_has(monitor, FOLLOWS_PRIMARY, "redis");
-    if (!plan->has.redis && monitor_has(monitor, PACEMAKER_HEARTBEAT))
+        name_resource(plan, monitor, "floating-ip", text_format(ADDRESS, "redis", "haproxy"));
+    plan->has.follows_primary = cluster_status_has(monitor, FOLLOWS_PRIMARY, "redis");
+    if (!plan->has.redis && cluster_status_has(monitor, PACEMAKER_HEARTBEAT))
         return cli_refuse("ocf:heartbeat:redis runs Redis here. " FACTS_WAY_HERE);
-    plan->has.fencing = monitor_has(monitor, FENCING);
-    plan->has.opt_in = monitor_has(monitor, OPTION "[@name='symmetric-cluster']" CIB_IS_FALSE);
-    plan->has.services = monitor_has(monitor, SERVICES, "redis", "haproxy");
-    plan->has.others = plan->has.services || monitor_has(monitor, CHOSEN);
+    plan->has.fencing = cluster_status_has(monitor, FENCING);
+    plan->has.opt_in =
+        cluster_status_has(monitor, OPTION "[@name='symmetric-cluster']" CIB_IS_FALSE);
+    plan->has.services = cluster_status_has(monitor, SERVICES, "redis", "haproxy");
+    plan->has.others = plan->has.services || cluster_status_has(monitor, CHOSEN);
     if (plan->has.services)
-        words_add_pair(&plan->words, ":haproxy", ":haproxy config=/etc/haproxy/redis.cfg");
-    if (monitor_has(monitor, HOLDS_ALL))
-        words_add_pair(&plan->words, " meta ",
-                       " meta is-managed=true maintenance=false target-role=Started ");
+        strlist_add_pair(&plan->words, ":haproxy", ":haproxy config=/etc/haproxy/redis.cfg");
+    if (cluster_status_has(monitor, HOLDS_ALL))
+        strlist_add_pair(&plan->words, " meta ",
+                         " meta is-managed=true maintenance=false target-role=Started ");
     if (*plan->second && !plan->has.redis)
         return cli_refuse("--second: there is no first Redis. Leave that out.");
     if (*plan->second) {
-        plan->has.redis = monitor_has(monitor, OURS "[@id='%s']", "redis", plan->second);
+        plan->has.redis = cluster_status_has(monitor, OURS "[@id='%s']", "redis", plan->second);
         plan->has.address = plan->has.follows_primary = false;
     }
     return *plan->readers ? name_readers(plan, monitor) : CLI_DONE;
@@ -258,7 +261,7 @@ static int find_password(char **password)
 {
     struct credentials credentials = {0};
     cleanup_free char *problem = NULL;
-    int rc = credentials_read(access(FOLDER "/auth", F_OK) ? INSTALLED : FOLDER "/auth",
+    int rc = credentials_read(access(DIRECTORY "/auth", F_OK) ? INSTALLED : DIRECTORY "/auth",
                               &credentials, &problem);
 
     *password = steal_pointer(&credentials.password);
@@ -268,14 +271,14 @@ static int find_password(char **password)
     if (rc && rc != -ENOENT)
         return cli_refuse("the password: %s", problem);
     *password = xcalloc(PASSWORD_SIZE, 1);
-    rc = word_draw(*password, PASSWORD_SIZE);
+    rc = random_hex(*password, PASSWORD_SIZE);
     return rc ? cli_refuse("the password: %s", strerror(-rc)) : CLI_DONE;
 }
 
 /* They are installed with this program. */
 static int read_example(const char *name, char **text)
 {
-    const char *path = phrase(RHA_DATA_DIR "/%s", name);
+    const char *path = text_format(RHA_DATA_DIR "/%s", name);
     int rc = file_read(path, EXAMPLE_MAX, text);
 
     return rc ? cli_refuse("%s: %s", path, strerror(-rc)) : CLI_DONE;
@@ -284,7 +287,7 @@ static int read_example(const char *name, char **text)
 /* `password` NULL: the script that puts the others where they belong. */
 static int write_file(const struct plan *plan, const char *name, const char *password)
 {
-    const char *path = phrase(FOLDER "/%s", name);
+    const char *path = text_format(DIRECTORY "/%s", name);
     cleanup_free char *example = NULL, *text = NULL;
     size_t size;
     FILE *out;
@@ -321,26 +324,27 @@ static bool is_roots_here(void)
 }
 
 /* Root will run what is in the folder: nobody else may write there, or put another in its place. */
-static int make_folder(void)
+static int make_directory(void)
 {
-    struct stat folder;
+    struct stat directory;
     int rc;
 
     if (!is_roots_here())
         return cli_refuse("others may write into this folder, or into one above it: go to one of "
                           "root's, such as /root");
-    rc = dir_make(FOLDER, 0700);
-    if (rc || lstat(FOLDER, &folder))
-        return cli_refuse("./" FOLDER ": %s", strerror(rc ? -rc : errno));
-    if (!S_ISDIR(folder.st_mode) || folder.st_uid || folder.st_mode & 022)
-        return cli_refuse("./" FOLDER " is not root's alone: delete it, or go to another folder");
+    rc = dir_make(DIRECTORY, 0700);
+    if (rc || lstat(DIRECTORY, &directory))
+        return cli_refuse("./" DIRECTORY ": %s", strerror(rc ? -rc : errno));
+    if (!S_ISDIR(directory.st_mode) || directory.st_uid || directory.st_mode & 022)
+        return cli_refuse("./" DIRECTORY
+                          " is not root's alone: delete it, or go to another folder");
     return CLI_DONE;
 }
 
 static int write_files(const struct plan *plan)
 {
     cleanup_secret char *password = NULL;
-    int rc = make_folder();
+    int rc = make_directory();
 
     if (!rc && !plan->has.redis)
         rc = find_password(&password);
@@ -365,7 +369,7 @@ static const char *output_name(const struct plan *plan)
     if (length <= 0 || fstat(STDOUT_FILENO, &st) || !S_ISREG(st.st_mode))
         return plan->crmsh ? "redis.crm" : "redis.sh";
     path[length] = '\0';
-    return typed(strrchr(path, '/') ? strrchr(path, '/') + 1 : path);
+    return shell_quoted(strrchr(path, '/') ? strrchr(path, '/') + 1 : path);
 }
 
 static void tell(const struct plan *plan)
@@ -380,8 +384,8 @@ static void tell(const struct plan *plan)
     fputc('\n', stderr);
     if (has_files(plan))
         fprintf(stderr,
-                "%d. Copy the folder ./" FOLDER " to /root on each node, and run there: sh " FOLDER
-                "/install.sh\n",
+                "%d. Copy the folder ./" DIRECTORY
+                " to /root on each node, and run there: sh " DIRECTORY "/install.sh\n",
                 ++step);
     if (plan_lacks_fencing(plan))
         fprintf(stderr, "%d. Read %s, and name your fence devices where it has " PLAN_DEVICE ".\n",
@@ -400,7 +404,8 @@ static void tell(const struct plan *plan)
                 "primary's node.\n",
                 ++step);
     if (!plan->has.redis)
-        fprintf(stderr, "%d. Delete the copies of the password, on each node: rm -r " FOLDER "\n",
+        fprintf(stderr,
+                "%d. Delete the copies of the password, on each node: rm -r " DIRECTORY "\n",
                 ++step);
     if (can_split(&plan->nodes))
         fputs("Two nodes need fencing: without it both may take writes after a cut, and one side's "
@@ -408,11 +413,11 @@ static void tell(const struct plan *plan)
               stderr);
 }
 
-int cli_setup(const struct cli_words *words)
+int cli_setup(const struct cli_args *words)
 {
     static struct plan plan; /* it ends with the program */
-    const char *second = words_value(&words->options, "second");
-    const char *readers = words_value(&words->options, "readers");
+    const char *second = strlist_lookup(&words->options, "second");
+    const char *readers = strlist_lookup(&words->options, "readers");
     char *whole = NULL, *smallest = NULL, *for_readers = NULL;
     int rc = read_nodes(&plan.nodes);
 
@@ -432,7 +437,7 @@ int cli_setup(const struct cli_words *words)
         rc = write_files(&plan);
     if (rc)
         return rc;
-    plan_print(&plan, kept(whole), kept(smallest), kept(for_readers), stdout);
+    plan_print(&plan, text_own(whole), text_own(smallest), text_own(for_readers), stdout);
     if (fflush(stdout) || ferror(stdout))
         return cli_refuse("standard output: %s", strerror(errno));
     tell(&plan);

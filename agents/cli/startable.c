@@ -20,14 +20,14 @@ static const char *validate(struct dump *dump, const char *node)
     cleanup_free char *problem = NULL;
     char *reason = NULL;
 
-    dump->context.node = phrase("%s", node);
+    dump->context.node = text_format("%s", node);
     dump->context.deadline = deadline_in(VALIDATE_MS);
     if (redis_server_locate(&dump->server, &problem))
-        return phrase("%s", problem);
+        return text_format("%s", problem);
     ocf_capture_reasons(&reason);
     (void)redis_server_validate(&dump->server);
     ocf_capture_reasons(NULL);
-    return kept(reason);
+    return text_own(reason);
 }
 
 /* Binds a socket to the address on any free port, without listening. Returns NULL or the error. */
@@ -54,13 +54,13 @@ static const char *check_addresses(const struct redis_server *server)
 {
     const char *address;
 
-    for (size_t i = 0; (address = redis_conf_word(server->conf, "bind", i)); i++) {
+    for (size_t i = 0; (address = redis_conf_argument(server->conf, "bind", i)); i++) {
         bool is_required = *address && *address != '-' && !strchr(address, '*');
         const char *error = is_required ? try_bind(address) : NULL;
 
         if (error)
-            return phrase("it cannot bind to %s, which %s lists: %s", address, server->config,
-                          error);
+            return text_format("it cannot bind to %s, which %s lists: %s", address, server->config,
+                               error);
     }
     return NULL;
 }
@@ -72,7 +72,7 @@ static const char *check_port(const struct redis_server *server, bool is_running
     struct proc_id owner;
 
     if (!is_own_port && listener_owner(NULL, server->address, port, NULL, &owner) == 0)
-        return phrase("process %d listens on port %d", (int)owner.pid, port);
+        return text_format("process %d listens on port %d", (int)owner.pid, port);
     return NULL;
 }
 
@@ -99,10 +99,11 @@ static const char *check_writable(const struct redis_server *server, const char 
     if (is_created_by_agent(directory))
         return NULL;
     /* Redis replaces an existing socket, so only the directory matters for that. */
-    rc = str_eq(setting, "unixsocket") ? -ENOENT : server_user_may(user, path, W_OK);
+    rc = str_eq(setting, "unixsocket") ? -ENOENT : server_user_access(user, path, W_OK);
     if (rc == -ENOENT)
-        rc = server_user_may(user, directory, W_OK | X_OK);
-    return rc ? phrase("user %s cannot write the %s %s: %s", user, setting, path, strerror(-rc))
+        rc = server_user_access(user, directory, W_OK | X_OK);
+    return rc ? text_format("user %s cannot write the %s %s: %s", user, setting, path,
+                            strerror(-rc))
               : NULL;
 }
 

@@ -31,14 +31,15 @@ static size_t find_worst(const struct gathered *gathered, const struct verdict *
 }
 
 /* The first way of clients that is not where it belongs, if nothing else tells why. */
-static bool find_way(const struct facts *facts, const char *primary, struct simulate_wish *wish)
+static bool find_way(const struct facts *facts, const char *primary, struct simulate_goal *wish)
 {
-    for (const struct facts_way *way = facts->ways; way < facts->ways + facts->way_count; way++) {
+    for (const struct facts_endpoint *way = facts->endpoints;
+         way < facts->endpoints + facts->endpoint_count; way++) {
         bool is_astray =
             *way->node ? way->follows_role && !str_eq(way->node, primary) : !*way->failed;
 
         if (is_astray && way->is_sure && !way->disabled) {
-            *wish = (struct simulate_wish){.resource = way->id,
+            *wish = (struct simulate_goal){.resource = way->id,
                                            .node = way->follows_role ? primary : NULL,
                                            .keeps_ties = true};
             return true;
@@ -49,17 +50,17 @@ static bool find_way(const struct facts *facts, const char *primary, struct simu
 
 /* What is missing, and why is not known yet: the role of primary, Redis on a node, or a way. Else
  * whether bans would leave the role a place after a failure. */
-static bool find_wish(const struct facts *facts, struct simulate_wish *wish)
+static bool find_wish(const struct facts *facts, struct simulate_goal *wish)
 {
     const struct facts_node *primary = facts_primary(facts);
     bool is_heard = facts->watch == FACTS_ANSWERS;
-    bool waits = is_heard && facts->report.state == REPORT_WAITS;
+    bool waits = is_heard && facts->report.state == REPORT_BLOCKED;
 
-    *wish = (struct simulate_wish){.resource = facts->resource};
-    if (facts->disabled || !facts->managed || !facts->quorate || *facts->held_by)
+    *wish = (struct simulate_goal){.resource = facts->resource};
+    if (facts->disabled || !facts->managed || !facts->quorate || *facts->locked_by)
         return false;
     if (!primary && !waits)
-        return !is_heard || facts_leaderless_s(facts) > BARRED_S;
+        return !is_heard || facts_no_primary_s(facts) > BARRED_S;
     for_each_node (node, facts)
         if (!wish->node && node->has_redis && node->online && !node->standby && !node->runs &&
             !node->leaves && !*node->redis_trouble.why && (!waits || node->redis.awaited))
@@ -78,7 +79,7 @@ static void gather_and_judge(const char *resource, struct gathered *gathered,
     gather(resource, GATHER_WATCH_MS, PACEMAKER_MS, gathered);
     for (size_t i = 0; i < gathered->count; i++) {
         struct facts *facts = gathered->facts[i];
-        struct simulate_wish wish;
+        struct simulate_goal wish;
 
         if (gathered->monitor && *facts->resource && find_wish(facts, &wish))
             pacemaker_add_plan(gathered->monitor, &wish, deadline_in(PACEMAKER_MS), facts);
@@ -113,15 +114,15 @@ static int write_metrics(const char *path, const char *text)
 
     if (directory < 0)
         return CLI_NOT_DONE;
-    rc = file_write_atomic(phrase("/proc/self/fd/%d/%s", directory, name), text, 0644);
+    rc = file_write_atomic(text_format("/proc/self/fd/%d/%s", directory, name), text, 0644);
     return rc ? cli_refuse("%s: %s", path, strerror(-rc)) : CLI_DONE;
 }
 
-int cli_metrics(const struct cli_words *words)
+int cli_metrics(const struct cli_args *words)
 {
     cleanup_gathered struct gathered gathered = {0};
     struct verdict verdicts[GATHER_MAX] = {0};
-    const char *path = words_value(&words->options, "output");
+    const char *path = strlist_lookup(&words->options, "output");
     cleanup_free char *text = NULL;
     size_t size;
     FILE *out;
@@ -139,28 +140,28 @@ int cli_metrics(const struct cli_words *words)
     return CLI_DONE;
 }
 
-static int look(const struct cli_words *words)
+static int look(const struct cli_args *words)
 {
     cleanup_gathered struct gathered gathered = {0};
     struct verdict verdicts[GATHER_MAX] = {0};
 
     gather_and_judge(words->resource, &gathered, verdicts);
-    if (words_value(&words->options, "watch"))
+    if (strlist_lookup(&words->options, "watch"))
         fputs(isatty(STDOUT_FILENO) ? "\033[H\033[J" : "\n", stdout);
-    if (words_value(&words->options, "json")) {
+    if (strlist_lookup(&words->options, "json")) {
         for (size_t i = 0; i < gathered.count; i++) {
             fputs(i ? ", " : gathered.count > 1 ? "{\"resources\": [" : "", stdout);
             print_json(stdout, gathered.facts[i], &verdicts[i]);
         }
         puts(gathered.count > 1 ? "]}" : "");
     } else {
-        show(&gathered, verdicts, words_value(&words->options, "all"));
+        show(&gathered, verdicts, strlist_lookup(&words->options, "all"));
     }
     fflush(stdout);
     return (int)verdicts[find_worst(&gathered, verdicts)].state;
 }
 
-int cli_tell_state(const char *resource, int64_t settle_ms)
+int cli_print_state(const char *resource, int64_t settle_ms)
 {
     struct deadline deadline = deadline_in(settle_ms);
     bool is_settled;
@@ -171,22 +172,22 @@ int cli_tell_state(const char *resource, int64_t settle_ms)
         struct verdict verdict = {0};
 
         gather_and_judge(resource, &gathered, &verdict);
-        is_settled = verdict.state == VERDICT_OK || !deadline_pause(deadline, REFRESH_MS / 4);
+        is_settled = verdict.state == VERDICT_OK || !deadline_sleep(deadline, REFRESH_MS / 4);
         if (is_settled)
             print_headline(stdout, &verdict, "");
-        code = rank(verdict.state) > rank(VERDICT_DEGRADED) ? CLI_WRONG : CLI_DONE;
+        code = rank(verdict.state) > rank(VERDICT_DEGRADED) ? CLI_FAILED : CLI_DONE;
     } while (!is_settled);
     return code;
 }
 
-int cli_status(const struct cli_words *words)
+int cli_status(const struct cli_args *words)
 {
     int code;
 
     do {
-        forget_texts();
+        text_free_all();
         code = look(words);
-    } while (words_value(&words->options, "watch") && !ferror(stdout) &&
-             deadline_pause(deadline_in(INT64_MAX), REFRESH_MS));
+    } while (strlist_lookup(&words->options, "watch") && !ferror(stdout) &&
+             deadline_sleep(deadline_in(INT64_MAX), REFRESH_MS));
     return code;
 }

@@ -16,7 +16,7 @@
 
 static bool is_ready(const struct report_node *node)
 {
-    return node->presence == REPORT_HEARD && node->status == PROTOCOL_STATUS_REPLICA &&
+    return node->presence == REPORT_PRESENT && node->status == PROTOCOL_STATUS_REPLICA &&
            !node->hangs && node->priority;
 }
 
@@ -41,18 +41,18 @@ static int refuse_target(const struct report *report, const struct report_node *
 
     if (!node->priority)
         return cli_refuse("%s has `replica-priority 0`, so it never leads.", node->name);
-    return cli_refuse(
-        "%s is not linked to %s (since %s), so writes would be lost.%s", node->name,
-        report->primary, words_time(node->since_s, (uint64_t)time(NULL)),
-        best ? phrase("\n%s is ready:  redis-ha switchover %s", best->name, typed(best->name))
-             : "");
+    return cli_refuse("%s is not linked to %s (since %s), so writes would be lost.%s", node->name,
+                      report->primary, format_time(node->since_s, (uint64_t)time(NULL)),
+                      best ? text_format("\n%s is ready:  redis-ha switchover %s", best->name,
+                                         shell_quoted(best->name))
+                           : "");
 }
 
 /* 0: the role can move to *node. */
 static int find_target(const struct report *report, const char *name,
                        const struct report_node **node)
 {
-    if (report->state != REPORT_LED || !*report->primary)
+    if (report->state != REPORT_HAS_PRIMARY || !*report->primary)
         return cli_refuse("there is no primary to move from. See redis-ha status.");
     *node = name ? report_find(report, name) : find_best(report);
     if (!*node)
@@ -71,7 +71,7 @@ static void tell(const char *node, const char *text)
     struct timespec now;
 
     clock_gettime(CLOCK_REALTIME, &now);
-    printf("%s.%03ld  %s %s\n", words_time((uint64_t)now.tv_sec, (uint64_t)now.tv_sec),
+    printf("%s.%03ld  %s %s\n", format_time((uint64_t)now.tv_sec, (uint64_t)now.tv_sec),
            now.tv_nsec / 1000000, node, text);
     fflush(stdout);
 }
@@ -80,12 +80,12 @@ static void tell(const char *node, const char *text)
 
 static bool has_paused(const struct report *report, const char *node)
 {
-    return !str_eq(report->primary, node) || !cli_takes_writes(report);
+    return !str_eq(report->primary, node) || !cli_accepts_writes(report);
 }
 
 static bool is_over(const struct report *report, const char *node)
 {
-    return cli_takes_writes(report);
+    return cli_accepts_writes(report);
 }
 
 /* Or there is no server that could. */
@@ -94,9 +94,9 @@ static bool is_followed(const struct report *report, const char *to)
     bool could = false;
 
     for_each_node (node, report) {
-        if (cli_follows(report, node))
+        if (cli_is_replicating(report, node))
             return true;
-        could |= !str_eq(node->name, to) && node->presence == REPORT_HEARD &&
+        could |= !str_eq(node->name, to) && node->presence == REPORT_PRESENT &&
                  node->status != PROTOCOL_STATUS_DOWN;
     }
     return !could;
@@ -105,7 +105,7 @@ static bool is_followed(const struct report *report, const char *to)
 /* It is noted when clients can write again. */
 static bool has_come(const struct report *report, const char *to)
 {
-    return facts_last_change(report)->off_ms;
+    return facts_last_change(report)->downtime_ms;
 }
 
 /* ---- all ---- */
@@ -126,7 +126,7 @@ static int finish(struct report *report, const char *from, const char *to, bool 
     if (!cli_wait(report, COME_MS, to, has_come))
         return cli_end(true, "%s takes writes, but clients may not reach it. See redis-ha status.",
                        to);
-    off = words_length(facts_last_change(report)->off_ms);
+    off = format_duration(facts_last_change(report)->downtime_ms);
     if (facts_last_change(report)->lost != 0)
         return cli_end(true,
                        "%s is the primary, but %s failed before it had handed over. Its last "
@@ -145,7 +145,7 @@ static int refuse_unmoved(struct report *report, const char *from, const char *t
 {
     const struct report_node *target;
 
-    if (!cli_ask_report(report->resource, report))
+    if (!cli_query_report(report->resource, report))
         return CLI_NOT_DONE;
     target = report_find(report, to);
     if (!target || !is_ready(target) || target->since_s != ready_since_s)
@@ -160,9 +160,9 @@ static int refuse_unmoved(struct report *report, const char *from, const char *t
  * server again too: then the redis-watch here may be gone for a second. */
 static int move(struct report *report, const char *node, bool in_steps)
 {
-    const char *from = phrase("%s", report->primary), *to = phrase("%s", node);
+    const char *from = text_format("%s", report->primary), *to = text_format("%s", node);
     uint64_t ready_since_s = report_find(report, node)->since_s;
-    const char *why = cli_order(report->resource, "move", node);
+    const char *why = cli_watch_request(report->resource, "move", node);
 
     if (why)
         return cli_refuse("%s", why);
@@ -171,9 +171,9 @@ static int move(struct report *report, const char *node, bool in_steps)
     if (in_steps)
         tell(from, "pauses writes");
     if (!cli_wait(report, MOVE_MS, from, is_over))
-        return cli_ask_report(report->resource, report)
+        return cli_query_report(report->resource, report)
                    ? cli_end(true, "nobody takes writes. See redis-ha status.")
-                   : CLI_WRONG;
+                   : CLI_FAILED;
     return finish(report, from, to, in_steps);
 }
 
@@ -186,23 +186,23 @@ int cli_hand_over(struct report *report, bool *other_took_over)
     *other_took_over = false;
     if (rc)
         return rc;
-    target = phrase("%s", node->name); /* The next report overwrites `node`. */
+    target = text_format("%s", node->name); /* The next report overwrites `node`. */
     rc = move(report, target, false);
     *other_took_over =
-        rc == CLI_WRONG && cli_takes_writes(report) && !str_eq(report->primary, target);
+        rc == CLI_FAILED && cli_accepts_writes(report) && !str_eq(report->primary, target);
     return rc;
 }
 
-int cli_switchover(const struct cli_words *words)
+int cli_switchover(const struct cli_args *words)
 {
     const struct report_node *node = NULL;
     struct report report;
-    int rc = cli_ask_report(words->resource, &report) ? find_target(&report, words->name, &node)
-                                                      : CLI_NOT_DONE;
+    int rc = cli_query_report(words->resource, &report) ? find_target(&report, words->name, &node)
+                                                        : CLI_NOT_DONE;
 
     if (rc)
         return rc;
     printf("%s is the primary. %s follows it and has everything.\n", report.primary, node->name);
     fflush(stdout);
-    return words_value(&words->options, "dry-run") ? CLI_DONE : move(&report, node->name, true);
+    return strlist_lookup(&words->options, "dry-run") ? CLI_DONE : move(&report, node->name, true);
 }

@@ -33,14 +33,15 @@ const char *name_nodes(const struct facts *facts,
     for_each_node (node, facts)
         if (wanted(facts, node))
             names[count++] = node->name;
-    return kept(words_join(names, ", ", " and "));
+    return text_own(strlist_join(names, ", ", " and "));
 }
 
 const char *force_promote_command(const struct facts *facts, const char *node)
 {
     if (!facts->is_one_of_several)
-        return phrase("redis-ha force-promote %s", typed(node));
-    return phrase("redis-ha force-promote %s --resource %s", typed(node), typed(facts->resource));
+        return text_format("redis-ha force-promote %s", shell_quoted(node));
+    return text_format("redis-ha force-promote %s --resource %s", shell_quoted(node),
+                       shell_quoted(facts->resource));
 }
 
 /* Another node, and one where Redis runs, or is to, if there is any: it can tell more. */
@@ -53,7 +54,7 @@ void say_where_to_ask(const struct facts *facts, struct verdict *verdict)
             (!best || node->has_redis + node->runs > best->has_redis + best->runs))
             best = node;
     if (best)
-        verdict_say(verdict, "Ask there", COMMAND "ssh %s redis-ha", typed(best->name));
+        verdict_say(verdict, "Ask there", COMMAND "ssh %s redis-ha", shell_quoted(best->name));
 }
 
 /* Pacemaker would have made it a replica. */
@@ -70,15 +71,16 @@ const char *manage_command(const struct facts *facts, const char *id, const char
         return "pcs property set maintenance-mode=false";
     }
     if (*facts->maintained_node) {
-        *why = phrase("The node %s is in maintenance.", facts->maintained_node);
-        return phrase("pcs node unmaintenance %s", typed(facts->maintained_node));
+        *why = text_format("The node %s is in maintenance.", facts->maintained_node);
+        return text_format("pcs node unmaintenance %s", shell_quoted(facts->maintained_node));
     }
     if (*facts->maintained_id) {
-        *why = phrase("%s is in maintenance.", facts->maintained_id);
-        return phrase("pcs resource meta %s maintenance=", typed(facts->maintained_id));
+        *why = text_format("%s is in maintenance.", facts->maintained_id);
+        return text_format("pcs resource meta %s maintenance=", shell_quoted(facts->maintained_id));
     }
-    *why = phrase("Pacemaker is told not to manage %s.", str_eq(id, facts->clone) ? "Redis" : id);
-    return phrase("pcs resource manage %s", typed(id));
+    *why =
+        text_format("Pacemaker is told not to manage %s.", str_eq(id, facts->clone) ? "Redis" : id);
+    return text_format("pcs resource manage %s", shell_quoted(id));
 }
 
 void say_manage(const struct facts *facts, struct verdict *verdict, const char *id)
@@ -107,7 +109,7 @@ static void say_needed(const struct facts_plan *plan, struct verdict *verdict)
     if (plan->ahead_is_disabled)
         verdict_say(verdict, "Do now",
                     "If whoever looks after %s agrees:\n" COMMAND "pcs resource enable %s",
-                    plan->ahead, typed(plan->ahead));
+                    plan->ahead, shell_quoted(plan->ahead));
     else
         verdict_say(verdict, "Do now", "See why: crm_mon -1rf");
     verdict_say(verdict, "Or else",
@@ -138,7 +140,7 @@ void say_rules(const struct facts *facts, struct verdict *verdict)
                     "Repair the way there, or name a host that answers:\n" COMMAND
                     "pcs resource update %s "
                     "host_list=HOST",
-                    typed(plan->pinger));
+                    shell_quoted(plan->pinger));
         verdict_say(verdict, "Or else",
                     "Go on without that guard:\n" COMMAND "pcs constraint delete %s", plan->rules);
         return;
@@ -154,7 +156,7 @@ void say_rules(const struct facts *facts, struct verdict *verdict)
         verdict_say(verdict, "Do now",
                     "If %s is to follow the primary:\n" COMMAND
                     "pcs constraint colocation add %s with Promoted %s",
-                    plan->ahead, typed(plan->ahead), typed(facts->clone));
+                    plan->ahead, shell_quoted(plan->ahead), shell_quoted(facts->clone));
 }
 
 void say_device(struct verdict *verdict, const struct facts_node *node)
@@ -164,13 +166,13 @@ void say_device(struct verdict *verdict, const struct facts_node *node)
     verdict_say(verdict, "Do now",
                 "If that device may work again:\n" COMMAND
                 "pcs stonith enable %s; pcs stonith cleanup %s",
-                typed(node->device), typed(node->device));
+                shell_quoted(node->device), shell_quoted(node->device));
 }
 
 void say_held(const struct facts *facts, struct verdict *verdict)
 {
     verdict_say(verdict, "Why", "`redis-ha restart` or `redis-ha restore` is at work on %s.",
-                facts->held_by);
+                facts->locked_by);
     verdict_say(verdict, "Do now",
                 "Wait for it. If it was killed, the cluster goes on in a minute.");
 }
@@ -184,7 +186,7 @@ void say_mend(struct verdict *verdict, const struct facts_trouble *trouble)
                     trouble->every_s);
     else
         verdict_say(verdict, "Do now", "Put that right, then: " COMMAND "pcs resource cleanup %s",
-                    typed(trouble->resource));
+                    shell_quoted(trouble->resource));
 }
 
 void say_down(const struct facts *facts, struct verdict *verdict, const struct facts_node *node)
@@ -196,14 +198,14 @@ void say_down(const struct facts *facts, struct verdict *verdict, const struct f
     if (node->standby) {
         verdict_say(verdict, "Why", "%s is in standby.", node->name);
         verdict_say(verdict, "Do now", "When it may work again: " COMMAND "pcs node unstandby %s",
-                    typed(node->name));
+                    shell_quoted(node->name));
     } else if (node->leaves) {
         verdict_say(verdict, "Why", "%s is stopping: somebody takes it out of service.",
                     node->name);
         verdict_say(verdict, "Do now",
                     "When it may work again, on %s: " COMMAND "systemctl start pacemaker",
                     node->name);
-    } else if (*facts->held_by) {
+    } else if (*facts->locked_by) {
         say_held(facts, verdict);
     } else if (node->joins || (is_asked && plan->comes)) {
         verdict_say(verdict, "Why", "%s%s is starting.", node->joins ? "" : "Redis on ",
@@ -228,6 +230,6 @@ void say_down(const struct facts *facts, struct verdict *verdict, const struct f
         verdict_say(verdict, "Do now",
                     *why ? "Put that right there.\nThen: " COMMAND "pcs resource cleanup %s"
                          : "Ask again in 10 s. If it says the same, see why: crm_mon -1rf",
-                    typed(facts->clone));
+                    shell_quoted(facts->clone));
     }
 }

@@ -29,7 +29,7 @@ struct write_pause {
 static int pause_and_ask_info(struct write_pause *pause, struct redis_info *info)
 {
     struct deadline deadline = deadline_in(ANSWER_MS);
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
     cleanup_free char *problem = NULL;
     int rc = 0;
 
@@ -37,11 +37,11 @@ static int pause_and_ask_info(struct write_pause *pause, struct redis_info *info
         rc = redis_client_open(&pause->endpoint, deadline, &pause->client, &problem);
     if (rc)
         return rc;
-    rc = redis_ask_words(pause->client, deadline, NULL, "CLIENT", "PAUSE", PAUSE_TEXT, "WRITE");
+    rc = redis_command_args(pause->client, deadline, NULL, "CLIENT", "PAUSE", PAUSE_TEXT, "WRITE");
     if (rc)
         return rc;
-    rc = redis_ask_words(pause->client, deadline, &reply, "INFO");
-    return rc ? rc : redis_info_parse(reply.word[0], info);
+    rc = redis_command_args(pause->client, deadline, &reply, "INFO");
+    return rc ? rc : redis_info_parse(reply.item[0], info);
 }
 
 /* The write counter reveals a CLIENT UNPAUSE of somebody else. Only a save makes it decrease. */
@@ -73,7 +73,7 @@ static void *keep_renewing(void *data)
 
     while (!pause->is_closing && !pause->has_ended) {
         (void)renew(pause);
-        (void)deadline_pause(deadline_in(RENEW_MS), RENEW_MS);
+        (void)deadline_sleep(deadline_in(RENEW_MS), RENEW_MS);
     }
     return NULL;
 }

@@ -42,7 +42,7 @@ static int attribute_address(const struct ocf_context *context, char **value, ch
 
     do {
         rc = attr_get(context->node, name, deadline, value);
-    } while (rc && deadline_pause(deadline, ASK_AGAIN_MS));
+    } while (rc && deadline_sleep(deadline, ASK_AGAIN_MS));
     if (!rc)
         return 0;
     *problem =

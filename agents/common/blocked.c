@@ -5,7 +5,7 @@
  */
 #include "common/blocked.h"
 
-#include "common/notes.h"
+#include "common/state_file.h"
 #include "lib/base/util.h"
 #include <string.h>
 
@@ -35,13 +35,13 @@ static int release_server(const char *run_dir, const char *name, struct deadline
     cleanup_free char *reply = NULL;
     cleanup_close int fd = fd_unix_connect(socket_path);
 
-    return fd < 0 ? fd : fd_ask(fd, commands, REPLY_MAX, deadline, &reply);
+    return fd < 0 ? fd : fd_request(fd, commands, REPLY_MAX, deadline, &reply);
 }
 
 int blocked_release(const char *run_dir, const char *resource, const char *node,
                     struct deadline deadline)
 {
-    cleanup_free char *list = note_read(run_dir, BLOCKED_NOTE);
+    cleanup_free char *list = state_file_read(run_dir, BLOCKED_FILE);
     struct blocked_server server;
     char *rest = list;
     int count = 0;

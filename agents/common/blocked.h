@@ -8,20 +8,20 @@
 #ifndef RHA_COMMON_BLOCKED_H
 #define RHA_COMMON_BLOCKED_H
 
-#include "common/leader.h"
+#include "common/announcement.h"
 #include "lib/base/clock.h"
 #include <stdbool.h>
 
 /* This list, in HAProxy's run directory, has the servers that are blocked now. */
-#define BLOCKED_NOTE "blocked"
+#define BLOCKED_FILE "blocked"
 /* This stands in place of NODE for a server that belongs to no node of the cluster. */
 #define BLOCKED_NO_NODE "-"
 
 struct blocked_server {
-    char resource[LEADER_NAME_SIZE];
-    char node[LEADER_NAME_SIZE];
-    char address[LEADER_NAME_SIZE]; /* HOST:PORT, as HAProxy prints it. */
-    char name[LEADER_NAME_SIZE];    /* BACKEND/SERVER */
+    char resource[ANNOUNCEMENT_NAME_SIZE];
+    char node[ANNOUNCEMENT_NAME_SIZE];
+    char address[ANNOUNCEMENT_NAME_SIZE]; /* HOST:PORT, as HAProxy prints it. */
+    char name[ANNOUNCEMENT_NAME_SIZE];    /* BACKEND/SERVER */
 };
 
 /* Formats the line of one server, including the newline. The caller frees it. */

@@ -8,8 +8,8 @@
 #include "common/process.h"
 
 #include "lib/base/log.h"
+#include "lib/base/strlist.h"
 #include "lib/base/util.h"
-#include "lib/base/words.h"
 #include "lib/process/run.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -95,15 +95,15 @@ static bool is_record_of(const char *path, const struct proc_id *id)
 
 bool server_is_claimed(const struct ocf_context *context, const struct proc_id *id)
 {
-    cleanup_free char *folder = xstrdup(context->run_dir);
+    cleanup_free char *directory = xstrdup(context->run_dir);
     cleanup_closedir DIR *dir = NULL;
-    char *own = strrchr(folder, '/');
+    char *own = strrchr(directory, '/');
     struct dirent *entry;
 
     *own++ = '\0';
-    dir = opendir(folder);
+    dir = opendir(directory);
     while (dir && (entry = readdir(dir))) {
-        cleanup_free char *path = xasprintf("%s/%s/process", folder, entry->d_name);
+        cleanup_free char *path = xasprintf("%s/%s/process", directory, entry->d_name);
 
         if (entry->d_name[0] != '.' && !str_eq(entry->d_name, own) && is_record_of(path, id))
             return true;
@@ -131,10 +131,10 @@ char *server_unit(pid_t pid, struct deadline deadline)
     return unit;
 }
 
-char *server_way_to_end(const struct proc_id *id)
+char *server_stop_command(const struct proc_id *id)
 {
     cleanup_free char *unit = server_unit(id->pid, deadline_in(UNIT_MS));
-    cleanup_free char *quoted = unit ? word_quote(unit) : NULL;
+    cleanup_free char *quoted = unit ? shell_quote(unit) : NULL;
 
     return unit ? xasprintf("systemctl disable --now %s", quoted)
                 : xasprintf("kill %d", (int)id->pid);
@@ -142,12 +142,12 @@ char *server_way_to_end(const struct proc_id *id)
 
 const char *server_find_program(const char *name, const char *other)
 {
-    static const char *const folders[] = {"/usr/bin", "/usr/sbin", "/usr/local/bin",
-                                          "/usr/local/sbin"};
+    static const char *const directories[] = {"/usr/bin", "/usr/sbin", "/usr/local/bin",
+                                              "/usr/local/sbin"};
     static char path[64];
 
-    for (size_t i = 0; i < ARRAY_SIZE(folders); i++) {
-        snprintf(path, sizeof(path), "%s/%s", folders[i], name);
+    for (size_t i = 0; i < ARRAY_SIZE(directories); i++) {
+        snprintf(path, sizeof(path), "%s/%s", directories[i], name);
         if (file_is_program(path))
             return path;
     }
@@ -200,28 +200,28 @@ enum ocf_exit server_check_user(const char *user)
                     user);
 }
 
-struct rights server_rights(const struct ocf_context *context, const char *param,
-                            const char *binary)
+struct privileges server_privileges(const struct ocf_context *context, const char *param,
+                                    const char *binary)
 {
     cleanup_free char *path = xasprintf("%s/rights", context->run_dir);
     bool only_asks = str_eq(context->action, "validate-all");
-    struct rights rights;
+    struct privileges privileges;
     int rc;
 
     if (!only_asks && !context->is_probe && !str_eq(context->action, "start") &&
-        rights_load(path, &rights) == 0)
-        return rights;
-    rights = rights_of(server_user(param, binary));
-    rc = only_asks ? 0 : rights_save(path, &rights);
+        privileges_load(path, &privileges) == 0)
+        return privileges;
+    privileges = privileges_of_user(server_user(param, binary));
+    rc = only_asks ? 0 : privileges_save(path, &privileges);
     if (rc)
         log_debug("%s could not be written: %s", path, strerror(-rc));
-    return rights;
+    return privileges;
 }
 
-int server_user_may(const char *user, const char *path, int mode)
+int server_user_access(const char *user, const char *path, int mode)
 {
-    const struct rights rights = rights_of(user);
-    cleanup_rights struct rights before = rights_take(&rights);
+    const struct privileges privileges = privileges_of_user(user);
+    cleanup_privileges struct privileges before = privileges_assume(&privileges);
 
     return faccessat(AT_FDCWD, path, mode, AT_EACCESS) < 0 ? -errno : 0;
 }
@@ -242,21 +242,21 @@ static bool is_roots(const char *path)
     return true;
 }
 
-void server_make_run_folder(const char *folder, const char *user)
+void server_make_run_dir(const char *directory, const char *user)
 {
     const struct passwd *pw = user ? getpwnam(user) : NULL;
     int rc;
 
-    if ((!str_starts(folder, "/run/") && !str_starts(folder, "/var/run/")) ||
-        strstr(folder, "/../") || access(folder, F_OK) == 0 || !is_roots(folder))
+    if ((!str_starts(directory, "/run/") && !str_starts(directory, "/var/run/")) ||
+        strstr(directory, "/../") || access(directory, F_OK) == 0 || !is_roots(directory))
         return;
-    rc = dir_make(folder, 0755);
-    if (!rc && pw && lchown(folder, pw->pw_uid, pw->pw_gid) < 0)
+    rc = dir_make(directory, 0755);
+    if (!rc && pw && lchown(directory, pw->pw_uid, pw->pw_gid) < 0)
         rc = -errno;
     if (rc)
-        log_warning("folder %s could not be made: %s", folder, strerror(-rc));
+        log_warning("folder %s could not be made: %s", directory, strerror(-rc));
     else
-        log_notice("made the folder %s, which was missing", folder);
+        log_notice("made the folder %s, which was missing", directory);
 }
 
 off_t server_log_end(const char *path)

@@ -6,7 +6,7 @@
 #ifndef RHA_COMMON_PROCESS_H
 #define RHA_COMMON_PROCESS_H
 
-#include "lib/base/rights.h"
+#include "lib/base/privileges.h"
 #include "lib/ocf/ocf.h"
 #include "lib/process/proc.h"
 #include <stdbool.h>
@@ -14,7 +14,7 @@
 
 /* Milliseconds that a healthy local server may take for one answer. They end well before an
  * action's usual time is up, so a hang can be reported. */
-#define SERVER_ANSWER_MS 5000
+#define SERVER_RESPONSE_MS 5000
 
 /* The state of the process that `start` or an adoption recorded. If none is recorded, PROC_GONE and
  * a pid of 0. */
@@ -40,7 +40,7 @@ bool server_is_claimed(const struct ocf_context *context, const struct proc_id *
  * frees. */
 char *server_unit(pid_t pid, struct deadline deadline);
 /* The command by which an operator ends a process for good. Caller frees. */
-char *server_way_to_end(const struct proc_id *id);
+char *server_stop_command(const struct proc_id *id);
 
 /* The path of that program, else of the other one, which may be NULL; NULL: neither is installed.
  * Valid until the next call. */
@@ -55,20 +55,20 @@ bool server_is_valkey(const char *binary);
 const char *server_user(const char *param, const char *binary);
 enum ocf_exit server_check_user(const char *user);
 /* Whether that user has access to the path, `mode` being R_OK or X_OK. 0, -EACCES or -errno. */
-int server_user_may(const char *user, const char *path, int mode);
+int server_user_access(const char *user, const char *path, int mode);
 
 /*
  * The rights of the user that the server runs as, by which root opens whatever that user can write.
  * `start` and a probe look them up, and note them for all other actions and for companions.
  * `param`, `binary`: as for server_user().
  */
-struct rights server_rights(const struct ocf_context *context, const char *param,
-                            const char *binary);
+struct privileges server_privileges(const struct ocf_context *context, const char *param,
+                                    const char *binary);
 
 /* Makes the folder, and gives it to `user` (NULL: root), if it is missing, below /run, and in a
  * folder of root's. A boot empties /run, and the distribution makes a server's folder there for its
  * own service only. A failure is logged: the server itself says what it misses. */
-void server_make_run_folder(const char *folder, const char *user);
+void server_make_run_dir(const char *directory, const char *user);
 
 /* Where the log ends now. */
 off_t server_log_end(const char *path);

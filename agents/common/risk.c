@@ -22,15 +22,16 @@
 
 int cluster_risk(struct deadline deadline, char **risk, bool *is_fenced)
 {
-    cleanup_words struct words found = {0};
+    cleanup_strlist struct strlist found = {0};
     const char *split;
     struct nodes nodes;
     struct votes votes;
     int rc = cib_values(SETTINGS " | " NEEDS_NO_FENCING, "nvpair", "name", deadline, &found);
-    bool is_unfenced = words_have(&found, UNFENCED) || words_have(&found, UNFENCED_NEWER);
+    bool is_unfenced =
+        strlist_contains(&found, UNFENCED) || strlist_contains(&found, UNFENCED_NEWER);
 
     *risk = NULL;
-    *is_fenced = !rc && !is_unfenced && !words_have(&found, "requires");
+    *is_fenced = !rc && !is_unfenced && !strlist_contains(&found, "requires");
     if (!rc)
         rc = nodes_read(&nodes);
     if (!rc)
@@ -42,7 +43,7 @@ int cluster_risk(struct deadline deadline, char **risk, bool *is_fenced)
         *risk = xasprintf("%s without fencing: after a cut both%s may take writes, and one side's "
                           "are lost",
                           split, nodes.count == 2 ? "" : " sides");
-    else if (words_have(&found, NO_QUORUM))
+    else if (strlist_contains(&found, NO_QUORUM))
         *risk = xstrdup("no-quorum-policy=ignore: a node that is cut off keeps its addresses but "
                         "takes no writes, and may fence the others");
     return 0;

@@ -18,16 +18,16 @@ struct inspection {
     const struct haproxy_server *server;
     struct deadline deadline;
     bool is_requested;
-    int64_t loaded_ms;                      /* The running worker loaded its files this long ago. */
-    struct words certificates, authorities; /* These are the paths that it has loaded. */
+    int64_t loaded_ms; /* The running worker loaded its files this long ago. */
+    struct strlist certificates, authorities; /* These are the paths that it has loaded. */
     struct haproxy_sections sections;
     struct haproxy_stat stat;
 };
 
 static void inspection_close(struct inspection *inspection)
 {
-    words_clear(&inspection->certificates);
-    words_clear(&inspection->authorities);
+    strlist_clear(&inspection->certificates);
+    strlist_clear(&inspection->authorities);
     haproxy_sections_clear(&inspection->sections);
     haproxy_stat_clear(&inspection->stat);
 }
@@ -40,13 +40,13 @@ static char *ask(const struct inspection *inspection, const char *commands)
     char *reply = NULL;
 
     (void)haproxy_ask(inspection->server->socket, commands,
-                      deadline_min(inspection->deadline, deadline_in(SERVER_ANSWER_MS)), &reply);
+                      deadline_min(inspection->deadline, deadline_in(SERVER_RESPONSE_MS)), &reply);
     return reply;
 }
 
 /* A line is "FILE", or "FILE - 2 certificate(s)". */
 static void list_files(const struct inspection *inspection, const char *command,
-                       struct words *files)
+                       struct strlist *files)
 {
     cleanup_free char *reply = ask(inspection, command);
     char *rest = reply, *line;
@@ -55,7 +55,7 @@ static void list_files(const struct inspection *inspection, const char *command,
         const char *end = strstr(line, " - ");
 
         if (*line == '/')
-            words_add(files, end ? strndup(line, (size_t)(end - line)) : xstrdup(line));
+            strlist_add(files, end ? strndup(line, (size_t)(end - line)) : xstrdup(line));
     }
 }
 
@@ -99,11 +99,11 @@ static int64_t age_of(const char *certificate, const char *authority)
 
 static int64_t youngest_file_ms(const struct inspection *inspection)
 {
-    int64_t youngest_ms = files_youngest_ms((const char *const *)inspection->authorities.word,
+    int64_t youngest_ms = files_youngest_ms((const char *const *)inspection->authorities.item,
                                             inspection->authorities.count, NULL);
 
     for (size_t i = 0; i < inspection->certificates.count; i++) {
-        int64_t age_ms = age_of(inspection->certificates.word[i], NULL);
+        int64_t age_ms = age_of(inspection->certificates.item[i], NULL);
 
         if (age_ms < youngest_ms)
             youngest_ms = age_ms;
@@ -112,10 +112,10 @@ static int64_t youngest_file_ms(const struct inspection *inspection)
 }
 
 /* Returns true if a requested reload would load a path that is not among `loaded`. */
-static bool is_new_path(const struct inspection *inspection, const struct words *loaded,
+static bool is_new_path(const struct inspection *inspection, const struct strlist *loaded,
                         const char *path)
 {
-    return inspection->is_requested && path && !words_have(loaded, path);
+    return inspection->is_requested && path && !strlist_contains(loaded, path);
 }
 
 static bool is_directory(const char *path)
@@ -135,8 +135,8 @@ static char *resolve(const struct inspection *inspection, const char *path,
         return xstrdup(path);
     for (const struct haproxy_section *one = inspection->sections.first; one; one = one->next)
         for_each_line (line, one)
-            if (str_eq(line->word[0], base_keyword))
-                base = line->word[1];
+            if (str_eq(line->item[0], base_keyword))
+                base = line->item[1];
     return base ? xasprintf("%s/%s", base, path) : xstrdup(path);
 }
 
@@ -146,7 +146,7 @@ static bool is_trusted_by_a_configured_ca(const struct inspection *inspection,
                                           const struct redis_tls_files *files)
 {
     for (size_t i = 0; i < inspection->authorities.count; i++) {
-        const struct redis_tls_files client = {.ca_file = inspection->authorities.word[i]};
+        const struct redis_tls_files client = {.ca_file = inspection->authorities.item[i]};
         cleanup_free char *problem = NULL;
 
         /* A CA that arrives together with the certificate says nothing about the clients. */
@@ -165,7 +165,7 @@ static bool is_trusted_by_a_configured_ca(const struct inspection *inspection,
 static char *test_listener_certificate(const struct inspection *inspection, char *certificate)
 {
     cleanup_free char *key = key_file_of(certificate), *running_issuer = NULL;
-    cleanup_words struct words issuers = {0};
+    cleanup_strlist struct strlist issuers = {0};
     const struct redis_tls_files files = {.cert_file = certificate, .key_file = key}, client = {0};
     const struct tls_test test = {.server = &files, .client = &client, .unknown_issuers = &issuers};
     char *problem = NULL;
@@ -175,26 +175,26 @@ static char *test_listener_certificate(const struct inspection *inspection, char
     if (!issuers.count || inspection->is_requested)
         return NULL;
     running_issuer = loaded_field(inspection, certificate, "Issuer: ");
-    if (running_issuer && words_have(&issuers, running_issuer))
+    if (running_issuer && strlist_contains(&issuers, running_issuer))
         return NULL;
     if (is_trusted_by_a_configured_ca(inspection, &files))
         return NULL;
     return xasprintf("TLS: %s lacks an intermediate certificate or has another CA (%s); to load it "
                      "anyway, set a new reload_token",
-                     certificate, issuers.word[issuers.count - 1]);
+                     certificate, issuers.item[issuers.count - 1]);
 }
 
 /* `crt` names a file or a directory. What a crt-list or a variable names is not resolved here. */
-static bool bind_line_loads(const struct inspection *inspection, const struct words *line,
+static bool bind_line_loads(const struct inspection *inspection, const struct strlist *line,
                             const char *certificate)
 {
     for (size_t i = 1; i + 1 < line->count; i++) {
-        bool is_crt = str_eq(line->word[i], "crt");
-        cleanup_free char *path = resolve(inspection, line->word[i + 1], "crt-base");
+        bool is_crt = str_eq(line->item[i], "crt");
+        cleanup_free char *path = resolve(inspection, line->item[i + 1], "crt-base");
         cleanup_free char *directory =
             strndup(certificate, strrchr(certificate, '/') - certificate);
 
-        if (str_eq(line->word[i], "crt-list") || (is_crt && strchr(path, '$')))
+        if (str_eq(line->item[i], "crt-list") || (is_crt && strchr(path, '$')))
             return true;
         if (is_crt && (file_is_same(path, certificate) || file_is_same(path, directory)))
             return true;
@@ -206,7 +206,7 @@ static bool is_listener_certificate(const struct inspection *inspection, const c
 {
     for (const struct haproxy_section *one = inspection->sections.first; one; one = one->next)
         for_each_line (line, one)
-            if (str_eq(line->word[0], "bind") && bind_line_loads(inspection, line, certificate))
+            if (str_eq(line->item[0], "bind") && bind_line_loads(inspection, line, certificate))
                 return true;
     return false;
 }
@@ -216,7 +216,7 @@ static char *test_listeners(const struct inspection *inspection)
     char *problem = NULL;
 
     for (size_t i = 0; !problem && i < inspection->certificates.count; i++) {
-        char *certificate = inspection->certificates.word[i];
+        char *certificate = inspection->certificates.item[i];
 
         if (age_of(certificate, NULL) < inspection->loaded_ms &&
             is_listener_certificate(inspection, certificate))
@@ -226,15 +226,15 @@ static char *test_listeners(const struct inspection *inspection)
 }
 
 static char *test_new_paths_of_bind_line(const struct inspection *inspection,
-                                         const struct words *line)
+                                         const struct strlist *line)
 {
     char *problem = NULL;
 
     for (size_t i = 1; !problem && i + 1 < line->count; i++) {
-        cleanup_free char *path = resolve(inspection, line->word[i + 1], "crt-base");
+        cleanup_free char *path = resolve(inspection, line->item[i + 1], "crt-base");
         bool is_file = *path == '/' && access(path, F_OK) == 0 && !is_directory(path);
 
-        if (str_eq(line->word[i], "crt") && is_file &&
+        if (str_eq(line->item[i], "crt") && is_file &&
             is_new_path(inspection, &inspection->certificates, path))
             problem = test_listener_certificate(inspection, path);
     }
@@ -247,7 +247,7 @@ static char *test_new_listener_paths(const struct inspection *inspection)
 
     for (const struct haproxy_section *one = inspection->sections.first; one; one = one->next)
         for_each_line (line, one)
-            if (!problem && str_eq(line->word[0], "bind"))
+            if (!problem && str_eq(line->item[0], "bind"))
                 problem = test_new_paths_of_bind_line(inspection, line);
     return problem;
 }
@@ -256,30 +256,30 @@ static char *test_new_listener_paths(const struct inspection *inspection)
 
 /* Collects the options of a server in the order in which they apply, so the last one counts. */
 static void collect_options(const struct haproxy_section *section, const char *server,
-                            struct words *options)
+                            struct strlist *options)
 {
     if (section->defaults)
         collect_options(section->defaults, NULL, options);
     for_each_line (line, section) {
-        bool is_the_server = str_eq(line->word[0], "server") && str_eq(line->word[1], server);
+        bool is_the_server = str_eq(line->item[0], "server") && str_eq(line->item[1], server);
 
-        if (!is_the_server && !str_eq(line->word[0], "default-server"))
+        if (!is_the_server && !str_eq(line->item[0], "default-server"))
             continue;
         for (size_t i = is_the_server ? 2 : 1; i < line->count; i++)
-            words_add(options, xstrdup(line->word[i]));
+            strlist_add(options, xstrdup(line->item[i]));
         if (is_the_server)
             return;
     }
 }
 
 /* With these options, a plain handshake at the server's address is not what HAProxy performs. */
-static bool has_special_handshake(const struct words *options)
+static bool has_special_handshake(const struct strlist *options)
 {
     static const char *const keywords[] = {
         "sni", "check-sni", "port", "addr", "send-proxy", "send-proxy-v2", "check-send-proxy"};
 
     for (size_t i = 0; i < ARRAY_SIZE(keywords); i++)
-        if (words_have(options, keywords[i]))
+        if (strlist_contains(options, keywords[i]))
             return true;
     return false;
 }
@@ -309,11 +309,11 @@ static char *test_shared_certificate(const struct inspection *inspection,
 static const char *address_of(const struct haproxy_section *backend, const struct haproxy_row *row)
 {
     for_each_line (line, backend) {
-        if (line->count < 3 || !str_eq(line->word[0], "server") ||
-            !str_eq(line->word[1], row->field[HAPROXY_NAME]))
+        if (line->count < 3 || !str_eq(line->item[0], "server") ||
+            !str_eq(line->item[1], row->field[HAPROXY_NAME]))
             continue;
 
-        const char *address = line->word[2];
+        const char *address = line->item[2];
         bool is_ipv4 = !address[strspn(address, "0123456789.:")] && strchr(address, ':');
 
         if (is_ipv4 || *address == '[')
@@ -364,7 +364,7 @@ static char *test_loading(const struct redis_tls_files *files)
 }
 
 /* Returns the absolute path that a `server` option names, or NULL. The caller frees it. */
-static char *option_path(const struct inspection *inspection, const struct words *options,
+static char *option_path(const struct inspection *inspection, const struct strlist *options,
                          bool is_authority)
 {
     cleanup_free char *path =
@@ -379,7 +379,7 @@ static char *option_path(const struct inspection *inspection, const struct words
 static void judge_server(const struct inspection *inspection, const struct haproxy_section *backend,
                          const struct haproxy_row *row, struct verdicts *verdicts)
 {
-    cleanup_words struct words options = {0};
+    cleanup_strlist struct strlist options = {0};
     struct redis_tls_files files = {0};
 
     collect_options(backend, row->field[HAPROXY_NAME], &options);

@@ -15,15 +15,16 @@
 
 #define FILE_LIMIT (16 * 1024 * 1024)
 
-void haproxy_command_line(const struct haproxy_server *server, const char *mode, struct words *argv)
+void haproxy_command_line(const struct haproxy_server *server, const char *mode,
+                          struct strlist *argv)
 {
     const char *const files[] = {str_eq(mode, "-c") ? NULL : server->own_file,
                                  server->params->config, server->params->extra_config};
 
     /* Some sections (program) are an error without -W. */
-    words_append(argv, server->binary, "-W", mode, NULL);
+    strlist_append(argv, server->binary, "-W", mode, NULL);
     for (size_t i = 0; i < ARRAY_SIZE(files); i++)
-        words_add_pair(argv, "-f", files[i]);
+        strlist_add_pair(argv, "-f", files[i]);
 }
 
 /* ---- files ---- */
@@ -35,20 +36,21 @@ static int is_config_name(const struct dirent *entry)
 }
 
 /* 0, or -errno with *problem. */
-static int list_files(const char *parameter, const char *path, struct words *files, char **problem)
+static int list_files(const char *parameter, const char *path, struct strlist *files,
+                      char **problem)
 {
     struct dirent **entries = NULL;
     struct stat st;
     int count = 0, rc = stat(path, &st) < 0 ? -errno : 0;
 
     if (!rc && S_ISREG(st.st_mode))
-        words_add(files, xstrdup(path));
+        strlist_add(files, xstrdup(path));
     else if (!rc)
         rc = (count = scandir(path, &entries, is_config_name, alphasort)) < 0 ? -errno : 0;
     if (!rc && !S_ISREG(st.st_mode) && !count)
         rc = -EINVAL;
     for (int i = 0; i < count; i++) {
-        words_add(files, xasprintf("%s/%s", path, entries[i]->d_name));
+        strlist_add(files, xasprintf("%s/%s", path, entries[i]->d_name));
         free(entries[i]);
     }
     free(entries);
@@ -58,7 +60,8 @@ static int list_files(const char *parameter, const char *path, struct words *fil
     return rc;
 }
 
-static int list_all_files(const struct haproxy_params *params, struct words *files, char **problem)
+static int list_all_files(const struct haproxy_params *params, struct strlist *files,
+                          char **problem)
 {
     int rc = list_files("config", params->config, files, problem);
 
@@ -77,7 +80,7 @@ static uint64_t mix(uint64_t hash, const char *text)
 
 char *haproxy_config_print(const struct haproxy_params *params)
 {
-    cleanup_words struct words files = {0};
+    cleanup_strlist struct strlist files = {0};
     cleanup_free char *problem = NULL;
     uint64_t hash = UINT64_C(0xcbf29ce484222325);
     int rc = list_all_files(params, &files, &problem);
@@ -85,9 +88,9 @@ char *haproxy_config_print(const struct haproxy_params *params)
     for (size_t i = 0; !rc && i < files.count; i++) {
         cleanup_free char *text = NULL;
 
-        rc = file_read(files.word[i], FILE_LIMIT, &text);
+        rc = file_read(files.item[i], FILE_LIMIT, &text);
         if (!rc)
-            hash = mix(mix(hash, files.word[i]), text);
+            hash = mix(mix(hash, files.item[i]), text);
     }
     return rc ? NULL : xasprintf("%016" PRIx64, hash);
 }
@@ -95,35 +98,35 @@ char *haproxy_config_print(const struct haproxy_params *params)
 /* ---- lines ---- */
 
 /* Called for each line that has at least one word. Returning a text ends the search. */
-typedef char *(*line_fn)(const struct words *line, void *data);
+typedef char *(*line_fn)(const struct strlist *line, void *data);
 
 /* NULL, or FILE:LINE and that text. Caller frees. */
 static char *search_lines(const struct haproxy_params *params, line_fn fn, void *data)
 {
-    cleanup_words struct words files = {0};
+    cleanup_strlist struct strlist files = {0};
     char *found = NULL;
 
     (void)list_all_files(params, &files, &found);
     for (size_t i = 0; !found && i < files.count; i++) {
         cleanup_free char *text = NULL;
-        char *line, *rest = file_read(files.word[i], FILE_LIMIT, &text) ? NULL : text;
+        char *line, *rest = file_read(files.item[i], FILE_LIMIT, &text) ? NULL : text;
 
         for (int number = 1; !found && (line = strsep(&rest, "\n")); number++) {
-            cleanup_words struct words words = {0};
+            cleanup_strlist struct strlist words = {0};
             cleanup_free char *said = NULL;
             const char *at = line;
             char *word;
 
-            while ((word = word_next(&at, true)))
-                words_add(&words, word);
+            while ((word = shell_next_word(&at, true)))
+                strlist_add(&words, word);
             said = words.count ? fn(&words, data) : NULL;
-            found = said ? xasprintf("%s:%d: %s", files.word[i], number, said) : NULL;
+            found = said ? xasprintf("%s:%d: %s", files.item[i], number, said) : NULL;
         }
     }
     return found;
 }
 
-static char *add_to_sections(const struct words *line, void *sections)
+static char *add_to_sections(const struct strlist *line, void *sections)
 {
     haproxy_sections_add_line(sections, line);
     return NULL;
@@ -135,12 +138,12 @@ void haproxy_config_sections(const struct haproxy_params *params, struct haproxy
 }
 
 /* Of /run/a/b, unix@/run/a/b and /run/a/b,level,admin. A variable in it only HAProxy knows. */
-static char *make_folder(const struct words *line, void *data)
+static char *make_directory(const struct strlist *line, void *data)
 {
-    char *const *word = line->word;
+    char *const *word = line->item;
     bool is_stats = str_eq(word[0], "stats") && str_eq(word[1], "socket");
     const char *path = is_stats ? word[2] : word[1], *end = path ? strrchr(path, '/') : NULL;
-    cleanup_free char *folder = NULL;
+    cleanup_free char *directory = NULL;
 
     if (!end || strchr(path, '$'))
         return NULL;
@@ -149,26 +152,26 @@ static char *make_folder(const struct words *line, void *data)
     else if (!is_stats && !str_eq(word[0], "pidfile") && !str_eq(word[0], "bind"))
         return NULL;
     path += str_starts(path, "unix@") ? strlen("unix@") : 0;
-    folder = strndup(path, (size_t)(end - path));
-    server_make_run_folder(folder, NULL);
+    directory = strndup(path, (size_t)(end - path));
+    server_make_run_dir(directory, NULL);
     return NULL;
 }
 
-void haproxy_config_folders(const struct haproxy_params *params)
+void haproxy_config_directories(const struct haproxy_params *params)
 {
-    free(search_lines(params, make_folder, NULL));
+    free(search_lines(params, make_directory, NULL));
 }
 
 /* `data`: the variables that are set; a line may add one. HAProxy sets those with its own name. */
-static char *find_unset(const struct words *line, void *data)
+static char *find_unset(const struct strlist *line, void *data)
 {
-    char *const *word = line->word;
-    struct words *set = data;
+    char *const *word = line->item;
+    struct strlist *set = data;
 
     if (line->count < 2)
         return NULL;
     if (str_eq(word[0], "setenv") || str_eq(word[0], "presetenv"))
-        words_assign(set, xasprintf("%s=", word[1]));
+        strlist_assign(set, xasprintf("%s=", word[1]));
     if (!str_eq(word[0], "bind"))
         return NULL;
     for (const char *at = word[1]; (at = strchr(at, '$'));) {
@@ -178,7 +181,8 @@ static char *find_unset(const struct words *line, void *data)
         while (isalnum((unsigned char)at[length]) || at[length] == '_')
             length++;
         cleanup_free char *name = strndup(at, length);
-        if (*name && at[length] != '-' && !str_starts(name, "HAPROXY_") && !words_value(set, name))
+        if (*name && at[length] != '-' && !str_starts(name, "HAPROXY_") &&
+            !strlist_lookup(set, name))
             return xasprintf("%s is not set (environment); this line would listen at all addresses",
                              name);
     }
@@ -234,14 +238,14 @@ static bool lacks_a_name(const char *output)
 
 static int run_check(const struct haproxy_server *server, char **problem)
 {
-    const struct run_how how = {.environment = &server->environment,
-                                .deadline = server->context->deadline};
-    cleanup_words struct words argv = {0};
+    const struct run_options how = {.environment = &server->environment,
+                                    .deadline = server->context->deadline};
+    cleanup_strlist struct strlist argv = {0};
     cleanup_run struct run_result result = {0};
     int rc;
 
     haproxy_command_line(server, "-c", &argv);
-    rc = run_program_as(&how, (const char *const *)argv.word, &result);
+    rc = run_program_as(&how, (const char *const *)argv.item, &result);
     if (rc)
         *problem = xasprintf("`%s -c` could not be run: %s", server->binary, strerror(-rc));
     else if (result.exit_code != 0 && (*problem = haproxy_alert(result.output, 0)))
@@ -256,18 +260,18 @@ static int run_check(const struct haproxy_server *server, char **problem)
 
 int haproxy_config_check(const struct haproxy_server *server, char **problem)
 {
-    cleanup_words struct words files = {0}, set = {0};
+    cleanup_strlist struct strlist files = {0}, set = {0};
     int rc = list_all_files(server->params, &files, problem);
 
     for (size_t i = 0; !rc && i < server->environment.count; i++) {
-        const char *word = server->environment.word[i];
+        const char *word = server->environment.item[i];
 
         if (!strchr(word, '=')) {
             *problem =
                 xasprintf("environment: \"%s\" is not NAME=VALUE; quote a value with blanks", word);
             rc = -EINVAL;
         }
-        words_add(&set, xstrdup(word));
+        strlist_add(&set, xstrdup(word));
     }
     if (!rc)
         rc = run_check(server, problem);

@@ -9,7 +9,7 @@
 
 #include "common/blocked.h"
 #include "lib/base/log.h"
-#include "lib/corosync/bus.h"
+#include "lib/corosync/cpg_group.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
 #include <string.h>
@@ -49,7 +49,7 @@ struct haproxy_follow {
     struct poll { /* These belong to the poller's thread while it runs. */
         char *resource, *node;
         int rc;
-    } polls[LEADER_KNOWN_MAX];
+    } polls[ANNOUNCEMENT_RESOURCES_MAX];
 };
 
 /* ---- on the thread ---- */
@@ -64,7 +64,7 @@ struct haproxy_follow {
  * HAProxy's.
  */
 static int disconnect_clients(const struct ocf_context *context, const char *socket,
-                              const struct words *left, char *sessions)
+                              const struct strlist *left, char *sessions)
 {
     cleanup_free char *log = xasprintf("%s/haproxy.log", context->run_dir);
     const struct haproxy_server server = {.log_path = log};
@@ -80,7 +80,7 @@ static int disconnect_clients(const struct ocf_context *context, const char *soc
     }
     rc = 0;
     for (size_t i = 0; failed && !rc && i < left->count; i++) {
-        cleanup_free char *end = xasprintf("shutdown sessions server %s", left->word[i]);
+        cleanup_free char *end = xasprintf("shutdown sessions server %s", left->item[i]);
         cleanup_free char *answer = NULL;
 
         rc = haproxy_ask(socket, end, deadline_in(TELL_MS), &answer);
@@ -91,8 +91,8 @@ static int disconnect_clients(const struct ocf_context *context, const char *soc
 static int send_commands(const struct ocf_context *context, const char *socket,
                          const struct haproxy_route *route)
 {
-    cleanup_free char *up = words_join((const char *const *)route->up.word, "", "");
-    cleanup_free char *down = words_join((const char *const *)route->down.word, "", "");
+    cleanup_free char *up = strlist_join((const char *const *)route->up.item, "", "");
+    cleanup_free char *down = strlist_join((const char *const *)route->down.item, "", "");
     /* Clients are waiting, so the same request also lists their sessions. */
     cleanup_free char *commands =
         xasprintf("%s%sshow info%s", up, down, route->left.count ? ";show sess" : "");
@@ -113,7 +113,7 @@ static int update_resource(const struct haproxy_follow *follow, size_t index,
 {
     cleanup_free char *socket = haproxy_socket(follow->context), *reply = NULL, *names = NULL;
     cleanup_haproxy_stat struct haproxy_stat stat = {0};
-    cleanup_words struct words write_backends = {0};
+    cleanup_strlist struct strlist write_backends = {0};
     const struct haproxy_route_request request = {.primary = &follow->running->primary[index],
                                                   .all = follow->running->primary,
                                                   .count = follow->running->count,
@@ -127,8 +127,8 @@ static int update_resource(const struct haproxy_follow *follow, size_t index,
     rc = haproxy_stat_read(reply, &stat);
     if (rc)
         return rc;
-    names = note_read(follow->context->run_dir, WRITE_BACKENDS_NOTE);
-    words_split(names ? names : "", &write_backends);
+    names = state_file_read(follow->context->run_dir, WRITE_BACKENDS_FILE);
+    strlist_split(names ? names : "", &write_backends);
     haproxy_route_plan(&stat, &request, route);
     return send_commands(follow->context, socket, route);
 }
@@ -136,8 +136,8 @@ static int update_resource(const struct haproxy_follow *follow, size_t index,
 static void log_update(const struct haproxy_primary *primary, const struct haproxy_route *route,
                        int rc)
 {
-    cleanup_free char *backends = words_join((const char *const *)route->backends.word, " ", " ");
-    const struct leader_news *news = &primary->news;
+    cleanup_free char *backends = strlist_join((const char *const *)route->backends.item, " ", " ");
+    const struct announcement *news = &primary->news;
 
     if (rc < 0)
         log_info("%s leads %s; HAProxy could not be told: %s", news->server[0].node, news->resource,
@@ -152,7 +152,7 @@ static void log_update(const struct haproxy_primary *primary, const struct hapro
 
 /* This collects the results of one update over all resources. */
 struct update_result {
-    struct words served, servers, blocked;
+    struct strlist served, servers, blocked;
     char *mixed, *fails;
     bool is_incomplete;
 };
@@ -164,34 +164,34 @@ static void collect(struct update_result *result, const char *resource, struct h
     if (!result->fails)
         result->fails = steal_pointer(&route->fails);
     if (route->serves)
-        words_add(&result->served, xstrdup(resource));
-    words_add(&result->servers, words_join((const char *const *)route->servers.word, "", ""));
-    words_add(&result->blocked, words_join((const char *const *)route->blocked.word, "", ""));
+        strlist_add(&result->served, xstrdup(resource));
+    strlist_add(&result->servers, strlist_join((const char *const *)route->servers.item, "", ""));
+    strlist_add(&result->blocked, strlist_join((const char *const *)route->blocked.item, "", ""));
 }
 
-static void write_list(const char *directory, const char *name, const struct words *lines)
+static void write_list(const char *directory, const char *name, const struct strlist *lines)
 {
-    cleanup_free char *text = words_join((const char *const *)lines->word, "", "");
+    cleanup_free char *text = strlist_join((const char *const *)lines->item, "", "");
 
-    (void)note_write(directory, name, *text ? text : NULL);
+    (void)state_file_write(directory, name, *text ? text : NULL);
 }
 
 /* After a reload every server is up for a moment, so a backend is mixed if two runs find it so. */
 static void write_periodic_notes(struct haproxy_follow *follow, const struct update_result *result)
 {
     const struct ocf_context *context = follow->context;
-    cleanup_free char *served = words_join((const char *const *)result->served.word, " ", " ");
+    cleanup_free char *served = strlist_join((const char *const *)result->served.item, " ", " ");
 
-    (void)note_write(context->run_dir, FAILS_NOTE, result->fails);
-    (void)note_write(context->run_dir, "mixed", follow->was_mixed ? result->mixed : NULL);
+    (void)state_file_write(context->run_dir, FAILED_CHECK_FILE, result->fails);
+    (void)state_file_write(context->run_dir, "mixed", follow->was_mixed ? result->mixed : NULL);
     follow->was_mixed = result->mixed;
     if (result->is_incomplete)
         return;
     if (*served)
-        (void)note_write(context->run_dir, SERVES_NOTE, served);
+        (void)state_file_write(context->run_dir, SERVED_RESOURCES_FILE, served);
     /* This list does not depend on who is primary, so a failover never waits for the disk. */
     if (dir_make(context->state_dir, 0700) == 0)
-        write_list(context->state_dir, SERVERS_NOTE, &result->servers);
+        write_list(context->state_dir, SERVERS_FILE, &result->servers);
 }
 
 static int update_run(void *data)
@@ -213,12 +213,12 @@ static int update_run(void *data)
             result.is_incomplete = true;
     }
     if (!result.is_incomplete)
-        write_list(follow->context->run_dir, BLOCKED_NOTE, &result.blocked);
+        write_list(follow->context->run_dir, BLOCKED_FILE, &result.blocked);
     if (update->trigger == ROUTE_PERIODIC)
         write_periodic_notes(follow, &result);
-    words_clear(&result.served);
-    words_clear(&result.servers);
-    words_clear(&result.blocked);
+    strlist_clear(&result.served);
+    strlist_clear(&result.servers);
+    strlist_clear(&result.blocked);
     free(result.mixed);
     free(result.fails);
     return result.is_incomplete ? -EAGAIN : 0;
@@ -246,7 +246,7 @@ static void start_next_update(void *data, int rc)
     if (worker_busy(follow->updater))
         return;
     /* HAProxy is probably restarting, with a list of blocked servers that may be out of date. */
-    if (rc && !loop_timer_runs(follow->verify))
+    if (rc && !loop_timer_is_running(follow->verify))
         loop_timer_start(follow->verify, VERIFY_MS);
     free(follow->running);
     follow->running = follow->queue;
@@ -293,12 +293,12 @@ static void on_verify_timer(void *data)
         loop_timer_start(follow->verify, VERIFY_MS);
 }
 
-static void on_message(void *data, struct bus_member from, const void *bytes, size_t length)
+static void on_message(void *data, struct cpg_group_member from, const void *bytes, size_t length)
 {
     struct haproxy_follow *follow = data;
-    struct leader_news news;
+    struct announcement news;
 
-    if (leader_news_read(bytes, length, &news) == 0) {
+    if (announcement_read(bytes, length, &news) == 0) {
         const struct haproxy_primary *changed =
             haproxy_primaries_announce(&follow->primaries, &news);
 
@@ -306,7 +306,7 @@ static void on_message(void *data, struct bus_member from, const void *bytes, si
             return;
         queue_update(follow, ROUTE_PROMOTION, (size_t)(changed - follow->primaries.primary));
         verify_after(follow, VERIFY_MS);
-    } else if (leader_resignation_read(bytes, length, news.resource, &news.epoch) &&
+    } else if (resignation_read(bytes, length, news.resource, &news.epoch) &&
                haproxy_primaries_resign(&follow->primaries, news.resource, news.epoch)) {
         verify_after(follow, SUCCESSOR_MS);
     }
@@ -383,21 +383,21 @@ static void on_periodic_timer(void *data)
 static void ensure_write_backends(const struct ocf_context *context,
                                   const struct haproxy_params *params)
 {
-    cleanup_free char *names = note_read(context->run_dir, WRITE_BACKENDS_NOTE);
+    cleanup_free char *names = state_file_read(context->run_dir, WRITE_BACKENDS_FILE);
 
     if (names)
         return;
     names = haproxy_write_backends_text(params);
-    (void)note_write(context->run_dir, WRITE_BACKENDS_NOTE, names);
+    (void)state_file_write(context->run_dir, WRITE_BACKENDS_FILE, names);
 }
 
 void haproxy_follow_open(struct loop *loop, const struct ocf_context *context,
                          const struct haproxy_params *params)
 {
-    static const struct bus_events events = {
+    static const struct cpg_group_events events = {
         .message = on_message, .members = on_membership, .down = on_corosync_lost};
     struct haproxy_follow *follow = xcalloc(1, sizeof(*follow));
-    cleanup_free char *servers = note_read(context->state_dir, SERVERS_NOTE);
+    cleanup_free char *servers = state_file_read(context->state_dir, SERVERS_FILE);
 
     ensure_write_backends(context, params);
     haproxy_primaries_restore(&follow->primaries, servers);
@@ -408,5 +408,5 @@ void haproxy_follow_open(struct loop *loop, const struct ocf_context *context,
     follow->verify = loop_timer_new(loop, on_verify_timer, follow);
     follow->periodic = loop_timer_new(loop, on_periodic_timer, follow);
     loop_timer_start(follow->periodic, PERIODIC_MS);
-    (void)bus_open(loop, LEADER_GROUP, &events, follow);
+    (void)cpg_group_open(loop, HELPER_CPG_GROUP, &events, follow);
 }

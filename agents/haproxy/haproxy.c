@@ -53,13 +53,13 @@ static void publish(const struct haproxy_server *server, const char *status)
 
 static void keep_watch(const struct haproxy_server *server)
 {
-    char line[CALLERS_LINE];
+    char line[REQUEST_LINE_SIZE];
 
-    if (companion_ping(server->context, line))
+    if (helper_ping(server->context, line))
         return;
-    companion_launch(server->context, haproxy_param_table, server->params,
-                     "the end of HAProxy is noticed at monitors only");
-    if (!companion_runs(server->context))
+    helper_launch(server->context, haproxy_param_table, server->params,
+                  "the end of HAProxy is noticed at monitors only");
+    if (!helper_is_running(server->context))
         haproxy_release_servers(server->context);
 }
 
@@ -73,15 +73,15 @@ static enum proc_state find(struct haproxy_server *server)
 
     do
         state = server_recorded(server->context, &server->process);
-    while (state == PROC_GONE && companion_runs(server->context) &&
-           deadline_pause(deadline, POLL_MS));
+    while (state == PROC_GONE && helper_is_running(server->context) &&
+           deadline_sleep(deadline, POLL_MS));
     return state;
 }
 
 /* A new file that nobody has asked to load: HAProxy would take it at its next start. */
 static bool is_file_new(const struct haproxy_server *server)
 {
-    cleanup_free char *loaded = note_read(server->context->run_dir, "configuration");
+    cleanup_free char *loaded = state_file_read(server->context->run_dir, "configuration");
     cleanup_free char *on_disk = haproxy_config_print(server->params);
 
     return loaded && on_disk && !str_eq(loaded, on_disk);
@@ -102,8 +102,8 @@ static enum ocf_exit reload(struct haproxy_server *server)
 
     if (!rc)
         rc = haproxy_reload(server, &problem);
-    (void)note_write(context->run_dir, "refusal", problem);
-    (void)note_write(context->run_dir, "token", token_of(server));
+    (void)state_file_write(context->run_dir, "refusal", problem);
+    (void)state_file_write(context->run_dir, "token", token_of(server));
     if (rc == -ESRCH)
         return ocf_fail(OCF_ERR_GENERIC, "%s", problem);
     return rc ? ocf_fail(OCF_SUCCESS, "not reloaded, the running configuration stays: %s", problem)
@@ -118,8 +118,8 @@ static enum ocf_exit reload_on_request(struct haproxy_server *server)
 
     if (haproxy_certificates_check(server, true, &problem) != TLS_REFUSED)
         return reload(server);
-    (void)note_write(context->run_dir, "refusal", problem);
-    (void)note_write(context->run_dir, "token", token_of(server));
+    (void)state_file_write(context->run_dir, "refusal", problem);
+    (void)state_file_write(context->run_dir, "token", token_of(server));
     return ocf_fail(OCF_SUCCESS, "not reloaded, the running configuration stays: %s", problem);
 }
 
@@ -131,7 +131,7 @@ static void reload_for_certificates(struct haproxy_server *server)
 
     if (state == TLS_SETTLING)
         return;
-    (void)note_write(run_dir, CERTIFICATE_REFUSAL_NOTE, problem);
+    (void)state_file_write(run_dir, CERTIFICATE_REFUSAL_FILE, problem);
     /* A reload would also load a configuration that nobody has asked to load. */
     if (state == TLS_READY && !is_file_new(server))
         (void)reload(server);
@@ -140,7 +140,7 @@ static void reload_for_certificates(struct haproxy_server *server)
 static enum ocf_exit haproxy_reload_agent(const struct ocf_context *context, const void *params)
 {
     cleanup_haproxy_server struct haproxy_server server = {0};
-    cleanup_free char *token = note_read(context->run_dir, "token");
+    cleanup_free char *token = state_file_read(context->run_dir, "token");
 
     haproxy_server_open(&server, context, params);
     if (find(&server) != PROC_ALIVE)
@@ -156,13 +156,13 @@ static enum ocf_exit look(struct haproxy_server *server)
 {
     struct deadline deadline = deadline_min(server->context->deadline, deadline_in(ANSWER_MS));
     cleanup_free char *name = xasprintf("%s-status", server->context->instance);
-    cleanup_words struct words written = {0};
+    cleanup_strlist struct strlist written = {0};
     int rc;
 
-    note_read_words(server->context->run_dir, ATTRIBUTES_NOTE, &written);
+    state_file_read_pairs(server->context->run_dir, ATTRIBUTES_FILE, &written);
     do
-        rc = haproxy_look(server, deadline, words_value(&written, name));
-    while (rc && rc != -ETIMEDOUT && deadline_pause(deadline, POLL_MS));
+        rc = haproxy_look(server, deadline, strlist_lookup(&written, name));
+    while (rc && rc != -ETIMEDOUT && deadline_sleep(deadline, POLL_MS));
     publish(server, rc ? "down" : server->status);
     return rc ? ocf_fail(OCF_ERR_GENERIC, "HAProxy, master %d, at %s: %s", (int)server->process.pid,
                          server->socket, rc == -ETIMEDOUT ? "no answer in time" : strerror(-rc))
@@ -172,14 +172,15 @@ static enum ocf_exit look(struct haproxy_server *server)
 /* Returns *left_over of haproxy_find_clients(). */
 static char *look_for_clients(const struct haproxy_server *server)
 {
-    cleanup_free char *unreached = NULL;
+    cleanup_free char *unreachable = NULL;
     char *left_over = NULL;
-    int rc = server->context->in_cluster ? haproxy_find_clients(server, &unreached, &left_over) : 0;
+    int rc =
+        server->context->in_cluster ? haproxy_find_clients(server, &unreachable, &left_over) : 0;
 
     if (rc)
         log_info("HAProxy's floating addresses could not be found out: %s", strerror(-rc));
     else
-        (void)note_write(server->context->run_dir, "unreached", unreached);
+        (void)state_file_write(server->context->run_dir, "unreached", unreachable);
     return left_over;
 }
 
@@ -188,10 +189,10 @@ static char *look_for_clients(const struct haproxy_server *server)
 static enum ocf_exit judge(const struct haproxy_server *server)
 {
     const struct ocf_context *context = server->context;
-    cleanup_free char *refusal = note_read(context->run_dir, "refusal"), *problem = NULL;
-    cleanup_free char *socket = note_read(context->run_dir, "socket");
-    cleanup_free char *mixed = note_read(context->run_dir, "mixed"), *left_over = NULL;
-    cleanup_free char *certificate = note_read(context->run_dir, CERTIFICATE_REFUSAL_NOTE);
+    cleanup_free char *refusal = state_file_read(context->run_dir, "refusal"), *problem = NULL;
+    cleanup_free char *socket = state_file_read(context->run_dir, "socket");
+    cleanup_free char *mixed = state_file_read(context->run_dir, "mixed"), *left_over = NULL;
+    cleanup_free char *certificate = state_file_read(context->run_dir, CERTIFICATE_REFUSAL_FILE);
 
     /* Its status stays `up`: a move of the address would cut off all whom it serves. */
     if (server->limit)
@@ -204,12 +205,12 @@ static enum ocf_exit judge(const struct haproxy_server *server)
         return ocf_fail(OCF_DEGRADED, "%s; not reloaded, what ran before goes on", refusal);
     if (mixed)
         return ocf_fail(OCF_DEGRADED, "%s " MIXED "%s", mixed, mixed);
-    if (context->check_level < LEVEL_DEEP)
+    if (context->check_level < OCF_CHECK_LEVEL_DEEP)
         return OCF_SUCCESS;
     left_over = look_for_clients(server);
     if (!server->trouble)
-        (void)note_write(context->run_dir, "unserved", NULL);
-    else if (condition_lasts_ms(context, "unserved", "") >= FAILOVER_MS)
+        (void)state_file_write(context->run_dir, "unserved", NULL);
+    else if (condition_duration_ms(context, "unserved", "") >= FAILOVER_MS)
         return ocf_fail(OCF_DEGRADED, "%s", server->trouble);
     if (left_over)
         return ocf_fail(OCF_DEGRADED, "%s", left_over);
@@ -227,14 +228,14 @@ static enum ocf_exit judge(const struct haproxy_server *server)
 static enum ocf_exit haproxy_monitor(const struct ocf_context *context, const void *params)
 {
     cleanup_haproxy_server struct haproxy_server server = {0};
-    cleanup_free char *token = note_read(context->run_dir, "token");
+    cleanup_free char *token = state_file_read(context->run_dir, "token");
     enum ocf_exit outcome;
     enum proc_state state;
 
     haproxy_server_open(&server, context, params);
     state = find(&server);
     if (state == PROC_GONE) {
-        (void)companion_terminate(context); /* there may come no stop after this */
+        (void)helper_terminate(context); /* there may come no stop after this */
         publish(&server, "down");
     }
     if (state != PROC_ALIVE)
@@ -272,7 +273,7 @@ static enum ocf_exit haproxy_start(const struct ocf_context *context, const void
         outcome = haproxy_launch(&server);
         if (outcome)
             return outcome;
-        (void)note_write(context->run_dir, "token", token_of(&server));
+        (void)state_file_write(context->run_dir, "token", token_of(&server));
         free(look_for_clients(&server));
     }
     outcome = look(&server);
@@ -287,7 +288,7 @@ static enum ocf_exit haproxy_stop(const struct ocf_context *context, const void 
     cleanup_haproxy_server struct haproxy_server server = {0};
     enum ocf_exit outcome;
 
-    (void)companion_terminate(context); /* which would start it again */
+    (void)helper_terminate(context); /* which would start it again */
     haproxy_server_open(&server, context, params);
     if (server_recorded(context, &server.process) == PROC_GONE)
         server.process.pid = 0;

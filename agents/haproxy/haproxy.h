@@ -9,10 +9,10 @@
 #ifndef RHA_HAPROXY_HAPROXY_H
 #define RHA_HAPROXY_HAPROXY_H
 
-#include "common/companion.h"
-#include "common/leader.h"
-#include "common/notes.h"
+#include "common/announcement.h"
+#include "common/helper.h"
 #include "common/process.h"
+#include "common/state_file.h"
 #include "lib/loop/loop.h"
 #include "lib/ocf/ocf.h"
 #include "lib/process/proc.h"
@@ -92,8 +92,8 @@ int haproxy_limit_reached(const char *info, const struct haproxy_stat *stat);
 struct haproxy_server {
     const struct ocf_context *context;
     const struct haproxy_params *params;
-    const char *binary;       /* NULL: none is installed */
-    struct words environment; /* all of it */
+    const char *binary;         /* NULL: none is installed */
+    struct strlist environment; /* all of it */
     char *own_file;
     char *socket;           /* the stats socket */
     char *log_path;         /* standard error of the master and its workers */
@@ -144,13 +144,13 @@ enum ocf_exit haproxy_end(struct haproxy_server *server);
  * - `unreached`: a floating address at which HAProxy does not listen; else there is none.
  * - `mixed`: a backend that leads to replicas as to the primary, where none leads to the primary
  *   alone; else there is none.
- * - Those of common/notes.h and common/blocked.h.
+ * - Those of common/state_file.h and common/blocked.h.
  */
 
 /* This file in the run directory names the running configuration's write backends, one per line. */
-#define WRITE_BACKENDS_NOTE "write-backends"
+#define WRITE_BACKENDS_FILE "write-backends"
 /* This list in the state directory has all servers of those backends (see common/blocked.h). */
-#define SERVERS_NOTE "servers"
+#define SERVERS_FILE "servers"
 
 /* ---- sections.c: the sections of the configuration ---- */
 
@@ -159,36 +159,36 @@ struct haproxy_section {
     char *name;                             /* NULL if the section has no name. */
     const struct haproxy_section *defaults; /* The section that it inherits from, or NULL. */
     size_t count;
-    struct words *line; /* Each line has at least one word. */
+    struct strlist *line; /* Each line has at least one word. */
     struct haproxy_section *next;
 };
 struct haproxy_sections {
     struct haproxy_section *first, *last, *latest_defaults;
 };
 #define for_each_line(one, section)                                                                \
-    for (const struct words *one = (section)->line;                                                \
+    for (const struct strlist *one = (section)->line;                                              \
          one && one < (section)->line + (section)->count; one++)
 
 /* Appends a copy of the configuration's next line, which must have at least one word. */
-void haproxy_sections_add_line(struct haproxy_sections *sections, const struct words *line);
+void haproxy_sections_add_line(struct haproxy_sections *sections, const struct strlist *line);
 void haproxy_sections_clear(struct haproxy_sections *sections);
 #define cleanup_haproxy_sections __attribute__((cleanup(haproxy_sections_clear)))
 bool haproxy_section_is_backend(const struct haproxy_section *section);
 /* Returns true if a server line of the section, or of its defaults, has the keyword. */
 bool haproxy_section_has_server_option(const struct haproxy_section *section, const char *keyword);
 /* Returns the word after the last `keyword` in the line, or NULL. */
-const char *haproxy_option(const struct words *line, const char *keyword);
+const char *haproxy_option(const struct strlist *line, const char *keyword);
 /*
  * Adds the names of the write backends to *names. A write backend carries client traffic, and its
  * health checks require the primary role. The backend that `parameter` names (may be NULL) is also
  * one if its checks accept any role.
  */
 void haproxy_write_backends(const struct haproxy_sections *sections, const char *parameter,
-                            struct words *names);
+                            struct strlist *names);
 
 /* ---- startup.c: keeping servers blocked across a start or reload ---- */
 
-/* Returns the text of WRITE_BACKENDS_NOTE for the configuration on disk. The caller frees it. */
+/* Returns the text of WRITE_BACKENDS_FILE for the configuration on disk. The caller frees it. */
 char *haproxy_write_backends_text(const struct haproxy_params *params);
 /*
  * Writes the files that HAProxy needs to block servers when it next loads its configuration.
@@ -211,7 +211,7 @@ void haproxy_release_servers(const struct ocf_context *context);
 
 /* The words that run HAProxy with these files. `mode`: -db in the foreground, -c to check them. */
 void haproxy_command_line(const struct haproxy_server *server, const char *mode,
-                          struct words *argv);
+                          struct strlist *argv);
 /* What `haproxy -c` says, and whether each variable of a `bind` line is set. 0; -EAGAIN: a name in
  * it cannot be looked up now; -errno. *problem says why not; caller frees. */
 int haproxy_config_check(const struct haproxy_server *server, char **problem);
@@ -221,7 +221,7 @@ char *haproxy_config_print(const struct haproxy_params *params);
 void haproxy_config_sections(const struct haproxy_params *params,
                              struct haproxy_sections *sections);
 /* Makes the folders below /run that the configuration names: a boot empties /run. */
-void haproxy_config_folders(const struct haproxy_params *params);
+void haproxy_config_directories(const struct haproxy_params *params);
 /* Pure: the first [ALERT] line of process `pid` (0: of any), without the values of the
  * configuration that it quotes; NULL: none. Caller frees. */
 char *haproxy_alert(const char *output, pid_t pid);
@@ -256,7 +256,7 @@ bool haproxy_remains(const struct haproxy_server *server, struct proc_id *id);
  * an address that neither this node nor any resource has, as after another `ip` of the floating
  * one. Both NULL before, and where there is none; the caller frees them. Asks the CIB. 0 or -errno.
  */
-int haproxy_find_clients(const struct haproxy_server *server, char **unreached, char **left_over);
+int haproxy_find_clients(const struct haproxy_server *server, char **unreachable, char **left_over);
 
 /* ---- primaries.c: which server of each Redis resource is the elected primary ---- */
 
@@ -269,27 +269,27 @@ enum primary_state {
 };
 
 struct haproxy_primary {
-    struct leader_news news;
+    struct announcement news;
     enum primary_state state;
     bool is_confirmed; /* It has announced itself since the group's membership last changed. */
     bool has_resigned;
     int contradicting_polls; /* Polls in a row that have named a primary despite the resignation. */
     /* These hold Pacemaker's latest reply, and how many polls in a row have returned it. */
     enum primary_state polled_state;
-    char polled_node[LEADER_NAME_SIZE];
+    char polled_node[ANNOUNCEMENT_NAME_SIZE];
     int agreeing_polls;
 };
 
 struct haproxy_primaries {
     size_t count;
-    struct haproxy_primary primary[LEADER_KNOWN_MAX];
+    struct haproxy_primary primary[ANNOUNCEMENT_RESOURCES_MAX];
 };
 
-/* Adds the resources and servers of SERVERS_NOTE. `list` may be NULL; its text is modified. */
+/* Adds the resources and servers of SERVERS_FILE. `list` may be NULL; its text is modified. */
 void haproxy_primaries_restore(struct haproxy_primaries *all, char *list);
 /* Records an announcement. Returns the resource's entry if the primary has changed, else NULL. */
 struct haproxy_primary *haproxy_primaries_announce(struct haproxy_primaries *all,
-                                                   const struct leader_news *news);
+                                                   const struct announcement *news);
 /* Records a resignation. Returns false if it is outdated or the resource is not known. */
 bool haproxy_primaries_resign(struct haproxy_primaries *all, const char *resource, uint64_t epoch);
 /* Marks all primaries as unconfirmed, after a membership change or the loss of corosync. */
@@ -323,16 +323,17 @@ struct haproxy_route_request {
     const struct haproxy_primary *primary; /* The resource to plan for, one of `all`. */
     const struct haproxy_primary *all;
     size_t count;
-    const struct words *write_backends;
+    const struct strlist *write_backends;
     const char *backend; /* The parameter, or NULL. */
     enum route_trigger trigger;
 };
 
 struct haproxy_route {
-    struct words backends; /* These backends follow the primary. */
-    struct words up, down; /* Commands. All of `up` are sent first, so no backend is left empty. */
-    struct words left;     /* The clients of each BACKEND/SERVER are to be disconnected. */
-    struct words servers, blocked; /* The lines for SERVERS_NOTE and BLOCKED_NOTE. */
+    struct strlist backends; /* These backends follow the primary. */
+    struct strlist up,
+        down;            /* Commands. All of `up` are sent first, so no backend is left empty. */
+    struct strlist left; /* The clients of each BACKEND/SERVER are to be disconnected. */
+    struct strlist servers, blocked; /* The lines for SERVERS_FILE and BLOCKED_FILE. */
     char *mixed; /* A backend that includes replicas, if none leads to the primary alone. */
     char *fails; /* The result of a check in `backend` that has marked the primary DOWN. */
     bool serves; /* HAProxy has a server of the resource. */
@@ -358,7 +359,8 @@ struct haproxy_client {
  * or not, but for those who only have the rest of an answer to read. *sessions moves on, and is in
  * pieces afterwards. false: no other.
  */
-bool haproxy_route_client(char **sessions, const struct words *left, struct haproxy_client *client);
+bool haproxy_route_client(char **sessions, const struct strlist *left,
+                          struct haproxy_client *client);
 
 /* ---- follow.c: haproxy-watch keeps HAProxy's write backends on the elected primary ---- */
 

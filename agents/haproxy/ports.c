@@ -54,12 +54,14 @@ bool haproxy_remains(const struct haproxy_server *server, struct proc_id *id)
 /* Only root's: what another user runs can have none of root's ports. */
 static bool is_stranger(const struct haproxy_server *server, pid_t pid)
 {
-    cleanup_words struct words arguments = {0};
+    cleanup_strlist struct strlist arguments = {0};
     struct proc_id id;
 
-    return proc_arguments(pid, &arguments) == 0 && words_have(&arguments, server->params->config) &&
-           !words_have(&arguments, "-c") && is_beside_us(pid) && proc_identify(pid, &id) == 0 &&
-           proc_runs(&id, server->binary) && proc_is_of(&id, 0);
+    return proc_arguments(pid, &arguments) == 0 &&
+           strlist_contains(&arguments, server->params->config) &&
+           !strlist_contains(&arguments, "-c") && is_beside_us(pid) &&
+           proc_identify(pid, &id) == 0 && proc_runs_binary(&id, server->binary) &&
+           proc_is_owned_by(&id, 0);
 }
 
 char *haproxy_stranger(const struct haproxy_server *server)
@@ -69,7 +71,7 @@ char *haproxy_stranger(const struct haproxy_server *server)
 
     if (!find_process(server, is_stranger, &id))
         return NULL;
-    way = server_way_to_end(&id);
+    way = server_stop_command(&id);
     return xasprintf("another HAProxy runs with this configuration, process %d; end it: %s",
                      (int)id.pid, way);
 }
@@ -96,7 +98,7 @@ static char *sharing_text(struct listener *other)
 
     if (listeners_owner(&one, NULL, &holder))
         return xasprintf("port %d belongs to a process that cannot be seen", other->port);
-    way = server_way_to_end(&holder);
+    way = server_stop_command(&holder);
     return xasprintf("port %d belongs to process %d (%s); end it: %s", other->port, (int)holder.pid,
                      holder.exe, way);
 }
@@ -126,40 +128,41 @@ char *haproxy_shared_port(const struct listeners *before)
 
 /* ---- clients ---- */
 
-static bool is_left_over(const struct listener *listener, const struct words *addresses,
+static bool is_left_over(const struct listener *listener, const struct strlist *addresses,
                          struct deadline deadline)
 {
-    cleanup_words struct words all = {0};
+    cleanup_strlist struct strlist all = {0};
 
     return !str_eq(listener->address, "::") && !str_eq(listener->address, "0.0.0.0") &&
-           !words_have(addresses, listener->address) && !address_is_here(listener->address) &&
+           !strlist_contains(addresses, listener->address) &&
+           !address_is_local(listener->address) &&
            !cib_values("//primitive//nvpair[@name='ip']", "nvpair", "value", deadline, &all) &&
-           !words_have(&all, listener->address);
+           !strlist_contains(&all, listener->address);
 }
 
-int haproxy_find_clients(const struct haproxy_server *server, char **unreached, char **left_over)
+int haproxy_find_clients(const struct haproxy_server *server, char **unreachable, char **left_over)
 {
     struct deadline deadline = deadline_min(server->context->deadline, deadline_in(CIB_MS));
-    cleanup_words struct words addresses = {0};
+    cleanup_strlist struct strlist addresses = {0};
     cleanup_listeners struct listeners ours = {0};
     int rc = cib_addresses_of(server->context->instance, false, deadline, &addresses);
 
     if (!rc)
         rc = listeners_read(&ours);
     listeners_keep(&ours, server->worker);
-    for (size_t i = 0; !rc && !*unreached && i < addresses.count; i++) {
+    for (size_t i = 0; !rc && !*unreachable && i < addresses.count; i++) {
         size_t k = 0;
 
-        while (k < ours.count && !takes(&ours.listener[k], addresses.word[i]))
+        while (k < ours.count && !takes(&ours.listener[k], addresses.item[i]))
             k++;
-        *unreached = k < ours.count ? NULL : xstrdup(addresses.word[i]);
+        *unreachable = k < ours.count ? NULL : xstrdup(addresses.item[i]);
     }
     for (size_t i = 0; !rc && addresses.count && !*left_over && i < ours.count; i++)
         if (is_left_over(&ours.listener[i], &addresses, deadline))
             *left_over =
                 xasprintf("clients are refused at %s port %d: %s still has %s there; change one of "
                           "them, then set a new reload_token",
-                          addresses.word[0], ours.listener[i].port, server->params->config,
+                          addresses.item[0], ours.listener[i].port, server->params->config,
                           ours.listener[i].address);
     return rc;
 }

@@ -32,24 +32,24 @@ static struct haproxy_primary *find_or_add(struct haproxy_primaries *all, const 
     if (primary || all->count == ARRAY_SIZE(all->primary))
         return primary;
     primary = &all->primary[all->count++];
-    *primary =
-        (struct haproxy_primary){.news.former = LEADER_SERVERS_MAX, .state = PRIMARY_UNKNOWN};
+    *primary = (struct haproxy_primary){.news.previous = ANNOUNCEMENT_SERVERS_MAX,
+                                        .state = PRIMARY_UNKNOWN};
     snprintf(primary->news.resource, sizeof(primary->news.resource), "%s", resource);
     return primary;
 }
 
 /* Returns the node's server, which is added if necessary, or NULL if there is no room. */
-static struct leader_server *server_of(struct leader_news *news, const char *node)
+static struct announced_server *server_of(struct announcement *news, const char *node)
 {
-    struct leader_server *server = news->server;
+    struct announced_server *server = news->server;
 
     for (; server < news->server + news->count; server++)
         if (str_eq(server->node, node))
             return server;
-    if (news->count == LEADER_SERVERS_MAX)
+    if (news->count == ANNOUNCEMENT_SERVERS_MAX)
         return NULL;
     news->count++;
-    *server = (struct leader_server){0};
+    *server = (struct announced_server){0};
     snprintf(server->node, sizeof(server->node), "%s", node);
     return server;
 }
@@ -66,7 +66,7 @@ void haproxy_primaries_restore(struct haproxy_primaries *all, char *list)
             continue;
 
         struct haproxy_primary *primary = find_or_add(all, listed.resource);
-        struct leader_server *server = primary ? server_of(&primary->news, listed.node) : NULL;
+        struct announced_server *server = primary ? server_of(&primary->news, listed.node) : NULL;
 
         if (!server)
             continue;
@@ -76,7 +76,7 @@ void haproxy_primaries_restore(struct haproxy_primaries *all, char *list)
 }
 
 struct haproxy_primary *haproxy_primaries_announce(struct haproxy_primaries *all,
-                                                   const struct leader_news *news)
+                                                   const struct announcement *news)
 {
     struct haproxy_primary *primary = find_or_add(all, news->resource);
 
@@ -125,8 +125,8 @@ bool haproxy_primary_is_settled(const struct haproxy_primary *primary)
 
 static void elect(struct haproxy_primary *primary, const char *node)
 {
-    struct leader_server *server = server_of(&primary->news, node);
-    struct leader_server first = primary->news.server[0];
+    struct announced_server *server = server_of(&primary->news, node);
+    struct announced_server first = primary->news.server[0];
 
     if (!server)
         return;
@@ -136,7 +136,7 @@ static void elect(struct haproxy_primary *primary, const char *node)
         primary->news.epoch = 0;
     primary->news.server[0] = *server;
     *server = first;
-    primary->news.former = LEADER_SERVERS_MAX;
+    primary->news.previous = ANNOUNCEMENT_SERVERS_MAX;
     primary->state = PRIMARY_ELECTED;
 }
 

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define NOBODY LEADER_SERVERS_MAX
+#define NOBODY ANNOUNCEMENT_SERVERS_MAX
 #define CLOSED 10 /* a session's side to the server (HAProxy's include/haproxy/stconn-t.h) */
 
 struct server {
@@ -42,7 +42,8 @@ char *haproxy_split_address(const char *address, int *port)
     return strndup(address, (size_t)(colon - address));
 }
 
-static bool is_at(const struct haproxy_row *row, const struct leader_server *server, bool by_name)
+static bool is_at(const struct haproxy_row *row, const struct announced_server *server,
+                  bool by_name)
 {
     int port;
     cleanup_free char *host = haproxy_split_address(row->field[HAPROXY_ADDRESS], &port);
@@ -53,7 +54,7 @@ static bool is_at(const struct haproxy_row *row, const struct leader_server *ser
                    : haproxy_same_host(host, server->host);
 }
 
-static bool find_owners(struct server *servers, size_t count, const struct leader_news *news,
+static bool find_owners(struct server *servers, size_t count, const struct announcement *news,
                         bool by_name)
 {
     bool found = false;
@@ -88,12 +89,13 @@ static bool is_free(const struct server *server)
     return !has_status(server, "MAINT") && !has_status(server, "DRAIN");
 }
 
-static bool follows_role(const struct server *servers, size_t count, const struct leader_news *news)
+static bool follows_role(const struct server *servers, size_t count,
+                         const struct announcement *news)
 {
     bool is_found = false, is_known = false, has_other = false;
 
     for (const struct server *server = servers; server < servers + count; server++) {
-        if (server->who == NOBODY || server->who == news->former || !is_free(server))
+        if (server->who == NOBODY || server->who == news->previous || !is_free(server))
             continue;
         if (server->who == 0) {
             is_found = true;
@@ -116,12 +118,12 @@ static char *name_of(const struct server *server)
 /* `held`: and from now on, or no longer, by the cluster alone: HAProxy does not check it. */
 static void turn(struct haproxy_route *route, const struct server *server, bool up, bool held)
 {
-    struct words *commands = up ? &route->up : &route->down;
+    struct strlist *commands = up ? &route->up : &route->down;
     cleanup_free char *name = name_of(server);
 
     if (held)
-        words_add(commands, xasprintf("%s health %s;", up ? "enable" : "disable", name));
-    words_add(commands, xasprintf("set server %s health %s;", name, up ? "up" : "down"));
+        strlist_add(commands, xasprintf("%s health %s;", up ? "enable" : "disable", name));
+    strlist_add(commands, xasprintf("set server %s health %s;", name, up ? "up" : "down"));
 }
 
 static void plan_server(struct haproxy_route *route, const struct server *server, bool follows)
@@ -131,18 +133,18 @@ static void plan_server(struct haproxy_route *route, const struct server *server
     if (turns && *server->row->field[HAPROXY_CHECK])
         turn(route, server, leads, false);
     if (!leads && (turns || !is_up(server)))
-        words_add(&route->left, name_of(server));
+        strlist_add(&route->left, name_of(server));
 }
 
 static void plan_backend(struct haproxy_route *route, const struct server *servers, size_t count,
-                         const struct leader_news *news)
+                         const struct announcement *news)
 {
     bool follows = follows_role(servers, count, news);
 
     if (follows)
-        words_add(&route->backends, xstrdup(servers->row->field[HAPROXY_PROXY]));
+        strlist_add(&route->backends, xstrdup(servers->row->field[HAPROXY_PROXY]));
     for (size_t i = 0; i < count; i++)
-        if (servers[i].who == 0 || (servers[i].who != NOBODY && servers[i].who == news->former))
+        if (servers[i].who == 0 || (servers[i].who != NOBODY && servers[i].who == news->previous))
             plan_server(route, &servers[i], follows);
 }
 
@@ -199,7 +201,7 @@ static void block(struct haproxy_route *route, const struct server *server, bool
     if (!is_held(server))
         turn(route, server, false, true);
     if (is_up(server) || is_promotion)
-        words_add(&route->left, name_of(server));
+        strlist_add(&route->left, name_of(server));
 }
 
 static void unblock(struct haproxy_route *route, const struct server *server, bool is_promotion)
@@ -208,7 +210,7 @@ static void unblock(struct haproxy_route *route, const struct server *server, bo
 
     /* A server that left maintenance mode while it was blocked is up, but not checked. */
     if (has_status(server, "no check"))
-        words_add(&route->up, xasprintf("enable health %s;", name));
+        strlist_add(&route->up, xasprintf("enable health %s;", name));
     else if (is_held(server))
         turn(route, server, true, true);
     else if (is_promotion && has_status(server, "DOWN"))
@@ -253,15 +255,15 @@ static bool must_be_blocked(const struct server *server, enum primary_state stat
 }
 
 static void list_server(struct haproxy_route *route, const struct server *server,
-                        const struct leader_news *news, bool is_blocked)
+                        const struct announcement *news, bool is_blocked)
 {
     const char *node = server->who == NOBODY ? BLOCKED_NO_NODE : news->server[server->who].node;
     cleanup_free char *name = name_of(server);
     char *line = blocked_line(news->resource, node, server->row->field[HAPROXY_ADDRESS], name);
 
     if (is_blocked)
-        words_add(&route->blocked, xstrdup(line));
-    words_add(&route->servers, line);
+        strlist_add(&route->blocked, xstrdup(line));
+    strlist_add(&route->servers, line);
 }
 
 static void pin_backend(struct haproxy_route *route, const struct server *servers, size_t count,
@@ -271,7 +273,7 @@ static void pin_backend(struct haproxy_route *route, const struct server *server
     bool is_primary_identified = has_first_server(servers, count);
     bool is_promotion = request->trigger == ROUTE_PROMOTION;
 
-    words_add(&route->backends, xstrdup(servers->row->field[HAPROXY_PROXY]));
+    strlist_add(&route->backends, xstrdup(servers->row->field[HAPROXY_PROXY]));
     for (const struct server *server = servers; server < servers + count; server++) {
         bool is_blocked = must_be_blocked(server, primary->state, is_primary_identified);
 
@@ -305,7 +307,7 @@ static bool belongs_to_resource(const struct server *servers, size_t count,
 static bool must_be_pinned(const char *backend, unsigned ups, bool is_mixed,
                            const struct haproxy_route_request *request)
 {
-    if (words_have(request->write_backends, backend))
+    if (strlist_contains(request->write_backends, backend))
         return true;
     /* This backend may feed <haproxy>-status, which has to stay `up` during a failover. */
     if (!str_eq(backend, request->backend) || request->primary->state == PRIMARY_NONE)
@@ -379,7 +381,7 @@ static char *find_failed_check(const struct server *servers, size_t count, const
 void haproxy_route_plan(const struct haproxy_stat *stat,
                         const struct haproxy_route_request *request, struct haproxy_route *route)
 {
-    const struct leader_news *news = &request->primary->news;
+    const struct announcement *news = &request->primary->news;
     cleanup_free struct server *servers = xcalloc(stat->count + 1, sizeof(*servers));
     size_t count = 0;
 
@@ -398,24 +400,24 @@ void haproxy_route_plan(const struct haproxy_stat *stat,
 
 void haproxy_route_clear(struct haproxy_route *route)
 {
-    words_clear(&route->backends);
-    words_clear(&route->up);
-    words_clear(&route->down);
-    words_clear(&route->left);
-    words_clear(&route->servers);
-    words_clear(&route->blocked);
+    strlist_clear(&route->backends);
+    strlist_clear(&route->up);
+    strlist_clear(&route->down);
+    strlist_clear(&route->left);
+    strlist_clear(&route->servers);
+    strlist_clear(&route->blocked);
     free(route->mixed);
     free(route->fails);
 }
 
 /* ---- clients ---- */
 
-static bool is_left(const char *session, const struct words *left)
+static bool is_left(const char *session, const struct strlist *left)
 {
     for (size_t i = 0; i < left->count; i++) {
-        int backend = (int)strcspn(left->word[i], "/");
+        int backend = (int)strcspn(left->item[i], "/");
         cleanup_free char *assigned =
-            xasprintf(" be=%.*s srv=%s ", backend, left->word[i], left->word[i] + backend + 1);
+            xasprintf(" be=%.*s srv=%s ", backend, left->item[i], left->item[i] + backend + 1);
 
         if (strstr(session, assigned))
             return true;
@@ -442,7 +444,7 @@ static bool is_about_to_end(const char *client_side, const char *server_side)
  * scb=[3,1h,fd=-1] ..., where the brackets are of the client's side and of the server's (s0 and s1
  * before HAProxy 2.6).
  */
-static bool read_client(const char *session, const struct words *left,
+static bool read_client(const char *session, const struct strlist *left,
                         struct haproxy_client *client)
 {
     const char *source = strstr(session, " src="), *client_side = strstr(session, "h,fd=");
@@ -454,7 +456,8 @@ static bool read_client(const char *session, const struct words *left,
            is_left(session, left) && !is_about_to_end(client_side, server_side);
 }
 
-bool haproxy_route_client(char **sessions, const struct words *left, struct haproxy_client *client)
+bool haproxy_route_client(char **sessions, const struct strlist *left,
+                          struct haproxy_client *client)
 {
     const char *session;
 

@@ -31,38 +31,38 @@ static bool starts_section(const char *keyword)
     return false;
 }
 
-const char *haproxy_option(const struct words *line, const char *keyword)
+const char *haproxy_option(const struct strlist *line, const char *keyword)
 {
     const char *value = NULL;
 
     for (size_t i = 0; i + 1 < line->count; i++)
-        if (str_eq(line->word[i], keyword))
-            value = line->word[i + 1];
+        if (str_eq(line->item[i], keyword))
+            value = line->item[i + 1];
     return value;
 }
 
 /* A section inherits from the defaults that it names with `from`, or else from the latest ones. */
 static const struct haproxy_section *find_defaults(const struct haproxy_sections *earlier,
-                                                   const struct words *header)
+                                                   const struct strlist *header)
 {
     const char *name = haproxy_option(header, "from");
 
     if (!name)
-        return str_eq(header->word[0], "defaults") ? NULL : earlier->latest_defaults;
+        return str_eq(header->item[0], "defaults") ? NULL : earlier->latest_defaults;
     for (const struct haproxy_section *section = earlier->first; section; section = section->next)
         if (str_eq(section->kind, "defaults") && str_eq(section->name, name))
             return section;
     return NULL;
 }
 
-void haproxy_sections_add_line(struct haproxy_sections *sections, const struct words *line)
+void haproxy_sections_add_line(struct haproxy_sections *sections, const struct strlist *line)
 {
     struct haproxy_section *section = sections->last;
 
-    if (starts_section(line->word[0])) {
+    if (starts_section(line->item[0])) {
         section = xcalloc(1, sizeof(*section));
-        section->kind = xstrdup(line->word[0]);
-        section->name = xstrdup(line->word[1]);
+        section->kind = xstrdup(line->item[0]);
+        section->name = xstrdup(line->item[1]);
         section->defaults = find_defaults(sections, line);
         if (str_eq(section->kind, "defaults"))
             sections->latest_defaults = section;
@@ -75,9 +75,9 @@ void haproxy_sections_add_line(struct haproxy_sections *sections, const struct w
     section->line = reallocarray(section->line, section->count + 1, sizeof(*section->line));
     if (!section->line)
         abort();
-    section->line[section->count] = (struct words){0};
+    section->line[section->count] = (struct strlist){0};
     for (size_t i = 0; i < line->count; i++)
-        words_add(&section->line[section->count], xstrdup(line->word[i]));
+        strlist_add(&section->line[section->count], xstrdup(line->item[i]));
     section->count++;
 }
 
@@ -88,7 +88,7 @@ void haproxy_sections_clear(struct haproxy_sections *sections)
 
         sections->first = section->next;
         for (size_t i = 0; i < section->count; i++)
-            words_clear(&section->line[i]);
+            strlist_clear(&section->line[i]);
         free(section->line);
         free(section->kind);
         free(section->name);
@@ -113,7 +113,7 @@ static bool names_primary_role(const char *pattern)
     return false;
 }
 
-static enum required_role role_of_expect_rule(const struct words *line)
+static enum required_role role_of_expect_rule(const struct strlist *line)
 {
     const char *pattern = haproxy_option(line, "string");
 
@@ -125,16 +125,16 @@ static enum required_role role_of_expect_rule(const struct words *line)
     bool names_replica = strstr(pattern, "slave") || strstr(pattern, "master_");
     bool accepts_replica = names_replica && strchr(pattern, '|');
 
-    if (words_have(line, "!") && str_eq(pattern, "role:slave"))
+    if (strlist_contains(line, "!") && str_eq(pattern, "role:slave"))
         return ROLE_PRIMARY;
-    if (!words_have(line, "!") && names_primary_role(pattern) && !accepts_replica)
+    if (!strlist_contains(line, "!") && names_primary_role(pattern) && !accepts_replica)
         return ROLE_PRIMARY;
     return names_replica || strstr(pattern, "master") ? ROLE_OTHER : ROLE_ANY;
 }
 
-static enum required_role role_of_line(const struct words *line)
+static enum required_role role_of_line(const struct strlist *line)
 {
-    const char *keyword = line->word[0], *argument = line->word[1];
+    const char *keyword = line->item[0], *argument = line->item[1];
 
     if (str_eq(keyword, "tcp-check"))
         return str_eq(argument, "expect") ? role_of_expect_rule(line) : ROLE_ANY;
@@ -167,11 +167,11 @@ bool haproxy_section_has_server_option(const struct haproxy_section *section, co
 {
     for (; section; section = section->defaults) {
         for_each_line (line, section) {
-            bool describes_server = str_eq(line->word[0], "server") ||
-                                    str_eq(line->word[0], "server-template") ||
-                                    str_eq(line->word[0], "default-server");
+            bool describes_server = str_eq(line->item[0], "server") ||
+                                    str_eq(line->item[0], "server-template") ||
+                                    str_eq(line->item[0], "default-server");
 
-            if (describes_server && words_have(line, keyword))
+            if (describes_server && strlist_contains(line, keyword))
                 return true;
         }
     }
@@ -193,9 +193,9 @@ static enum required_role role_of_backend(const struct haproxy_section *backend)
 
 /* ---- write backends ---- */
 
-static bool line_refers_to(const struct words *line, const char *backend)
+static bool line_refers_to(const struct strlist *line, const char *backend)
 {
-    const char *keyword = line->word[0], *target = line->word[1];
+    const char *keyword = line->item[0], *target = line->item[1];
     const char *tracked = haproxy_option(line, "track");
 
     if (str_eq(keyword, "use_backend") && target && strpbrk(target, "%$"))
@@ -222,7 +222,7 @@ static bool carries_traffic(const struct haproxy_sections *sections,
 }
 
 void haproxy_write_backends(const struct haproxy_sections *sections, const char *parameter,
-                            struct words *names)
+                            struct strlist *names)
 {
     for (const struct haproxy_section *section = sections->first; section;
          section = section->next) {
@@ -234,6 +234,6 @@ void haproxy_write_backends(const struct haproxy_sections *sections, const char 
             role == ROLE_PRIMARY || (role == ROLE_ANY && str_eq(section->name, parameter));
 
         if (is_for_writes && carries_traffic(sections, section))
-            words_add(names, xstrdup(section->name));
+            strlist_add(names, xstrdup(section->name));
     }
 }

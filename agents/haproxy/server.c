@@ -26,7 +26,7 @@
  * ours: its own is noted. */
 char *haproxy_socket(const struct ocf_context *context)
 {
-    char *noted = note_read(context->run_dir, "socket");
+    char *noted = state_file_read(context->run_dir, "socket");
 
     return noted ? noted : xasprintf("%s/stats.sock", context->run_dir);
 }
@@ -37,9 +37,9 @@ void haproxy_server_open(struct haproxy_server *server, const struct ocf_context
 {
     *server = (struct haproxy_server){.context = context, .params = params};
     server->binary = params->binary ? params->binary : server_find_program("haproxy", NULL);
-    words_add(&server->environment, xstrdup("PATH=/usr/sbin:/usr/bin:/sbin:/bin"));
+    strlist_add(&server->environment, xstrdup("PATH=/usr/sbin:/usr/bin:/sbin:/bin"));
     if (params->environment)
-        words_split(params->environment, &server->environment);
+        strlist_split(params->environment, &server->environment);
     server->own_file = xasprintf("%s/haproxy.cfg", context->run_dir);
     server->log_path = xasprintf("%s/haproxy.log", context->run_dir);
     server->socket = haproxy_socket(context);
@@ -47,7 +47,7 @@ void haproxy_server_open(struct haproxy_server *server, const struct ocf_context
 
 void haproxy_server_close(struct haproxy_server *server)
 {
-    words_clear(&server->environment);
+    strlist_clear(&server->environment);
     free(server->own_file);
     free(server->log_path);
     free(server->socket);
@@ -57,7 +57,7 @@ void haproxy_server_close(struct haproxy_server *server)
 /* NULL: clients reach this node, as far as a redis-watch here knows. Caller frees. */
 static char *find_cut_off(const struct haproxy_server *server)
 {
-    cleanup_free char *note = note_read(server->context->run_dir, CUT_OFF_NOTE);
+    cleanup_free char *note = state_file_read(server->context->run_dir, UNREACHABLE_FILE);
     char *why;
 
     return note && strtoll(note, &why, 10) > clock_ms() && *why ? xstrdup(why + 1) : NULL;
@@ -66,7 +66,7 @@ static char *find_cut_off(const struct haproxy_server *server)
 int haproxy_look(struct haproxy_server *server, struct deadline deadline, const char *last)
 {
     cleanup_haproxy_stat struct haproxy_stat stat = {0};
-    cleanup_free char *answer = NULL, *unreached = NULL;
+    cleanup_free char *answer = NULL, *unreachable = NULL;
     bool is_unsure;
     int rc = haproxy_ask(server->socket, "show info;show stat", deadline, &answer);
 
@@ -79,11 +79,11 @@ int haproxy_look(struct haproxy_server *server, struct deadline deadline, const 
     server->limit = haproxy_limit_reached(answer, &stat);
     free(server->trouble);
     server->trouble = haproxy_trouble(&stat, server->params->backend, &is_unsure);
-    if (!server->trouble && (unreached = note_read(server->context->run_dir, "unreached")))
+    if (!server->trouble && (unreachable = state_file_read(server->context->run_dir, "unreached")))
         server->trouble =
             xasprintf("clients come to %s, where HAProxy does not listen: write `bind "
                       ":::PORT v4v6`",
-                      unreached);
+                      unreachable);
     if (!server->trouble)
         server->trouble = find_cut_off(server);
     server->status = server->trouble || (is_unsure && str_eq(last, "degraded")) ? "degraded" : "up";
@@ -99,7 +99,7 @@ static int end_remains(const struct haproxy_server *server)
     int rc = 0;
 
     while (!rc && haproxy_remains(server, &id))
-        rc = proc_end(&id, 0, 0, server->context->deadline);
+        rc = proc_terminate(&id, 0, 0, server->context->deadline);
     return rc;
 }
 
@@ -133,13 +133,13 @@ static int end_master(const struct haproxy_server *server)
     drained = deadline_min(drained, deadline_in(server->params->drain_timeout_s * 1000));
     /* One that hangs has nothing to drain. */
     rc = haproxy_ask(server->socket, "show info",
-                     deadline_min(drained, deadline_in(SERVER_ANSWER_MS)), &answer);
+                     deadline_min(drained, deadline_in(SERVER_RESPONSE_MS)), &answer);
     if (rc != -ETIMEDOUT)
         rc = drain_sessions(server, drained);
     if (!rc || rc == -ESRCH)
         return 0;
     log_notice("what is left after the drain time, or hangs, is ended now");
-    return proc_end(&server->process, SIGTERM, TERM_MS, deadline);
+    return proc_terminate(&server->process, SIGTERM, TERM_MS, deadline);
 }
 
 enum ocf_exit haproxy_end(struct haproxy_server *server)
@@ -150,10 +150,11 @@ enum ocf_exit haproxy_end(struct haproxy_server *server)
         rc = end_remains(server);
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "HAProxy, master %d, could not be ended: %s",
-                        (int)server->process.pid, proc_end_error(rc));
-    (void)note_write(server->context->run_dir, "unreached", NULL); /* a start renews the others */
-    (void)note_write(server->context->run_dir, "mixed", NULL);
-    (void)note_write(server->context->run_dir, CERTIFICATE_REFUSAL_NOTE, NULL);
+                        (int)server->process.pid, proc_terminate_error(rc));
+    (void)state_file_write(server->context->run_dir, "unreached",
+                           NULL); /* a start renews the others */
+    (void)state_file_write(server->context->run_dir, "mixed", NULL);
+    (void)state_file_write(server->context->run_dir, CERTIFICATE_REFUSAL_FILE, NULL);
     server_forget(server->context);
     return OCF_SUCCESS;
 }
@@ -192,7 +193,7 @@ static int await_worker(struct haproxy_server *server, pid_t old, struct deadlin
             return 0;
         if (proc_check(&server->process) == PROC_GONE)
             return -ESRCH;
-    } while (deadline_pause(deadline, POLL_MS));
+    } while (deadline_sleep(deadline, POLL_MS));
     return -ETIMEDOUT;
 }
 
@@ -215,14 +216,14 @@ static enum ocf_exit fail_launch(const struct haproxy_server *server, off_t log_
 
 static enum ocf_exit launch_beside(struct haproxy_server *server, const struct listeners *others)
 {
-    cleanup_words struct words argv = {0};
+    cleanup_strlist struct strlist argv = {0};
     cleanup_free char *print = haproxy_config_print(server->params), *shared = NULL;
     off_t log_from = server_log_end(server->log_path);
     struct proc_spec spec = {.log_path = server->log_path, .environment = &server->environment};
     int rc = write_own_file(server);
 
     haproxy_command_line(server, "-db", &argv);
-    spec.argv = (const char *const *)argv.word;
+    spec.argv = (const char *const *)argv.item;
     if (!rc)
         rc = proc_start(&spec, &server->process);
     if (rc)
@@ -234,8 +235,8 @@ static enum ocf_exit launch_beside(struct haproxy_server *server, const struct l
     shared = haproxy_shared_port(others);
     if (shared)
         return ocf_fail(OCF_ERR_GENERIC, "%s", shared);
-    (void)note_write(server->context->run_dir, "configuration", print);
-    (void)note_write(server->context->run_dir, "refusal", NULL);
+    (void)state_file_write(server->context->run_dir, "configuration", print);
+    (void)state_file_write(server->context->run_dir, "refusal", NULL);
     rc = server_record(server->context, &server->process);
     return rc ? ocf_fail(OCF_ERR_GENERIC, "HAProxy's process could not be noted: %s", strerror(-rc))
               : OCF_SUCCESS;
@@ -252,10 +253,10 @@ enum ocf_exit haproxy_launch(struct haproxy_server *server)
     stranger = haproxy_stranger(server);
     if (stranger)
         return ocf_fail(OCF_ERR_GENERIC, "%s", stranger);
-    (void)note_write(server->context->run_dir, "socket", NULL);
+    (void)state_file_write(server->context->run_dir, "socket", NULL);
     free(server->socket);
     server->socket = haproxy_socket(server->context);
-    haproxy_config_folders(server->params);
+    haproxy_config_directories(server->params);
     (void)listeners_read(&others);
     outcome = launch_beside(server, &others);
     if (outcome)
@@ -299,7 +300,8 @@ static int reload_and_wait(struct haproxy_server *server, pid_t old, char **aler
 int haproxy_reload(struct haproxy_server *server, char **problem)
 {
     cleanup_free char *print = haproxy_config_print(server->params), *answer = NULL;
-    cleanup_free char *write_backends = note_read(server->context->run_dir, WRITE_BACKENDS_NOTE);
+    cleanup_free char *write_backends =
+        state_file_read(server->context->run_dir, WRITE_BACKENDS_FILE);
     int rc = haproxy_ask(server->socket, "show info", server->context->deadline, &answer);
     pid_t old = rc ? 0 : haproxy_worker(answer);
 
@@ -313,10 +315,10 @@ int haproxy_reload(struct haproxy_server *server, char **problem)
     if (!rc)
         rc = reload_and_wait(server, old, problem);
     if (rc) /* The previous configuration keeps running. */
-        (void)note_write(server->context->run_dir, WRITE_BACKENDS_NOTE, write_backends);
+        (void)state_file_write(server->context->run_dir, WRITE_BACKENDS_FILE, write_backends);
     if (!rc) {
-        (void)note_write(server->context->run_dir, "configuration", print);
-        (void)note_write(server->context->run_dir, "mixed", NULL); /* of the worker before */
+        (void)state_file_write(server->context->run_dir, "configuration", print);
+        (void)state_file_write(server->context->run_dir, "mixed", NULL); /* of the worker before */
     } else if (!*problem) {
         *problem = xasprintf("HAProxy, master %d, could not be reloaded: %s (log: %s)",
                              (int)server->process.pid, strerror(-rc), server->log_path);

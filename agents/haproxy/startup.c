@@ -26,10 +26,10 @@
     "local function bare(address) return (address:gsub('[][]', '')) end\n"                         \
     "local function block_servers()\n"                                                             \
     "    local blocked = {}\n"                                                                     \
-    "    for line in io.lines(run_dir .. '/" BLOCKED_NOTE "') do\n"                                \
+    "    for line in io.lines(run_dir .. '/" BLOCKED_FILE "') do\n"                                \
     "        blocked[bare(line:match('[^ ]+ [^ ]+ ([^ ]+)'))] = true\n"                            \
     "    end\n"                                                                                    \
-    "    for name in io.lines(run_dir .. '/" WRITE_BACKENDS_NOTE "') do\n"                         \
+    "    for name in io.lines(run_dir .. '/" WRITE_BACKENDS_FILE "') do\n"                         \
     "        local backend = core.backends[name]\n"                                                \
     "        for _, server in pairs(backend and backend.servers or {}) do\n"                       \
     "            if blocked[bare(server:get_addr() or '')] then\n"                                 \
@@ -44,11 +44,11 @@
 char *haproxy_write_backends_text(const struct haproxy_params *params)
 {
     cleanup_haproxy_sections struct haproxy_sections sections = {0};
-    cleanup_words struct words names = {0};
+    cleanup_strlist struct strlist names = {0};
 
     haproxy_config_sections(params, &sections);
     haproxy_write_backends(&sections, params->backend, &names);
-    return words_join((const char *const *)names.word, "\n", "\n");
+    return strlist_join((const char *const *)names.item, "\n", "\n");
 }
 
 int haproxy_startup_prepare(const struct haproxy_server *server, char **directives)
@@ -57,7 +57,7 @@ int haproxy_startup_prepare(const struct haproxy_server *server, char **directiv
     cleanup_free char *backends = haproxy_write_backends_text(server->params);
     cleanup_free char *script = xasprintf(SCRIPT, run_dir);
     bool needs_script = server->context->in_cluster && *backends;
-    int rc = note_write(run_dir, SCRIPT_NOTE, needs_script ? script : NULL);
+    int rc = state_file_write(run_dir, SCRIPT_NOTE, needs_script ? script : NULL);
 
     *directives =
         needs_script
@@ -65,15 +65,15 @@ int haproxy_startup_prepare(const struct haproxy_server *server, char **directiv
             : xstrdup("");
     if (rc)
         return rc;
-    return note_write(run_dir, WRITE_BACKENDS_NOTE, backends);
+    return state_file_write(run_dir, WRITE_BACKENDS_FILE, backends);
 }
 
 void haproxy_startup_restore(const struct ocf_context *context)
 {
     struct deadline deadline = deadline_min(context->deadline, deadline_in(CIB_MS));
-    cleanup_free char *list = note_read(context->state_dir, SERVERS_NOTE);
+    cleanup_free char *list = state_file_read(context->state_dir, SERVERS_FILE);
     cleanup_free char *resource = NULL, *primary = NULL, *text = NULL;
-    cleanup_words struct words lines = {0};
+    cleanup_strlist struct strlist lines = {0};
     struct blocked_server server;
     bool exists = true;
     char *rest = list;
@@ -87,10 +87,10 @@ void haproxy_startup_restore(const struct ocf_context *context)
             exists = cib_primary_of(resource, deadline, &primary) != -ENOENT;
         }
         if (exists && !str_eq(server.node, primary))
-            words_add(&lines, blocked_line(resource, server.node, server.address, server.name));
+            strlist_add(&lines, blocked_line(resource, server.node, server.address, server.name));
     }
-    text = words_join((const char *const *)lines.word, "", "");
-    (void)note_write(context->run_dir, BLOCKED_NOTE, *text ? text : NULL);
+    text = strlist_join((const char *const *)lines.item, "", "");
+    (void)state_file_write(context->run_dir, BLOCKED_FILE, *text ? text : NULL);
 }
 
 void haproxy_release_servers(const struct ocf_context *context)
@@ -98,5 +98,5 @@ void haproxy_release_servers(const struct ocf_context *context)
     if (blocked_release(context->run_dir, NULL, NULL, deadline_in(HAPROXY_MS)) <= 0)
         return;
     log_warning("without haproxy-watch, HAProxy's health checks alone select the primary");
-    (void)note_write(context->run_dir, BLOCKED_NOTE, NULL);
+    (void)state_file_write(context->run_dir, BLOCKED_FILE, NULL);
 }

@@ -22,7 +22,7 @@ static int connect_in_time(const char *path, struct deadline deadline)
     uid_t owner;
 
     while (fd == -EAGAIN || fd == -EINTR) {
-        if (!deadline_pause(deadline, CONNECT_WAIT_MS))
+        if (!deadline_sleep(deadline, CONNECT_WAIT_MS))
             return -ETIMEDOUT;
         fd = fd_unix_connect(path);
     }
@@ -39,7 +39,7 @@ int haproxy_ask(const char *socket_path, const char *commands, struct deadline d
     cleanup_close int fd = connect_in_time(socket_path, deadline);
 
     *answer = NULL;
-    return fd < 0 ? fd : fd_ask(fd, line, ANSWER_MAX, deadline, answer);
+    return fd < 0 ? fd : fd_request(fd, line, ANSWER_MAX, deadline, answer);
 }
 
 /* --- show info --- */

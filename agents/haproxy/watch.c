@@ -79,7 +79,7 @@ static int start_again(struct haproxy_watch *watch, struct haproxy_server *serve
         log_error("HAProxy was started again %d times within a minute", RESTARTS_MAX);
         return leave_to_pacemaker(watch);
     }
-    (void)proc_end(&server->process, 0, 0, watch->context.deadline); /* it may hang */
+    (void)proc_terminate(&server->process, 0, 0, watch->context.deadline); /* it may hang */
     *restarted_ms = clock_ms();
     watch->restarts++;
     watch->silent = 0;
@@ -157,12 +157,12 @@ static void watch_on(void *data, int rc)
 static int watch_open(void *data)
 {
     struct haproxy_watch *watch = data;
-    int rc = companion_answer_pings(watch->loop, &watch->context);
+    int rc = helper_answer_pings(watch->loop, &watch->context);
 
     if (rc)
         return rc;
     watch->status_name = xasprintf("%s-status", watch->context.instance);
-    watch->manager = companion_attributes_open(watch->loop, watch->status_name);
+    watch->manager = helper_attributes_open(watch->loop, watch->status_name);
     haproxy_follow_open(watch->loop, &watch->context, &watch->params);
     watch->worker = worker_new(watch->loop, watch);
     watch_on(watch, 0);
@@ -175,7 +175,7 @@ static int watch_open(void *data)
  */
 static void release_servers_if_unmanaged(const struct ocf_context *context)
 {
-    cleanup_free char *blocked = note_read(context->run_dir, BLOCKED_NOTE);
+    cleanup_free char *blocked = state_file_read(context->run_dir, BLOCKED_FILE);
     bool is_managed;
 
     if (!blocked)
@@ -190,11 +190,11 @@ int main(int argc, char **argv)
 {
     static struct haproxy_watch watch;
 
-    if (!companion_begin(argc, argv, "haproxy", &watch.context))
+    if (!helper_init(argc, argv, "haproxy", &watch.context))
         return 2;
-    if (companion_params_read(&watch.context, haproxy_param_table, &watch.params) < 0)
+    if (helper_params_read(&watch.context, haproxy_param_table, &watch.params) < 0)
         return 1;
-    if (companion_run(&watch.loop, watch_open, &watch))
+    if (helper_run(&watch.loop, watch_open, &watch))
         return 1;
     release_servers_if_unmanaged(&watch.context);
     return 0;

@@ -12,13 +12,13 @@ void protocol_init(struct protocol *p, const struct protocol_config *config)
 {
     memset(p, 0, sizeof(*p));
     p->config = *config;
-    p->server.digest.priority = config->priority;
+    p->server.snapshot.priority = config->priority;
     p->lease.unheard = true; /* nothing is known yet: a primary found running must not write on */
-    p->early.leads = p->early.mute = config->led_early;
+    p->early.promoted = p->early.interim = config->was_promoted_early;
     protocol_cluster_init(p);
 }
 
-static void take_bus(struct protocol *p, const struct protocol_event *event)
+static void take_group(struct protocol *p, const struct protocol_event *event)
 {
     if (event->kind == PROTOCOL_EVENT_RING)
         protocol_ring(p, &event->members);
@@ -27,7 +27,7 @@ static void take_bus(struct protocol *p, const struct protocol_event *event)
     else if (event->kind == PROTOCOL_EVENT_QUORUM)
         protocol_quorum(p, event);
     else
-        protocol_bus_lost(p);
+        protocol_group_lost(p);
 }
 
 static void take_message(struct protocol *p, const struct protocol_event *event)
@@ -39,8 +39,8 @@ static void take_message(struct protocol *p, const struct protocol_event *event)
         if (event->node == p->config.self)
             protocol_tick_back(p, message->tick_ms);
         break;
-    case REDIS_MESSAGE_TELL:
-        protocol_hear(p, event->node, &message->told);
+    case REDIS_MESSAGE_STATE:
+        protocol_on_state_message(p, event->node, &message->state);
         break;
     case REDIS_MESSAGE_GIVE_UP:
         protocol_give_up(p, message->node);
@@ -82,8 +82,8 @@ static void take(struct protocol *p, const struct protocol_event *event)
     case PROTOCOL_EVENT_CONNECTED:
         p->orders.before = p->orders.last;
         break;
-    case PROTOCOL_EVENT_DIGEST:
-        protocol_digest(p, &event->digest);
+    case PROTOCOL_EVENT_SNAPSHOT:
+        protocol_on_snapshot(p, &event->snapshot);
         break;
     case PROTOCOL_EVENT_SERVER_REFUSES:
         protocol_refused(p);
@@ -97,9 +97,9 @@ static void take(struct protocol *p, const struct protocol_event *event)
         break;
     case PROTOCOL_EVENT_RING:
     case PROTOCOL_EVENT_GROUP:
-    case PROTOCOL_EVENT_BUS_LOST:
+    case PROTOCOL_EVENT_GROUP_LOST:
     case PROTOCOL_EVENT_QUORUM:
-        take_bus(p, event);
+        take_group(p, event);
         break;
     case PROTOCOL_EVENT_MESSAGE:
         take_message(p, event);
@@ -141,11 +141,11 @@ static void settle(struct protocol *p)
     protocol_settle_handover(p);
     protocol_settle_pause(p, protocol_role_pauses(p));
     protocol_settle_role(p);
-    protocol_settle_backstop(p);
+    protocol_settle_min_replicas(p);
     protocol_settle_witness(p);
     protocol_settle_file(p);
     protocol_settle_score(p);
-    protocol_settle_tell(p);
+    protocol_settle_state_message(p);
 }
 
 void protocol_event(struct protocol *p, const struct protocol_event *event,

@@ -10,9 +10,9 @@
  */
 #include "redis/redis.h"
 
+#include "common/redis/state_files.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
-#include "redis/notes.h"
 #include <string.h>
 
 #define ADVICE_MS       6000 /* This is longer than the watch takes to decide. */
@@ -26,8 +26,8 @@ enum redis_failure_advice redis_crash_await_advice(const struct redis_server *se
     enum redis_failure_advice advice;
 
     do {
-        advice = redis_watch_ask_failure(server, deadline);
-    } while (advice == REDIS_FAILURE_WAIT && deadline_pause(deadline, ADVICE_PAUSE_MS));
+        advice = redis_watch_query_failure(server, deadline);
+    } while (advice == REDIS_FAILURE_WAIT && deadline_sleep(deadline, ADVICE_PAUSE_MS));
     return advice == REDIS_FAILURE_WAIT ? REDIS_FAILURE_REPORT : advice;
 }
 
@@ -36,32 +36,32 @@ void redis_crash_set_reported(const struct redis_server *server, const struct re
     cleanup_free char *pid = xasprintf("%d", (int)view->process.pid);
 
     if (!server->context->is_probe)
-        (void)note_write(server->context->run_dir, "crash-reported", pid);
+        (void)state_file_write(server->context->run_dir, "crash-reported", pid);
 }
 
 void redis_crash_set_recovered(const struct redis_server *server, const struct redis_view *view)
 {
     cleanup_free char *pid = xasprintf("%d", (int)view->process.pid);
-    cleanup_free char *reported = note_read(server->context->run_dir, "crash-reported");
+    cleanup_free char *reported = state_file_read(server->context->run_dir, "crash-reported");
 
     if (redis_server_is_watched(server) && !str_eq(pid, reported))
-        (void)note_write(server->context->run_dir, "crash-pending", pid);
+        (void)state_file_write(server->context->run_dir, "crash-pending", pid);
 }
 
 char *redis_crash_pending_reason(const struct redis_server *server,
-                                 const struct redis_watch_word *word)
+                                 const struct redis_watch_status *word)
 {
     const struct ocf_context *context = server->context;
-    bool role_moves = word->state == REDIS_WATCH_MOVING || word->state == REDIS_WATCH_FOLLOWS;
+    bool role_moves = word->state == REDIS_WATCH_MOVING || word->state == REDIS_WATCH_EARLY;
     cleanup_free char *pid = NULL;
 
     /* Without a watch it is not known whether the role has moved. */
     if (role_moves || word->state == REDIS_WATCH_NONE)
         return NULL;
     /* The deep monitor runs rarely, so its degraded result would be shown for too long. */
-    if (!context->interval_ms || context->check_level >= LEVEL_DEEP)
+    if (!context->interval_ms || context->check_level >= OCF_CHECK_LEVEL_DEEP)
         return NULL;
-    pid = note_read(context->run_dir, "crash-pending");
+    pid = state_file_read(context->run_dir, "crash-pending");
     if (!pid)
         return NULL;
     return xasprintf("the primary on this node (pid %s) crashed or hung, and was restarted", pid);
@@ -78,5 +78,5 @@ void redis_crash_count_pending(const struct redis_server *server)
                     strerror(-rc));
         return;
     }
-    (void)note_write(context->run_dir, "crash-pending", NULL);
+    (void)state_file_write(context->run_dir, "crash-pending", NULL);
 }

@@ -8,9 +8,9 @@
 #include "redis/redis.h"
 
 #include "common/process.h"
+#include "common/redis/last_save.h"
+#include "common/redis/state_files.h"
 #include "lib/base/log.h"
-#include "redis/last_save.h"
-#include "redis/notes.h"
 #include <errno.h>
 #include <string.h>
 #include <sys/statvfs.h>
@@ -34,9 +34,9 @@ static bool is_unlinked(const struct redis_server *server, const struct redis_in
     if (server->mode != REDIS_MODE_PROMOTABLE || server->context->is_probe)
         return false;
     if (info->link_up || lasts_ms >= 0)
-        (void)note_write(server->context->run_dir, "unlinked", NULL);
+        (void)state_file_write(server->context->run_dir, "unlinked", NULL);
     else /* Redis does not tell since when a new process has tried to link up for the first time */
-        lasts_ms = condition_lasts_ms(server->context, "unlinked", info->run_id);
+        lasts_ms = condition_duration_ms(server->context, "unlinked", info->run_id);
     return info->link_up ? !redis_has_link(server, info) : lasts_ms >= LINK_GRACE_MS;
 }
 
@@ -53,13 +53,13 @@ static const char *try_write(const struct redis_server *server, struct redis_vie
 
     do {
         struct deadline deadline =
-            deadline_min(server->context->deadline, deadline_in(server->answer_ms));
+            deadline_min(server->context->deadline, deadline_in(server->response_timeout_ms));
 
-        rc = redis_ask_words(view->client, deadline, NULL, "SETRANGE", "redis-ha:write-check", "0",
-                             "");
+        rc = redis_command_args(view->client, deadline, NULL, "SETRANGE", "redis-ha:write-check",
+                                "0", "");
         text = redis_client_error_text(view->client);
     } while (rc == -EREMOTEIO && str_starts(text, "NOREPLICAS ") &&
-             deadline_pause(settled, SETTLES_PAUSE_MS));
+             deadline_sleep(settled, SETTLES_PAUSE_MS));
     if (rc == 0)
         return NULL;
     return rc == -EREMOTEIO ? text : "no answer; is CLIENT PAUSE in force?";
@@ -70,20 +70,20 @@ static const char *try_write(const struct redis_server *server, struct redis_vie
 static char *find_unsaved(const struct redis_server *server, struct redis_view *view)
 {
     struct deadline deadline =
-        deadline_min(server->context->deadline, deadline_in(server->answer_ms));
+        deadline_min(server->context->deadline, deadline_in(server->response_timeout_ms));
     const char *dir = redis_conf_value(server->conf, "dir");
-    int rc = redis_ask_words(view->client, deadline, NULL, "PING");
+    int rc = redis_command_args(view->client, deadline, NULL, "PING");
     const char *user;
     struct statvfs disk;
 
     if (rc != -EREMOTEIO || !str_starts(redis_client_error_text(view->client), "MISCONF "))
         return NULL;
     user = server_user(server->params->user, server->binary);
-    rc = dir ? server_user_may(user, dir, W_OK | X_OK) : 0;
+    rc = dir ? server_user_access(user, dir, W_OK | X_OK) : 0;
     if (rc)
         return xasprintf("let user %s write to %s (%s): " REDIS_UNSAVED, user, dir, strerror(-rc));
 
-    cleanup_rights struct rights before = rights_take(&server->rights);
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     if (dir && statvfs(dir, &disk) == 0 &&
         (disk.f_bavail * disk.f_frsize < (uint64_t)view->info.memory_used ||
          (disk.f_files && !disk.f_favail)))
@@ -96,14 +96,14 @@ static int64_t silent_ms(const struct redis_server *server, const struct redis_v
 {
     cleanup_free char *pid = NULL;
 
-    if (server->answer_ms >= server->params->down_after_ms)
-        return server->answer_ms;
+    if (server->response_timeout_ms >= server->params->down_after_ms)
+        return server->response_timeout_ms;
     if (view->state != REDIS_SILENT) {
-        (void)note_write(server->context->run_dir, "silent", NULL);
+        (void)state_file_write(server->context->run_dir, "silent", NULL);
         return 0;
     }
     pid = xasprintf("%d", (int)view->process.pid);
-    return condition_lasts_ms(server->context, "silent", pid) + server->answer_ms;
+    return condition_duration_ms(server->context, "silent", pid) + server->response_timeout_ms;
 }
 
 /* Why a replica has no link: its own log says so, or that of the primary. Caller frees. */
@@ -112,15 +112,16 @@ static char *read_log(const struct redis_server *server, const struct redis_view
 {
     cleanup_free char *log = NULL;
 
-    if (!unlinked && (view->state != REDIS_PRIMARY || server->context->check_level < LEVEL_DEEP))
+    if (!unlinked &&
+        (view->state != REDIS_PRIMARY || server->context->check_level < OCF_CHECK_LEVEL_DEEP))
         return NULL;
     log = redis_log_tail(server);
-    return unlinked ? redis_link_trouble(log)
-                    : redis_cut_copy(log, time(NULL), view->info.memory_used);
+    return unlinked ? redis_log_link_error(log)
+                    : redis_log_aborted_sync(log, time(NULL), view->info.memory_used);
 }
 
 static void look_closer(const struct redis_server *server, struct redis_view *view,
-                        struct redis_findings *found)
+                        struct redis_monitor_input *found)
 {
     if (view->state == REDIS_STOPPED && view->crashed && !found->is_probe)
         found->crashes = redis_crashes_count(server);
@@ -129,9 +130,9 @@ static void look_closer(const struct redis_server *server, struct redis_view *vi
         found->unlinked = is_unlinked(server, &view->info);
     if (view->state != REDIS_PRIMARY)
         return;
-    (void)note_write(server->context->run_dir, "unlinked", NULL);
-    if (server->context->check_level >= LEVEL_DEEP && found->word->state != REDIS_WATCH_DEPOSED &&
-        found->word->state != REDIS_WATCH_PAUSED)
+    (void)state_file_write(server->context->run_dir, "unlinked", NULL);
+    if (server->context->check_level >= OCF_CHECK_LEVEL_DEEP &&
+        found->word->state != REDIS_WATCH_DEPOSED && found->word->state != REDIS_WATCH_PAUSED)
         found->refusal = try_write(server, view);
 }
 
@@ -139,7 +140,7 @@ static void look_closer(const struct redis_server *server, struct redis_view *vi
 static enum ocf_exit look_ahead(const struct redis_server *server, const struct redis_view *view,
                                 enum ocf_exit rc, char **reason)
 {
-    if (server->context->check_level >= LEVEL_DEEP &&
+    if (server->context->check_level >= OCF_CHECK_LEVEL_DEEP &&
         (rc == OCF_SUCCESS || rc == OCF_RUNNING_PROMOTED)) {
         *reason = redis_data_changes(server, view);
         *reason = *reason ? *reason : redis_data_owner(server, false);
@@ -161,15 +162,15 @@ static enum ocf_exit report_past_crash(const struct redis_server *server, bool i
 }
 
 static enum ocf_exit find_answer(const struct redis_server *server, struct redis_view *view,
-                                 const struct redis_watch_word *word)
+                                 const struct redis_watch_status *word)
 {
-    struct redis_findings found = {.mode = server->mode,
-                                   .port = server->port,
-                                   .down_after_ms = server->params->down_after_ms,
-                                   .is_probe = server->context->is_probe,
-                                   .promoted = redis_is_noted(server, "promoted"),
-                                   .view = view,
-                                   .word = word};
+    struct redis_monitor_input found = {.mode = server->mode,
+                                        .port = server->port,
+                                        .down_after_ms = server->params->down_after_ms,
+                                        .is_probe = server->context->is_probe,
+                                        .promoted = redis_flag_is_set(server, "promoted"),
+                                        .view = view,
+                                        .word = word};
     cleanup_free char *reason = NULL, *damage = NULL, *log = NULL, *unsaved = NULL;
     enum ocf_exit rc;
 
@@ -186,7 +187,7 @@ static enum ocf_exit find_answer(const struct redis_server *server, struct redis
     }
     if (view->state == REDIS_STOPPED && view->crashed && !found.is_probe)
         found.damage = damage = redis_damage(server);
-    rc = redis_monitor_answer(&found, &reason);
+    rc = redis_monitor_result(&found, &reason);
     if (!reason)
         rc = look_ahead(server, view, rc, &reason);
 
@@ -204,13 +205,13 @@ static enum ocf_exit find_answer(const struct redis_server *server, struct redis
 /* Launches a watch that does not run, except where no server of ours does either, and except by a
  * probe with a bad parameter. */
 static void hear_watch(const struct redis_server *server, const struct redis_view *view,
-                       struct redis_watch_word *word)
+                       struct redis_watch_status *word)
 {
     if (view->state == REDIS_STOPPED || view->state == REDIS_FOREIGN ||
         (server->context->is_probe && !server->context->params_valid))
-        redis_watch_hear(server, word);
+        redis_watch_query(server, word);
     else
-        redis_watch_keep(server, word);
+        redis_watch_ensure_running(server, word);
 }
 
 /*
@@ -222,9 +223,9 @@ static void let_the_role_move(const struct redis_server *server, struct redis_vi
 {
     struct deadline deadline = deadline_min(server->context->deadline, deadline_in(MOVES_MS));
 
-    while (view->state == REDIS_STOPPED && deadline_pause(deadline, MOVES_PAUSE_MS)) {
+    while (view->state == REDIS_STOPPED && deadline_sleep(deadline, MOVES_PAUSE_MS)) {
         redis_view_close(view);
-        redis_look(server, deadline, view);
+        redis_probe(server, deadline, view);
     }
 }
 
@@ -234,10 +235,10 @@ static void let_the_role_move(const struct redis_server *server, struct redis_vi
  * crash would have this one recovered first, so the next monitor reports it.
  */
 static bool is_reported_later(const struct redis_server *server, const struct redis_view *view,
-                              const struct redis_watch_word *word)
+                              const struct redis_watch_status *word)
 {
     bool later = view->state == REDIS_STOPPED && !server->context->is_probe &&
-                 word->state == REDIS_WATCH_MOVING && !redis_is_noted(server, "promoted");
+                 word->state == REDIS_WATCH_MOVING && !redis_flag_is_set(server, "promoted");
 
     if (later)
         log_notice("the server is down; that is told when another leads");
@@ -263,8 +264,8 @@ static enum ocf_exit make_up_for_restart(const struct redis_server *server,
         return redis_launch(server, &id);
     if (redis_view_is_stuck(server, view)) /* its stop fails too, so the node is fenced */
         return ocf_fail(OCF_ERR_GENERIC, "the server, pid %s, does not end: %s", pid,
-                        proc_end_error(-EBUSY));
-    if (condition_lasts_ms(server->context, "dying", pid) < DYING_MS)
+                        proc_terminate_error(-EBUSY));
+    if (condition_duration_ms(server->context, "dying", pid) < DYING_MS)
         return OCF_SUCCESS;
     return ocf_fail(OCF_DEGRADED,
                     "the server crashed; it starts again when the kernel has written the core dump "
@@ -278,50 +279,50 @@ static enum ocf_exit make_up_for_restart(const struct redis_server *server,
  * Unpromoted instead of a demotion.
  */
 static bool is_demotion_missing(const struct redis_server *server, const struct redis_view *view,
-                                const struct redis_watch_word *word)
+                                const struct redis_watch_status *word)
 {
     bool dead = (view->state == REDIS_STOPPED && view->crashed) || word->state == REDIS_WATCH_HUNG;
 
-    return dead && server->context->for_unpromoted && redis_is_noted(server, "promoted");
+    return dead && server->context->for_unpromoted && redis_flag_is_set(server, "promoted");
 }
 
 static enum ocf_exit demote_now(const struct redis_server *server, struct redis_view *view,
-                                const struct redis_watch_word *word)
+                                const struct redis_watch_status *word)
 {
     enum ocf_exit rc = word->state == REDIS_WATCH_HUNG ? redis_demote_hung(server, word, view)
                                                        : redis_demote_crashed(server, word, view);
 
     log_notice("the role has moved without a demotion, which was made up for");
     if (!rc)
-        redis_note(server, "promoted", false);
+        redis_flag_set(server, "promoted", false);
     return rc;
 }
 
 /* Who writes the attributes, and whether the watch has missed the action reload-agent. A server
  * beside which no watch can work keeps what a probe has published. */
 static void settle_with_watch(const struct redis_server *server, const struct redis_view *view,
-                              const struct redis_watch_word *word)
+                              const struct redis_watch_status *word)
 {
-    if (server->context->is_probe || word->state == REDIS_WATCH_BARRED)
+    if (server->context->is_probe || word->state == REDIS_WATCH_REJECTING)
         return;
     if (word->state == REDIS_WATCH_NONE) {
         redis_status_publish(server, view);
         return;
     }
-    (void)note_write(server->context->run_dir, ATTRIBUTES_NOTE, NULL);
+    (void)state_file_write(server->context->run_dir, ATTRIBUTES_FILE, NULL);
     redis_watch_reload(server);
 }
 
 /* Returns false if a failure of the promoted server is left to another monitor. Otherwise it
  * returns when the result, whatever it is, may be reported. */
 static bool await_turn_to_report(const struct redis_server *server, struct redis_view *view,
-                                 const struct redis_watch_word *word)
+                                 const struct redis_watch_status *word)
 {
     bool has_failed = view->crashed || word->state == REDIS_WATCH_HUNG;
     enum redis_failure_advice advice;
 
-    if (!has_failed || word->state == REDIS_WATCH_NONE || word->state == REDIS_WATCH_FOLLOWS ||
-        !redis_is_noted(server, "promoted"))
+    if (!has_failed || word->state == REDIS_WATCH_NONE || word->state == REDIS_WATCH_EARLY ||
+        !redis_flag_is_set(server, "promoted"))
         return true;
     advice = redis_crash_await_advice(server);
     if (advice == REDIS_FAILURE_MOVING && view->crashed && !server->context->is_probe)
@@ -333,24 +334,24 @@ static enum ocf_exit monitor_with_watch(const struct redis_server *server, struc
 {
     cleanup_free char *output = redis_output_path(server);
     bool is_probe = server->context->is_probe;
-    struct redis_watch_word word;
+    struct redis_watch_status word;
     enum ocf_exit rc;
 
     /* A primary that a probe finds needs a score before its watch can give one. */
-    if (is_probe && !companion_runs(server->context))
+    if (is_probe && !helper_is_running(server->context))
         redis_status_publish(server, view);
     server_log_trim(output);
     hear_watch(server, view, &word);
     if (is_demotion_missing(server, view, &word))
         return demote_now(server, view, &word);
-    if (view->state == REDIS_STOPPED && !is_probe && redis_is_noted(server, "restart"))
+    if (view->state == REDIS_STOPPED && !is_probe && redis_flag_is_set(server, "restart"))
         return make_up_for_restart(server, view);
     if (!await_turn_to_report(server, view, &word))
         return OCF_RUNNING_PROMOTED;
     complete_restart(server, view);
     if (is_probe && redis_state_is_alive(view->state))
         /* `crm_resource --cleanup` has every server probed */
-        (void)note_write(server->context->run_dir, "crashes", NULL);
+        (void)state_file_write(server->context->run_dir, "crashes", NULL);
     settle_with_watch(server, view, &word);
     if (is_reported_later(server, view, &word))
         return OCF_SUCCESS;
@@ -358,8 +359,8 @@ static enum ocf_exit monitor_with_watch(const struct redis_server *server, struc
     if (rc == OCF_FAILED_PROMOTED || rc == OCF_NOT_RUNNING)
         redis_crash_set_reported(server, view);
     if ((rc == OCF_RUNNING_PROMOTED || rc == OCF_DEGRADED_PROMOTED) &&
-        !redis_is_noted(server, "promoted")) /* a primary that was adopted */
-        redis_note(server, "promoted", true);
+        !redis_flag_is_set(server, "promoted")) /* a primary that was adopted */
+        redis_flag_set(server, "promoted", true);
     return rc;
 }
 
@@ -372,5 +373,5 @@ enum ocf_exit redis_monitor_server(const struct redis_server *server, struct red
     if (redis_server_is_watched(server))
         return monitor_with_watch(server, view);
     redis_status_publish(server, view);
-    return find_answer(server, view, &(struct redis_watch_word){.state = REDIS_WATCH_NONE});
+    return find_answer(server, view, &(struct redis_watch_status){.state = REDIS_WATCH_NONE});
 }

@@ -7,9 +7,9 @@
 #include "redis/redis.h"
 
 #include "common/process.h"
+#include "common/redis/set_aside.h"
+#include "common/redis/state_files.h"
 #include "lib/base/log.h"
-#include "redis/notes.h"
-#include "redis/set_aside.h"
 #include <string.h>
 #include <time.h>
 
@@ -18,23 +18,24 @@
 /* The server may have been told to listen elsewhere since its start (CONFIG SET). */
 static void look(struct redis_server *server, struct deadline deadline, struct redis_view *view)
 {
-    redis_look(server, deadline, view);
+    redis_probe(server, deadline, view);
     if (view->state != REDIS_SILENT || view->timed_out ||
         !redis_server_find(server, &view->process))
         return;
-    if (redis_server_is_noted(server))
-        (void)redis_note_server(server);
+    if (redis_has_saved_endpoint(server))
+        (void)redis_save_endpoint(server);
     redis_view_close(view);
-    redis_look(server, deadline, view);
+    redis_probe(server, deadline, view);
 }
 
 /* Before a server is demoted or ended. If its watch already knows that it hangs, `down_after` need
  * not pass again. */
-static void hear_and_look(struct redis_server *server, struct redis_watch_word *word,
+static void hear_and_look(struct redis_server *server, struct redis_watch_status *word,
                           struct redis_view *view)
 {
-    redis_watch_hear(server, word);
-    look(server, deadline_in(word->state == REDIS_WATCH_HUNG ? HUNG_LOOK_MS : server->answer_ms),
+    redis_watch_query(server, word);
+    look(server,
+         deadline_in(word->state == REDIS_WATCH_HUNG ? HUNG_LOOK_MS : server->response_timeout_ms),
          view);
 }
 
@@ -52,12 +53,12 @@ static enum ocf_exit check_server(struct redis_server *server)
     return redis_server_validate(server);
 }
 
-/* A server of ours but for its data, which are older than the files (redis/look.h). Nobody has
- * written to a replica of nobody. */
+/* A server of ours but for its data, which are older than the files (common/redis/probe.h). Nobody
+ * has written to a replica of nobody. */
 static void end_outdated(const struct redis_server *server, struct redis_view *view)
 {
-    if (!view->is_outdated || !redis_follows_nobody(&view->info) ||
-        proc_end(&view->process, 0, 0, server->context->deadline))
+    if (!view->is_outdated || !redis_is_detached(&view->info) ||
+        proc_terminate(&view->process, 0, 0, server->context->deadline))
         return;
     log_notice("ended pid %d, which ran beside ours, and has older data", (int)view->process.pid);
     view->state = REDIS_STOPPED;
@@ -75,7 +76,7 @@ static enum ocf_exit redis_start(const struct ocf_context *context, const void *
 {
     cleanup_redis_server struct redis_server server = {0};
     cleanup_redis_view struct redis_view view = {0};
-    struct redis_watch_word word = {.state = REDIS_WATCH_NONE};
+    struct redis_watch_status word = {.state = REDIS_WATCH_NONE};
     enum ocf_exit rc;
     int error;
 
@@ -83,17 +84,17 @@ static enum ocf_exit redis_start(const struct ocf_context *context, const void *
     rc = check_server(&server);
     if (rc)
         return rc;
-    error = redis_note_server(&server);
+    error = redis_save_endpoint(&server);
     if (error)
         return ocf_fail(OCF_ERR_GENERIC, "the server's address could not be noted in %s: %s",
                         context->run_dir, strerror(-error));
 
-    look(&server, deadline_in(server.answer_ms), &view);
+    look(&server, deadline_in(server.response_timeout_ms), &view);
     end_outdated(&server, &view);
     if (redis_state_is_alive(view.state)) {
         log_info("the server already runs, pid %d", (int)view.process.pid);
     } else if (view.state == REDIS_STOPPED) {
-        redis_note(&server, "promoted", false);
+        redis_flag_set(&server, "promoted", false);
         rc = set_aside_if_requested(&server);
         if (!rc)
             rc = redis_launch_and_wait(&server, context->deadline, &view);
@@ -101,9 +102,9 @@ static enum ocf_exit redis_start(const struct ocf_context *context, const void *
         rc = redis_view_unusable(&server, &view, "start");
     }
     if (!rc)
-        rc = redis_lead_plain(&server, &view);
+        rc = redis_promote_plain(&server, &view);
     if (!rc && redis_server_is_watched(&server))
-        redis_watch_keep(&server, &word);
+        redis_watch_ensure_running(&server, &word);
     if (!rc && word.state == REDIS_WATCH_NONE)
         redis_status_publish(&server, &view);
     return rc;
@@ -123,20 +124,20 @@ static enum ocf_exit redis_stop(const struct ocf_context *context, const void *p
 {
     cleanup_redis_server struct redis_server server = {0};
     cleanup_redis_view struct redis_view view = {0};
-    struct redis_watch_word word = {.state = REDIS_WATCH_NONE};
+    struct redis_watch_status word = {.state = REDIS_WATCH_NONE};
     time_t began;
 
     redis_server_open(&server, context, params);
     hear_and_look(&server, &word, &view);
     if (view.has_process)
-        redis_data_note(&server, &view);
+        redis_data_record(&server, &view);
     if (view.has_process && redis_server_is_watched(&server))
         redis_watch_announce_stop(&server);
     began = time(NULL);
-    if ((view.has_process || view.dying) && redis_end(&server, &view))
+    if ((view.has_process || view.dying) && redis_shutdown(&server, &view))
         return OCF_ERR_GENERIC;
     if (view.saved)
-        redis_data_note_end(&server, &view, began);
+        redis_data_record_shutdown(&server, &view, began);
     if (!view.has_process && !is_known_stopped(&server, &view))
         return ocf_fail(OCF_ERR_GENERIC,
                         "stop: it could not be found out whether the server runs: %s",
@@ -144,10 +145,10 @@ static enum ocf_exit redis_stop(const struct ocf_context *context, const void *p
 
     /* From here the server is not running. */
     server_forget(context);
-    redis_note(&server, "restart", false);
-    redis_note(&server, "promoted", false);
+    redis_flag_set(&server, "restart", false);
+    redis_flag_set(&server, "promoted", false);
     if (redis_server_is_watched(&server))
-        (void)companion_terminate(context);
+        (void)helper_terminate(context);
     redis_status_publish_stopped(&server);
     return OCF_SUCCESS;
 }
@@ -159,7 +160,7 @@ static void note_address(struct redis_server *server)
     int rc = redis_server_locate(server, &problem);
 
     if (!rc)
-        rc = redis_note_server(server);
+        rc = redis_save_endpoint(server);
     if (rc)
         log_warning("the server's address could not be noted: %s",
                     problem ? problem : strerror(-rc));
@@ -172,15 +173,15 @@ static enum ocf_exit redis_monitor(const struct ocf_context *context, const void
     enum ocf_exit rc;
 
     redis_server_open(&server, context, params);
-    look(&server, deadline_in(server.answer_ms), &view);
+    look(&server, deadline_in(server.response_timeout_ms), &view);
     if (view.has_process && context->params_name_server && server.conf &&
-        !redis_server_is_noted(&server)) {
+        !redis_has_saved_endpoint(&server)) {
         note_address(&server);
         if (redis_state_is_alive(view.state))
             redis_set_replication_credentials(&server, &view, context->deadline);
     }
     /* A probe finds servers where Pacemaker may not want them. */
-    rc = context->is_probe ? OCF_SUCCESS : redis_lead_plain(&server, &view);
+    rc = context->is_probe ? OCF_SUCCESS : redis_promote_plain(&server, &view);
     return rc ? rc : redis_monitor_server(&server, &view);
 }
 
@@ -191,10 +192,10 @@ static enum ocf_exit redis_promote(const struct ocf_context *context, const void
     enum ocf_exit rc;
 
     redis_server_open(&server, context, params);
-    look(&server, deadline_in(server.answer_ms), &view);
+    look(&server, deadline_in(server.response_timeout_ms), &view);
     rc = redis_promote_server(&server, &view);
     if (!rc)
-        redis_note(&server, "promoted", true);
+        redis_flag_set(&server, "promoted", true);
     return rc;
 }
 
@@ -202,14 +203,14 @@ static enum ocf_exit redis_demote(const struct ocf_context *context, const void 
 {
     cleanup_redis_server struct redis_server server = {0};
     cleanup_redis_view struct redis_view view = {0};
-    struct redis_watch_word word;
+    struct redis_watch_status word;
     enum ocf_exit rc;
 
     redis_server_open(&server, context, params);
     hear_and_look(&server, &word, &view);
     rc = redis_demote_server(&server, &word, &view);
     if (!rc)
-        redis_note(&server, "promoted", false);
+        redis_flag_set(&server, "promoted", false);
     return rc;
 }
 

@@ -5,8 +5,8 @@
 #ifndef RHA_REDIS_REDIS_H
 #define RHA_REDIS_REDIS_H
 
-#include "redis/companion.h"
-#include "redis/look.h"
+#include "common/redis/probe.h"
+#include "common/redis/watch_client.h"
 
 /* ---- start.c: the start, as a replica wherever somebody else decides who is the primary ---- */
 
@@ -14,7 +14,7 @@
 char *redis_output_path(const struct redis_server *server);
 
 /*
- * Launches the server without waiting for it: redis_look() gives it a moment to listen, and then
+ * Launches the server without waiting for it: redis_probe() gives it a moment to listen, and then
  * redis_set_replication_credentials() is due. The server before it must be gone, not just dying
  * (proc_is_dying). OCF_SUCCESS with the process in *id, else the reason is given.
  */
@@ -48,31 +48,33 @@ void redis_set_replication_credentials(const struct redis_server *server, struct
  * `config`: the redis.conf that it was started with, `rights`: by which that is read. *in_config:
  * it names the file and the line that the server refuses. NULL: nothing was written. Caller frees.
  */
-char *redis_last_words(char *log, const char *config, const struct rights *rights, bool *in_config);
+char *redis_log_exit_reason(char *log, const char *config, const struct privileges *privileges,
+                            bool *in_config);
 /* In an exit reason: what follows it is from the server's own log. */
 #define REDIS_SAYS ". Redis says: "
 /* At the end of that of a server whose last save has failed. */
 #define REDIS_UNSAVED "Redis cannot save its data, so it refuses writes"
-/* In that of a primary which cuts replicas off: redis_cut_copy(). */
+/* In that of a primary which cuts replicas off: redis_log_aborted_sync(). */
 #define REDIS_CUTS "client-output-buffer-limit replica "
 
 /* The last warning of a replica about the way to its primary. NULL: there is none. Changes the log.
  * Caller frees. */
-char *redis_link_trouble(char *log);
+char *redis_log_link_error(char *log);
 /*
  * What to do where a primary has lately cut a replica off in the middle of a full copy, since more
  * was written meanwhile than it may keep for a replica. `memory`: what its data take. NULL: it has
  * not. Caller frees.
  */
-char *redis_cut_copy(const char *log, time_t now, int64_t memory);
+char *redis_log_aborted_sync(const char *log, time_t now, int64_t memory);
 
 /* ---- stop.c: the end ---- */
 
 /*
  * Ends the process of `view`: by SHUTDOWN, else by TERM, else by KILL, within the action's time.
- * OCF_SUCCESS: it is gone, or dying when that time was up (proc_end); else the reason is given.
+ * OCF_SUCCESS: it is gone, or dying when that time was up (proc_terminate); else the reason is
+ * given.
  */
-enum ocf_exit redis_end(const struct redis_server *server, struct redis_view *view);
+enum ocf_exit redis_shutdown(const struct redis_server *server, struct redis_view *view);
 
 /* ---- crash_report.c: gets each crash of a primary into Pacemaker's fail count, once ---- */
 
@@ -91,7 +93,7 @@ void redis_crash_set_recovered(const struct redis_server *server, const struct r
  * or NULL if nothing is due. The caller frees it.
  */
 char *redis_crash_pending_reason(const struct redis_server *server,
-                                 const struct redis_watch_word *word);
+                                 const struct redis_watch_status *word);
 /* Adds that crash to the fail count. If this fails, the crash remains pending. */
 void redis_crash_count_pending(const struct redis_server *server);
 
@@ -104,11 +106,11 @@ void redis_crash_count_pending(const struct redis_server *server);
 
 enum ocf_exit redis_promote_server(const struct redis_server *server, struct redis_view *view);
 enum ocf_exit redis_demote_server(const struct redis_server *server,
-                                  const struct redis_watch_word *word, struct redis_view *view);
+                                  const struct redis_watch_status *word, struct redis_view *view);
 
 /* Pacemaker promotes no plain resource. Its redis.conf may have it begin as a replica of nobody, as
  * that of the examples does: then it is made the primary. */
-enum ocf_exit redis_lead_plain(const struct redis_server *server, struct redis_view *view);
+enum ocf_exit redis_promote_plain(const struct redis_server *server, struct redis_view *view);
 
 /*
  * A primary that crashed is started again as a replica of nobody: that is the state of a demoted
@@ -119,23 +121,23 @@ enum ocf_exit redis_lead_plain(const struct redis_server *server, struct redis_v
  *   OCF_NOT_RUNNING  no watch runs
  */
 enum ocf_exit redis_demote_crashed(const struct redis_server *server,
-                                   const struct redis_watch_word *word, struct redis_view *view);
+                                   const struct redis_watch_status *word, struct redis_view *view);
 /* A server that hangs is killed, for it would carry out the writes in its sockets when it wakes.
  * Then as redis_demote_crashed(). */
 enum ocf_exit redis_demote_hung(const struct redis_server *server,
-                                const struct redis_watch_word *word, struct redis_view *view);
+                                const struct redis_watch_status *word, struct redis_view *view);
 
 /* ---- monitor_answer.c: what a monitor answers for each state of the server. Pure ---- */
 
 /* All that the answer depends on. Pointers are the caller's. */
-struct redis_findings {
+struct redis_monitor_input {
     enum redis_mode mode;
     int port;
     int64_t down_after_ms;
     bool is_probe;
     bool promoted; /* the agent's last change of role was a promotion */
     const struct redis_view *view;
-    const struct redis_watch_word *word;
+    const struct redis_watch_status *word;
     int64_t silent_ms;   /* how long the server has given no answer */
     bool unlinked;       /* of a replica: its link is lost, and not just for a moment */
     size_t crashes;      /* of a server that crashed: how many there were lately */
@@ -148,14 +150,14 @@ struct redis_findings {
 };
 
 /* The exit code, with *reason (caller frees), which is NULL for plain success. */
-enum ocf_exit redis_monitor_answer(const struct redis_findings *findings, char **reason);
+enum ocf_exit redis_monitor_result(const struct redis_monitor_input *findings, char **reason);
 
 /*
  * True if the server leads early, or did: its role is not yet the one that Pacemaker gave it. That
  * is no failure, which would have the server restarted: the promotion score makes Pacemaker's
  * follow.
  */
-bool redis_role_will_follow(const struct redis_findings *findings);
+bool redis_role_will_follow(const struct redis_monitor_input *findings);
 
 /* ---- monitor.c: the work of a monitor and of a probe ---- */
 

@@ -7,8 +7,8 @@
 #include "redis/redis.h"
 
 #include "common/process.h"
+#include "common/redis/state_files.h"
 #include "lib/base/log.h"
-#include "redis/notes.h"
 #include <errno.h>
 #include <string.h>
 
@@ -23,13 +23,14 @@ static enum ocf_exit change_role(const struct redis_server *server, struct redis
     struct deadline deadline = deadline_min(server->context->deadline, deadline_in(ANSWER_MS));
     bool leads = role == REDIS_ROLE_PRIMARY;
     const char *action = leads ? "promote" : "demote";
-    int rc = redis_ask_words(view->client, deadline, NULL, "REPLICAOF",
-                             leads ? "NO" : REDIS_NOWHERE_HOST, leads ? "ONE" : REDIS_NOWHERE_PORT);
+    int rc =
+        redis_command_args(view->client, deadline, NULL, "REPLICAOF",
+                           leads ? "NO" : REDIS_NOWHERE_HOST, leads ? "ONE" : REDIS_NOWHERE_PORT);
 
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "%s: REPLICAOF failed: %s", action,
                         rc == -EREMOTEIO ? redis_client_error_text(view->client) : strerror(-rc));
-    rc = redis_view_renew(view, deadline);
+    rc = redis_view_refresh(view, deadline);
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "%s: INFO got no usable answer: %s", action,
                         strerror(-rc));
@@ -44,11 +45,11 @@ static enum ocf_exit change_role(const struct redis_server *server, struct redis
 
 static enum ocf_exit refuse_promotion(const struct redis_server *server, const char *reason)
 {
-    struct redis_watch_word word = {.state = REDIS_WATCH_NONE};
+    struct redis_watch_status word = {.state = REDIS_WATCH_NONE};
 
     if (server->context->is_forced)
-        redis_watch_hear(server, &word);
-    if (word.state == REDIS_WATCH_LEADERLESS)
+        redis_watch_query(server, &word);
+    if (word.state == REDIS_WATCH_NO_PRIMARY)
         return ocf_fail(OCF_ERR_GENERIC, "redis-ha names the node to force. Not promoted: %s",
                         reason);
     return ocf_fail(OCF_ERR_GENERIC, "promote is refused: %s", reason);
@@ -60,21 +61,21 @@ enum ocf_exit redis_promote_server(const struct redis_server *server, struct red
     cleanup_free char *reason = NULL;
 
     /* The watch has a connection of its own, and waits until a long script has ended. */
-    bool waits = is_watched && redis_state_is_shut(view->state);
+    bool waits = is_watched && redis_state_hides_role(view->state);
 
     if (view->state != REDIS_REPLICA && view->state != REDIS_PRIMARY && !waits)
         return redis_view_unusable(server, view, "promote");
-    if (is_watched && redis_watch_order(server, "promote", &reason) != REDIS_WATCH_DONE)
+    if (is_watched && redis_watch_request(server, "promote", &reason) != REDIS_WATCH_DONE)
         return refuse_promotion(server, reason);
     if (is_watched || view->state == REDIS_PRIMARY)
         return OCF_SUCCESS;
     return change_role(server, view, REDIS_ROLE_PRIMARY);
 }
 
-enum ocf_exit redis_lead_plain(const struct redis_server *server, struct redis_view *view)
+enum ocf_exit redis_promote_plain(const struct redis_server *server, struct redis_view *view)
 {
     if (server->mode != REDIS_MODE_PLAIN || view->state != REDIS_REPLICA ||
-        !redis_follows_nobody(&view->info))
+        !redis_is_detached(&view->info))
         return OCF_SUCCESS;
     return change_role(server, view, REDIS_ROLE_PRIMARY);
 }
@@ -94,13 +95,13 @@ static enum ocf_exit demote_by_agent(const struct redis_server *server, struct r
 static enum ocf_exit demote_by_watch(const struct redis_server *server, struct redis_view *view)
 {
     cleanup_free char *reason = NULL;
-    struct redis_watch_word word;
+    struct redis_watch_status word;
 
-    switch (redis_watch_order(server, "demote", &reason)) {
+    switch (redis_watch_request(server, "demote", &reason)) {
     case REDIS_WATCH_DONE:
         return OCF_SUCCESS;
     case REDIS_WATCH_REFUSED:
-        redis_watch_hear(server, &word);
+        redis_watch_query(server, &word);
         if (word.state == REDIS_WATCH_HUNG) /* since the order was given */
             return redis_demote_hung(server, &word, view);
         break;
@@ -113,17 +114,17 @@ static enum ocf_exit demote_by_watch(const struct redis_server *server, struct r
 
 /* If the watch answers and does not call the server hung, the server may be in a long command, with
  * data that no other has. */
-static bool hangs(const struct redis_view *view, const struct redis_watch_word *word)
+static bool hangs(const struct redis_view *view, const struct redis_watch_status *word)
 {
     return view->state == REDIS_SILENT && view->timed_out &&
            (word->state == REDIS_WATCH_HUNG || word->state == REDIS_WATCH_NONE);
 }
 
 enum ocf_exit redis_demote_server(const struct redis_server *server,
-                                  const struct redis_watch_word *word, struct redis_view *view)
+                                  const struct redis_watch_status *word, struct redis_view *view)
 {
     /* After a start that failed. Another failure would hide its reason in crm_mon. */
-    if (view->state == REDIS_STOPPED && !view->crashed && !redis_is_noted(server, "promoted"))
+    if (view->state == REDIS_STOPPED && !view->crashed && !redis_flag_is_set(server, "promoted"))
         return OCF_SUCCESS;
     if (view->state == REDIS_STOPPED)
         return redis_demote_crashed(server, word, view);
@@ -143,7 +144,7 @@ enum ocf_exit redis_demote_server(const struct redis_server *server,
  * could not be ended.
  */
 static enum ocf_exit leave_down(const struct redis_server *server,
-                                const struct redis_watch_word *word, const char *reason)
+                                const struct redis_watch_status *word, const char *reason)
 {
     struct proc_id id;
     bool dead =
@@ -158,7 +159,7 @@ static enum ocf_exit leave_down(const struct redis_server *server,
 /* Beside a watch another server is promoted meanwhile, so the next monitor waits for this one, and
  * starts it if its port is still taken. */
 static enum ocf_exit start_again(const struct redis_server *server,
-                                 const struct redis_watch_word *word, struct redis_view *view)
+                                 const struct redis_watch_status *word, struct redis_view *view)
 {
     struct deadline deadline = deadline_min(server->context->deadline, deadline_in(RESTART_MS));
     struct proc_id former;
@@ -169,14 +170,14 @@ static enum ocf_exit start_again(const struct redis_server *server,
         return redis_launch(server, &former);
     log_notice("the server is started again when its former process, pid %d, has ended",
                (int)former.pid);
-    redis_note(server, "restart", true);
+    redis_flag_set(server, "restart", true);
     return OCF_SUCCESS;
 }
 
 enum ocf_exit redis_demote_crashed(const struct redis_server *server,
-                                   const struct redis_watch_word *word, struct redis_view *view)
+                                   const struct redis_watch_status *word, struct redis_view *view)
 {
-    bool may_start = view->crashed && redis_is_noted(server, "promoted") &&
+    bool may_start = view->crashed && redis_flag_is_set(server, "promoted") &&
                      server->context->params_name_server &&
                      redis_server_validate(server) == OCF_SUCCESS;
     cleanup_free char *reason = may_start ? redis_crashes_reason(redis_crashes_add(server)) : NULL;
@@ -190,7 +191,7 @@ enum ocf_exit redis_demote_crashed(const struct redis_server *server,
 }
 
 enum ocf_exit redis_demote_hung(const struct redis_server *server,
-                                const struct redis_watch_word *word, struct redis_view *view)
+                                const struct redis_watch_status *word, struct redis_view *view)
 {
     int rc = proc_kill(&view->process, server->context->deadline);
 

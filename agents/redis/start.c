@@ -7,8 +7,8 @@
 #include "redis/redis.h"
 
 #include "common/process.h"
+#include "common/redis/state_files.h"
 #include "lib/base/log.h"
-#include "redis/notes.h"
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
@@ -18,29 +18,29 @@
 #define NOFILE          10032 /* maxclients' default and Redis's own 32 */
 
 /* What stands before the options of redis_data_prepare(). */
-static void begin_command(const struct redis_server *server, struct words *command)
+static void begin_command(const struct redis_server *server, struct strlist *command)
 {
-    words_append(command, server->binary, server->config, NULL);
+    strlist_append(command, server->binary, server->config, NULL);
     redis_port_options(server, command);
-    words_append(command, "--daemonize", "no", "--supervised", "no", NULL);
+    strlist_append(command, "--daemonize", "no", "--supervised", "no", NULL);
     /* Else the primary tells Sentinel the address from which the replica connected. */
     if (server->mode == REDIS_MODE_PROMOTABLE &&
         str_is_empty(redis_conf_value(server->conf, "replica-announce-ip")))
-        words_append(command, "--replica-announce-ip", server->address, NULL);
+        strlist_append(command, "--replica-announce-ip", server->address, NULL);
 }
 
-static void add_role(const struct redis_server *server, struct words *command)
+static void add_role(const struct redis_server *server, struct strlist *command)
 {
     if (server->mode != REDIS_MODE_PLAIN)
-        words_append(command, "--replicaof", REDIS_NOWHERE_HOST, REDIS_NOWHERE_PORT, NULL);
+        strlist_append(command, "--replicaof", REDIS_NOWHERE_HOST, REDIS_NOWHERE_PORT, NULL);
     if (server->mode == REDIS_MODE_PROMOTABLE) /* as redis-watch sets them (watch/server.c) */
-        words_append(command, "--replica-priority", "0", "--repl-backlog-ttl", "0", NULL);
+        strlist_append(command, "--replica-priority", "0", "--repl-backlog-ttl", "0", NULL);
 }
 
 /* Where the server's own log ends now; 0: there is none, and it logs to its output. */
 static off_t find_log_end(const struct redis_server *server)
 {
-    cleanup_rights struct rights before = rights_take(&server->rights);
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     cleanup_free char *log = redis_conf_path(server->conf, "logfile");
 
     return log ? server_log_end(log) : 0;
@@ -57,14 +57,14 @@ static char *find_last_words(const struct redis_server *server, off_t from, bool
 
     (void)file_read(output_path, 1 << 20, &output);
     if (log_path) {
-        cleanup_rights struct rights before = rights_take(&server->rights);
+        cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
 
         log = server_log_since(log_path, from);
     }
-    words = log ? redis_last_words(log, server->config, &server->rights, in_config) : NULL;
+    words = log ? redis_log_exit_reason(log, server->config, &server->privileges, in_config) : NULL;
     if (words || !output)
         return words;
-    return redis_last_words(output, server->config, &server->rights, in_config);
+    return redis_log_exit_reason(output, server->config, &server->privileges, in_config);
 }
 
 /* What to do where the words say that the data are damaged; else NULL. Redis's own advice,
@@ -78,14 +78,15 @@ static char *advise_on_damage(const struct redis_server *server, const char *wor
     if (!damaged || server->mode != REDIS_MODE_PROMOTABLE)
         return NULL;
     return xasprintf("move the files in %s away, and keep them: they are damaged. Redis said: %s",
-                     redis_conf_folder(server->conf), words);
+                     redis_conf_data_dir(server->conf), words);
 }
 
 char *redis_log_tail(const struct redis_server *server)
 {
     cleanup_free char *log = redis_conf_path(server->conf, "logfile");
     cleanup_free char *output = redis_output_path(server);
-    cleanup_rights struct rights before = rights_take(log ? &server->rights : NULL);
+    cleanup_privileges struct privileges before =
+        privileges_assume(log ? &server->privileges : NULL);
     const char *path = log ? log : output;
     off_t end = server_log_end(path), from = end > LOG_TAIL ? end - LOG_TAIL : 0;
 
@@ -97,7 +98,7 @@ char *redis_damage(const struct redis_server *server)
     cleanup_free char *log = redis_log_tail(server), *words = NULL;
     bool in_config;
 
-    words = redis_last_words(log, server->config, &server->rights, &in_config);
+    words = redis_log_exit_reason(log, server->config, &server->privileges, &in_config);
     return advise_on_damage(server, words);
 }
 
@@ -129,12 +130,12 @@ static enum ocf_exit check_started(const struct redis_server *server, const stru
     int rc;
 
     if (may_lead || view->state == REDIS_REFUSING)
-        missing = redis_missing_right(server, deadline);
+        missing = redis_missing_permission(server, deadline);
     if (may_lead && !missing)
-        missing = redis_missing_replication_right(server, deadline);
+        missing = redis_missing_replication_permission(server, deadline);
     if (answers && !missing)
         return OCF_SUCCESS;
-    rc = proc_end(id, SIGTERM, 500, deadline_in(1000));
+    rc = proc_terminate(id, SIGTERM, 500, deadline_in(1000));
     if (!rc)
         server_forget(server->context);
     if (missing)
@@ -149,15 +150,15 @@ static enum ocf_exit wait_for_answer(const struct redis_server *server, const st
 {
     do {
         redis_view_close(view);
-        redis_look(server, deadline_min(deadline, deadline_in(server->params->down_after_ms)),
-                   view);
+        redis_probe(server, deadline_min(deadline, deadline_in(server->params->down_after_ms)),
+                    view);
         if (redis_state_is_alive(view->state) || view->state == REDIS_REFUSING ||
             view->state == REDIS_UNTRUSTED ||
             redis_client_error(view->client) == REDIS_ERROR_OTHER) /* INFO was renamed */
             break;
         if (proc_check(id) == PROC_GONE)
             return report_death(server, log_end);
-    } while (deadline_pause(deadline, ANSWER_PAUSE_MS));
+    } while (deadline_sleep(deadline, ANSWER_PAUSE_MS));
     return check_started(server, id, view, deadline);
 }
 
@@ -170,7 +171,7 @@ enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id
 {
     const char *user = server_user(server->params->user, server->binary);
     cleanup_free char *output = redis_output_path(server);
-    cleanup_words struct words command = {0};
+    cleanup_strlist struct strlist command = {0};
     off_t log_end = find_log_end(server);
     enum ocf_exit outcome;
     int rc;
@@ -181,9 +182,9 @@ enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id
         return outcome;
     add_role(server, &command);
     /* The distribution's. Redis.conf may name another one, and others can write that file. */
-    server_make_run_folder(server_is_valkey(server->binary) ? "/run/valkey" : "/run/redis", user);
+    server_make_run_dir(server_is_valkey(server->binary) ? "/run/valkey" : "/run/redis", user);
     (void)file_remove(output);
-    rc = proc_start(&(struct proc_spec){.argv = (const char *const *)command.word,
+    rc = proc_start(&(struct proc_spec){.argv = (const char *const *)command.item,
                                         .user = user,
                                         .log_path = output,
                                         .nofile = NOFILE},
@@ -193,7 +194,7 @@ enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "%s could not be started as user %s: %s", server->binary,
                         user, strerror(-rc));
-    redis_note(server, "restart", false);
+    redis_flag_set(server, "restart", false);
     rc = server_record(server->context, id);
     if (rc)
         log_warning("the server's process could not be recorded in %s: %s",
@@ -213,7 +214,7 @@ static enum ocf_exit wait_for_port(const struct redis_server *server, struct dea
                     "port %d is still held by the server before this one, pid %d, which is dead: "
                     "%s",
                     server->port, (int)former.pid,
-                    rc == -EBUSY ? proc_end_error(rc)
+                    rc == -EBUSY ? proc_terminate_error(rc)
                                  : "the kernel writes its core dump or takes back its memory");
 }
 
@@ -245,11 +246,11 @@ void redis_set_replication_credentials(const struct redis_server *server, struct
     if (!server->params->auth_file)
         return;
     if (own->replication_username)
-        rc = redis_ask_words(view->client, deadline, NULL, "CONFIG", "SET", "masteruser",
-                             own->replication_username);
+        rc = redis_command_args(view->client, deadline, NULL, "CONFIG", "SET", "masteruser",
+                                own->replication_username);
     if (!rc && own->replication_password)
-        rc = redis_ask_words(view->client, deadline, NULL, "CONFIG", "SET", "masterauth",
-                             own->replication_password);
+        rc = redis_command_args(view->client, deadline, NULL, "CONFIG", "SET", "masterauth",
+                                own->replication_password);
     if (rc)
         log_warning("auth_file: the replication user could not be set: %s",
                     rc == -EREMOTEIO ? redis_client_error_text(view->client) : strerror(-rc));

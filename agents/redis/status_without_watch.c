@@ -5,8 +5,8 @@
  */
 #include "redis/redis.h"
 
+#include "common/redis/state_files.h"
 #include "lib/pacemaker/cib.h"
-#include "redis/notes.h"
 
 #define PING_PERIOD_S 10
 #define PING_MARGIN_S 2
@@ -21,7 +21,7 @@ bool redis_has_link(const struct redis_server *server, const struct redis_info *
     int64_t period =
         redis_conf_number(server->conf, "repl-ping-replica-period", 1, INT32_MAX, PING_PERIOD_S);
 
-    if (server->context->check_level < LEVEL_DEEP)
+    if (server->context->check_level < OCF_CHECK_LEVEL_DEEP)
         period *= 2;
     if (period < server->params->down_after_ms / 1000)
         period = server->params->down_after_ms / 1000;
@@ -32,7 +32,7 @@ static const char *replica_status(const struct redis_server *server, const struc
 {
     if (redis_has_link(server, info))
         return "replica";
-    if (redis_follows_nobody(info))
+    if (redis_is_detached(info))
         return "waiting";
     return info->sync_in_progress ? "syncing" : "disconnected";
 }
@@ -41,8 +41,8 @@ static const char *status_of(const struct redis_server *server, const struct red
 {
     if (view->state == REDIS_REPLICA)
         return replica_status(server, &view->info);
-    if (redis_state_is_shut(view->state))
-        return redis_is_noted(server, "promoted") ? "primary" : "replica";
+    if (redis_state_hides_role(view->state))
+        return redis_flag_is_set(server, "promoted") ? "primary" : "replica";
     return redis_state_is_alive(view->state) ? redis_state_names[view->state] : "down";
 }
 

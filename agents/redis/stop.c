@@ -16,7 +16,7 @@
 
 static bool tells_its_pid(struct redis_view *view)
 {
-    return view->client && redis_view_renew(view, deadline_in(AGAIN_MS)) == 0;
+    return view->client && redis_view_refresh(view, deadline_in(AGAIN_MS)) == 0;
 }
 
 /* Whether it is the process to be ended that answers. A connection that was made before may be
@@ -47,12 +47,12 @@ static bool answers(const struct redis_server *server, struct redis_view *view)
 static int send_shutdown(const struct redis_server *server, struct redis_view *view,
                          struct deadline deadline)
 {
-    bool saves = !view->info.aof_enabled && server->conf && redis_conf_keeps(server->conf);
+    bool saves = !view->info.aof_enabled && server->conf && redis_conf_is_persistent(server->conf);
     int rc;
 
     if (view->info.aof_rewrite_due && !str_eq(view->info.aof_rewrite_status, "err"))
         return 0;
-    rc = redis_ask_words(view->client, deadline, NULL, "SHUTDOWN", saves ? "SAVE" : NULL);
+    rc = redis_command_args(view->client, deadline, NULL, "SHUTDOWN", saves ? "SAVE" : NULL);
     if (rc != -EREMOTEIO)
         return rc == -ECONNRESET || rc == -EPROTO ? 0 : rc;
     log_warning("SHUTDOWN was answered with: %s", redis_client_error_text(view->client));
@@ -99,7 +99,7 @@ static bool works(const struct redis_view *view)
 {
     uint64_t before = proc_work_ns(&view->process);
 
-    (void)deadline_pause(deadline_in(LOOK_MS), LOOK_MS);
+    (void)deadline_sleep(deadline_in(LOOK_MS), LOOK_MS);
     return proc_work_ns(&view->process) - before >= LOOK_MS * 1000000 / 2;
 }
 
@@ -112,7 +112,7 @@ static int64_t grace_ms(const struct redis_view *view, bool hangs, struct deadli
     return view->dying || most < grace ? most : grace;
 }
 
-enum ocf_exit redis_end(const struct redis_server *server, struct redis_view *view)
+enum ocf_exit redis_shutdown(const struct redis_server *server, struct redis_view *view)
 {
     struct deadline deadline = server->context->deadline;
     bool hangs = view->state == REDIS_SILENT && view->timed_out;
@@ -129,11 +129,11 @@ enum ocf_exit redis_end(const struct redis_server *server, struct redis_view *vi
         if (!view->dying)
             log_warning("pid %d %s; sending TERM, then KILL", (int)view->process.pid,
                         hangs ? "gives no answer" : "did not end");
-        rc = proc_end(&view->process, SIGTERM, grace_ms(view, hangs, deadline), deadline);
+        rc = proc_terminate(&view->process, SIGTERM, grace_ms(view, hangs, deadline), deadline);
     }
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "stop: pid %d (%s) could not be ended: %s",
                         (int)view->process.pid, server->binary ? server->binary : "the server",
-                        proc_end_error(rc));
+                        proc_terminate_error(rc));
     return OCF_SUCCESS;
 }

@@ -4,19 +4,19 @@
  * who leads and who the other Sentinels are, and writes the node attributes. It has the former
  * primary's clients dropped, and tells the watches when Sentinel finds the primary down.
  *
- * It hears of each promotion on the bus (common/leader.h), and tells the local Sentinel by a hello,
- * as Sentinels tell each other: the primary's address, and since which epoch. Sentinel takes over
- * what has a higher epoch than its own. The promotion's epoch is that, on every node, so an older
- * message undoes no newer one.
+ * It hears of each promotion on the bus (common/announcement.h), and tells the local Sentinel by a
+ * hello, as Sentinels tell each other: the primary's address, and since which epoch. Sentinel takes
+ * over what has a higher epoch than its own. The promotion's epoch is that, on every node, so an
+ * older message undoes no newer one.
  *
  * Once a second it asks Sentinel what it says. That goes into node attributes, and shows whether
  * Sentinel has still to be told.
  */
-#include "common/companion.h"
-#include "common/leader.h"
+#include "common/announcement.h"
+#include "common/helper.h"
 #include "config.h"
 #include "lib/base/log.h"
-#include "lib/corosync/bus.h"
+#include "lib/corosync/cpg_group.h"
 #include "lib/corosync/nodes.h"
 #include "lib/loop/loop.h"
 #include "lib/redis/async.h"
@@ -62,12 +62,12 @@ struct feed {
     struct loop *loop;
     struct loop_timer *ask;
     struct attr_manager *manager;
-    struct bus *bus;
+    struct cpg_group *group;
     struct redis_async *sentinel; /* NULL: not connected */
     bool is_up, is_unreachable;
     struct sentinel_view view;
-    struct leader_known known;
-    struct task tasks[LEADER_KNOWN_MAX]; /* in the same order */
+    struct announcement_cache known;
+    struct task tasks[ANNOUNCEMENT_RESOURCES_MAX]; /* in the same order */
 
     size_t peer_count;
     struct peer peers[NODES_MAX]; /* of the nodes on the bus */
@@ -82,10 +82,10 @@ static void ask_sentinel(void *data);
 
 /* ---- addresses: Sentinel may know servers by the names of their nodes ---- */
 
-static const struct leader_server *find_server(const struct leader_news *news, const char *host,
-                                               int port)
+static const struct announced_server *find_server(const struct announcement *news, const char *host,
+                                                  int port)
 {
-    for (const struct leader_server *s = news->server; s < news->server + news->count; s++)
+    for (const struct announced_server *s = news->server; s < news->server + news->count; s++)
         if (s->port == port && (str_eq(s->host, host) || address_is_name_of(host, s->node)))
             return s;
     return NULL;
@@ -94,7 +94,7 @@ static const struct leader_server *find_server(const struct leader_news *news, c
 static const char *address_of(const struct feed *feed, const struct sentinel_entry *primary)
 {
     for (size_t i = 0; i < feed->known.count; i++) {
-        const struct leader_server *server =
+        const struct announced_server *server =
             find_server(&feed->known.news[i], primary->host, primary->port);
 
         if (server)
@@ -133,15 +133,15 @@ static void publish_view(struct feed *feed)
     publish(feed, "master", primary);
     publish(feed, "sentinels", usable);
     if (is_known && view->primary.is_sdown && !view->is_tilt) {
-        cleanup_free char *text = xasprintf(LEADER_WITNESS, host, view->primary.port);
+        cleanup_free char *text = xasprintf(WITNESS_MESSAGE, host, view->primary.port);
 
-        (void)bus_send(feed->bus, text, strlen(text));
+        (void)cpg_group_send(feed->group, text, strlen(text));
     }
 }
 
 /* ---- telling Sentinel ---- */
 
-static void answered(void *data, const struct redis_answer *answer)
+static void answered(void *data, const struct redis_reply *answer)
 {
     if (answer->rc)
         log_warning("Sentinel could not be told of the others, or of the primary: %s",
@@ -161,14 +161,14 @@ static void publish_hello(struct feed *feed, const struct peer *speaker, uint64_
                                          speaker->port, speaker->id, current_epoch, primary->name,
                                          primary->host, primary->port, primary->epoch);
 
-    (void)redis_async_ask_words(feed->sentinel, ANSWER_MS, answered, feed, "PUBLISH",
-                                "__sentinel__:hello", hello);
+    (void)redis_async_command_args(feed->sentinel, ANSWER_MS, answered, feed, "PUBLISH",
+                                   "__sentinel__:hello", hello);
 }
 
 static void forget_others(struct feed *feed, const struct sentinel_entry *primary)
 {
-    (void)redis_async_ask_words(feed->sentinel, ANSWER_MS, answered, feed, "SENTINEL", "RESET",
-                                primary->name);
+    (void)redis_async_command_args(feed->sentinel, ANSWER_MS, answered, feed, "SENTINEL", "RESET",
+                                   primary->name);
 }
 
 /*
@@ -177,12 +177,12 @@ static void forget_others(struct feed *feed, const struct sentinel_entry *primar
  * long as the disk does. So that epoch comes in a second hello.
  */
 static void tell(struct feed *feed, const struct sentinel_entry *before,
-                 const struct leader_news *news)
+                 const struct announcement *news)
 {
     static const struct peer nobody = {
         .host = "127.0.0.1", .port = 1, .id = "ffffffffffffffffffffffffffffffffffffffff"};
     const struct peer *speaker = &nobody;
-    const struct leader_server *leader = &news->server[0];
+    const struct announced_server *leader = &news->server[0];
     struct sentinel_entry primary = *before;
 
     for (size_t i = 0; i < feed->peer_count; i++)
@@ -204,7 +204,7 @@ static void tell(struct feed *feed, const struct sentinel_entry *before,
  * may stay there for ever, though the replica refuses their writes. So they are sent away once
  * Sentinel names the new primary, as Sentinel itself does after a failover of its own.
  */
-static void drop_clients(const struct leader_news *news)
+static void drop_clients(const struct announcement *news)
 {
     static const char words[] = "drop\n";
     cleanup_free char *path = xasprintf(RHA_RUN_DIR "/redis/%s/watch.sock", news->resource);
@@ -215,13 +215,13 @@ static void drop_clients(const struct leader_news *news)
 }
 
 /* The promotion by which that name gets its primary. NULL: none is known. */
-static const struct leader_news *find_news(const struct feed *feed,
-                                           const struct sentinel_entry *primary)
+static const struct announcement *find_news(const struct feed *feed,
+                                            const struct sentinel_entry *primary)
 {
     bool is_ours = str_eq(primary->name, feed->params.master_name);
 
     for (size_t i = 0; i < feed->known.count; i++) {
-        const struct leader_news *news = &feed->known.news[i];
+        const struct announcement *news = &feed->known.news[i];
 
         if (is_ours ? str_eq(news->resource, feed->server.redis)
                     : find_server(news, primary->host, primary->port) != NULL)
@@ -233,7 +233,7 @@ static const struct leader_news *find_news(const struct feed *feed,
 /* `now_ms`: one time for all names. Whether Sentinel was told, and so is to be asked again. */
 static bool do_what_is_due(struct feed *feed, const struct sentinel_entry *primary, int64_t now_ms)
 {
-    const struct leader_news *news = find_news(feed, primary);
+    const struct announcement *news = find_news(feed, primary);
     struct task *task;
     bool is_again;
 
@@ -266,12 +266,12 @@ static void let_peers_in(struct feed *feed)
 {
     cleanup_free char *command =
         xasprintf("ACL SETUSER " SENTINEL_PEERS "%s", feed->server.self.others);
-    cleanup_words struct words words = {0};
+    cleanup_strlist struct strlist words = {0};
 
-    words_split(command, &words);
+    strlist_split(command, &words);
     if (feed->is_up)
-        (void)redis_async_ask(feed->sentinel, ANSWER_MS, answered, feed,
-                              (const char *const *)words.word);
+        (void)redis_async_command(feed->sentinel, ANSWER_MS, answered, feed,
+                                  (const char *const *)words.item);
 }
 
 /* For Sentinel's next start, too, since they connect before this program runs. */
@@ -304,7 +304,7 @@ static void introduce_self(struct feed *feed)
         xasprintf("redis-ha-sentinel 1 %s %s %d %s %s", feed->context.instance, self->address,
                   (int)feed->params.port, self->id, self->key);
 
-    feed->is_introduced = *self->address && !bus_send(feed->bus, text, strlen(text));
+    feed->is_introduced = *self->address && !cpg_group_send(feed->group, text, strlen(text));
 }
 
 static bool is_hex(const char *word)
@@ -353,7 +353,7 @@ static bool hear_peer(struct feed *feed, uint32_t node, const void *bytes, size_
 static void members_changed(void *data, const uint32_t *nodes, size_t count)
 {
     struct feed *feed = data;
-    size_t kept = 0;
+    size_t text_own = 0;
 
     for (size_t i = 0; i < feed->peer_count; i++) {
         size_t k = 0;
@@ -361,9 +361,9 @@ static void members_changed(void *data, const uint32_t *nodes, size_t count)
         while (k < count && nodes[k] != feed->peers[i].node)
             k++;
         if (k < count)
-            feed->peers[kept++] = feed->peers[i];
+            feed->peers[text_own++] = feed->peers[i];
     }
-    feed->peer_count = kept;
+    feed->peer_count = text_own;
     introduce_self(feed);
 }
 
@@ -403,7 +403,7 @@ static void look_for_dead(struct feed *feed)
 
 /* ---- what Sentinel says ---- */
 
-static void primaries_came(void *data, const struct redis_answer *answer)
+static void primaries_came(void *data, const struct redis_reply *answer)
 {
     struct feed *feed = data;
     struct sentinel_entry entries[SENTINEL_ENTRIES_MAX];
@@ -426,7 +426,7 @@ static void primaries_came(void *data, const struct redis_answer *answer)
 
 /* After another address of its node Sentinel knows the primary as a replica, too. It would have
  * that one follow the other: itself. */
-static void replicas_came(void *data, const struct redis_answer *answer)
+static void replicas_came(void *data, const struct redis_reply *answer)
 {
     struct feed *feed = data;
     const struct sentinel_entry *primary = &feed->view.primary;
@@ -444,7 +444,7 @@ static void replicas_came(void *data, const struct redis_answer *answer)
     }
 }
 
-static void quorum_came(void *data, const struct redis_answer *answer)
+static void quorum_came(void *data, const struct redis_reply *answer)
 {
     struct feed *feed = data;
 
@@ -452,7 +452,7 @@ static void quorum_came(void *data, const struct redis_answer *answer)
 }
 
 /* Answers come in the order of the questions, so this is the last one of a round. */
-static void info_came(void *data, const struct redis_answer *answer)
+static void info_came(void *data, const struct redis_reply *answer)
 {
     struct feed *feed = data;
 
@@ -490,7 +490,7 @@ static void connect_sentinel(struct feed *feed)
 {
     static const struct redis_async_events events = {.up = connection_up, .down = connection_down};
     const struct redis_endpoint endpoint = sentinel_endpoint(&feed->server);
-    cleanup_rights struct rights before = rights_take(&feed->server.rights);
+    cleanup_privileges struct privileges before = privileges_assume(&feed->server.privileges);
     int rc = redis_async_open(feed->loop, &endpoint, ANSWER_MS, &events, feed, &feed->sentinel);
 
     if (rc)
@@ -508,24 +508,25 @@ static void ask_sentinel(void *data)
         connect_sentinel(feed);
     if (!feed->is_up)
         return;
-    (void)redis_async_ask_words(feed->sentinel, ANSWER_MS, primaries_came, feed, "SENTINEL",
-                                "MASTERS");
-    (void)redis_async_ask_words(feed->sentinel, ANSWER_MS, replicas_came, feed, "SENTINEL",
-                                "REPLICAS", feed->params.master_name);
-    (void)redis_async_ask_words(feed->sentinel, ANSWER_MS, quorum_came, feed, "SENTINEL",
-                                "CKQUORUM", feed->params.master_name);
-    (void)redis_async_ask_words(feed->sentinel, ANSWER_MS, info_came, feed, "INFO", "sentinel");
+    (void)redis_async_command_args(feed->sentinel, ANSWER_MS, primaries_came, feed, "SENTINEL",
+                                   "MASTERS");
+    (void)redis_async_command_args(feed->sentinel, ANSWER_MS, replicas_came, feed, "SENTINEL",
+                                   "REPLICAS", feed->params.master_name);
+    (void)redis_async_command_args(feed->sentinel, ANSWER_MS, quorum_came, feed, "SENTINEL",
+                                   "CKQUORUM", feed->params.master_name);
+    (void)redis_async_command_args(feed->sentinel, ANSWER_MS, info_came, feed, "INFO", "sentinel");
 }
 
 /* ---- from the bus ---- */
 
-static void message_came(void *data, struct bus_member from, const void *bytes, size_t length)
+static void message_came(void *data, struct cpg_group_member from, const void *bytes, size_t length)
 {
     struct feed *feed = data;
-    const struct leader_news *news =
-        hear_peer(feed, from.node, bytes, length) ? NULL : leader_hear(&feed->known, bytes, length);
-    bool led = news && news->former < news->count &&
-               str_eq(news->server[news->former].node, feed->context.node);
+    const struct announcement *news = hear_peer(feed, from.node, bytes, length)
+                                          ? NULL
+                                          : announcement_receive(&feed->known, bytes, length);
+    bool led = news && news->previous < news->count &&
+               str_eq(news->server[news->previous].node, feed->context.node);
 
     if (!news)
         return;
@@ -539,16 +540,17 @@ static void message_came(void *data, struct bus_member from, const void *bytes, 
 
 static int feed_open(void *data)
 {
-    static const struct bus_events events = {.message = message_came, .members = members_changed};
+    static const struct cpg_group_events events = {.message = message_came,
+                                                   .members = members_changed};
     struct feed *feed = data;
-    int rc = companion_answer_pings(feed->loop, &feed->context);
+    int rc = helper_answer_pings(feed->loop, &feed->context);
 
     if (rc)
         return rc;
     feed->ask = loop_timer_new(feed->loop, ask_sentinel, feed);
-    feed->manager = companion_attributes_open(feed->loop, "what Sentinel says");
+    feed->manager = helper_attributes_open(feed->loop, "what Sentinel says");
     feed->worker = worker_new(feed->loop, feed);
-    feed->bus = bus_open(feed->loop, LEADER_GROUP, &events, feed);
+    feed->group = cpg_group_open(feed->loop, HELPER_CPG_GROUP, &events, feed);
     loop_timer_start(feed->ask, 0);
     return 0;
 }
@@ -558,12 +560,12 @@ int main(int argc, char **argv)
     static struct feed feed;
     int rc;
 
-    if (!companion_begin(argc, argv, "sentinel", &feed.context))
+    if (!helper_init(argc, argv, "sentinel", &feed.context))
         return 2;
-    if (companion_params_read(&feed.context, sentinel_param_table, &feed.params) < 0)
+    if (helper_params_read(&feed.context, sentinel_param_table, &feed.params) < 0)
         return 1;
     sentinel_server_open(&feed.server, &feed.context, &feed.params);
-    rc = companion_run(&feed.loop, feed_open, &feed);
+    rc = helper_run(&feed.loop, feed_open, &feed);
     sentinel_server_close(&feed.server);
     return rc ? 1 : 0;
 }

@@ -26,7 +26,7 @@ static bool has_password(const struct redis_conf *config)
 {
     const char *rule;
 
-    for (size_t i = 0; (rule = redis_conf_word(config, "user", i)); i++)
+    for (size_t i = 0; (rule = redis_conf_argument(config, "user", i)); i++)
         if (*rule == '>' || *rule == '#')
             return true;
     return redis_conf_value(config, "requirepass");
@@ -38,7 +38,7 @@ enum ocf_exit sentinel_read_config(const struct sentinel_server *server,
     const char *path = server->params->config;
     int port = (int)server->params->port;
     cleanup_free char *problem = NULL;
-    int rc = path ? redis_conf_read(path, &server->rights, config, &problem) : 0;
+    int rc = path ? redis_conf_read(path, &server->privileges, config, &problem) : 0;
 
     if (rc)
         return ocf_fail(ocf_fault(rc), "config: %s; expected a sentinel.conf", problem);
@@ -57,23 +57,23 @@ enum ocf_exit sentinel_read_config(const struct sentinel_server *server,
     return OCF_SUCCESS;
 }
 
-static bool stays_behind(const struct words *line, const struct sentinel_server *server,
+static bool stays_behind(const struct strlist *line, const struct sentinel_server *server,
                          const struct sentinel_redis *redis)
 {
     static const char *const memories[] = {"myid",          "current-epoch", "config-epoch",
                                            "leader-epoch",  "known-replica", "known-slave",
                                            "known-sentinel"};
-    const char *verb = line->count > 1 ? line->word[1] : "";
+    const char *verb = line->count > 1 ? line->item[1] : "";
 
-    if (line->count && strcasecmp(line->word[0], "user") == 0)
+    if (line->count && strcasecmp(line->item[0], "user") == 0)
         return str_eq(verb, "default") || str_eq(verb, SENTINEL_USER) ||
                str_eq(verb, SENTINEL_PEERS);
-    if (!*verb || strcasecmp(line->word[0], "sentinel") != 0)
+    if (!*verb || strcasecmp(line->item[0], "sentinel") != 0)
         return false;
     for (size_t i = 0; i < ARRAY_SIZE(memories); i++)
         if (strcasecmp(verb, memories[i]) == 0)
             return true;
-    return str_eq(line->word[2], server->params->master_name) &&
+    return str_eq(line->item[2], server->params->master_name) &&
            (strcasecmp(verb, "monitor") == 0 ||
             (redis->credentials.password && strncasecmp(verb, "auth-", 5) == 0));
 }
@@ -82,15 +82,15 @@ static bool stays_behind(const struct words *line, const struct sentinel_server 
 static int copy_config(const struct sentinel_server *server, const struct sentinel_redis *redis,
                        FILE *out)
 {
-    cleanup_rights struct rights before = rights_take(&server->rights);
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     cleanup_free char *text = NULL;
     int rc = file_read(server->params->config, CONFIG_MAX, &text);
     char *rest = text, *line;
 
     while ((line = strsep(&rest, "\n"))) {
-        cleanup_words struct words words = {0};
+        cleanup_strlist struct strlist words = {0};
 
-        words_split(line, &words);
+        strlist_split(line, &words);
         fprintf(out, "%s\n", stays_behind(&words, server, redis) ? "" : line);
     }
     return rc;
@@ -117,7 +117,7 @@ static void write_tls(const struct redis_conf *conf, FILE *out)
         const char *key = is_path ? paths[i] : words[i - ARRAY_SIZE(paths)];
         cleanup_free char *path = is_path ? redis_conf_path(conf, key) : NULL;
         const char *value = is_path ? path : redis_conf_value(conf, key);
-        cleanup_free char *quoted = value ? line_quote(value) : NULL;
+        cleanup_free char *quoted = value ? redis_conf_quote(value) : NULL;
 
         if (quoted)
             fprintf(out, "%s %s\n", key, quoted);
@@ -167,7 +167,7 @@ static void write_deaf(const struct ocf_context *context, const char *name, FILE
 /* `sentinel announce-hostnames yes` */
 static bool has_names(const struct redis_conf *config)
 {
-    const char *answer = redis_conf_word(config, "sentinel announce-hostnames", 1);
+    const char *answer = redis_conf_argument(config, "sentinel announce-hostnames", 1);
 
     return answer && strcasecmp(answer, "yes") == 0;
 }
@@ -175,7 +175,7 @@ static bool has_names(const struct redis_conf *config)
 static void write_own(const struct sentinel_server *server, const struct sentinel_redis *redis,
                       const struct redis_conf *config, FILE *out)
 {
-    const struct words *watched = redis_conf_watched(config);
+    const struct strlist *watched = redis_conf_monitored_names(config);
     const char *name = server->params->master_name;
     char node[256], host[256];
     int port;
@@ -187,7 +187,7 @@ static void write_own(const struct sentinel_server *server, const struct sentine
     fprintf(out,
             "dir %s\nunixsocket %s\nunixsocketperm 700\ndaemonize no\nsupervised no\n"
             "protected-mode no\n",
-            server->folder, server->socket_path);
+            server->directory, server->socket_path);
     write_users(&server->self, out);
     fprintf(out,
             "sentinel myid %s\nsentinel announce-ip %s\nsentinel announce-port %d\n"
@@ -197,21 +197,22 @@ static void write_own(const struct sentinel_server *server, const struct sentine
             *node && has_names(config) ? node : host, port);
     write_deaf(server->context, name, out);
     for (size_t i = 0; i < watched->count; i++)
-        if (!str_eq(watched->word[i], name))
-            write_deaf(server->context, watched->word[i], out);
+        if (!str_eq(watched->item[i], name))
+            write_deaf(server->context, watched->item[i], out);
 }
 
 /* ---- the file ---- */
 
 /* Sentinel writes its file anew, so its user must own the folder, and pass the folders above it. */
-static int make_folder(const struct sentinel_server *server)
+static int make_directory(const struct sentinel_server *server)
 {
     if (chmod(RHA_STATE_DIR, PASSABLE) < 0 || chmod(AGENT_STATE, PASSABLE) < 0 ||
         chmod(server->context->state_dir, PASSABLE) < 0)
         return -errno;
-    if (mkdir(server->folder, 0700) < 0 && errno != EEXIST)
+    if (mkdir(server->directory, 0700) < 0 && errno != EEXIST)
         return -errno;
-    return lchown(server->folder, server->rights.uid, server->rights.gid) < 0 ? -errno : 0;
+    return lchown(server->directory, server->privileges.uid, server->privileges.gid) < 0 ? -errno
+                                                                                         : 0;
 }
 
 enum ocf_exit sentinel_write_file(struct sentinel_server *server,
@@ -227,10 +228,10 @@ enum ocf_exit sentinel_write_file(struct sentinel_server *server,
                  : -ENOMEM;
 
     if (!rc)
-        rc = make_folder(server);
-    if (!rc &&
-        (word_draw(self->id, sizeof(self->id)) || /* once */
-         word_draw(self->secret, sizeof(self->secret)) || word_draw(self->key, sizeof(self->key))))
+        rc = make_directory(server);
+    if (!rc && (random_hex(self->id, sizeof(self->id)) || /* once */
+                random_hex(self->secret, sizeof(self->secret)) ||
+                random_hex(self->key, sizeof(self->key))))
         rc = -EIO;
     if (!rc)
         rc = sentinel_identity_write(server);
@@ -241,7 +242,7 @@ enum ocf_exit sentinel_write_file(struct sentinel_server *server,
     if (out)
         (void)fclose(out);
     if (!rc) { /* the folder is Sentinel's, and so is what is made with its rights */
-        cleanup_rights struct rights before = rights_take(&server->rights);
+        cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
 
         rc = file_write_atomic(server->conf_path, text, 0600);
     }

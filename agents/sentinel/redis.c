@@ -6,10 +6,10 @@
  */
 #include "sentinel/sentinel.h"
 
+#include "common/redis/report.h"
 #include "config.h"
 #include "lib/base/log.h"
 #include "lib/process/sockets.h"
-#include "redis/report.h"
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -21,9 +21,9 @@
 
 static char *read_note(const struct sentinel_server *server, const char *name)
 {
-    cleanup_free char *folder = xasprintf(RHA_RUN_DIR "/redis/%s", server->redis);
+    cleanup_free char *directory = xasprintf(RHA_RUN_DIR "/redis/%s", server->redis);
 
-    return note_read(folder, name);
+    return state_file_read(directory, name);
 }
 
 /* Called before the file is read, so that a change during the reading is noticed later. */
@@ -38,22 +38,22 @@ static void mark_file(struct sentinel_redis *redis, const char *path)
                   (intmax_t)st.st_mtim.tv_sec, st.st_mtim.tv_nsec, (intmax_t)st.st_size);
 }
 
-static struct rights redis_rights(const struct sentinel_server *server)
+static struct privileges redis_privileges(const struct sentinel_server *server)
 {
     cleanup_free char *path = xasprintf(RHA_RUN_DIR "/redis/%s/rights", server->redis);
-    struct rights rights;
+    struct privileges privileges;
 
-    return rights_load(path, &rights) == 0 ? rights : server->rights;
+    return privileges_load(path, &privileges) == 0 ? privileges : server->privileges;
 }
 
 static void read_conf(const struct sentinel_server *server, const char *path,
                       struct sentinel_redis *redis)
 {
-    const struct rights rights = redis_rights(server);
+    const struct privileges privileges = redis_privileges(server);
     cleanup_free char *problem = NULL;
 
     mark_file(redis, path);
-    if (redis_conf_read(path, &rights, &redis->conf, &problem) < 0)
+    if (redis_conf_read(path, &privileges, &redis->conf, &problem) < 0)
         log_debug("the redis resource's config: %s", problem);
 }
 
@@ -120,7 +120,7 @@ void sentinel_find_primary(const struct sentinel_server *server, const char *add
     const struct report_node *primary = NULL;
     struct report report;
 
-    if (report_ask(server->redis, REPORT_NOW, deadline_in(WATCH_MS), &report) == 0)
+    if (report_query(server->redis, REPORT_NOW, deadline_in(WATCH_MS), &report) == 0)
         primary = report_find(&report, report.primary);
     if (primary && *primary->host) {
         snprintf(node, 256, "%s", primary->name);
@@ -139,14 +139,14 @@ bool sentinel_is_refused(const struct sentinel_server *server, const struct sent
                          const char *host, int port)
 {
     static const struct redis_tls_files no_files;
-    const struct rights rights = redis_rights(server);
+    const struct privileges privileges = redis_privileges(server);
     const struct redis_endpoint endpoint = {
         .host = host,
         .port = port,
         .username = redis->credentials.username,
         .password = redis->credentials.password,
         .tls = redis->speaks_tls ? &no_files : NULL,
-        .user = address_is_here(host) ? &rights : NULL,
+        .user = address_is_local(host) ? &privileges : NULL,
     };
     struct deadline deadline = deadline_min(server->context->deadline, deadline_in(ASK_MS));
     cleanup_redis_client struct redis_client *client = NULL;

@@ -6,11 +6,11 @@
  */
 #include "sentinel/sentinel.h"
 
-#include "common/companion.h"
+#include "common/helper.h"
+#include "common/redis/server.h"
 #include "lib/base/log.h"
 #include "lib/corosync/nodes.h"
 #include "lib/redis/tls_check.h"
-#include "redis/server.h"
 #include <errno.h>
 #include <string.h>
 #include <time.h>
@@ -24,20 +24,20 @@
 static void keep_feed(const struct sentinel_server *server)
 {
     struct sentinel_params known = *server->params;
-    char line[CALLERS_LINE];
+    char line[REQUEST_LINE_SIZE];
 
     known.redis = server->redis;
-    if (!companion_ping(server->context, line))
-        companion_launch(server->context, sentinel_param_table, &known,
-                         "Sentinel is not told who leads");
+    if (!helper_ping(server->context, line))
+        helper_launch(server->context, sentinel_param_table, &known,
+                      "Sentinel is not told who leads");
 }
 
 static void end_feed(const struct sentinel_server *server)
 {
     static const char *const attributes[] = {"status", "master", "sentinels"};
 
-    (void)companion_terminate(server->context);
-    (void)note_write(server->context->run_dir, ATTRIBUTES_NOTE, NULL); /* it wrote others */
+    (void)helper_terminate(server->context);
+    (void)state_file_write(server->context->run_dir, ATTRIBUTES_FILE, NULL); /* it wrote others */
     for (size_t i = 0; i < ARRAY_SIZE(attributes); i++) {
         cleanup_free char *name = xasprintf("%s-%s", server->context->instance, attributes[i]);
 
@@ -102,13 +102,13 @@ static enum ocf_exit replace_sentinel(struct sentinel_server *server,
     enum ocf_exit rc = check_server(server, redis, &config);
 
     if (!rc)
-        rc = sentinel_end_former(server, redis, config);
+        rc = sentinel_stop_foreign(server, redis, config);
     if (rc)
         return rc;
     if (!*server->self.id) /* else it is ours, and has the attributes stay */
         end_feed(server);
     rc = sentinel_write_file(server, redis, config);
-    (void)note_write(server->context->run_dir, "tls", redis->speaks_tls ? "yes\n" : "no\n");
+    (void)state_file_write(server->context->run_dir, "tls", redis->speaks_tls ? "yes\n" : "no\n");
     if (!rc)
         rc = sentinel_launch(server, &client);
     if (!rc && sentinel_settle(server, redis, client, -1, &problem)) {
@@ -140,13 +140,13 @@ static enum ocf_exit sentinel_start(const struct ocf_context *context, const voi
 static int ask_primary(const struct sentinel_server *server, struct redis_client **client,
                        struct sentinel_entry *primary, char **problem)
 {
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
     int rc = sentinel_connect(server, client, problem);
 
     if (rc)
         return rc;
-    rc = redis_ask_words(*client, sentinel_deadline(server), &reply, "SENTINEL", "MASTER",
-                         server->params->master_name);
+    rc = redis_command_args(*client, sentinel_deadline(server), &reply, "SENTINEL", "MASTER",
+                            server->params->master_name);
     if (rc)
         *problem = xstrdup(rc == -EREMOTEIO ? redis_client_error_text(*client) : strerror(-rc));
     (void)sentinel_entries_read(&reply, primary, 1);
@@ -155,8 +155,8 @@ static int ask_primary(const struct sentinel_server *server, struct redis_client
 
 static enum ocf_exit check_quorum(const struct sentinel_server *server, struct redis_client *client)
 {
-    int rc = redis_ask_words(client, sentinel_deadline(server), NULL, "SENTINEL", "CKQUORUM",
-                             server->params->master_name);
+    int rc = redis_command_args(client, sentinel_deadline(server), NULL, "SENTINEL", "CKQUORUM",
+                                server->params->master_name);
 
     /* The other Sentinels may be starting too, and crm_mon would show the failure for minutes. */
     if (!rc || (server->context->in_cluster && proc_age_ms(&server->process) < MEET_MS))
@@ -191,7 +191,8 @@ static enum ocf_exit look_at_sentinel(const struct sentinel_server *server,
                         "password",
                         server->params->auth_file ? server->params->auth_file : "redis.conf",
                         primary.host, primary.port);
-    return context->check_level >= LEVEL_DEEP ? check_quorum(server, client) : OCF_SUCCESS;
+    return context->check_level >= OCF_CHECK_LEVEL_DEEP ? check_quorum(server, client)
+                                                        : OCF_SUCCESS;
 }
 
 /* Clients ask the other Sentinels meanwhile. So each has its part of some seconds, in the order of
@@ -204,7 +205,7 @@ static void await_turn(const struct sentinel_server *server)
     for (const char *key = self->others; (key = strchr(key, '>')); count++)
         earlier += strncmp(++key, self->key, strlen(self->key)) < 0;
     wait_s = (TURNS_S + earlier * TURNS_S / count - time(NULL) % TURNS_S) % TURNS_S;
-    (void)deadline_pause(deadline_in(deadline_left_ms(server->context->deadline) / 2),
+    (void)deadline_sleep(deadline_in(deadline_left_ms(server->context->deadline) / 2),
                          wait_s * 1000);
 }
 
@@ -216,23 +217,23 @@ static enum ocf_exit check_tls(const struct sentinel_server *server,
     const char *path = server->params->config;
     cleanup_redis_conf struct redis_conf *own = NULL;
     cleanup_free char *problem = NULL, *unread = NULL;
-    cleanup_free char *spoke = note_read(server->context->run_dir, "tls");
+    cleanup_free char *spoke = state_file_read(server->context->run_dir, "tls");
     cleanup_tls_renewal struct tls_renewal renewal = {0};
     enum tls_renewal_state state = TLS_UNCHANGED;
-    int rc = path ? redis_conf_read(path, &server->rights, &own, &unread) : 0;
+    int rc = path ? redis_conf_read(path, &server->privileges, &own, &unread) : 0;
 
     tls_renewal_open(&renewal,
                      redis_conf_value(own, "tls-port") ? own
                      : redis->speaks_tls               ? redis->conf
                                                        : NULL,
-                     &server->rights, server->self.address, (int)server->params->port);
+                     &server->privileges, server->self.address, (int)server->params->port);
     renewal.loaded_ca_file = redis_tls_ca_copy(server->context, &renewal.client);
     if (!rc)
         state = tls_renewal_check(&renewal, (int64_t)proc_age_ms(&server->process), &problem);
     if (!rc && state == TLS_UNCHANGED && renewal.client.cert_file)
         redis_tls_ensure_copies(server->context, &renewal.client);
     if (state != TLS_SETTLING)
-        (void)note_write(server->context->run_dir, CERTIFICATE_REFUSAL_NOTE, problem);
+        (void)state_file_write(server->context->run_dir, CERTIFICATE_REFUSAL_FILE, problem);
     if (problem)
         return ocf_fail(OCF_DEGRADED, "%s; Sentinel goes on with the former certificate", problem);
     /* The former release left no note. */
@@ -296,7 +297,7 @@ static enum ocf_exit sentinel_stop(const struct ocf_context *context, const void
     cleanup_sentinel_server struct sentinel_server server = {0};
 
     sentinel_server_open(&server, context, params);
-    (void)note_write(context->run_dir, CERTIFICATE_REFUSAL_NOTE, NULL);
+    (void)state_file_write(context->run_dir, CERTIFICATE_REFUSAL_FILE, NULL);
     end_feed(&server);
     if (server_recorded(context, &server.process) != PROC_UNKNOWN)
         return sentinel_end(&server, &server.process);

@@ -9,8 +9,8 @@
 #ifndef RHA_SENTINEL_SENTINEL_H
 #define RHA_SENTINEL_SENTINEL_H
 
-#include "common/notes.h"
 #include "common/process.h"
+#include "common/state_file.h"
 #include "lib/ocf/ocf.h"
 #include "lib/process/proc.h"
 #include "lib/redis/client.h"
@@ -55,12 +55,12 @@ struct sentinel_identity {
 struct sentinel_server {
     const struct ocf_context *context;
     const struct sentinel_params *params;
-    const char *binary;   /* NULL: none is installed */
-    char *redis;          /* id of the redis resource */
-    bool has_several;     /* parameter `redis` is needed, and not given */
-    struct rights rights; /* of Sentinel's user */
+    const char *binary;           /* NULL: none is installed */
+    char *redis;                  /* id of the redis resource */
+    bool has_several;             /* parameter `redis` is needed, and not given */
+    struct privileges privileges; /* of Sentinel's user */
     struct sentinel_identity self;
-    char *folder; /* Sentinel's own, with its file and its socket */
+    char *directory; /* Sentinel's own, with its file and its socket */
     char *conf_path, *socket_path, *log_path;
     struct proc_id process;
 };
@@ -74,7 +74,7 @@ void sentinel_server_close(struct sentinel_server *server);
 /* 0 or -errno. */
 int sentinel_identity_write(const struct sentinel_server *server);
 
-/* For one answer: until the action's deadline, SERVER_ANSWER_MS at most. */
+/* For one answer: until the action's deadline, SERVER_RESPONSE_MS at most. */
 struct deadline sentinel_deadline(const struct sentinel_server *server);
 /* For this node's programs. The endpoint's texts belong to `server`. */
 struct redis_endpoint sentinel_endpoint(const struct sentinel_server *server);
@@ -136,9 +136,9 @@ enum ocf_exit sentinel_write_file(struct sentinel_server *server,
  * given, and all is as it was: it watches primaries that ours would not watch, it cannot be asked,
  * or the port is another program's.
  */
-enum ocf_exit sentinel_end_former(const struct sentinel_server *server,
-                                  const struct sentinel_redis *redis,
-                                  const struct redis_conf *config);
+enum ocf_exit sentinel_stop_foreign(const struct sentinel_server *server,
+                                    const struct sentinel_redis *redis,
+                                    const struct redis_conf *config);
 
 /* ---- settings.c: what Sentinel is told after its start, and again once it changes ---- */
 
@@ -162,7 +162,8 @@ struct sentinel_entry {
 };
 /* Reads a flattened list. Returns how many entries it has, `max` at most. Fields that an entry
  * lacks stay 0. */
-size_t sentinel_entries_read(const struct words *words, struct sentinel_entry *entries, size_t max);
+size_t sentinel_entries_read(const struct strlist *words, struct sentinel_entry *entries,
+                             size_t max);
 
 struct sentinel_view {
     struct sentinel_entry primary; /* of master_name; name "": Sentinel does not know that */

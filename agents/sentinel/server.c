@@ -27,29 +27,29 @@
 static char *find_only_redis(struct sentinel_server *server)
 {
     const struct ocf_context *context = server->context;
-    cleanup_free char *noted = note_read(context->state_dir, "redis");
-    cleanup_words struct words ids = {0};
+    cleanup_free char *noted = state_file_read(context->state_dir, "redis");
+    cleanup_strlist struct strlist ids = {0};
 
     if (!context->in_cluster || (noted && !str_eq(context->action, "start")))
         return xstrdup(noted ? noted : "redis");
     (void)cib_resources_of("redis", context->deadline, &ids);
-    if (noted && (!ids.count || words_have(&ids, noted)))
+    if (noted && (!ids.count || strlist_contains(&ids, noted)))
         return steal_pointer(&noted);
     server->has_several = ids.count > 1;
     if (ids.count == 1 && !context->is_probe)
-        (void)note_write(context->state_dir, "redis", ids.word[0]);
-    return xstrdup(ids.count ? ids.word[0] : "redis");
+        (void)state_file_write(context->state_dir, "redis", ids.item[0]);
+    return xstrdup(ids.count ? ids.item[0] : "redis");
 }
 
 /* Parameter `redis` may be the clone's id, as crm_mon shows it; the run folder has the name of the
  * resource in the clone. */
 static char *resource_of(const char *id)
 {
-    cleanup_free char *folder = xasprintf(RHA_RUN_DIR "/redis/%s", id);
+    cleanup_free char *directory = xasprintf(RHA_RUN_DIR "/redis/%s", id);
     size_t length = strlen(id), end = strlen(CLONE);
     char *resource = xstrdup(id);
 
-    if (length > end && str_eq(id + length - end, CLONE) && access(folder, F_OK) < 0)
+    if (length > end && str_eq(id + length - end, CLONE) && access(directory, F_OK) < 0)
         resource[length - end] = '\0';
     return resource;
 }
@@ -58,7 +58,7 @@ static char *resource_of(const char *id)
 
 static void read_identity(struct sentinel_server *server)
 {
-    cleanup_free char *text = note_read(server->context->state_dir, "identity");
+    cleanup_free char *text = state_file_read(server->context->state_dir, "identity");
     struct sentinel_identity *self = &server->self;
     int end = 0;
 
@@ -76,7 +76,7 @@ int sentinel_identity_write(const struct sentinel_server *server)
     cleanup_free char *text = xasprintf("%s %s %s %s%s\n", self->id, self->secret, self->key,
                                         self->address, self->others);
 
-    return note_write(server->context->state_dir, "identity", text);
+    return state_file_write(server->context->state_dir, "identity", text);
 }
 
 void sentinel_server_open(struct sentinel_server *server, const struct ocf_context *context,
@@ -85,12 +85,12 @@ void sentinel_server_open(struct sentinel_server *server, const struct ocf_conte
     *server = (struct sentinel_server){.context = context, .params = params};
     server->binary =
         params->binary ? params->binary : server_find_program("redis-sentinel", "valkey-sentinel");
-    server->folder = xasprintf("%s/data", context->state_dir);
-    server->conf_path = xasprintf("%s/sentinel.conf", server->folder);
-    server->socket_path = xasprintf("%s/sentinel.sock", server->folder);
+    server->directory = xasprintf("%s/data", context->state_dir);
+    server->conf_path = xasprintf("%s/sentinel.conf", server->directory);
+    server->socket_path = xasprintf("%s/sentinel.sock", server->directory);
     server->log_path = xasprintf("%s/sentinel.log", context->state_dir);
     server->redis = params->redis ? resource_of(params->redis) : find_only_redis(server);
-    server->rights = server_rights(context, params->user, server->binary);
+    server->privileges = server_privileges(context, params->user, server->binary);
     read_identity(server);
 }
 
@@ -98,7 +98,7 @@ void sentinel_server_close(struct sentinel_server *server)
 {
     explicit_bzero(&server->self, sizeof(server->self));
     free(server->redis);
-    free(server->folder);
+    free(server->directory);
     free(server->conf_path);
     free(server->socket_path);
     free(server->log_path);
@@ -112,13 +112,13 @@ struct redis_endpoint sentinel_endpoint(const struct sentinel_server *server)
         .unix_path = server->socket_path,
         .username = SENTINEL_USER,
         .password = server->self.secret,
-        .user = &server->rights,
+        .user = &server->privileges,
     };
 }
 
 struct deadline sentinel_deadline(const struct sentinel_server *server)
 {
-    return deadline_min(server->context->deadline, deadline_in(SERVER_ANSWER_MS));
+    return deadline_min(server->context->deadline, deadline_in(SERVER_RESPONSE_MS));
 }
 
 int sentinel_connect(const struct sentinel_server *server, struct redis_client **client,
@@ -141,7 +141,7 @@ static int await_first_answer(const struct sentinel_server *server, struct redis
             return 0;
         if (proc_check(&server->process) == PROC_GONE)
             return -ESRCH;
-    } while (deadline_pause(server->context->deadline, POLL_MS));
+    } while (deadline_sleep(server->context->deadline, POLL_MS));
     return -ETIMEDOUT;
 }
 
@@ -159,7 +159,7 @@ static enum ocf_exit report_failed_launch(const struct sentinel_server *server, 
         return ocf_fail(where ? OCF_ERR_ARGS : OCF_ERR_GENERIC,
                         "Sentinel ended at once: %s%s%s (log: %s)", where ? where : "",
                         where ? ": " : "", last, server->log_path);
-    (void)proc_end(&server->process, SIGTERM, KILL_MARGIN / 2, deadline_in(KILL_MARGIN));
+    (void)proc_terminate(&server->process, SIGTERM, KILL_MARGIN / 2, deadline_in(KILL_MARGIN));
     return ocf_fail(OCF_ERR_GENERIC, "Sentinel was started, but gave no answer in time");
 }
 
@@ -169,7 +169,7 @@ enum ocf_exit sentinel_launch(struct sentinel_server *server, struct redis_clien
     const struct proc_spec spec = {
         .argv = argv,
         .user = server_user(server->params->user, server->binary),
-        .dir = server->folder,
+        .dir = server->directory,
         .log_path = server->log_path,
         .nofile = FILES_MAX,
     };
@@ -193,11 +193,11 @@ enum ocf_exit sentinel_launch(struct sentinel_server *server, struct redis_clien
 
 enum ocf_exit sentinel_end(const struct sentinel_server *server, const struct proc_id *id)
 {
-    int rc = proc_end(id, SIGTERM, TERM_MS, server->context->deadline);
+    int rc = proc_terminate(id, SIGTERM, TERM_MS, server->context->deadline);
 
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "Sentinel, pid %d, could not be ended: %s", (int)id->pid,
-                        proc_end_error(rc));
+                        proc_terminate_error(rc));
     server_forget(server->context);
     return OCF_SUCCESS;
 }

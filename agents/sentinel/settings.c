@@ -28,12 +28,12 @@
     "-sentinel|set -sentinel|simulate-failure"
 
 /* 0, or -errno with *problem. */
-static int tell(struct redis_client *client, const struct words *words, char **problem)
+static int tell(struct redis_client *client, const struct strlist *words, char **problem)
 {
-    int rc = redis_ask(client, deadline_in(TELL_MS), NULL, (const char *const *)words->word);
+    int rc = redis_command(client, deadline_in(TELL_MS), NULL, (const char *const *)words->item);
 
     if (rc)
-        *problem = xasprintf("%s %s was answered: %s", words->word[0], words->word[1],
+        *problem = xasprintf("%s %s was answered: %s", words->item[0], words->item[1],
                              rc == -EREMOTEIO ? redis_client_error_text(client) : strerror(-rc));
     return rc;
 }
@@ -45,10 +45,10 @@ static int tell_users(const struct credentials *credentials, struct redis_client
     const char *wanted = credentials->sentinel_password;
     const char *name = wanted ? credentials->sentinel_username : NULL;
     cleanup_free char *named = name ? xasprintf("ACL SETUSER %s reset on +@all &*", name) : NULL;
-    cleanup_words struct words words = {0};
+    cleanup_strlist struct strlist words = {0};
 
-    words_split(name ? named : CLIENTS_MAY, &words);
-    words_add(&words, wanted ? xasprintf(">%s", wanted) : xstrdup("nopass"));
+    strlist_split(name ? named : CLIENTS_MAY, &words);
+    strlist_add(&words, wanted ? xasprintf(">%s", wanted) : xstrdup("nopass"));
     return tell(client, &words, problem);
 }
 
@@ -66,19 +66,19 @@ int sentinel_settle(const struct sentinel_server *server, const struct sentinel_
     cleanup_free char *all = xasprintf("%s\n%s", now, redis->marks ? redis->marks : "");
     cleanup_free char *set =
         xasprintf("SENTINEL SET %s failover-timeout " NEVER " %s", params->master_name, now);
-    cleanup_words struct words settings = {0};
-    cleanup_free char *told = note_read(server->context->run_dir, "told");
+    cleanup_strlist struct strlist settings = {0};
+    cleanup_free char *told = state_file_read(server->context->run_dir, "told");
     int rc;
 
     if (others >= 0 && str_eq(told, all))
         return 0;
-    words_split(set, &settings);
-    words_add_pair(&settings, "auth-user", redis->credentials.username);
-    words_add_pair(&settings, "auth-pass", redis->credentials.password);
+    strlist_split(set, &settings);
+    strlist_add_pair(&settings, "auth-user", redis->credentials.username);
+    strlist_add_pair(&settings, "auth-pass", redis->credentials.password);
     rc = tell_users(&redis->credentials, client, problem);
     if (!rc)
         rc = tell(client, &settings, problem);
     if (!rc)
-        (void)note_write(server->context->run_dir, "told", all);
+        (void)state_file_write(server->context->run_dir, "told", all);
     return rc;
 }

@@ -32,12 +32,13 @@ static void read_field(struct sentinel_entry *entry, const char *field, const ch
     }
 }
 
-size_t sentinel_entries_read(const struct words *words, struct sentinel_entry *entries, size_t max)
+size_t sentinel_entries_read(const struct strlist *words, struct sentinel_entry *entries,
+                             size_t max)
 {
     size_t count = 0;
 
     for (size_t i = 0; i + 1 < words->count; i += 2) {
-        const char *field = words->word[i], *value = words->word[i + 1];
+        const char *field = words->item[i], *value = words->item[i + 1];
 
         if (str_eq(field, "name")) {
             if (count == max)

@@ -51,7 +51,7 @@ static void let_go(bool back)
         if (back)
             close(fd);
         else
-            connection_end(fd);
+            connection_abort(fd);
     }
 }
 
@@ -86,7 +86,7 @@ static void end_haproxys(void *data)
     struct proc_id master;
 
     if (!haproxy.run_dir || server_recorded(&haproxy, &master) != PROC_ALIVE ||
-        address_is_here(addresses.address))
+        address_is_local(addresses.address))
         return;
     for (size_t i = proc_children(master.pid, workers, ARRAY_SIZE(workers)); i-- > 0;)
         (void)connections_take(workers[i], addresses.address, NULL, 0);
@@ -97,7 +97,7 @@ static void address_left(const char *address)
     pid_t server = addresses.watch->process.pid;
 
     end_all(); /* who had come by another one */
-    if (loop_timer_runs(addresses.answered))
+    if (loop_timer_is_running(addresses.answered))
         end_haproxys(NULL);
     loop_timer_start(addresses.answered, NEXT_MS);
     snprintf(addresses.address, sizeof(addresses.address), "%s", address);

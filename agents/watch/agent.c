@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The socket at which agents ask the watch, by the lines that redis/companion.h lists. The protocol
- * takes one request at a time. A ping is always answered at once. The operator's give-up, force and
- * move are checked here.
+ * The socket at which agents ask the watch, by the lines that common/redis/watch_client.h lists.
+ * The protocol takes one request at a time. A ping is always answered at once. The operator's
+ * give-up, force and move are checked here.
  */
 #include "watch/watch.h"
 
@@ -10,23 +10,23 @@
 #include <inttypes.h>
 #include <string.h>
 
-static void answer_ping(struct watch *watch, struct caller *caller)
+static void answer_ping(struct watch *watch, struct request *caller)
 {
-    char why[CALLERS_LINE / 2];
+    char why[REQUEST_LINE_SIZE / 2];
     enum redis_watch_state state = watch_state(watch, why, sizeof(why));
     const char *refused = watch_refusal_text();
     cleanup_free char *line = NULL;
 
     if (refused && state < REDIS_WATCH_HUNG) {
-        state = REDIS_WATCH_BARRED;
+        state = REDIS_WATCH_REJECTING;
         snprintf(why, sizeof(why), "%s", refused);
     }
     line = xasprintf("done %s %s", redis_watch_state_names[state], why);
-    caller_answer(caller, line);
+    request_reply(caller, line);
 }
 
 /* Answers `failure INTERVAL_MS`. Returns false if the line is another request. */
-static bool answer_failure(struct watch *watch, struct caller *caller, const char *line)
+static bool answer_failure(struct watch *watch, struct request *caller, const char *line)
 {
     cleanup_free char *answer = NULL;
     int64_t interval_ms;
@@ -35,11 +35,11 @@ static bool answer_failure(struct watch *watch, struct caller *caller, const cha
         return false;
     answer =
         xasprintf("done %s", redis_failure_advice_names[watch_failure_advise(watch, interval_ms)]);
-    caller_answer(caller, answer);
+    request_reply(caller, answer);
     return true;
 }
 
-static struct callers *callers;
+static struct request_server *callers;
 
 static const struct {
     const char *word;
@@ -55,7 +55,7 @@ static const struct {
 #define WAITS_FOR_ROLE 2
 
 /* `WORD MS`. false: it is no such request. */
-static bool take_agent_request(struct watch *watch, struct caller *caller, const char *line)
+static bool take_agent_request(struct watch *watch, struct request *caller, const char *line)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_REQUEST};
     char word[32];
@@ -69,7 +69,7 @@ static bool take_agent_request(struct watch *watch, struct caller *caller, const
         event.request = requests[i].request;
         event.deadline_ms = (uint64_t)(clock_ms() + ms);
         event.fenced = watch->is_fenced;
-        caller_mark(caller, event.request == PROTOCOL_REQUEST_PROMOTE ? WAITS_FOR_ROLE : WAITS);
+        request_set_tag(caller, event.request == PROTOCOL_REQUEST_PROMOTE ? WAITS_FOR_ROLE : WAITS);
         watch_event(watch, &event);
         return true;
     }
@@ -128,13 +128,13 @@ static char *take_operators_request(struct watch *watch, const char *line)
 /* sentinel-feed wants them to ask Sentinel again. false: they are right here. */
 static bool drop_clients(struct watch *watch)
 {
-    if (protocol_leads(&watch->protocol))
+    if (protocol_is_primary(&watch->protocol))
         return false;
     watch_order(watch, &(struct protocol_effect){.kind = PROTOCOL_EFFECT_DROP_CLIENTS});
     return true;
 }
 
-static void line_came(void *data, struct caller *caller, const char *line)
+static void line_came(void *data, struct request *caller, const char *line)
 {
     struct watch *watch = data;
     cleanup_free char *answer = NULL;
@@ -142,23 +142,23 @@ static void line_came(void *data, struct caller *caller, const char *line)
     if (str_starts(line, "ping"))
         answer_ping(watch, caller);
     else if (str_eq(line, "reload"))
-        caller_answer(caller, watch_config_reload(watch) == 0
+        request_reply(caller, watch_config_reload(watch) == 0
                                   ? "done"
                                   : "refused its parameters cannot be read; see its log");
     else if (str_eq(line, "drop"))
-        caller_answer(caller, drop_clients(watch) ? "done" : "refused the server here leads");
+        request_reply(caller, drop_clients(watch) ? "done" : "refused the server here leads");
     else if ((answer = take_operators_request(watch, line)))
-        caller_answer(caller, answer);
+        request_reply(caller, answer);
     else if (!answer_failure(watch, caller, line) && !take_agent_request(watch, caller, line))
-        caller_answer(caller, "refused this watch does not know that request; is it older than the "
+        request_reply(caller, "refused this watch does not know that request; is it older than the "
                               "agent?");
 }
 
 /* "refused WHY". An agent's exit reason ends with WHY. Caller frees. */
 static char *refusal(const struct watch *watch)
 {
-    const struct protocol_member *leader = protocol_good_primary(&watch->protocol);
-    char why[CALLERS_LINE / 2];
+    const struct protocol_member *leader = protocol_writable_primary(&watch->protocol);
+    char why[REQUEST_LINE_SIZE / 2];
 
     if (watch_refusal_unfits() && watch_refusal_text())
         return xasprintf("refused %s", watch_refusal_text());
@@ -172,15 +172,15 @@ static char *refusal(const struct watch *watch)
 void watch_agent_reply(const struct watch *watch, const struct protocol_effect *effect)
 {
     cleanup_free char *text = effect->result == 0 ? xstrdup("done") : refusal(watch);
-    struct caller *caller = callers_find(callers, effect->to_promote ? WAITS_FOR_ROLE : WAITS);
+    struct request *caller = request_find(callers, effect->to_promote ? WAITS_FOR_ROLE : WAITS);
 
     if (caller)
-        caller_answer(caller, text);
+        request_reply(caller, text);
 }
 
 int watch_agent_open(struct watch *watch)
 {
-    cleanup_free char *path = companion_path(&watch->context, "sock");
+    cleanup_free char *path = helper_path(&watch->context, "sock");
 
-    return callers_open(watch->loop, path, line_came, watch, &callers);
+    return request_server_open(watch->loop, path, line_came, watch, &callers);
 }

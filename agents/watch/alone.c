@@ -30,11 +30,11 @@ static struct {
 
 static void judge(struct watch *watch, bool is_cut_off)
 {
-    const struct redis_timeline *newest = protocol_newest(&watch->protocol);
+    const struct redis_timeline *newest = protocol_newest_timeline(&watch->protocol);
     bool is_second =
         newest->cause == REDIS_CAUSE_HUNG && watch->protocol.unix_s < newest->unix_s + REST_S;
 
-    if (!is_cut_off || !alone.cut_ms || !protocol_leads(&watch->protocol) || is_second ||
+    if (!is_cut_off || !alone.cut_ms || !protocol_is_primary(&watch->protocol) || is_second ||
         alone.is_written)
         return;
     log_error(
@@ -52,7 +52,7 @@ void watch_alone_note(struct watch *watch, const struct redis_info *info, bool i
     size_t others = 0;
     int64_t settle_ms = watch->is_unplugged ? 1 : SETTLE_MS; /* nothing is on its way */
 
-    if (!protocol_leads(p) || (is_followed && !watch->is_unplugged)) {
+    if (!protocol_is_primary(p) || (is_followed && !watch->is_unplugged)) {
         alone.cut_ms = 0;
         return;
     }
@@ -62,7 +62,8 @@ void watch_alone_note(struct watch *watch, const struct redis_info *info, bool i
         now >= alone.cut_ms + settle_ms && (alone.is_written || info->changes > alone.changes);
     alone.changes = info->changes;
     /* If corosync went by the same cable, the lease is over by then. */
-    if (watch->is_unplugged && now > alone.cut_ms + PROTOCOL_LEASE_MS && protocol_is_open(p)) {
+    if (watch->is_unplugged && now > alone.cut_ms + PROTOCOL_LEASE_MS &&
+        protocol_accepts_writes(p)) {
         alone.cut_ms -= p->config.down_after_ms;
         judge(watch, true);
         return;

@@ -35,18 +35,18 @@ static void refused(const char *text)
     disconnect();
 }
 
-static void psync_answered(void *data, const struct redis_answer *answer)
+static void psync_answered(void *data, const struct redis_reply *answer)
 {
     if (answer->rc == -EREMOTEIO && backlog.connection)
         refused(answer->text);
 }
 
 /* Redis takes PSYNC only from a client that has read all answers before. */
-static void replconf_answered(void *data, const struct redis_answer *answer)
+static void replconf_answered(void *data, const struct redis_reply *answer)
 {
     if (answer->rc == 0)
-        (void)redis_async_ask_words(backlog.connection, GIVE_UP_MS, psync_answered, data, "PSYNC",
-                                    "?", "-1", NULL);
+        (void)redis_async_command_args(backlog.connection, GIVE_UP_MS, psync_answered, data,
+                                       "PSYNC", "?", "-1", NULL);
     else
         psync_answered(data, answer);
 }
@@ -54,8 +54,8 @@ static void replconf_answered(void *data, const struct redis_answer *answer)
 /* With `capa eof` Redis begins to copy its data a little later, when the watch is gone again. */
 static void connected(void *data)
 {
-    (void)redis_async_ask_words(backlog.connection, GIVE_UP_MS, replconf_answered, data, "REPLCONF",
-                                "capa", "eof", NULL);
+    (void)redis_async_command_args(backlog.connection, GIVE_UP_MS, replconf_answered, data,
+                                   "REPLCONF", "capa", "eof", NULL);
 }
 
 static void disconnected(void *data, int rc, const char *text)

@@ -6,7 +6,7 @@
  */
 #include "watch/watch.h"
 
-#include "common/notes.h"
+#include "common/state_file.h"
 #include "lib/base/log.h"
 #include "lib/redis/tls_check.h"
 #include <string.h>
@@ -22,7 +22,7 @@ static struct {
     struct redis_tls_copies sent; /* These are saved when the server confirms that it has them. */
 
     /* These belong to the worker's thread while it runs. */
-    struct rights rights;
+    struct privileges privileges;
     struct tls_renewal renewal;
     int64_t loaded_ago_ms;
     enum tls_renewal_state state;
@@ -61,14 +61,14 @@ static int check_run(void *data)
 /* `problem` is NULL if nothing is refused. */
 static void report_refusal(const struct watch *watch, const char *problem)
 {
-    cleanup_free char *previous = note_read(watch->context.run_dir, CERTIFICATE_REFUSAL_NOTE);
+    cleanup_free char *previous = state_file_read(watch->context.run_dir, CERTIFICATE_REFUSAL_FILE);
 
     if (problem && !str_eq(problem, previous))
         log_error("Redis keeps its previous certificates: %s", problem);
-    (void)note_write(watch->context.run_dir, CERTIFICATE_REFUSAL_NOTE, problem);
+    (void)state_file_write(watch->context.run_dir, CERTIFICATE_REFUSAL_FILE, problem);
 }
 
-static void on_loaded(void *data, const struct redis_answer *answer)
+static void on_loaded(void *data, const struct redis_reply *answer)
 {
     struct watch *watch = data;
 
@@ -126,9 +126,9 @@ static void start_check(const struct watch *watch)
     if (certificates.loaded_ms && clock_ms() - certificates.loaded_ms < age_ms)
         age_ms = clock_ms() - certificates.loaded_ms;
     certificates.loaded_ago_ms = age_ms;
-    certificates.rights = server->rights;
+    certificates.privileges = server->privileges;
     tls_renewal_close(&certificates.renewal);
-    tls_renewal_open(&certificates.renewal, server->conf, &certificates.rights,
+    tls_renewal_open(&certificates.renewal, server->conf, &certificates.privileges,
                      server->endpoint.host, server->endpoint.port);
     (void)worker_start(certificates.worker, check_run, check_done);
 }
@@ -137,7 +137,7 @@ static void on_timer(void *data)
 {
     struct watch *watch = data;
     cleanup_free char *refusal = certificate_refusals(watch->context.run_dir);
-    bool uses_tls = watch->server.speaks_tls && watch->server.conf;
+    bool uses_tls = watch->server.uses_tls && watch->server.conf;
 
     watch_risk_set_certificate_refusal(watch, refusal);
     if (!uses_tls)

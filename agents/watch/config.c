@@ -18,8 +18,8 @@ static void set_reloadable(struct protocol_config *config, const struct redis_pa
 
 int watch_config_open(struct watch *watch)
 {
-    struct protocol_config config = {.led_before = redis_process_led(&watch->server),
-                                     .led_early = redis_server_led_early(&watch->server),
+    struct protocol_config config = {.was_primary = redis_process_was_primary(&watch->server),
+                                     .was_promoted_early = redis_was_promoted_early(&watch->server),
                                      .priority = (uint32_t)watch->server.priority,
                                      .current_ring = watch_corosync_current_ring(watch)};
     struct votes votes;
@@ -49,13 +49,13 @@ int watch_config_open(struct watch *watch)
 int watch_config_reload(struct watch *watch)
 {
     struct redis_params fresh = {0};
-    int rc = companion_params_read(&watch->context, redis_param_table, &fresh);
+    int rc = helper_params_read(&watch->context, redis_param_table, &fresh);
 
     if (rc)
         return rc;
     set_reloadable(&watch->protocol.config, &fresh);
     watch->params.early_promotion = fresh.early_promotion;
-    (void)redis_server_renew(&watch->server);
+    (void)redis_server_reload(&watch->server);
     log_notice("from now on down_after is %lld ms, max_lag %lld bytes, early_promotion %s",
                (long long)fresh.down_after_ms, (long long)fresh.max_lag_bytes,
                fresh.early_promotion ? "true" : "false");

@@ -7,7 +7,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
-#include "lib/corosync/bus.h"
+#include "lib/corosync/cpg_group.h"
 #include "lib/corosync/quorum.h"
 #include <errno.h>
 #include <inttypes.h>
@@ -16,7 +16,7 @@
 #define AGAIN_MS 10 /* until a refused message is offered again */
 
 static struct {
-    struct bus *bus;
+    struct cpg_group *group;
     struct loop_timer *told_again;
     struct worker *links; /* reading them hangs with corosync */
     uint64_t noted_ring;  /* in the note `current` */
@@ -27,12 +27,12 @@ static struct {
     bool reached[NODES_MAX];
 } corosync;
 
-int watch_send(struct bus *bus, const struct redis_message *message)
+int watch_send(struct cpg_group *group, const struct redis_message *message)
 {
     uint8_t bytes[REDIS_MESSAGE_SIZE];
     int length = redis_message_encode(message, bytes, sizeof(bytes));
 
-    return length < 0 ? length : bus_send(bus, bytes, (size_t)length);
+    return length < 0 ? length : cpg_group_send(group, bytes, (size_t)length);
 }
 
 /* ---- the watches of this resource on all nodes ---- */
@@ -56,7 +56,7 @@ void watch_corosync_update(const struct watch *watch)
 
 uint64_t watch_corosync_current_ring(const struct watch *watch)
 {
-    cleanup_free char *text = note_read(watch->context.run_dir, "current");
+    cleanup_free char *text = state_file_read(watch->context.run_dir, "current");
 
     return text ? strtoull(text, NULL, 10) : 0;
 }
@@ -67,11 +67,11 @@ static void add_members(struct protocol_members *members, const uint32_t *nodes,
         members->id[members->count++] = nodes[i];
 }
 
-static void lost_bus(void *data, int rc)
+static void lost_group(void *data, int rc)
 {
     log_warning("the bus is lost: %s; a primary here takes no writes until it is back",
                 strerror(-rc));
-    watch_event(data, &(struct protocol_event){.kind = PROTOCOL_EVENT_BUS_LOST});
+    watch_event(data, &(struct protocol_event){.kind = PROTOCOL_EVENT_GROUP_LOST});
 }
 
 static void ring_changed(void *data, uint64_t ring, const uint32_t *nodes, size_t count)
@@ -114,7 +114,7 @@ static void take_operators_word(struct watch *watch, struct protocol_event *even
     watch_event(watch, event);
 }
 
-static void message_came(void *data, struct bus_member from, const void *bytes, size_t length)
+static void message_came(void *data, struct cpg_group_member from, const void *bytes, size_t length)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_MESSAGE, .node = from.node};
     int rc = redis_message_decode(bytes, length, &event.message);
@@ -124,7 +124,7 @@ static void message_came(void *data, struct bus_member from, const void *bytes, 
         return;
     }
     switch (event.message.kind) {
-    case REDIS_MESSAGE_TELL:
+    case REDIS_MESSAGE_STATE:
         watch_node_told(data, from.node, &event.message.address);
         watch_event(data, &event);
         break;
@@ -140,12 +140,12 @@ static void message_came(void *data, struct bus_member from, const void *bytes, 
 
 void watch_corosync_tell(const struct watch *watch)
 {
-    struct redis_message message = {.kind = REDIS_MESSAGE_TELL,
+    struct redis_message message = {.kind = REDIS_MESSAGE_STATE,
                                     .address.port = (uint32_t)watch->server.port,
-                                    .told = watch->protocol.told};
+                                    .state = watch->protocol.outgoing};
 
     snprintf(message.address.host, sizeof(message.address.host), "%.63s", watch->server.address);
-    if (watch_send(corosync.bus, &message) == -EAGAIN)
+    if (watch_send(corosync.group, &message) == -EAGAIN)
         loop_timer_start(corosync.told_again, AGAIN_MS);
 }
 
@@ -158,7 +158,7 @@ int watch_corosync_order(enum redis_message_kind kind, uint32_t node)
 {
     const struct redis_message message = {.kind = kind, .node = node};
 
-    return watch_send(corosync.bus, &message);
+    return watch_send(corosync.group, &message);
 }
 
 /* ---- quorum and links ---- */
@@ -191,7 +191,7 @@ static int links_run(void *data)
     const struct watch *watch = data;
 
     corosync.asked_ms = (uint64_t)clock_ms();
-    return nodes_reached(&watch->nodes, corosync.reached);
+    return nodes_connected(&watch->nodes, corosync.reached);
 }
 
 static void links_done(void *data, int rc)
@@ -216,8 +216,8 @@ void watch_corosync_open(struct watch *watch)
 {
     static const struct quorum_events quorum_events = {.change = quorum_changed,
                                                        .unknown = quorum_unknown};
-    static const struct bus_events bus_events = {
-        .down = lost_bus,
+    static const struct cpg_group_events cpg_group_events = {
+        .down = lost_group,
         .ring = ring_changed,
         .members = group_changed,
         .message = message_came,
@@ -228,5 +228,5 @@ void watch_corosync_open(struct watch *watch)
     corosync.noted_ring = UINT64_MAX;
     corosync.links = worker_new(watch->loop, watch);
     quorum_open(watch->loop, &quorum_events, watch);
-    corosync.bus = bus_open(watch->loop, group, &bus_events, watch);
+    corosync.group = cpg_group_open(watch->loop, group, &cpg_group_events, watch);
 }

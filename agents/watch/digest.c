@@ -25,7 +25,7 @@ static struct {
 /* The node whose server is followed; 0: none. */
 static uint32_t followed_node(const struct watch *watch, const struct redis_info *info)
 {
-    if (info->role != REDIS_ROLE_REPLICA || redis_follows_nobody(info))
+    if (info->role != REDIS_ROLE_REPLICA || redis_is_detached(info))
         return 0;
     return watch_node_at(watch, info->primary_host, info->primary_port);
 }
@@ -71,68 +71,68 @@ static uint64_t find_room(const struct redis_info *info)
     return info->memory_limit > 0 ? (uint64_t)info->memory_limit : UINT64_MAX;
 }
 
-static void take_position(const struct redis_info *info, struct protocol_digest *digest)
+static void take_position(const struct redis_info *info, struct info_snapshot *snapshot)
 {
-    digest->offset = (uint64_t)(redis_info_offset(info) > 0 ? redis_info_offset(info) : 0);
-    if (redis_replid_parse(info->replid, &digest->replid) < 0)
-        memset(&digest->replid, 0, sizeof(digest->replid));
-    if (info->former_end > 0 && redis_replid_parse(info->former_replid, &digest->former) == 0)
-        digest->former_offset = (uint64_t)info->former_end - 1;
+    snapshot->offset = (uint64_t)(redis_info_offset(info) > 0 ? redis_info_offset(info) : 0);
+    if (redis_replid_parse(info->replid, &snapshot->replid) < 0)
+        memset(&snapshot->replid, 0, sizeof(snapshot->replid));
+    if (info->replid2_offset > 0 && redis_replid_parse(info->replid2, &snapshot->replid2) == 0)
+        snapshot->replid2_offset = (uint64_t)info->replid2_offset - 1;
 }
 
 /* INFO in the protocol's words. */
-static struct protocol_digest digest_of(const struct watch *watch, const struct redis_info *info)
+static struct info_snapshot snapshot_of(const struct watch *watch, const struct redis_info *info)
 {
     static const enum member_role roles[] = {
         [REDIS_ROLE_PRIMARY] = MEMBER_ROLE_PRIMARY, [REDIS_ROLE_REPLICA] = MEMBER_ROLE_REPLICA};
-    struct protocol_digest digest = {
+    struct info_snapshot snapshot = {
         .order = watch->order_done,
         .loading = info->loading,
         .empty = info->keys == 0,
         .keys = (uint64_t)info->keys,
-        .keeps = info->aof_enabled || server.saves,
+        .is_persistent = info->aof_enabled || server.saves,
         .aof = info->aof_enabled,
         .saving = is_saving(info),
         .saved_s = (uint64_t)info->rdb_saved_s,
-        .fit = !watch_refusal_unfits(),
-        .barred = watch_refusal_bars(),
+        .eligible = !watch_refusal_unfits(),
+        .rejects_commands = watch_refusal_bars(),
         .role = roles[info->role],
         .link = member_link(info),
-        .awaits_copy = server.shakes_hands,
-        .following = followed_node(watch, info),
+        .awaits_full_sync = server.shakes_hands,
+        .upstream = followed_node(watch, info),
         .priority = (uint32_t)watch->server.priority,
         .replicas = count_replicas(info, watch_max_lag_s(watch)),
-        .late =
+        .replicas_late =
             count_replicas(info, INT64_MAX) && !count_replicas(info, watch_max_lag_s(watch) - 1),
         .stored_s = watch->stored.until_s,
         .files = watch->stored.files,
         .from_aof = watch->stored.is_noted ? watch->stored.from_aof : info->aof_enabled,
-        .unreached_ms = watch->clients.follow_role ? watch_unreached_ms() : 0,
+        .unreachable_ms = watch->clients.follow_role ? watch_unreachable_ms() : 0,
     };
 
-    digest.room = digest.unreached_ms ? 0 : find_room(info);
-    digest.full = digest.room == 0 || redis_info_is_out_of_memory(info);
-    digest.refuses =
-        digest.role == MEMBER_ROLE_PRIMARY && (int)digest.replicas < watch->server.min_replicas;
+    snapshot.memory_capacity = snapshot.unreachable_ms ? 0 : find_room(info);
+    snapshot.full = snapshot.memory_capacity == 0 || redis_info_is_out_of_memory(info);
+    snapshot.lacks_replicas =
+        snapshot.role == MEMBER_ROLE_PRIMARY && (int)snapshot.replicas < watch->server.min_replicas;
 
-    if (sscanf(info->run_id, "%16" SCNx64, &digest.run) != 1)
-        digest.run = 0;
-    if (!redis_info_holds_nothing(info))
-        take_position(info, &digest);
-    return digest;
+    if (sscanf(info->run_id, "%16" SCNx64, &snapshot.run) != 1)
+        snapshot.run = 0;
+    if (!redis_info_has_no_data(info))
+        take_position(info, &snapshot);
+    return snapshot;
 }
 
 /* ---- questions ---- */
 
-static void role_came(void *data, const struct redis_answer *answer)
+static void role_came(void *data, const struct redis_reply *answer)
 {
-    server.shakes_hands = answer->words->count > 3 && str_eq(answer->words->word[3], "handshake");
+    server.shakes_hands = answer->words->count > 3 && str_eq(answer->words->item[3], "handshake");
 }
 
 /* INFO does not tell a replica that waits for its copy from one that reaches nobody. */
 static void ask_for_handshake(const struct watch *watch, const struct redis_info *info)
 {
-    if (member_link(info) != MEMBER_LINK_DOWN || redis_follows_nobody(info))
+    if (member_link(info) != MEMBER_LINK_DOWN || redis_is_detached(info))
         server.shakes_hands = false;
     else
         (void)watch_command(watch, role_came, NULL, (const char *const[]){"ROLE", NULL});
@@ -140,7 +140,7 @@ static void ask_for_handshake(const struct watch *watch, const struct redis_info
 
 /* Without `save`, and without an append only file, all is in memory. An operator may change that at
  * any time. */
-static void save_came(void *data, const struct redis_answer *answer)
+static void save_came(void *data, const struct redis_reply *answer)
 {
     const char *value = answer->rc ? NULL : redis_field(answer->words, "save");
 
@@ -150,7 +150,7 @@ static void save_came(void *data, const struct redis_answer *answer)
 
 /* An operator may do with fewer replicas than redis.conf asked for at the start. The backstop never
  * sets fewer, so a lower number is his. */
-static void min_replicas_came(void *data, const struct redis_answer *answer)
+static void min_replicas_came(void *data, const struct redis_reply *answer)
 {
     const char *value = answer->rc ? NULL : redis_field(answer->words, "min-replicas-to-write");
     struct watch *watch = data;
@@ -163,7 +163,7 @@ static void min_replicas_came(void *data, const struct redis_answer *answer)
 
 /* PING is refused when writes are, for want of a disk: INFO does not tell whether redis.conf wants
  * that. */
-static void ping_came(void *data, const struct redis_answer *answer)
+static void ping_came(void *data, const struct redis_reply *answer)
 {
     bool refused = answer->rc == -EREMOTEIO && str_starts(answer->text, "MISCONF ");
 
@@ -173,10 +173,10 @@ static void ping_came(void *data, const struct redis_answer *answer)
         server.cannot_save = refused;
 }
 
-static void info_came(void *data, const struct redis_answer *answer)
+static void info_came(void *data, const struct redis_reply *answer)
 {
     struct watch *watch = data;
-    struct protocol_event event = {.kind = PROTOCOL_EVENT_DIGEST};
+    struct protocol_event event = {.kind = PROTOCOL_EVENT_SNAPSHOT};
     struct redis_info info;
 
     server.is_asked = false;
@@ -192,14 +192,14 @@ static void info_came(void *data, const struct redis_answer *answer)
         loop_timer_start(server.again, BACKLOG_AGAIN_MS);
         return;
     }
-    watch_unreached_note(watch, &info);
-    event.digest = digest_of(watch, &info);
+    watch_unreachable_note(watch, &info);
+    event.snapshot = snapshot_of(watch, &info);
     watch_event(watch, &event);
-    watch_alone_note(watch, &info, event.digest.replicas);
+    watch_alone_note(watch, &info, event.snapshot.replicas);
     watch_process_size(watch, info.memory);
 }
 
-bool watch_digest_ask(struct watch *watch)
+bool watch_snapshot_ask(struct watch *watch)
 {
     if (server.is_asked)
         return false;
@@ -214,23 +214,23 @@ bool watch_digest_ask(struct watch *watch)
     return server.is_asked;
 }
 
-void watch_digest_ask_anew(struct watch *watch)
+void watch_snapshot_ask_anew(struct watch *watch)
 {
     server.is_asked = false;
-    (void)watch_digest_ask(watch);
+    (void)watch_snapshot_ask(watch);
 }
 
-bool watch_digest_loads(const struct watch *watch)
+bool watch_snapshot_loads(const struct watch *watch)
 {
     return server.loads && server.loads == watch->process.pid;
 }
 
 static void ask_again(void *data)
 {
-    (void)watch_digest_ask(data);
+    (void)watch_snapshot_ask(data);
 }
 
-void watch_digest_open(struct watch *watch)
+void watch_snapshot_open(struct watch *watch)
 {
     server.again = loop_timer_new(watch->loop, ask_again, watch);
 }

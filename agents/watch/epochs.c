@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What must outlive this node's processes: the epoch file, in two copies (lib/base/copies.c). The
- * node attribute `<redis>-epoch` tells which promotion the node's data are of: to people, to rules,
- * and to a watch that begins. Each write of it has Pacemaker calculate anew.
+ * What must outlive this node's processes: the epoch file, in two copies (lib/base/dual_file.c).
+ * The node attribute `<redis>-epoch` tells which promotion the node's data are of: to people, to
+ * rules, and to a watch that begins. Each write of it has Pacemaker calculate anew.
  */
 #include "watch/watch.h"
 
-#include "lib/base/copies.h"
+#include "lib/base/dual_file.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
@@ -37,7 +37,7 @@ static struct {
 
 static int write_file_run(void *data)
 {
-    return copies_write(epochs.path, epochs.text, 0600);
+    return dual_file_write(epochs.path, epochs.text, 0600);
 }
 
 static void write_file_done(void *data, int rc)
@@ -68,7 +68,7 @@ void watch_epochs_write_file(const struct watch *watch)
 static int read_epoch_file(struct protocol_record *record)
 {
     cleanup_free char *text = NULL;
-    int rc = copies_read(epochs.path, &text);
+    int rc = dual_file_read(epochs.path, &text);
 
     if (rc == -ENOENT)
         return 0;
@@ -86,10 +86,10 @@ static int read_epoch_file(struct protocol_record *record)
 /* The file was not written while this node was off: the higher epoch is the later one. */
 static void note_holder(struct protocol_record *record, uint32_t node, uint64_t epoch)
 {
-    struct redis_held *held = protocol_place_of(record, node, epoch);
+    struct redis_holder *held = protocol_holder_slot(record, node, epoch);
 
     if (held && epoch > held->epoch)
-        *held = (struct redis_held){.node = node, .epoch = epoch};
+        *held = (struct redis_holder){.node = node, .epoch = epoch};
 }
 
 static void begin(struct watch *watch)
@@ -103,7 +103,7 @@ static void begin_without_cib(void *data)
 {
     struct watch *watch = data;
 
-    if (watch->protocol.config.led_before)
+    if (watch->protocol.config.was_primary)
         begin(watch);
 }
 
@@ -149,9 +149,10 @@ static void read_cib(void *data)
 /* The epoch of this node's data is settled, and the CIB may have another. */
 static bool is_due(const struct protocol *p)
 {
-    return epochs.is_read && p->server.answered && p->server.state == MEMBER_SERVER_ANSWERS &&
-           !p->election.held && !protocol_role_moves(p) && !p->early.leads && protocol_rests(p) &&
-           p->server.digest.link != MEMBER_LINK_SYNCING && (int64_t)p->told.epoch != epochs.in_cib;
+    return epochs.is_read && p->server.answered && p->server.state == MEMBER_SERVER_RESPONDING &&
+           !p->election.in_progress && !protocol_role_is_moving(p) && !p->early.promoted &&
+           protocol_is_idle(p) && p->server.snapshot.link != MEMBER_LINK_SYNCING &&
+           (int64_t)p->outgoing.epoch != epochs.in_cib;
 }
 
 static int write_cib_run(void *data)
@@ -177,7 +178,7 @@ static void write_cib(void *data)
 
     if (!is_due(&watch->protocol) || worker_busy(epochs.cib))
         return;
-    epochs.in_cib = (int64_t)watch->protocol.told.epoch;
+    epochs.in_cib = (int64_t)watch->protocol.outgoing.epoch;
     (void)worker_start(epochs.cib, write_cib_run, write_cib_done);
 }
 
@@ -187,8 +188,8 @@ void watch_epochs_update(const struct watch *watch)
 {
     if (!is_due(&watch->protocol))
         loop_timer_stop(epochs.quiet);
-    else if (!loop_timer_runs(epochs.quiet))
-        loop_timer_start(epochs.quiet, protocol_leads(&watch->protocol) ? LEADS_MS : QUIET_MS);
+    else if (!loop_timer_is_running(epochs.quiet))
+        loop_timer_start(epochs.quiet, protocol_is_primary(&watch->protocol) ? LEADS_MS : QUIET_MS);
 }
 
 int watch_epochs_open(struct watch *watch)

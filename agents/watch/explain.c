@@ -18,7 +18,7 @@ struct decision {
     uint32_t leader;        /* node id; 0: there is no sound primary */
     uint64_t leaderless_ms; /* since when; 0: there is a sound primary */
     uint64_t early_ms;      /* since when another leads before Pacemaker has promoted it; 0 */
-    struct rank_answer rank;
+    struct rank_result rank;
     enum protocol_role role;
     unsigned pause;
     uint64_t paused_ms; /* since when; 0: there is no reason to pause */
@@ -46,9 +46,9 @@ static void log_lost(const struct watch *watch, size_t at)
     uint64_t bytes = history_lost(&watch->protocol.record, at);
     char since[32], until[32];
 
-    time_text(former->reach.shared_s, since, sizeof(since));
-    time_text(former->reach.last_s, until, sizeof(until));
-    if (former->reach.shared_s)
+    time_text(former->last_offset.shared_s, since, sizeof(since));
+    time_text(former->last_offset.last_s, until, sizeof(until));
+    if (former->last_offset.shared_s)
         log_warning("writes were dropped: %" PRIu64 " bytes of the replication stream, which %s "
                     "took from %s to %s; the next primary does not have them",
                     bytes, watch_node_name(watch, former->primary), since, until);
@@ -59,13 +59,13 @@ static void log_lost(const struct watch *watch, size_t at)
 }
 
 static const char *const role_texts[] = {
-    [PROTOCOL_FOLLOWING] = "follows",
+    [PROTOCOL_REPLICA] = "follows",
     [PROTOCOL_SEALED] = "is sealed: it follows nobody",
-    [PROTOCOL_LEADING] = "leads",
+    [PROTOCOL_PRIMARY] = "leads",
     [PROTOCOL_CLAIMING] = "claims the next epoch",
     [PROTOCOL_PREPARING] = "has the claim, and waits for the end of the old lease",
-    [PROTOCOL_TAKING] = "takes the role",
-    [PROTOCOL_NOTING] = "leads, and waits until the others have noted it",
+    [PROTOCOL_PROMOTING] = "takes the role",
+    [PROTOCOL_PERSISTING] = "leads, and waits until the others have noted it",
     [PROTOCOL_PAUSING] = "pauses writes for a planned change",
     [PROTOCOL_HANDING_OVER] = "waits until a replica has everything",
     [PROTOCOL_DETACHING] = "gives the role up",
@@ -74,7 +74,7 @@ static const char *const role_texts[] = {
 static const char *const server_texts[] = {
     [MEMBER_SERVER_UNKNOWN] = "not known yet", [MEMBER_SERVER_GONE] = "gone",
     [MEMBER_SERVER_STOPPED] = "stopped",       [MEMBER_SERVER_HUNG] = "hung",
-    [MEMBER_SERVER_LOADING] = "loading",       [MEMBER_SERVER_ANSWERS] = "answering",
+    [MEMBER_SERVER_LOADING] = "loading",       [MEMBER_SERVER_RESPONDING] = "answering",
 };
 
 /* All that is known of the nodes, from which the decision follows. */
@@ -89,39 +89,39 @@ static void log_members(const struct watch *watch)
                  m->fresh ? "" : "not heard in this ring,", server_texts[m->last.server],
                  m->last.role == MEMBER_ROLE_PRIMARY ? "primary" : "replica",
                  m->last.current ? ", current" : "", m->last.final ? ", final" : "",
-                 m->last.open ? ", open" : "", m->last.epoch, m->last.offset, m->last.ended,
+                 m->last.writable ? ", open" : "", m->last.epoch, m->last.offset, m->last.ended,
                  m->last.claim);
     }
 }
 
-void watch_describe_server(const struct protocol_member *m, const struct redis_told *state,
+void watch_describe_server(const struct protocol_member *m, const struct redis_state_message *state,
                            struct report_node *node)
 {
     /* An agent stops the watch together with its server, so no later status arrives. */
     bool was_stopped = !m->in_group && state->server == MEMBER_SERVER_STOPPED;
 
     if (!m->in_ring)
-        node->presence = REPORT_OFF;
+        node->presence = REPORT_OFFLINE;
     else
-        node->presence = m->in_group && m->fresh ? REPORT_HEARD : REPORT_SILENT;
-    node->status = was_stopped ? PROTOCOL_STATUS_DOWN : state->shown.status;
+        node->presence = m->in_group && m->fresh ? REPORT_PRESENT : REPORT_SILENT;
+    node->status = was_stopped ? PROTOCOL_STATUS_DOWN : state->display.status;
     node->epoch = state->epoch;
     node->offset = state->offset;
     node->priority = state->priority;
     node->keys = state->keys;
-    node->hands_on = state->mute;
+    node->is_interim = state->interim;
     node->hangs = state->suspect == m->id || state->server == MEMBER_SERVER_HUNG;
     node->dataset = (struct report_dataset){
-        .epoch = state->lacks ? state->loaded_epoch : state->epoch,
-        .offset = state->lacks ? state->loaded_offset : state->offset,
+        .epoch = state->files_missing ? state->loaded_epoch : state->epoch,
+        .offset = state->files_missing ? state->loaded_offset : state->offset,
         .is_exact = state->exact,
         /* A server that lacks its files is unfit too, but it can be forced. */
-        .is_barred = !state->fit && !state->lacks,
-        .files_missing = state->lacks,
+        .is_barred = !state->eligible && !state->files_missing,
+        .files_missing = state->files_missing,
     };
 }
 
-const char *watch_heir(const struct watch *watch)
+const char *watch_successor(const struct watch *watch)
 {
     const struct protocol *p = &watch->protocol;
     struct report report = {0};
@@ -134,19 +134,19 @@ const char *watch_heir(const struct watch *watch)
 }
 
 /* For who reads crm_mon: a name to type. */
-static const char *heir_to_type(const struct watch *watch)
+static const char *successor_to_type(const struct watch *watch)
 {
-    const char *heir = watch_heir(watch);
+    const char *successor = watch_successor(watch);
 
-    return *heir ? heir : "NODE";
+    return *successor ? successor : "NODE";
 }
 
 /* Which folder had newer data. Only the watch on that node knows its redis.conf. */
-static const char *find_folder(const struct watch *watch, uint32_t id)
+static const char *find_directory(const struct watch *watch, uint32_t id)
 {
     const struct redis_conf *conf = watch->server.conf;
 
-    return id == watch->protocol.config.self && conf ? redis_conf_folder(conf) : "`dir`";
+    return id == watch->protocol.config.self && conf ? redis_conf_data_dir(conf) : "`dir`";
 }
 
 static void absence_text(const struct watch *watch, uint32_t id, char *text, size_t size)
@@ -158,15 +158,15 @@ static void absence_text(const struct watch *watch, uint32_t id, char *text, siz
         text, size,
         "start %s%s; lost for good? redis-ha force-promote %s. Nobody leads: %s may have newer "
         "data",
-        m && m->in_ring ? "Redis on " : "", node, heir_to_type(watch), node);
+        m && m->in_ring ? "Redis on " : "", node, successor_to_type(watch), node);
 }
 
 /* Begins with the way out, since Pacemaker shows only 128 bytes of an exit reason. */
 static const char *verdict_text(const struct watch *watch, char *text, size_t size)
 {
-    const struct rank_answer *rank = &watch->protocol.election.rank;
+    const struct rank_result *rank = &watch->protocol.election.rank;
     const char *node = rank->about ? watch_node_name(watch, rank->about) : "another node";
-    const char *heir = heir_to_type(watch);
+    const char *successor = successor_to_type(watch);
 
     switch (rank->reason) {
     case RANK_REASON_NONE:
@@ -183,15 +183,15 @@ static const char *verdict_text(const struct watch *watch, char *text, size_t si
             text, size,
             "see why Redis on %s gives no answer or refuses orders, or: redis-ha force-promote %s. "
             "Nobody leads: %s has newer data",
-            node, heir, node);
+            node, successor, node);
         break;
     case RANK_REASON_LAG:
         snprintf(text, size,
                  "accept the loss: redis-ha force-promote %s. Nobody leads: all are further behind "
                  "than max_lag",
-                 heir);
+                 successor);
         break;
-    case RANK_REASON_STRANGERS:
+    case RANK_REASON_UNRELATED_DATA:
         snprintf(text, size,
                  "choose whose data stay: redis-ha force-promote NODE. Nobody leads: data are of "
                  "different origins");
@@ -201,16 +201,16 @@ static const char *verdict_text(const struct watch *watch, char *text, size_t si
                  "choose whose data stay: redis-ha force-promote NODE. Nobody leads: AOF does not "
                  "tell whose are newest");
         break;
-    case RANK_REASON_LACKS:
+    case RANK_REASON_FILES_MISSING:
         snprintf(text, size,
                  "%s%s on %s, whose files held newer data; lost for good? redis-ha force-promote "
                  "%s. Nobody leads",
-                 REPORT_MISSED, find_folder(watch, rank->about), node, heir);
+                 REPORT_MISSED, find_directory(watch, rank->about), node, successor);
         break;
-    case RANK_REASON_NOBODY:
+    case RANK_REASON_NO_CANDIDATE:
         snprintf(text, size,
                  "see replica-priority, or: redis-ha force-promote %s. Nobody leads: no server may",
-                 heir);
+                 successor);
         break;
     }
     return text;
@@ -234,7 +234,7 @@ static const char *pause_text(unsigned pause, char *text, size_t size)
 static void log_election(const struct watch *watch, const struct decision *now)
 {
     const struct protocol *p = &watch->protocol;
-    uint64_t newest = protocol_newest(p)->epoch;
+    uint64_t newest = protocol_newest_timeline(p)->epoch;
 
     if (now->election)
         log_notice("no sound primary of epoch %" PRIu64 ": servers are sealed and ranked", newest);
@@ -259,19 +259,19 @@ static void log_verdict(const struct watch *watch, const struct decision *now)
         log_notice("%s shall lead", p->member[now->rank.winner].name);
     else
         log_info("%s", verdict_text(watch, text, sizeof(text)));
-    if (now->rank.verdict == RANK_HELD)
+    if (now->rank.verdict == RANK_BLOCKED)
         log_members(watch);
 }
 
 static struct decision decision_now(const struct protocol *p)
 {
-    const struct protocol_member *leader = protocol_good_primary(p);
-    struct decision now = {.election = p->election.held,
+    const struct protocol_member *leader = protocol_writable_primary(p);
+    struct decision now = {.election = p->election.in_progress,
                            .leader = leader ? leader->id : 0,
                            .rank = p->election.rank,
                            .role = p->role.is,
                            .pause = p->pause.reasons,
-                           .leads = protocol_leads(p),
+                           .leads = protocol_is_primary(p),
                            .server = p->server.state};
 
     if (!leader)
@@ -317,8 +317,9 @@ static void explain_leaderless(const struct watch *watch, char *why, size_t size
 
     if (!protocol_quorate(p))
         snprintf(why, size, "this partition has no quorum");
-    else if (!p->election.held) /* the last primary's node is on, and its watch tells nothing */
-        absence_text(watch, protocol_newest(p)->primary, why, size);
+    else if (!p->election
+                  .in_progress) /* the last primary's node is on, and its watch tells nothing */
+        absence_text(watch, protocol_newest_timeline(p)->primary, why, size);
     else
         (void)verdict_text(watch, why, size);
 }
@@ -336,26 +337,26 @@ static void explain_waiting(const struct watch *watch, char *why, size_t size)
     if (p->file.failed_ms)
         snprintf(why, size, "%s/%s cannot be written; see disk and rights",
                  watch->context.state_dir, REDIS_WATCH_EPOCHS);
-    else if (p->copy.failed >= PROTOCOL_COPIES && p->copy.node == last.leader)
-        snprintf(why, size, "no copy from %s", watch_node_name(watch, p->copy.node));
+    else if (p->full_sync.failed >= PROTOCOL_SYNC_ATTEMPTS && p->full_sync.node == last.leader)
+        snprintf(why, size, "no copy from %s", watch_node_name(watch, p->full_sync.node));
 }
 
 enum redis_watch_state watch_state(const struct watch *watch, char *why, size_t size)
 {
     const struct protocol *p = &watch->protocol;
-    bool decided = p->election.held && p->election.rank.verdict == RANK_DECIDED;
+    bool decided = p->election.in_progress && p->election.rank.verdict == RANK_DECIDED;
 
     why[0] = '\0';
     if (p->server.state == MEMBER_SERVER_HUNG)
         return REDIS_WATCH_HUNG;
-    if (p->early.leads) /* deposed, too: it steps down by itself */
-        return REDIS_WATCH_FOLLOWS;
+    if (p->early.promoted) /* deposed, too: it steps down by itself */
+        return REDIS_WATCH_EARLY;
     if (protocol_is_deposed(p)) {
         snprintf(why, size, "%s has taken over",
-                 watch_node_name(watch, protocol_newest(p)->primary));
+                 watch_node_name(watch, protocol_newest_timeline(p)->primary));
         return REDIS_WATCH_DEPOSED;
     }
-    if (protocol_leads(p) && is_lasting(p, last.paused_ms)) {
+    if (protocol_is_primary(p) && is_lasting(p, last.paused_ms)) {
         (void)pause_text(p->pause.reasons, why, size);
         return REDIS_WATCH_PAUSED;
     }
@@ -363,13 +364,14 @@ enum redis_watch_state watch_state(const struct watch *watch, char *why, size_t 
         return REDIS_WATCH_MOVING;
     if (!last.leaderless_ms) {
         explain_waiting(watch, why, size);
-        return REDIS_WATCH_FINE;
+        return REDIS_WATCH_OK;
     }
     if (!decided)
         explain_leaderless(watch, why, size);
-    /* With RANK_HELD no server is about to be promoted. */
+    /* With RANK_BLOCKED no server is about to be promoted. */
     if (!is_lasting(p, last.leaderless_ms))
-        return p->election.held && p->election.rank.verdict == RANK_HELD ? REDIS_WATCH_FINE
-                                                                         : REDIS_WATCH_MOVING;
-    return decided ? REDIS_WATCH_CHOSEN : REDIS_WATCH_LEADERLESS;
+        return p->election.in_progress && p->election.rank.verdict == RANK_BLOCKED
+                   ? REDIS_WATCH_OK
+                   : REDIS_WATCH_MOVING;
+    return decided ? REDIS_WATCH_CHOSEN : REDIS_WATCH_NO_PRIMARY;
 }

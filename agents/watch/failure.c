@@ -87,9 +87,9 @@ static bool can_report_first(const struct watch *watch, const struct failure_rul
 
 static void check_successor(struct watch *watch)
 {
-    const struct protocol_member *primary = protocol_good_primary(&watch->protocol);
+    const struct protocol_member *primary = protocol_writable_primary(&watch->protocol);
     struct watch_failure *failure = watch->failure;
-    bool accepts_writes = primary && primary->last.shown.status == PROTOCOL_STATUS_PRIMARY;
+    bool accepts_writes = primary && primary->last.display.status == PROTOCOL_STATUS_PRIMARY;
 
     if (failure->state != FAILURE_AWAITS_SUCCESSOR || !accepts_writes)
         return;
@@ -126,7 +126,7 @@ void watch_failure_update(struct watch *watch)
     enum member_server server = watch->protocol.server.state;
     bool is_down = server == MEMBER_SERVER_GONE || server == MEMBER_SERVER_HUNG;
 
-    if (!is_down || !redis_is_noted(&watch->server, "promoted")) {
+    if (!is_down || !redis_flag_is_set(&watch->server, "promoted")) {
         if (delays_score(failure))
             release_score(failure);
         failure->state = FAILURE_NONE;
@@ -135,7 +135,7 @@ void watch_failure_update(struct watch *watch)
     if (failure->state == FAILURE_NONE) {
         failure->state = FAILURE_AWAITS_RULES;
         loop_timer_start(failure->timeout, RULES_MS);
-        scheduler_ask_failure(watch->scheduler);
+        scheduler_query_failure(watch->scheduler);
     }
     check_successor(watch);
 }

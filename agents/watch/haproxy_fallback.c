@@ -7,7 +7,7 @@
 #include "watch/watch.h"
 
 #include "common/blocked.h"
-#include "common/notes.h"
+#include "common/state_file.h"
 #include "config.h"
 #include "lib/base/log.h"
 #include <glob.h>
@@ -21,8 +21,9 @@ struct haproxy_fallback {
     struct loop_timer *timer;
     struct worker *worker;
     uint64_t epoch;
-    char primary[LEADER_NAME_SIZE];
-    char releasing[LEADER_NAME_SIZE]; /* This copy of `primary` belongs to the worker's thread. */
+    char primary[ANNOUNCEMENT_NAME_SIZE];
+    char releasing[ANNOUNCEMENT_NAME_SIZE]; /* This copy of `primary` belongs to the worker's
+                                               thread. */
 };
 
 static int release_run(void *data)
@@ -30,7 +31,7 @@ static int release_run(void *data)
     const struct haproxy_fallback *fallback = data;
     glob_t directories = {0};
 
-    (void)glob(HAPROXY_FOLDERS "*", GLOB_ONLYDIR, NULL, &directories);
+    (void)glob(HAPROXY_RUN_DIRS "*", GLOB_ONLYDIR, NULL, &directories);
     for (size_t i = 0; i < directories.gl_pathc; i++) {
         const char *run_dir = directories.gl_pathv[i];
 
@@ -38,7 +39,7 @@ static int release_run(void *data)
                             deadline_in(HAPROXY_MS)) > 0)
             log_warning("haproxy-watch of %s did not react to the promotion, so redis-watch has "
                         "unblocked %s in HAProxy",
-                        run_dir + strlen(HAPROXY_FOLDERS), fallback->releasing);
+                        run_dir + strlen(HAPROXY_RUN_DIRS), fallback->releasing);
     }
     globfree(&directories);
     return 0;
@@ -62,14 +63,14 @@ static void on_timer(void *data)
 
 void haproxy_fallback_on_message(struct haproxy_fallback *fallback, const char *text)
 {
-    struct leader_news news;
+    struct announcement news;
 
-    if (leader_resignation_read(text, strlen(text), news.resource, &news.epoch)) {
+    if (resignation_read(text, strlen(text), news.resource, &news.epoch)) {
         if (str_eq(news.resource, fallback->resource) && news.epoch >= fallback->epoch)
             loop_timer_stop(fallback->timer);
         return;
     }
-    if (leader_news_read(text, strlen(text), &news))
+    if (announcement_read(text, strlen(text), &news))
         return;
     if (!str_eq(news.resource, fallback->resource) || news.epoch < fallback->epoch)
         return;

@@ -8,7 +8,7 @@
 /* The time of the last write is noted this often: after a full outage nothing else tells it. */
 #define SERVED_S 10
 #define BRIEF_S  10 /* an interruption that is no news: any failover interrupts each replica */
-/* The offset in a state message is at most this old: one poll, plus PROTOCOL_TELL_MS. */
+/* The offset in a state message is at most this old: one poll, plus PROTOCOL_STATE_INTERVAL_MS. */
 #define OFFSET_AGE_S 2
 
 /* ---- the service ---- */
@@ -16,9 +16,9 @@
 /* Who takes writes, as the bus has it. */
 static const struct protocol_member *find_writer(const struct protocol *p)
 {
-    const struct protocol_member *m = protocol_good_primary(p);
+    const struct protocol_member *m = protocol_writable_primary(p);
 
-    return m && m->last.shown.status == PROTOCOL_STATUS_PRIMARY ? m : NULL;
+    return m && m->last.display.status == PROTOCOL_STATUS_PRIMARY ? m : NULL;
 }
 
 uint64_t history_served_s(const struct protocol *p)
@@ -26,8 +26,8 @@ uint64_t history_served_s(const struct protocol *p)
     uint64_t last_s = p->record.served_s;
 
     for_each_member (p, m)
-        if (m->last.shown.served_s > last_s)
-            last_s = m->last.shown.served_s;
+        if (m->last.display.served_s > last_s)
+            last_s = m->last.display.served_s;
     return last_s;
 }
 
@@ -42,8 +42,8 @@ static uint64_t find_silence_ms(const struct history *h, const struct protocol *
         silence_ms = p->config.ring_change_ms;
     else if (m && m->last.server == MEMBER_SERVER_HUNG)
         silence_ms = p->config.down_after_ms;
-    else if (m && m->last.unreached_ms)
-        silence_ms = m->last.unreached_ms + PROTOCOL_WAIT_MS;
+    else if (m && m->last.unreachable_ms)
+        silence_ms = m->last.unreachable_ms + PROTOCOL_WAIT_MS;
     return silence_ms < p->now_ms ? silence_ms : 0;
 }
 
@@ -68,7 +68,7 @@ static struct redis_timeline *find_timeline(struct protocol *p, uint64_t epoch)
 /* Our server takes writes again. The promotion's outage is over when clients reach it. */
 static void note_outage(struct history *h, struct protocol *p)
 {
-    struct redis_timeline *newest = (struct redis_timeline *)protocol_newest(p);
+    struct redis_timeline *newest = (struct redis_timeline *)protocol_newest_timeline(p);
     uint64_t ms = h->off ? find_outage_ms(h, p) : 0;
 
     if (ms)
@@ -77,10 +77,10 @@ static void note_outage(struct history *h, struct protocol *p)
         return;
     ms = p->now_ms - h->back_ms;
     h->back_ms = 0;
-    if (newest->primary != p->config.self || newest->off_ms)
+    if (newest->primary != p->config.self || newest->downtime_ms)
         return;
-    newest->off_ms = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
-    protocol_changed(p);
+    newest->downtime_ms = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
+    protocol_mark_record_dirty(p);
 }
 
 /* Should all lose their power, it is known how far the last primary came. */
@@ -95,15 +95,16 @@ static void note_served(struct history *h, struct protocol *p, const struct prot
     h->off = false;
     h->lost_ms = 0;
     h->writer = writer->id;
-    if (timeline && !ours && writer->last.offset > timeline->reach.offset)
-        timeline->reach = (struct redis_reach){.offset = writer->last.offset,
-                                               .keys = writer->last.keys,
-                                               .shared_s = timeline->reach.shared_s,
-                                               .last_s = p->unix_s};
+    if (timeline && !ours && writer->last.offset > timeline->last_offset.offset)
+        timeline->last_offset =
+            (struct redis_last_offset){.offset = writer->last.offset,
+                                       .keys = writer->last.keys,
+                                       .shared_s = timeline->last_offset.shared_s,
+                                       .last_s = p->unix_s};
     if (served_s <= p->record.served_s)
         return;
     p->record.served_s = served_s;
-    protocol_changed(p);
+    protocol_mark_record_dirty(p);
 }
 
 /* Its watch is missed a moment before its node: then it was lost earlier than it first seemed. The
@@ -124,20 +125,22 @@ static void note_lost(struct history *h, struct protocol *p)
 
 static enum protocol_status find_status(const struct protocol *p)
 {
-    const struct protocol_digest *digest = &p->server.digest;
-    bool refuses = digest->refuses || (digest->full && !digest->unreached_ms);
+    const struct info_snapshot *snapshot = &p->server.snapshot;
+    bool refuses = snapshot->lacks_replicas || (snapshot->full && !snapshot->unreachable_ms);
 
     if (!p->server.answered)
         return PROTOCOL_STATUS_DOWN;
     if (p->server.state == MEMBER_SERVER_LOADING)
         return PROTOCOL_STATUS_LOADING;
-    if (protocol_leads(p))
-        return protocol_is_open(p) && !refuses ? PROTOCOL_STATUS_PRIMARY : PROTOCOL_STATUS_PAUSED;
-    if (digest->following == 0)
+    if (protocol_is_primary(p))
+        return protocol_accepts_writes(p) && !refuses ? PROTOCOL_STATUS_PRIMARY
+                                                      : PROTOCOL_STATUS_PAUSED;
+    if (snapshot->upstream == 0)
         return PROTOCOL_STATUS_SEALED;
-    if (digest->link == MEMBER_LINK_SYNCING || digest->awaits_copy)
+    if (snapshot->link == MEMBER_LINK_SYNCING || snapshot->awaits_full_sync)
         return PROTOCOL_STATUS_SYNCING;
-    return digest->link == MEMBER_LINK_UP ? PROTOCOL_STATUS_REPLICA : PROTOCOL_STATUS_DISCONNECTED;
+    return snapshot->link == MEMBER_LINK_UP ? PROTOCOL_STATUS_REPLICA
+                                            : PROTOCOL_STATUS_DISCONNECTED;
 }
 
 static bool is_same(const struct standing *a, const struct standing *b)
@@ -149,7 +152,7 @@ static bool is_same(const struct standing *a, const struct standing *b)
 static void note_standing(struct history *h, const struct protocol *p)
 {
     struct standing seen = {
-        .status = find_status(p), .run = p->server.digest.run, .since_s = p->unix_s};
+        .status = find_status(p), .run = p->server.snapshot.run, .since_s = p->unix_s};
     bool lasts = seen.status == PROTOCOL_STATUS_PRIMARY || seen.status == PROTOCOL_STATUS_REPLICA;
     bool found = lasts && !h->standing.run; /* it was so before this watch began */
 
@@ -194,20 +197,20 @@ static void track_replication(struct history *h, const struct protocol *p)
  */
 static uint64_t find_until_s(struct history *h, const struct protocol *p)
 {
-    const struct protocol_digest *digest = &p->server.digest;
+    const struct info_snapshot *snapshot = &p->server.snapshot;
 
     if (!p->server.answered)
         return 0;
-    if (protocol_leads(p)) {
+    if (protocol_is_primary(p)) {
         h->complete_s = p->unix_s;
         return 0;
     }
     if (!p->server.live) {
-        h->complete_s = digest->stored_s;
+        h->complete_s = snapshot->stored_s;
         return h->complete_s;
     }
     track_replication(h, p);
-    return digest->link == MEMBER_LINK_UP ? 0 : h->complete_s;
+    return snapshot->link == MEMBER_LINK_UP ? 0 : h->complete_s;
 }
 
 /* ---- what a promotion lost ---- */
@@ -230,29 +233,29 @@ static bool began_beside(const struct protocol_record *record, size_t at)
 uint64_t history_lost(const struct protocol_record *record, size_t at)
 {
     const struct redis_timeline *next = &record->timelines[at];
-    const struct redis_reach *reach;
-    uint64_t kept = next->begin, pings = 1;
+    const struct redis_last_offset *reach;
+    uint64_t text_own = next->begin, pings = 1;
 
     if (!at || !next->begin) /* a server that was started from AOF counts from 0 */
         return 0;
     if (began_beside(record, at))
-        kept = next[-1].begin;
-    reach = &next[-1].reach;
+        text_own = next[-1].begin;
+    reach = &next[-1].last_offset;
     if (next->until_s && reach->last_s > next->until_s)
         pings += (reach->last_s - next->until_s) / PING_S + 1;
-    return reach->offset > kept + pings * PING ? reach->offset - kept : 0;
+    return reach->offset > text_own + pings * PING ? reach->offset - text_own : 0;
 }
 
 /* The farthest that anybody knows of counts. */
-static void note_reach(struct protocol *p, uint64_t epoch, const struct redis_reach *reach)
+static void note_reach(struct protocol *p, uint64_t epoch, const struct redis_last_offset *reach)
 {
     struct redis_timeline *known = find_timeline(p, epoch);
 
-    if (!known || reach->offset < known->reach.offset ||
-        (reach->offset == known->reach.offset && reach->last_s <= known->reach.last_s))
+    if (!known || reach->offset < known->last_offset.offset ||
+        (reach->offset == known->last_offset.offset && reach->last_s <= known->last_offset.last_s))
         return;
-    known->reach = *reach;
-    protocol_changed(p);
+    known->last_offset = *reach;
+    protocol_mark_record_dirty(p);
 }
 
 /* What the others know of promotions: how long writes were off, how far a former primary came. */
@@ -260,13 +263,13 @@ static void hear(struct protocol *p)
 {
     for_each_member (p, m) {
         const struct redis_timeline *told = &m->last.newest;
-        struct redis_timeline *known = told->off_ms ? find_timeline(p, told->epoch) : NULL;
-        if (known && !known->off_ms) {
-            known->off_ms = told->off_ms;
-            protocol_changed(p);
+        struct redis_timeline *known = told->downtime_ms ? find_timeline(p, told->epoch) : NULL;
+        if (known && !known->downtime_ms) {
+            known->downtime_ms = told->downtime_ms;
+            protocol_mark_record_dirty(p);
         }
-        if (m->last.led)
-            note_reach(p, m->last.led, &m->last.reach);
+        if (m->last.led_epoch)
+            note_reach(p, m->last.led_epoch, &m->last.last_offset);
     }
 }
 
@@ -274,7 +277,7 @@ static void hear(struct protocol *p)
 static bool is_shared(const struct history *h, const struct protocol *p)
 {
     for_each_member (p, m)
-        if (m->id != p->config.self && m->heard && m->last.epoch == p->own.epoch &&
+        if (m->id != p->config.self && m->has_state && m->last.epoch == p->own.epoch &&
             m->last.offset >= h->mark)
             return true;
     return false;
@@ -283,8 +286,8 @@ static bool is_shared(const struct history *h, const struct protocol *p)
 /* What our server takes as the primary. It may take writes until its pause stands. */
 static void follow_reign(struct history *h, struct protocol *p, struct redis_timeline *timeline)
 {
-    struct redis_reach *reach = &timeline->reach;
-    bool paused = p->told.final;
+    struct redis_last_offset *reach = &timeline->last_offset;
+    bool paused = p->outgoing.final;
 
     if (h->reign != timeline->epoch) {
         h->paused = false;
@@ -294,7 +297,7 @@ static void follow_reign(struct history *h, struct protocol *p, struct redis_tim
     h->reign = timeline->epoch;
     if (!paused || !h->paused) {
         reach->offset = p->own.offset;
-        reach->keys = p->server.digest.keys;
+        reach->keys = p->server.snapshot.keys;
         reach->last_s = p->unix_s;
     }
     h->paused = paused;
@@ -311,10 +314,11 @@ static void follow_own(struct history *h, struct protocol *p)
 
     if (!timeline || timeline->primary != p->config.self || !p->server.answered)
         return;
-    if (protocol_leads(p))
+    if (protocol_is_primary(p))
         follow_reign(h, p, timeline);
-    else if (p->own.exact && !timeline->reach.offset) /* started again, with what its disk has */
-        note_reach(p, timeline->epoch, &(struct redis_reach){.offset = p->own.offset});
+    else if (p->own.exact &&
+             !timeline->last_offset.offset) /* started again, with what its disk has */
+        note_reach(p, timeline->epoch, &(struct redis_last_offset){.offset = p->own.offset});
 }
 
 /* Each loss is told once, and again should it turn out to be larger. */
@@ -323,8 +327,8 @@ static void look_for_loss(struct history *h, struct protocol *p)
     for (size_t i = 1; i < p->record.timeline_count; i++) {
         struct redis_timeline *timeline = &p->record.timelines[i];
         uint64_t lost = history_lost(&p->record, i);
-        bool goes_on = protocol_leads(p) && timeline[-1].epoch == p->own.epoch;
-        if (goes_on || lost <= timeline->lost)
+        bool should_continue = protocol_is_primary(p) && timeline[-1].epoch == p->own.epoch;
+        if (should_continue || lost <= timeline->lost)
             continue;
         timeline->lost = lost;
         if (h->began_ms)
@@ -337,23 +341,24 @@ static void look_for_loss(struct history *h, struct protocol *p)
 /* A restart makes the last primary forget its handover, so that is remembered for the election. */
 static bool has_primary_handed_over(const struct history *h, const struct protocol *p)
 {
-    const struct protocol_member *m = protocol_find_member(p, protocol_newest(p)->primary);
+    const struct protocol_member *m = protocol_find_member(p, protocol_newest_timeline(p)->primary);
 
     if (!m)
         return false;
-    return m->last.yields || (h->handed_over && p->election.held && !m->last.live);
+    return m->last.yields || (h->handed_over && p->election.in_progress && !m->last.live);
 }
 
 static enum redis_cause find_cause(const struct history *h, const struct protocol *p)
 {
-    const struct redis_timeline *newest = protocol_newest(p);
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
     const struct protocol_member *m = protocol_find_member(p, newest->primary);
 
-    if (p->told.forced || (newest->epoch && protocol_holds(p, newest->primary)->written_off))
+    if (p->outgoing.forced ||
+        (newest->epoch && protocol_find_holder(p, newest->primary)->written_off))
         return REDIS_CAUSE_FORCED;
     if (!m)
         return newest->epoch ? REDIS_CAUSE_LOST : REDIS_CAUSE_FIRST;
-    if (protocol_leads(p))
+    if (protocol_is_primary(p))
         return REDIS_CAUSE_STAYED;
     if (!m->in_ring || (h->lost_ms && m->left_s > p->record.served_s)) /* it may be back */
         return REDIS_CAUSE_LOST;
@@ -361,10 +366,10 @@ static enum redis_cause find_cause(const struct history *h, const struct protoco
         return REDIS_CAUSE_STARTED;
     if (h->hung)
         return REDIS_CAUSE_HUNG;
-    if (m->last.shown.killed)
+    if (m->last.display.killed)
         return REDIS_CAUSE_KILLED;
     if (m->last.yields && m->last.full)
-        return m->last.unreached_ms ? REDIS_CAUSE_UNREACHED : REDIS_CAUSE_FULL;
+        return m->last.unreachable_ms ? REDIS_CAUSE_UNREACHABLE : REDIS_CAUSE_FULL;
     if (h->handed_over || (m->last.server == MEMBER_SERVER_STOPPED && !h->crashed))
         return REDIS_CAUSE_MOVED;
     return m->last.live ? REDIS_CAUSE_DETACHED : REDIS_CAUSE_CRASHED;
@@ -375,30 +380,30 @@ static enum redis_cause find_cause(const struct history *h, const struct protoco
 /* How far our server came in the last epoch that it led. */
 static void tell_reach(struct protocol *p)
 {
-    p->told.led = 0;
-    p->told.reach = (struct redis_reach){0};
+    p->outgoing.led_epoch = 0;
+    p->outgoing.last_offset = (struct redis_last_offset){0};
     for (size_t i = 0; i < p->record.timeline_count; i++) {
         const struct redis_timeline *timeline = &p->record.timelines[i];
-        bool is_over = !protocol_leads(p) || timeline->epoch != p->own.epoch;
-        if (is_over && timeline->primary == p->config.self && timeline->reach.offset) {
-            p->told.led = timeline->epoch;
-            p->told.reach = timeline->reach;
+        bool is_over = !protocol_is_primary(p) || timeline->epoch != p->own.epoch;
+        if (is_over && timeline->primary == p->config.self && timeline->last_offset.offset) {
+            p->outgoing.led_epoch = timeline->epoch;
+            p->outgoing.last_offset = timeline->last_offset;
         }
     }
 }
 
 static void tell(const struct history *h, struct protocol *p, uint64_t until_s)
 {
-    p->told.shown = (struct redis_shown){.status = h->standing.status,
-                                         .since_s = h->standing.since_s,
-                                         .served_s = p->record.served_s,
-                                         .until_s = until_s,
-                                         .killed = h->killed};
+    p->outgoing.display = (struct redis_display_state){.status = h->standing.status,
+                                                       .since_s = h->standing.since_s,
+                                                       .served_s = p->record.served_s,
+                                                       .until_s = until_s,
+                                                       .killed = h->killed};
     tell_reach(p);
     if (p->role.is <= PROTOCOL_CLAIMING)
-        p->next = (struct redis_timeline){.from = protocol_newest(p)->primary,
+        p->next = (struct redis_timeline){.from = protocol_newest_timeline(p)->primary,
                                           .cause = find_cause(h, p),
-                                          .keys = p->server.digest.keys,
+                                          .keys = p->server.snapshot.keys,
                                           .until_s = until_s,
                                           .unix_s = p->unix_s};
 }
@@ -412,14 +417,15 @@ void history_update(struct history *h, struct protocol *p)
         return;
     hear(p);
     follow_own(h, p);
-    h->killed = (p->pause.doomed && protocol_leads(p)) ||
+    h->killed = (p->pause.doomed && protocol_is_primary(p)) ||
                 (h->killed && !(p->server.answered && p->server.live));
-    h->hung = protocol_primary_is(p, MEMBER_SERVER_HUNG) || (h->hung && p->election.held);
-    h->crashed = protocol_primary_is(p, MEMBER_SERVER_GONE) || (h->crashed && p->election.held);
+    h->hung = protocol_primary_is(p, MEMBER_SERVER_HUNG) || (h->hung && p->election.in_progress);
+    h->crashed =
+        protocol_primary_is(p, MEMBER_SERVER_GONE) || (h->crashed && p->election.in_progress);
     h->handed_over = has_primary_handed_over(h, p);
     if (writer)
         note_served(h, p, writer);
-    else if (h->writer || p->election.held)
+    else if (h->writer || p->election.in_progress)
         note_lost(h, p);
     look_for_loss(h, p);
     if (!h->began_ms)

@@ -29,7 +29,7 @@ struct history {
     bool hung;            /* the last primary did; it may have been killed for that since */
     bool crashed;         /* The last primary did, even if Pacemaker has stopped it since. */
     bool handed_over;     /* The last primary did, even if it has been restarted since. */
-    bool killed;          /* our server, as struct redis_shown has it */
+    bool killed;          /* our server, as struct redis_display_state has it */
     uint64_t complete_s;  /* The local server has every write up to this time; 0 if unknown. */
     uint64_t primary_offset;          /* The offset that the primary reported last. */
     struct primary_sample sample;     /* The local server has not replicated this far yet. */

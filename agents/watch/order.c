@@ -17,10 +17,10 @@
 #define MAX_LAG_S    2              /* min-replicas-max-lag: a replica acknowledges once a second */
 #define TEN_YEARS_MS "315360000000" /* a pause that only CLIENT UNPAUSE ends */
 
-int watch_command(const struct watch *watch, redis_answer_fn fn, void *data,
+int watch_command(const struct watch *watch, redis_reply_fn fn, void *data,
                   const char *const *words)
 {
-    return watch->is_up ? redis_async_ask(watch->connection, ANSWER_MS, fn, data, words)
+    return watch->is_up ? redis_async_command(watch->connection, ANSWER_MS, fn, data, words)
                         : -ENOTCONN;
 }
 
@@ -72,7 +72,7 @@ static bool was_refused(enum protocol_effect_kind kind, int64_t within_ms)
  * once for each promotion. */
 static bool is_to_wait(enum protocol_effect_kind kind)
 {
-    return kind != PROTOCOL_EFFECT_TAKE_ROLE && was_refused(kind, AGAIN_MS);
+    return kind != PROTOCOL_EFFECT_PROMOTE && was_refused(kind, AGAIN_MS);
 }
 
 /* One of the orders up to this kind. */
@@ -109,7 +109,7 @@ struct order {
     uint64_t number; /* 0: not the protocol's, but a sentinel-feed's wish */
 };
 
-static void order_answered(void *data, const struct redis_answer *answer)
+static void order_answered(void *data, const struct redis_reply *answer)
 {
     struct order order = *(struct order *)data;
 
@@ -119,13 +119,13 @@ static void order_answered(void *data, const struct redis_answer *answer)
         if (order.number)
             order.watch->order_done = order.number;
     }
-    if (answer->rc == -EREMOTEIO && redis_error_is_for_good(answer->text))
+    if (answer->rc == -EREMOTEIO && redis_error_is_permanent(answer->text))
         note_refusal(order.kind, answer->text);
     else if (answer->rc && answer->rc != -ECONNRESET) /* connection_down has a line for that */
         log_warning("order %llu was not carried out: %s", (unsigned long long)order.number,
                     answer->rc == -EREMOTEIO ? answer->text : strerror(-answer->rc));
     else if (!answer->rc && order.kind >= PROTOCOL_EFFECT_PAUSE &&
-             order.kind <= PROTOCOL_EFFECT_BACKSTOP)
+             order.kind <= PROTOCOL_EFFECT_MIN_REPLICAS)
         watch_event(order.watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_CONFIRMED,
                                                           .number = order.number});
 }
@@ -164,7 +164,7 @@ static void send_follow(struct watch *watch, const struct protocol_effect *effec
 }
 
 /* No weaker than the user's own settings. */
-static void send_backstop(struct watch *watch, const struct protocol_effect *effect)
+static void send_min_replicas(struct watch *watch, const struct protocol_effect *effect)
 {
     int users = watch->server.min_replicas;
     char replicas[16], max_lag[16];
@@ -184,8 +184,7 @@ void watch_order(struct watch *watch, const struct protocol_effect *effect)
     } orders[] = {
         [PROTOCOL_EFFECT_SEAL] = {"sealing: the server is detached from its primary",
                                   {"REPLICAOF", REDIS_NOWHERE_HOST, REDIS_NOWHERE_PORT}},
-        [PROTOCOL_EFFECT_TAKE_ROLE] = {"taking the role of the primary",
-                                       {"REPLICAOF", "NO", "ONE"}},
+        [PROTOCOL_EFFECT_PROMOTE] = {"taking the role of the primary", {"REPLICAOF", "NO", "ONE"}},
         [PROTOCOL_EFFECT_PAUSE] = {"writes are paused", {"CLIENT", "PAUSE", TEN_YEARS_MS, "WRITE"}},
         [PROTOCOL_EFFECT_RESUME] = {"writes go on", {"CLIENT", "UNPAUSE"}},
         [PROTOCOL_EFFECT_DROP_CLIENTS] = {"clients are to connect anew",
@@ -194,10 +193,10 @@ void watch_order(struct watch *watch, const struct protocol_effect *effect)
 
     if (!watch->is_up || is_to_wait(effect->kind))
         return; /* the protocol gives the order again */
-    if (effect->kind == PROTOCOL_EFFECT_FOLLOW) {
+    if (effect->kind == PROTOCOL_EFFECT_REPLICATE) {
         send_follow(watch, effect);
-    } else if (effect->kind == PROTOCOL_EFFECT_BACKSTOP) {
-        send_backstop(watch, effect);
+    } else if (effect->kind == PROTOCOL_EFFECT_MIN_REPLICAS) {
+        send_min_replicas(watch, effect);
     } else {
         log_notice("%s", orders[effect->kind].log);
         send_order(watch, effect, orders[effect->kind].words);

@@ -5,11 +5,11 @@
 #include "watch/watch.h"
 
 #include "common/process.h"
+#include "common/redis/probe.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/process/child.h"
 #include "lib/process/sockets.h"
-#include "redis/look.h"
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
@@ -37,7 +37,8 @@ static struct {
 static void deliver(void *data)
 {
     struct watch *watch = data;
-    int64_t undelivered = protocol_leads(&watch->protocol) ? port_unsent(watch->server.port) : 0;
+    int64_t undelivered =
+        protocol_is_primary(&watch->protocol) ? port_unsent(watch->server.port) : 0;
 
     if (undelivered > 0 && undelivered < process.undelivered &&
         clock_ms() < process.deliver_until_ms) {
@@ -62,7 +63,7 @@ void watch_process_check(struct watch *watch)
 {
     bool dying = watch->process.pid && proc_is_dying(&watch->process);
 
-    if (!watch->process.pid || loop_timer_runs(process.deliver) ||
+    if (!watch->process.pid || loop_timer_is_running(process.deliver) ||
         (!dying && proc_check(&watch->process) != PROC_GONE))
         return;
     log_notice("the server, pid %d, %s", (int)watch->process.pid, dying ? "is dying" : "has ended");
@@ -74,7 +75,7 @@ void watch_process_check(struct watch *watch)
 
 bool watch_process_is_draining(void)
 {
-    return loop_timer_runs(process.deliver);
+    return loop_timer_is_running(process.deliver);
 }
 
 static void ended(void *data)
@@ -87,7 +88,7 @@ static void look_whether_dying(void *data)
 {
     struct watch *watch = data;
 
-    if (!watch->process.pid || !protocol_leads(&watch->protocol))
+    if (!watch->process.pid || !protocol_is_primary(&watch->protocol))
         return;
     if (proc_is_dying(&watch->process))
         watch_process_check(watch);
@@ -101,7 +102,7 @@ void watch_process_size(struct watch *watch, int64_t memory)
     process.look_ms = memory > GB ? DYING_LOOK_MS : DYING_LOOK_MS * GB / (memory + 1);
     if (process.look_ms >= DYING_MOST_MS)
         loop_timer_stop(process.dying_look);
-    else if (!loop_timer_runs(process.dying_look))
+    else if (!loop_timer_is_running(process.dying_look))
         look_whether_dying(watch);
 }
 
@@ -125,7 +126,7 @@ bool watch_process_find(struct watch *watch)
         return false;
     }
     watch->process = id;
-    watch->stored = is_recorded ? redis_noted_stored(&watch->context) : (struct redis_stored){0};
+    watch->stored = is_recorded ? redis_stored_load(&watch->context) : (struct redis_stored){0};
     watch->heard_ms = clock_ms();
     log_notice("watching the server, pid %d%s", (int)id.pid,
                is_recorded ? "" : ", which somebody else started");

@@ -24,14 +24,14 @@ static struct {
 
 static void publish_warnings(const struct watch *watch)
 {
-    cleanup_words struct words parts = {0};
+    cleanup_strlist struct strlist parts = {0};
     cleanup_free char *text = NULL;
 
     if (warnings.settings)
-        words_add(&parts, xstrdup(warnings.settings));
+        strlist_add(&parts, xstrdup(warnings.settings));
     if (warnings.certificates)
-        words_add(&parts, xstrdup(warnings.certificates));
-    text = words_join((const char *const *)parts.word, "; ", "; ");
+        strlist_add(&parts, xstrdup(warnings.certificates));
+    text = strlist_join((const char *const *)parts.item, "; ", "; ");
     watch_status_warn(watch, parts.count ? text : NULL);
 }
 
@@ -74,6 +74,6 @@ void watch_risk_tell(struct watch *watch)
         return;
     log_notice("the other nodes reach this server at %s from now on", risk.address);
     snprintf(server->address, sizeof(server->address), "%s", risk.address);
-    (void)redis_note_server(server);
+    (void)redis_save_endpoint(server);
     watch_corosync_tell(watch);
 }

@@ -68,8 +68,8 @@ static void set_all(const struct watch *watch)
     /*
      * Sentinel promotes no server of priority 0, so Pacemaker alone decides, even if no process of
      * ours runs. Should CONFIG REWRITE write both settings, the agent knows by the first that the
-     * second is not the user's (redis/notes.c). Besides, a server whose backlog is freed has no
-     * position.
+     * second is not the user's (common/redis/state_files.c). Besides, a server whose backlog is
+     * freed has no position.
      */
     watch_config_set(watch, "repl-backlog-ttl", "0");
     watch_config_set(watch, "replica-priority", "0");
@@ -83,11 +83,11 @@ static void connection_up(void *data)
     cleanup_free char *file = redis_conf_path(watch->server.conf, "tls-cert-file");
 
     watch->is_up = true;
-    watch->known.certificate_s = redis_async_trusted_until(watch->connection);
+    watch->known.certificate_s = redis_async_certificate_expiry(watch->connection);
     snprintf(watch->known.certificate, sizeof(watch->known.certificate), "%s", file ? file : "");
     watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_CONNECTED});
     set_all(watch);
-    watch_digest_ask_anew(watch);
+    watch_snapshot_ask_anew(watch);
 }
 
 static void connection_down(void *data, int rc, const char *text)
@@ -101,7 +101,7 @@ static void connection_down(void *data, int rc, const char *text)
     /* The password, or the names of certificates, were changed since they were read, or are about
      * to be. */
     if ((rc == -EACCES || rc == -EKEYREJECTED || rc == -ENOKEY) &&
-        redis_server_renew(&watch->server))
+        redis_server_reload(&watch->server))
         log_notice("the server's password or certificates are others: taken anew from their files");
     log_info("the connection to the server ended: %s", *text ? text : strerror(-rc));
     watch_disconnect(watch);
@@ -141,8 +141,8 @@ static int64_t look_at_work(const struct watch *watch, int64_t now)
  * machine. That is no hang yet: one that is ended for it begins to load anew. */
 static void tell_silence(struct watch *watch, int64_t now)
 {
-    int64_t counts_ms =
-        now - watch->heard_ms - (watch_digest_loads(watch) ? LOADING_MS : look_at_work(watch, now));
+    int64_t counts_ms = now - watch->heard_ms -
+                        (watch_snapshot_loads(watch) ? LOADING_MS : look_at_work(watch, now));
 
     if (counts_ms >= POLL_MS)
         watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_SILENT,
@@ -162,7 +162,7 @@ static bool ask_or_connect(struct watch *watch)
         connect_server(watch);
     if (watch->is_up && server.scripts_for != watch->protocol.config.down_after_ms)
         limit_scripts(watch);
-    return watch_digest_ask(watch);
+    return watch_snapshot_ask(watch);
 }
 
 static void poll_server(void *data)
@@ -174,7 +174,7 @@ static void poll_server(void *data)
         watch->heard_ms = now; /* the watch did not run, so the silence is not the server's */
     if (!watch_process_find(watch)) {
         watch_process_is_gone(watch);
-        if (!loop_timer_runs(server.stray_look))
+        if (!loop_timer_is_running(server.stray_look))
             loop_timer_start(server.stray_look, STRAY_LOOK_MS);
     } else if (!ask_or_connect(watch) && now - watch->heard_ms > POLL_MS) {
         tell_silence(watch, now);
@@ -203,7 +203,7 @@ static void look_for_stray(void *data)
 void watch_server_open(struct watch *watch)
 {
     watch_process_open(watch);
-    watch_digest_open(watch);
+    watch_snapshot_open(watch);
     watch->heard_ms = server.poll_due_ms = clock_ms();
     server.poll = loop_timer_new(watch->loop, poll_server, watch);
     server.stray_look = loop_timer_new(watch->loop, look_for_stray, watch);

@@ -46,7 +46,7 @@ void watch_status_write_score(int score)
 
 bool watch_is_first(const struct protocol *p)
 {
-    const struct protocol_member *primary = protocol_good_primary(p);
+    const struct protocol_member *primary = protocol_writable_primary(p);
 
     for_each_member (p, m)
         if (m->in_group && m != primary)
@@ -92,7 +92,7 @@ static void write_status(void *data)
     struct watch *watch = data;
     const struct protocol *p = &watch->protocol;
 
-    if (protocol_role_moves(p) || !protocol_rests(p)) {
+    if (protocol_role_is_moving(p) || !protocol_is_idle(p)) {
         loop_timer_start(attributes.status_due, STATUS_MS);
         return;
     }
@@ -129,6 +129,6 @@ void watch_status_open(struct watch *watch)
     attributes.status_name = xasprintf("%s-status", instance);
     attributes.status_due = loop_timer_new(watch->loop, write_status, watch);
     attributes.repeat_due = loop_timer_new(watch->loop, repeat_attributes, watch);
-    attributes.manager = companion_attributes_open(watch->loop, "score and status");
+    attributes.manager = helper_attributes_open(watch->loop, "score and status");
     controller_open(watch->loop, controller_back, watch);
 }

@@ -9,19 +9,19 @@
 #include "watch/watch.h"
 
 #include "lib/base/clock.h"
-#include "lib/corosync/bus.h"
+#include "lib/corosync/cpg_group.h"
 #include <time.h>
 
 #define OTHER_TICKS_MS (PROTOCOL_TICK_MS + 50) /* the other watch that ticks is gone after that */
 
 static struct {
-    struct bus *bus;
+    struct cpg_group *group;
     uint64_t ring;         /* 0: not told yet */
     int64_t ring_ms;       /* since when */
     int64_t other_tick_ms; /* last tick of a watch with a lower process id; 0: none */
 } ticks;
 
-static void bus_lost(void *data, int rc)
+static void group_lost(void *data, int rc)
 {
     ticks.ring = 0;
 }
@@ -45,7 +45,7 @@ static void note_late(struct report *known, int64_t sent_ms)
 
 /* The two groups may hear of a new ring at different times. A tick counts only while both are in
  * the same ring. */
-static void tick_came(void *data, struct bus_member from, const void *bytes, size_t length)
+static void tick_came(void *data, struct cpg_group_member from, const void *bytes, size_t length)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_MESSAGE, .node = from.node};
     struct watch *watch = data;
@@ -67,14 +67,14 @@ void watch_tick(void)
     const struct redis_message message = {.kind = REDIS_MESSAGE_TICK, .tick_ms = (uint64_t)now};
 
     if (!ticks.other_tick_ms || now >= ticks.other_tick_ms + OTHER_TICKS_MS)
-        (void)watch_send(ticks.bus, &message); /* if refused, the next tick follows soon */
+        (void)watch_send(ticks.group, &message); /* if refused, the next tick follows soon */
 }
 
 void watch_ticks_open(struct watch *watch)
 {
-    static const struct bus_events events = {
-        .down = bus_lost, .ring = ring_changed, .message = tick_came};
+    static const struct cpg_group_events events = {
+        .down = group_lost, .ring = ring_changed, .message = tick_came};
     cleanup_free char *group = xasprintf("redis-ha/ticks/%u", watch->protocol.config.self);
 
-    ticks.bus = bus_open(watch->loop, group, &events, watch);
+    ticks.group = cpg_group_open(watch->loop, group, &events, watch);
 }

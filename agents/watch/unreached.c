@@ -15,7 +15,7 @@
  */
 #include "watch/watch.h"
 
-#include "common/notes.h"
+#include "common/state_file.h"
 #include "lib/base/log.h"
 #include <inttypes.h>
 
@@ -33,19 +33,19 @@ static struct {
     int64_t asked_ms;   /* the nodes */
     int64_t pause_ms;   /* from then on they are asked why writes have paused */
     int64_t until_ms;   /* their verdict holds */
-    uint32_t for_ms;    /* see watch_unreached_ms() */
-} unreached;
+    uint32_t for_ms;    /* see watch_unreachable_ms() */
+} unreachable;
 
 static void judge(struct watch *watch, bool is_cut_off)
 {
     const struct watch_clients *clients = &watch->clients;
-    const struct redis_timeline *newest = protocol_newest(&watch->protocol);
-    bool is_second =
-        newest->cause == REDIS_CAUSE_UNREACHED && watch->protocol.unix_s < newest->unix_s + REST_S;
+    const struct redis_timeline *newest = protocol_newest_timeline(&watch->protocol);
+    bool is_second = newest->cause == REDIS_CAUSE_UNREACHABLE &&
+                     watch->protocol.unix_s < newest->unix_s + REST_S;
 
     if (clients->was_reached && clients->missed >= 2 && clients->primary_answers &&
-        !clients->is_jammed && !is_second && unreached.written_ms < unreached.asked_ms)
-        unreached.until_ms = clock_ms() + HOLDS_MS;
+        !clients->is_jammed && !is_second && unreachable.written_ms < unreachable.asked_ms)
+        unreachable.until_ms = clock_ms() + HOLDS_MS;
 }
 
 /* Each question is a line in some logs. */
@@ -53,20 +53,20 @@ static void ask_if_due(struct watch *watch, int64_t now)
 {
     const struct watch_clients *clients = &watch->clients;
     int64_t settled_ms = clients->came_ms + SETTLE_MS;
-    bool is_quiet = clients->was_reached && now >= unreached.written_ms + QUIET_MS;
-    bool is_new = !clients->was_reached && now >= settled_ms && unreached.asked_ms < settled_ms;
+    bool is_quiet = clients->was_reached && now >= unreachable.written_ms + QUIET_MS;
+    bool is_new = !clients->was_reached && now >= settled_ms && unreachable.asked_ms < settled_ms;
     /* The node that tries each minute learns nothing by trying an address of its own. */
     bool has_paused =
-        is_quiet && now >= unreached.pause_ms &&
-        (unreached.written_ms > unreached.asked_ms || watch_is_first(&watch->protocol));
-    bool is_doubted =
-        is_quiet && clients->missed && !clients->is_reached && now >= unreached.asked_ms + AGAIN_MS;
+        is_quiet && now >= unreachable.pause_ms &&
+        (unreachable.written_ms > unreachable.asked_ms || watch_is_first(&watch->protocol));
+    bool is_doubted = is_quiet && clients->missed && !clients->is_reached &&
+                      now >= unreachable.asked_ms + AGAIN_MS;
 
     if (!clients->came_ms || !(is_new || has_paused || is_doubted))
         return;
     if (has_paused)
-        unreached.pause_ms = now + PAUSES_MS;
-    unreached.asked_ms = now;
+        unreachable.pause_ms = now + PAUSES_MS;
+    unreachable.asked_ms = now;
     watch_ways_ask(watch, judge);
 }
 
@@ -75,41 +75,42 @@ static const char *find_trouble(const struct watch_clients *clients, int64_t now
 {
     if (clients->are_unplugged)
         return "see to the cable: this node's interface to the clients has no carrier";
-    if (now < unreached.until_ms)
+    if (now < unreachable.until_ms)
         return "see to the network and the firewall: no node reaches the clients' address here";
     return NULL;
 }
 
-void watch_unreached_note(struct watch *watch, const struct redis_info *info)
+void watch_unreachable_note(struct watch *watch, const struct redis_info *info)
 {
     const struct watch_clients *clients = &watch->clients;
     int64_t now = clock_ms(), since_ms;
     cleanup_free char *note = NULL;
     const char *trouble;
 
-    if (info->changes > unreached.changes)
-        unreached.written_ms = now;
-    unreached.changes = info->changes;
-    if (unreached.written_ms == now || clients->is_reached)
-        unreached.until_ms = 0;
+    if (info->changes > unreachable.changes)
+        unreachable.written_ms = now;
+    unreachable.changes = info->changes;
+    if (unreachable.written_ms == now || clients->is_reached)
+        unreachable.until_ms = 0;
     ask_if_due(watch, now);
     trouble = find_trouble(clients, now);
     if (!trouble) {
-        unreached.for_ms = 0;
+        unreachable.for_ms = 0;
         return;
     }
     /* A write of long ago says nothing of when the way was lost. */
-    since_ms = now < unreached.written_ms + AGAIN_MS ? unreached.written_ms : unreached.asked_ms;
-    if (!unreached.for_ms) {
-        unreached.for_ms = clients->are_unplugged ? 1 : (uint32_t)(now - since_ms);
+    since_ms =
+        now < unreachable.written_ms + AGAIN_MS ? unreachable.written_ms : unreachable.asked_ms;
+    if (!unreachable.for_ms) {
+        unreachable.for_ms = clients->are_unplugged ? 1 : (uint32_t)(now - since_ms);
         log_error("%s", trouble);
     }
     note = xasprintf("%" PRId64 " %s", now + NOTE_MS, trouble);
     if (clients->haproxy)
-        (void)note_write(clients->haproxy, CUT_OFF_NOTE, note);
+        (void)state_file_write(clients->haproxy, UNREACHABLE_FILE, note);
 }
 
-uint32_t watch_unreached_ms(void)
+uint32_t watch_unreachable_ms(void)
 {
-    return unreached.for_ms;
+    return unreachable.for_ms;
 }

@@ -17,8 +17,8 @@ int watch_vips_query(struct watch_vips *vips, const char *resource, struct deadl
 {
     int rc;
 
-    words_clear(&vips->colocated);
-    words_clear(&vips->declared);
+    strlist_clear(&vips->colocated);
+    strlist_clear(&vips->declared);
     rc = cib_addresses_of(resource, true, deadline, &vips->colocated);
     if (rc || !vips->colocated.count)
         return rc;
@@ -40,10 +40,10 @@ static bool has_dropped_wildcard(pid_t server, const char *address)
     return listeners.count > 0;
 }
 
-static struct words *category_of(struct watch_vips *vips, const struct redis_conf *conf,
-                                 const char *address)
+static struct strlist *category_of(struct watch_vips *vips, const struct redis_conf *conf,
+                                   const char *address)
 {
-    if (words_have(&vips->declared, address) || redis_conf_bind_lists(conf, address))
+    if (strlist_contains(&vips->declared, address) || redis_conf_bind_lists(conf, address))
         return &vips->configured;
     if (vips->declared.count || redis_conf_bind(conf, address) != REDIS_BIND_COVERED)
         return &vips->foreign;
@@ -55,15 +55,15 @@ void watch_vips_classify(struct watch_vips *vips)
     cleanup_redis_conf struct redis_conf *conf = NULL;
     cleanup_free char *problem = NULL;
 
-    words_clear(&vips->configured);
-    words_clear(&vips->covered);
-    words_clear(&vips->foreign);
+    strlist_clear(&vips->configured);
+    strlist_clear(&vips->covered);
+    strlist_clear(&vips->foreign);
     /* The file is read again, so that an edit takes effect without a restart. */
     if (vips->colocated.count && vips->config)
-        (void)redis_conf_read(vips->config, &vips->rights, &conf, &problem);
+        (void)redis_conf_read(vips->config, &vips->privileges, &conf, &problem);
     for (size_t i = 0; i < vips->colocated.count; i++) {
-        const char *address = vips->colocated.word[i];
+        const char *address = vips->colocated.item[i];
 
-        words_add(category_of(vips, conf, address), xstrdup(address));
+        strlist_add(category_of(vips, conf, address), xstrdup(address));
     }
 }

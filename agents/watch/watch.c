@@ -18,36 +18,36 @@ static void carry_out_effect(struct watch *watch, const struct protocol_effect *
 {
     switch (effect->kind) {
     case PROTOCOL_EFFECT_SEAL:
-    case PROTOCOL_EFFECT_FOLLOW:
-    case PROTOCOL_EFFECT_TAKE_ROLE:
+    case PROTOCOL_EFFECT_REPLICATE:
+    case PROTOCOL_EFFECT_PROMOTE:
     case PROTOCOL_EFFECT_PAUSE:
     case PROTOCOL_EFFECT_RESUME:
-    case PROTOCOL_EFFECT_BACKSTOP:
+    case PROTOCOL_EFFECT_MIN_REPLICAS:
     case PROTOCOL_EFFECT_DROP_CLIENTS:
         watch_order(watch, effect);
-        watch_digest_ask_anew(watch); /* the INFO under way was asked before this order */
+        watch_snapshot_ask_anew(watch); /* the INFO under way was asked before this order */
         break;
     case PROTOCOL_EFFECT_STOP:
     case PROTOCOL_EFFECT_CONTINUE:
     case PROTOCOL_EFFECT_KILL:
         watch_process_signal(watch, effect->kind);
         break;
-    case PROTOCOL_EFFECT_ASK_SERVER:
-        (void)watch_digest_ask(watch);
+    case PROTOCOL_EFFECT_POLL_SERVER:
+        (void)watch_snapshot_ask(watch);
         break;
-    case PROTOCOL_EFFECT_ASK_LINKS:
+    case PROTOCOL_EFFECT_POLL_LINKS:
         watch_corosync_ask_links();
         break;
-    case PROTOCOL_EFFECT_ASK_WITNESS:
+    case PROTOCOL_EFFECT_PING_SUSPECT:
         watch_witness_ask(watch, effect->node);
         break;
-    case PROTOCOL_EFFECT_ASK_SCHEDULER:
+    case PROTOCOL_EFFECT_QUERY_SCHEDULER:
         watch_early_ask(watch, effect->number);
         break;
     case PROTOCOL_EFFECT_WRITE_FILE:
         watch_epochs_write_file(watch);
         break;
-    case PROTOCOL_EFFECT_TELL:
+    case PROTOCOL_EFFECT_SEND_STATE:
         watch_corosync_tell(watch);
         break;
     case PROTOCOL_EFFECT_TICK:
@@ -75,7 +75,7 @@ static void take_event(struct watch *watch, struct protocol_event *event)
     watch_failure_update(watch);
     watch_log_changes(watch);
     /* Before the effects: one may bring an event at once, which sets the timer to its own time. */
-    left = effects.wake_ms == UINT64_MAX ? PROTOCOL_TELL_MS
+    left = effects.wake_ms == UINT64_MAX ? PROTOCOL_STATE_INTERVAL_MS
                                          : (int64_t)(effects.wake_ms - event->now_ms);
     loop_timer_start(wake, left > 0 ? left : 1);
     for (size_t i = 0; i < effects.count; i++)
@@ -125,14 +125,14 @@ int main(int argc, char **argv)
     static struct watch watch = {.event = take_event};
     int rc;
 
-    if (!companion_begin(argc, argv, "redis", &watch.context))
+    if (!helper_init(argc, argv, "redis", &watch.context))
         return 2;
-    if (companion_params_read(&watch.context, redis_param_table, &watch.params) < 0)
+    if (helper_params_read(&watch.context, redis_param_table, &watch.params) < 0)
         return 1;
     redis_server_open(&watch.server, &watch.context, &watch.params);
-    rc = companion_run(&watch.loop, open_parts, &watch);
+    rc = helper_run(&watch.loop, open_parts, &watch);
     if (watch.begins_anew) { /* in the same process, since the agent knows its id */
-        rc = proc_become(RHA_LIBEXEC_DIR "/redis-watch", argv);
+        rc = proc_exec(RHA_LIBEXEC_DIR "/redis-watch", argv);
         log_error("redis-watch could not begin anew: %s", strerror(-rc));
     }
     return rc ? 1 : 0;

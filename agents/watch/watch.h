@@ -11,6 +11,10 @@
 #ifndef RHA_WATCH_WATCH_H
 #define RHA_WATCH_WATCH_H
 
+#include "common/redis/report.h"
+#include "common/redis/server.h"
+#include "common/redis/state_files.h"
+#include "common/redis/watch_client.h"
 #include "lib/corosync/votes.h"
 #include "lib/loop/loop.h"
 #include "lib/ocf/ocf.h"
@@ -18,13 +22,9 @@
 #include "lib/redis/async.h"
 #include "lib/redis/info.h"
 #include "protocol/protocol.h"
-#include "redis/companion.h"
-#include "redis/notes.h"
-#include "redis/report.h"
-#include "redis/server.h"
 #include "watch/history.h"
 
-struct bus;
+struct cpg_group;
 struct watch_failure;
 
 #define WATCH_WORKERS_MAX 256 /* of HAProxy, with those from before reloads */
@@ -113,8 +113,8 @@ void watch_certificates_open(struct watch *watch);
 
 /* ---- order.c: commands to the local server ---- */
 
-/* `words` end with NULL. 0; -ENOTCONN; -errno of redis_async_ask. */
-int watch_command(const struct watch *watch, redis_answer_fn fn, void *data,
+/* `words` end with NULL. 0; -ENOTCONN; -errno of redis_async_command. */
+int watch_command(const struct watch *watch, redis_reply_fn fn, void *data,
                   const char *const *words);
 /* Whether the server took the value is not looked at. */
 void watch_config_set(const struct watch *watch, const char *name, const char *value);
@@ -157,14 +157,14 @@ bool watch_backlog_is_due(struct watch *watch, const struct redis_info *info);
 
 /* ---- digest.c: what the local server says of itself ---- */
 
-void watch_digest_open(struct watch *watch);
+void watch_snapshot_open(struct watch *watch);
 /* Asks for INFO. The answer comes as an event. False: it cannot be asked, or the last answer is
  * still to come. */
-bool watch_digest_ask(struct watch *watch);
+bool watch_snapshot_ask(struct watch *watch);
 /* Also if it was asked before. */
-void watch_digest_ask_anew(struct watch *watch);
+void watch_snapshot_ask_anew(struct watch *watch);
 /* It loaded its data, or was copied to, when it last answered. */
-bool watch_digest_loads(const struct watch *watch);
+bool watch_snapshot_loads(const struct watch *watch);
 
 /* ---- server.c: whether the local server lives, and its settings ---- */
 
@@ -192,8 +192,8 @@ void watch_corosync_open(struct watch *watch);
 uint64_t watch_corosync_current_ring(const struct watch *watch);
 /* After each event: notes that ring. */
 void watch_corosync_update(const struct watch *watch);
-/* 0 or -errno of bus_send. */
-int watch_send(struct bus *bus, const struct redis_message *message);
+/* 0 or -errno of cpg_group_send. */
+int watch_send(struct cpg_group *group, const struct redis_message *message);
 /* Sends protocol.told to all watches of this resource; tries again until corosync takes it. */
 void watch_corosync_tell(const struct watch *watch);
 /* The operator's word to all watches: REDIS_MESSAGE_GIVE_UP, _FORCE or _MOVE. 0, or -errno: not
@@ -223,7 +223,7 @@ void watch_failure_open(struct watch *watch);
 void watch_failure_update(struct watch *watch);
 /* Publishes the promotion score, or keeps it until Pacemaker has seen the failure. */
 void watch_failure_set_score(struct watch *watch, int score);
-/* Receives the answer to scheduler_ask_failure(). `data` is the watch. */
+/* Receives the answer to scheduler_query_failure(). `data` is the watch. */
 void watch_failure_apply_rules(void *data, const struct failure_rules *rules);
 /* Returns what the monitor with this interval is to do about the failure that it has found. The
  * interval of a probe is 0. */
@@ -249,15 +249,15 @@ int watch_addresses_open(struct watch *watch, watch_change_fn *changed);
 struct watch_vips {
     /* The caller sets these. */
     const char *config; /* The path of redis.conf, or NULL. */
-    struct rights rights;
+    struct privileges privileges;
     pid_t server; /* 0 if the server is not running. */
 
-    struct words colocated, declared; /* watch_vips_query() sets these from the CIB. */
+    struct strlist colocated, declared; /* watch_vips_query() sets these from the CIB. */
 
     /* watch_vips_classify() sorts each colocated address into one of these. */
-    struct words configured; /* These may be added to `bind`. */
-    struct words covered;    /* The server already listens on these, through a wildcard. */
-    struct words foreign;
+    struct strlist configured; /* These may be added to `bind`. */
+    struct strlist covered;    /* The server already listens on these, through a wildcard. */
+    struct strlist foreign;
 };
 
 /* Returns 0, or -errno of Pacemaker's tools. */
@@ -267,7 +267,7 @@ void watch_vips_classify(struct watch_vips *vips);
 /* ---- ways.c: how clients come to the primary, and whether they do ---- */
 
 /* `bus`: that of all companions. */
-void watch_ways_open(struct watch *watch, struct bus *bus);
+void watch_ways_open(struct watch *watch, struct cpg_group *group);
 /* A companion, this watch included, has said something. */
 void watch_ways_hear(struct watch *watch, const char *text);
 /* `is_cut_off`: no node comes through to the server here, nor this one to others, which meet. */
@@ -286,9 +286,9 @@ bool watch_is_alone(const struct watch *watch);
 /* ---- unreached.c: whether clients come to this node, while the other nodes hear it well ---- */
 
 /* What the server here has just said. */
-void watch_unreached_note(struct watch *watch, const struct redis_info *info);
+void watch_unreachable_note(struct watch *watch, const struct redis_info *info);
 /* 0: they do. Else for how long they had not when that was found. */
-uint32_t watch_unreached_ms(void);
+uint32_t watch_unreachable_ms(void);
 
 /* ---- haproxy_fallback.c: unblocking a new primary if haproxy-watch does not ---- */
 
@@ -317,10 +317,10 @@ void watch_risk_set_certificate_refusal(const struct watch *watch, const char *t
 /* After each event: logs what has changed. */
 void watch_log_changes(const struct watch *watch);
 /* Fills in what a member's state message says about its server and its data. */
-void watch_describe_server(const struct protocol_member *m, const struct redis_told *state,
+void watch_describe_server(const struct protocol_member *m, const struct redis_state_message *state,
                            struct report_node *node);
 /* Returns the name of report_find_most_data(), or "". Every node names the same one. */
-const char *watch_heir(const struct watch *watch);
+const char *watch_successor(const struct watch *watch);
 /* The answer to a monitor. `why`: the reason in words, "" where there is nothing to say. */
 enum redis_watch_state watch_state(const struct watch *watch, char *why, size_t size);
 
@@ -331,13 +331,14 @@ int watch_config_open(struct watch *watch);
 /* Takes the reloadable parameters anew. 0 or -errno. */
 int watch_config_reload(struct watch *watch);
 
-/* ---- agent.c: the socket for agents (redis/companion.h) ---- */
+/* ---- agent.c: the socket for agents (common/redis/watch_client.h) ---- */
 
 int watch_agent_open(struct watch *watch);
 /* Answers the agent that asked for a promotion, a demotion or a stop, if it still waits. */
 void watch_agent_reply(const struct watch *watch, const struct protocol_effect *effect);
 
-/* ---- report.c: the socket for redis-ha, which answers and does nothing (redis/report.h) ---- */
+/* ---- report.c: the socket for redis-ha, which answers and does nothing (common/redis/report.h)
+ * ---- */
 
 /* Without it only redis-ha has nobody to ask. A failure is logged. */
 void watch_report_open(struct watch *watch);

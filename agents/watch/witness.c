@@ -72,7 +72,7 @@ void watch_witness_ask(struct watch *watch, uint32_t node)
     static const struct redis_tls_files no_files;
     char host[REDIS_HOST_SIZE];
     struct redis_endpoint endpoint = {.host = host,
-                                      .tls = watch->server.speaks_tls ? &no_files : NULL};
+                                      .tls = watch->server.uses_tls ? &no_files : NULL};
     int rc;
 
     if (witness.connection || watch_address_of(watch, node, host, &endpoint.port) < 0)

@@ -42,7 +42,7 @@ bool deadline_passed(struct deadline d)
     return deadline_left_ms(d) == 0;
 }
 
-bool deadline_pause(struct deadline d, int64_t ms)
+bool deadline_sleep(struct deadline d, int64_t ms)
 {
     struct deadline end = deadline_min(d, deadline_in(ms));
     struct timespec until = {

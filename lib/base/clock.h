@@ -23,6 +23,6 @@ struct deadline deadline_min(struct deadline a, struct deadline b);
 int64_t deadline_left_ms(struct deadline d);
 bool deadline_passed(struct deadline d);
 /* Sleeps `ms` or until the deadline, whichever is first; false once the deadline has passed. */
-bool deadline_pause(struct deadline d, int64_t ms);
+bool deadline_sleep(struct deadline d, int64_t ms);
 
 #endif

@@ -5,7 +5,7 @@
  */
 #include "lib/base/untrusted.h"
 
-#include "lib/base/rights.h"
+#include "lib/base/privileges.h"
 #include "lib/base/util.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -127,8 +127,9 @@ static int open_as(uid_t user, int directory, const char *path, int flags)
 {
     const struct passwd *account = is_trusted(user) ? NULL : getpwuid(user);
     cleanup_free char *name = xstrdup(account ? account->pw_name : "nobody");
-    struct rights rights = rights_of(name);
-    cleanup_rights struct rights before = rights_take(is_trusted(user) ? NULL : &rights);
+    struct privileges privileges = privileges_of_user(name);
+    cleanup_privileges struct privileges before =
+        privileges_assume(is_trusted(user) ? NULL : &privileges);
     int fd = openat(directory, path, flags);
 
     return fd < 0 ? -errno : fd;

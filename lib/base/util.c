@@ -95,7 +95,7 @@ char *str_paragraph(const char **text)
     return *begin ? xasprintf("%.*s", end ? (int)(end + 1 - begin) : -1, begin) : NULL;
 }
 
-int word_draw(char *word, size_t size)
+int random_hex(char *word, size_t size)
 {
     unsigned char byte;
 
@@ -294,7 +294,7 @@ int fd_wait(int fd, short events, struct deadline deadline)
     }
 }
 
-int fd_ask(int fd, const char *line, size_t limit, struct deadline deadline, char **answer)
+int fd_request(int fd, const char *line, size_t limit, struct deadline deadline, char **answer)
 {
     int rc;
 

@@ -83,7 +83,7 @@ void str_one_line(char *text);
 char *str_paragraph(const char **text);
 
 /* Adds random digits of base 16 until `word` fills its `size`, which is odd. 0 or -errno. */
-int word_draw(char *word, size_t size);
+int random_hex(char *word, size_t size);
 
 /* Whole text is one decimal number in [min, max]: 0, else -EINVAL (no number) or -ERANGE. */
 int parse_int64(const char *text, int64_t min, int64_t max, int64_t *value);
@@ -117,7 +117,7 @@ int fd_wait(int fd, short events, struct deadline deadline);
  * until that closes, `limit` bytes at most. Caller frees *answer. 0; -ECONNRESET: it said nothing;
  * -ETIMEDOUT; -EFBIG; -errno.
  */
-int fd_ask(int fd, const char *line, size_t limit, struct deadline deadline, char **answer);
+int fd_request(int fd, const char *line, size_t limit, struct deadline deadline, char **answer);
 
 /* Makes a stream socket that does not block, and fills `address` for connect() or bind(). Returns
  * the descriptor, which the caller closes; -ENAMETOOLONG; -errno. */

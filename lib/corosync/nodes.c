@@ -214,7 +214,7 @@ static int link_read(cmap_handle_t handle, uint32_t node, int link, bool *reache
     return error == CS_ERR_NOT_EXIST ? 0 : error == CS_OK ? 1 : corosync_error(error);
 }
 
-int nodes_reached(const struct nodes *nodes, bool reached[NODES_MAX])
+int nodes_connected(const struct nodes *nodes, bool reached[NODES_MAX])
 {
     cmap_handle_t handle;
     int links = 0, rc = map_open(CMAP_MAP_STATS, &handle);

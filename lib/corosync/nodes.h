@@ -45,7 +45,7 @@ bool nodes_lack_names(const struct nodes *nodes);
 /* Which of them knet, corosync's transport, reaches at this moment, on one link at least. A cut
  * shows after 0.2 to 0.6 s, long before the ring changes. 0; -ENOTSUP: another transport; -errno.
  */
-int nodes_reached(const struct nodes *nodes, bool reached[NODES_MAX]);
+int nodes_connected(const struct nodes *nodes, bool reached[NODES_MAX]);
 /* By its name, or by its address, which was its name as long as Pacemaker had none. */
 const struct node *nodes_find(const struct nodes *nodes, const char *name);
 /*

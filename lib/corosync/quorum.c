@@ -109,11 +109,11 @@ static void quorum_down(void *owner, int rc)
 
 void quorum_open(struct loop *loop, const struct quorum_events *events, void *data)
 {
-    static const struct seat_kind kind = {
+    static const struct reconnector_ops kind = {
         .open = begin_session, .close = end_session, .read = read_one, .down = quorum_down};
     struct quorum *quorum = xcalloc(1, sizeof(*quorum));
 
     quorum->events = *events;
     quorum->data = data;
-    (void)seat_new(loop, &kind, quorum);
+    (void)reconnector_new(loop, &kind, quorum);
 }

@@ -161,7 +161,7 @@ void loop_timer_stop(struct loop_timer *timer)
     timer->runs = false;
 }
 
-bool loop_timer_runs(const struct loop_timer *timer)
+bool loop_timer_is_running(const struct loop_timer *timer)
 {
     return timer->runs;
 }
@@ -180,7 +180,7 @@ static void signal_came(int number)
     signal_number = number;
 }
 
-void loop_end_by_signals(void)
+void loop_stop_on_signals(void)
 {
     sigset_t set;
 

@@ -21,7 +21,7 @@ struct loop_watch;
 struct loop *loop_new(void);
 /* SIGTERM and SIGINT end any loop. Else they are blocked from here on, in this thread and in those
  * that it begins: so call this before there is another thread. */
-void loop_end_by_signals(void);
+void loop_stop_on_signals(void);
 /* Runs until loop_stop, which may also have been called before. The number of the signal that ended
  * it, else 0. */
 int loop_run(struct loop *loop);
@@ -34,7 +34,7 @@ struct loop_timer *loop_timer_new(struct loop *loop, loop_fn fn, void *data);
  * 0 is 0. */
 void loop_timer_start(struct loop_timer *timer, int64_t ms);
 void loop_timer_stop(struct loop_timer *timer);
-bool loop_timer_runs(const struct loop_timer *timer);
+bool loop_timer_is_running(const struct loop_timer *timer);
 void loop_timer_free(struct loop_timer *timer);
 
 /*
@@ -76,30 +76,30 @@ bool worker_busy(const struct worker *worker);
  * The socket at which agents ask a companion: one line each way, one request a connection.
  * Whoever may enter the socket's folder may ask.
  */
-#define CALLERS_LINE 512 /* bytes of a line, its newline and end included */
+#define REQUEST_LINE_SIZE 512 /* bytes of a line, its newline and end included */
 
-struct callers;
-struct caller;
+struct request_server;
+struct request;
 
 /*
  * Called on the loop with what a caller said. `line` has no newline and lives as long as the call.
- * The caller waits until caller_answer, now or later. If it goes away meanwhile, callers_find does
+ * The caller waits until request_reply, now or later. If it goes away meanwhile, request_find does
  * not find it any more.
  */
-typedef void (*caller_fn)(void *data, struct caller *caller, const char *line);
+typedef void (*request_fn)(void *data, struct request *caller, const char *line);
 
 /* Listens at `path`, where an earlier socket is replaced, as long as the program runs. 0 or -errno.
  */
-int callers_open(struct loop *loop, const char *path, caller_fn fn, void *data,
-                 struct callers **callers);
+int request_server_open(struct loop *loop, const char *path, request_fn fn, void *data,
+                        struct request_server **callers);
 
 /* Answers, and ends the connection. `text` has no newline at its end. It is one line, or more for a
  * caller that reads up to the end of the connection. */
-void caller_answer(struct caller *caller, const char *text);
+void request_reply(struct request *caller, const char *text);
 /* Gives a caller a number of your choice, not 0, by which it is found again. */
-void caller_mark(struct caller *caller, unsigned mark);
+void request_set_tag(struct request *caller, unsigned mark);
 /* The first caller with that mark; NULL: there is none. */
-struct caller *callers_find(const struct callers *callers, unsigned mark);
+struct request *request_find(const struct request_server *callers, unsigned mark);
 
 /* ---- seat.c ---- */
 
@@ -108,10 +108,10 @@ struct caller *callers_find(const struct callers *callers, unsigned mark);
  * with the daemon, watched on the loop, and made again whenever it is lost. The bus, the quorum and
  * the attribute manager have a seat each.
  */
-struct seat;
+struct reconnector;
 
 /* The connection itself is the owner's. Either the thread or the loop uses it, never both. */
-struct seat_kind {
+struct reconnector_ops {
     /* On the thread: the descriptor, or -errno. */
     int (*open)(void *owner);
     /* On the thread: closes what `open` has left, also where it failed. */
@@ -127,15 +127,17 @@ struct seat_kind {
 
 /* Begins to connect. `owner` lives as long as the program. Nothing is called before this returns.
  */
-struct seat *seat_new(struct loop *loop, const struct seat_kind *kind, void *owner);
+struct reconnector *reconnector_new(struct loop *loop, const struct reconnector_ops *kind,
+                                    void *owner);
 /* The loop may use the connection now, for what cannot block. */
-bool seat_is_open(const struct seat *seat);
+bool reconnector_is_open(const struct reconnector *reconnector);
 
 /*
  * Uses an open connection for what may block: `call` on the thread, then `done` on the loop. 0 from
  * `call`; less than 0: the connection is lost, and `down` comes after `done`. `down` comes also if
  * there is no result for long, and `up` if there is one after all.
  */
-void seat_call(struct seat *seat, int (*call)(void *owner), void (*done)(void *owner, int rc));
+void reconnector_call(struct reconnector *reconnector, int (*call)(void *owner),
+                      void (*done)(void *owner, int rc));
 
 #endif

@@ -7,7 +7,7 @@
 
 #include "config.h"
 #include "lib/base/log.h"
-#include "lib/base/rights.h"
+#include "lib/base/privileges.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -178,7 +178,7 @@ static void context_read(struct ocf_context *context, const struct ocf_agent *ag
 
 /* validate-all changes nothing: an administrator may run it as any user, and pcs runs it for an
  * instance "test". */
-static enum ocf_exit folders_make(const struct ocf_context *context)
+static enum ocf_exit directories_make(const struct ocf_context *context)
 {
     const char *const paths[] = {context->run_dir, context->state_dir};
 
@@ -204,7 +204,7 @@ static enum ocf_exit action_prepare(const struct ocf_context *context, bool must
                         problem);
     if (problem)
         log_warning("%s goes on although %s", context->action, problem);
-    code = folders_make(context);
+    code = directories_make(context);
     /* stop and probes go on without the folders: a full or read-only disk must not end in fencing.
      */
     return must_be_valid ? code : OCF_SUCCESS;
@@ -304,7 +304,7 @@ int ocf_main(const struct ocf_agent *agent, int argc, char **argv)
 
     log_open(agent->name, false);
     signal(SIGPIPE, SIG_IGN);
-    rights_leave_no_core();
+    disable_core_dumps();
     signal(SIGCHLD, SIG_DFL); /* ignored by a parent, it would take our children's exit codes */
     if (!name) {
         usage_print(agent, stderr);

@@ -33,7 +33,7 @@ enum ocf_exit {
 #define OCF_TIMEOUT_S 20 /* of an action for which nobody set one: by Pacemaker and ocf-tester */
 
 /* The lowest OCF_CHECK_LEVEL at which a monitor looks deeper. What that adds is up to the agent. */
-#define LEVEL_DEEP 10
+#define OCF_CHECK_LEVEL_DEEP 10
 
 /* What the environment tells an action. Strings live as long as the action. */
 struct ocf_context {

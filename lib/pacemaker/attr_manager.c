@@ -115,16 +115,16 @@ static void controller_down(void *owner, int rc)
 
 void controller_open(struct loop *loop, void (*back)(void *data), void *data)
 {
-    static const struct seat_kind kind = {.open = open_daemon,
-                                          .close = close_daemon,
-                                          .read = read_daemon,
-                                          .up = controller_up,
-                                          .down = controller_down};
+    static const struct reconnector_ops kind = {.open = open_daemon,
+                                                .close = close_daemon,
+                                                .read = read_daemon,
+                                                .up = controller_up,
+                                                .down = controller_down};
     struct controller *controller = xcalloc(1, sizeof(*controller));
 
     pacemaker_prepare();
     *controller = (struct controller){.daemon.name = "crmd", .back = back, .data = data};
-    (void)seat_new(loop, &kind, controller);
+    (void)reconnector_new(loop, &kind, controller);
 }
 
 /* ---- attributes ---- */
@@ -147,7 +147,7 @@ struct update {
 
 struct attr_manager {
     struct daemon daemon;
-    struct seat *seat;
+    struct reconnector *reconnector;
     struct worker *tool;
     struct loop_timer *rewrite;
     struct attr_manager_events events;
@@ -220,19 +220,19 @@ static int ask_manager(const struct attr_manager *manager, const struct update *
 /* Does the same as ask_manager() by running attrd_updater. Returns as run_tool(). */
 static int run_updater(const struct attr_manager *manager, const struct update *update)
 {
-    cleanup_words struct words argv = {0};
+    cleanup_strlist struct strlist argv = {0};
     cleanup_free char *output = NULL;
 
-    words_append(&argv, "attrd_updater", NULL);
+    strlist_append(&argv, "attrd_updater", NULL);
     if (update) {
-        words_add(&argv, xasprintf("--name=%s", update->name));
-        words_add(&argv, update->value ? xasprintf("--update-both=%s", update->value)
-                                       : xstrdup("--delete"));
-        words_add(&argv, xasprintf("--delay=%ums", update->gather_ms));
+        strlist_add(&argv, xasprintf("--name=%s", update->name));
+        strlist_add(&argv, update->value ? xasprintf("--update-both=%s", update->value)
+                                         : xstrdup("--delete"));
+        strlist_add(&argv, xasprintf("--delay=%ums", update->gather_ms));
     } else {
-        words_append(&argv, "--refresh", NULL);
+        strlist_append(&argv, "--refresh", NULL);
     }
-    return run_tool((const char *const *)argv.word, deadline_in(TOOL_MS), &output);
+    return run_tool((const char *const *)argv.item, deadline_in(TOOL_MS), &output);
 }
 
 /* Writes the batch. It goes on after attrd_updater has refused a value, and stops at any other
@@ -333,7 +333,7 @@ static void tool_done(void *owner, int rc)
                     strerror(-rc));
     manager->tool_has_failed = rc != 0;
     end_batch(manager, rc);
-    if (rc || !loop_timer_runs(manager->rewrite))
+    if (rc || !loop_timer_is_running(manager->rewrite))
         loop_timer_start(manager->rewrite, rc ? TOOL_RETRY_MS : REWRITE_MS);
     write_wanted(manager);
 }
@@ -341,13 +341,13 @@ static void tool_done(void *owner, int rc)
 static void write_wanted(struct attr_manager *manager)
 {
     bool avoids_ipc = !deadline_passed(manager->avoids_ipc);
-    bool tool_rests = manager->tool_has_failed && loop_timer_runs(manager->rewrite);
+    bool tool_rests = manager->tool_has_failed && loop_timer_is_running(manager->rewrite);
 
     if (manager->is_writing)
         return;
-    if (seat_is_open(manager->seat) && !avoids_ipc) {
+    if (reconnector_is_open(manager->reconnector) && !avoids_ipc) {
         if (begin_batch(manager))
-            seat_call(manager->seat, ipc_run, ipc_done);
+            reconnector_call(manager->reconnector, ipc_run, ipc_done);
     } else if ((manager->is_unreachable || avoids_ipc) && !tool_rests) {
         if (begin_batch(manager))
             (void)worker_start(manager->tool, tool_run, tool_done);
@@ -397,18 +397,18 @@ static void manager_down(void *owner, int rc)
 struct attr_manager *attr_manager_open(struct loop *loop, const struct attr_manager_events *events,
                                        void *data)
 {
-    static const struct seat_kind kind = {.open = open_daemon,
-                                          .close = close_daemon,
-                                          .read = read_daemon,
-                                          .up = manager_up,
-                                          .down = manager_down};
+    static const struct reconnector_ops kind = {.open = open_daemon,
+                                                .close = close_daemon,
+                                                .read = read_daemon,
+                                                .up = manager_up,
+                                                .down = manager_down};
     struct attr_manager *manager = xcalloc(1, sizeof(*manager));
 
     pacemaker_prepare();
     *manager = (struct attr_manager){.daemon.name = "attrd", .events = *events, .data = data};
     manager->tool = worker_new(loop, manager);
     manager->rewrite = loop_timer_new(loop, rewrite_is_due, manager);
-    manager->seat = seat_new(loop, &kind, manager);
+    manager->reconnector = reconnector_new(loop, &kind, manager);
     return manager;
 }
 

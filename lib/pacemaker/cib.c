@@ -79,7 +79,7 @@ static char *tag_value(const char *tag, const char *name)
 }
 
 int cib_values(const char *xpath, const char *element, const char *attribute,
-               struct deadline deadline, struct words *values)
+               struct deadline deadline, struct strlist *values)
 {
     cleanup_free char *begin = xasprintf("<%s ", element);
     cleanup_free char *xml = NULL;
@@ -89,7 +89,7 @@ int cib_values(const char *xpath, const char *element, const char *attribute,
         char *value = tag_value(tag, attribute);
 
         if (value)
-            words_add(values, value);
+            strlist_add(values, value);
     }
     return rc;
 }
@@ -113,7 +113,7 @@ int cib_is_managed(const char *node, const char *resource, struct deadline deadl
                       IS_UNMANAGED " | //nodes/node[@uname='%s']" IS_MAINTENANCE
                                    " | " ITSELF IS_MAINTENANCE " | " ITSELF IS_UNMANAGED,
                   resource, resource, node, resource, resource);
-    cleanup_words struct words found = {0};
+    cleanup_strlist struct strlist found = {0};
     int rc = strchr(node, '\'') || strchr(resource, '\'')
                  ? -EINVAL
                  : cib_values(path, "nvpair", "value", deadline, &found);
@@ -172,7 +172,7 @@ int cib_name_nodes(struct nodes *nodes, struct deadline deadline)
     "((starts-with(@id, 'floating-ip') or @id = '%s-ip') and @id = "                               \
     "//rsc_colocation[@id = 'floating-ip-place' or @id = concat(@rsc, '-place')]/@rsc)"
 
-char *cib_ways_path(const char *resource, bool to_primary)
+char *cib_endpoints_xpath(const char *resource, bool to_primary)
 {
     return xasprintf("//resources//primitive[not(@provider='redis-ha')]"
                      "[not(" ENDPOINT_META CIB_IS_FALSE ")]"
@@ -182,19 +182,19 @@ char *cib_ways_path(const char *resource, bool to_primary)
 }
 
 int cib_addresses_of(const char *resource, bool to_primary, struct deadline deadline,
-                     struct words *addresses)
+                     struct strlist *addresses)
 {
-    cleanup_free char *ways = cib_ways_path(resource, to_primary);
-    cleanup_free char *path = xasprintf("%s/instance_attributes/nvpair[@name = 'ip']", ways);
+    cleanup_free char *endpoints = cib_endpoints_xpath(resource, to_primary);
+    cleanup_free char *path = xasprintf("%s/instance_attributes/nvpair[@name = 'ip']", endpoints);
 
     return strchr(resource, '\'') ? -EINVAL
                                   : cib_values(path, "nvpair", "value", deadline, addresses);
 }
 
 int cib_declared_addresses_of(const char *resource, struct deadline deadline,
-                              struct words *addresses)
+                              struct strlist *addresses)
 {
-    cleanup_free char *colocated = cib_ways_path(resource, true);
+    cleanup_free char *colocated = cib_endpoints_xpath(resource, true);
     cleanup_free char *path = xasprintf("%s[" ENDPOINT_META CIB_IS_TRUE " or " MADE_BY_SETUP
                                         "]/instance_attributes/nvpair[@name = 'ip']",
                                         colocated, resource);
@@ -208,7 +208,7 @@ int cib_declared_addresses_of(const char *resource, struct deadline deadline,
 
 #define RESOURCES_MS 2000 /* an action has more to do */
 
-int cib_resources_of(const char *agent, struct deadline deadline, struct words *ids)
+int cib_resources_of(const char *agent, struct deadline deadline, struct strlist *ids)
 {
     cleanup_free char *path =
         xasprintf("//resources//primitive[@provider='redis-ha' and @type='%s']", agent);
@@ -224,17 +224,17 @@ int cib_primary_of(const char *resource, struct deadline deadline, char **node)
         xasprintf("//node_state[not(@crmd='offline' or @crmd='0')][transient_attributes//nvpair"
                   "[@name='%s-status'][@value='primary' or @value='paused']]",
                   resource);
-    cleanup_words struct words resources = {0}, nodes = {0};
+    cleanup_strlist struct strlist resources = {0}, nodes = {0};
     int rc = cib_resources_of("redis", deadline, &resources);
 
     *node = NULL;
     if (rc)
         return rc;
-    if (!words_have(&resources, resource))
+    if (!strlist_contains(&resources, resource))
         return -ENOENT;
     rc = cib_values(path, "node_state", "uname", deadline, &nodes);
     if (nodes.count == 1)
-        *node = xstrdup(nodes.word[0]);
+        *node = xstrdup(nodes.item[0]);
     return rc;
 }
 
@@ -242,7 +242,7 @@ int cib_primary_of(const char *resource, struct deadline deadline, char **node)
 #define ON_DISK  "/var/lib/pacemaker/cib/cib.xml"
 #define TRUST_MS 600000
 
-int64_t cib_stamp(void)
+int64_t cib_change_stamp(void)
 {
     struct stat file = {0};
 
@@ -301,10 +301,10 @@ int attr_get(const char *node, const char *name, struct deadline deadline, char 
 {
     cleanup_free char *path =
         xasprintf("//*[@uname='%s']//nvpair[@name='%s' and @value!='']", node, name);
-    cleanup_words struct words values = {0};
+    cleanup_strlist struct strlist values = {0};
     int rc = cib_values(path, "nvpair", "value", deadline, &values);
 
-    *value = values.count ? steal_pointer(&values.word[0]) : NULL;
+    *value = values.count ? steal_pointer(&values.item[0]) : NULL;
     return rc;
 }
 
@@ -314,7 +314,7 @@ int attr_count_others(const char *node, const char *name, const char *idle,
     cleanup_free char *path = xasprintf("//node_state[@uname!='%s']//nvpair[@name='%s' and "
                                         "@value!='' and @value!='%s']",
                                         node, name, idle);
-    cleanup_words struct words values = {0};
+    cleanup_strlist struct strlist values = {0};
     int rc = cib_values(path, "nvpair", "value", deadline, &values);
 
     *count = values.count;

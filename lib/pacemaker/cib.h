@@ -7,7 +7,7 @@
 #define RHA_LIB_PACEMAKER_CIB_H
 
 #include "lib/base/clock.h"
-#include "lib/base/words.h"
+#include "lib/base/strlist.h"
 #include "lib/corosync/nodes.h"
 
 /* Of an nvpair: its value is a boolean as Pacemaker reads them, in any case. */
@@ -20,7 +20,7 @@
 
 /* Adds to *values an attribute of each element of that name that the path finds. */
 int cib_values(const char *xpath, const char *element, const char *attribute,
-               struct deadline deadline, struct words *values);
+               struct deadline deadline, struct strlist *values);
 /*
  * Whether Pacemaker looks after a resource now. false: the cluster, the node or the resource, or
  * what it is part of, is in maintenance mode or not managed. It would remember a failure that it is
@@ -39,10 +39,10 @@ int cib_name_nodes(struct nodes *nodes, struct deadline deadline);
  * or a group places with it. `to_primary`: with its promoted instance. Caller frees the XPath,
  * which finds their `primitive` elements.
  */
-char *cib_ways_path(const char *resource, bool to_primary);
+char *cib_endpoints_xpath(const char *resource, bool to_primary);
 /* The floating addresses among them: their parameter `ip`. Adds to *addresses. */
 int cib_addresses_of(const char *resource, bool to_primary, struct deadline deadline,
-                     struct words *addresses);
+                     struct strlist *addresses);
 /*
  * This meta attribute of a colocated resource says whether Redis clients use it. With `false`, the
  * two functions above leave the resource out.
@@ -53,9 +53,9 @@ int cib_addresses_of(const char *resource, bool to_primary, struct deadline dead
  * CIB_ENDPOINT_META or because `redis-ha setup` created them.
  */
 int cib_declared_addresses_of(const char *resource, struct deadline deadline,
-                              struct words *addresses);
+                              struct strlist *addresses);
 /* Adds to *ids those of all resources of ocf:redis-ha:AGENT. Waits for two seconds at most. */
-int cib_resources_of(const char *agent, struct deadline deadline, struct words *ids);
+int cib_resources_of(const char *agent, struct deadline deadline, struct strlist *ids);
 
 /*
  * Finds the online node whose attribute <resource>-status says that it has the primary. The
@@ -65,7 +65,7 @@ int cib_resources_of(const char *agent, struct deadline deadline, struct words *
 int cib_primary_of(const char *resource, struct deadline deadline, char **node);
 
 /* Another number after each change of the configuration, and every ten minutes. Runs no tool. */
-int64_t cib_stamp(void);
+int64_t cib_change_stamp(void);
 
 /* Pure: names from what cibadmin says. */
 void cib_names_read(const char *xml, struct nodes *nodes);

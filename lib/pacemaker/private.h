@@ -6,7 +6,7 @@
 #ifndef RHA_LIB_PACEMAKER_PRIVATE_H
 #define RHA_LIB_PACEMAKER_PRIVATE_H
 
-#include "lib/pacemaker/monitor.h"
+#include "lib/pacemaker/cluster_status.h"
 #include <libxml/tree.h>
 
 /*
@@ -28,8 +28,8 @@ void xml_set_value(xmlNode *nvpair, void *value); /* for xml_find() */
  * Unless `graph` is NULL, it receives the transition graph, which the caller frees after success.
  * 0; as run_tool(); -EBADMSG.
  */
-int simulate(const char *folder, const char *cib, struct deadline deadline, struct monitor **plan,
-             xmlDoc **graph);
+int simulate(const char *directory, const char *cib, struct deadline deadline,
+             struct cluster_status **plan, xmlDoc **graph);
 /* A resource there; `%s` is its id without a clone number, twice. And that it is promoted. */
 #define SIMULATED          "//revised_cluster_status//resource[@id='%s' or starts-with(@id, '%s:')]"
 #define SIMULATED_PROMOTED SIMULATED "[@role='Promoted' or @role='Master']"

@@ -21,7 +21,7 @@
 #define NO_ANSWER "Pacemaker's scheduler could not be asked"
 
 struct scheduler {
-    struct scheduler_question question;
+    struct scheduler_query question;
     struct scheduler_events events;
     void *data;
     struct worker *worker;
@@ -154,27 +154,27 @@ static void cache_monitors(struct scheduler *scheduler, const struct promoted_mo
     scheduler->failure.input = monitors->on_fail == ON_FAIL_UNKNOWN ? NULL : xstrdup(settings);
 }
 
-static bool is_barred(const struct scheduler *scheduler, const struct monitor *plan)
+static bool is_barred(const struct scheduler *scheduler, const struct cluster_status *plan)
 {
     const char *id = scheduler->question.resource, *node = scheduler->question.node;
 
-    return !monitor_has(plan, SIMULATED_PROMOTED, id, id) &&
-           monitor_has(plan,
-                       SIMULATED "[@role='Unpromoted' or @role='Slave']"
-                                 "[@managed='true' and @blocked='false']/node[@name='%s']",
-                       id, id, node);
+    return !cluster_status_has(plan, SIMULATED_PROMOTED, id, id) &&
+           cluster_status_has(plan,
+                              SIMULATED "[@role='Unpromoted' or @role='Slave']"
+                                        "[@managed='true' and @blocked='false']/node[@name='%s']",
+                              id, id, node);
 }
 
 /* Returns why the local instance must wait for Pacemaker, or NULL. The caller frees the text. */
-static char *find_obstacle(struct scheduler *scheduler, xmlDoc *cib, const struct monitor *plan,
-                           xmlDoc *graph)
+static char *find_obstacle(struct scheduler *scheduler, xmlDoc *cib,
+                           const struct cluster_status *plan, xmlDoc *graph)
 {
     const char *id = scheduler->question.resource, *node = scheduler->question.node;
     struct promoted_monitors monitors = transition_promoted_monitors(graph, id);
     cleanup_free char *settings = operation_settings(cib);
     char *obstacle;
 
-    if (!monitor_has(plan, SIMULATED_PROMOTED "/node[@name='%s']", id, id, node))
+    if (!cluster_status_has(plan, SIMULATED_PROMOTED "/node[@name='%s']", id, id, node))
         return xstrdup("Pacemaker would not promote this server");
     obstacle = transition_promotion_obstacle(graph, id, node);
     if (obstacle)
@@ -192,7 +192,7 @@ static char *find_obstacle(struct scheduler *scheduler, xmlDoc *cib, const struc
 static void update_promotion(struct scheduler *scheduler, xmlDoc *cib)
 {
     cleanup_free char *input = write_question(scheduler, cib);
-    cleanup_monitor struct monitor *plan = NULL;
+    cleanup_cluster_status struct cluster_status *plan = NULL;
     xmlDoc *graph = NULL;
 
     if (input && str_eq(input, scheduler->promotion.input))
@@ -201,7 +201,7 @@ static void update_promotion(struct scheduler *scheduler, xmlDoc *cib)
     free(scheduler->promotion.obstacle);
     scheduler->promotion.is_barred = false;
     if (!input ||
-        simulate(scheduler->question.folder, input, deadline_in(SIMULATE_MS), &plan, &graph)) {
+        simulate(scheduler->question.directory, input, deadline_in(SIMULATE_MS), &plan, &graph)) {
         scheduler->promotion.obstacle = xstrdup(NO_ANSWER);
         return;
     }
@@ -217,14 +217,14 @@ static void update_promotion(struct scheduler *scheduler, xmlDoc *cib)
  */
 static bool is_role_urgent(const struct scheduler *scheduler, xmlDoc *cib)
 {
-    const struct scheduler_question *question = &scheduler->question;
+    const struct scheduler_query *question = &scheduler->question;
     cleanup_free char *own = xasprintf("//node_state[@uname='%s']//nvpair[@name='master-%s']",
                                        question->node, question->resource);
     cleanup_free char *others = xasprintf(
         "//node_state//nvpair[@name='master-%s'][@value!='-INFINITY'][@value!='-1000000']",
         question->resource);
     cleanup_free char *input = NULL;
-    cleanup_monitor struct monitor *plan = NULL;
+    cleanup_cluster_status struct cluster_status *plan = NULL;
     xmlDoc *copy, *graph = NULL;
     bool is_urgent;
 
@@ -236,7 +236,7 @@ static bool is_role_urgent(const struct scheduler *scheduler, xmlDoc *cib)
     xml_find(copy, own, xml_set_value, "-INFINITY");
     input = simulate_text(copy);
     xmlFreeDoc(copy);
-    if (simulate(question->folder, input, deadline_in(SIMULATE_MS), &plan, &graph))
+    if (simulate(question->directory, input, deadline_in(SIMULATE_MS), &plan, &graph))
         return true;
     is_urgent = !transition_only_moves_role(graph, question->resource);
     xmlFreeDoc(graph);
@@ -274,7 +274,7 @@ static void update_failure(struct scheduler *scheduler, xmlDoc *cib)
                   "//nvpair[@name='maintenance-mode' or @name='maintenance' or @name='is-managed']",
                   id);
     cleanup_free char *input = NULL;
-    cleanup_monitor struct monitor *plan = NULL;
+    cleanup_cluster_status struct cluster_status *plan = NULL;
     struct promoted_monitors monitors;
     xmlDoc *graph = NULL;
 
@@ -283,7 +283,7 @@ static void update_failure(struct scheduler *scheduler, xmlDoc *cib)
         return;
     xml_find(cib, removed, remove_node, NULL);
     input = simulate_text(cib);
-    if (simulate(scheduler->question.folder, input, deadline_in(SIMULATE_MS), &plan, &graph))
+    if (simulate(scheduler->question.directory, input, deadline_in(SIMULATE_MS), &plan, &graph))
         return;
     monitors = transition_promoted_monitors(graph, id);
     cache_monitors(scheduler, &monitors, settings);
@@ -351,7 +351,7 @@ static void job_done(void *data, int rc)
     bool is_promotion = scheduler->job.topic == SCHEDULER_PROMOTION;
     int64_t took_ms = scheduler->job.took_ms;
 
-    if (took_ms && loop_timer_runs(scheduler->look))
+    if (took_ms && loop_timer_is_running(scheduler->look))
         loop_timer_start(scheduler->look, LOOK_MS + REST * took_ms);
     if (scheduler->job.is_question && is_promotion)
         answer_promotion(scheduler, rc);
@@ -391,24 +391,24 @@ void scheduler_prepare(struct scheduler *scheduler, enum scheduler_topic topic)
     scheduler->prepared_topic = topic;
     if (topic == SCHEDULER_NOTHING)
         loop_timer_stop(scheduler->look);
-    else if (!loop_timer_runs(scheduler->look))
+    else if (!loop_timer_is_running(scheduler->look))
         loop_timer_start(scheduler->look, LOOK_MS);
 }
 
-void scheduler_ask_promotion(struct scheduler *scheduler, uint64_t number)
+void scheduler_query_promotion(struct scheduler *scheduler, uint64_t number)
 {
     scheduler->promotion_is_asked = true;
     scheduler->number = number;
     start_next_job(scheduler, SCHEDULER_NOTHING);
 }
 
-void scheduler_ask_failure(struct scheduler *scheduler)
+void scheduler_query_failure(struct scheduler *scheduler)
 {
     scheduler->failure_is_asked = true;
     start_next_job(scheduler, SCHEDULER_NOTHING);
 }
 
-struct scheduler *scheduler_open(struct loop *loop, const struct scheduler_question *question,
+struct scheduler *scheduler_open(struct loop *loop, const struct scheduler_query *question,
                                  const struct scheduler_events *events, void *data)
 {
     struct scheduler *scheduler = xcalloc(1, sizeof(*scheduler));

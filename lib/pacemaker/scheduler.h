@@ -15,11 +15,11 @@
 struct scheduler;
 
 /* The strings must remain valid as long as the program runs. */
-struct scheduler_question {
+struct scheduler_query {
     const char *node, *resource; /* the instance's node; the resource without its clone number */
     const char *best_score;      /* of the promoted instance, and of whoever is to be promoted */
     const char *yielding_score;  /* of the promoted instance while it gives way to another */
-    const char *folder;          /* a directory that only root can read, for copies of the CIB */
+    const char *directory;       /* a directory that only root can read, for copies of the CIB */
 };
 
 enum scheduler_topic {
@@ -52,25 +52,25 @@ struct failure_rules {
 
 /* These are called on the loop. Their pointer arguments are valid only during the call. */
 struct scheduler_events {
-    /* Answers scheduler_ask_promotion(). `obstacle` is NULL if early promotion is allowed, and
+    /* Answers scheduler_query_promotion(). `obstacle` is NULL if early promotion is allowed, and
      * otherwise gives the reason for the log. */
     void (*promotion)(void *data, uint64_t number, const char *obstacle);
     /* Follows each prepared answer about a promotion. `is_barred` means that Pacemaker manages the
      * local instance and would promote none, although this one has the best score. */
     void (*prepared)(void *data, bool is_barred);
-    /* Answers scheduler_ask_failure(). If the CIB cannot be read, these are the last known rules.
+    /* Answers scheduler_query_failure(). If the CIB cannot be read, these are the last known rules.
      */
     void (*failure)(void *data, const struct failure_rules *rules);
 };
 
 /* The result lives as long as the program. No event is delivered before this function returns. */
-struct scheduler *scheduler_open(struct loop *loop, const struct scheduler_question *question,
+struct scheduler *scheduler_open(struct loop *loop, const struct scheduler_query *question,
                                  const struct scheduler_events *events, void *data);
 /* Selects the answer that is kept ready. Initially there is none. */
 void scheduler_prepare(struct scheduler *scheduler, enum scheduler_topic topic);
 /* Exactly one answer arrives, with this number, unless the question is asked again before that. */
-void scheduler_ask_promotion(struct scheduler *scheduler, uint64_t number);
+void scheduler_query_promotion(struct scheduler *scheduler, uint64_t number);
 /* Exactly one answer arrives, even if the question is asked again before that. */
-void scheduler_ask_failure(struct scheduler *scheduler);
+void scheduler_query_failure(struct scheduler *scheduler);
 
 #endif

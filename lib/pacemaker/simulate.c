@@ -5,7 +5,7 @@
  * The smallest set of constraints is wanted without which the scheduler does what it should. One
  * after the other is found by halves: the last one that is too much when those before it are there.
  */
-#include "lib/pacemaker/monitor.h"
+#include "lib/pacemaker/cluster_status.h"
 
 #include "lib/pacemaker/private.h"
 #include <errno.h>
@@ -17,14 +17,14 @@
 #define CONSTRAINTS "/cib/configuration/constraints/"
 #define OUR_IDS     "//resources//primitive[@provider='redis-ha']/ancestor-or-self::*/@id"
 #define NO_TIES     "*[self::rsc_location or not(descendant-or-self::*/@* = " OUR_IDS ")]"
-#define FOLDER      "/tmp/redis-ha-XXXXXX"
+#define DIRECTORY   "/tmp/redis-ha-XXXXXX"
 
 /* ---- the scheduler ---- */
 
 /* A crm_simulate that was killed leaves its own copy of the CIB. */
-static void remove_copies(const char *folder)
+static void remove_copies(const char *directory)
 {
-    cleanup_free char *pattern = xasprintf("%s/shadow.*", folder);
+    cleanup_free char *pattern = xasprintf("%s/shadow.*", directory);
     glob_t found = {0};
 
     if (glob(pattern, 0, NULL, &found) == 0) {
@@ -39,14 +39,14 @@ static xmlDoc *read_result(const char *path)
     return xmlReadFile(path, NULL, XML_PARSE_NONET | XML_PARSE_NOERROR);
 }
 
-int simulate(const char *folder, const char *cib, struct deadline deadline, struct monitor **plan,
-             xmlDoc **graph)
+int simulate(const char *directory, const char *cib, struct deadline deadline,
+             struct cluster_status **plan, xmlDoc **graph)
 {
-    cleanup_free char *input = xasprintf("%s/cib.xml", folder);
-    cleanup_free char *output = xasprintf("%s/plan.xml", folder);
-    cleanup_free char *graph_file = xasprintf("%s/graph.xml", folder);
+    cleanup_free char *input = xasprintf("%s/cib.xml", directory);
+    cleanup_free char *output = xasprintf("%s/plan.xml", directory);
+    cleanup_free char *graph_file = xasprintf("%s/graph.xml", directory);
     cleanup_free char *to = xasprintf("--output-to=%s", output);
-    cleanup_free char *copies = xasprintf("CIB_shadow_dir=%s", folder);
+    cleanup_free char *copies = xasprintf("CIB_shadow_dir=%s", directory);
     const char *const argv[] = {
         "env", copies,         "crm_simulate", "--simulate", "--xml-file", input, "--output-as=xml",
         to,    "--save-graph", graph_file,     NULL};
@@ -55,13 +55,13 @@ int simulate(const char *folder, const char *cib, struct deadline deadline, stru
 
     if (!rc)
         rc = run_tool(argv, deadline, &printed);
-    *plan = rc ? NULL : (struct monitor *)read_result(output);
+    *plan = rc ? NULL : (struct cluster_status *)read_result(output);
     if (graph)
         *graph = *plan ? read_result(graph_file) : NULL;
     unlink(input);
     unlink(output);
     unlink(graph_file);
-    remove_copies(folder);
+    remove_copies(directory);
     if (rc)
         return rc;
     return *plan && (!graph || *graph) ? 0 : -EBADMSG;
@@ -87,8 +87,8 @@ void xml_set_value(xmlNode *nvpair, void *value)
 /* ---- constraints ---- */
 
 struct search {
-    const struct simulate_wish *wish;
-    const char *folder;
+    const struct simulate_goal *wish;
+    const char *directory;
     struct deadline deadline;
     xmlDoc *cib;
     xmlNode *parent; /* of the constraints */
@@ -113,7 +113,7 @@ static void add_rule(xmlNode *rule, void *data)
 /* As the watches will set them. */
 static void lose_primary(const struct search *search)
 {
-    const struct simulate_wish *wish = search->wish;
+    const struct simulate_goal *wish = search->wish;
     cleanup_free char *score =
         xasprintf("//nvpair[@name='master-%s'][@value!='-INFINITY']", wish->resource);
     cleanup_free char *lost = xasprintf("//node_state[@uname='%s']%s", wish->lost, score);
@@ -153,33 +153,35 @@ static void make_only_candidate(const struct search *search)
 }
 
 /* How near the wish the scheduler comes: 0 is farthest. */
-static int find_reach(const struct search *search, const struct monitor *plan)
+static int find_reach(const struct search *search, const struct cluster_status *plan)
 {
     const char *id = search->wish->resource, *node = search->wish->node;
 
     if (search->wish->promotes)
-        return monitor_has(plan, SIMULATED "[@active='true']/node[@name='%s']", id, id, node) +
-               monitor_has(plan, SIMULATED_PROMOTED "/node[@name='%s']", id, id, node);
+        return cluster_status_has(plan, SIMULATED "[@active='true']/node[@name='%s']", id, id,
+                                  node) +
+               cluster_status_has(plan, SIMULATED_PROMOTED "/node[@name='%s']", id, id, node);
     if (node)
-        return monitor_has(plan, SIMULATED "[@active='true']/node[@name='%s']", id, id, node);
-    return monitor_has(plan, SIMULATED "[@active='true']", id, id) +
-           monitor_has(plan, SIMULATED_PROMOTED "[@active='true']", id, id);
+        return cluster_status_has(plan, SIMULATED "[@active='true']/node[@name='%s']", id, id,
+                                  node);
+    return cluster_status_has(plan, SIMULATED "[@active='true']", id, id) +
+           cluster_status_has(plan, SIMULATED_PROMOTED "[@active='true']", id, id);
 }
 
 /* With the first `kept` constraints, but for the culprits. */
-static int try_with(struct search *search, size_t kept)
+static int try_with(struct search *search, size_t text_own)
 {
-    cleanup_monitor struct monitor *plan = NULL;
+    cleanup_cluster_status struct cluster_status *plan = NULL;
     cleanup_free char *text = NULL;
 
     for (size_t i = 0; i < search->count; i++) {
         xmlUnlinkNode(search->rule[i]);
-        if (i < kept && !search->culprit[i])
+        if (i < text_own && !search->culprit[i])
             xmlAddChild(search->parent, search->rule[i]);
     }
     text = simulate_text(search->cib);
     if (!search->rc)
-        search->rc = simulate(search->folder, text, search->deadline, &plan, NULL);
+        search->rc = simulate(search->directory, text, search->deadline, &plan, NULL);
     return plan ? find_reach(search, plan) : 0;
 }
 
@@ -203,26 +205,26 @@ static void find_culprits(struct search *search)
     }
 }
 
-static void take_culprits(const struct search *search, struct words *ids)
+static void take_culprits(const struct search *search, struct strlist *ids)
 {
     for (size_t i = 0; i < search->count; i++) {
         xmlChar *id = xmlGetProp(search->rule[i], (const xmlChar *)"id");
 
         if (search->culprit[i] && !search->rc)
-            words_add(ids, xstrdup(id ? (const char *)id : ""));
+            strlist_add(ids, xstrdup(id ? (const char *)id : ""));
         xmlFree(id);
         xmlUnlinkNode(search->rule[i]);
         xmlFreeNode(search->rule[i]);
     }
 }
 
-int simulate_blame(const struct simulate_wish *wish, struct deadline deadline, bool *comes,
-                   struct words *ids)
+int simulate_find_constraints(const struct simulate_goal *wish, struct deadline deadline,
+                              bool *comes, struct strlist *ids)
 {
     static const char *const query[] = {"cibadmin", "--query", NULL};
     struct search search = {.wish = wish, .deadline = deadline};
     cleanup_free char *text = NULL;
-    char folder[] = FOLDER;
+    char directory[] = DIRECTORY;
     int rc = run_tool(query, deadline, &text);
 
     if (rc)
@@ -231,8 +233,8 @@ int simulate_blame(const struct simulate_wish *wish, struct deadline deadline, b
                                XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOBLANKS);
     if (!search.cib)
         return -EBADMSG;
-    search.folder = mkdtemp(folder);
-    if (!search.folder)
+    search.directory = mkdtemp(directory);
+    if (!search.directory)
         search.rc = -errno;
     xml_find(search.cib, wish->keeps_ties ? CONSTRAINTS NO_TIES : CONSTRAINTS "*", add_rule,
              &search);
@@ -245,6 +247,6 @@ int simulate_blame(const struct simulate_wish *wish, struct deadline deadline, b
     *comes = search.comes && !search.rc;
     take_culprits(&search, ids);
     xmlFreeDoc(search.cib);
-    (void)rmdir(folder);
+    (void)rmdir(directory);
     return search.rc;
 }

@@ -9,8 +9,8 @@
  */
 #include "lib/pacemaker/transition.h"
 
+#include "lib/base/strlist.h"
 #include "lib/base/util.h"
-#include "lib/base/words.h"
 #include "lib/pacemaker/private.h"
 #include <strings.h>
 
@@ -74,7 +74,7 @@ struct promoted_monitors transition_promoted_monitors(xmlDoc *graph, const char 
 /* ---- ordering ---- */
 
 struct walk {
-    struct words ids; /* of the promotion and of the actions found to precede it, each once */
+    struct strlist ids; /* of the promotion and of the actions found to precede it, each once */
     char *obstacle;
 };
 
@@ -83,8 +83,8 @@ static void add_action(xmlNode *action, void *data)
     struct walk *walk = data;
     cleanup_free char *id = get_attribute(action, "id");
 
-    if (!words_have(&walk->ids, id))
-        words_add(&walk->ids, steal_pointer(&id));
+    if (!strlist_contains(&walk->ids, id))
+        strlist_add(&walk->ids, steal_pointer(&id));
 }
 
 static void set_obstacle(xmlNode *action, void *data)
@@ -108,7 +108,7 @@ char *transition_promotion_obstacle(xmlDoc *graph, const char *resource, const c
     /* The list grows while it is read, which makes this a breadth-first search. Pseudo actions only
      * pass an ordering on, so they are followed but are no obstacle themselves. */
     for (size_t i = 0; i < walk.ids.count && !walk.obstacle; i++) {
-        const char *id = walk.ids.word[i];
+        const char *id = walk.ids.item[i];
         cleanup_free char *foreign =
             xasprintf(ACTIONS "[@id='%s']" FOREIGN, id, resource, resource);
         cleanup_free char *inputs = xasprintf(ACTIONS "[@id='%s']/../../inputs/trigger/*", id);
@@ -116,7 +116,7 @@ char *transition_promotion_obstacle(xmlDoc *graph, const char *resource, const c
         xml_find(graph, foreign, set_obstacle, &walk);
         xml_find(graph, inputs, add_action, &walk);
     }
-    words_clear(&walk.ids);
+    strlist_clear(&walk.ids);
     return walk.obstacle;
 }
 

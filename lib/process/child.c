@@ -27,7 +27,7 @@ int child_pipe(int fds[2])
     return pipe2(fds, O_CLOEXEC) ? -errno : 0;
 }
 
-void child_tell(int fd, struct child_news news)
+void child_send_status(int fd, struct child_status news)
 {
     /* Whole or not at all (less than PIPE_BUF); with the parent gone there is nobody to tell. */
     ssize_t n = write(fd, &news, sizeof(news));
@@ -37,7 +37,7 @@ void child_tell(int fd, struct child_news news)
 
 void child_fail(int fd, int error)
 {
-    child_tell(fd, (struct child_news){.error = error});
+    child_send_status(fd, (struct child_status){.error = error});
     _exit(127);
 }
 
@@ -64,15 +64,15 @@ void child_prepare(int output, int news)
 
 /* For good, whatever the program runs: nobody gains rights by a program's mode or file
  * capabilities. A container that may not take them away has fewer itself. */
-void child_keep_capabilities(uint64_t kept)
+void child_keep_capabilities(uint64_t text_own)
 {
     for (int i = 0; prctl(PR_CAPBSET_READ, i, 0, 0, 0) >= 0; i++)
-        if (!(kept >> i & 1))
+        if (!(text_own >> i & 1))
             (void)prctl(PR_CAPBSET_DROP, i, 0, 0, 0);
     (void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
 }
 
-int child_become_user(const struct rights *user)
+int child_become_user(const struct privileges *user)
 {
     child_keep_capabilities(0);
     umask(077);
@@ -82,11 +82,11 @@ int child_become_user(const struct rights *user)
     return 0;
 }
 
-int child_listen(int fd, struct deadline deadline, struct child_news *news)
+int child_read_status(int fd, struct deadline deadline, struct child_status *news)
 {
-    *news = (struct child_news){0};
+    *news = (struct child_status){0};
     for (;;) {
-        struct child_news item;
+        struct child_status item;
         int rc = fd_wait(fd, POLLIN, deadline);
         ssize_t n;
 
@@ -116,7 +116,7 @@ int pidfd_kill(int pidfd, int signal)
     return syscall(SYS_pidfd_send_signal, pidfd, signal, NULL, 0) ? -errno : 0;
 }
 
-int pidfd_take(int pidfd, int fd)
+int pidfd_copy_fd(int pidfd, int fd)
 {
     long taken = syscall(SYS_pidfd_getfd, pidfd, fd, 0);
 

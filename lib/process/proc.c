@@ -69,7 +69,7 @@ static int stat_read_ended(pid_t pid, struct deadline deadline, struct stat_line
     do {
         line->threads = 0;
         rc = stat_read(pid, line);
-    } while (rc == -ESRCH && line->threads > 1 && deadline_pause(deadline, ENDING_PAUSE));
+    } while (rc == -ESRCH && line->threads > 1 && deadline_sleep(deadline, ENDING_PAUSE));
     return rc == -ESRCH && line->threads > 1 ? 0 : rc;
 }
 
@@ -218,7 +218,7 @@ enum proc_state proc_check(const struct proc_id *id)
     return rc == -ESRCH ? PROC_GONE : PROC_UNKNOWN;
 }
 
-bool proc_runs(const struct proc_id *id, const char *binary)
+bool proc_runs_binary(const struct proc_id *id, const char *binary)
 {
     cleanup_free char *resolved = NULL;
 
@@ -229,7 +229,7 @@ bool proc_runs(const struct proc_id *id, const char *binary)
 }
 
 /* The folder belongs to whose rights the process has (proc(5)), also where its files are root's. */
-bool proc_is_of(const struct proc_id *id, uid_t user)
+bool proc_is_owned_by(const struct proc_id *id, uid_t user)
 {
     struct stat st;
     char path[64];
@@ -238,12 +238,12 @@ bool proc_is_of(const struct proc_id *id, uid_t user)
     return stat(path, &st) == 0 && (st.st_uid == 0 || st.st_uid == user);
 }
 
-bool proc_works_in(const struct proc_id *id, const char *folder)
+bool proc_has_cwd(const struct proc_id *id, const char *directory)
 {
     char path[64];
 
     snprintf(path, sizeof(path), "/proc/%d/cwd", id->pid);
-    return file_is_same(path, folder);
+    return file_is_same(path, directory);
 }
 
 size_t proc_children(pid_t pid, pid_t *children, size_t most)
@@ -296,7 +296,7 @@ static int wait_for_end(const struct proc_id *id, struct deadline deadline)
     /* After the handle was opened: it may be that of a later process with the same pid. */
     do
         rc = proc_probe(id, deadline);
-    while (!rc && pidfd < 0 && deadline_pause(deadline, POLL_MS));
+    while (!rc && pidfd < 0 && deadline_sleep(deadline, POLL_MS));
     if (rc)
         return rc == -ESRCH ? 0 : rc;
     return pidfd < 0 ? -ETIMEDOUT : fd_wait(pidfd, POLLIN, deadline);
@@ -342,7 +342,7 @@ static int signal_and_wait(const struct proc_id *id, int signal, struct deadline
     return proc_wait_gone(id, deadline);
 }
 
-int proc_end(const struct proc_id *id, int first, int64_t grace_ms, struct deadline deadline)
+int proc_terminate(const struct proc_id *id, int first, int64_t grace_ms, struct deadline deadline)
 {
     int rc = signal_and_wait(id, first, deadline_min(deadline, deadline_in(grace_ms)));
 
@@ -356,7 +356,7 @@ int proc_end(const struct proc_id *id, int first, int64_t grace_ms, struct deadl
     return rc == -ETIMEDOUT && proc_is_dying(id) && !proc_is_stuck(id) ? 0 : rc;
 }
 
-const char *proc_end_error(int rc)
+const char *proc_terminate_error(int rc)
 {
     return rc == -EBUSY ? "it was killed and hangs in the kernel; see its disk" : strerror(-rc);
 }
@@ -366,14 +366,14 @@ int proc_kill(const struct proc_id *id, struct deadline deadline)
     int rc = proc_signal(id, SIGKILL);
 
     while (rc == 0 && !proc_is_dying(id) && proc_check(id) != PROC_GONE) {
-        if (!deadline_pause(deadline, ENDING_PAUSE))
+        if (!deadline_sleep(deadline, ENDING_PAUSE))
             rc = -ETIMEDOUT;
     }
     return rc == -ESRCH ? 0 : rc;
 }
 
 /* Each word in the file ends with a NUL. */
-int proc_arguments(pid_t pid, struct words *words)
+int proc_arguments(pid_t pid, struct strlist *words)
 {
     cleanup_free char *path = xasprintf("/proc/%d/cmdline", (int)pid);
     cleanup_fclose FILE *file = fopen(path, "re");
@@ -383,6 +383,6 @@ int proc_arguments(pid_t pid, struct words *words)
     if (!file)
         return -errno;
     while (getdelim(&word, &size, '\0', file) > 0)
-        words_add(words, xstrdup(word));
+        strlist_add(words, xstrdup(word));
     return ferror(file) ? -EIO : 0;
 }

@@ -9,8 +9,8 @@
 #define RHA_LIB_PROCESS_PROC_H
 
 #include "lib/base/clock.h"
+#include "lib/base/strlist.h"
 #include "lib/base/util.h"
-#include "lib/base/words.h"
 #include <limits.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -49,13 +49,13 @@ uint64_t proc_work_ns(const struct proc_id *id);
 uint64_t proc_age_ms(const struct proc_id *id);
 /* True: the process runs this program, or the one that an upgrade replaced at that path. Symbolic
  * links are resolved. */
-bool proc_runs(const struct proc_id *id, const char *binary);
+bool proc_runs_binary(const struct proc_id *id, const char *binary);
 
 /* True: the process runs with the rights of root or of that user. */
-bool proc_is_of(const struct proc_id *id, uid_t user);
+bool proc_is_owned_by(const struct proc_id *id, uid_t user);
 
 /* True: that folder is its working directory. */
-bool proc_works_in(const struct proc_id *id, const char *folder);
+bool proc_has_cwd(const struct proc_id *id, const char *directory);
 
 /* The children of its first thread, oldest first: how many there are, `most` at most. 0 also if
  * they could not be found out. */
@@ -77,7 +77,7 @@ struct proc_spec {
     uint64_t nofile;       /* RLIMIT_NOFILE to set, as far as allowed; 0: left alone */
     /* All of it; NULL: ours without the cluster's variables (OCF_*, HA_*, PCMK_*) and those of
      * systemd's supervision. */
-    const struct words *environment;
+    const struct strlist *environment;
 };
 
 /*
@@ -90,7 +90,7 @@ struct proc_spec {
 int proc_start(const struct proc_spec *spec, struct proc_id *id);
 /* Runs another program in this process, with no signal blocked. The pid stays the same. Returns
  * only if that fails: -errno. */
-int proc_become(const char *path, char *const *argv);
+int proc_exec(const char *path, char *const *argv);
 
 /* Waits for the end of a process. 0: it is gone; -EBUSY: it is stuck, which is not waited for;
  * -ETIMEDOUT; -errno. */
@@ -103,13 +103,13 @@ int proc_signal(const struct proc_id *id, int signal);
  * waits until the deadline, but at least 300 ms. 0: it is gone, or exiting when the deadline
  * passed; -EBUSY: it is stuck; -ETIMEDOUT; -errno.
  */
-int proc_end(const struct proc_id *id, int first, int64_t grace_ms, struct deadline deadline);
-/* What proc_end() returned, in words for an exit reason. */
-const char *proc_end_error(int rc);
+int proc_terminate(const struct proc_id *id, int first, int64_t grace_ms, struct deadline deadline);
+/* What proc_terminate() returned, in words for an exit reason. */
+const char *proc_terminate_error(int rc);
 /* Kills a process, and returns as soon as it is dying or gone: 0; -ETIMEDOUT; -errno. */
 int proc_kill(const struct proc_id *id, struct deadline deadline);
 
 /* The words that a process was started with. Adds to *words; 0 or -errno. */
-int proc_arguments(pid_t pid, struct words *words);
+int proc_arguments(pid_t pid, struct strlist *words);
 
 #endif

@@ -21,14 +21,14 @@
 #define ASK_MS  100
 
 /* A new session keeps the program from typing into the terminal of the user who started us. */
-static int drop_privileges(const struct rights *user)
+static int drop_privileges(const struct privileges *user)
 {
     if (setsid() < 0 || chdir("/") < 0)
         return -errno;
     return child_become_user(user);
 }
 
-static _Noreturn void run_child(const struct run_how *how, const char *const *argv, int output,
+static _Noreturn void run_child(const struct run_options *how, const char *const *argv, int output,
                                 int news, pid_t parent)
 {
     int rc = how->user ? drop_privileges(how->user) : 0;
@@ -42,14 +42,14 @@ static _Noreturn void run_child(const struct run_how *how, const char *const *ar
     child_prepare(output, news);
     if (how->input && dup2(how->input, STDIN_FILENO) < 0)
         child_fail(news, errno);
-    execvpe(argv[0], (char *const *)argv, how->environment ? how->environment->word : environ);
+    execvpe(argv[0], (char *const *)argv, how->environment ? how->environment->item : environ);
     child_fail(news, errno);
 }
 
 /* Waits for the end of the program, not of its output: a daemon that it started may keep that open.
  * It becomes a zombie, which is gone for proc_wait_gone(), and has its number until it is reaped.
  */
-static int wait_for_end(pid_t pid, const struct run_how *how)
+static int wait_for_end(pid_t pid, const struct run_options *how)
 {
     struct deadline deadline = how->deadline;
     struct proc_id id;
@@ -58,33 +58,34 @@ static int wait_for_end(pid_t pid, const struct run_how *how)
     if (rc)
         return rc == -ESRCH ? 0 : rc;
     id.exe[0] = '\0'; /* it may go on as another program */
-    if (!how->goes_on)
+    if (!how->should_continue)
         return proc_wait_gone(&id, deadline);
     do {
         rc = proc_wait_gone(&id, deadline_min(deadline, deadline_in(ASK_MS)));
-    } while (rc == -ETIMEDOUT && !deadline_passed(deadline) && how->goes_on(how->data));
+    } while (rc == -ETIMEDOUT && !deadline_passed(deadline) && how->should_continue(how->data));
     return rc;
 }
 
-static int wait_for_program(pid_t pid, int news_fd, const struct run_how *how,
+static int wait_for_program(pid_t pid, int news_fd, const struct run_options *how,
                             struct run_result *result)
 {
-    struct child_news news;
-    int rc = child_listen(news_fd, how->deadline, &news), status = 0;
+    struct child_status news;
+    int rc = child_read_status(news_fd, how->deadline, &news), status = 0;
 
     if (!rc)
         rc = wait_for_end(pid, how);
     if (rc) {
         kill(-pid, SIGKILL);
         kill(pid, SIGKILL); /* not yet in its group */
-        (void)wait_for_end(pid, &(struct run_how){.deadline = deadline_in(REAP_MS)});
+        (void)wait_for_end(pid, &(struct run_options){.deadline = deadline_in(REAP_MS)});
     }
     if (waitpid(pid, &status, rc ? WNOHANG : 0) == pid)
         result->exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
     return rc ? rc : -news.error;
 }
 
-int run_program_as(const struct run_how *how, const char *const *argv, struct run_result *result)
+int run_program_as(const struct run_options *how, const char *const *argv,
+                   struct run_result *result)
 {
     cleanup_close int output = memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING);
     pid_t parent = getpid(), pid;
@@ -114,7 +115,7 @@ int run_program_as(const struct run_how *how, const char *const *argv, struct ru
 
 int run_program(const char *const *argv, struct deadline deadline, struct run_result *result)
 {
-    return run_program_as(&(struct run_how){.deadline = deadline}, argv, result);
+    return run_program_as(&(struct run_options){.deadline = deadline}, argv, result);
 }
 
 const char *run_last_line(struct run_result *result)

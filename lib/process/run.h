@@ -6,18 +6,19 @@
 #define RHA_LIB_PROCESS_RUN_H
 
 #include "lib/base/clock.h"
-#include "lib/base/rights.h"
-#include "lib/base/words.h"
+#include "lib/base/privileges.h"
+#include "lib/base/strlist.h"
 
 #define RUN_OUTPUT_MAX (1024 * 1024)
 
-struct run_how {
-    const struct words *environment; /* NULL: ours */
+struct run_options {
+    const struct strlist *environment; /* NULL: ours */
     struct deadline deadline;
-    bool (*goes_on)(void *data); /* asked ten times a second, false ends the program; NULL */
+    bool (*should_continue)(
+        void *data); /* asked ten times a second, false ends the program; NULL */
     void *data;
     /* If set, the program runs as this user, in the root directory and without a terminal. */
-    const struct rights *user;
+    const struct privileges *user;
     int input; /* The descriptor for standard input, which stays the caller's; 0: /dev/null. */
 };
 
@@ -34,7 +35,8 @@ struct run_result {
  */
 int run_program(const char *const *argv, struct deadline deadline, struct run_result *result);
 /* The same in another way. */
-int run_program_as(const struct run_how *how, const char *const *argv, struct run_result *result);
+int run_program_as(const struct run_options *how, const char *const *argv,
+                   struct run_result *result);
 /* Of the output, which is in pieces afterwards: most programs say there why they failed. */
 const char *run_last_line(struct run_result *result);
 void run_clear(struct run_result *result);

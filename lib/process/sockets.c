@@ -182,10 +182,10 @@ static bool is_one_of(const struct listeners *listeners, uint64_t inode)
 
 /* Of the socket that a descriptor in /proc/PID/fd is. UINT64_MAX: it is none. The kernel shows 0
  * for a listener that is being closed. */
-static uint64_t inode_of(DIR *folder, const struct dirent *entry)
+static uint64_t inode_of(DIR *directory, const struct dirent *entry)
 {
     char link[64];
-    ssize_t n = readlinkat(dirfd(folder), entry->d_name, link, sizeof(link) - 1);
+    ssize_t n = readlinkat(dirfd(directory), entry->d_name, link, sizeof(link) - 1);
     uint64_t inode;
 
     link[n > 0 ? n : 0] = '\0';
@@ -194,9 +194,9 @@ static uint64_t inode_of(DIR *folder, const struct dirent *entry)
 
 int listeners_check(const struct listeners *listeners, pid_t pid)
 {
-    cleanup_free char *folder = xasprintf("/proc/%d/fd", (int)pid);
+    cleanup_free char *directory = xasprintf("/proc/%d/fd", (int)pid);
     const struct dirent *entry;
-    cleanup_closedir DIR *dir = opendir(folder);
+    cleanup_closedir DIR *dir = opendir(directory);
 
     if (!dir)
         return -errno;
@@ -208,24 +208,24 @@ int listeners_check(const struct listeners *listeners, pid_t pid)
 
 void listeners_keep(struct listeners *listeners, pid_t pid)
 {
-    cleanup_free char *folder = xasprintf("/proc/%d/fd", (int)pid);
+    cleanup_free char *directory = xasprintf("/proc/%d/fd", (int)pid);
     const struct dirent *entry;
-    cleanup_closedir DIR *dir = opendir(folder);
-    size_t kept = 0;
+    cleanup_closedir DIR *dir = opendir(directory);
+    size_t text_own = 0;
 
-    while (dir && kept < listeners->count && (entry = readdir(dir))) {
+    while (dir && text_own < listeners->count && (entry = readdir(dir))) {
         uint64_t inode = inode_of(dir, entry);
 
-        for (size_t i = kept; i < listeners->count; i++) {
+        for (size_t i = text_own; i < listeners->count; i++) {
             struct listener one = listeners->listener[i];
 
             if (one.inode != inode)
                 continue;
-            listeners->listener[i] = listeners->listener[kept];
-            listeners->listener[kept++] = one;
+            listeners->listener[i] = listeners->listener[text_own];
+            listeners->listener[text_own++] = one;
         }
     }
-    listeners->count = kept;
+    listeners->count = text_own;
 }
 
 int listeners_owner(const struct listeners *listeners, const char *binary, struct proc_id *id)
@@ -243,7 +243,7 @@ int listeners_owner(const struct listeners *listeners, const char *binary, struc
 
         if (pid == 0 || listeners_check(listeners, pid) || proc_identify(pid, &found))
             continue;
-        runs_binary = proc_runs(&found, binary);
+        runs_binary = proc_runs_binary(&found, binary);
         if (rc || runs_binary)
             *id = found;
         rc = 0;
@@ -386,7 +386,7 @@ int connection_reset(pid_t pid, int fd, const char *peer)
 
     if (process < 0)
         return process;
-    ours = pidfd_take(process, fd);
+    ours = pidfd_copy_fd(process, fd);
     if (ours < 0)
         return ours;
     if (!is_connected_to(ours, peer))
@@ -407,26 +407,26 @@ static bool is_connected_by(int fd, const char *address)
 
 size_t connections_take(pid_t pid, const char *address, int *taken, size_t most)
 {
-    cleanup_free char *folder = xasprintf("/proc/%d/fd", (int)pid);
+    cleanup_free char *directory = xasprintf("/proc/%d/fd", (int)pid);
     cleanup_close int process = pidfd_of(pid);
-    cleanup_closedir DIR *dir = process < 0 ? NULL : opendir(folder);
+    cleanup_closedir DIR *dir = process < 0 ? NULL : opendir(directory);
     const struct dirent *entry;
     size_t count = 0;
 
     while (dir && (entry = readdir(dir))) {
-        int fd = pidfd_take(process, (int)strtol(entry->d_name, NULL, 10));
+        int fd = pidfd_copy_fd(process, (int)strtol(entry->d_name, NULL, 10));
 
         if (fd >= 0 && !is_connected_by(fd, address))
             close(fd);
         else if (fd >= 0 && count < most)
             taken[count++] = fd;
         else if (fd >= 0)
-            connection_end(fd);
+            connection_abort(fd);
     }
     return count;
 }
 
-void connection_end(int fd)
+void connection_abort(int fd)
 {
     int yes = 1, no = 0;
 
@@ -470,7 +470,7 @@ static int flags_at(const char *address, bool by_mask)
     return flags;
 }
 
-bool address_is_here(const char *address)
+bool address_is_local(const char *address)
 {
     return flags_at(address, false) >= 0;
 }

@@ -31,7 +31,7 @@ struct listeners {
 int64_t port_unsent(int port);
 
 /* Whether this machine has the address, given as a number, now. */
-bool address_is_here(const char *address);
+bool address_is_local(const char *address);
 /* There are interfaces in its network, and each has lost its carrier or was switched off. */
 bool address_is_unplugged(const char *address);
 /* Somebody takes connections there, which must be an address of this machine: known at once. */
@@ -81,6 +81,6 @@ int connection_reset(pid_t pid, int fd, const char *peer);
 size_t connections_take(pid_t pid, const char *address, int *taken, size_t most);
 /* Resets such a connection, and closes `fd`. The other end hears of it even if the local address
  * has left this machine. */
-void connection_end(int fd);
+void connection_abort(int fd);
 
 #endif

@@ -6,7 +6,7 @@
  */
 #include "lib/process/proc.h"
 
-#include "lib/base/rights.h"
+#include "lib/base/privileges.h"
 #include "lib/process/child.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -20,8 +20,8 @@
 struct plan {
     const struct proc_spec *spec;
     bool switch_user;
-    struct rights user;
-    struct words environment;
+    struct privileges user;
+    struct strlist environment;
     int output;
 };
 
@@ -55,7 +55,7 @@ static int plan_user(const char *name, struct plan *plan)
         return 0;
     if (geteuid() != 0)
         return -EPERM;
-    plan->user = rights_of(name);
+    plan->user = privileges_of_user(name);
     plan->switch_user = true;
     return 0;
 }
@@ -96,7 +96,7 @@ static _Noreturn void server_become(const struct plan *plan, int news)
         child_fail(news, -rc);
     child_prepare(plan->output, news);
     execve(argv[0], (char *const *)argv,
-           plan->spec->environment ? plan->spec->environment->word : plan->environment.word);
+           plan->spec->environment ? plan->spec->environment->item : plan->environment.item);
     child_fail(news, errno);
 }
 
@@ -112,14 +112,14 @@ static _Noreturn void server_detach(const struct plan *plan, int news)
         child_fail(news, errno);
     if (pid == 0)
         server_become(plan, news);
-    child_tell(news, (struct child_news){.pid = pid});
+    child_send_status(news, (struct child_status){.pid = pid});
     _exit(0);
 }
 
 static int server_hear(int news_fd, struct proc_id *id)
 {
-    struct child_news news;
-    int rc = child_listen(news_fd, deadline_in(EXEC_MS), &news);
+    struct child_status news;
+    int rc = child_read_status(news_fd, deadline_in(EXEC_MS), &news);
     int found = proc_identify(news.pid, id);
 
     if (rc && found == 0)
@@ -167,14 +167,14 @@ int proc_start(const struct proc_spec *spec, struct proc_id *id)
         return -errno;
     for (char **variable = environ; variable && *variable; variable++)
         if (!variable_is_private(*variable))
-            words_add(&plan.environment, xstrdup(*variable));
+            strlist_add(&plan.environment, xstrdup(*variable));
     rc = plan_carry_out(&plan, id);
-    words_clear(&plan.environment);
+    strlist_clear(&plan.environment);
     close(plan.output);
     return rc;
 }
 
-int proc_become(const char *path, char *const *argv)
+int proc_exec(const char *path, char *const *argv)
 {
     sigset_t none;
 

@@ -13,14 +13,14 @@
 /* A command that has no answer yet. */
 struct ask {
     struct ask *next;
-    redis_answer_fn fn; /* NULL: was called, or was never given */
+    redis_reply_fn fn; /* NULL: was called, or was never given */
     void *data;
     int64_t until_ms;
 };
 
 struct redis_async {
     struct redis_wire wire;
-    struct rights user; /* the server's, if the endpoint names it */
+    struct privileges user; /* the server's, if the endpoint names it */
     bool has_password;
     struct redis_async_events events;
     void *data;
@@ -48,16 +48,16 @@ static struct ask *take_first(struct redis_async *connection)
     return ask;
 }
 
-static void tell_answer(struct ask *ask, int rc, const struct words *reply)
+static void tell_answer(struct ask *ask, int rc, const struct strlist *reply)
 {
-    static const struct words none;
-    redis_answer_fn fn = ask->fn;
+    static const struct strlist none;
+    redis_reply_fn fn = ask->fn;
 
     ask->fn = NULL;
     if (fn)
-        fn(ask->data, &(struct redis_answer){.rc = rc,
-                                             .text = reply ? reply->word[0] : NULL,
-                                             .words = reply ? reply : &none});
+        fn(ask->data, &(struct redis_reply){.rc = rc,
+                                            .text = reply ? reply->item[0] : NULL,
+                                            .words = reply ? reply : &none});
 }
 
 /* ---- the end ---- */
@@ -134,11 +134,11 @@ static void leave(struct redis_async *connection)
 static void socket_ready(void *data)
 {
     struct redis_async *connection = data;
-    int rc = redis_wire_move(&connection->wire);
+    int rc = redis_wire_pump(&connection->wire);
 
     connection->is_called = true;
     while (!rc && is_open(connection)) {
-        cleanup_words struct words reply = {0};
+        cleanup_strlist struct strlist reply = {0};
         struct ask *ask;
 
         rc = redis_wire_reply(&connection->wire, &reply);
@@ -180,7 +180,7 @@ static void deadline_passes(void *data)
 
 /* ---- commands ---- */
 
-static void add_ask(struct redis_async *connection, int64_t deadline_ms, redis_answer_fn fn,
+static void add_ask(struct redis_async *connection, int64_t deadline_ms, redis_reply_fn fn,
                     void *data)
 {
     struct ask *ask = xcalloc(1, sizeof(*ask));
@@ -193,28 +193,28 @@ static void add_ask(struct redis_async *connection, int64_t deadline_ms, redis_a
     set_events(connection);
 }
 
-int redis_async_ask(struct redis_async *connection, int64_t deadline_ms, redis_answer_fn fn,
-                    void *data, const char *const *words)
+int redis_async_command(struct redis_async *connection, int64_t deadline_ms, redis_reply_fn fn,
+                        void *data, const char *const *words)
 {
     if (!connection->is_up || !is_open(connection))
         return -ENOTCONN;
     if (connection->pending >= REDIS_ASYNC_PENDING_MAX)
         return -EBUSY;
-    redis_wire_say(&connection->wire, words);
+    redis_wire_queue(&connection->wire, words);
     add_ask(connection, deadline_ms, fn, data);
     return 0;
 }
 
 /* ---- opening ---- */
 
-static void greeting_answered(void *data, const struct redis_answer *greeting)
+static void greeting_answered(void *data, const struct redis_reply *greeting)
 {
     struct redis_async *connection = data;
     const char *text = greeting->text;
     int rc = greeting->rc;
 
     if (rc == -EREMOTEIO)
-        rc = redis_wire_greeted(connection->has_password, text);
+        rc = redis_wire_check_greeting(connection->has_password, text);
     if (rc) {
         if (!text)
             text = connection->refused ? redis_wire_problem(&connection->wire, rc) : "";
@@ -267,7 +267,7 @@ void redis_async_free(struct redis_async *connection)
         destroy(connection);
 }
 
-uint64_t redis_async_trusted_until(const struct redis_async *connection)
+uint64_t redis_async_certificate_expiry(const struct redis_async *connection)
 {
-    return redis_tls_until(connection->wire.tls);
+    return redis_tls_certificate_expiry(connection->wire.tls);
 }

@@ -43,9 +43,9 @@ void redis_async_free(struct redis_async *connection);
 
 /* When the certificate ends that the server has shown: seconds since 1970. 0: the connection is
  * plain. */
-uint64_t redis_async_trusted_until(const struct redis_async *connection);
+uint64_t redis_async_certificate_expiry(const struct redis_async *connection);
 
-struct redis_answer { /* lives as long as the call */
+struct redis_reply { /* lives as long as the call */
     /*
      * 0; -EREMOTEIO: an error reply; -ETIMEDOUT: no answer by the deadline, and a
      * later one is dropped; -ECONNRESET: the connection ended. After the last two nobody knows
@@ -53,20 +53,20 @@ struct redis_answer { /* lives as long as the call */
      */
     int rc;
     const char *text; /* the first word; NULL for nil, an empty list, and without a reply */
-    const struct words *words; /* of the reply, as redis_ask has it; never NULL */
+    const struct strlist *words; /* of the reply, as redis_command has it; never NULL */
 };
 /* On the loop, exactly once a command. May ask, may free the connection. */
-typedef void (*redis_answer_fn)(void *data, const struct redis_answer *answer);
+typedef void (*redis_reply_fn)(void *data, const struct redis_reply *answer);
 
 /*
  * Sends one command, whose last word has a NULL behind it. Commands are answered in their order,
  * also after a deadline that passed. `fn` may be NULL. 0; -ENOTCONN: not up; -EBUSY:
  * REDIS_ASYNC_PENDING_MAX commands have no answer.
  */
-int redis_async_ask(struct redis_async *connection, int64_t deadline_ms, redis_answer_fn fn,
-                    void *data, const char *const *words);
+int redis_async_command(struct redis_async *connection, int64_t deadline_ms, redis_reply_fn fn,
+                        void *data, const char *const *words);
 /* The same with words as arguments. */
-#define redis_async_ask_words(connection, deadline_ms, fn, data, ...)                              \
-    redis_async_ask(connection, deadline_ms, fn, data, (const char *const[]){__VA_ARGS__, NULL})
+#define redis_async_command_args(connection, deadline_ms, fn, data, ...)                           \
+    redis_async_command(connection, deadline_ms, fn, data, (const char *const[]){__VA_ARGS__, NULL})
 
 #endif

@@ -18,11 +18,11 @@ struct redis_client {
 
 /* ---- asking ---- */
 
-const char *redis_field(const struct words *reply, const char *field)
+const char *redis_field(const struct strlist *reply, const char *field)
 {
     for (size_t i = 0; i + 1 < reply->count; i += 2)
-        if (str_eq(reply->word[i], field))
-            return reply->word[i + 1];
+        if (str_eq(reply->item[i], field))
+            return reply->item[i + 1];
     return NULL;
 }
 
@@ -37,7 +37,7 @@ const char *redis_client_error_text(const struct redis_client *client)
 }
 
 /* Once the deadline has passed it reads once more, and no longer: bytes may come without end. */
-static int receive(struct redis_client *client, struct deadline deadline, struct words *reply)
+static int receive(struct redis_client *client, struct deadline deadline, struct strlist *reply)
 {
     struct redis_wire *wire = &client->wire;
     int rc;
@@ -47,7 +47,7 @@ static int receive(struct redis_client *client, struct deadline deadline, struct
 
         rc = fd_wait(wire->fd, redis_wire_events(wire), deadline);
         if (!rc)
-            rc = redis_wire_move(wire);
+            rc = redis_wire_pump(wire);
         if (!rc)
             rc = redis_wire_reply(wire, reply);
         if (!rc && !reply->count && late)
@@ -55,21 +55,21 @@ static int receive(struct redis_client *client, struct deadline deadline, struct
     } while (!rc && !reply->count);
     client->broken = rc && !reply->count;
     if (rc && reply->count)
-        client->error_text = steal_pointer(&reply->word[0]);
+        client->error_text = steal_pointer(&reply->item[0]);
     return rc;
 }
 
-int redis_ask(struct redis_client *client, struct deadline deadline, struct words *reply,
-              const char *const *words)
+int redis_command(struct redis_client *client, struct deadline deadline, struct strlist *reply,
+                  const char *const *words)
 {
-    cleanup_words struct words unread = {0};
+    cleanup_strlist struct strlist unread = {0};
 
     if (!client)
         return -ENOTCONN;
     free(steal_pointer(&client->error_text));
     if (client->broken)
         return -ECONNRESET;
-    redis_wire_say(&client->wire, words);
+    redis_wire_queue(&client->wire, words);
     return receive(client, deadline, reply ? reply : &unread);
 }
 
@@ -78,17 +78,18 @@ int redis_ask(struct redis_client *client, struct deadline deadline, struct word
 static int client_open(struct redis_client *client, const struct redis_endpoint *endpoint,
                        struct deadline deadline)
 {
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
     int rc;
 
     while ((rc = redis_wire_open(&client->wire, endpoint, true)) == -EAGAIN) {
         redis_wire_close(&client->wire);
-        if (!deadline_pause(deadline, UNIX_WAIT_MS))
+        if (!deadline_sleep(deadline, UNIX_WAIT_MS))
             return -ETIMEDOUT;
     }
     if (!rc)
         rc = receive(client, deadline, &reply);
-    return rc == -EREMOTEIO ? redis_wire_greeted(endpoint->password, client->error_text) : rc;
+    return rc == -EREMOTEIO ? redis_wire_check_greeting(endpoint->password, client->error_text)
+                            : rc;
 }
 
 int redis_client_open(const struct redis_endpoint *endpoint, struct deadline deadline,

@@ -7,17 +7,17 @@
 #define RHA_LIB_REDIS_CLIENT_H
 
 #include "lib/base/clock.h"
-#include "lib/base/rights.h"
+#include "lib/base/privileges.h"
+#include "lib/base/strlist.h"
 #include "lib/base/util.h"
-#include "lib/base/words.h"
 #include <stdbool.h>
 #include <stddef.h>
 
 /* How a client speaks TLS. Each may be NULL. */
 struct redis_tls_files {
     char *ca_file, *ca_dir; /* who may sign a server's certificate; neither: the system's CAs */
-    char *cert_file, *key_file, *key_password; /* the client's own certificate */
-    const struct rights *ca_user, *cert_user;  /* whose rights open them; NULL: ours */
+    char *cert_file, *key_file, *key_password;    /* the client's own certificate */
+    const struct privileges *ca_user, *cert_user; /* whose rights open them; NULL: ours */
 };
 
 struct redis_endpoint {
@@ -29,7 +29,7 @@ struct redis_endpoint {
     const struct redis_tls_files *tls; /* NULL: plain */
     /* Nothing is sent unless the server is on this machine, and runs as this user or as root. NULL:
      * it may be anybody's. */
-    const struct rights *user;
+    const struct privileges *user;
 };
 
 struct redis_client;
@@ -71,7 +71,7 @@ enum redis_error redis_client_error(const struct redis_client *client);
 const char *redis_client_error_text(const struct redis_client *client);
 /* The server will never take that command of this user: an ACL forbids it, or it has no such name.
  */
-static inline bool redis_error_is_for_good(const char *text)
+static inline bool redis_error_is_permanent(const char *text)
 {
     return str_starts(text, "NOPERM ") || str_starts(text, "ERR unknown command");
 }
@@ -82,12 +82,12 @@ static inline bool redis_error_is_for_good(const char *text)
  * a word NULL. 0; -EREMOTEIO: an error reply; -ETIMEDOUT, -ECONNRESET, -EPROTO: the connection is
  * of no more use, and *reply is empty; -ENOTCONN: `client` is NULL.
  */
-int redis_ask(struct redis_client *client, struct deadline deadline, struct words *reply,
-              const char *const *words);
-/* The same with words as arguments: redis_ask_words(c, d, &reply, "CONFIG", "GET", "dir"). */
-#define redis_ask_words(client, deadline, reply, ...)                                              \
-    redis_ask(client, deadline, reply, (const char *const[]){__VA_ARGS__, NULL})
+int redis_command(struct redis_client *client, struct deadline deadline, struct strlist *reply,
+                  const char *const *words);
+/* The same with words as arguments: redis_command_args(c, d, &reply, "CONFIG", "GET", "dir"). */
+#define redis_command_args(client, deadline, reply, ...)                                           \
+    redis_command(client, deadline, reply, (const char *const[]){__VA_ARGS__, NULL})
 /* The word after `field` in a reply of field/value pairs; NULL where it is not there. */
-const char *redis_field(const struct words *reply, const char *field);
+const char *redis_field(const struct strlist *reply, const char *field);
 
 #endif

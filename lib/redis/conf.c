@@ -38,9 +38,9 @@ struct setting {
 struct redis_conf {
     void *settings; /* each as its last line has it: a tree (tsearch(3)) */
     size_t count;
-    struct words watched; /* by a Sentinel */
-    struct words modules; /* The paths of all `loadmodule` lines. */
-    char *folder;         /* that the server works in, and where a relative path begins */
+    struct strlist watched; /* by a Sentinel */
+    struct strlist modules; /* The paths of all `loadmodule` lines. */
+    char *directory;        /* that the server works in, and where a relative path begins */
 };
 
 /*
@@ -90,13 +90,13 @@ void redis_conf_free(struct redis_conf **conf)
     if (!*conf)
         return;
     tdestroy((*conf)->settings, setting_free);
-    words_clear(&(*conf)->watched);
-    words_clear(&(*conf)->modules);
-    free((*conf)->folder);
+    strlist_clear(&(*conf)->watched);
+    strlist_clear(&(*conf)->modules);
+    free((*conf)->directory);
     free(steal_pointer(conf));
 }
 
-const char *redis_conf_word(const struct redis_conf *conf, const char *key, size_t index)
+const char *redis_conf_argument(const struct redis_conf *conf, const char *key, size_t index)
 {
     cleanup_free char *canonical = key_canonical(key);
     struct setting *const *found =
@@ -107,21 +107,21 @@ const char *redis_conf_word(const struct redis_conf *conf, const char *key, size
     return found && !index ? "" : NULL;
 }
 
-const struct words *redis_conf_watched(const struct redis_conf *conf)
+const struct strlist *redis_conf_monitored_names(const struct redis_conf *conf)
 {
-    static const struct words none;
+    static const struct strlist none;
 
     return conf ? &conf->watched : &none;
 }
 
-const struct words *redis_conf_modules(const struct redis_conf *conf)
+const struct strlist *redis_conf_modules(const struct redis_conf *conf)
 {
     return &conf->modules;
 }
 
 const char *redis_conf_value(const struct redis_conf *conf, const char *key)
 {
-    const char *value = redis_conf_word(conf, key, 0);
+    const char *value = redis_conf_argument(conf, key, 0);
 
     return str_is_empty(value) ? NULL : value;
 }
@@ -134,36 +134,36 @@ int redis_conf_number(const struct redis_conf *conf, const char *key, int min, i
     return parse_int64(redis_conf_value(conf, key), min, max, &value) == 0 ? (int)value : fallback;
 }
 
-bool redis_conf_says(const struct redis_conf *conf, const char *key, const char *word)
+bool redis_conf_equals(const struct redis_conf *conf, const char *key, const char *word)
 {
     const char *value = redis_conf_value(conf, key);
 
     return value && strcasecmp(value, word) == 0;
 }
 
-bool redis_conf_keeps(const struct redis_conf *conf)
+bool redis_conf_is_persistent(const struct redis_conf *conf)
 {
-    return redis_conf_says(conf, "appendonly", "yes") || !redis_conf_word(conf, "save", 0) ||
+    return redis_conf_equals(conf, "appendonly", "yes") || !redis_conf_argument(conf, "save", 0) ||
            redis_conf_value(conf, "save");
 }
 
-static char *path_in(const char *folder, const char *path)
+static char *path_in(const char *directory, const char *path)
 {
     if (path[0] == '/')
         return xstrdup(path);
-    return xasprintf("%s%s%s", folder, str_eq(folder, "/") ? "" : "/", path);
+    return xasprintf("%s%s%s", directory, str_eq(directory, "/") ? "" : "/", path);
 }
 
-const char *redis_conf_folder(const struct redis_conf *conf)
+const char *redis_conf_data_dir(const struct redis_conf *conf)
 {
-    return conf->folder;
+    return conf->directory;
 }
 
 char *redis_conf_path(const struct redis_conf *conf, const char *key)
 {
     const char *name = redis_conf_value(conf, key);
 
-    return name ? path_in(conf->folder, name) : NULL;
+    return name ? path_in(conf->directory, name) : NULL;
 }
 
 /* --- reading --- */
@@ -231,10 +231,10 @@ static int reader_add(struct reader *reader, const struct source *source, sds *w
     if (count > 2 && strcasecmp(words[0], "sentinel") == 0) {
         words[0] = sdscatfmt(words[0], " %s", words[1]);
         if (strcasecmp(words[1], "monitor") == 0)
-            words_add(&conf->watched, xstrdup(words[2]));
+            strlist_add(&conf->watched, xstrdup(words[2]));
     }
     if (count > 1 && strcasecmp(words[0], "loadmodule") == 0)
-        words_add(&conf->modules, xstrdup(words[1]));
+        strlist_add(&conf->modules, xstrdup(words[1]));
     setting = xcalloc(1, sizeof(*setting));
     *setting = (struct setting){.key = key_canonical(words[0]), .words = words, .count = count};
     place = tsearch(setting, &conf->settings, compare_keys);
@@ -265,31 +265,31 @@ static char *glob_escape(const char *text)
 /* glob() tells its functions nothing but the folder. */
 static __thread int names_left;
 
-static void *folder_open(const char *path)
+static void *directory_open(const char *path)
 {
     return opendir(path);
 }
 
-static struct dirent *folder_read(void *folder)
+static struct dirent *directory_read(void *directory)
 {
-    return names_left-- > 0 ? readdir(folder) : NULL;
+    return names_left-- > 0 ? readdir(directory) : NULL;
 }
 
-static void folder_close(void *folder)
+static void directory_close(void *directory)
 {
-    closedir(folder);
+    closedir(directory);
 }
 
 /* A pattern that matches nothing is no error, as in Redis 7: conf.d may be empty. Folders, which
  * glob() marks by a slash, are left out. */
 static int include_glob(struct reader *reader, const char *pattern, const struct source *source)
 {
-    cleanup_free char *folder = glob_escape(reader->conf->folder);
-    cleanup_free char *whole = path_in(folder, pattern);
+    cleanup_free char *directory = glob_escape(reader->conf->directory);
+    cleanup_free char *whole = path_in(directory, pattern);
     glob_t found = {
-        .gl_opendir = folder_open,
-        .gl_readdir = folder_read,
-        .gl_closedir = folder_close,
+        .gl_opendir = directory_open,
+        .gl_readdir = directory_read,
+        .gl_closedir = directory_close,
         .gl_stat = stat,
         .gl_lstat = lstat,
     };
@@ -317,17 +317,17 @@ static int include(struct reader *reader, const char *name, const struct source 
 
     if (strpbrk(name, "*?["))
         return include_glob(reader, name, source);
-    path = path_in(reader->conf->folder, name);
+    path = path_in(reader->conf->directory, name);
     return read_file(reader, path, source, false);
 }
 
 /* The server enters the folder at once (setConfigDirOption), so later names begin there. It does
  * not start if the path is too long for the kernel. */
-static void folder_change(struct redis_conf *conf, const char *dir)
+static void directory_change(struct redis_conf *conf, const char *dir)
 {
-    cleanup_free char *before = conf->folder;
+    cleanup_free char *before = conf->directory;
 
-    conf->folder = strlen(before) < PATH_MAX ? path_in(before, dir) : steal_pointer(&before);
+    conf->directory = strlen(before) < PATH_MAX ? path_in(before, dir) : steal_pointer(&before);
 }
 
 /* The words of `bind` may be in one pair of quotes (MULTI_ARG_CONFIG). */
@@ -370,7 +370,7 @@ static int read_line(struct reader *reader, const char *line, const struct sourc
         return rc;
     }
     if (count == 2 && strcasecmp(words[0], "dir") == 0)
-        folder_change(reader->conf, words[1]);
+        directory_change(reader->conf, words[1]);
     return reader_add(reader, source, words, count);
 }
 
@@ -418,24 +418,24 @@ static int read_file(struct reader *reader, const char *path, const struct sourc
     return rc;
 }
 
-static int read_all(struct reader *reader, const char *path, const struct rights *rights)
+static int read_all(struct reader *reader, const char *path, const struct privileges *privileges)
 {
-    cleanup_rights struct rights before = rights_take(rights);
+    cleanup_privileges struct privileges before = privileges_assume(privileges);
     cleanup_free char *aclfile = NULL;
     int rc;
 
     reader->conf = xcalloc(1, sizeof(*reader->conf));
-    reader->conf->folder = xstrdup("/"); /* where proc_start puts a server */
+    reader->conf->directory = xstrdup("/"); /* where proc_start puts a server */
     rc = read_file(reader, path, NULL, false);
     aclfile = rc ? NULL : redis_conf_path(reader->conf, "aclfile");
     return aclfile ? read_file(reader, aclfile, &(struct source){.path = path}, true) : rc;
 }
 
-int redis_conf_read(const char *path, const struct rights *rights, struct redis_conf **conf,
+int redis_conf_read(const char *path, const struct privileges *privileges, struct redis_conf **conf,
                     char **problem)
 {
     struct reader reader = {.conf = NULL};
-    int rc = read_all(&reader, path, rights);
+    int rc = read_all(&reader, path, privileges);
 
     if (rc)
         redis_conf_free(&reader.conf);
@@ -444,12 +444,12 @@ int redis_conf_read(const char *path, const struct rights *rights, struct redis_
     return rc;
 }
 
-char *redis_conf_file_of(const char *path, const struct rights *rights, int number,
+char *redis_conf_file_of(const char *path, const struct privileges *privileges, int number,
                          const char *line)
 {
     struct reader reader = {.wanted = line, .wanted_number = number};
 
-    (void)read_all(&reader, path, rights);
+    (void)read_all(&reader, path, privileges);
     redis_conf_free(&reader.conf);
     free(reader.problem);
     return reader.found_in ? reader.found_in : xstrdup(path);
@@ -500,12 +500,12 @@ enum redis_bind redis_conf_bind(const struct redis_conf *conf, const char *addre
 {
     cleanup_addrinfo struct addrinfo *number = NULL;
     enum redis_bind result = REDIS_BIND_MISSING, one;
-    const char *word = redis_conf_word(conf, "bind", 0);
+    const char *word = redis_conf_argument(conf, "bind", 0);
 
     if (!word)
         return REDIS_BIND_COVERED;
     number = addresses_of(address);
-    for (size_t i = 0; (word = redis_conf_word(conf, "bind", i)); i++) {
+    for (size_t i = 0; (word = redis_conf_argument(conf, "bind", i)); i++) {
         one = *word ? bind_covers(word, number) : REDIS_BIND_MISSING;
         if (one == REDIS_BIND_COVERED)
             return one;
@@ -520,7 +520,7 @@ bool redis_conf_bind_lists(const struct redis_conf *conf, const char *address)
     cleanup_addrinfo struct addrinfo *any = addresses_of(strchr(address, ':') ? "::" : "0.0.0.0");
     const char *word;
 
-    for (size_t i = 0; (word = redis_conf_word(conf, "bind", i)); i++) {
+    for (size_t i = 0; (word = redis_conf_argument(conf, "bind", i)); i++) {
         if (!*word || bind_covers(word, number) != REDIS_BIND_COVERED)
             continue;
         if (bind_covers(word, any) != REDIS_BIND_COVERED) /* Only a wildcard covers `any`. */
@@ -531,15 +531,15 @@ bool redis_conf_bind_lists(const struct redis_conf *conf, const char *address)
 
 char *redis_conf_bind_text(const struct redis_conf *conf)
 {
-    cleanup_words struct words words = {0};
+    cleanup_strlist struct strlist words = {0};
     const char *word;
 
-    for (size_t i = 0; (word = redis_conf_word(conf, "bind", i)); i++)
-        words_add(&words, xstrdup(word));
-    return words_join((const char *const *)words.word, " ", " ");
+    for (size_t i = 0; (word = redis_conf_argument(conf, "bind", i)); i++)
+        strlist_add(&words, xstrdup(word));
+    return strlist_join((const char *const *)words.item, " ", " ");
 }
 
-char *line_quote(const char *word)
+char *redis_conf_quote(const char *word)
 {
     sds quoted = sdscatrepr(sdsempty(), word, strlen(word));
     char *copy = xstrdup(quoted);
@@ -559,10 +559,10 @@ struct login {
 
 static struct login read_default(const struct redis_conf *conf)
 {
-    struct login login = {.is_there = redis_conf_word(conf, "user", 0)};
+    struct login login = {.is_there = redis_conf_argument(conf, "user", 0)};
     const char *rule;
 
-    for (size_t i = 1; (rule = redis_conf_word(conf, "user", i)); i++) {
+    for (size_t i = 1; (rule = redis_conf_argument(conf, "user", i)); i++) {
         bool opens = strcasecmp(rule, "nopass") == 0;
 
         if (opens || strcasecmp(rule, "resetpass") == 0 || strcasecmp(rule, "reset") == 0)
@@ -588,7 +588,7 @@ const char *redis_conf_default_password(const struct redis_conf *conf)
     return redis_conf_value(conf, "aclfile") ? NULL : redis_conf_value(conf, "requirepass");
 }
 
-bool redis_conf_is_open(const struct redis_conf *conf)
+bool redis_conf_is_passwordless(const struct redis_conf *conf)
 {
     struct login login = read_default(conf);
 

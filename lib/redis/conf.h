@@ -7,9 +7,9 @@
 #ifndef RHA_LIB_REDIS_CONF_H
 #define RHA_LIB_REDIS_CONF_H
 
-#include "lib/base/rights.h"
+#include "lib/base/privileges.h"
+#include "lib/base/strlist.h"
 #include "lib/base/util.h"
-#include "lib/base/words.h"
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -23,7 +23,7 @@ struct redis_conf;
  * circle, or too deep; -EINVAL: unbalanced quotes, or no regular file. On failure *problem names
  * the file, the line and what is wrong, but never the line's text (caller frees).
  */
-int redis_conf_read(const char *path, const struct rights *rights, struct redis_conf **conf,
+int redis_conf_read(const char *path, const struct privileges *privileges, struct redis_conf **conf,
                     char **problem);
 void redis_conf_free(struct redis_conf **conf); /* which is NULL then */
 #define cleanup_redis_conf __attribute__((cleanup(redis_conf_free)))
@@ -33,7 +33,7 @@ void redis_conf_free(struct redis_conf **conf); /* which is NULL then */
  * errors by number and text, whatever file the line is in. `path` where none has it. `rights`: as
  * for redis_conf_read. Caller frees.
  */
-char *redis_conf_file_of(const char *path, const struct rights *rights, int number,
+char *redis_conf_file_of(const char *path, const struct privileges *privileges, int number,
                          const char *line);
 
 /*
@@ -48,23 +48,23 @@ const char *redis_conf_value(const struct redis_conf *conf, const char *key);
 int redis_conf_number(const struct redis_conf *conf, const char *key, int min, int max,
                       int fallback);
 /* The data outlive the server: an append only file, or saves, which are the default. */
-bool redis_conf_keeps(const struct redis_conf *conf);
+bool redis_conf_is_persistent(const struct redis_conf *conf);
 /* `dir`, or where an agent starts a server: the last of several may begin in the one before. */
-const char *redis_conf_folder(const struct redis_conf *conf);
+const char *redis_conf_data_dir(const struct redis_conf *conf);
 /* The value as the path of a file that the server opens. NULL: it is not set. Caller frees. */
 char *redis_conf_path(const struct redis_conf *conf, const char *key);
 /* The value is that word, such as "yes", in any case. */
-bool redis_conf_says(const struct redis_conf *conf, const char *key, const char *word);
+bool redis_conf_equals(const struct redis_conf *conf, const char *key, const char *word);
 /* Word `index` (0 is the first) of the key's last line; NULL past the end, and for a `conf` of
  * NULL. A key alone has the word "". */
-const char *redis_conf_word(const struct redis_conf *conf, const char *key, size_t index);
+const char *redis_conf_argument(const struct redis_conf *conf, const char *key, size_t index);
 
 /* The names in the lines `sentinel monitor`. Owned by `conf`, which may be NULL. Other keys of
  * Sentinel have two words, of which the second is word 0, too. */
-const struct words *redis_conf_watched(const struct redis_conf *conf);
+const struct strlist *redis_conf_monitored_names(const struct redis_conf *conf);
 
 /* Returns the paths of all `loadmodule` lines as they are written. `conf` owns them. */
-const struct words *redis_conf_modules(const struct redis_conf *conf);
+const struct strlist *redis_conf_modules(const struct redis_conf *conf);
 
 /* Whether the server listens at an address of this node, by its last `bind` line. */
 enum redis_bind {
@@ -80,11 +80,11 @@ char *redis_conf_bind_text(const struct redis_conf *conf);
 
 /* A word as a line of redis.conf wants it: in double quotes, special characters escaped. Caller
  * frees. */
-char *line_quote(const char *word);
+char *redis_conf_quote(const char *word);
 
 /* The password of whoever names no user; NULL: none, or none in clear. */
 const char *redis_conf_default_password(const struct redis_conf *conf);
 /* Whoever names no user needs no password. */
-bool redis_conf_is_open(const struct redis_conf *conf);
+bool redis_conf_is_passwordless(const struct redis_conf *conf);
 
 #endif

@@ -5,7 +5,7 @@
  */
 #include "lib/redis/credentials.h"
 
-#include "lib/base/rights.h"
+#include "lib/base/privileges.h"
 #include "lib/base/untrusted.h"
 #include "lib/base/util.h"
 #include "lib/redis/conf.h"

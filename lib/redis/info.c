@@ -33,7 +33,7 @@ static const struct field info_fields[] = {
     {"process_id", FIELD_INT, IN(process_id)},
     {"used_memory_rss", FIELD_INT64, IN(memory)},
     {"used_memory", FIELD_INT64, IN(memory_used)},
-    {"mem_not_counted_for_evict", FIELD_INT64, IN(memory_spared)},
+    {"mem_not_counted_for_evict", FIELD_INT64, IN(memory_not_counted)},
     {"maxmemory", FIELD_INT64, IN(memory_limit)},
     {"maxmemory_policy", FIELD_TEXT, IN(eviction)},
     {"loading", FIELD_BOOL, IN(loading)},
@@ -51,8 +51,8 @@ static const struct field info_fields[] = {
     {"sync_full", FIELD_INT64, IN(full_syncs)},
     {"rdb_changes_since_last_save", FIELD_INT64, IN(changes)},
     {"master_replid", FIELD_TEXT, IN(replid)},
-    {"master_replid2", FIELD_TEXT, IN(former_replid)},
-    {"second_repl_offset", FIELD_INT64, IN(former_end)},
+    {"master_replid2", FIELD_TEXT, IN(replid2)},
+    {"second_repl_offset", FIELD_INT64, IN(replid2_offset)},
     {"master_repl_offset", FIELD_INT64, IN(offset)},
     {"slave_repl_offset", FIELD_INT64, IN(replica_offset)},
     {"repl_backlog_active", FIELD_BOOL, IN(has_backlog)},
@@ -184,7 +184,7 @@ int redis_info_parse(const char *text, struct redis_info *info)
 bool redis_info_is_out_of_memory(const struct redis_info *info)
 {
     return info->memory_limit > 0 && !str_starts(info->eviction, "allkeys-") &&
-           info->memory_used - info->memory_spared > info->memory_limit;
+           info->memory_used - info->memory_not_counted > info->memory_limit;
 }
 
 int64_t redis_info_offset(const struct redis_info *info)
@@ -193,11 +193,11 @@ int64_t redis_info_offset(const struct redis_info *info)
                                                                          : info->offset;
 }
 
-bool redis_info_holds_nothing(const struct redis_info *info)
+bool redis_info_has_no_data(const struct redis_info *info)
 {
     bool has_no_stream = info->replica_offset == 1 && info->offset != 1;
     /* As a primary for a moment it took master_repl_offset for its own. */
-    bool has_led = info->replica_offset >= 0 && info->former_end > 0 && !info->has_backlog;
+    bool has_led = info->replica_offset >= 0 && info->replid2_offset > 0 && !info->has_backlog;
 
     return !info->keys && (has_no_stream || has_led);
 }

@@ -32,11 +32,11 @@ struct redis_info {
     char run_id[REDIS_REPLID_SIZE];
     pid_t process_id;
     /* Memory */
-    int64_t memory;        /* used_memory_rss, bytes */
-    int64_t memory_used;   /* used_memory */
-    int64_t memory_spared; /* mem_not_counted_for_evict: a part of it that does not count */
-    int64_t memory_limit;  /* maxmemory; 0: none */
-    char eviction[32];     /* maxmemory_policy */
+    int64_t memory;             /* used_memory_rss, bytes */
+    int64_t memory_used;        /* used_memory */
+    int64_t memory_not_counted; /* mem_not_counted_for_evict: a part of it that does not count */
+    int64_t memory_limit;       /* maxmemory; 0: none */
+    char eviction[32];          /* maxmemory_policy */
     /* Persistence */
     bool loading, aof_enabled;
     bool aof_rewriting, aof_rewrite_due; /* after a full resync the file is old until a rewrite */
@@ -53,12 +53,12 @@ struct redis_info {
     /* Replication */
     enum redis_role role;
     char replid[REDIS_REPLID_SIZE];
-    char former_replid[REDIS_REPLID_SIZE]; /* master_replid2: whose data it goes on from */
-    int64_t former_end;                    /* second_repl_offset: where it began to; -1 */
-    int64_t offset;                        /* master_repl_offset; -1 */
-    int64_t replica_offset;                /* slave_repl_offset; -1 */
-    bool has_backlog;                      /* repl_backlog_active: offsets count what is written */
-    char primary_host[REDIS_HOST_SIZE];    /* of a replica */
+    char replid2[REDIS_REPLID_SIZE];    /* master_replid2: whose data it goes on from */
+    int64_t replid2_offset;             /* second_repl_offset: where it began to; -1 */
+    int64_t offset;                     /* master_repl_offset; -1 */
+    int64_t replica_offset;             /* slave_repl_offset; -1 */
+    bool has_backlog;                   /* repl_backlog_active: offsets count what is written */
+    char primary_host[REDIS_HOST_SIZE]; /* of a replica */
     int primary_port;
     bool link_up, sync_in_progress;
     int64_t link_down_s;  /* master_link_down_since_seconds; -1: not told or never up */
@@ -82,6 +82,6 @@ int64_t redis_info_offset(const struct redis_info *info);
  * slave_repl_offset:1 without a primary's stream, and the backlog goes with the data, as seen in
  * Redis 6.2 to 8.8 and in Valkey. A primary forgets its former id when it gets a backlog again.
  */
-bool redis_info_holds_nothing(const struct redis_info *info);
+bool redis_info_has_no_data(const struct redis_info *info);
 
 #endif

@@ -41,18 +41,18 @@ static int wait_for_socket(struct download *download, struct deadline deadline)
 static int receive_reply(struct download *download)
 {
     struct deadline deadline = deadline_in(SILENCE_MS);
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
 
     free(steal_pointer(&download->refusal));
     while (!reply.count) {
         int rc = wait_for_socket(download, deadline);
 
         if (!rc)
-            rc = redis_wire_move(&download->wire);
+            rc = redis_wire_pump(&download->wire);
         if (!rc)
             rc = redis_wire_reply(&download->wire, &reply);
         if (rc == -EREMOTEIO && reply.count)
-            download->refusal = xstrdup(reply.word[0]);
+            download->refusal = xstrdup(reply.item[0]);
         else if (rc && rc != -EAGAIN)
             return rc;
     }
@@ -74,16 +74,16 @@ static int handshake(struct download *download, const struct redis_endpoint *end
         rc = receive_reply(download);
     if (rc)
         return rc;
-    if (redis_wire_greeted(endpoint->password, download->refusal))
+    if (redis_wire_check_greeting(endpoint->password, download->refusal))
         return -EREMOTEIO;
     for (size_t i = 0; i < ARRAY_SIZE(options); i++) {
-        redis_wire_say(&download->wire, options[i]);
+        redis_wire_queue(&download->wire, options[i]);
         rc = receive_reply(download);
         if (rc)
             return rc;
     }
     free(steal_pointer(&download->refusal));
-    redis_wire_say(&download->wire, (const char *const[]){"SYNC", NULL});
+    redis_wire_queue(&download->wire, (const char *const[]){"SYNC", NULL});
     return 0;
 }
 

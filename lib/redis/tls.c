@@ -103,20 +103,20 @@ static int give_password(char *buffer, int size, int writes, void *password)
 
 static int load_authorities(struct redis_tls *tls, const struct redis_tls_files *files)
 {
-    const char *file = files->ca_file, *folder = files->ca_dir;
+    const char *file = files->ca_file, *directory = files->ca_dir;
     cleanup_free char *copy = NULL;
     cleanup_close int fd = -1;
 
-    if (!file && !folder)
+    if (!file && !directory)
         return ssl.SSL_CTX_set_default_verify_paths(tls->context) == 1
                    ? 0
                    : tls_fail(tls, -ENOKEY, "the system's CA certificates", NULL);
-    fd = redis_tls_copy(files->ca_user, file, folder, &copy, &tls->problem);
+    fd = redis_tls_copy(files->ca_user, file, directory, &copy, &tls->problem);
     if (fd < 0)
         return -ENOKEY;
     return ssl.SSL_CTX_load_verify_locations(tls->context, copy, NULL) == 1
                ? 0
-               : tls_fail(tls, -ENOKEY, "CA certificates", file ? file : folder);
+               : tls_fail(tls, -ENOKEY, "CA certificates", file ? file : directory);
 }
 
 static int load_certificate(struct redis_tls *tls, const struct redis_tls_files *files)
@@ -321,7 +321,7 @@ const char *redis_tls_distrust(const struct redis_tls *tls)
     return result == X509_V_OK ? NULL : ssl.X509_verify_cert_error_string(result);
 }
 
-void redis_tls_peer_issuers(const struct redis_tls *tls, struct words *issuers)
+void redis_tls_peer_issuers(const struct redis_tls *tls, struct strlist *issuers)
 {
     const OPENSSL_STACK *chain = (const OPENSSL_STACK *)ssl.SSL_get_peer_cert_chain(tls->session);
 
@@ -330,7 +330,7 @@ void redis_tls_peer_issuers(const struct redis_tls *tls, struct words *issuers)
 
         (void)ssl.X509_NAME_oneline(ssl.X509_get_issuer_name(ssl.OPENSSL_sk_value(chain, i)), name,
                                     sizeof(name));
-        words_add(issuers, xstrdup(name));
+        strlist_add(issuers, xstrdup(name));
     }
 }
 
@@ -338,21 +338,21 @@ void redis_tls_peer_fingerprint(const struct redis_tls *tls,
                                 char fingerprint[REDIS_TLS_FINGERPRINT_SIZE])
 {
     X509 *certificate = ssl.SSL_get1_peer_certificate(tls->session);
-    unsigned char digest[EVP_MAX_MD_SIZE];
+    unsigned char snapshot[EVP_MAX_MD_SIZE];
     unsigned length = 0;
 
     *fingerprint = '\0';
     if (!certificate)
         return;
-    if (ssl.X509_digest(certificate, ssl.EVP_sha1(), digest, &length) == 1)
+    if (ssl.X509_digest(certificate, ssl.EVP_sha1(), snapshot, &length) == 1)
         for (size_t i = 0; i < length && 2 * i + 2 < REDIS_TLS_FINGERPRINT_SIZE; i++)
-            snprintf(fingerprint + 2 * i, 3, "%02X", digest[i]);
+            snprintf(fingerprint + 2 * i, 3, "%02X", snapshot[i]);
     ssl.X509_free(certificate);
 }
 
 /* ---- the state of a connection ---- */
 
-uint64_t redis_tls_until(const struct redis_tls *tls)
+uint64_t redis_tls_certificate_expiry(const struct redis_tls *tls)
 {
     X509 *shown = tls ? ssl.SSL_get1_peer_certificate(tls->session) : NULL;
     int days = 0, seconds = 0;

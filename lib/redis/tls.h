@@ -29,7 +29,7 @@ ssize_t redis_tls_receive(struct redis_tls *tls, char *bytes, size_t size, bool 
 
 /* When the certificate ends that the server has shown: seconds since 1970. 0: none yet. NULL-safe.
  */
-uint64_t redis_tls_until(const struct redis_tls *tls);
+uint64_t redis_tls_certificate_expiry(const struct redis_tls *tls);
 /* What went wrong, "" where nothing did. NULL-safe. */
 const char *redis_tls_problem(const struct redis_tls *tls);
 
@@ -56,7 +56,7 @@ int redis_tls_shutdown(struct redis_tls *tls, bool *wants_write);
 /* Returns a static text that says why the peer's certificate failed verification, or NULL. */
 const char *redis_tls_distrust(const struct redis_tls *tls);
 /* Adds the issuer of each certificate that the server has sent. */
-void redis_tls_peer_issuers(const struct redis_tls *tls, struct words *issuers);
+void redis_tls_peer_issuers(const struct redis_tls *tls, struct strlist *issuers);
 /* Writes the SHA-1 fingerprint of the peer's certificate in hexadecimal, or "" if there is none. */
 void redis_tls_peer_fingerprint(const struct redis_tls *tls,
                                 char fingerprint[REDIS_TLS_FINGERPRINT_SIZE]);
@@ -66,7 +66,7 @@ void redis_tls_peer_fingerprint(const struct redis_tls *tls,
 /* The files that the server itself uses as a client, as a replica does, unless others are given:
  * each may be NULL. `is_shown_to_clients`: with its certificate as a server. `conf` may be NULL,
  * too; `user` is who can write it, and has to outlive `files`. Freed by redis_tls_files_clear. */
-void redis_tls_files_find(const struct redis_conf *conf, const struct rights *user,
+void redis_tls_files_find(const struct redis_conf *conf, const struct privileges *user,
                           const char *ca_file, const char *cert_file, const char *key_file,
                           bool is_shown_to_clients, struct redis_tls_files *files);
 void redis_tls_files_clear(struct redis_tls_files *files);
@@ -78,7 +78,7 @@ void redis_tls_files_clear(struct redis_tls_files *files);
  * it starts, until the descriptor is closed. -errno: *problem says why. The caller frees both
  * texts.
  */
-int redis_tls_copy(const struct rights *user, const char *file, const char *folder, char **copy,
-                   char **problem);
+int redis_tls_copy(const struct privileges *user, const char *file, const char *directory,
+                   char **copy, char **problem);
 
 #endif

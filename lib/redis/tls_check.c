@@ -150,11 +150,12 @@ int tls_test_server(const struct redis_tls_files *client, const char *host, int 
         rc = complete(redis_tls_shutdown, tls, fd, deadline);
     if (rc && rc != -EKEYREJECTED)
         return rc;
-    if (!redis_tls_until(tls)) /* The server hung up before it had sent a certificate. */
+    if (!redis_tls_certificate_expiry(
+            tls)) /* The server hung up before it had sent a certificate. */
         return -EPROTO;
     peer->distrust = xstrdup(redis_tls_distrust(tls));
     peer->rejection = rc ? xstrdup(redis_tls_problem(tls)) : NULL;
-    peer->has_expired = redis_tls_until(tls) < (uint64_t)time(NULL);
+    peer->has_expired = redis_tls_certificate_expiry(tls) < (uint64_t)time(NULL);
     redis_tls_peer_fingerprint(tls, peer->fingerprint);
     return 0;
 }
@@ -169,11 +170,11 @@ void tls_peer_clear(struct tls_peer *peer)
 /* ---- Redis and Sentinel ---- */
 
 void tls_renewal_open(struct tls_renewal *renewal, const struct redis_conf *conf,
-                      const struct rights *user, const char *host, int port)
+                      const struct privileges *user, const char *host, int port)
 {
     redis_tls_files_find(conf, user, NULL, NULL, NULL, true, &renewal->server);
     redis_tls_files_find(conf, user, NULL, NULL, NULL, false, &renewal->client);
-    renewal->verifies_client = !redis_conf_says(conf, "tls-auth-clients", "no");
+    renewal->verifies_client = !redis_conf_equals(conf, "tls-auth-clients", "no");
     renewal->host = xstrdup(host);
     renewal->port = port;
     renewal->loaded_ca_file = NULL;

@@ -21,7 +21,7 @@ struct tls_test {
      * If this is not NULL, the client tolerates a CA that it does not know. In that case the issuer
      * of each certificate in the server's chain is added here, in the form "/O=Example/CN=CA".
      */
-    struct words *unknown_issuers;
+    struct strlist *unknown_issuers;
 };
 
 /*
@@ -68,7 +68,7 @@ enum tls_renewal_state {
 
 /* Copies the settings from `conf`. `user` opens the files, and must outlive *renewal. */
 void tls_renewal_open(struct tls_renewal *renewal, const struct redis_conf *conf,
-                      const struct rights *user, const char *host, int port);
+                      const struct privileges *user, const char *host, int port);
 void tls_renewal_close(struct tls_renewal *renewal);
 #define cleanup_tls_renewal __attribute__((cleanup(tls_renewal_close)))
 

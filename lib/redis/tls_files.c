@@ -24,7 +24,7 @@ static void find_certificate(const struct redis_conf *conf, bool is_shown_to_cli
         xstrdup(redis_conf_value(conf, has_own ? "tls-client-key-file-pass" : "tls-key-file-pass"));
 }
 
-void redis_tls_files_find(const struct redis_conf *conf, const struct rights *user,
+void redis_tls_files_find(const struct redis_conf *conf, const struct privileges *user,
                           const char *ca_file, const char *cert_file, const char *key_file,
                           bool is_shown_to_clients, struct redis_tls_files *files)
 {
@@ -68,7 +68,7 @@ static int add_file(int copy, const char *path)
 
 /* OpenSSL finds them by their names: the subject's hash and a number. What cannot be read is no CA.
  */
-static void add_folder(int copy, const char *path)
+static void add_directory(int copy, const char *path)
 {
     cleanup_closedir DIR *files = opendir(path);
     const struct dirent *entry;
@@ -81,18 +81,18 @@ static void add_folder(int copy, const char *path)
     }
 }
 
-int redis_tls_copy(const struct rights *user, const char *file, const char *folder, char **copy,
-                   char **problem)
+int redis_tls_copy(const struct privileges *user, const char *file, const char *directory,
+                   char **copy, char **problem)
 {
-    cleanup_rights struct rights before = rights_take(user);
+    cleanup_privileges struct privileges before = privileges_assume(user);
     int fd = memfd_create("certificates", MFD_CLOEXEC), rc = fd < 0 ? -errno : 0;
 
     if (!rc && file)
         rc = add_file(fd, file);
-    if (!rc && folder)
-        add_folder(fd, folder);
+    if (!rc && directory)
+        add_directory(fd, directory);
     if (rc) {
-        *problem = xasprintf("TLS: %s: %s", file ? file : folder,
+        *problem = xasprintf("TLS: %s: %s", file ? file : directory,
                              rc == -EINVAL ? "is no file" : strerror(-rc));
         cleanup_closep(&fd);
         return rc;

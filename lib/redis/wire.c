@@ -28,12 +28,12 @@ typedef size_t element_count;
 /* ---- replies ---- */
 
 /* Flattens it, depth first. */
-static void take_reply(const redisReply *reply, struct words *words)
+static void take_reply(const redisReply *reply, struct strlist *words)
 {
     if (reply->type == REDIS_REPLY_INTEGER)
-        words_add(words, xasprintf("%lld", reply->integer));
+        strlist_add(words, xasprintf("%lld", reply->integer));
     else if (reply->type != REDIS_REPLY_ARRAY)
-        words_add(words, xstrdup(reply->str));
+        strlist_add(words, xstrdup(reply->str));
     for (size_t i = 0; reply->type == REDIS_REPLY_ARRAY && i < reply->elements; i++)
         take_reply(reply->element[i], words);
 }
@@ -62,15 +62,15 @@ static void greet(struct redis_wire *wire, const struct redis_endpoint *endpoint
     const char *name = endpoint->username, *password = endpoint->password;
 
     if (!password)
-        redis_wire_say(wire, (const char *const[]){"PING", NULL});
+        redis_wire_queue(wire, (const char *const[]){"PING", NULL});
     else if (!name)
-        redis_wire_say(wire, (const char *const[]){"AUTH", password, NULL});
+        redis_wire_queue(wire, (const char *const[]){"AUTH", password, NULL});
     else
-        redis_wire_say(wire, (const char *const[]){"AUTH", name, password, NULL});
+        redis_wire_queue(wire, (const char *const[]){"AUTH", name, password, NULL});
 }
 
 /* A server that loads or is busy says so before it looks at a password. */
-int redis_wire_greeted(bool has_password, const char *text)
+int redis_wire_check_greeting(bool has_password, const char *text)
 {
     switch (redis_error_of(text)) {
     case REDIS_ERROR_NONE:
@@ -119,7 +119,7 @@ static void reader_new(struct redis_wire *wire)
 
 static int connect_to(const struct redis_endpoint *endpoint, bool lookup)
 {
-    cleanup_rights struct rights before = rights_take(endpoint->user);
+    cleanup_privileges struct privileges before = privileges_assume(endpoint->user);
 
     if (endpoint->unix_path)
         return fd_unix_connect(endpoint->unix_path);
@@ -152,7 +152,7 @@ void redis_wire_close(struct redis_wire *wire)
     *wire = (struct redis_wire){.fd = -1};
 }
 
-void redis_wire_say(struct redis_wire *wire, const char *const *words)
+void redis_wire_queue(struct redis_wire *wire, const char *const *words)
 {
     char *command = NULL;
     ssize_t length;
@@ -243,7 +243,7 @@ ssize_t redis_wire_transfer(struct redis_wire *wire, char *bytes, size_t size)
     return !got && sent < 0 ? sent : got;
 }
 
-int redis_wire_move(struct redis_wire *wire)
+int redis_wire_pump(struct redis_wire *wire)
 {
     char piece[PIECE];
     ssize_t got = redis_wire_transfer(wire, piece, sizeof(piece));
@@ -254,7 +254,7 @@ int redis_wire_move(struct redis_wire *wire)
     return redisReaderFeed(wire->reader, piece, (size_t)got) == REDIS_OK ? 0 : -EPROTO;
 }
 
-int redis_wire_reply(struct redis_wire *wire, struct words *words)
+int redis_wire_reply(struct redis_wire *wire, struct strlist *words)
 {
     void *found = NULL;
     int rc = redisReaderGetReply(wire->reader, &found);
@@ -268,12 +268,12 @@ int redis_wire_reply(struct redis_wire *wire, struct words *words)
     wire->size = 0;
     take_reply(reply, words);
     if (!words->count) /* an empty list */
-        words_add(words, NULL);
+        strlist_add(words, NULL);
     rc = reply->type == REDIS_REPLY_ERROR ? -EREMOTEIO : 0;
     freeReplyObject(found);
     /* A server repeats the words that it does not know (a renamed AUTH, say): one may be a
      * password. */
-    sent = rc ? strstr(words->word[0], ", with args beginning with") : NULL;
+    sent = rc ? strstr(words->item[0], ", with args beginning with") : NULL;
     if (sent)
         *sent = '\0';
     return rc;

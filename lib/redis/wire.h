@@ -12,7 +12,7 @@
 struct redis_wire { /* must stay where it is in memory */
     int fd;
     struct redis_tls *tls; /* NULL: plain */
-    const struct rights *user;
+    const struct privileges *user;
     bool is_connected;
     bool wants_write;    /* something is to be sent as soon as the server takes it */
     char *out;           /* commands that are not sent yet */
@@ -24,26 +24,27 @@ struct redis_wire { /* must stay where it is in memory */
 
 /*
  * Begins to connect, and to greet: AUTH, or PING where there is no password. The first reply is for
- * redis_wire_greeted(). `lookup`: the host may be a name. 0; -EINVAL: no address; -EAGAIN: the unix
- * socket's backlog is full; what redis_client_open tells. Closed by redis_wire_close in any case.
+ * redis_wire_check_greeting(). `lookup`: the host may be a name. 0; -EINVAL: no address; -EAGAIN:
+ * the unix socket's backlog is full; what redis_client_open tells. Closed by redis_wire_close in
+ * any case.
  */
 int redis_wire_open(struct redis_wire *wire, const struct redis_endpoint *endpoint, bool lookup);
 void redis_wire_close(struct redis_wire *wire);
 
 /* Adds a command to what is to be sent. NULL is behind its last word. */
-void redis_wire_say(struct redis_wire *wire, const char *const *words);
-/* What to wait for before redis_wire_move(). */
+void redis_wire_queue(struct redis_wire *wire, const char *const *words);
+/* What to wait for before redis_wire_pump(). */
 short redis_wire_events(const struct redis_wire *wire);
 /* Sends all that the server takes, and receives once. 0; -EPERM: another user's process listens
  * there, and nothing was sent; -errno: the connection has ended. */
-int redis_wire_move(struct redis_wire *wire);
-/* Works like redis_wire_move(), but returns the received bytes instead of parsing them. Returns
+int redis_wire_pump(struct redis_wire *wire);
+/* Works like redis_wire_pump(), but returns the received bytes instead of parsing them. Returns
  * their number, 0 if none have arrived, or -errno. */
 ssize_t redis_wire_transfer(struct redis_wire *wire, char *bytes, size_t size);
 /* Adds the next whole reply to *words: a list flattened, depth first, NULL for nil and an empty
  * list. Nothing is added if none has come. 0; -EREMOTEIO: an error reply, which is the only word;
  * -EPROTO: it is too long, or no reply of Redis. */
-int redis_wire_reply(struct redis_wire *wire, struct words *words);
+int redis_wire_reply(struct redis_wire *wire, struct strlist *words);
 /* What the end of the connection with `rc` means, in words. */
 const char *redis_wire_problem(const struct redis_wire *wire, int rc);
 
@@ -51,6 +52,6 @@ const char *redis_wire_problem(const struct redis_wire *wire, int rc);
 enum redis_error redis_error_of(const char *text);
 /* What an error reply to the greeting means, or NULL. 0: the connection may be used; -EACCES: the
  * password was refused, or one is wanted; -EUSERS: maxclients. */
-int redis_wire_greeted(bool has_password, const char *text);
+int redis_wire_check_greeting(bool has_password, const char *text);
 
 #endif

@@ -17,8 +17,8 @@ NEWS = {
     "agents/watch/corosync.c": [(r"(    int length = redis_message_encode\(message, .*\n)",
                                  r'\1\n    if (message->kind == REDIS_MESSAGE_TELL)\n        (void)bus_send(bus, "RH\\012\\143later", 9);')],
     "agents/protocol/core/record.c": [(r'(PRIu64)( "\\n")', r'\1 " later"\2'), (r'(fputs\(")(end)', r"\1later 9\\n\2")],
-    "agents/redis/report.c": [(r'(PRIu64)( "\\n)', r'\1 " later"\2'), (r"\\nend", r"\\nlater 9\\nend")],
-    "agents/common/leader.c": [(r'(PRIu64)( "\\n")', r'\1 " later"\2'), (r"(%s %s %s %d)(\\n)", r"\1 later\2")],
+    "agents/common/redis/report.c": [(r'(PRIu64)( "\\n)', r'\1 " later"\2'), (r"\\nend", r"\\nlater 9\\nend")],
+    "agents/common/announcement.c": [(r'(PRIu64)( "\\n")', r'\1 " later"\2'), (r"(%s %s %s %d)(\\n)", r"\1 later\2")],
     "agents/sentinel/feed.c": [(r"(redis-ha-sentinel 1 %s %s %d %s %s)", r"\1 later")],
 }
 

@@ -5,25 +5,25 @@
  */
 #include "replay.h"
 
-#include "redis/notes.h"
+#include "common/redis/state_files.h"
 #include <ftw.h>
 #include <sys/stat.h>
 
-static char folder[] = "/dev/shm/fuzz-data-XXXXXX";
+static char directory[] = "/dev/shm/fuzz-data-XXXXXX";
 
 static int remove_one(const char *path, const struct stat *status, int type, struct FTW *ftw)
 {
     return remove(path);
 }
 
-static void remove_folder(void)
+static void remove_directory(void)
 {
-    (void)nftw(folder, remove_one, 8, FTW_DEPTH | FTW_PHYS);
+    (void)nftw(directory, remove_one, 8, FTW_DEPTH | FTW_PHYS);
 }
 
 static void put(const char *name, const uint8_t *data, size_t size)
 {
-    cleanup_free char *path = xasprintf("%s/%s", folder, name);
+    cleanup_free char *path = xasprintf("%s/%s", directory, name);
     FILE *out = fopen(path, "w");
 
     if (!out || fwrite(data, 1, size, out) != size || fclose(out))
@@ -34,14 +34,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static char dir[64],
         *word[] = {dir, "dbfilename=dump.rdb", "appendfilename=aof", "appenddirname=.", NULL};
-    static const struct words settings = {.count = 4, .word = word};
-    struct redis_server server = {.rights = {.uid = geteuid(), .gid = getegid()}};
+    static const struct strlist settings = {.count = 4, .item = word};
+    struct redis_server server = {.privileges = {.uid = geteuid(), .gid = getegid()}};
     struct redis_extent extent;
 
     if (!*dir) {
-        if (!mkdtemp(folder) || atexit(remove_folder))
+        if (!mkdtemp(directory) || atexit(remove_directory))
             exit(1);
-        snprintf(dir, sizeof(dir), "dir=%s", folder);
+        snprintf(dir, sizeof(dir), "dir=%s", directory);
         put("aof.1.base.rdb", (const uint8_t *)"1234567", 7);
     }
     put("dump.rdb", data, size);

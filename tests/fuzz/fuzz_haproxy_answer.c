@@ -8,11 +8,11 @@
 #include "haproxy/haproxy.h"
 #include "lib/base/util.h"
 
-static const struct leader_news news = {
+static const struct announcement news = {
     .resource = "redis",
     .epoch = 7,
     .count = 3,
-    .former = 1,
+    .previous = 1,
     .server = {{"n2", "192.0.2.12", 6379}, {"n1", "192.0.2.11", 6379}, {"n3", "192.0.2.13", 6379}}};
 
 static void must(bool holds)
@@ -21,7 +21,7 @@ static void must(bool holds)
         abort();
 }
 
-static void check_clients(const char *answer, const struct words *left)
+static void check_clients(const char *answer, const struct strlist *left)
 {
     cleanup_free char *copy = xstrdup(answer);
     char *rest = copy;
@@ -32,10 +32,10 @@ static void check_clients(const char *answer, const struct words *left)
     must(!rest);
 }
 
-static void check_words(const struct words *words)
+static void check_words(const struct strlist *words)
 {
     for (size_t i = 0; i < words->count; i++)
-        must(!strpbrk(words->word[i], "\r\n"));
+        must(!strpbrk(words->item[i], "\r\n"));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -44,14 +44,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     cleanup_haproxy_stat struct haproxy_stat stat = {0};
     cleanup_haproxy_route struct haproxy_route route = {0};
     char *names[] = {"writes/n1", NULL};
-    const struct words left = {.count = 1, .word = names};
+    const struct strlist left = {.count = 1, .item = names};
     char *backends[] = {"writes", NULL};
     const struct haproxy_primary primary = {.news = news, .state = size / 6 % 4};
     const struct haproxy_route_request request = {
         .primary = &primary,
         .all = &primary,
         .count = 1,
-        .write_backends = &(struct words){.count = size % 2, .word = backends},
+        .write_backends = &(struct strlist){.count = size % 2, .item = backends},
         .backend = "writes",
         .trigger = size % 3};
     bool is_unsure;

@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     cleanup_free char *path = xasprintf("/proc/self/fd/%d", fd), *text = xcalloc(1, size + 1);
     const struct haproxy_params params = {.config = path};
     cleanup_free char *print = NULL, *unset = NULL, *alert = NULL;
-    cleanup_words struct words set = {0};
+    cleanup_strlist struct strlist set = {0};
 
     memcpy(text, data, size);
     alert = haproxy_alert(text, 0);

@@ -15,11 +15,12 @@ static bool is_line(const char *reason)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     cleanup_free char *log = strndup((const char *)data, size), *again = xstrdup(log);
-    cleanup_free char *cut = redis_cut_copy(log, 0, (int64_t)size); /* at 0 all was lately */
-    cleanup_free char *trouble = redis_link_trouble(again), *reason = NULL;
+    cleanup_free char *cut =
+        redis_log_aborted_sync(log, 0, (int64_t)size); /* at 0 all was lately */
+    cleanup_free char *trouble = redis_log_link_error(again), *reason = NULL;
     bool in_config;
 
-    reason = redis_last_words(log, "/dev/null", NULL, &in_config);
+    reason = redis_log_exit_reason(log, "/dev/null", NULL, &in_config);
     if (!is_line(cut) || !is_line(trouble) || !is_line(reason) || (!reason && in_config))
         abort();
     return 0;

@@ -5,7 +5,7 @@
  */
 #include "replay.h"
 
-#include "redis/report.h"
+#include "common/redis/report.h"
 #define main feed_main
 #include "sentinel/feed.c"
 #undef main
@@ -38,20 +38,20 @@ static void check_report(const uint8_t *data, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static char bytes[LEADER_NEWS_MAX];
-    static struct leader_news news, again;
+    static char bytes[ANNOUNCEMENT_MAX];
+    static struct announcement news, again;
     int length;
 
     check_peer(data, size);
     check_report(data, size);
-    if (leader_news_read(data, size, &news))
+    if (announcement_read(data, size, &news))
         return 0;
-    length = leader_news_write(&news, bytes, sizeof(bytes));
+    length = announcement_write(&news, bytes, sizeof(bytes));
     if (length == -ENOSPC) /* names as long as the message */
         return 0;
-    if (length < 0 || leader_news_read(bytes, (size_t)length, &again) ||
-        again.count != news.count || again.former != news.former || again.epoch != news.epoch ||
-        news.epoch > LEADER_EPOCH_MAX)
+    if (length < 0 || announcement_read(bytes, (size_t)length, &again) ||
+        again.count != news.count || again.previous != news.previous || again.epoch != news.epoch ||
+        news.epoch > ANNOUNCEMENT_EPOCH_MAX)
         abort();
     return 0;
 }

@@ -28,7 +28,7 @@ static void hear(const struct redis_message *message)
     give_told(1020, 2, &peer[2]);
     give_told(1020, 3, &peer[3]);
     for (uint64_t now = 1030; now < 20000; now += 1000) {
-        give_digest(now);
+        give_snapshot(now);
         echo(now + 1);
         give_tick(now + 2, now + 1);
         write_file(now + 3);

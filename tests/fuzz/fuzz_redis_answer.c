@@ -9,10 +9,10 @@
 /* The next one; false: there is none, or it is refused. */
 static bool take(struct redis_wire *wire)
 {
-    cleanup_words struct words words = {0};
+    cleanup_strlist struct strlist words = {0};
     int rc = redis_wire_reply(wire, &words);
 
-    if (words.count > ELEMENTS_MAX || (rc == -EREMOTEIO && !redis_error_of(words.word[0])))
+    if (words.count > ELEMENTS_MAX || (rc == -EREMOTEIO && !redis_error_of(words.item[0])))
         abort();
     return words.count;
 }

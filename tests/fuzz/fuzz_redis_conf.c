@@ -21,13 +21,13 @@ static void ask(const struct redis_conf *conf)
     char *text = redis_conf_bind_text(conf);
 
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
-        const char *first = redis_conf_word(conf, keys[i], 0);
+        const char *first = redis_conf_argument(conf, keys[i], 0);
 
         if (redis_conf_value(conf, keys[i]) != (str_is_empty(first) ? NULL : first))
             abort();
     }
     redis_conf_default_password(conf);
-    redis_conf_is_open(conf);
+    redis_conf_is_passwordless(conf);
     if (!strpbrk(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"))
         redis_conf_bind(conf, "127.0.0.1"); /* asks nobody for a name */
     free(text);

@@ -6,7 +6,7 @@
 #include "replay.h"
 
 #include "cli/check.h"
-#include "redis/report.h"
+#include "common/redis/report.h"
 
 static const char status[] =
     "<pacemaker-result><nodes><node name='n1' online='true'/><node name='n2' "
@@ -62,7 +62,7 @@ static void check_remedies(char *text)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static struct monitor *monitor;
+    static struct cluster_status *monitor;
     static struct facts facts = {
         .resource = "redis",
         .managed = true,
@@ -75,7 +75,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     cleanup_free char *text = NULL;
     size_t length;
 
-    if (!monitor && monitor_parse(status, configuration, &monitor))
+    if (!monitor && cluster_status_parse(status, configuration, &monitor))
         abort();
     check = (struct check){.facts = &facts, .monitor = monitor};
     if (selfcheck_read(data, size, "redis", node, &check.told[0])) {
@@ -88,7 +88,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check_remedies(text);
     }
     for (size_t i = 0; i < FACTS_NODES_MAX; i++)
-        words_clear(&check.told[i]);
-    forget_texts();
+        strlist_clear(&check.told[i]);
+    text_free_all();
     return 0;
 }

@@ -51,7 +51,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const struct sentinel_server server = {.context = &context,
                                            .params = &params,
                                            .redis = redis_id,
-                                           .folder = nowhere,
+                                           .directory = nowhere,
                                            .socket_path = nowhere,
                                            .self = {.id = "a", .secret = "b", .address = "::1"}};
     const struct sentinel_redis redis = {.speaks_tls = size % 2};

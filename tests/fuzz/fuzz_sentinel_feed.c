@@ -31,7 +31,7 @@ static void check_entry(const struct sentinel_entry *entry)
 }
 
 /* Each answer as that to every question. */
-static void answered(void *data, const struct redis_answer *answer)
+static void answered(void *data, const struct redis_reply *answer)
 {
     struct sentinel_view view = {.usable = 0};
     struct sentinel_entry entries[4];
@@ -49,7 +49,7 @@ static void answered(void *data, const struct redis_answer *answer)
 /* false: there is no other answer. */
 static bool answer_next(struct redis_wire *wire)
 {
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
     int rc = redis_wire_reply(wire, &reply);
 
     if (reply.count)

@@ -96,14 +96,14 @@ static uint64_t replay_draw(uint64_t below)
 /* Puts bytes in at a random place; what does not fit falls off the end. */
 static void replay_insert(struct replay_input *mutant, const uint8_t *data, size_t size)
 {
-    size_t at = replay_draw(mutant->size + 1), kept;
+    size_t at = replay_draw(mutant->size + 1), text_own;
 
     size = size > MUTANT_MAX - at ? MUTANT_MAX - at : size;
-    kept = mutant->size - at;
-    kept = kept > MUTANT_MAX - at - size ? MUTANT_MAX - at - size : kept;
-    memmove(mutant->data + at + size, mutant->data + at, kept);
+    text_own = mutant->size - at;
+    text_own = text_own > MUTANT_MAX - at - size ? MUTANT_MAX - at - size : text_own;
+    memmove(mutant->data + at + size, mutant->data + at, text_own);
     memcpy(mutant->data + at, data, size);
-    mutant->size = at + size + kept;
+    mutant->size = at + size + text_own;
 }
 
 static void replay_splice(struct replay_input *mutant)

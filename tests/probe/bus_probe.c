@@ -7,7 +7,7 @@
  *     bus_probe GROUP
  *     send TEXT | flood COUNT | links | set NAME VALUE | quit
  */
-#include "lib/corosync/bus.h"
+#include "lib/corosync/cpg_group.h"
 #include "lib/corosync/nodes.h"
 #include "lib/corosync/quorum.h"
 #include "lib/loop/loop.h"
@@ -19,7 +19,7 @@
 #include <string.h>
 
 static struct loop *loop;
-static struct bus *bus;
+static struct cpg_group *group;
 static struct worker *links;
 static struct attr_manager *attributes;
 
@@ -48,27 +48,28 @@ static const char *list_of(const uint32_t *nodes, size_t count)
 
 /* --- bus --- */
 
-static void bus_came_up(void *data, struct bus_member self)
+static void group_came_up(void *data, struct cpg_group_member self)
 {
     tell_event("bus up node=%u", self.node);
 }
 
-static void bus_went_down(void *data, int rc)
+static void group_went_down(void *data, int rc)
 {
     tell_event("bus down rc=%d", rc);
 }
 
-static void bus_ring(void *data, uint64_t ring, const uint32_t *nodes, size_t count)
+static void group_ring(void *data, uint64_t ring, const uint32_t *nodes, size_t count)
 {
     tell_event("bus ring=%llu nodes=%s", (unsigned long long)ring, list_of(nodes, count));
 }
 
-static void bus_members(void *data, const uint32_t *nodes, size_t count)
+static void group_members(void *data, const uint32_t *nodes, size_t count)
 {
     tell_event("bus members=%s", list_of(nodes, count));
 }
 
-static void bus_message(void *data, struct bus_member from, const void *bytes, size_t length)
+static void group_message(void *data, struct cpg_group_member from, const void *bytes,
+                          size_t length)
 {
     tell_event("bus message from=%u text=%.*s", from.node, (int)length, (const char *)bytes);
 }
@@ -95,7 +96,7 @@ static int links_run(void *data)
 {
     int rc = nodes_read(&reading.nodes);
 
-    return rc ? rc : nodes_reached(&reading.nodes, reading.reached);
+    return rc ? rc : nodes_connected(&reading.nodes, reading.reached);
 }
 
 static void links_read(void *data, int rc)
@@ -135,7 +136,7 @@ static int flood(size_t count)
     size_t sent = 0;
     int rc = 0;
 
-    while (sent < count && (rc = bus_send(bus, "flood", 5)) == 0)
+    while (sent < count && (rc = cpg_group_send(group, "flood", 5)) == 0)
         sent++;
     tell_event("flood sent=%zu rc=%d", sent, rc);
     return 0;
@@ -151,7 +152,7 @@ static void run_command(const char *line)
     if (str_eq(verb, "quit"))
         rc = 0, loop_stop(loop);
     else if (str_eq(verb, "send"))
-        rc = bus_send(bus, first, strlen(first));
+        rc = cpg_group_send(group, first, strlen(first));
     else if (str_eq(verb, "flood"))
         rc = flood(strtoul(first, NULL, 10));
     else if (str_eq(verb, "links"))
@@ -184,8 +185,8 @@ static void input_ready(void *data)
 
 int main(int argc, char **argv)
 {
-    static const struct bus_events bus_events = {bus_came_up, bus_went_down, bus_ring, bus_members,
-                                                 bus_message};
+    static const struct cpg_group_events cpg_group_events = {
+        group_came_up, group_went_down, group_ring, group_members, group_message};
     static const struct quorum_events quorum_events = {quorum_change, quorum_unknown};
     static const struct attr_manager_events attr_events = {attributes_down, attribute_written};
     struct loop_watch *input;
@@ -200,7 +201,7 @@ int main(int argc, char **argv)
         return 1;
     }
     quorum_open(loop, &quorum_events, NULL);
-    bus = bus_open(loop, argv[1], &bus_events, NULL);
+    group = cpg_group_open(loop, argv[1], &cpg_group_events, NULL);
     links = worker_new(loop, NULL);
     attributes = attr_manager_open(loop, &attr_events, NULL);
     loop_run(loop);

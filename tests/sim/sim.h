@@ -39,11 +39,11 @@ enum sim_event_kind {
     EV_RING,
     EV_QUORUM,
     EV_GROUP,
-    EV_BUS_MENDS,
+    EV_GROUP_MENDS,
     EV_LINKS,
     EV_REFORM,
     EV_ORDER,
-    EV_DIGEST,
+    EV_INFO,
     EV_GONE,
     EV_FILE,
     EV_WITNESS,
@@ -171,7 +171,7 @@ struct sim_server {
 
 struct sim_watch {
     bool running, frozen;
-    bool off_bus; /* though corosync runs */
+    bool off_group; /* though corosync runs */
     uint64_t frozen_until, generation, joined_at, ended_at;
     uint32_t quorum; /* by the list of nodes with which it began */
     struct protocol protocol;
@@ -286,7 +286,7 @@ struct sim {
     uint64_t reform_at;
     unsigned cut_ring[SIM_NODES], cut_redis[SIM_NODES]; /* [a] bit b: a's packets to b are lost */
     uint64_t link_changed[SIM_NODES][SIM_NODES];
-    uint64_t late_bus, slow_scheduler, slow_file;
+    uint64_t late_group, slow_scheduler, slow_file;
     uint32_t backlog;   /* writes that a replica may lack without needing a full copy */
     uint64_t data_size; /* a server that may fill no more takes no writes */
     int moves;          /* since a disk or a memory was full, while nothing else befell */
@@ -377,7 +377,7 @@ bool server_accepts(const struct sim *sim, int node);
 bool server_is_full(const struct sim *sim, int node);
 void server_order(struct sim *sim, int node, const struct protocol_effect *order, bool *done);
 void server_seal(struct sim *sim, int node);
-void server_digest(const struct sim *sim, int node, struct protocol_digest *digest);
+void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snapshot);
 bool redis_reaches(const struct sim *sim, int a, int b);
 bool server_event(struct sim *sim, const struct sim_event *event);
 void server_client(struct sim *sim);
@@ -392,14 +392,14 @@ bool data_has(const struct sim *sim, int stream, uint32_t length, uint32_t write
 bool ring_reaches(const struct sim *sim, int a, int b);
 void ring_check(struct sim *sim);
 void ring_leave(struct sim *sim, int node);
-void ring_tell(struct sim *sim, int node, const struct redis_told *told);
+void ring_tell(struct sim *sim, int node, const struct redis_state_message *told);
 void ring_order(struct sim *sim, int node, enum redis_message_kind kind, int of);
 void ring_tick(struct sim *sim, int node, uint64_t tick_ms);
 void ring_catch_up(struct sim *sim, int node);
 void ring_remove_node(struct sim *sim, int node);
 void ring_join_group(struct sim *sim, int node);
 void ring_tell_quorum(struct sim *sim, int node, uint64_t wait, bool quorate);
-void ring_break_bus(struct sim *sim, int node);
+void ring_break_group(struct sim *sim, int node);
 bool ring_runs(const struct sim *sim, int node);
 struct sim_ring *ring_of(struct sim *sim, int node);
 unsigned ring_group(const struct sim *sim, unsigned members);
@@ -411,9 +411,9 @@ bool device_votes(struct sim *sim, uint64_t ring);
 void device_look(struct sim *sim);
 
 /* sim_bus.c */
-void bus_flush(struct sim *sim, int node);
-void bus_message(struct sim *sim, const struct sim_event *event);
-void bus_group(struct sim *sim, const struct sim_event *event);
+void group_flush(struct sim *sim, int node);
+void group_message(struct sim *sim, const struct sim_event *event);
+void group_group(struct sim *sim, const struct sim_event *event);
 
 /* sim_effect.c */
 void effect_carry_out(struct sim *sim, int node, const struct protocol_effect *effect);

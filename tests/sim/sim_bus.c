@@ -7,7 +7,7 @@
 static void put_in_order(struct sim *sim, int node, bool tick, uint64_t value)
 {
     struct sim_ring *ring = ring_of(sim, node);
-    uint64_t at = sim->now + sim_delay(sim, 200, 2 * MS) + sim_below(sim, sim->late_bus);
+    uint64_t at = sim->now + sim_delay(sim, 200, 2 * MS) + sim_below(sim, sim->late_group);
 
     for (int i = 0; i < sim->nodes; i++) {
         if (!(ring->members >> i & 1) || (tick && i != node))
@@ -25,7 +25,7 @@ static void send(struct sim *sim, int node, bool tick, uint64_t value)
     struct sim_node *n = &sim->node[node];
     struct sim_ring *ring = ring_of(sim, node);
 
-    if (!n->corosync || n->watch.off_bus)
+    if (!n->corosync || n->watch.off_group)
         return;
     /* Until the new ring was told here, messages wait for it. */
     if (!ring || ring->broken || !ring_runs(sim, node) || n->ring != ring->id) {
@@ -38,7 +38,7 @@ static void send(struct sim *sim, int node, bool tick, uint64_t value)
     put_in_order(sim, node, tick, value);
 }
 
-void bus_flush(struct sim *sim, int node)
+void group_flush(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
     size_t count = n->outbox_count;
@@ -58,9 +58,9 @@ static struct redis_message *new_message(struct sim *sim, int node, enum redis_m
     return &event->message;
 }
 
-void ring_tell(struct sim *sim, int node, const struct redis_told *told)
+void ring_tell(struct sim *sim, int node, const struct redis_state_message *told)
 {
-    new_message(sim, node, REDIS_MESSAGE_TELL)->told = *told;
+    new_message(sim, node, REDIS_MESSAGE_STATE)->state = *told;
     send(sim, node, false, sim->message_next++ % SIM_MESSAGES);
 }
 
@@ -76,14 +76,14 @@ void ring_tick(struct sim *sim, int node, uint64_t tick_ms)
     send(sim, node, true, tick_ms);
 }
 
-void bus_message(struct sim *sim, const struct sim_event *event)
+void group_message(struct sim *sim, const struct sim_event *event)
 {
     struct sim_node *n = &sim->node[event->node];
     int sender = (int)event->b;
     struct sim_ring *ring = ring_of(sim, event->node);
     struct protocol_event tick;
 
-    if (!n->up || !n->corosync || n->watch.off_bus || n->ring != event->a ||
+    if (!n->up || !n->corosync || n->watch.off_group || n->ring != event->a ||
         sim->now == n->stale_at)
         return;
     if (n->corosync_stopped || n->frozen) /* its daemon gets to it later, if its ring stays */
@@ -119,12 +119,12 @@ void ring_join_group(struct sim *sim, int node)
             sim_at(sim, ring_delivery(sim, i, at), EV_GROUP, i)->a = n->ring;
 }
 
-void bus_group(struct sim *sim, const struct sim_event *event)
+void group_group(struct sim *sim, const struct sim_event *event)
 {
     struct sim_node *n = &sim->node[event->node];
     struct protocol_event told = {.kind = PROTOCOL_EVENT_GROUP};
 
-    if (!n->up || !n->corosync || n->watch.off_bus || n->ring != event->a)
+    if (!n->up || !n->corosync || n->watch.off_group || n->ring != event->a)
         return;
     if (sim->now < n->hold_until) {
         sim_again(sim, event, n->hold_until);

@@ -240,7 +240,7 @@ static void check_newest(struct sim *sim, int node)
             continue;
         /* It died between taking the role and writing its timeline: a replication id of nobody's.
          */
-        if (!other->live && sim->node[i].watch.protocol.told.epoch == 0)
+        if (!other->live && sim->node[i].watch.protocol.outgoing.epoch == 0)
             continue;
         if (other->robbed) /* it has an old copy, and counts with what it had */
             continue;
@@ -271,12 +271,12 @@ static void check_newest(struct sim *sim, int node)
 static void check_told(struct sim *sim, int node)
 {
     const struct protocol *p = &sim->node[node].watch.protocol;
-    const struct redis_told *own = &p->member[p->self].last;
+    const struct redis_state_message *own = &p->member[p->self].last;
 
     for (size_t i = 0; i < p->member_count; i++) {
-        const struct redis_told *told = &p->member[i].last;
+        const struct redis_state_message *told = &p->member[i].last;
         int other = (int)p->member[i].id - 1;
-        if (i == p->self || !p->member[i].heard || !p->member[i].in_ring || !told->exact ||
+        if (i == p->self || !p->member[i].has_state || !p->member[i].in_ring || !told->exact ||
             !own->epoch || told->epoch != own->epoch || told->offset <= own->offset ||
             !server_runs(sim, other) ||
             sim->node[other].watch.protocol.server.state == MEMBER_SERVER_HUNG)
@@ -284,7 +284,7 @@ static void check_told(struct sim *sim, int node)
         if (sim->now < sim->node[other].ring_at + 1500 * MS ||
             sim->now < sim->node[other].server.answers_since + 1500 * MS)
             continue; /* it has just come back, and may have stayed away as well */
-        if (told->server == MEMBER_SERVER_ANSWERS && sim->node[other].server.live)
+        if (told->server == MEMBER_SERVER_RESPONDING && sim->node[other].server.live)
             sim_break(sim, "promise 3", "n%d leads at offset %llu; n%d had told %llu", node + 1,
                       (unsigned long long)own->offset, other + 1, (unsigned long long)told->offset);
     }
@@ -322,9 +322,10 @@ void check_pause(struct sim *sim, int node)
     const struct sim_node *n = &sim->node[node];
     const struct protocol *p = &n->watch.protocol;
 
-    if (!protocol_is_open(p) && (p->pause.reasons & PROTOCOL_PAUSE_LEASE) && sim->disturbing == 1 &&
-        sim->powered_off == 1 && !n->disturbed_at && !n->disturbances && !sim->fencing &&
-        p->server.digest.role == MEMBER_ROLE_PRIMARY && sim->quorum < sim->nodes && !sim->device)
+    if (!protocol_accepts_writes(p) && (p->pause.reasons & PROTOCOL_PAUSE_LEASE) &&
+        sim->disturbing == 1 && sim->powered_off == 1 && !n->disturbed_at && !n->disturbances &&
+        !sim->fencing && p->server.snapshot.role == MEMBER_ROLE_PRIMARY &&
+        sim->quorum < sim->nodes && !sim->device)
         sim_break(sim, "no needless pause", "n%d pauses because another node died", node + 1);
 }
 
@@ -361,7 +362,7 @@ static void check_absent(struct sim *sim, int node)
         const struct sim_server *other = &sim->node[i].server;
         const struct sim_node *n = &sim->node[i];
         /* A long script keeps its watch from seeing what it holds. */
-        if (n->watch.protocol.own.epoch < protocol_newest(&n->watch.protocol)->epoch)
+        if (n->watch.protocol.own.epoch < protocol_newest_timeline(&n->watch.protocol)->epoch)
             continue;
         if (i == node || n->up || n->written_off || other->disk_stream < 0 || !other->live ||
             other->live_since + 3 * SECOND > other->ended_at ||
@@ -427,7 +428,7 @@ static void dump(struct sim *sim)
                   "role %d pause %#x newest %llu",
                   n->up, n->started, n->promoted, n->failed, n->act, n->watch.running, n->score,
                   n->server.up, n->server.role, n->server.link, n->server.stream, n->server.length,
-                  p->election.held, p->election.rank.verdict, p->election.rank.reason,
+                  p->election.in_progress, p->election.rank.verdict, p->election.rank.reason,
                   p->election.rank.about, p->role.is, p->pause.reasons,
                   (unsigned long long)(p->record.timeline_count
                                            ? p->record.timelines[p->record.timeline_count - 1].epoch
@@ -437,10 +438,11 @@ static void dump(struct sim *sim)
             sim_trace(sim, i,
                       "  of %u: group %d told %d fresh %d server %d role %d final %d epoch "
                       "%llu offset %llu live %d exact %d open %d claim %llu ended %llu",
-                      m->id, m->in_group, m->told, m->fresh, m->last.server, m->last.role,
+                      m->id, m->in_group, m->has_reported, m->fresh, m->last.server, m->last.role,
                       m->last.final, (unsigned long long)m->last.epoch,
-                      (unsigned long long)m->last.offset, m->last.live, m->last.exact, m->last.open,
-                      (unsigned long long)m->last.claim, (unsigned long long)m->last.ended);
+                      (unsigned long long)m->last.offset, m->last.live, m->last.exact,
+                      m->last.writable, (unsigned long long)m->last.claim,
+                      (unsigned long long)m->last.ended);
         }
     }
 }
@@ -517,7 +519,7 @@ void check_promotion(struct sim *sim, int node)
     bool named = p->scheduler.ring && p->scheduler.ring == sim->node[node].named_ring;
     sim->node[node].allowed =
         sim->node[node].act == ACT_PROMOTE || named || has_just_woken(sim, node);
-    if (!sim->node[node].allowed && !p->early.mute)
+    if (!sim->node[node].allowed && !p->early.interim)
         sim_break(sim, "promise 3", "n%d leads before Pacemaker said so", node + 1);
     if (is_forced(&sim->node[node])) {
         accept_loss(sim, node);

@@ -13,7 +13,7 @@ static void give_order(struct sim *sim, int node, const struct protocol_effect *
         return;
     size_t slot = (watch->order_head + watch->order_count++) % SIM_ORDERS;
     watch->orders[slot] = *effect;
-    watch->order_run[slot] = watch->protocol.server.digest.run;
+    watch->order_run[slot] = watch->protocol.server.snapshot.run;
     uint64_t at = sim->now + sim_delay(sim, 100, MS);
     if (at <= watch->order_at)
         at = watch->order_at + 1;
@@ -31,13 +31,13 @@ static void write_file(struct sim *sim, int node)
 
 static void ask(struct sim *sim, int node, const struct protocol_effect *effect)
 {
-    bool server = effect->kind == PROTOCOL_EFFECT_ASK_SERVER;
-    bool links = effect->kind == PROTOCOL_EFFECT_ASK_LINKS;
+    bool server = effect->kind == PROTOCOL_EFFECT_POLL_SERVER;
+    bool links = effect->kind == PROTOCOL_EFFECT_POLL_LINKS;
     uint64_t delay = server  ? sim_delay(sim, 200, MS)
                      : links ? sim_delay(sim, MS, 5 * MS)
                              : sim_delay(sim, MS, 300 * MS);
     struct sim_event *event = sim_at(sim, sim->now + delay,
-                                     server  ? EV_DIGEST
+                                     server  ? EV_INFO
                                      : links ? EV_LINKS
                                              : EV_WITNESS,
                                      node);
@@ -49,16 +49,16 @@ static void ask(struct sim *sim, int node, const struct protocol_effect *effect)
 void effect_carry_out(struct sim *sim, int node, const struct protocol_effect *effect)
 {
     struct sim_watch *watch = &sim->node[node].watch;
-    uint64_t at, known = watch->protocol.server.digest.run; /* another may run by now */
+    uint64_t at, known = watch->protocol.server.snapshot.run; /* another may run by now */
     struct sim_event *event;
 
     switch (effect->kind) {
     case PROTOCOL_EFFECT_SEAL:
-    case PROTOCOL_EFFECT_FOLLOW:
-    case PROTOCOL_EFFECT_TAKE_ROLE:
+    case PROTOCOL_EFFECT_REPLICATE:
+    case PROTOCOL_EFFECT_PROMOTE:
     case PROTOCOL_EFFECT_PAUSE:
     case PROTOCOL_EFFECT_RESUME:
-    case PROTOCOL_EFFECT_BACKSTOP:
+    case PROTOCOL_EFFECT_MIN_REPLICAS:
     case PROTOCOL_EFFECT_DROP_CLIENTS:
         sim_trace(sim, node, "order %llu kind %d node %u number %llu",
                   (unsigned long long)effect->order, effect->kind, effect->node,
@@ -79,19 +79,19 @@ void effect_carry_out(struct sim *sim, int node, const struct protocol_effect *e
         event->b = effect->kind;
         event->c = known > PROTOCOL_UNSEEN ? known : sim->node[node].server.run;
         break;
-    case PROTOCOL_EFFECT_ASK_SERVER:
-    case PROTOCOL_EFFECT_ASK_LINKS:
-    case PROTOCOL_EFFECT_ASK_WITNESS:
+    case PROTOCOL_EFFECT_POLL_SERVER:
+    case PROTOCOL_EFFECT_POLL_LINKS:
+    case PROTOCOL_EFFECT_PING_SUSPECT:
         ask(sim, node, effect);
         break;
-    case PROTOCOL_EFFECT_ASK_SCHEDULER:
+    case PROTOCOL_EFFECT_QUERY_SCHEDULER:
         pacemaker_ask(sim, node, effect->number);
         break;
     case PROTOCOL_EFFECT_WRITE_FILE:
         write_file(sim, node);
         break;
-    case PROTOCOL_EFFECT_TELL:
-        ring_tell(sim, node, &watch->protocol.told);
+    case PROTOCOL_EFFECT_SEND_STATE:
+        ring_tell(sim, node, &watch->protocol.outgoing);
         break;
     case PROTOCOL_EFFECT_TICK:
         ring_tick(sim, node, watch_clock(sim, node));

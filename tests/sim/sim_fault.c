@@ -86,7 +86,7 @@ static void make_cuts(struct sim *sim)
 static bool disturbs(enum sim_fault_kind kind)
 {
     return kind != FAULT_CUT_REDIS && kind != FAULT_LAG && kind != FAULT_SLOW_SCHEDULER &&
-           kind != FAULT_SLOW_FILE && kind != FAULT_LATE_BUS && kind != FAULT_MOVE &&
+           kind != FAULT_SLOW_FILE && kind != FAULT_LATE_GROUP && kind != FAULT_MOVE &&
            kind != FAULT_FALSE_SILENCE && kind != FAULT_SCRIPT && kind != FAULT_STANDBY &&
            kind != FAULT_STOP_ALL && kind != FAULT_ABANDON && kind != FAULT_FULL &&
            kind != FAULT_COPY && kind != FAULT_MEMORY && kind != FAULT_RESET &&
@@ -268,14 +268,14 @@ static void begin_process_fault(struct sim *sim, struct sim_fault *fault)
         ring_check(sim);
         break;
     case FAULT_COROSYNC_KILL: {
-        struct protocol_event lost = {.kind = PROTOCOL_EVENT_BUS_LOST};
+        struct protocol_event lost = {.kind = PROTOCOL_EVENT_GROUP_LOST};
         n->corosync = false;
         watch_event(sim, fault->node, &lost);
         ring_leave(sim, fault->node);
         break;
     }
-    case FAULT_BUS_BREAKS:
-        ring_break_bus(sim, fault->node);
+    case FAULT_GROUP_BREAKS:
+        ring_break_group(sim, fault->node);
         break;
     case FAULT_SCRIPT:
         n->server.script = n->server.up;
@@ -387,7 +387,7 @@ static void begin(struct sim *sim, struct sim_fault *fault)
     case FAULT_FREEZE:
     case FAULT_COROSYNC_STOP:
     case FAULT_COROSYNC_KILL:
-    case FAULT_BUS_BREAKS:
+    case FAULT_GROUP_BREAKS:
     case FAULT_SCRIPT:
     case FAULT_RESTART_EMPTY:
     case FAULT_ABANDON:
@@ -424,8 +424,8 @@ static void begin(struct sim *sim, struct sim_fault *fault)
     case FAULT_SLOW_FILE:
         sim->slow_file = 400 * MS;
         break;
-    case FAULT_LATE_BUS:
-        sim->late_bus = 100 * MS;
+    case FAULT_LATE_GROUP:
+        sim->late_group = 100 * MS;
         break;
     case FAULT_MOVE:
         move(sim, fault);
@@ -468,7 +468,7 @@ static void end_slowness(struct sim *sim, const struct sim_fault *fault)
     else if (fault->kind == FAULT_SLOW_FILE)
         sim->slow_file = 0;
     else
-        sim->late_bus = 0;
+        sim->late_group = 0;
 }
 
 static void end(struct sim *sim, struct sim_fault *fault)
@@ -519,8 +519,8 @@ static void end(struct sim *sim, struct sim_fault *fault)
         n->corosync = n->up;
         ring_check(sim);
         break;
-    case FAULT_BUS_BREAKS:
-        sim_at(sim, sim->now, EV_BUS_MENDS, fault->node);
+    case FAULT_GROUP_BREAKS:
+        sim_at(sim, sim->now, EV_GROUP_MENDS, fault->node);
         break;
     case FAULT_CUT_NODE:
     case FAULT_CUT_RING:
@@ -539,7 +539,7 @@ static void end(struct sim *sim, struct sim_fault *fault)
     case FAULT_LAG:
     case FAULT_SLOW_SCHEDULER:
     case FAULT_SLOW_FILE:
-    case FAULT_LATE_BUS:
+    case FAULT_LATE_GROUP:
         end_slowness(sim, fault);
         break;
     case FAULT_MOVE:

@@ -30,12 +30,12 @@ enum sim_fault_kind {
     FAULT_CUT_REDIS,
     FAULT_COROSYNC_STOP,
     FAULT_COROSYNC_KILL,
-    FAULT_BUS_BREAKS, /* the watch's connection alone: the ring and its quorum stand */
+    FAULT_GROUP_BREAKS, /* the watch's connection alone: the ring and its quorum stand */
     FAULT_LAG,
     FAULT_SCRIPT,
     FAULT_SLOW_SCHEDULER,
     FAULT_SLOW_FILE,
-    FAULT_LATE_BUS,
+    FAULT_LATE_GROUP,
     FAULT_MOVE,
     FAULT_STANDBY,
     FAULT_STOP_ALL, /* `pcs resource disable`, and `enable` at its end */

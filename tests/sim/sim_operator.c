@@ -15,8 +15,9 @@ static int find_waiting(const struct sim *sim)
     for (int i = 0; i < sim->nodes; i++) {
         const struct sim_node *n = &sim->node[i];
         const struct protocol *p = &n->watch.protocol;
-        if (n->watch.running && !n->watch.frozen && protocol_quorate(p) && p->election.held &&
-            p->election.rank.verdict == RANK_HELD && server_runs(sim, i) && n->server.priority &&
+        if (n->watch.running && !n->watch.frozen && protocol_quorate(p) &&
+            p->election.in_progress && p->election.rank.verdict == RANK_BLOCKED &&
+            server_runs(sim, i) && n->server.priority &&
             (node < 0 || n->server.length > sim->node[node].server.length))
             node = i;
     }
@@ -29,13 +30,13 @@ static bool needs_person(const struct sim *sim, const struct protocol *p)
     bool absent = p->election.rank.about && !sim->node[p->election.rank.about - 1].up;
 
     switch (p->election.rank.reason) {
-    case RANK_REASON_NOBODY:
+    case RANK_REASON_NO_CANDIDATE:
         return absent || !protocol_everybody_heard(p);
     case RANK_REASON_AHEAD:
         return absent;
-    case RANK_REASON_STRANGERS:
+    case RANK_REASON_UNRELATED_DATA:
     case RANK_REASON_NO_POSITION:
-    case RANK_REASON_LACKS:
+    case RANK_REASON_FILES_MISSING:
         return true;
     case RANK_REASON_NONE:
     case RANK_REASON_NOT_FINAL:
@@ -54,7 +55,7 @@ static void mind_ban(struct sim *sim)
 
     for (size_t i = 0; i < p->member_count; i++)
         equal += p->election.rank.score[i] == RANK_SCORE_EQUAL;
-    if (!p->election.held || protocol_own_rank(p) != RANK_SCORE_CHOSEN || equal)
+    if (!p->election.in_progress || protocol_own_rank(p) != RANK_SCORE_CHOSEN || equal)
         return;
     sim_trace(sim, sim->banned - 1, "operator: clears the ban");
     sim->banned = 0;
@@ -82,8 +83,8 @@ static void mind_refusals(struct sim *sim)
 
     for (int i = 0; i < sim->nodes; i++) {
         const struct protocol *p = &sim->node[i].watch.protocol;
-        waits = waits || (p->election.held && p->election.rank.verdict == RANK_HELD) ||
-                (protocol_leads(p) && protocol_hands_on(p));
+        waits = waits || (p->election.in_progress && p->election.rank.verdict == RANK_BLOCKED) ||
+                (protocol_is_primary(p) && protocol_is_interim_primary(p));
     }
     for (int i = 0; i < sim->nodes; i++)
         if (waits || sim->node[i].server.role == MEMBER_ROLE_PRIMARY)

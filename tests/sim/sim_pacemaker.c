@@ -261,7 +261,7 @@ static bool is_failed(const struct sim *sim, int node, bool dead)
 
     if (!server_runs(sim, node)) /* its role cannot be asked for */
         return dead;
-    if (n->watch.running && p->early.leads && leads) /* the role follows */
+    if (n->watch.running && p->early.promoted && leads) /* the role follows */
         return dead;
     return dead || leads != n->promoted || (n->watch.running && leads && protocol_is_deposed(p));
 }
@@ -275,7 +275,7 @@ static void tell_barred(struct sim *sim, int node)
     for (int i = 0; i < sim->nodes; i++)
         if (sim->node[i].promoted || sim->node[i].act != ACT_NONE)
             return;
-    if (!is_banned(sim, node) || !n->watch.running || !n->watch.protocol.early.leads)
+    if (!is_banned(sim, node) || !n->watch.running || !n->watch.protocol.early.promoted)
         return;
     sim_trace(sim, node, "the scheduler: never");
     told.barred = true;
@@ -295,7 +295,7 @@ static void monitor(struct sim *sim, int node)
         bool dead = is_dead(sim, node);
         /* `crm_resource --refresh`: a probe finds a primary, and Pacemaker takes it for promoted.
          */
-        if (!dead && n->watch.running && n->watch.protocol.early.leads && !n->promoted &&
+        if (!dead && n->watch.running && n->watch.protocol.early.promoted && !n->promoted &&
             n->server.role == MEMBER_ROLE_PRIMARY && !sim->healed && sim_chance(sim, 10)) {
             sim_trace(sim, node, "probe: promoted");
             n->promoted = true;

@@ -132,9 +132,9 @@ void server_start(struct sim *sim, int node)
     server->stream = server->disk_stream;
     server->length = server->disk_length;
     server->saved_at = sim->now;
-    server->files = sim->persistence == SIM_AOF && server->robbed ? PROTOCOL_FILES_SHORT
-                    : server->saved                               ? PROTOCOL_FILES_WHOLE
-                                                                  : PROTOCOL_FILES_CUT;
+    server->files = sim->persistence == SIM_AOF && server->robbed ? PROTOCOL_FILES_TRUNCATED
+                    : server->saved                               ? PROTOCOL_FILES_CLEAN
+                                                                  : PROTOCOL_FILES_UNCLEAN;
     if (server->stream < 0) {
         server->stream = stream_new(sim, -1, 0);
         server->length = 0;
@@ -282,7 +282,7 @@ void server_promoted(struct sim *sim, int node)
     struct sim_server *server = &sim->node[node].server;
     struct sim_stream *stream = &sim->stream[server->stream];
 
-    if (sim->node[node].watch.protocol.server.digest.run != server->run)
+    if (sim->node[node].watch.protocol.server.snapshot.run != server->run)
         return; /* it was for a process that is no more */
     if (!server->took_role && check_is_of_no_epoch(sim, server->stream))
         check_adoption(sim, node);
@@ -328,10 +328,10 @@ void server_order(struct sim *sim, int node, const struct protocol_effect *order
     case PROTOCOL_EFFECT_SEAL:
         server_seal(sim, node);
         break;
-    case PROTOCOL_EFFECT_FOLLOW:
+    case PROTOCOL_EFFECT_REPLICATE:
         server_follow(sim, node, (int)order->node - 1);
         break;
-    case PROTOCOL_EFFECT_TAKE_ROLE:
+    case PROTOCOL_EFFECT_PROMOTE:
         if (server->role != MEMBER_ROLE_PRIMARY)
             take_role(sim, node);
         break;
@@ -341,7 +341,7 @@ void server_order(struct sim *sim, int node, const struct protocol_effect *order
     case PROTOCOL_EFFECT_RESUME:
         server->paused = false;
         break;
-    case PROTOCOL_EFFECT_BACKSTOP:
+    case PROTOCOL_EFFECT_MIN_REPLICAS:
         server->min_replicas = (int)order->number;
         break;
     case PROTOCOL_EFFECT_DROP_CLIENTS:
@@ -352,41 +352,41 @@ void server_order(struct sim *sim, int node, const struct protocol_effect *order
     }
 }
 
-void server_digest(const struct sim *sim, int node, struct protocol_digest *digest)
+void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snapshot)
 {
     const struct sim_server *server = &sim->node[node].server;
     const struct sim_stream *stream = &sim->stream[server->stream];
-    bool has_position = !server->loading && !server->hollow; /* redis_info_holds_nothing() */
+    bool has_position = !server->loading && !server->hollow; /* redis_info_has_no_data() */
     bool any = false, fresh = false;
 
-    memset(digest, 0, sizeof(*digest));
-    digest->run = server->run;
-    digest->loading = server->loading;
-    digest->empty = server->loading || server->length == 0;
-    digest->keeps = sim->persistence != SIM_NOTHING;
-    digest->aof = digest->from_aof = sim->persistence == SIM_AOF;
-    digest->saving = sim->now < server->aof_whole_at;
-    digest->saved_s = server->saved_at;
-    digest->files = server->files;
-    digest->fit = sim->now >= server->unfit_until;
-    digest->full = server_is_full(sim, node);
-    digest->room = cannot_save(sim, server) ? 0 : server->room;
-    digest->role = server->role;
-    digest->link = server->role == MEMBER_ROLE_REPLICA ? server->link : MEMBER_LINK_UNKNOWN;
-    digest->following = (uint32_t)(server->following + 1);
+    memset(snapshot, 0, sizeof(*snapshot));
+    snapshot->run = server->run;
+    snapshot->loading = server->loading;
+    snapshot->empty = server->loading || server->length == 0;
+    snapshot->is_persistent = sim->persistence != SIM_NOTHING;
+    snapshot->aof = snapshot->from_aof = sim->persistence == SIM_AOF;
+    snapshot->saving = sim->now < server->aof_whole_at;
+    snapshot->saved_s = server->saved_at;
+    snapshot->files = server->files;
+    snapshot->eligible = sim->now >= server->unfit_until;
+    snapshot->full = server_is_full(sim, node);
+    snapshot->memory_capacity = cannot_save(sim, server) ? 0 : server->room;
+    snapshot->role = server->role;
+    snapshot->link = server->role == MEMBER_ROLE_REPLICA ? server->link : MEMBER_LINK_UNKNOWN;
+    snapshot->upstream = (uint32_t)(server->following + 1);
     if (has_position) {
-        memcpy(digest->replid.byte, &(uint64_t){(uint64_t)server->stream + 1}, 8);
-        digest->offset = server->length - stream->shift;
+        memcpy(snapshot->replid.byte, &(uint64_t){(uint64_t)server->stream + 1}, 8);
+        snapshot->offset = server->length - stream->shift;
     }
     if (has_position && server->has_former) {
-        memcpy(digest->former.byte, &(uint64_t){(uint64_t)stream->parent + 1}, 8);
-        digest->former_offset = server->former_length - stream->shift;
+        memcpy(snapshot->replid2.byte, &(uint64_t){(uint64_t)stream->parent + 1}, 8);
+        snapshot->replid2_offset = server->former_length - stream->shift;
     }
-    digest->priority = server->priority;
+    snapshot->priority = server->priority;
     for (int i = 0; i < sim->nodes; i++) {
-        digest->replicas += server->follower[i] && sim->now < server->ack_at[i] + 3 * SECOND;
+        snapshot->replicas += server->follower[i] && sim->now < server->ack_at[i] + 3 * SECOND;
         any = any || server->follower[i];
         fresh = fresh || (server->follower[i] && sim->now < server->ack_at[i] + 2 * SECOND);
     }
-    digest->late = any && !fresh;
+    snapshot->replicas_late = any && !fresh;
 }

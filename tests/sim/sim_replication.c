@@ -270,7 +270,7 @@ void server_client(struct sim *sim)
             const struct protocol *p = &sim->node[i].watch.protocol;
             if (!sim->node[i].server.priority && !check_is_by_hand(sim, i))
                 sim_break(sim, "priority 0", "n%d takes writes", i + 1);
-            if (p->early.leads && !sim->node[i].allowed && !sim->node[i].server.by_hand)
+            if (p->early.promoted && !sim->node[i].allowed && !sim->node[i].server.by_hand)
                 sim_break(sim, "promise 3", "n%d takes writes before Pacemaker said so", i + 1);
             append(sim, i, sim_chance(sim, 60));
         }

@@ -90,7 +90,7 @@ static void mend(struct sim *sim, struct sim_ring *ring)
     ring->broken = false;
     for (int i = 0; i < sim->nodes; i++)
         if (ring->members >> i & 1)
-            bus_flush(sim, i);
+            group_flush(sim, i);
 }
 
 /* To be called whenever something changed that rings depend on. */
@@ -126,7 +126,7 @@ unsigned ring_group(const struct sim *sim, unsigned members)
     unsigned group = 0;
 
     for (int i = 0; i < sim->nodes; i++)
-        if ((members >> i & 1) && sim->node[i].watch.running && !sim->node[i].watch.off_bus)
+        if ((members >> i & 1) && sim->node[i].watch.running && !sim->node[i].watch.off_group)
             group |= 1U << i;
     return group;
 }
@@ -245,7 +245,7 @@ static void tell_ring(struct sim *sim, int node)
     struct sim_node *n = &sim->node[node];
     struct protocol_event told = {.kind = PROTOCOL_EVENT_RING};
 
-    if (n->watch.off_bus)
+    if (n->watch.off_group)
         return;
     watch_members(sim, node, n->ring_members, &told.members);
     watch_event(sim, node, &told);
@@ -254,25 +254,25 @@ static void tell_ring(struct sim *sim, int node)
     watch_event(sim, node, &told);
 }
 
-void ring_break_bus(struct sim *sim, int node)
+void ring_break_group(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
-    struct protocol_event lost = {.kind = PROTOCOL_EVENT_BUS_LOST};
+    struct protocol_event lost = {.kind = PROTOCOL_EVENT_GROUP_LOST};
 
-    if (!n->watch.running || n->watch.frozen || n->frozen || !n->ring || n->watch.off_bus)
+    if (!n->watch.running || n->watch.frozen || n->frozen || !n->ring || n->watch.off_group)
         return;
-    n->watch.off_bus = true;
+    n->watch.off_group = true;
     watch_event(sim, node, &lost);
     ring_join_group(sim, node);
 }
 
-static void mend_bus(struct sim *sim, int node)
+static void mend_group(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
 
-    if (!n->watch.off_bus)
+    if (!n->watch.off_group)
         return;
-    n->watch.off_bus = false;
+    n->watch.off_group = false;
     if (!n->ring)
         return;                 /* there will be one */
     ring_join_group(sim, node); /* first: what the watch says from now on comes after it */
@@ -311,8 +311,8 @@ static void take_ring(struct sim *sim, const struct sim_event *event)
     n->ring = event->a;
     n->ring_at = sim->now;
     n->ring_members = members;
-    n->quorate = false;          /* until it is told */
-    bus_flush(sim, event->node); /* first: what the watch says from now on comes after it */
+    n->quorate = false;            /* until it is told */
+    group_flush(sim, event->node); /* first: what the watch says from now on comes after it */
     tell_ring(sim, event->node);
     n->group_told = ring_group(sim, members);
     for (int i = 0; i < sim->nodes; i++) /* a watch that came up in between */
@@ -405,7 +405,7 @@ bool ring_event(struct sim *sim, const struct sim_event *event)
 {
     switch ((int)event->kind) {
     case EV_MESSAGE:
-        bus_message(sim, event);
+        group_message(sim, event);
         return true;
     case EV_RING:
         take_ring(sim, event);
@@ -414,10 +414,10 @@ bool ring_event(struct sim *sim, const struct sim_event *event)
         take_quorum(sim, event);
         return true;
     case EV_GROUP:
-        bus_group(sim, event);
+        group_group(sim, event);
         return true;
-    case EV_BUS_MENDS:
-        mend_bus(sim, event->node);
+    case EV_GROUP_MENDS:
+        mend_group(sim, event->node);
         return true;
     case EV_LINKS:
         take_links(sim, event);

@@ -32,17 +32,17 @@ static void write_cib(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
     const struct protocol *p = &n->watch.protocol;
-    bool due = p->told.epoch != n->epoch_in_cib && n->quorate && p->file.loaded &&
-               p->server.answered && p->server.state == MEMBER_SERVER_ANSWERS &&
-               !p->election.held && !protocol_role_moves(p) && !p->early.leads &&
-               protocol_rests(p) && p->server.digest.link != MEMBER_LINK_SYNCING;
+    bool due = p->outgoing.epoch != n->epoch_in_cib && n->quorate && p->file.loaded &&
+               p->server.answered && p->server.state == MEMBER_SERVER_RESPONDING &&
+               !p->election.in_progress && !protocol_role_is_moving(p) && !p->early.promoted &&
+               protocol_is_idle(p) && p->server.snapshot.link != MEMBER_LINK_SYNCING;
 
     if (!due) {
         n->epoch_due_at = 0;
     } else if (!n->epoch_due_at) {
-        n->epoch_due_at = sim->now + (protocol_leads(p) ? 500 * MS : 2 * SECOND);
+        n->epoch_due_at = sim->now + (protocol_is_primary(p) ? 500 * MS : 2 * SECOND);
     } else if (sim->now >= n->epoch_due_at) {
-        n->epoch_in_cib = p->told.epoch;
+        n->epoch_in_cib = p->outgoing.epoch;
         n->is_in_cib = true;
     }
 }
@@ -58,14 +58,15 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
         return;
     event->now_ms = watch_clock(sim, node);
     event->unix_s = 86400 + sim->now / SECOND;
-    uint64_t claimed = protocol_newest(&watch->protocol)->epoch < watch->protocol.claim.epoch
-                           ? watch->protocol.claim.epoch
-                           : 0;
+    uint64_t claimed =
+        protocol_newest_timeline(&watch->protocol)->epoch < watch->protocol.claim.epoch
+            ? watch->protocol.claim.epoch
+            : 0;
     if (event->kind == PROTOCOL_EVENT_MESSAGE && event->message.kind == REDIS_MESSAGE_FORCE &&
         event->message.node == (uint32_t)node + 1)
         n->forced_run = n->server.run;
     protocol_event(&watch->protocol, event, &effects);
-    if (claimed && protocol_newest(&watch->protocol)->epoch == claimed)
+    if (claimed && protocol_newest_timeline(&watch->protocol)->epoch == claimed)
         server_promoted(sim, node);
     if (watch->protocol.role.odd)
         sim_break(sim, "the table of roles", "n%d changed to %d in a way that it lacks", node + 1,
@@ -81,8 +82,8 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
                           ? watch->protocol.ring.number
                           : 0;
     if (n->promoted) /* also without an action `promote` */
-        protocol_was_promoted(&watch->protocol);
-    n->led_early = watch->protocol.early.leads;
+        protocol_on_promoted(&watch->protocol);
+    n->led_early = watch->protocol.early.promoted;
     if (n->led_early)
         n->led_run = n->server.run;
     for (size_t i = 0; i < effects.count; i++)
@@ -104,9 +105,9 @@ void watch_start(struct sim *sim, int node)
                                      .down_after_ms = 1000,
                                      .priority = n->server.priority,
                                      .ring_change_ms = (uint32_t)(sim->ring_change / MS),
-                                     .led_early = n->led_early && n->server.up,
-                                     .led_before = (n->promoted || n->led_early) && n->server.up &&
-                                                   n->led_run == n->server.run,
+                                     .was_promoted_early = n->led_early && n->server.up,
+                                     .was_primary = (n->promoted || n->led_early) && n->server.up &&
+                                                    n->led_run == n->server.run,
                                      .current_ring = n->current_ring};
     uint64_t generation = watch->generation + 1;
 
@@ -203,14 +204,14 @@ static void carry_out_order(struct sim *sim, int node)
     }
     watch->last_order = order.order;
     if (done && (order.kind == PROTOCOL_EFFECT_PAUSE || order.kind == PROTOCOL_EFFECT_RESUME ||
-                 order.kind == PROTOCOL_EFFECT_BACKSTOP)) {
+                 order.kind == PROTOCOL_EFFECT_MIN_REPLICAS)) {
         struct protocol_event event = {.kind = PROTOCOL_EVENT_CONFIRMED, .number = order.order};
         watch_event(sim, node, &event);
     }
-    sim_at(sim, sim->now + sim_delay(sim, 100, 500), EV_DIGEST, node)->a = watch->generation;
+    sim_at(sim, sim->now + sim_delay(sim, 100, 500), EV_INFO, node)->a = watch->generation;
 }
 
-static void give_digest(struct sim *sim, int node)
+static void give_snapshot(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
     struct protocol_event event;
@@ -226,9 +227,9 @@ static void give_digest(struct sim *sim, int node)
     const struct sim_ring *ring = ring_of(sim, node);
     if (!n->server.loading && ring && !ring->broken && ring->members != 1U << node)
         n->written_off = false; /* it speaks for itself */
-    event.kind = PROTOCOL_EVENT_DIGEST;
-    server_digest(sim, node, &event.digest);
-    event.digest.order = n->watch.last_order;
+    event.kind = PROTOCOL_EVENT_SNAPSHOT;
+    server_snapshot(sim, node, &event.snapshot);
+    event.snapshot.order = n->watch.last_order;
     if (n->server.by_hand && !n->server.found_at)
         n->server.found_at = sim->now;
     watch_event(sim, node, &event);
@@ -270,7 +271,7 @@ static void mind_awaited_node(struct sim *sim, int node)
 {
     const struct protocol *p = &sim->node[node].watch.protocol;
 
-    if (p->election.rank.verdict != RANK_HELD || (int)p->config.node_count == sim->listed)
+    if (p->election.rank.verdict != RANK_BLOCKED || (int)p->config.node_count == sim->listed)
         return;
     watch_end(sim, node);
     sim_at(sim, sim->now + sim_delay(sim, 10 * MS, 60 * MS), EV_WATCH_AGAIN, node);
@@ -303,7 +304,7 @@ static void poll_server(struct sim *sim, int node)
         watch_event(sim, node, &event);
     } else if (server_runs(sim, node) && n->watch_ill_until <= sim->now) {
         connect_server(sim, node);
-        give_digest(sim, node);
+        give_snapshot(sim, node);
     } else if (silent >= 300 * MS || n->watch_ill_until > sim->now) {
         struct protocol_event event = {.kind = PROTOCOL_EVENT_SERVER_SILENT};
         event.silent_ms = silent / MS;
@@ -383,14 +384,14 @@ static void load_record(struct sim *sim, int node)
     for (int i = 0; i < sim->nodes; i++) {
         uint32_t id = (uint32_t)i + 1;
         size_t at = 0;
-        while (at < record->held_count && record->held[at].node != id)
+        while (at < record->holder_count && record->holders[at].node != id)
             at++;
         uint64_t epoch = sim->node[i].epoch_in_cib;
         if (!sim->node[i].is_in_cib || sim->node[i].removed ||
-            (at < record->held_count && record->held[at].epoch >= epoch))
+            (at < record->holder_count && record->holders[at].epoch >= epoch))
             continue;
-        record->held[at] = (struct redis_held){.node = id, .epoch = epoch};
-        record->held_count += at == record->held_count;
+        record->holders[at] = (struct redis_holder){.node = id, .epoch = epoch};
+        record->holder_count += at == record->holder_count;
     }
     watch_event(sim, node, &event);
 }
@@ -412,8 +413,8 @@ static void own_event(struct sim *sim, const struct sim_event *event)
     case EV_ORDER:
         carry_out_order(sim, event->node);
         break;
-    case EV_DIGEST:
-        give_digest(sim, event->node);
+    case EV_INFO:
+        give_snapshot(sim, event->node);
         break;
     case EV_SIGNAL:
         take_signal(sim, event);
@@ -469,7 +470,7 @@ bool watch_sim_event(struct sim *sim, const struct sim_event *event)
     case EV_RING:
     case EV_QUORUM:
     case EV_GROUP:
-    case EV_BUS_MENDS:
+    case EV_GROUP_MENDS:
         if (!is_held_up(sim, event))
             ring_event(sim, event);
         return true;
@@ -481,7 +482,7 @@ bool watch_sim_event(struct sim *sim, const struct sim_event *event)
     case EV_WATCH_LOAD:
     case EV_WATCH_POLL:
     case EV_ORDER:
-    case EV_DIGEST:
+    case EV_INFO:
     case EV_SIGNAL:
     case EV_FILE:
     case EV_WITNESS:

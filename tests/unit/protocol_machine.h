@@ -21,14 +21,14 @@
 static struct protocol machine;
 static struct history history; /* which the watch beside it keeps */
 static struct protocol_config config;
-static struct redis_told peer[4];
-static struct protocol_digest digest;
+static struct redis_state_message peer[4];
+static struct info_snapshot snapshot;
 static uint64_t day_s; /* the time of day of each event */
 
 /* What came out: of the last event, and of all. */
 static struct protocol_effects effects;
 static uint64_t seen; /* kinds of all effects since somebody cleared it */
-static int score, backstop;
+static int score, min_replicas;
 static uint64_t last_order, pause_order, question;
 static struct protocol_record disk, writing; /* its generation is 0 if nothing is on its way */
 
@@ -52,11 +52,11 @@ static inline void take_effect(const struct protocol_effect *effect)
         last_order = effect->order;
     if (effect->kind == PROTOCOL_EFFECT_PAUSE)
         pause_order = effect->order;
-    else if (effect->kind == PROTOCOL_EFFECT_BACKSTOP)
-        backstop = (int)effect->number;
+    else if (effect->kind == PROTOCOL_EFFECT_MIN_REPLICAS)
+        min_replicas = (int)effect->number;
     else if (effect->kind == PROTOCOL_EFFECT_SCORE)
         score = effect->score;
-    else if (effect->kind == PROTOCOL_EFFECT_ASK_SCHEDULER)
+    else if (effect->kind == PROTOCOL_EFFECT_QUERY_SCHEDULER)
         question = effect->number;
     else if (effect->kind == PROTOCOL_EFFECT_WRITE_FILE)
         writing = machine.record;
@@ -110,28 +110,28 @@ static inline void give_tick(uint64_t now, uint64_t sent)
     give(now, event);
 }
 
-static inline void give_told(uint64_t now, uint32_t node, const struct redis_told *told)
+static inline void give_told(uint64_t now, uint32_t node, const struct redis_state_message *told)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_MESSAGE};
 
     event.node = node;
-    event.message.kind = REDIS_MESSAGE_TELL;
-    event.message.told = *told;
+    event.message.kind = REDIS_MESSAGE_STATE;
+    event.message.state = *told;
     give(now, event);
 }
 
 /* What this machine tells comes back to it. */
 static inline void echo(uint64_t now)
 {
-    give_told(now, SELF, &machine.told);
+    give_told(now, SELF, &machine.outgoing);
 }
 
-static inline void give_digest(uint64_t now)
+static inline void give_snapshot(uint64_t now)
 {
-    struct protocol_event event = {.kind = PROTOCOL_EVENT_DIGEST};
+    struct protocol_event event = {.kind = PROTOCOL_EVENT_SNAPSHOT};
 
-    digest.order = last_order;
-    event.digest = digest;
+    snapshot.order = last_order;
+    event.snapshot = snapshot;
     give(now, event);
 }
 
@@ -168,36 +168,36 @@ static inline void start(uint32_t primary)
     event.record.timeline_count = 1;
     event.record.timelines[0] =
         (struct redis_timeline){.epoch = 1, .replid = {{7}}, .primary = primary};
-    digest = (struct protocol_digest){.run = 1,
-                                      .fit = true,
-                                      .keeps = true,
+    snapshot = (struct info_snapshot){.run = 1,
+                                      .eligible = true,
+                                      .is_persistent = true,
                                       .role = MEMBER_ROLE_PRIMARY,
                                       .replid = {{7}},
                                       .offset = 100,
                                       .replicas = 2,
                                       .priority = 100};
     if (primary != SELF) {
-        digest.role = MEMBER_ROLE_REPLICA;
-        digest.link = MEMBER_LINK_UP;
-        digest.following = primary;
+        snapshot.role = MEMBER_ROLE_REPLICA;
+        snapshot.link = MEMBER_LINK_UP;
+        snapshot.upstream = primary;
     }
     start_watch();
     give(900, event);
-    give_digest(900);
+    give_snapshot(900);
     give_ring(950, 1, 3, true);
     for (uint32_t i = 2; i <= 3; i++) {
-        peer[i] = (struct redis_told){
+        peer[i] = (struct redis_state_message){
             .ring = 1,
-            .server = MEMBER_SERVER_ANSWERS,
+            .server = MEMBER_SERVER_RESPONDING,
             .role = i == primary ? MEMBER_ROLE_PRIMARY : MEMBER_ROLE_REPLICA,
             .link = MEMBER_LINK_UP,
-            .open = i == primary,
+            .writable = i == primary,
             .current = i == primary,
             .live = true,
-            .shown.status = i == primary ? PROTOCOL_STATUS_PRIMARY : PROTOCOL_STATUS_REPLICA,
-            .knows = true,
+            .display.status = i == primary ? PROTOCOL_STATUS_PRIMARY : PROTOCOL_STATUS_REPLICA,
+            .knows_history = true,
             .exact = true,
-            .fit = true,
+            .eligible = true,
             .epoch = 1,
             .replid = {{7}},
             .offset = 100,
@@ -208,7 +208,7 @@ static inline void start(uint32_t primary)
     echo(970);
     give_tick(1000, 1000);
     write_file(1000);
-    give_digest(1000);
+    give_snapshot(1000);
     echo(1000);
     give_tick(1000, 1000);
 }
@@ -227,7 +227,7 @@ static inline void follow(void)
 
 static inline uint64_t newest_epoch(void)
 {
-    return protocol_newest(&machine)->epoch;
+    return protocol_newest_timeline(&machine)->epoch;
 }
 
 static inline void confirm_pause(uint64_t now)
@@ -249,11 +249,11 @@ static inline void lose_the_primary_as(enum member_server state)
 {
     peer[2].server = state;
     peer[2].role = state == MEMBER_SERVER_HUNG ? MEMBER_ROLE_PRIMARY : MEMBER_ROLE_UNKNOWN;
-    peer[2].open = false;
+    peer[2].writable = false;
     give_told(1020, 2, &peer[2]);
-    digest.link = MEMBER_LINK_DOWN;
-    digest.following = 0;
-    give_digest(1021);
+    snapshot.link = MEMBER_LINK_DOWN;
+    snapshot.upstream = 0;
+    give_snapshot(1021);
     echo(1022);
 }
 
@@ -277,13 +277,13 @@ static inline void demote_the_primary(void)
 {
     peer[2].role = MEMBER_ROLE_REPLICA;
     peer[2].link = MEMBER_LINK_DOWN;
-    peer[2].open = false;
+    peer[2].writable = false;
     peer[2].final = peer[2].yields = true;
     peer[2].ended = 1;
     give_told(1020, 2, &peer[2]);
-    digest.link = MEMBER_LINK_DOWN;
-    digest.following = 0;
-    give_digest(1021);
+    snapshot.link = MEMBER_LINK_DOWN;
+    snapshot.upstream = 0;
+    give_snapshot(1021);
     echo(1022);
     seal_node_3(1023);
 }

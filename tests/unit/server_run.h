@@ -29,7 +29,7 @@
     do {                                                                                           \
         struct deadline patience_ = deadline_in(PATIENCE_MS);                                      \
         while (!(condition))                                                                       \
-            if (!deadline_pause(patience_, 5))                                                     \
+            if (!deadline_sleep(patience_, 5))                                                     \
                 fail_msg("waited in vain for %s", #condition);                                     \
     } while (0)
 
@@ -151,12 +151,12 @@ static inline pid_t unix_flood(const char *path, const char *first)
         _exit(1);
     kill(peer.pid, SIGSTOP);
     while (!process_stands(peer.pid))
-        deadline_pause(patience(), 1);
+        deadline_sleep(patience(), 1);
     memset(bite, 'x', sizeof(bite));
     send(fd, first, strlen(first), MSG_NOSIGNAL);
     while (send(fd, bite, sizeof(bite), MSG_NOSIGNAL | MSG_DONTWAIT) > 0)
         ;
-    deadline_pause(patience(), FLOOD_DEADLINE_MS + 1);
+    deadline_sleep(patience(), FLOOD_DEADLINE_MS + 1);
     close(fd);
     kill(peer.pid, SIGCONT);
     _exit(0);

@@ -10,7 +10,7 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
-#include "redis/report.h"
+#include "common/redis/report.h"
 #include <string.h>
 
 #define NODE(name, more) "<node name='" name "' online='true' type='member'" more "/>"
@@ -306,7 +306,7 @@ static const char *given(const char *text, const char *fallback)
     return text ? text : fallback;
 }
 
-static struct monitor *make_monitor(const struct fault *fault)
+static struct cluster_status *make_monitor(const struct fault *fault)
 {
     cleanup_free char *status =
         xasprintf("<pacemaker-result><summary><cluster_options %s/></summary><nodes>" NODE("n1", "")
@@ -321,9 +321,9 @@ static struct monitor *make_monitor(const struct fault *fault)
         "timeout='10min'/>%s</operations></primitive></resources><constraints>%s</constraints>"
         "</configuration>",
         given(fault->device, DEVICE), given(fault->promote, PROMOTE), given(fault->constraint, ""));
-    struct monitor *monitor = NULL;
+    struct cluster_status *monitor = NULL;
 
-    assert_int_equal(monitor_parse(status, configuration, &monitor), 0);
+    assert_int_equal(cluster_status_parse(status, configuration, &monitor), 0);
     return monitor;
 }
 
@@ -351,7 +351,7 @@ static void make_facts(const struct fault *fault, struct facts *facts)
 static char *say(const struct fault *fault, bool all)
 {
     static struct check check;
-    cleanup_monitor struct monitor *monitor = make_monitor(fault);
+    cleanup_cluster_status struct cluster_status *monitor = make_monitor(fault);
     struct facts facts;
     char *text = NULL;
     size_t size;
@@ -373,7 +373,7 @@ static char *say(const struct fault *fault, bool all)
     }
     (void)check_judge(&check, check_of_node, check_of_cluster, out);
     for (size_t i = 0; i < FACTS_NODES_MAX; i++)
-        words_clear(&check.told[i]);
+        strlist_clear(&check.told[i]);
     free(check.risk);
     fclose(out);
     return text;
@@ -425,17 +425,17 @@ static void a_healthy_cluster_has_no_finding(void **unused)
 
 static void strangers_are_not_heard(void **unused)
 {
-    cleanup_words struct words told = {0};
+    cleanup_strlist struct strlist told = {0};
     char node[SELFCHECK_NODE_SIZE];
 
     assert_false(selfcheck_read("redis-ha-checked 1 other n1\n", 28, "redis", node, &told));
     assert_false(selfcheck_read("redis-ha-checked 1 redis \n", 26, "redis", node, &told));
     assert_false(selfcheck_read("", 0, "redis", node, &told));
     assert_true(selfcheck_read("redis-ha-checked 1 redis n1\na=\033[2J", 34, "redis", node, &told));
-    assert_string_equal(words_value(&told, "a"), " [2J");
-    assert_true(question_is("redis-ha-check 1 redis\n", SELFCHECK_WORD, "redis"));
-    assert_true(question_is("redis-ha-check 1 redis later\n", SELFCHECK_WORD, "redis"));
-    assert_false(question_is("redis-ha-check 1 redis2\n", SELFCHECK_WORD, "redis"));
+    assert_string_equal(strlist_lookup(&told, "a"), " [2J");
+    assert_true(request_matches("redis-ha-check 1 redis\n", SELFCHECK_WORD, "redis"));
+    assert_true(request_matches("redis-ha-check 1 redis later\n", SELFCHECK_WORD, "redis"));
+    assert_false(request_matches("redis-ha-check 1 redis2\n", SELFCHECK_WORD, "redis"));
 }
 
 int main(void)

@@ -11,7 +11,7 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
-#include "common/notes.h"
+#include "common/state_file.h"
 #include "lib/base/util.h"
 #include <errno.h>
 #include <string.h>
@@ -39,8 +39,8 @@ static void begin(void)
         .quorate = true,
         .managed = true,
         .node_count = 3,
-        .way_count = 1,
-        .ways = {{.id = "floating-ip", .ip = "192.0.2.10", .node = "n2", .is_sure = true}}};
+        .endpoint_count = 1,
+        .endpoints = {{.id = "floating-ip", .ip = "192.0.2.10", .node = "n2", .is_sure = true}}};
     facts.report =
         (struct report){.resource = "redis", .node = "n1", .primary = "n2", .saw_end = true};
     for (size_t i = 0; i < 3; i++) {
@@ -54,7 +54,7 @@ static void begin(void)
                                     .sentinel = "ok",
                                     .haproxy = "up",
                                     .named = "n2",
-                                    .redis = {.presence = REPORT_HEARD,
+                                    .redis = {.presence = REPORT_PRESENT,
                                               .status = PROTOCOL_STATUS_REPLICA,
                                               .since_s = NOW_S - 5000,
                                               .epoch = 7,
@@ -87,8 +87,8 @@ static void a_stray_waits(void)
 {
     facts.managed = false;
     facts.maintained = true;
-    facts.report.state = REPORT_MOVES;
-    facts.report.off_s = NOW_S - 130;
+    facts.report.state = REPORT_ELECTING;
+    facts.report.down_since_s = NOW_S - 130;
     facts.report.primary[0] = '\0';
     n1->redis.status = n3->redis.status = PROTOCOL_STATUS_SEALED;
     n2->redis.status = PROTOCOL_STATUS_PAUSED;
@@ -113,7 +113,7 @@ static void asked_there(void)
 
 static void a_replica_is_off(void)
 {
-    n3->redis.presence = REPORT_OFF;
+    n3->redis.presence = REPORT_OFFLINE;
     n3->online = false;
 }
 
@@ -151,16 +151,16 @@ static void the_primary_may_not_write(void)
 
 static void a_server_takes_over(void)
 {
-    facts.report.state = REPORT_MOVES;
+    facts.report.state = REPORT_ELECTING;
     facts.report.primary[0] = '\0';
-    facts.report.off_s = NOW_S - 2;
+    facts.report.down_since_s = NOW_S - 2;
     n1->redis.status = n3->redis.status = PROTOCOL_STATUS_SEALED;
 }
 
 static void nobody_has_taken_over(void)
 {
     a_server_takes_over();
-    facts.report.off_s = NOW_S - 130;
+    facts.report.down_since_s = NOW_S - 130;
 }
 
 static void rules_let_nobody_take_over(void)
@@ -179,7 +179,7 @@ static void redis_needs_what_is_switched_off(void)
 static void a_backup_is_restored(void)
 {
     a_server_takes_over();
-    snprintf(facts.held_by, sizeof(facts.held_by), "n1");
+    snprintf(facts.locked_by, sizeof(facts.locked_by), "n1");
 }
 
 static void nobody_may_take_over(void)
@@ -197,10 +197,10 @@ static void the_lost_primary_is_being_fenced(void)
 static void the_last_primary_does_not_come_back(void)
 {
     a_server_takes_over();
-    facts.report.state = REPORT_WAITS;
+    facts.report.state = REPORT_BLOCKED;
     facts.report.reason = RANK_REASON_HOLDER_ABSENT;
-    facts.report.off_s = NOW_S - 1500;
-    n2->redis.presence = REPORT_OFF;
+    facts.report.down_since_s = NOW_S - 1500;
+    n2->redis.presence = REPORT_OFFLINE;
     n2->redis.awaited = true;
 }
 
@@ -282,11 +282,11 @@ static void nobody_knows_whose_data_are_the_newest(void)
 static void files_are_missing(void)
 {
     the_last_primary_does_not_come_back();
-    facts.report.reason = RANK_REASON_LACKS;
-    n2->redis.presence = REPORT_HEARD;
+    facts.report.reason = RANK_REASON_FILES_MISSING;
+    n2->redis.presence = REPORT_PRESENT;
 }
 
-static void their_folder_is_known(void)
+static void their_directory_is_known(void)
 {
     files_are_missing();
     snprintf(n2->redis_trouble.why, sizeof(n2->redis_trouble.why),
@@ -339,13 +339,13 @@ static void the_lost_primary_had_more(void)
     two_minutes_are_lost();
     facts.report.promotions[0].cause = REDIS_CAUSE_LOST;
     facts.report.promotions[0].until_s = NOW_S - 40;
-    n1->redis.presence = REPORT_OFF;
+    n1->redis.presence = REPORT_OFFLINE;
     n1->redis.epoch = 6;
 }
 
 static void this_node_is_cut_off(void)
 {
-    facts.report.state = REPORT_APART;
+    facts.report.state = REPORT_NO_QUORUM;
     facts.report.primary[0] = '\0';
     n1->redis.status = PROTOCOL_STATUS_SEALED;
 }
@@ -428,44 +428,44 @@ static void the_haproxy_of_the_address_sees_no_server(void)
 
 static void the_address_is_down(void)
 {
-    facts.ways[0].node[0] = '\0';
+    facts.endpoints[0].node[0] = '\0';
 }
 
 static void the_address_moves(void)
 {
     the_address_is_down();
-    facts.ways[0].is_sure = false;
+    facts.endpoints[0].is_sure = false;
 }
 
 /* It follows the primary, and another agent than IPaddr2 keeps it. */
 static void the_agent_of_the_address_fails(void)
 {
-    facts.ways[0] = (struct facts_way){.id = "floating-ip",
-                                       .is_sure = true,
-                                       .follows_role = true,
-                                       .failed = "start on n2",
-                                       .why = "UnauthorizedOperation (ec2:ReplaceRoute)"};
+    facts.endpoints[0] = (struct facts_endpoint){.id = "floating-ip",
+                                                 .is_sure = true,
+                                                 .follows_role = true,
+                                                 .failed = "start on n2",
+                                                 .why = "UnauthorizedOperation (ec2:ReplaceRoute)"};
 }
 
 static void the_address_is_with_a_replica(void)
 {
-    facts.ways[0].follows_role = true;
-    snprintf(facts.ways[0].node, sizeof(facts.ways[0].node), "n1");
+    facts.endpoints[0].follows_role = true;
+    snprintf(facts.endpoints[0].node, sizeof(facts.endpoints[0].node), "n1");
 }
 
 static void one_of_two_ways_is_down(void)
 {
-    facts.ways[facts.way_count++] = facts.ways[0];
-    snprintf(facts.ways[1].id, sizeof(facts.ways[1].id), "second-ip");
-    facts.ways[1].node[0] = '\0';
+    facts.endpoints[facts.endpoint_count++] = facts.endpoints[0];
+    snprintf(facts.endpoints[1].id, sizeof(facts.endpoints[1].id), "second-ip");
+    facts.endpoints[1].node[0] = '\0';
 }
 
 static void add_try(const char *node, int error, uint64_t open_s)
 {
-    struct report_way *way = &facts.report.ways[facts.report.way_count++];
+    struct report_endpoint_probe *way = &facts.report.endpoints[facts.report.endpoint_count++];
 
-    *way =
-        (struct report_way){.host = "192.0.2.10", .port = 6379, .error = error, .open_s = open_s};
+    *way = (struct report_endpoint_probe){
+        .host = "192.0.2.10", .port = 6379, .error = error, .open_s = open_s};
     snprintf(way->node, sizeof(way->node), "%s", node);
 }
 
@@ -497,7 +497,7 @@ static void another_port_is_open(void)
 {
     two_nodes_do_not_come_through();
     add_try("n1", 0, NOW_S);
-    facts.report.ways[facts.report.way_count - 1].port = 6380;
+    facts.report.endpoints[facts.report.endpoint_count - 1].port = 6380;
 }
 
 /* The other node has just booted, and never came to that port. */
@@ -505,7 +505,7 @@ static void one_node_comes_to_one_port_alone(void)
 {
     one_node_does_not_come_through();
     add_try("n1", 0, NOW_S);
-    facts.report.ways[facts.report.way_count - 1].port = 6380;
+    facts.report.endpoints[facts.report.endpoint_count - 1].port = 6380;
 }
 
 /* From its own node, where no firewall is between. */
@@ -523,7 +523,7 @@ static void another_does(void)
 
 static void redis_does_not_listen_at_the_address(void)
 {
-    facts.ways[0].follows_role = true;
+    facts.endpoints[0].follows_role = true;
     add_try("n1", ECONNREFUSED, 0);
     add_try("n2", ECONNREFUSED, 0);
 }
@@ -575,7 +575,7 @@ static void the_address_is_banned(void)
 static void the_address_is_locked(void)
 {
     the_address_is_down();
-    snprintf(facts.ways[0].lock, sizeof(facts.ways[0].lock), "n3");
+    snprintf(facts.endpoints[0].lock, sizeof(facts.endpoints[0].lock), "n3");
 }
 
 static void the_address_is_tied_wrongly(void)
@@ -593,7 +593,7 @@ static void the_address_is_about_to_follow(void)
 static void nobody_manages_the_address(void)
 {
     the_address_is_tied_wrongly();
-    facts.ways[0].unmanaged = true;
+    facts.endpoints[0].unmanaged = true;
 }
 
 static void a_node_is_not_healthy(void)
@@ -976,7 +976,7 @@ static void the_true_cause_is_on_the_first_screen(void **unused)
         {NAMED(a_replica_is_too_old), "Can't handle RDB format version 11",
          "Install the primary's version of Redis on n3"},
         {NAMED(files_are_missing), "The files of n2 held more", "Is their volume mounted on n2?"},
-        {NAMED(their_folder_is_known), "The files of n2 held more",
+        {NAMED(their_directory_is_known), "The files of n2 held more",
          "Is the volume of /var/lib/redis mounted on n2?"},
         {NAMED(the_newest_data_are_behind_another_password), "It has newer data",
          "on n2: its password is not known"},
@@ -1096,11 +1096,11 @@ static void only_what_is_known_is_said_of_an_empty_database(void **unused)
 
 static void keys_are_counted_in_thousands(void **unused)
 {
-    assert_string_equal(words_keys(0), "0 keys");
-    assert_string_equal(words_keys(1), "1 key");
-    assert_string_equal(words_keys(999), "999 keys");
-    assert_string_equal(words_keys(1000), "1,000 keys");
-    assert_string_equal(words_keys(1004011), "1,004,011 keys");
+    assert_string_equal(format_keys(0), "0 keys");
+    assert_string_equal(format_keys(1), "1 key");
+    assert_string_equal(format_keys(999), "999 keys");
+    assert_string_equal(format_keys(1000), "1,000 keys");
+    assert_string_equal(format_keys(1004011), "1,004,011 keys");
 }
 
 /* After an outage of all, when writes ended is known to ten seconds. */
@@ -1111,7 +1111,7 @@ static void only_what_was_seen_has_a_time(void **unused)
 
     begin();
     two_minutes_are_lost();
-    facts.report.promotions[0].off_ms = 20000;
+    facts.report.promotions[0].downtime_ms = 20000;
     put_nodes_into_report();
     judge(&facts, &verdict);
     assert_string_equal(verdict.below,
@@ -1121,9 +1121,9 @@ static void only_what_was_seen_has_a_time(void **unused)
             is_told || str_eq(verdict.said[i].text, "start after all had been off, at 01:46:20.");
     assert_true(is_told);
     facts.report.promotions[0].cause = REDIS_CAUSE_CRASHED;
-    assert_string_equal(words_off(&facts.report.promotions[0]), "20 s");
-    facts.report.promotions[0].off_ms = 0;
-    assert_string_equal(words_off(&facts.report.promotions[0]), "-");
+    assert_string_equal(format_downtime(&facts.report.promotions[0]), "20 s");
+    facts.report.promotions[0].downtime_ms = 0;
+    assert_string_equal(format_downtime(&facts.report.promotions[0]), "-");
 }
 
 /* `redis-ha restore` gives the same order as `force-promote`. */
@@ -1131,9 +1131,9 @@ static void a_cause_is_true_of_all_that_have_it(void **unused)
 {
     struct report_promotion promotion = {.from = "n1", .cause = REDIS_CAUSE_FORCED};
 
-    assert_string_equal(words_cause(&promotion), "an operator chose the data");
+    assert_string_equal(format_cause(&promotion), "an operator chose the data");
     promotion.cause = REDIS_CAUSE_DETACHED;
-    assert_string_equal(words_cause(&promotion), "n1 was cut off, or demoted");
+    assert_string_equal(format_cause(&promotion), "n1 was cut off, or demoted");
 }
 
 static void a_long_command_is_complete_and_on_one_line(void **unused)
@@ -1146,7 +1146,7 @@ static void a_long_command_is_complete_and_on_one_line(void **unused)
     begin();
     the_last_primary_does_not_come_back();
     snprintf(n1->redis.name, sizeof(n1->redis.name), "redis-01.production.eu-west.example.org");
-    snprintf(facts.report.heir, sizeof(facts.report.heir), "%s", n1->redis.name);
+    snprintf(facts.report.successor, sizeof(facts.report.successor), "%s", n1->redis.name);
     facts.is_one_of_several = true;
     put_nodes_into_report();
     judge(&facts, &verdict);
@@ -1186,7 +1186,7 @@ static void the_way_of_clients_is_explained(void **unused)
 
     begin();
     the_agent_of_the_address_fails();
-    snprintf(facts.ways[0].ip, sizeof(facts.ways[0].ip), "192.0.2.10");
+    snprintf(facts.endpoints[0].ip, sizeof(facts.endpoints[0].ip), "192.0.2.10");
     two_nodes_do_not_come_through();
     put_nodes_into_report();
     judge(&facts, &verdict);
@@ -1259,8 +1259,8 @@ static void the_metrics_to_the_letter(void **unused)
     facts.report.promotion_count = 3;
     facts.report.promotions[0] = (struct report_promotion){.when_s = NOW_S - 3600, .lost = 1000};
     facts.report.promotions[1] = (struct report_promotion){.when_s = NOW_S - 3599, .lost = 223};
-    facts.report.promotions[2] =
-        (struct report_promotion){.when_s = NOW_S - 3500, .to = "n2", .off_ms = 312, .lost = -1};
+    facts.report.promotions[2] = (struct report_promotion){
+        .when_s = NOW_S - 3500, .to = "n2", .downtime_ms = 312, .lost = -1};
     judge(&facts, &verdict);
     print_metrics(out, all, &verdict, 1);
     assert_int_equal(fclose(out), 0);
@@ -1300,11 +1300,11 @@ static void a_report_survives_its_text(void **unused)
     the_last_primary_does_not_come_back();
     put_nodes_into_report();
     report = facts.report;
-    snprintf(report.heir, sizeof(report.heir), "n3");
+    snprintf(report.successor, sizeof(report.successor), "n3");
     report.nodes[0].keys = 2001;
     two_nodes_do_not_come_through();
-    report.way_count = facts.report.way_count;
-    memcpy(report.ways, facts.report.ways, sizeof(report.ways));
+    report.endpoint_count = facts.report.endpoint_count;
+    memcpy(report.endpoints, facts.report.endpoints, sizeof(report.endpoints));
     report.promotion_count = 2;
     report.promotions[0] =
         (struct report_promotion){.when_s = 1, .to = "n1", .cause = REDIS_CAUSE_FIRST, .lost = -1};
@@ -1312,7 +1312,7 @@ static void a_report_survives_its_text(void **unused)
                                                      .to = "n2",
                                                      .from = "n1",
                                                      .cause = REDIS_CAUSE_HUNG,
-                                                     .off_ms = 2100,
+                                                     .downtime_ms = 2100,
                                                      .lost = 77};
     text = report_write(&report);
     assert_int_equal(report_read(text, &read), 0);
@@ -1320,7 +1320,7 @@ static void a_report_survives_its_text(void **unused)
     assert_string_equal(text, again);
     assert_int_equal(read.promotions[1].lost, 77);
     assert_string_equal(read.promotions[0].from, "");
-    assert_string_equal(read.heir, "n3");
+    assert_string_equal(read.successor, "n3");
     assert_true(read.nodes[1].awaited);
     assert_true(read.saw_end);
     assert_int_equal(read.nodes[0].keys, 2001);
@@ -1358,7 +1358,7 @@ static void every_cause_of_a_promotion_can_be_read(void **unused)
         text = report_write(&report);
         assert_int_equal(report_read(text, &read), 0);
         assert_int_equal(read.promotions[0].cause, cause);
-        assert_non_null(words_cause(&read.promotions[0]));
+        assert_non_null(format_cause(&read.promotions[0]));
     }
 }
 
@@ -1372,7 +1372,7 @@ static void an_undeclared_address_degrades_only_a_cluster_without_another_endpoi
     facts.foreign[0] = (struct facts_foreign){.id = "vip", .ip = "192.0.2.30"};
     judge(&facts, &verdict);
     assert_int_equal(verdict.state, VERDICT_OK);
-    facts.way_count = 0;
+    facts.endpoint_count = 0;
     judge(&facts, &verdict);
     assert_int_equal(verdict.state, VERDICT_DEGRADED);
     assert_non_null(strstr(verdict.headline, "192.0.2.30"));

@@ -92,10 +92,10 @@ static const char configuration[] =
 
 static void read_facts(struct facts *facts)
 {
-    cleanup_monitor struct monitor *monitor = NULL;
+    cleanup_cluster_status struct cluster_status *monitor = NULL;
 
     *facts = (struct facts){.resource = "redis", .watch = FACTS_ABSENT};
-    assert_int_equal(monitor_parse(status, configuration, &monitor), 0);
+    assert_int_equal(cluster_status_parse(status, configuration, &monitor), 0);
     pacemaker_add_facts(monitor, facts);
 }
 
@@ -133,13 +133,13 @@ static void what_follows_the_primary_leads_clients_there(void **unused)
     struct facts facts;
 
     read_facts(&facts);
-    assert_int_equal(facts.way_count, 2);
-    assert_string_equal(facts.ways[0].ip, "192.0.2.10");
-    assert_string_equal(facts.ways[0].node, "n2");
-    assert_string_equal(facts.ways[1].id, "lb");
-    assert_string_equal(facts.ways[1].node, "");
-    assert_string_equal(facts.ways[1].failed, "start on n2");
-    assert_string_equal(facts.ways[1].why, "nc is not installed");
+    assert_int_equal(facts.endpoint_count, 2);
+    assert_string_equal(facts.endpoints[0].ip, "192.0.2.10");
+    assert_string_equal(facts.endpoints[0].node, "n2");
+    assert_string_equal(facts.endpoints[1].id, "lb");
+    assert_string_equal(facts.endpoints[1].node, "");
+    assert_string_equal(facts.endpoints[1].failed, "start on n2");
+    assert_string_equal(facts.endpoints[1].why, "nc is not installed");
 }
 
 static void a_trouble_lasts_until_its_monitor_is_content(void **unused)
@@ -175,10 +175,10 @@ static bool blames_crash(const char *action, int fail_count)
                           "exitcode='9' "
                           "exitreason='died'/></failures></pacemaker-result>",
         fail_count, action);
-    cleanup_monitor struct monitor *monitor = NULL;
+    cleanup_cluster_status struct cluster_status *monitor = NULL;
     struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
 
-    assert_int_equal(monitor_parse(xml, configuration, &monitor), 0);
+    assert_int_equal(cluster_status_parse(xml, configuration, &monitor), 0);
     pacemaker_add_facts(monitor, &facts);
     return str_eq(facts_find(&facts, "n1")->redis_trouble.why, "died");
 }
@@ -194,10 +194,11 @@ static void a_recovered_crash_is_no_cause(void **unused)
 
 static void what_is_no_xml_is_refused(void **unused)
 {
-    struct monitor *monitor = NULL;
+    struct cluster_status *monitor = NULL;
 
-    assert_int_equal(monitor_parse("crm_mon: not connected", configuration, &monitor), -EBADMSG);
-    assert_int_equal(monitor_parse(status, "", &monitor), -EBADMSG);
+    assert_int_equal(cluster_status_parse("crm_mon: not connected", configuration, &monitor),
+                     -EBADMSG);
+    assert_int_equal(cluster_status_parse(status, "", &monitor), -EBADMSG);
     assert_null(monitor);
 }
 

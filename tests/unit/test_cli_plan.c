@@ -198,12 +198,12 @@ static void test_a_node_that_only_votes(void **state)
 /* What crmsh loads replaces what has the same id. */
 static void test_a_second_redis_leaves_what_the_first_has(void **state)
 {
-    words_append(&plan.words, " redis-clone", " cache-clone", " redis", " cache", NULL);
+    strlist_append(&plan.words, " redis-clone", " cache-clone", " redis", " cache", NULL);
     plan.crmsh = plan.only_votes[2] = plan.has.opt_in = true;
     assert_non_null(strstr(print(), "\nlocation cache-not-on-n3 cache-clone -inf: n3\n"));
     assert_non_null(strstr(text, "\nlocation places-of-cache-clone cache-clone rule "));
     assert_null(strstr(text, "redis-clone"));
-    words_clear(&plan.words);
+    strlist_clear(&plan.words);
 }
 
 static void test_a_cluster_has_to_be_told_where_redis_may_run(void **state)

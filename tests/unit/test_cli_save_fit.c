@@ -46,10 +46,10 @@ static void verdicts(void **unused)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        cleanup_words struct words reported = {0};
+        cleanup_strlist struct strlist reported = {0};
         struct save_fit fit;
 
-        words_split(cases[i].reported, &reported);
+        strlist_split(cases[i].reported, &reported);
         fit = save_fit_evaluate(&reported, 120000);
         if (fit.verdict != cases[i].verdict)
             fail_msg("'%s': verdict %d", cases[i].reported, fit.verdict);
@@ -64,9 +64,9 @@ static int64_t timeout_ms(const char *operations, const char *defaults)
         xasprintf("<configuration><resources><primitive id='redis'><operations>%s</operations>"
                   "</primitive></resources><op_defaults>%s</op_defaults></configuration>",
                   operations, defaults);
-    cleanup_monitor struct monitor *monitor = NULL;
+    cleanup_cluster_status struct cluster_status *monitor = NULL;
 
-    assert_int_equal(monitor_parse("<pacemaker-result/>", configuration, &monitor), 0);
+    assert_int_equal(cluster_status_parse("<pacemaker-result/>", configuration, &monitor), 0);
     return save_fit_stop_timeout_ms(monitor, "redis");
 }
 

@@ -49,18 +49,18 @@ static void pause_ends_with_the_deadline(void **state)
 {
     struct deadline soon = deadline_in(20);
 
-    assert_false(deadline_pause(soon, INT64_MAX)); /* would never end without the deadline */
+    assert_false(deadline_sleep(soon, INT64_MAX)); /* would never end without the deadline */
     assert_true(deadline_passed(soon));
-    assert_false(deadline_pause(soon, INT64_MAX));
+    assert_false(deadline_sleep(soon, INT64_MAX));
 }
 
 static void pause_ends_before_the_deadline(void **state)
 {
     int64_t before = clock_ms();
 
-    assert_true(deadline_pause(deadline_in(INT64_MAX), 20));
+    assert_true(deadline_sleep(deadline_in(INT64_MAX), 20));
     assert_true(clock_ms() - before >= 20);
-    assert_true(deadline_pause(deadline_in(INT64_MAX), -1));
+    assert_true(deadline_sleep(deadline_in(INT64_MAX), -1));
 }
 
 static void on_alarm(int signal)
@@ -76,7 +76,7 @@ static void pause_goes_on_after_a_signal(void **state)
 
     sigaction(SIGALRM, &action, NULL);
     setitimer(ITIMER_REAL, &each_ms, NULL);
-    assert_true(deadline_pause(deadline_in(INT64_MAX), 30));
+    assert_true(deadline_sleep(deadline_in(INT64_MAX), 30));
     setitimer(ITIMER_REAL, &never, NULL);
     assert_true(clock_ms() - before >= 30);
 }

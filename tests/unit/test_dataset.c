@@ -2,7 +2,7 @@
 /*
  * Which server is suggested for a forced promotion, and whose data the operator must give up.
  */
-#include "redis/report.h"
+#include "common/redis/report.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,7 +12,7 @@
 
 static struct report_node server(uint64_t keys, uint64_t epoch, uint64_t offset)
 {
-    return (struct report_node){.presence = REPORT_HEARD,
+    return (struct report_node){.presence = REPORT_PRESENT,
                                 .status = PROTOCOL_STATUS_SEALED,
                                 .priority = 100,
                                 .keys = keys,

@@ -37,7 +37,7 @@ static void only_connections_of_haproxy_are_reset(void **state)
     cleanup_free char *log = xasprintf("%s/haproxy.log", scratch_dir), *answer = NULL;
     const struct ocf_context context = {.run_dir = scratch_dir};
     char *names[] = {"w/n1", NULL};
-    const struct words left = {.count = 1, .word = names};
+    const struct strlist left = {.count = 1, .item = names};
     cleanup_close int listener = socket(AF_INET, SOCK_STREAM, 0), error = dup(STDERR_FILENO);
     cleanup_close int client = socket(AF_INET, SOCK_STREAM, 0), server = -1;
     cleanup_close int ours = open(log, O_WRONLY | O_CREAT | O_APPEND, 0600);

@@ -17,7 +17,7 @@ static struct haproxy_primary *const redis = all.primary;
 
 static bool announce(uint64_t epoch)
 {
-    const struct leader_news news = {
+    const struct announcement news = {
         .resource = "redis",
         .epoch = epoch,
         .count = 2,

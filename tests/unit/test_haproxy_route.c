@@ -16,11 +16,11 @@
 #include <string.h>
 
 /* n2 leads, n1 led before. */
-static const struct leader_news news = {
+static const struct announcement news = {
     .resource = "redis",
     .epoch = 7,
     .count = 3,
-    .former = 1,
+    .previous = 1,
     .server = {{"n2", "192.0.2.12", 6379}, {"n1", "192.0.2.11", 6379}, {"n3", "192.0.2.13", 6379}}};
 
 /* As HAProxy prints it, but for its other columns. */
@@ -52,7 +52,7 @@ static void plan(const char *servers, struct haproxy_route *route)
         .primary = all,
         .all = all,
         .count = ARRAY_SIZE(all),
-        .write_backends = &(struct words){.count = 1, .word = names},
+        .write_backends = &(struct strlist){.count = 1, .item = names},
         .backend = "own",
         .trigger = is_quiet ? ROUTE_PERIODIC : ROUTE_PROMOTION};
 
@@ -62,9 +62,9 @@ static void plan(const char *servers, struct haproxy_route *route)
     haproxy_route_plan(&stat, &request, route);
 }
 
-static char *text_of(const struct words *words, const char *gap)
+static char *text_of(const struct strlist *words, const char *gap)
 {
-    return words_join((const char *const *)words->word, gap, gap);
+    return strlist_join((const char *const *)words->item, gap, gap);
 }
 
 /* HAProxy's commands in their order, and which servers are left. */
@@ -281,7 +281,7 @@ static void clients_of_the_former_primary_are_found(void **state)
         "0x7: proto=tcpv4 src=192.0.2.9:7 fe=w be=w srv=n1 ts=00 scf=[8,14200h,fd=19,rex=,wex=59s] "
         "scb=[10,30005h,fd=-1,rex=,wex=] exp=59s rc=0 c_exp=\n";
     char *names[] = {"w/n1", "r/n1", NULL};
-    const struct words left = {.count = 2, .word = names};
+    const struct strlist left = {.count = 2, .item = names};
     char *rest = sessions;
     struct haproxy_client client;
 

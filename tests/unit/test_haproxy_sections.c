@@ -21,19 +21,19 @@
 static void assert_write_backends(const char *config, const char *expected)
 {
     cleanup_haproxy_sections struct haproxy_sections sections = {0};
-    cleanup_words struct words names = {0};
+    cleanup_strlist struct strlist names = {0};
     cleanup_free char *text = xstrdup(config), *found = NULL;
     char *rest = text, *line;
 
     while ((line = strsep(&rest, "\n"))) {
-        cleanup_words struct words words = {0};
+        cleanup_strlist struct strlist words = {0};
 
-        words_split(line, &words);
+        strlist_split(line, &words);
         if (words.count)
             haproxy_sections_add_line(&sections, &words);
     }
     haproxy_write_backends(&sections, "named", &names);
-    found = words_join((const char *const *)names.word, " ", " ");
+    found = strlist_join((const char *const *)names.item, " ", " ");
     assert_string_equal(found, expected);
 }
 

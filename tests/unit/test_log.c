@@ -143,13 +143,13 @@ static void no_line_is_lost_where_threads_log_at_once(void **state)
     }
 }
 
-static enum ocf_exit log_as_a_companion(const struct ocf_context *context, const void *params)
+static enum ocf_exit log_as_a_helper(const struct ocf_context *context, const void *params)
 {
     log_open_resident("redis-watch");
     return log_all(context, NULL);
 }
 
-static void a_companions_steps_outlive_a_reboot_in_syslog(void **state)
+static void a_helpers_steps_outlive_a_reboot_in_syslog(void **state)
 {
     static const char *const texts[] = {
         "<27>redis-watch[%d]: an error of 2 words",
@@ -165,7 +165,7 @@ static void a_companions_steps_outlive_a_reboot_in_syslog(void **state)
     snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
     syslog_socket = path;
     assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
-    assert_int_equal(one_action_run(NULL, log_as_a_companion), OCF_SUCCESS);
+    assert_int_equal(one_action_run(NULL, log_as_a_helper), OCF_SUCCESS);
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
         cleanup_free char *expected = NULL;
         int pid = 0;
@@ -219,7 +219,7 @@ int main(void)
         cmocka_unit_test_setup(log_lines_have_name_and_level, scratch_empty),
         cmocka_unit_test_setup(nobody_forges_a_line, scratch_empty),
         cmocka_unit_test_setup(no_line_is_lost_where_threads_log_at_once, scratch_empty),
-        cmocka_unit_test_setup(a_companions_steps_outlive_a_reboot_in_syslog, scratch_empty),
+        cmocka_unit_test_setup(a_helpers_steps_outlive_a_reboot_in_syslog, scratch_empty),
         cmocka_unit_test_setup(nobody_waits_for_syslog, scratch_empty),
         cmocka_unit_test_setup(signals_are_as_promised, scratch_empty),
     };

@@ -65,7 +65,7 @@ static void timer_a(void *data)
 static void timer_b(void *data)
 {
     note("b");
-    assert_false(loop_timer_runs(timers[1]));
+    assert_false(loop_timer_is_running(timers[1]));
     loop_stop(loop);
 }
 
@@ -90,7 +90,7 @@ static void timers_come_in_order_once(void **state)
     loop_timer_start(timers[2], GUARD_MS); /* moved away */
     loop_run(loop);
     assert_string_equal(order, "ab");
-    assert_true(loop_timer_runs(timers[2]));
+    assert_true(loop_timer_is_running(timers[2]));
     loop_timer_free(timers[1]);
     loop_timer_free(timers[2]);
 }
@@ -186,7 +186,7 @@ static void a_signal_ends_the_loop(void **state)
     cleanup_close int always_ready = eventfd(1, EFD_CLOEXEC);
 
     assert_int_equal(loop_watch_new(loop, always_ready, POLLIN, nothing, NULL, &busy), 0);
-    loop_end_by_signals();
+    loop_stop_on_signals();
     raise(SIGTERM);
     assert_int_equal(loop_run(loop), SIGTERM);
     loop_watch_free(busy);

@@ -67,14 +67,14 @@ static bool loopback_up(void)
 /* Network for corosync's sockets, mounts for its files: nothing of it is seen outside. */
 static bool leave_the_machine(void)
 {
-    static const char *const folders[] = {"/dev/shm", "/run", "/var/lib/corosync"};
+    static const char *const directories[] = {"/dev/shm", "/run", "/var/lib/corosync"};
 
     /* The name is what corosync finds itself by, where the address is given as one. */
     if (unshare(CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS) ||
         sethostname("n2", strlen("n2")) || mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL))
         return false;
-    for (size_t i = 0; i < ARRAY_SIZE(folders); i++)
-        if (mount("test", folders[i], "tmpfs", 0, NULL))
+    for (size_t i = 0; i < ARRAY_SIZE(directories); i++)
+        if (mount("test", directories[i], "tmpfs", 0, NULL))
             return false;
     return loopback_up();
 }

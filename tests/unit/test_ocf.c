@@ -107,7 +107,7 @@ static void nobody_may_validate_but_not_start(void **state)
     assert_int_equal(run_as_nobody(ENV("OCF_RESKEY_CRM_meta_interval=0"), "monitor"), OCF_SUCCESS);
 }
 
-static void validation_makes_no_folder(void **state)
+static void validation_makes_no_directory(void **state)
 {
     assert_int_equal(agent_run(ENV("OCF_RESKEY_port=7"), "validate-all"), OCF_SUCCESS);
     assert_false(dir_is_there("run"));
@@ -138,7 +138,7 @@ static void instance_that_is_no_name_is_refused(void **state)
     assert_false(dir_is_there("run"));
 }
 
-static void folders_are_made_for_root_only(void **state)
+static void directories_are_made_for_root_only(void **state)
 {
     cleanup_free char *run = scratch_path("run/sample/redis");
     cleanup_free char *lasting = scratch_path("state/sample/redis");
@@ -156,7 +156,7 @@ static void folders_are_made_for_root_only(void **state)
     assert_int_equal(st.st_mode & 07777, 0700);
 }
 
-static void folder_that_cannot_be_made_fails_a_start(void **state)
+static void directory_that_cannot_be_made_fails_a_start(void **state)
 {
     cleanup_free char *in_the_way = scratch_path("state");
 
@@ -342,11 +342,11 @@ int main(void)
         cmocka_unit_test_setup(printing_needs_nothing, scratch_empty),
         cmocka_unit_test_setup(printing_to_a_full_disk_fails, scratch_empty),
         cmocka_unit_test_setup(nobody_may_validate_but_not_start, scratch_empty),
-        cmocka_unit_test_setup(validation_makes_no_folder, scratch_empty),
+        cmocka_unit_test_setup(validation_makes_no_directory, scratch_empty),
         cmocka_unit_test_setup(instance_has_no_clone_number, scratch_empty),
         cmocka_unit_test_setup(instance_that_is_no_name_is_refused, scratch_empty),
-        cmocka_unit_test_setup(folders_are_made_for_root_only, scratch_empty),
-        cmocka_unit_test_setup(folder_that_cannot_be_made_fails_a_start, scratch_empty),
+        cmocka_unit_test_setup(directories_are_made_for_root_only, scratch_empty),
+        cmocka_unit_test_setup(directory_that_cannot_be_made_fails_a_start, scratch_empty),
         cmocka_unit_test_setup(bad_parameter_refuses_what_begins_something, scratch_empty),
         cmocka_unit_test_setup(bad_reloadable_parameter_is_this_nodes_trouble_alone, scratch_empty),
         cmocka_unit_test_setup(bad_parameter_ends_nothing_that_runs, scratch_empty),

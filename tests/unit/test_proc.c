@@ -25,7 +25,7 @@ static pid_t spawn_as(const char *program, const char *const *argv, struct proc_
 {
     pid_t pid = server_spawn(argv);
 
-    wait_for(proc_identify(pid, id) == 0 && proc_runs(id, program));
+    wait_for(proc_identify(pid, id) == 0 && proc_runs_binary(id, program));
     return pid;
 }
 
@@ -64,7 +64,7 @@ static void identity_is_pid_start_and_program(void **state)
     other.start_ticks++;
     assert_int_equal(proc_check(&other), PROC_GONE);
     assert_int_equal(proc_signal(&other, SIGKILL), -ESRCH);
-    assert_int_equal(proc_end(&other, SIGKILL, 0, patience()), 0);
+    assert_int_equal(proc_terminate(&other, SIGKILL, 0, patience()), 0);
     other = id;
     strcpy(other.exe, "/bin/other");
     assert_int_equal(proc_check(&other), PROC_GONE);
@@ -90,13 +90,13 @@ static void zombie_is_gone(void **state)
     assert_int_equal(proc_check(&id), PROC_GONE);
     assert_int_equal(proc_identify(pid, &other), -ESRCH);
     assert_int_equal(proc_wait_gone(&id, deadline_in(0)), 0);
-    assert_int_equal(proc_end(&id, SIGTERM, 0, patience()), 0);
+    assert_int_equal(proc_terminate(&id, SIGTERM, 0, patience()), 0);
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 
 static void *end_later(void *data)
 {
-    deadline_pause(patience(), 20);
+    deadline_sleep(patience(), 20);
     _exit(0);
 }
 
@@ -234,20 +234,20 @@ static bool freezer_write(const char *file, const char *word)
 
 static int freezer_remove(void **state)
 {
-    cleanup_free char *folder = xasprintf("%s/test-proc-%d", FREEZER, getpid());
+    cleanup_free char *directory = xasprintf("%s/test-proc-%d", FREEZER, getpid());
 
     (void)freezer_write("freezer.state", "THAWED");
-    wait_for(rmdir(folder) == 0 || errno != EBUSY);
+    wait_for(rmdir(directory) == 0 || errno != EBUSY);
     return 0;
 }
 
 /* A frozen process or thread does not die before it thaws. */
 static void freeze(pid_t tid)
 {
-    cleanup_free char *folder = xasprintf("%s/test-proc-%d", FREEZER, getpid());
+    cleanup_free char *directory = xasprintf("%s/test-proc-%d", FREEZER, getpid());
     cleanup_free char *number = xasprintf("%d", tid);
 
-    if (mkdir(folder, 0700) < 0 && errno != EEXIST)
+    if (mkdir(directory, 0700) < 0 && errno != EEXIST)
         skip(); /* no root, or no cgroups of version 1 */
     assert_true(freezer_write("tasks", number));
     assert_true(freezer_write("freezer.state", "FROZEN"));
@@ -261,10 +261,10 @@ static void one_that_no_signal_ends_is_not_waited_for(void **state)
     freeze(pid);
     assert_false(proc_is_dying(&id));
     assert_false(proc_is_stuck(&id));
-    assert_int_equal(proc_end(&id, 0, 0, patience()), -EBUSY);
+    assert_int_equal(proc_terminate(&id, 0, 0, patience()), -EBUSY);
     assert_true(proc_is_dying(&id)); /* it will never run again */
     assert_int_equal(proc_kill(&id, deadline_in(0)), 0);
-    assert_int_equal(proc_end(&id, 0, PATIENCE_MS, patience()), -EBUSY);
+    assert_int_equal(proc_terminate(&id, 0, PATIENCE_MS, patience()), -EBUSY);
     assert_true(freezer_write("freezer.state", "THAWED"));
     assert_int_equal(reap(pid), SIGKILL);
     assert_false(proc_is_stuck(&id));
@@ -305,7 +305,7 @@ static void one_with_a_thread_that_no_signal_ends_is_stuck(void **state)
     assert_int_equal(proc_identify(pid, &id), 0);
     wait_for((tid = second_thread(pid)));
     freeze(tid);
-    assert_int_equal(proc_end(&id, 0, 0, patience()), -EBUSY);
+    assert_int_equal(proc_terminate(&id, 0, 0, patience()), -EBUSY);
     assert_true(freezer_write("freezer.state", "THAWED"));
     assert_int_equal(reap(pid), SIGKILL);
     close(ends[0]);
@@ -335,15 +335,15 @@ static void program_is_known_through_links_and_after_an_upgrade(void **state)
     pid_t pid = spawn_as(path, argv, &id);
 
     assert_int_equal(symlink("server", link), 0);
-    assert_true(proc_runs(&id, link));
-    assert_false(proc_runs(&id, "/bin/sleep"));
-    assert_false(proc_runs(&id, ""));
+    assert_true(proc_runs_binary(&id, link));
+    assert_false(proc_runs_binary(&id, "/bin/sleep"));
+    assert_false(proc_runs_binary(&id, ""));
     assert_int_equal(unlink(path), 0);
     assert_int_equal(proc_identify(pid, &now), 0);
     assert_string_equal(now.exe, id.exe);
-    assert_true(proc_runs(&now, path)); /* removed */
+    assert_true(proc_runs_binary(&now, path)); /* removed */
     second = sleep_copy("server");
-    assert_true(proc_runs(&now, link)); /* replaced */
+    assert_true(proc_runs_binary(&now, link)); /* replaced */
     assert_int_equal(proc_check(&id), PROC_ALIVE);
     assert_int_equal(proc_check(&now), PROC_ALIVE);
     server_kill(pid);
@@ -403,7 +403,7 @@ static void end_begins_with_the_milder_signal(void **state)
     struct proc_id id;
     pid_t pid = spawn_sleep(&id);
 
-    assert_int_equal(proc_end(&id, SIGINT, PATIENCE_MS, patience()), 0);
+    assert_int_equal(proc_terminate(&id, SIGINT, PATIENCE_MS, patience()), 0);
     assert_int_equal(reap(pid), SIGINT);
 }
 
@@ -413,14 +413,14 @@ static void end_comes_to_one_that_will_not_or_cannot(void **state)
     struct proc_id id;
     pid_t pid = spawn_as("/bin/sleep", deaf, &id);
 
-    assert_int_equal(proc_end(&id, SIGTERM, 20, patience()), 0);
+    assert_int_equal(proc_terminate(&id, SIGTERM, 20, patience()), 0);
     assert_int_equal(reap(pid), SIGKILL);
     pid = spawn_sleep(&id);
     server_freeze(pid);
-    assert_int_equal(proc_end(&id, SIGTERM, 20, patience()), 0);
+    assert_int_equal(proc_terminate(&id, SIGTERM, 20, patience()), 0);
     assert_int_equal(reap(pid), SIGKILL);
     pid = spawn_sleep(&id);
-    assert_int_equal(proc_end(&id, 0, 20, patience()), 0); /* told by other means, in vain */
+    assert_int_equal(proc_terminate(&id, 0, 20, patience()), 0); /* told by other means, in vain */
     assert_int_equal(reap(pid), SIGKILL);
 }
 
@@ -431,7 +431,7 @@ static void end_is_tried_at_the_deadline_too(void **state)
     for (int i = 0; i < 10; i++) { /* a killed process needs a moment to be gone */
         pid_t pid = spawn_sleep(&id);
 
-        assert_int_equal(proc_end(&id, 0, 1000, deadline_in(0)), 0);
+        assert_int_equal(proc_terminate(&id, 0, 1000, deadline_in(0)), 0);
         assert_int_equal(reap(pid), SIGKILL);
     }
 }
@@ -466,7 +466,7 @@ static void ended_without(int call)
             _exit(77);
         if (proc_wait_gone(&id, deadline_in(20)) != -ETIMEDOUT)
             _exit(1);
-        if (proc_end(&id, SIGINT, PATIENCE_MS, patience()) != 0)
+        if (proc_terminate(&id, SIGINT, PATIENCE_MS, patience()) != 0)
             _exit(2);
         _exit(proc_check(&id) == PROC_GONE ? 0 : 3);
     }
@@ -498,9 +498,9 @@ static void redis_server_is_known_by_its_link(void **state)
     pid_t pid = redis_spawn(socket, NULL);
 
     assert_int_equal(proc_identify(pid, &id), 0);
-    assert_true(proc_runs(&id, program));
-    assert_false(proc_runs(&id, "/usr/bin/redis-cli"));
-    assert_int_equal(proc_end(&id, SIGTERM, PATIENCE_MS, patience()), 0);
+    assert_true(proc_runs_binary(&id, program));
+    assert_false(proc_runs_binary(&id, "/usr/bin/redis-cli"));
+    assert_int_equal(proc_terminate(&id, SIGTERM, PATIENCE_MS, patience()), 0);
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 

@@ -50,7 +50,7 @@ static int start(const struct proc_spec *spec, struct proc_id *id)
 
 static int end_started(void **state)
 {
-    return started.pid ? proc_end(&started, SIGKILL, 0, patience()) : 0;
+    return started.pid ? proc_terminate(&started, SIGKILL, 0, patience()) : 0;
 }
 
 /* valgrind keeps the soft limit to itself. */
@@ -86,7 +86,7 @@ static void started_server_stands_alone(void **state)
     assert_int_equal(start(&spec, &id), 0);
     sigprocmask(SIG_UNBLOCK, &blocked, NULL);
     close(leak);
-    assert_true(proc_runs(&id, "/bin/sleep")); /* at once: exec has happened */
+    assert_true(proc_runs_binary(&id, "/bin/sleep")); /* at once: exec has happened */
     assert_int_equal(proc_check(&id), PROC_ALIVE);
     assert_int_equal(waitpid(id.pid, NULL, WNOHANG), -1); /* not our child */
     assert_int_not_equal(getsid(id.pid), getsid(0));
@@ -138,7 +138,7 @@ static void environment_is_without_the_clusters(void **state)
     assert_non_null(strstr(environment, "OCFX=kept"));
 }
 
-static void folder_log_and_limit_are_as_told(void **state)
+static void directory_log_and_limit_are_as_told(void **state)
 {
     cleanup_free char *log = scratch_path("server.log");
     const char *const argv[] = {"/bin/sh", "-c", "echo out; echo err >&2; exec /bin/sleep 1000",
@@ -149,7 +149,7 @@ static void folder_log_and_limit_are_as_told(void **state)
 
     assert_int_equal(file_write_atomic(log, "before\n", 0600), 0);
     assert_int_equal(start(&spec, &id), 0);
-    wait_for(proc_identify(id.pid, &id) == 0 && proc_runs(&id, "/bin/sleep"));
+    wait_for(proc_identify(id.pid, &id) == 0 && proc_runs_binary(&id, "/bin/sleep"));
     started = id; /* which exec has made another */
     cwd = proc_link(id.pid, "cwd");
     limits = proc_text(id.pid, "limits");
@@ -173,13 +173,13 @@ static void start_tells_why_it_failed(void **state)
 {
     cleanup_free char *no_log = scratch_path("absent/log");
     const char *const absent[] = {"/nonexistent/redis-server", NULL};
-    const char *const folder[] = {"/tmp", NULL};
+    const char *const directory[] = {"/tmp", NULL};
     const char *const sleep[] = {"/bin/sleep", "1000", NULL};
     struct proc_id id;
 
     assert_int_equal(start(&(struct proc_spec){.argv = absent}, &id), -ENOENT);
     assert_int_equal(id.pid, 0);
-    assert_int_equal(start(&(struct proc_spec){.argv = folder}, &id), -EACCES);
+    assert_int_equal(start(&(struct proc_spec){.argv = directory}, &id), -EACCES);
     assert_int_equal(start(&(struct proc_spec){.argv = sleep, .dir = "/nonexistent"}, &id),
                      -ENOENT);
     assert_int_equal(start(&(struct proc_spec){.argv = sleep, .dir = "/etc/passwd"}, &id),
@@ -222,7 +222,7 @@ static void another_user_is_taken_with_all_groups(void **state)
     assert_non_null(strstr(status, "CapBnd:\t0000000000000000"));
     assert_non_null(strstr(status, "NoNewPrivs:\t1"));
     assert_non_null(strstr(status, "Umask:\t0077"));
-    assert_true(proc_runs(&id, "/bin/sleep"));
+    assert_true(proc_runs_binary(&id, "/bin/sleep"));
 }
 
 static void root_keeps_what_it_needs(void **state)
@@ -267,7 +267,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(started_server_stands_alone, end_started),
         cmocka_unit_test_teardown(environment_is_without_the_clusters, end_started),
-        cmocka_unit_test_setup_teardown(folder_log_and_limit_are_as_told, scratch_empty,
+        cmocka_unit_test_setup_teardown(directory_log_and_limit_are_as_told, scratch_empty,
                                         end_started),
         cmocka_unit_test_teardown(limit_above_the_allowed_one_is_no_failure, end_started),
         cmocka_unit_test_setup_teardown(start_tells_why_it_failed, scratch_empty, end_started),

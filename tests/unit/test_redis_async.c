@@ -142,7 +142,7 @@ static void open_and_wait(void)
 /* --- commands --- */
 
 /* Notes what the answer was, then does what `data` says: "." goes on, "!" stops, "x" frees too. */
-static void answered(void *data, const struct redis_answer *answer)
+static void answered(void *data, const struct redis_reply *answer)
 {
     char line[64];
     const char *what = data;
@@ -162,7 +162,7 @@ static void answered(void *data, const struct redis_answer *answer)
 
 static int ask(const char *what, int64_t deadline_ms, const char *a, const char *b, const char *c)
 {
-    return redis_async_ask_words(connection, deadline_ms, answered, (void *)what, a, b, c, NULL);
+    return redis_async_command_args(connection, deadline_ms, answered, (void *)what, a, b, c, NULL);
 }
 
 /* --- opening --- */
@@ -202,7 +202,7 @@ static void no_connection_left_is_told(void **state)
 
     assert_int_equal(redis_client_open(&endpoint, deadline, &client, &problem), 0);
     assert_int_equal(
-        redis_ask_words(client, deadline, NULL, "CONFIG", "SET", "maxclients", "1", NULL), 0);
+        redis_command_args(client, deadline, NULL, "CONFIG", "SET", "maxclients", "1", NULL), 0);
     seen.stop_on_down = true;
     do {
         redis_async_free(steal_pointer(&connection));
@@ -211,7 +211,7 @@ static void no_connection_left_is_told(void **state)
     } while (seen.down_rc == -ECONNRESET);
     assert_int_equal(seen.down_rc, -EUSERS);
     assert_int_equal(
-        redis_ask_words(client, deadline, NULL, "CONFIG", "SET", "maxclients", "100", NULL), 0);
+        redis_command_args(client, deadline, NULL, "CONFIG", "SET", "maxclients", "100", NULL), 0);
 }
 
 static void nobody_there_is_told_from_the_loop(void **state)
@@ -236,19 +236,19 @@ static void nobody_there_is_told_from_the_loop(void **state)
 /* The kernel counts a socket as that of whose rights its maker had. */
 static void another_users_server_is_sent_nothing(void **state)
 {
-    const struct rights nobody = {.uid = 65534, .gid = 65534}, ours = {.uid = 1, .gid = 1};
+    const struct privileges nobody = {.uid = 65534, .gid = 65534}, ours = {.uid = 1, .gid = 1};
     const struct redis_endpoint endpoint = {
         .host = "127.0.0.1", .port = port_free(), .password = PASSWORD, .user = &ours};
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     cleanup_close int listener = -1, theirs = -1;
-    struct rights before;
+    struct privileges before;
     char byte;
 
     if (geteuid() != 0)
         skip();
-    before = rights_take(&nobody);
+    before = privileges_assume(&nobody);
     listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    rights_return(&before);
+    privileges_restore(&before);
     address.sin_port = htons((uint16_t)endpoint.port);
     assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
     assert_int_equal(listen(listener, 1), 0);
@@ -344,7 +344,7 @@ static void answers_come_in_order(void **state)
     assert_int_equal(ask(".", LONG_MS, "GET", "none", NULL), 0);
     assert_int_equal(ask(".", LONG_MS, "RPUSH", "l", "x"), 0);
     assert_int_equal(ask(".", LONG_MS, "NONSENSE", "a", NULL), 0);
-    assert_int_equal(redis_async_ask_words(connection, LONG_MS, NULL, NULL, "PING", NULL), 0);
+    assert_int_equal(redis_async_command_args(connection, LONG_MS, NULL, NULL, "PING", NULL), 0);
     assert_int_equal(ask("!", LONG_MS, "CONFIG", "GET", "save"), 0);
     loop_run(loop);
     assert_string_equal(seen.text, "OK v w nil 1 -121ERR unkn [2 save] ");

@@ -58,13 +58,13 @@ static char *refused(const struct redis_endpoint *endpoint, struct deadline dead
 static void says(struct redis_client *client, const char *expected, const char *one,
                  const char *two, const char *three)
 {
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
     cleanup_free char *text = NULL;
 
-    assert_int_equal(redis_ask_words(client, patience(), &reply, one, two, three), 0);
-    text = words_join((const char *const *)reply.word, "\n", "\n");
+    assert_int_equal(redis_command_args(client, patience(), &reply, one, two, three), 0);
+    text = strlist_join((const char *const *)reply.item, "\n", "\n");
     assert_string_equal(text, expected ? expected : "");
-    assert_true(expected || !reply.word[0]);
+    assert_true(expected || !reply.item[0]);
     assert_int_equal(redis_client_error(client), REDIS_ERROR_NONE);
     assert_string_equal(redis_client_error_text(client), "");
 }
@@ -72,10 +72,10 @@ static void says(struct redis_client *client, const char *expected, const char *
 static void fails(struct redis_client *client, enum redis_error error, const char *begin,
                   const char *one, const char *two)
 {
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
 
-    assert_int_equal(redis_ask_words(client, patience(), &reply, one, two), -EREMOTEIO);
-    assert_null(reply.word[0]);
+    assert_int_equal(redis_command_args(client, patience(), &reply, one, two), -EREMOTEIO);
+    assert_null(reply.item[0]);
     assert_int_equal(redis_client_error(client), error);
     assert_memory_equal(redis_client_error_text(client), begin, strlen(begin));
 }
@@ -188,17 +188,17 @@ static void frozen_server_holds_nobody_beyond_the_deadline(void **state)
     struct redis_endpoint endpoint = {.unix_path = redis_sock, .password = SECRET};
     pid_t pid = redis_spawn(redis_sock, NULL);
     cleanup_redis_client struct redis_client *client = opened_plain();
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
     cleanup_free char *problem = NULL;
     int rc = 0;
 
     server_freeze(pid);
     problem = refused(&endpoint, deadline_in(50), -ETIMEDOUT);
-    assert_int_equal(redis_ask_words(client, deadline_in(50), &reply, "PING"), -ETIMEDOUT);
+    assert_int_equal(redis_command_args(client, deadline_in(50), &reply, "PING"), -ETIMEDOUT);
     assert_int_equal(reply.count, 0);
     /* Its late answer must not be taken for that of another question. */
     kill(pid, SIGCONT);
-    assert_int_equal(redis_ask_words(client, patience(), &reply, "GET", "key"), -ECONNRESET);
+    assert_int_equal(redis_command_args(client, patience(), &reply, "GET", "key"), -ECONNRESET);
     /* Until its backlog is full, when connecting itself would wait. */
     server_freeze(pid);
     for (int i = 0; i < 1000 && rc == 0; i++) {
@@ -250,15 +250,15 @@ static void end_of_the_server_is_told(void **state)
 {
     pid_t pid = redis_spawn(redis_sock, NULL);
     cleanup_redis_client struct redis_client *client = opened_plain();
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
 
     server_kill(pid);
-    assert_int_equal(redis_ask_words(client, patience(), &reply, "PING"), -ECONNRESET);
-    assert_int_equal(redis_ask_words(client, patience(), &reply, "PING"), -ECONNRESET);
+    assert_int_equal(redis_command_args(client, patience(), &reply, "PING"), -ECONNRESET);
+    assert_int_equal(redis_command_args(client, patience(), &reply, "PING"), -ECONNRESET);
     assert_int_equal(redis_client_error(client), REDIS_ERROR_NONE);
     assert_int_equal(redis_client_error(NULL), REDIS_ERROR_NONE);
     assert_string_equal(redis_client_error_text(NULL), "");
-    assert_int_equal(redis_ask_words(NULL, patience(), &reply, "PING"), -ENOTCONN);
+    assert_int_equal(redis_command_args(NULL, patience(), &reply, "PING"), -ENOTCONN);
     assert_int_equal(reply.count, 0);
 }
 
@@ -307,7 +307,7 @@ static void replies_are_text(void **state)
     says(client, "2", "RPUSH", "list", "");
     says(client, "maxclients\n10000", "CONFIG", "GET", "maxclients");
     says(client, "", "CONFIG", "GET", "nothing-like-it");
-    assert_int_equal(redis_ask_words(client, patience(), NULL, "PING", NULL), 0);
+    assert_int_equal(redis_command_args(client, patience(), NULL, "PING", NULL), 0);
     server_kill(pid);
 }
 
@@ -316,21 +316,21 @@ static void lists_are_flat(void **state)
     static const char script[] = "return {1, {'two', {3}}, {}, false, 'four'}";
     pid_t pid = redis_spawn(redis_sock, "--maxclients", "4711", NULL);
     cleanup_redis_client struct redis_client *client = opened_plain();
-    cleanup_words struct words list = {0}, config = {0}, none = {0};
+    cleanup_strlist struct strlist list = {0}, config = {0}, none = {0};
 
-    assert_int_equal(redis_ask_words(client, patience(), &list, "EVAL", script, "0"), 0);
+    assert_int_equal(redis_command_args(client, patience(), &list, "EVAL", script, "0"), 0);
     assert_int_equal(list.count, 5);
-    assert_string_equal(list.word[0], "1");
-    assert_string_equal(list.word[1], "two");
-    assert_string_equal(list.word[2], "3");
-    assert_null(list.word[3]);
-    assert_string_equal(list.word[4], "four");
-    assert_int_equal(redis_ask_words(client, patience(), &config, "CONFIG", "GET", "m*"), 0);
+    assert_string_equal(list.item[0], "1");
+    assert_string_equal(list.item[1], "two");
+    assert_string_equal(list.item[2], "3");
+    assert_null(list.item[3]);
+    assert_string_equal(list.item[4], "four");
+    assert_int_equal(redis_command_args(client, patience(), &config, "CONFIG", "GET", "m*"), 0);
     assert_string_equal(redis_field(&config, "maxclients"), "4711");
     assert_null(redis_field(&config, "4711")); /* a value is no field */
     assert_null(redis_field(&config, "absent"));
-    assert_int_equal(redis_ask_words(client, patience(), &none, "GET", "absent"), 0);
-    assert_null(none.word[0]);
+    assert_int_equal(redis_command_args(client, patience(), &none, "GET", "absent"), 0);
+    assert_null(none.item[0]);
     server_kill(pid);
 }
 
@@ -342,17 +342,17 @@ static void large_words_go_and_come_whole_up_to_a_bound(void **state)
     pid_t pid = redis_spawn(redis_sock, NULL);
     cleanup_redis_client struct redis_client *client = opened_plain();
     cleanup_free char *value = xcalloc(1, SIZE + 1);
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
 
     for (size_t i = 0; i < SIZE; i++)
         value[i] = (char)('a' + i % 23);
     says(client, "OK", "SET", "key", value);
-    assert_int_equal(redis_ask_words(client, patience(), &reply, "GET", "key"), 0);
-    assert_int_equal(strlen(reply.word[0]), SIZE);
-    assert_int_equal(memcmp(reply.word[0], value, SIZE), 0);
+    assert_int_equal(redis_command_args(client, patience(), &reply, "GET", "key"), 0);
+    assert_int_equal(strlen(reply.item[0]), SIZE);
+    assert_int_equal(memcmp(reply.item[0], value, SIZE), 0);
     says(client, "16777216", "APPEND", "key", value);
     says(client, "25165824", "APPEND", "key", value);
-    assert_int_equal(redis_ask_words(client, patience(), NULL, "GET", "key", NULL), -EPROTO);
+    assert_int_equal(redis_command_args(client, patience(), NULL, "GET", "key", NULL), -EPROTO);
     server_kill(pid);
 }
 
@@ -365,15 +365,15 @@ static void sentinel_is_asked_alike(void **state)
     const char *const argv[] = {"redis-sentinel", config, NULL};
     struct redis_endpoint endpoint = {.unix_path = redis_sock};
     struct redis_client *client;
-    cleanup_words struct words list = {0};
+    cleanup_strlist struct strlist list = {0};
     pid_t pid;
 
     assert_int_equal(file_write_atomic(config, text, 0600), 0);
     pid = server_spawn(argv);
     wait_for(redis_answers(&endpoint));
     client = opened(&endpoint);
-    assert_int_equal(redis_ask_words(client, patience(), &list, "SENTINEL", "MASTER", "mymaster"),
-                     0);
+    assert_int_equal(
+        redis_command_args(client, patience(), &list, "SENTINEL", "MASTER", "mymaster"), 0);
     assert_string_equal(redis_field(&list, "name"), "mymaster");
     assert_string_equal(redis_field(&list, "quorum"), "2");
     says(client, "127.0.0.1\n1", "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster");
@@ -405,7 +405,7 @@ static void words_that_were_sent_are_not_repeated(void **state)
 
     problem = refused(&endpoint, patience(), -EACCES);
     assert_int_equal(
-        redis_ask_words(client, patience(), NULL, "CONFIG", "SET", "masterauth", SECRET, NULL),
+        redis_command_args(client, patience(), NULL, "CONFIG", "SET", "masterauth", SECRET, NULL),
         -EREMOTEIO);
     assert_null(strstr(redis_client_error_text(client), SECRET));
     assert_non_null(strstr(redis_client_error_text(client), "unknown command"));
@@ -423,12 +423,12 @@ static void busy_server_is_alive(void **state)
 
         scratch_forget();
         prctl(PR_SET_PDEATHSIG, SIGKILL);
-        redis_ask_words(other, patience(), NULL, "EVAL", "while true do end", "0", NULL);
+        redis_command_args(other, patience(), NULL, "EVAL", "while true do end", "0", NULL);
         redis_client_close(&other);
         _exit(0);
     }
     client = opened_plain();
-    wait_for(redis_ask_words(client, patience(), NULL, "PING", NULL) == -EREMOTEIO);
+    wait_for(redis_command_args(client, patience(), NULL, "PING", NULL) == -EREMOTEIO);
     fails(client, REDIS_ERROR_BUSY, "BUSY ", "GET", "key");
     redis_client_close(&client);
     client = opened_plain(); /* is opened all the same */

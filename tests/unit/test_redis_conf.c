@@ -64,11 +64,11 @@ static void last_line_counts_in_any_case(void **state)
 
     assert_string_equal(redis_conf_value(conf, "port"), "6380");
     assert_string_equal(redis_conf_value(conf, "Port"), "6380");
-    assert_string_equal(redis_conf_word(conf, "port", 0), "6380");
-    assert_null(redis_conf_word(conf, "port", 1));
+    assert_string_equal(redis_conf_argument(conf, "port", 0), "6380");
+    assert_null(redis_conf_argument(conf, "port", 1));
     assert_string_equal(redis_conf_value(conf, "unixsocket"), "/run/redis.sock");
     assert_null(redis_conf_value(conf, "tls-port"));
-    assert_null(redis_conf_word(conf, "tls-port", 0));
+    assert_null(redis_conf_argument(conf, "tls-port", 0));
     assert_null(redis_conf_value(conf, "appendonly")); /* a key without a value */
 }
 
@@ -113,7 +113,7 @@ static void names_of_old_and_of_valkey_are_one_key(void **state)
 
             for (size_t asked = 0; asked < 2; asked++) {
                 assert_string_equal(redis_conf_value(conf, same[i][asked]), "three");
-                assert_string_equal(redis_conf_word(conf, same[i][asked], 1), "four");
+                assert_string_equal(redis_conf_argument(conf, same[i][asked], 1), "four");
             }
         }
 }
@@ -126,15 +126,15 @@ static void settings_of_many_words_are_given_word_by_word(void **state)
                 "sentinel auth-pass mymaster \"a b\"\n");
 
     assert_string_equal(redis_conf_value(conf, "port"), "0");
-    assert_string_equal(redis_conf_word(conf, "replicaof", 0), "no");
-    assert_string_equal(redis_conf_word(conf, "replicaof", 1), "one");
-    assert_string_equal(redis_conf_word(conf, "rename-command", 1), "");
-    assert_string_equal(redis_conf_word(conf, "save", 3), "10");
-    assert_string_equal(redis_conf_word(conf, "sentinel auth-pass", 2), "a b");
-    assert_int_equal(redis_conf_watched(conf)->count, 2);
-    assert_string_equal(redis_conf_watched(conf)->word[0], "one");
-    assert_string_equal(redis_conf_watched(conf)->word[1], "two");
-    assert_int_equal(redis_conf_watched(NULL)->count, 0);
+    assert_string_equal(redis_conf_argument(conf, "replicaof", 0), "no");
+    assert_string_equal(redis_conf_argument(conf, "replicaof", 1), "one");
+    assert_string_equal(redis_conf_argument(conf, "rename-command", 1), "");
+    assert_string_equal(redis_conf_argument(conf, "save", 3), "10");
+    assert_string_equal(redis_conf_argument(conf, "sentinel auth-pass", 2), "a b");
+    assert_int_equal(redis_conf_monitored_names(conf)->count, 2);
+    assert_string_equal(redis_conf_monitored_names(conf)->item[0], "one");
+    assert_string_equal(redis_conf_monitored_names(conf)->item[1], "two");
+    assert_int_equal(redis_conf_monitored_names(NULL)->count, 0);
 }
 
 /* What the server that reads the file has. Caller frees. */
@@ -142,12 +142,12 @@ static char *server_value(const struct redis_endpoint *endpoint, const char *key
 {
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
 
     assert_int_equal(redis_client_open(endpoint, patience(), &client, &problem), 0);
-    assert_int_equal(redis_ask_words(client, patience(), &reply, "CONFIG", "GET", key), 0);
+    assert_int_equal(redis_command_args(client, patience(), &reply, "CONFIG", "GET", key), 0);
     assert_int_equal(reply.count, 2);
-    return steal_pointer(&reply.word[1]);
+    return steal_pointer(&reply.item[1]);
 }
 
 /* Both of a server and of us that read the same text. */
@@ -235,16 +235,16 @@ static void includes_are_read_on_the_spot(void **state)
 
     assert_string_equal(redis_conf_value(conf, "port"), "2");
     assert_string_equal(redis_conf_value(conf, "maxclients"), "6");
-    assert_null(redis_conf_word(conf, "include", 0));
+    assert_null(redis_conf_argument(conf, "include", 0));
 }
 
 static void include_takes_a_pattern(void **state)
 {
-    cleanup_free char *folder = scratch_path("conf[1].d");
-    cleanup_free char *text = xasprintf("dir %s\ninclude *.conf\ninclude none*.conf\n", folder);
+    cleanup_free char *directory = scratch_path("conf[1].d");
+    cleanup_free char *text = xasprintf("dir %s\ninclude *.conf\ninclude none*.conf\n", directory);
     cleanup_redis_conf struct redis_conf *conf = NULL;
 
-    assert_int_equal(dir_make(folder, 0700), 0);
+    assert_int_equal(dir_make(directory, 0700), 0);
     conf_write("conf[1].d/a.conf", "port 1\nmaxclients 7");
     conf_write("conf[1].d/b.conf", "port 2\n");
     conf_write("conf[1].d/c.other", "port 3\n");
@@ -255,11 +255,11 @@ static void include_takes_a_pattern(void **state)
 
 static void relative_names_follow_dir(void **state)
 {
-    cleanup_free char *folder = scratch_path("data");
+    cleanup_free char *directory = scratch_path("data");
     cleanup_free char *text = xasprintf("dir %s\ndir data\ninclude more.conf\n", scratch_dir);
     cleanup_redis_conf struct redis_conf *conf = NULL;
 
-    assert_int_equal(dir_make(folder, 0700), 0);
+    assert_int_equal(dir_make(directory, 0700), 0);
     conf_write("data/more.conf", "aclfile users.acl\n");
     conf_write("data/users.acl", "user default on >pw ~* +@all\n");
     conf = conf_of(text);
@@ -354,7 +354,7 @@ static bool keeps(const char *text)
 {
     cleanup_redis_conf struct redis_conf *conf = conf_of(text);
 
-    return redis_conf_keeps(conf);
+    return redis_conf_is_persistent(conf);
 }
 
 static void a_server_saves_unless_it_is_told_not_to(void **state)
@@ -413,7 +413,7 @@ static void server_agrees_who_may_log_in(const char *text)
         cleanup_free char *problem = NULL;
         int rc = redis_client_open(&endpoint, patience(), &client, &problem);
 
-        if (endpoint.password || redis_conf_is_open(conf))
+        if (endpoint.password || redis_conf_is_passwordless(conf))
             assert_int_equal(rc, 0);
         else
             assert_int_equal(rc, -EACCES);
@@ -502,10 +502,10 @@ static void yes_is_yes_in_any_case(void **state)
 {
     cleanup_redis_conf struct redis_conf *conf = conf_of("protected-mode NO\nappendonly \"Yes\"\n");
 
-    assert_true(redis_conf_says(conf, "protected-mode", "no"));
-    assert_true(redis_conf_says(conf, "appendonly", "yes"));
-    assert_false(redis_conf_says(conf, "appendonly", "no"));
-    assert_false(redis_conf_says(conf, "cluster-enabled", "no"));
+    assert_true(redis_conf_equals(conf, "protected-mode", "no"));
+    assert_true(redis_conf_equals(conf, "appendonly", "yes"));
+    assert_false(redis_conf_equals(conf, "appendonly", "no"));
+    assert_false(redis_conf_equals(conf, "cluster-enabled", "no"));
 }
 
 static void acl_file_knows_no_quotes(void **state)

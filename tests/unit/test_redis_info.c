@@ -19,12 +19,12 @@ static struct redis_info info_of(const char *socket)
     struct redis_endpoint endpoint = {.unix_path = socket};
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
     struct redis_info info;
 
     assert_int_equal(redis_client_open(&endpoint, patience(), &client, &problem), 0);
-    assert_int_equal(redis_ask_words(client, patience(), &reply, "INFO"), 0);
-    assert_int_equal(redis_info_parse(reply.word[0], &info), 0);
+    assert_int_equal(redis_command_args(client, patience(), &reply, "INFO"), 0);
+    assert_int_equal(redis_info_parse(reply.item[0], &info), 0);
     return info;
 }
 
@@ -35,7 +35,7 @@ static void order(const char *socket, const char *const *argv)
     cleanup_free char *problem = NULL;
 
     assert_int_equal(redis_client_open(&endpoint, patience(), &client, &problem), 0);
-    assert_int_equal(redis_ask(client, patience(), NULL, argv), 0);
+    assert_int_equal(redis_command(client, patience(), NULL, argv), 0);
 }
 
 static void primary_tells_who_it_is(void **state)
@@ -139,7 +139,7 @@ static void replica_whose_copy_has_failed_holds_nothing(void **state)
     order(first, flush);
     wait_for(info_of(second).replica_offset == info_of(first).offset);
     info = info_of(second);
-    assert_false(redis_info_holds_nothing(&info));
+    assert_false(redis_info_has_no_data(&info));
 
     order(first, fill);
     order(first, forget);
@@ -149,12 +149,12 @@ static void replica_whose_copy_has_failed_holds_nothing(void **state)
     wait_for(!info_of(second).loading);
     info = info_of(second);
     assert_true(info.offset > 1);
-    assert_true(redis_info_holds_nothing(&info));
+    assert_true(redis_info_has_no_data(&info));
 
     order(second, lead);
     order(second, away);
     info = info_of(second);
-    assert_true(redis_info_holds_nothing(&info));
+    assert_true(redis_info_has_no_data(&info));
     server_kill(replica);
     server_kill(primary);
 }

@@ -10,23 +10,23 @@
 /* With all members: by the builds before the servers' addresses were told. */
 #define OLD_LENGTH 509
 
-static void messages_survive_the_bus(void **unused)
+static void messages_survive_the_group(void **unused)
 {
-    struct redis_message message = {.kind = REDIS_MESSAGE_TELL}, read;
+    struct redis_message message = {.kind = REDIS_MESSAGE_STATE}, read;
     uint8_t bytes[REDIS_MESSAGE_SIZE + 1];
 
     lead();
-    message.told = machine.told;
-    message.told.held_count = REDIS_MEMBERS_MAX;
-    message.told.mute = message.told.shown.killed = true;
+    message.state = machine.outgoing;
+    message.state.holder_count = REDIS_MEMBERS_MAX;
+    message.state.interim = message.state.display.killed = true;
     message.address = (struct redis_address){.host = "192.0.2.1", .port = 6390};
     int length = redis_message_encode(&message, bytes, sizeof(bytes));
     assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), 0);
-    assert_int_equal(read.told.offset, message.told.offset);
-    assert_int_equal(read.told.newest.epoch, 1);
+    assert_int_equal(read.state.offset, message.state.offset);
+    assert_int_equal(read.state.newest.epoch, 1);
     assert_string_equal(read.address.host, "192.0.2.1");
     assert_int_equal(read.address.port, 6390);
-    assert_true(read.told.mute && read.told.shown.killed);
+    assert_true(read.state.interim && read.state.display.killed);
     assert_int_equal(redis_message_encode(&message, bytes, (size_t)length - 1), -ENOSPC);
     length = redis_message_encode(&message, bytes, sizeof(bytes));
     for (int i = 0; i < OLD_LENGTH; i++)
@@ -40,15 +40,15 @@ static void messages_survive_the_bus(void **unused)
 /* Neither older nor newer builds are silent to this one, nor is this one to the older. */
 static void builds_of_other_ages_are_heard(void **unused)
 {
-    struct redis_message message = {.kind = REDIS_MESSAGE_TELL, .address.host = "192.0.2.1"}, read;
+    struct redis_message message = {.kind = REDIS_MESSAGE_STATE, .address.host = "192.0.2.1"}, read;
     uint8_t bytes[REDIS_MESSAGE_SIZE + 20 * 13] = {0};
 
     lead();
-    message.told = machine.told;
-    message.told.held_count = REDIS_MEMBERS_MAX;
+    message.state = machine.outgoing;
+    message.state.holder_count = REDIS_MEMBERS_MAX;
     int length = redis_message_encode(&message, bytes, sizeof(bytes));
     assert_int_equal(redis_message_decode(bytes, OLD_LENGTH, &read), 0);
-    assert_int_equal(read.told.offset, message.told.offset);
+    assert_int_equal(read.state.offset, message.state.offset);
     assert_string_equal(read.address.host, "");
     assert_int_equal(redis_message_decode(bytes, OLD_LENGTH + sizeof(read.address.host), &read), 0);
     assert_string_equal(read.address.host, "192.0.2.1");
@@ -56,14 +56,14 @@ static void builds_of_other_ages_are_heard(void **unused)
     bytes[4 + 8] = 200; /* what the server does */
     bytes[4 + 12] = 2;  /* `final` */
     assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), 0);
-    assert_int_equal(read.told.server, MEMBER_SERVER_UNKNOWN);
-    assert_false(read.told.final);
-    assert_int_equal(read.told.offset, message.told.offset);
+    assert_int_equal(read.state.server, MEMBER_SERVER_UNKNOWN);
+    assert_false(read.state.final);
+    assert_int_equal(read.state.offset, message.state.offset);
 
     bytes[OLD_LENGTH - REDIS_MEMBERS_MAX * 13 - 1] = REDIS_MEMBERS_MAX + 20;
     memmove(bytes + OLD_LENGTH + 20 * 13, bytes + OLD_LENGTH, (size_t)length - OLD_LENGTH);
     assert_int_equal(redis_message_decode(bytes, (size_t)length + 20 * 13, &read), 0);
-    assert_int_equal(read.told.held_count, REDIS_MEMBERS_MAX);
+    assert_int_equal(read.state.holder_count, REDIS_MEMBERS_MAX);
     assert_string_equal(read.address.host, "192.0.2.1");
 
     bytes[3] = REDIS_MESSAGE_MOVE + 1;
@@ -74,7 +74,7 @@ static void builds_of_other_ages_are_heard(void **unused)
 static void an_address_is_a_number(void **unused)
 {
     static const char *const bad[] = {"n1\nfoo", "192.0.2.1 x", "$(id)"};
-    struct redis_message message = {.kind = REDIS_MESSAGE_TELL, .address.port = 6379}, read;
+    struct redis_message message = {.kind = REDIS_MESSAGE_STATE, .address.port = 6379}, read;
     uint8_t bytes[REDIS_MESSAGE_SIZE];
 
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
@@ -128,7 +128,7 @@ static void bytes_of_anybody_are_only_read(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(messages_survive_the_bus),
+        cmocka_unit_test(messages_survive_the_group),
         cmocka_unit_test(builds_of_other_ages_are_heard),
         cmocka_unit_test(an_address_is_a_number),
         cmocka_unit_test(short_messages_survive_too),

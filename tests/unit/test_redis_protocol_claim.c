@@ -24,7 +24,7 @@ static void claim_here(uint64_t now)
 static void pause_for_the_claim(uint64_t now)
 {
     confirm_pause(now);
-    give_digest(now + 1);
+    give_snapshot(now + 1);
     echo(now + 2);
 }
 
@@ -33,10 +33,10 @@ static void have_the_role(uint64_t now)
 {
     claim_here(now);
     pause_for_the_claim(now + 3);
-    digest.role = MEMBER_ROLE_PRIMARY;
-    digest.replicas = 1;
-    digest.replid = (struct redis_replid){{8}};
-    give_digest(now + 10);
+    snapshot.role = MEMBER_ROLE_PRIMARY;
+    snapshot.replicas = 1;
+    snapshot.replid = (struct redis_replid){{8}};
+    give_snapshot(now + 10);
     echo(now + 11);
 }
 
@@ -60,16 +60,16 @@ static void writes_are_paused_before_the_role_is_taken(void **unused)
 {
     be_the_next();
     claim_here(1030);
-    give_digest(1034);
+    give_snapshot(1034);
     echo(1035);
-    assert_false(was_seen(PROTOCOL_EFFECT_TAKE_ROLE));
+    assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
     pause_for_the_claim(1036);
-    assert_true(was_seen(PROTOCOL_EFFECT_TAKE_ROLE));
+    assert_true(was_seen(PROTOCOL_EFFECT_PROMOTE));
 }
 
 /* Two claim at once: one that leads early, and one whom Pacemaker has asked. Numbers decide
  * nothing. */
-static void the_first_claim_on_the_bus_counts(void **unused)
+static void the_first_claim_on_the_group_counts(void **unused)
 {
     for (int first = 0; first < 2; first++) {
         struct protocol_event event = {.kind = PROTOCOL_EVENT_REQUEST};
@@ -87,7 +87,7 @@ static void the_first_claim_on_the_bus_counts(void **unused)
         if (first)
             give_told(1033, 3, &peer[3]);
         pause_for_the_claim(1034);
-        assert_int_equal(was_seen(PROTOCOL_EFFECT_TAKE_ROLE), first);
+        assert_int_equal(was_seen(PROTOCOL_EFFECT_PROMOTE), first);
         assert_false(was_seen(PROTOCOL_EFFECT_REPLY));
     }
 }
@@ -121,15 +121,15 @@ static void no_number_leaves_none_to_lead(void **unused)
 
     for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
         be_the_next();
-        struct redis_told told = peer[3];
+        struct redis_state_message told = peer[3];
         told.ended = numbers[i];
-        told.held_count = 1;
-        told.held[0] = (struct redis_held){.node = 2, .epoch = numbers[i]};
+        told.holder_count = 1;
+        told.holders[0] = (struct redis_holder){.node = 2, .epoch = numbers[i]};
         give_told(1024, 3, &told);
         give_told(1025, 3, &peer[3]);
         take_the_role(1030);
         assert_true(machine.record.ended < 1ULL << 63 && newest_epoch() > machine.record.ended);
-        assert_int_equal(machine.told.role, MEMBER_ROLE_PRIMARY);
+        assert_int_equal(machine.outgoing.role, MEMBER_ROLE_PRIMARY);
     }
 }
 
@@ -147,12 +147,12 @@ static void a_server_that_is_barred_is_passed_over_at_once(void **unused)
     be_the_next();
     claim_here(1030);
     assert_false(was_seen(PROTOCOL_EFFECT_REPLY));
-    digest.barred = true;
-    digest.fit = false;
-    give_digest(1031);
+    snapshot.rejects_commands = true;
+    snapshot.eligible = false;
+    give_snapshot(1031);
     echo(1032);
-    give_digest(1033);
-    assert_false(was_seen(PROTOCOL_EFFECT_TAKE_ROLE));
+    give_snapshot(1033);
+    assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
     assert_true(was_seen(PROTOCOL_EFFECT_REPLY));
 }
 
@@ -166,8 +166,8 @@ static void a_primary_that_is_barred_refuses_its_demotion_at_once(void **unused)
     seen = 0;
     give(1010, event);
     assert_false(was_seen(PROTOCOL_EFFECT_REPLY));
-    digest.barred = true;
-    give_digest(1011);
+    snapshot.rejects_commands = true;
+    give_snapshot(1011);
     assert_int_equal(find_result(), -EPERM);
 }
 
@@ -177,7 +177,7 @@ static void a_watch_that_stood_still_kills_no_server_that_has_taken_the_role(voi
     be_the_next();
     claim_here(1030);
     pause_for_the_claim(1034);
-    assert_true(was_seen(PROTOCOL_EFFECT_TAKE_ROLE));
+    assert_true(was_seen(PROTOCOL_EFFECT_PROMOTE));
     wake(3000);
     assert_false(was_seen(PROTOCOL_EFFECT_KILL));
     wake(4000);
@@ -197,10 +197,10 @@ static void a_promotion_is_noted_by_a_node_of_each_quorum_before_the_first_write
     be_the_next();
     take_the_role(1030);
     give_tick(1044, 1043);
-    assert_false(protocol_is_open(&machine));
-    peer[3].newest = machine.told.newest;
+    assert_false(protocol_accepts_writes(&machine));
+    peer[3].newest = machine.outgoing.newest;
     give_told(1045, 3, &peer[3]);
-    assert_true(protocol_is_open(&machine));
+    assert_true(protocol_accepts_writes(&machine));
 }
 
 /* The others hear of it at once, and write it down meanwhile. */
@@ -208,15 +208,15 @@ static void a_promotion_is_in_the_own_file_before_the_first_write(void **unused)
 {
     be_the_next();
     have_the_role(1030);
-    assert_int_equal(machine.told.newest.primary, 1);
+    assert_int_equal(machine.outgoing.newest.primary, 1);
     for (uint32_t i = 2; i <= 3; i++) {
-        peer[i].newest = machine.told.newest;
+        peer[i].newest = machine.outgoing.newest;
         give_told(1042, i, &peer[i]);
     }
     give_tick(1400, 1399);
-    assert_false(protocol_is_open(&machine));
+    assert_false(protocol_accepts_writes(&machine));
     write_file(1401);
-    assert_true(protocol_is_open(&machine));
+    assert_true(protocol_accepts_writes(&machine));
 }
 
 /* What it wrote counts, although the record has changed since. */
@@ -224,12 +224,12 @@ static void a_slow_disk_is_asked_for_one_file_at_a_time(void **unused)
 {
     start(SELF);
     write_file(1990);
-    protocol_changed(&machine);
+    protocol_mark_record_dirty(&machine);
     wake(2000);
     uint64_t asked = writing.generation;
     assert_int_not_equal(asked, 0);
     for (uint64_t now = 2100; now < 6000; now += 100) {
-        protocol_changed(&machine);
+        protocol_mark_record_dirty(&machine);
         wake(now);
         assert_int_equal(writing.generation, asked);
     }
@@ -243,16 +243,16 @@ static void writes_wait_for_a_replica_but_not_for_long(void **unused)
 {
     be_the_next();
     take_the_role(1030);
-    digest.replicas = 0;
-    give_digest(1044);
+    snapshot.replicas = 0;
+    give_snapshot(1044);
     give_tick(1045, 1044);
-    peer[3].newest = machine.told.newest;
+    peer[3].newest = machine.outgoing.newest;
     give_told(1046, 3, &peer[3]);
-    assert_int_equal(backstop, 0);
-    assert_false(protocol_is_open(&machine));
+    assert_int_equal(min_replicas, 0);
+    assert_false(protocol_accepts_writes(&machine));
     give_tick(1345, 1344);
-    assert_true(protocol_is_open(&machine));
-    assert_int_equal(backstop, 1);
+    assert_true(protocol_accepts_writes(&machine));
+    assert_int_equal(min_replicas, 1);
 }
 
 /* Until its timeline is told the new primary tells of itself as a replica. */
@@ -260,14 +260,14 @@ static void take_over_from_node_2(bool is_out_of_reach)
 {
     follow();
     history.is_out_of_reach = is_out_of_reach;
-    peer[2].shown.status = PROTOCOL_STATUS_PRIMARY;
+    peer[2].display.status = PROTOCOL_STATUS_PRIMARY;
     give_told(1015, 2, &peer[2]);
     lose_the_primary(); /* at 1020 */
     seal_node_3(1023);
     take_the_role(1030);
     give_tick(1044, 1043);
     for (uint32_t i = 2; i <= 3; i++) {
-        peer[i].newest = machine.told.newest;
+        peer[i].newest = machine.outgoing.newest;
         give_told(1219, i, &peer[i]);
     }
     echo(1220);
@@ -276,16 +276,16 @@ static void take_over_from_node_2(bool is_out_of_reach)
 static void writes_were_off_from_the_last_writer_to_the_next(void **unused)
 {
     take_over_from_node_2(false);
-    assert_int_equal(machine.record.timelines[1].off_ms, 200);
+    assert_int_equal(machine.record.timelines[1].downtime_ms, 200);
 }
 
 static void writes_were_off_until_the_address_of_clients_came(void **unused)
 {
     take_over_from_node_2(true);
-    assert_int_equal(machine.record.timelines[1].off_ms, 0);
+    assert_int_equal(machine.record.timelines[1].downtime_ms, 0);
     history.is_out_of_reach = false;
     wake(1620);
-    assert_int_equal(machine.record.timelines[1].off_ms, 600);
+    assert_int_equal(machine.record.timelines[1].downtime_ms, 600);
 }
 
 static void taking_the_role_is_not_its_end(void **unused)
@@ -300,11 +300,11 @@ static void taking_the_role_is_not_its_end(void **unused)
 static uint64_t begin_after(uint8_t replid, bool from_aof)
 {
     be_the_next();
-    digest.from_aof = from_aof;
-    digest.former = (struct redis_replid){{replid}};
-    digest.former_offset = digest.offset;
+    snapshot.from_aof = from_aof;
+    snapshot.replid2 = (struct redis_replid){{replid}};
+    snapshot.replid2_offset = snapshot.offset;
     take_the_role(1030);
-    return protocol_newest(&machine)->begin;
+    return protocol_newest_timeline(&machine)->begin;
 }
 
 /* A primary by hand may have had a write since it was started from AOF. That offset says nothing:
@@ -331,10 +331,10 @@ static uint64_t epoch_of(uint64_t begin, uint64_t offset)
     event.record.timelines[1] =
         (struct redis_timeline){.epoch = 2, .replid = {{8}}, .begin = begin, .primary = 2};
     give(1000, event);
-    digest.role = MEMBER_ROLE_REPLICA;
-    digest.replid = event.record.timelines[1].replid;
-    digest.offset = offset;
-    give_digest(1001);
+    snapshot.role = MEMBER_ROLE_REPLICA;
+    snapshot.replid = event.record.timelines[1].replid;
+    snapshot.offset = offset;
+    give_snapshot(1001);
     return machine.own.epoch;
 }
 
@@ -358,15 +358,15 @@ static void start_by_hand(uint64_t offset)
         peer[i].ended = 1;
         give_told(1012, i, &peer[i]);
     }
-    digest.run = 2;
-    digest.former = digest.replid;
-    digest.former_offset = digest.offset = offset;
-    digest.replid = (struct redis_replid){{9}};
+    snapshot.run = 2;
+    snapshot.replid2 = snapshot.replid;
+    snapshot.replid2_offset = snapshot.offset = offset;
+    snapshot.replid = (struct redis_replid){{9}};
     give_tick(1020, 1020);
-    give_digest(1020);
+    give_snapshot(1020);
     echo(1021);
     confirm_pause(1022);
-    give_digest(1023);
+    give_snapshot(1023);
     echo(1024);
 }
 
@@ -375,8 +375,8 @@ static void a_server_that_was_started_by_hand_goes_on_with_all_data(void **unuse
     start_by_hand(100);
     assert_int_equal(machine.own.epoch, 1);
     assert_false(machine.server.live); /* it has what its disk had */
-    assert_true(protocol_claims(&machine));
-    assert_false(protocol_is_open(&machine));
+    assert_true(protocol_is_claiming(&machine));
+    assert_false(protocol_accepts_writes(&machine));
 }
 
 static void a_server_that_was_started_by_hand_with_older_data_does_not(void **unused)
@@ -384,7 +384,7 @@ static void a_server_that_was_started_by_hand_with_older_data_does_not(void **un
     start_by_hand(99);
     assert_int_equal(machine.own.epoch, 1);
     assert_int_equal(machine.own.offset, 99);
-    assert_true(protocol_rests(&machine));
+    assert_true(protocol_is_idle(&machine));
     assert_true(machine.paused.value);
 }
 
@@ -392,8 +392,8 @@ static void a_server_that_was_started_by_hand_with_older_data_does_not(void **un
 static void a_server_that_was_started_by_hand_keeps_its_place_when_it_is_demoted(void **unused)
 {
     start_by_hand(100);
-    digest.role = MEMBER_ROLE_REPLICA;
-    give_digest(1030);
+    snapshot.role = MEMBER_ROLE_REPLICA;
+    give_snapshot(1030);
     assert_int_equal(machine.own.epoch, 1);
     assert_int_equal(machine.own.offset, 100);
 }
@@ -403,37 +403,37 @@ static void begin_epoch_in_place(void)
     for (uint64_t now = 1030; now < 1500; now += 10) {
         give_tick(now, now);
         write_file(now);
-        give_digest(now);
+        give_snapshot(now);
         echo(now);
     }
     assert_true(newest_epoch() > 1);
-    assert_true(protocol_rests(&machine));
+    assert_true(protocol_is_idle(&machine));
 }
 
 /* What it took before it was paused is in no other server. */
 static void the_epoch_of_a_server_that_was_started_by_hand_begins_with_its_writes(void **unused)
 {
     start_by_hand(100);
-    digest.offset = 105;
+    snapshot.offset = 105;
     begin_epoch_in_place();
-    assert_int_equal(protocol_newest(&machine)->begin, 100);
-    assert_true(protocol_is_open(&machine));
+    assert_int_equal(protocol_newest_timeline(&machine)->begin, 100);
+    assert_true(protocol_accepts_writes(&machine));
 }
 
 /* As any other of priority 0. */
 static void a_server_that_was_started_by_hand_only_hands_on_with_priority_0(void **unused)
 {
     start_by_hand(100);
-    digest.priority = 0;
+    snapshot.priority = 0;
     begin_epoch_in_place();
-    assert_false(protocol_is_open(&machine));
+    assert_false(protocol_accepts_writes(&machine));
 }
 
 /* A score outlives the server that is stopped meanwhile, and Pacemaker promotes the next one. */
 static void a_server_of_priority_0_takes_no_writes_though_pacemaker_promotes_it(void **unused)
 {
     follow();
-    digest.priority = 0;
+    snapshot.priority = 0;
     lose_the_primary();
     give(1022, (struct protocol_event){.kind = PROTOCOL_EVENT_REQUEST,
                                        .request = PROTOCOL_REQUEST_PROMOTE,
@@ -441,13 +441,13 @@ static void a_server_of_priority_0_takes_no_writes_though_pacemaker_promotes_it(
     seal_node_3(1023);
     take_the_role(1030);
     for (uint32_t i = 2; i <= 3; i++) {
-        peer[i].newest = *protocol_newest(&machine);
+        peer[i].newest = *protocol_newest_timeline(&machine);
         give_told(1050, i, &peer[i]);
     }
     echo(1051);
     assert_true(was_seen(PROTOCOL_EFFECT_REPLY));
-    assert_true(protocol_leads(&machine) && protocol_rests(&machine));
-    assert_false(protocol_is_open(&machine));
+    assert_true(protocol_is_primary(&machine) && protocol_is_idle(&machine));
+    assert_false(protocol_accepts_writes(&machine));
     assert_int_equal(score, RANK_SCORE_NEVER);
 }
 
@@ -457,7 +457,7 @@ static void a_primary_that_others_gave_up_begins_a_new_epoch(void **unused)
     lead();
     peer[3].claim = 3;
     give_told(1050, 3, &peer[3]);
-    assert_false(protocol_is_open(&machine));
+    assert_false(protocol_accepts_writes(&machine));
     for (uint32_t i = 2; i <= 3; i++) {
         peer[i].claim = 0;
         peer[i].final = true;
@@ -470,11 +470,11 @@ static void a_primary_that_others_gave_up_begins_a_new_epoch(void **unused)
     write_file(1056);
     write_file(1056);
     echo(1057);
-    give_digest(1058);
+    give_snapshot(1058);
     write_file(1059);
     echo(1060);
     assert_true(newest_epoch() > 3);
-    assert_true(protocol_leads(&machine));
+    assert_true(protocol_is_primary(&machine));
 }
 
 /* The file is read while the others tell already: what they know is not forgotten for it. */
@@ -486,14 +486,14 @@ static void what_was_heard_before_the_file_counts(void **unused)
     peer[2].newest = (struct redis_timeline){.epoch = 2, .replid = {{8}}, .primary = 2};
     give_told(1001, 2, &peer[2]);
     give_told(1002, 3, &peer[3]);
-    give_digest(1003);
+    give_snapshot(1003);
     give(1004, record);
     give_tick(1005, 1004);
     echo(1006);
     give_tick(1007, 1006);
     assert_int_equal(newest_epoch(), 2);
     assert_true(protocol_is_deposed(&machine));
-    assert_false(protocol_is_open(&machine));
+    assert_false(protocol_accepts_writes(&machine));
 }
 
 static void a_demotion_waits_for_a_replica_that_is_being_copied_to(void **unused)
@@ -509,7 +509,7 @@ static void a_demotion_waits_for_a_replica_that_is_being_copied_to(void **unused
     event.deadline_ms = 60000;
     give(1020, event);
     confirm_pause(1021);
-    give_digest(1022);
+    give_snapshot(1022);
     seen = 0;
     wake(9000);
     assert_false(was_seen(PROTOCOL_EFFECT_SEAL));
@@ -531,7 +531,7 @@ static void a_deposed_primary_is_demoted_at_once(void **unused)
     peer[3].epoch = 2;
     give_told(1051, 3, &peer[3]);
     confirm_pause(1052);
-    give_digest(1053);
+    give_snapshot(1053);
     seen = 0;
     event.request = PROTOCOL_REQUEST_DEMOTE;
     event.deadline_ms = 60000;
@@ -543,7 +543,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(writes_are_paused_before_the_role_is_taken),
-        cmocka_unit_test(the_first_claim_on_the_bus_counts),
+        cmocka_unit_test(the_first_claim_on_the_group_counts),
         cmocka_unit_test(the_operators_word_outdoes_whatever_the_absent_did),
         cmocka_unit_test(no_number_leaves_none_to_lead),
         cmocka_unit_test(a_server_that_is_barred_is_passed_over_at_once),

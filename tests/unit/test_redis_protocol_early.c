@@ -32,22 +32,22 @@ static void go_on(uint64_t now)
 {
     echo(now);
     confirm_pause(now + 1);
-    give_digest(now + 2);
+    give_snapshot(now + 2);
     echo(now + 3);
 }
 
 static void take_the_role(void)
 {
     go_on(1031);
-    assert_true(was_seen(PROTOCOL_EFFECT_TAKE_ROLE));
-    digest.role = MEMBER_ROLE_PRIMARY;
-    digest.replicas = 1;
-    digest.replid = (struct redis_replid){{8}};
-    give_digest(1040);
+    assert_true(was_seen(PROTOCOL_EFFECT_PROMOTE));
+    snapshot.role = MEMBER_ROLE_PRIMARY;
+    snapshot.replicas = 1;
+    snapshot.replid = (struct redis_replid){{8}};
+    give_snapshot(1040);
     write_file(1041);
     echo(1042);
     for (uint32_t i = 2; i <= 3; i++) {
-        peer[i].newest = machine.told.newest;
+        peer[i].newest = machine.outgoing.newest;
         give_told(1043, i, &peer[i]);
     }
 }
@@ -55,8 +55,8 @@ static void take_the_role(void)
 static void lead_early_as(uint32_t priority)
 {
     be_chosen();
-    digest.priority = priority;
-    give_digest(1026);
+    snapshot.priority = priority;
+    give_snapshot(1026);
     echo(1027);
     if (priority)
         give_word(1030, true);
@@ -71,12 +71,12 @@ static void lead_early(void)
 static void pacemaker_is_asked_and_its_word_is_enough(void **unused)
 {
     be_chosen();
-    assert_true(was_seen(PROTOCOL_EFFECT_ASK_SCHEDULER));
+    assert_true(was_seen(PROTOCOL_EFFECT_QUERY_SCHEDULER));
     go_on(1026);
-    assert_false(was_seen(PROTOCOL_EFFECT_TAKE_ROLE));
+    assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
     give_word(1030, true);
     go_on(1031);
-    assert_true(was_seen(PROTOCOL_EFFECT_TAKE_ROLE));
+    assert_true(was_seen(PROTOCOL_EFFECT_PROMOTE));
 }
 
 static void nobody_leads_early_against_pacemakers_word(void **unused)
@@ -84,7 +84,7 @@ static void nobody_leads_early_against_pacemakers_word(void **unused)
     be_chosen();
     give_word(1030, false);
     go_on(1031);
-    assert_false(was_seen(PROTOCOL_EFFECT_TAKE_ROLE));
+    assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
 }
 
 /* A rule has come while its claim was under way. */
@@ -95,10 +95,10 @@ static void pacemakers_last_word_counts(void **unused)
     be_chosen();
     give_word(1030, true);
     echo(1031);
-    assert_true(protocol_claims(&machine));
+    assert_true(protocol_is_claiming(&machine));
     give(1032, event);
     go_on(1033);
-    assert_false(was_seen(PROTOCOL_EFFECT_TAKE_ROLE));
+    assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
 }
 
 /* With an early primary in one half, a promotion that is under way in the other would come too
@@ -108,7 +108,7 @@ static void nobody_leads_early_where_both_halves_are_quorate(void **unused)
     follow();
     config.node_count = 4;
     give(1014, restart_watch());
-    give_digest(1014);
+    give_snapshot(1014);
     give_ring(1015, 1, 3, true);
     give_told(1016, 2, &peer[2]);
     give_told(1016, 3, &peer[3]);
@@ -118,27 +118,27 @@ static void nobody_leads_early_where_both_halves_are_quorate(void **unused)
     seal_node_3(1023);
     give_tick(1024, 1023);
     assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
-    assert_false(was_seen(PROTOCOL_EFFECT_ASK_SCHEDULER));
+    assert_false(was_seen(PROTOCOL_EFFECT_QUERY_SCHEDULER));
 }
 
 /* Pacemaker may have to fence it first. */
-static void a_primary_whose_node_is_lost_has_no_early_heir(void **unused)
+static void a_primary_whose_node_is_lost_has_no_early_successor(void **unused)
 {
     follow();
     seen = 0;
     give_ring(1100, 2, 1, true);
-    digest.link = MEMBER_LINK_DOWN;
-    digest.following = 0;
-    give_digest(1101);
+    snapshot.link = MEMBER_LINK_DOWN;
+    snapshot.upstream = 0;
+    give_snapshot(1101);
     go_on(1102);
-    assert_false(was_seen(PROTOCOL_EFFECT_ASK_SCHEDULER));
+    assert_false(was_seen(PROTOCOL_EFFECT_QUERY_SCHEDULER));
 }
 
 static void link_node_3(uint64_t now)
 {
     peer[3].epoch = newest_epoch();
-    peer[3].replid = digest.replid;
-    peer[3].offset = digest.offset;
+    peer[3].replid = snapshot.replid;
+    peer[3].offset = snapshot.offset;
     peer[3].link = MEMBER_LINK_UP;
     peer[3].final = false;
     give_told(now, 3, &peer[3]);
@@ -153,7 +153,7 @@ static void an_answer_to_an_earlier_question_counts_for_nothing(void **unused)
     event.asked = question - 1;
     give(1030, event);
     go_on(1031);
-    assert_false(was_seen(PROTOCOL_EFFECT_TAKE_ROLE));
+    assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
 }
 
 static void be_handed_the_role(void)
@@ -170,9 +170,9 @@ static void a_demotion_without_a_promotion_is_a_loss_too(void **unused)
 {
     follow();
     be_handed_the_role();
-    assert_false(was_seen(PROTOCOL_EFFECT_ASK_SCHEDULER));
+    assert_false(was_seen(PROTOCOL_EFFECT_QUERY_SCHEDULER));
     wake(machine.election.since_ms + LATE_MS);
-    assert_true(was_seen(PROTOCOL_EFFECT_ASK_SCHEDULER));
+    assert_true(was_seen(PROTOCOL_EFFECT_QUERY_SCHEDULER));
 }
 
 static void whom_an_operator_chose_leads_once_it_is_handed_the_role(void **unused)
@@ -183,12 +183,12 @@ static void whom_an_operator_chose_leads_once_it_is_handed_the_role(void **unuse
     event.message = (struct redis_message){.kind = REDIS_MESSAGE_MOVE, .node = SELF};
     seen = 0;
     give(1015, event);
-    assert_true(was_seen(PROTOCOL_EFFECT_ASK_SCHEDULER));
+    assert_true(was_seen(PROTOCOL_EFFECT_QUERY_SCHEDULER));
     give_word(1016, true);
-    assert_true(protocol_rests(&machine));
+    assert_true(protocol_is_idle(&machine));
     be_handed_the_role();
     go_on(1026);
-    assert_true(was_seen(PROTOCOL_EFFECT_TAKE_ROLE));
+    assert_true(was_seen(PROTOCOL_EFFECT_PROMOTE));
 }
 
 /* For people it hung, though its demotion has killed it. */
@@ -219,10 +219,10 @@ static void force(uint64_t now)
 static void one_that_hands_on_steps_down_when_it_is_forced(void **unused)
 {
     lead_early_as(0);
-    assert_true(machine.told.mute);
+    assert_true(machine.outgoing.interim);
     force(1050);
     go_on(1051);
-    assert_true(machine.told.moving && machine.told.forced);
+    assert_true(machine.outgoing.moving && machine.outgoing.forced);
 }
 
 /* It could not take the role again, and its word would keep all others from it. */
@@ -232,9 +232,9 @@ static void one_that_cannot_note_a_promotion_is_not_forced(void **unused)
     give(1049, (struct protocol_event){.kind = PROTOCOL_EVENT_FILE});
     force(1050);
     go_on(1051);
-    assert_true(machine.told.mute && !machine.told.moving && !machine.told.forced);
+    assert_true(machine.outgoing.interim && !machine.outgoing.moving && !machine.outgoing.forced);
     write_file(1060); /* another may have led since */
-    assert_false(machine.told.forced);
+    assert_false(machine.outgoing.forced);
 }
 
 /* The operator chose the data that he saw. The next process may have none. */
@@ -242,38 +242,39 @@ static void the_operators_word_ends_with_the_process(void **unused)
 {
     be_chosen();
     force(1026);
-    assert_true(machine.told.forced);
+    assert_true(machine.outgoing.forced);
     give(1027, (struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_GONE});
-    digest.run++;
-    give_digest(1028);
-    assert_false(machine.told.forced);
+    snapshot.run++;
+    give_snapshot(1028);
+    assert_false(machine.outgoing.forced);
 }
 
 /* Else it would hand over to the first that asks, and its epoch would never come into the CIB. */
 static void a_forced_server_of_priority_0_leads_as_any_other_once_it_is_promoted(void **unused)
 {
     be_chosen();
-    digest.priority = 0;
+    snapshot.priority = 0;
     force(1026);
-    give_digest(1026);
+    give_snapshot(1026);
     echo(1027);
     write_file(1028);
     give_word(1030, true);
     take_the_role();
-    assert_true(protocol_is_open(&machine) && machine.told.early && !machine.told.mute);
-    protocol_was_promoted(&machine);
+    assert_true(protocol_accepts_writes(&machine) && machine.outgoing.early &&
+                !machine.outgoing.interim);
+    protocol_on_promoted(&machine);
     wake(1050);
-    assert_true(protocol_is_open(&machine) && !machine.told.early);
+    assert_true(protocol_accepts_writes(&machine) && !machine.outgoing.early);
 }
 
 /* It takes our server for a replica, and would never have it demoted. */
 static void whom_pacemaker_promotes_gets_the_role(void **unused)
 {
     lead_early();
-    assert_true(machine.early.leads);
+    assert_true(machine.early.promoted);
     link_node_3(1050);
     seen = 0;
-    peer[3].asked = true;
+    peer[3].promote_requested = true;
     give_told(1051, 3, &peer[3]);
     go_on(1052);
     give_told(1060, 3, &peer[3]);
@@ -302,15 +303,15 @@ static void whom_pacemaker_will_never_promote_steps_down(void **unused)
 static void a_server_of_priority_0_hands_the_newest_data_on(void **unused)
 {
     lead_early_as(0);
-    assert_true(protocol_leads(&machine));
-    assert_false(protocol_is_open(&machine));
+    assert_true(protocol_is_primary(&machine));
+    assert_false(protocol_accepts_writes(&machine));
     assert_int_equal(score, RANK_SCORE_NEVER);
-    assert_int_equal(machine.told.move_to, 0); /* nobody has its data yet */
+    assert_int_equal(machine.outgoing.move_to, 0); /* nobody has its data yet */
     link_node_3(1050);
     go_on(1051);
-    assert_int_equal(machine.told.move_to, 3);
+    assert_int_equal(machine.outgoing.move_to, 3);
     seen = 0;
-    peer[3].asked = true;
+    peer[3].promote_requested = true;
     give_told(1060, 3, &peer[3]);
     go_on(1061);
     give_told(1070, 3, &peer[3]);
@@ -324,10 +325,10 @@ static void a_file_that_works_again_is_no_word_of_pacemakers(void **unused)
     give(1026, (struct protocol_event){.kind = PROTOCOL_EVENT_FILE});
     give_word(1027, false);
     go_on(1028);
-    assert_true(was_seen(PROTOCOL_EFFECT_TAKE_ROLE));
-    digest.role = MEMBER_ROLE_PRIMARY;
-    digest.replid = (struct redis_replid){{8}};
-    give_digest(1040);
+    assert_true(was_seen(PROTOCOL_EFFECT_PROMOTE));
+    snapshot.role = MEMBER_ROLE_PRIMARY;
+    snapshot.replid = (struct redis_replid){{8}};
+    give_snapshot(1040);
     echo(1041);
     wake(1300);
     assert_true(was_seen(PROTOCOL_EFFECT_WRITE_FILE));
@@ -336,10 +337,10 @@ static void a_file_that_works_again_is_no_word_of_pacemakers(void **unused)
         give_tick(now, now);
         write_file(now);
         echo(now);
-        give_digest(now);
+        give_snapshot(now);
     }
-    assert_int_equal(machine.role.is, PROTOCOL_LEADING);
-    assert_false(protocol_is_open(&machine));
+    assert_int_equal(machine.role.is, PROTOCOL_PRIMARY);
+    assert_false(protocol_accepts_writes(&machine));
     assert_int_equal(score, RANK_SCORE_CHOSEN);
 }
 
@@ -354,7 +355,7 @@ static void an_early_primary_that_may_not_write_steps_down(void **unused)
         echo(now);
         give_tick(now, now);
         confirm_pause(now);
-        give_digest(now);
+        give_snapshot(now);
     }
     assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
 }
@@ -369,7 +370,7 @@ static void hang(void)
     give_told(1050, 3, &peer[3]);
     event.silent_ms = 1500;
     give(1051, event);
-    assert_int_equal(machine.told.server, MEMBER_SERVER_HUNG);
+    assert_int_equal(machine.outgoing.server, MEMBER_SERVER_HUNG);
 }
 
 /* Pacemaker promotes another without a demotion, which would have killed it. */
@@ -393,12 +394,12 @@ static void nobody_takes_the_role_of_a_hung_primary_before_that_is_dead(void **u
     give_word(1030, true);
     go_on(1031);
     assert_int_equal(machine.role.is, PROTOCOL_PREPARING);
-    assert_false(was_seen(PROTOCOL_EFFECT_TAKE_ROLE));
+    assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
     peer[2].server = MEMBER_SERVER_GONE;
     peer[2].role = MEMBER_ROLE_UNKNOWN;
     give_told(1040, 2, &peer[2]);
     go_on(1041);
-    assert_true(was_seen(PROTOCOL_EFFECT_TAKE_ROLE));
+    assert_true(was_seen(PROTOCOL_EFFECT_PROMOTE));
     assert_int_equal(machine.next.cause, REDIS_CAUSE_HUNG);
 }
 
@@ -422,9 +423,9 @@ static void the_schedulers_word_holds_for_a_moment(void **unused)
         give_tick(now, now);
     }
     confirm_pause(2500);
-    give_digest(2501);
+    give_snapshot(2501);
     echo(2502);
-    assert_false(was_seen(PROTOCOL_EFFECT_TAKE_ROLE));
+    assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
 }
 
 static void pacemakers_promotion_makes_it_a_usual_primary(void **unused)
@@ -437,14 +438,14 @@ static void pacemakers_promotion_makes_it_a_usual_primary(void **unused)
     give(1050, event);
     assert_true(has(PROTOCOL_EFFECT_REPLY));
     assert_int_equal(effects.effect[0].result, 0);
-    assert_false(machine.early.leads);
+    assert_false(machine.early.promoted);
 }
 
 /* A promotion that it missed is not ended by a node that is back. */
-static void a_watch_that_lost_the_bus_waits_for_the_primary_to_tell(void **unused)
+static void a_watch_that_lost_the_group_waits_for_the_primary_to_tell(void **unused)
 {
     follow();
-    give(1100, (struct protocol_event){.kind = PROTOCOL_EVENT_BUS_LOST});
+    give(1100, (struct protocol_event){.kind = PROTOCOL_EVENT_GROUP_LOST});
     give_ring(1200, 1, 3, true);
     peer[2].newest = (struct redis_timeline){.epoch = 5, .replid = {{9}}, .primary = 3};
     peer[2].role = MEMBER_ROLE_REPLICA;
@@ -459,7 +460,7 @@ int main(void)
         cmocka_unit_test(pacemaker_is_asked_and_its_word_is_enough),
         cmocka_unit_test(pacemakers_last_word_counts),
         cmocka_unit_test(nobody_leads_early_against_pacemakers_word),
-        cmocka_unit_test(a_primary_whose_node_is_lost_has_no_early_heir),
+        cmocka_unit_test(a_primary_whose_node_is_lost_has_no_early_successor),
         cmocka_unit_test(nobody_leads_early_where_both_halves_are_quorate),
         cmocka_unit_test(an_answer_to_an_earlier_question_counts_for_nothing),
         cmocka_unit_test(a_primary_that_hung_did_not_end_by_itself),
@@ -479,7 +480,7 @@ int main(void)
         cmocka_unit_test(a_hung_primary_is_killed_for_whoever_claims_its_role),
         cmocka_unit_test(the_schedulers_word_holds_for_a_moment),
         cmocka_unit_test(pacemakers_promotion_makes_it_a_usual_primary),
-        cmocka_unit_test(a_watch_that_lost_the_bus_waits_for_the_primary_to_tell),
+        cmocka_unit_test(a_watch_that_lost_the_group_waits_for_the_primary_to_tell),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -30,14 +30,14 @@ static void what_a_crashed_server_has_on_its_disk_is_waited_for(void **unused)
     peer[2].newest =
         (struct redis_timeline){.epoch = 5, .replid = {{9}}, .begin = 50, .primary = 2};
     peer[2].ended = 5;
-    peer[2].held_count = 1;
-    peer[2].held[0] = (struct redis_held){.node = 2, .epoch = 5};
+    peer[2].holder_count = 1;
+    peer[2].holders[0] = (struct redis_holder){.node = 2, .epoch = 5};
     give_told(1023, 2, &peer[2]);
     seal_node_3(1024);
     peer[3].ended = 5;
     give_told(1025, 3, &peer[3]);
     echo(1026);
-    assert_int_equal(machine.election.rank.verdict, RANK_HELD);
+    assert_int_equal(machine.election.rank.verdict, RANK_BLOCKED);
     assert_int_equal(machine.election.rank.about, 2);
 }
 
@@ -48,14 +48,14 @@ static void a_replica_stays_linked_until_its_primary_is_adopted(void **unused)
         follow();
         restart_watch();
         seen = 0;
-        digest.link = linked ? MEMBER_LINK_UP : MEMBER_LINK_DOWN;
+        snapshot.link = linked ? MEMBER_LINK_UP : MEMBER_LINK_DOWN;
         peer[2].epoch = 0;
         memset(&peer[2].newest, 0, sizeof(peer[2].newest));
         give(1100, (struct protocol_event){.kind = PROTOCOL_EVENT_RECORD});
         give_ring(1101, 2, 3, true);
-        give_digest(1102);
+        give_snapshot(1102);
         echo(1103);
-        assert_true(machine.election.held);
+        assert_true(machine.election.in_progress);
         assert_int_equal(was_seen(PROTOCOL_EFFECT_SEAL), !linked);
         peer[2].ring = machine.ring.number;
         give_told(1104, 2, &peer[2]);
@@ -95,12 +95,12 @@ static void the_former_primarys_score_falls_after_the_role_has_moved(void **unus
     event.message = (struct redis_message){.kind = REDIS_MESSAGE_MOVE, .node = 2};
     give(1010, event);
     assert_int_equal(score, RANK_SCORE_SECOND);
-    digest.role = MEMBER_ROLE_REPLICA;
-    digest.link = MEMBER_LINK_DOWN;
-    give_digest(1030);
+    snapshot.role = MEMBER_ROLE_REPLICA;
+    snapshot.link = MEMBER_LINK_DOWN;
+    give_snapshot(1030);
     echo(1031);
     peer[2].role = MEMBER_ROLE_PRIMARY;
-    peer[2].open = peer[2].early = true;
+    peer[2].writable = peer[2].early = true;
     peer[2].epoch = 2;
     peer[2].newest = (struct redis_timeline){.epoch = 2, .replid = {{8}}, .primary = 2};
     give_told(1100, 2, &peer[2]);
@@ -115,7 +115,7 @@ static void a_verdict_stands_while_a_server_comes_back(void **unused)
     lose_the_primary();
     seal_node_3(1023);
     seen = 0;
-    peer[2].server = MEMBER_SERVER_ANSWERS;
+    peer[2].server = MEMBER_SERVER_RESPONDING;
     peer[2].role = MEMBER_ROLE_REPLICA;
     give_told(1030, 2, &peer[2]);
     assert_int_equal(machine.election.rank.verdict, RANK_WAIT);
@@ -134,7 +134,7 @@ static void a_crashed_primary_keeps_its_score_until_the_others_are_ranked(void *
     seen = 0;
     give(1010, (struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_GONE});
     echo(1011);
-    assert_true(machine.election.held);
+    assert_true(machine.election.in_progress);
     assert_false(was_seen(PROTOCOL_EFFECT_SCORE));
     for (uint32_t i = 2; i <= 3; i++) {
         peer[i].final = true;
@@ -210,7 +210,7 @@ static void a_replica_without_its_watch_is_waited_for(void **unused)
         lose_the_primary();
         give_tick(3000, 2999);
         echo(3001);
-        assert_true(machine.election.held);
+        assert_true(machine.election.in_progress);
         assert_int_equal(machine.election.rank.verdict, RANK_WAIT);
         give_tick(1023 + UNWATCHED_MS, 1022 + UNWATCHED_MS);
         echo(1024 + UNWATCHED_MS);
@@ -227,15 +227,15 @@ static void a_primary_that_was_never_heard_is_waited_for_until_given_up(void **u
     give(2000, restart_watch());
     give_ring(2001, 2, 3, true);
     give_members(2002, PROTOCOL_EVENT_GROUP, 2, 1);
-    digest.link = MEMBER_LINK_DOWN;
-    digest.following = 0;
-    give_digest(2003);
+    snapshot.link = MEMBER_LINK_DOWN;
+    snapshot.upstream = 0;
+    give_snapshot(2003);
     echo(2004);
     wake(2004 + UNWATCHED_MS);
-    assert_false(machine.election.held);
+    assert_false(machine.election.in_progress);
     event.message = (struct redis_message){.kind = REDIS_MESSAGE_GIVE_UP, .node = 2};
     give(2005 + UNWATCHED_MS, event);
-    assert_true(machine.election.held);
+    assert_true(machine.election.in_progress);
 }
 
 /* A watch that was started again beside a sound primary takes no score away before it knows. */
@@ -244,7 +244,7 @@ static void a_new_watch_says_no_score_before_it_knows(void **unused)
     lead();
     struct protocol_event record = restart_watch();
     give(1000, record);
-    give_digest(1001);
+    give_snapshot(1001);
     give_ring(1002, 1, 3, true);
     echo(1003);
     give_told(1004, 2, &peer[2]);
@@ -265,15 +265,15 @@ static void a_stored_position_counts_whatever_comes_first(void **unused)
         event.record.stored.exact = true;
         if (file_first)
             give(2000, event);
-        digest.link = MEMBER_LINK_DOWN;
-        digest.following = 0;
-        digest.from_aof = digest.loading = digest.empty = true;
-        digest.files = PROTOCOL_FILES_WHOLE;
-        digest.replid = (struct redis_replid){{99}};
-        digest.offset = 1;
-        give_digest(2001);
-        digest.loading = digest.empty = false;
-        give_digest(2002);
+        snapshot.link = MEMBER_LINK_DOWN;
+        snapshot.upstream = 0;
+        snapshot.from_aof = snapshot.loading = snapshot.empty = true;
+        snapshot.files = PROTOCOL_FILES_CLEAN;
+        snapshot.replid = (struct redis_replid){{99}};
+        snapshot.offset = 1;
+        give_snapshot(2001);
+        snapshot.loading = snapshot.empty = false;
+        give_snapshot(2002);
         if (!file_first)
             give(2003, event);
         assert_int_equal(machine.own.epoch, 1);
@@ -290,33 +290,33 @@ static void what_a_file_was_known_to_hold_is_missed(void **unused)
         enum protocol_files files;
         bool aof, lacks;
     } found[] = {
-        {100, PROTOCOL_FILES_CUT, false, false},   {99, PROTOCOL_FILES_CUT, false, true},
-        {0, PROTOCOL_FILES_CUT, false, true},      {0, PROTOCOL_FILES_WHOLE, false, true},
-        {1, PROTOCOL_FILES_WHOLE, true, false},    {1, PROTOCOL_FILES_SHORT, true, true},
-        {120, PROTOCOL_FILES_WHOLE, false, false},
+        {100, PROTOCOL_FILES_UNCLEAN, false, false}, {99, PROTOCOL_FILES_UNCLEAN, false, true},
+        {0, PROTOCOL_FILES_UNCLEAN, false, true},    {0, PROTOCOL_FILES_CLEAN, false, true},
+        {1, PROTOCOL_FILES_CLEAN, true, false},      {1, PROTOCOL_FILES_TRUNCATED, true, true},
+        {120, PROTOCOL_FILES_CLEAN, false, false},
     };
 
     for (size_t i = 0; i < sizeof(found) / sizeof(found[0]); i++) {
         follow();
-        digest.saved_s = 5;
-        give_digest(1100);
-        digest.offset = 120;
-        digest.saved_s = 6; /* it had 100 when that save began */
-        give_digest(1200);
+        snapshot.saved_s = 5;
+        give_snapshot(1100);
+        snapshot.offset = 120;
+        snapshot.saved_s = 6; /* it had 100 when that save began */
+        give_snapshot(1200);
         assert_int_equal(machine.record.stored.offset, 100);
-        digest.run = 2;
-        digest.link = MEMBER_LINK_DOWN;
-        digest.following = 0;
-        digest.offset = found[i].offset;
-        digest.files = found[i].files;
-        digest.aof = digest.from_aof = found[i].aof;
-        digest.empty = true; /* the number of keys says nothing */
+        snapshot.run = 2;
+        snapshot.link = MEMBER_LINK_DOWN;
+        snapshot.upstream = 0;
+        snapshot.offset = found[i].offset;
+        snapshot.files = found[i].files;
+        snapshot.aof = snapshot.from_aof = found[i].aof;
+        snapshot.empty = true; /* the number of keys says nothing */
         if (!found[i].offset || found[i].aof)
-            digest.replid = (struct redis_replid){{99}};
-        give_digest(1300);
-        assert_int_equal(machine.told.lacks, found[i].lacks);
+            snapshot.replid = (struct redis_replid){{99}};
+        give_snapshot(1300);
+        assert_int_equal(machine.outgoing.files_missing, found[i].lacks);
         if (found[i].lacks)
-            assert_int_equal(machine.told.offset, 100);
+            assert_int_equal(machine.outgoing.offset, 100);
     }
 }
 
@@ -325,21 +325,21 @@ static void a_primary_of_somebody_elses_has_no_epoch(void **unused)
 {
     for (int aof = 0; aof < 2; aof++) {
         follow();
-        digest.saved_s = 5;
-        give_digest(1100);
-        digest.offset = 120;
-        digest.saved_s = 6;
-        give_digest(1200);
-        digest.run = 2;
-        digest.role = MEMBER_ROLE_PRIMARY;
-        digest.link = MEMBER_LINK_UNKNOWN;
-        digest.following = 0;
-        digest.replid = (struct redis_replid){{99}};
-        digest.offset = 1;
-        digest.aof = digest.from_aof = aof;
-        give_digest(1300);
+        snapshot.saved_s = 5;
+        give_snapshot(1100);
+        snapshot.offset = 120;
+        snapshot.saved_s = 6;
+        give_snapshot(1200);
+        snapshot.run = 2;
+        snapshot.role = MEMBER_ROLE_PRIMARY;
+        snapshot.link = MEMBER_LINK_UNKNOWN;
+        snapshot.upstream = 0;
+        snapshot.replid = (struct redis_replid){{99}};
+        snapshot.offset = 1;
+        snapshot.aof = snapshot.from_aof = aof;
+        give_snapshot(1300);
         assert_int_equal(machine.own.epoch, 0);
-        assert_false(protocol_is_open(&machine));
+        assert_false(protocol_accepts_writes(&machine));
     }
 }
 
@@ -372,12 +372,12 @@ static void a_new_watch_knows_who_led_last(void **unused)
 
     follow();
     record = restart_watch();
-    record.record.held_count = 1;
-    record.record.held[0] = (struct redis_held){.node = 2, .epoch = 1};
+    record.record.holder_count = 1;
+    record.record.holders[0] = (struct redis_holder){.node = 2, .epoch = 1};
     give(2000, record);
-    digest.link = MEMBER_LINK_DOWN;
-    digest.following = 0;
-    give_digest(2001);
+    snapshot.link = MEMBER_LINK_DOWN;
+    snapshot.upstream = 0;
+    give_snapshot(2001);
     give_nodes(2002, PROTOCOL_EVENT_RING, 1, 3);
     give_nodes(2002, PROTOCOL_EVENT_GROUP, 1, 3);
     give(2003, (struct protocol_event){.kind = PROTOCOL_EVENT_QUORUM, .ring = 2, .yes = true});
@@ -385,11 +385,11 @@ static void a_new_watch_knows_who_led_last(void **unused)
     peer[3].link = MEMBER_LINK_DOWN;
     seal_node_3(2004);
     echo(2005);
-    give_digest(2006);
+    give_snapshot(2006);
     echo(2007);
     give_tick(2008, 2007);
-    assert_true(machine.election.held);
-    assert_int_equal(machine.election.rank.verdict, RANK_HELD);
+    assert_true(machine.election.in_progress);
+    assert_int_equal(machine.election.rank.verdict, RANK_BLOCKED);
     assert_int_equal(machine.election.rank.about, 2);
 }
 
@@ -402,10 +402,10 @@ static void a_server_that_hung_is_current_once_it_has_caught_up(void **unused)
     peer[2].offset = 500;
     give_told(3200, 2, &peer[2]);
     assert_false(machine.ring.current);
-    give_digest(3201);
+    give_snapshot(3201);
     assert_false(machine.ring.current);
-    digest.offset = 500;
-    give_digest(3202);
+    snapshot.offset = 500;
+    give_snapshot(3202);
     assert_true(machine.ring.current);
 }
 
@@ -418,14 +418,14 @@ static void beside_a_voter_nobody_leads_while_a_promotion_may_be_unknown(void **
     for (uint32_t along = 1; along <= 2; along++) {
         follow();
         struct protocol_event record = restart_watch();
-        record.record.held_count = 1;
-        record.record.held[0] = (struct redis_held){.node = 2, .epoch = 1};
+        record.record.holder_count = 1;
+        record.record.holders[0] = (struct redis_holder){.node = 2, .epoch = 1};
         give(1012, record);
-        give_digest(1012);
+        give_snapshot(1012);
         give_ring(1013, 1, 3, true);
         peer[2].current = true;
         give_told(1014, 2, &peer[2]);
-        give_digest(1015);
+        give_snapshot(1015);
         give_nodes(1016, PROTOCOL_EVENT_RING, 1, 3);
         give_nodes(1016, PROTOCOL_EVENT_GROUP, 1, 0);
         give(1016, (struct protocol_event){.kind = PROTOCOL_EVENT_QUORUM,
@@ -433,15 +433,15 @@ static void beside_a_voter_nobody_leads_while_a_promotion_may_be_unknown(void **
                                            .yes = true,
                                            .along = along,
                                            .joined = 2 - along});
-        digest.link = MEMBER_LINK_DOWN;
-        digest.following = 0;
+        snapshot.link = MEMBER_LINK_DOWN;
+        snapshot.upstream = 0;
         echo(1017);
-        give_digest(1018);
+        give_snapshot(1018);
         echo(1019);
         give_tick(2020, 2019);
         echo(2021);
-        assert_int_equal(machine.election.rank.verdict, along == 2 ? RANK_DECIDED : RANK_HELD);
-        if (machine.election.rank.verdict == RANK_HELD)
+        assert_int_equal(machine.election.rank.verdict, along == 2 ? RANK_DECIDED : RANK_BLOCKED);
+        if (machine.election.rank.verdict == RANK_BLOCKED)
             assert_int_equal(machine.election.rank.about, 2);
     }
 }
@@ -458,17 +458,17 @@ static void whoever_comes_back_without_a_watch_holds_no_promotion_up(void **unus
     follow();
     config.node_count = 4;
     give(1012, restart_watch());
-    give_digest(1012);
+    give_snapshot(1012);
     give_ring(1013, 1, 2, true);
     peer[2].current = true;
     give_told(1014, 2, &peer[2]);
-    give_digest(1015);
-    assert_true(machine.told.current);
+    give_snapshot(1015);
+    assert_true(machine.outgoing.current);
     give_members(1100, PROTOCOL_EVENT_RING, 3, 4);
     give(1101, quorum);
-    assert_true(machine.told.current);
+    assert_true(machine.outgoing.current);
     give_members(1102, PROTOCOL_EVENT_GROUP, 3, 3);
-    assert_false(machine.told.current);
+    assert_false(machine.outgoing.current);
 }
 
 /* The chosen one may be barred by a rule of the operator's, which no watch knows of. */
@@ -515,23 +515,23 @@ static void what_a_server_had_that_was_stopped_as_it_loaded_is_not_forgotten(voi
     give_told(1010, 3, &peer[3]);
     peer[3].server = MEMBER_SERVER_STOPPED;
     give_told(1020, 3, &peer[3]);
-    assert_int_equal(protocol_holds(&machine, 3)->epoch, 1);
-    peer[3].server = MEMBER_SERVER_ANSWERS;
+    assert_int_equal(protocol_find_holder(&machine, 3)->epoch, 1);
+    peer[3].server = MEMBER_SERVER_RESPONDING;
     give_told(1030, 3, &peer[3]);
-    assert_int_equal(protocol_holds(&machine, 3)->epoch, 0);
+    assert_int_equal(protocol_find_holder(&machine, 3)->epoch, 0);
 }
 
 /* Nobody has seen it copy. A server that FLUSHALL has emptied keeps its position. */
 static void what_a_failed_copy_has_emptied_holds_nothing(void **unused)
 {
     follow();
-    digest.link = MEMBER_LINK_DOWN;
-    digest.empty = true;
-    give_digest(1300);
+    snapshot.link = MEMBER_LINK_DOWN;
+    snapshot.empty = true;
+    give_snapshot(1300);
     assert_int_equal(machine.own.epoch, 1);
-    digest.replid = (struct redis_replid){0};
-    digest.offset = 0;
-    give_digest(1600);
+    snapshot.replid = (struct redis_replid){0};
+    snapshot.offset = 0;
+    give_snapshot(1600);
     assert_int_equal(machine.own.epoch, 0);
 }
 

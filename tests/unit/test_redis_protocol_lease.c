@@ -12,21 +12,21 @@ static void a_primary_is_told_to_need_a_replica(void **unused)
 {
     seen = 0;
     lead();
-    assert_true(was_seen(PROTOCOL_EFFECT_BACKSTOP));
-    assert_int_equal(backstop, 1);
+    assert_true(was_seen(PROTOCOL_EFFECT_MIN_REPLICAS));
+    assert_int_equal(min_replicas, 1);
 }
 
 /* Else it refuses writes while much is written at once. */
 static void a_primary_with_a_lease_needs_no_word_of_busy_replicas(void **unused)
 {
     lead();
-    digest.replicas = 2;
-    digest.late = true;
-    give_digest(1010);
-    assert_int_equal(backstop, 0);
-    digest.late = false;
-    give_digest(1020);
-    assert_int_equal(backstop, 1);
+    snapshot.replicas = 2;
+    snapshot.replicas_late = true;
+    give_snapshot(1010);
+    assert_int_equal(min_replicas, 0);
+    snapshot.replicas_late = false;
+    give_snapshot(1020);
+    assert_int_equal(min_replicas, 1);
 }
 
 static void the_lease_ends_paused_not_pausing(void **unused)
@@ -114,7 +114,7 @@ static void old_ticks_and_ticks_of_another_ring_give_nothing(void **unused)
     give_members(2100, PROTOCOL_EVENT_RING, 2, 1);
     give_tick(2101, 2099);
     assert_false(has(PROTOCOL_EFFECT_RESUME));
-    assert_false(protocol_is_open(&machine));
+    assert_false(protocol_accepts_writes(&machine));
 }
 
 static void another_ring_resumes_after_everybody_was_heard(void **unused)
@@ -140,14 +140,14 @@ static void a_replica_without_need_of_a_lease_doubts_nobody(void **unused)
     follow();
     peer[2].current = true;
     give_told(1014, 2, &peer[2]);
-    digest.link = MEMBER_LINK_DOWN;
+    snapshot.link = MEMBER_LINK_DOWN;
     for (uint64_t now = 1500; now < 9000; now += 500)
-        give_digest(now);
-    peer[2].offset = digest.offset = 500;
+        give_snapshot(now);
+    peer[2].offset = snapshot.offset = 500;
     give_told(9000, 2, &peer[2]);
     assert_false(machine.ring.current);
-    digest.link = MEMBER_LINK_UP;
-    give_digest(9000);
+    snapshot.link = MEMBER_LINK_UP;
+    give_snapshot(9000);
     assert_true(machine.ring.current);
 }
 
@@ -155,13 +155,13 @@ static void a_replica_without_need_of_a_lease_doubts_nobody(void **unused)
 static void a_connection_that_broke_alone_is_forgotten_once_it_is_back(void **unused)
 {
     lead();
-    give(1100, (struct protocol_event){.kind = PROTOCOL_EVENT_BUS_LOST});
+    give(1100, (struct protocol_event){.kind = PROTOCOL_EVENT_GROUP_LOST});
     assert_true(has(PROTOCOL_EFFECT_PAUSE));
     assert_false(has(PROTOCOL_EFFECT_SCORE)); /* Pacemaker would move the role */
     confirm_pause(1101);
     seen = 0;
     give_members(1200, PROTOCOL_EVENT_RING, 1, 3);
-    assert_true(has(PROTOCOL_EFFECT_TELL));
+    assert_true(has(PROTOCOL_EFFECT_SEND_STATE));
     give_members(1201, PROTOCOL_EVENT_GROUP, 1, 3);
     echo(1202);
     give_tick(1203, 1202);
@@ -174,8 +174,8 @@ static void a_connection_that_broke_alone_is_forgotten_once_it_is_back(void **un
 static void a_connection_that_stays_broken_costs_the_role(void **unused)
 {
     lead();
-    give(1100, (struct protocol_event){.kind = PROTOCOL_EVENT_BUS_LOST});
-    give(1900, (struct protocol_event){.kind = PROTOCOL_EVENT_BUS_LOST}); /* tried again */
+    give(1100, (struct protocol_event){.kind = PROTOCOL_EVENT_GROUP_LOST});
+    give(1900, (struct protocol_event){.kind = PROTOCOL_EVENT_GROUP_LOST}); /* tried again */
     assert_int_equal(score, RANK_SCORE_CHOSEN);
     wake(2100);
     assert_int_equal(score, RANK_SCORE_NEVER);
@@ -198,7 +198,7 @@ static void links_keep_a_lease_but_give_none(void **unused)
 
     lead();
     wake(1150);
-    assert_true(has(PROTOCOL_EFFECT_ASK_LINKS));
+    assert_true(has(PROTOCOL_EFFECT_POLL_LINKS));
     links.members.count = 1;
     links.members.id[0] = 2;
     links.at_ms = 1200;
@@ -223,7 +223,7 @@ static void a_stall_that_passes_takes_no_score(void **unused)
     seen = 0;
     wake(1300);
     confirm_pause(1310);
-    assert_false(protocol_is_open(&machine));
+    assert_false(protocol_accepts_writes(&machine));
     assert_false(was_seen(PROTOCOL_EFFECT_SCORE));
     wake(2300);
     assert_int_equal(score, RANK_SCORE_NEVER);
@@ -234,7 +234,7 @@ static void a_server_that_may_lead_unseen_is_stopped(void **unused)
 {
     for (int before = 0; before < 2; before++) {
         lead();
-        config.led_before = before;
+        config.was_primary = before;
         give(2000, restart_watch());
         wake(2000 + CONFIRM_MS);
         assert_int_equal(was_seen(PROTOCOL_EFFECT_STOP), before);
@@ -250,29 +250,29 @@ static void a_hang_stands_as_long_as_another_witness_sees_it(void **unused)
 
     lead();
     give(1010, silent);
-    assert_int_equal(machine.told.server, MEMBER_SERVER_ANSWERS);
+    assert_int_equal(machine.outgoing.server, MEMBER_SERVER_RESPONDING);
     peer[2].suspect = SELF;
     peer[2].suspect_answers = MEMBER_ANSWER_NO;
     give_told(1020, 2, &peer[2]);
     give(1030, silent);
-    assert_int_equal(machine.told.server, MEMBER_SERVER_HUNG);
+    assert_int_equal(machine.outgoing.server, MEMBER_SERVER_HUNG);
     peer[2].suspect_answers = MEMBER_ANSWER_UNKNOWN;
     give_told(1040, 2, &peer[2]);
     give(1050, silent);
-    assert_int_equal(machine.told.server, MEMBER_SERVER_HUNG);
+    assert_int_equal(machine.outgoing.server, MEMBER_SERVER_HUNG);
     peer[2].suspect_answers = MEMBER_ANSWER_YES;
     give_told(1060, 2, &peer[2]);
     give(1070, silent);
-    assert_int_equal(machine.told.server, MEMBER_SERVER_ANSWERS);
-    digest.loading = true; /* it was restarted meanwhile */
-    give_digest(1080);
+    assert_int_equal(machine.outgoing.server, MEMBER_SERVER_RESPONDING);
+    snapshot.loading = true; /* it was restarted meanwhile */
+    give_snapshot(1080);
     peer[2].suspect_answers = MEMBER_ANSWER_NO;
     give_told(1090, 2, &peer[2]);
     give(1100, silent);
     peer[2].suspect_answers = MEMBER_ANSWER_YES;
     give_told(1110, 2, &peer[2]);
     give(1120, silent);
-    assert_int_equal(machine.told.server, MEMBER_SERVER_LOADING);
+    assert_int_equal(machine.outgoing.server, MEMBER_SERVER_LOADING);
 }
 
 /* It may have the only copy of a write, and is let go on when the ring turns again. */
@@ -282,7 +282,7 @@ static void a_server_that_its_watch_holds_does_not_hang(void **unused)
 
     lead();
     give(1010, silent);
-    assert_int_equal(machine.told.suspect, SELF);
+    assert_int_equal(machine.outgoing.suspect, SELF);
     wake(1300);
     wake(1500);
     assert_true(has(PROTOCOL_EFFECT_STOP));
@@ -290,8 +290,8 @@ static void a_server_that_its_watch_holds_does_not_hang(void **unused)
     peer[2].suspect_answers = MEMBER_ANSWER_NO;
     give_told(1510, 2, &peer[2]);
     give(1520, silent);
-    assert_int_equal(machine.told.server, MEMBER_SERVER_ANSWERS);
-    assert_int_equal(machine.told.suspect, 0); /* nobody need look at it */
+    assert_int_equal(machine.outgoing.server, MEMBER_SERVER_RESPONDING);
+    assert_int_equal(machine.outgoing.suspect, 0); /* nobody need look at it */
 }
 
 /* The others have found its epoch to be over, and cannot go on before it is paused. */
@@ -307,7 +307,7 @@ static void a_server_that_is_waited_for_is_let_go_on(void **unused)
     give_tick(1600, 1599);
     assert_true(was_seen(PROTOCOL_EFFECT_CONTINUE));
     wake(3000);
-    assert_false(protocol_is_open(&machine));
+    assert_false(protocol_accepts_writes(&machine));
 }
 
 /* It would never confirm a pause. */
@@ -328,7 +328,7 @@ static void a_server_that_refuses_its_watch_is_not_waited_for(void **unused)
     give_tick(1600, 1599);
     give(1700, silent);
     assert_false(was_seen(PROTOCOL_EFFECT_CONTINUE));
-    assert_int_equal(machine.told.server, MEMBER_SERVER_HUNG);
+    assert_int_equal(machine.outgoing.server, MEMBER_SERVER_HUNG);
 }
 
 static void sentinels_quorum_is_a_second_witness(void **unused)
@@ -339,21 +339,22 @@ static void sentinels_quorum_is_a_second_witness(void **unused)
     lead();
     sentinel.answer = MEMBER_ANSWER_NO;
     give(1010, sentinel);
-    assert_int_equal(machine.told.server, MEMBER_SERVER_ANSWERS); /* a script is no silence */
+    assert_int_equal(machine.outgoing.server,
+                     MEMBER_SERVER_RESPONDING); /* a script is no silence */
     silent.silent_ms = 900;
     give(1020, silent);
-    assert_int_equal(machine.told.server, MEMBER_SERVER_ANSWERS);
+    assert_int_equal(machine.outgoing.server, MEMBER_SERVER_RESPONDING);
     silent.silent_ms = 1000;
     give(1030, silent);
-    assert_int_equal(machine.told.server, MEMBER_SERVER_HUNG);
+    assert_int_equal(machine.outgoing.server, MEMBER_SERVER_HUNG);
     sentinel.answer = MEMBER_ANSWER_UNKNOWN; /* its feed ended */
     give(1040, sentinel);
     give(1050, silent);
-    assert_int_equal(machine.told.server, MEMBER_SERVER_HUNG);
+    assert_int_equal(machine.outgoing.server, MEMBER_SERVER_HUNG);
     sentinel.answer = MEMBER_ANSWER_YES;
     give(1060, sentinel);
     give(1070, silent);
-    assert_int_equal(machine.told.server, MEMBER_SERVER_ANSWERS);
+    assert_int_equal(machine.outgoing.server, MEMBER_SERVER_RESPONDING);
 }
 
 static void either_second_witness_is_enough(void **unused)
@@ -367,20 +368,20 @@ static void either_second_witness_is_enough(void **unused)
     give_told(1010, 2, &peer[2]);
     give(1020, sentinel);
     give(1030, silent);
-    assert_int_equal(machine.told.server, MEMBER_SERVER_HUNG);
+    assert_int_equal(machine.outgoing.server, MEMBER_SERVER_HUNG);
     peer[2].suspect_answers = MEMBER_ANSWER_YES;
     give_told(1040, 2, &peer[2]);
     sentinel.answer = MEMBER_ANSWER_NO;
     give(1050, sentinel);
     give(1060, silent);
-    assert_int_equal(machine.told.server, MEMBER_SERVER_HUNG);
+    assert_int_equal(machine.outgoing.server, MEMBER_SERVER_HUNG);
 }
 
 /* The lease is back, and of the others no watch runs: nothing speaks against this primary. */
 static void a_silent_primary_with_a_lease_is_stopped_at_most(void **unused)
 {
     lead();
-    config.led_before = true;
+    config.was_primary = true;
     give(2000, restart_watch());
     give_ring(2010, 1, 3, true);
     for (uint64_t now = 2020; now < 9000; now += 100)

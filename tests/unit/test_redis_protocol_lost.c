@@ -10,8 +10,8 @@ static const struct redis_timeline next = {
 
 static void write_up_to(uint64_t now, uint64_t offset)
 {
-    digest.offset = offset;
-    give_digest(now);
+    snapshot.offset = offset;
+    give_snapshot(now);
 }
 
 /* Our server, node 1, writes up to 100 with the others and up to `offset` alone. */
@@ -33,9 +33,9 @@ static void step_down(uint64_t now)
     peer[2].offset = 900;
     peer[2].newest = next;
     give_told(now, 2, &peer[2]);
-    digest.role = MEMBER_ROLE_REPLICA;
+    snapshot.role = MEMBER_ROLE_REPLICA;
     day_s = 5020;
-    give_digest(now + 1);
+    give_snapshot(now + 1);
 }
 
 static bool is_noted(void)
@@ -49,9 +49,9 @@ static void what_a_primary_wrote_alone_is_lost(void **unused)
     step_down(1010);
     assert_true(is_noted());
     assert_int_equal(history_lost(&machine.record, 1), 350);
-    assert_int_equal(machine.record.timelines[0].reach.shared_s, 4999);
-    assert_int_equal(machine.record.timelines[0].reach.last_s, 5010);
-    give_digest(1012);
+    assert_int_equal(machine.record.timelines[0].last_offset.shared_s, 4999);
+    assert_int_equal(machine.record.timelines[0].last_offset.last_s, 5010);
+    give_snapshot(1012);
     assert_false(is_noted());
 }
 
@@ -72,7 +72,7 @@ static void what_comes_after_the_pause_is_no_write(void **unused)
 
 static void others_hear_of_it(void **unused)
 {
-    struct redis_told *former = &peer[2];
+    struct redis_state_message *former = &peer[2];
 
     follow();
     former->role = MEMBER_ROLE_REPLICA;
@@ -80,8 +80,8 @@ static void others_hear_of_it(void **unused)
     former->newest.primary = 3;
     give_told(1100, 2, former);
     assert_false(is_noted());
-    former->led = 1;
-    former->reach = (struct redis_reach){.offset = 400, .shared_s = 50, .last_s = 60};
+    former->led_epoch = 1;
+    former->last_offset = (struct redis_last_offset){.offset = 400, .shared_s = 50, .last_s = 60};
     give_told(1101, 2, former);
     assert_true(is_noted());
     assert_int_equal(history_lost(&machine.record, 1), 250);
@@ -112,10 +112,13 @@ static void a_primary_that_stayed_has_nothing_of_the_one_beside_it(void **unused
 {
     struct protocol_record record = {
         .timeline_count = 3,
-        .timelines = {
-            {.epoch = 1, .replid = {{7}}, .primary = 1},
-            {.epoch = 2, .replid = {{8}}, .begin = 100, .primary = 2, .reach = {.offset = 500}},
-            {.epoch = 3, .replid = {{7}}, .begin = 450, .primary = 1}}};
+        .timelines = {{.epoch = 1, .replid = {{7}}, .primary = 1},
+                      {.epoch = 2,
+                       .replid = {{8}},
+                       .begin = 100,
+                       .primary = 2,
+                       .last_offset = {.offset = 500}},
+                      {.epoch = 3, .replid = {{7}}, .begin = 450, .primary = 1}}};
 
     assert_int_equal(history_lost(&record, 0), 0);
     assert_int_equal(history_lost(&record, 1), 0);

@@ -22,7 +22,7 @@ static void a_primary_that_is_to_hand_over_is_second(void **unused)
     lead();
     move_to(1010, 2);
     assert_int_equal(score, RANK_SCORE_SECOND);
-    assert_true(protocol_is_open(&machine)); /* until the demotion */
+    assert_true(protocol_accepts_writes(&machine)); /* until the demotion */
     for (uint64_t now = 1100; now < 1010 + PROTOCOL_MOVE_MS; now += 100)
         give_tick(now, now);
     assert_int_equal(score, RANK_SCORE_SECOND);
@@ -45,7 +45,7 @@ static void the_replica_that_is_to_lead_is_chosen(void **unused)
     assert_int_equal(score, RANK_SCORE_EQUAL);
     move_to(1020, SELF);
     assert_int_equal(score, RANK_SCORE_CHOSEN);
-    assert_true(machine.told.heir);
+    assert_true(machine.outgoing.switchover_target);
     move_to(1021, 3);
     assert_int_equal(score, RANK_SCORE_EQUAL);
 }
@@ -56,8 +56,8 @@ static void the_score_of_whom_the_role_is_moved_to_does_not_waver(void **unused)
     follow();
     move_to(1020, SELF);
     seen = 0;
-    digest.link = MEMBER_LINK_DOWN;
-    give_digest(1030);
+    snapshot.link = MEMBER_LINK_DOWN;
+    give_snapshot(1030);
     assert_false(was_seen(PROTOCOL_EFFECT_SCORE));
     demote_the_primary();
     assert_int_equal(score, RANK_SCORE_CHOSEN);
@@ -77,7 +77,7 @@ static void the_role_waits_for_the_one_that_it_is_moved_to(void **unused)
     event.deadline_ms = 30000;
     give(1020, event);
     confirm_pause(1021);
-    give_digest(1022);
+    give_snapshot(1022);
     assert_int_equal(machine.role.is, PROTOCOL_HANDING_OVER);
     wake(1200);
     assert_int_equal(machine.role.is, PROTOCOL_HANDING_OVER);
@@ -106,17 +106,17 @@ static void a_switchover_waits_for_a_script(void **unused)
 static void what_is_not_urgent_goes_with_the_next_message(void **unused)
 {
     lead();
-    digest.full = true;
+    snapshot.full = true;
     seen = 0;
-    give_digest(1100);
-    assert_true(was_seen(PROTOCOL_EFFECT_TELL));
-    digest.room = 4711;
+    give_snapshot(1100);
+    assert_true(was_seen(PROTOCOL_EFFECT_SEND_STATE));
+    snapshot.memory_capacity = 4711;
     seen = 0;
-    give_digest(1101);
-    assert_false(was_seen(PROTOCOL_EFFECT_TELL));
+    give_snapshot(1101);
+    assert_false(was_seen(PROTOCOL_EFFECT_SEND_STATE));
     assert_true(effects.wake_ms <= 1100 + GATHER_MS);
     wake(1100 + GATHER_MS);
-    assert_true(was_seen(PROTOCOL_EFFECT_TELL));
+    assert_true(was_seen(PROTOCOL_EFFECT_SEND_STATE));
 }
 
 /* Else the server that they still reach would refuse all that they write. */
@@ -128,25 +128,25 @@ static void clients_of_a_former_primary_wait_for_the_next_one(void **unused)
     lead();
     give(1020, event);
     confirm_pause(1021);
-    give_digest(1022);
-    digest.role = MEMBER_ROLE_REPLICA;
-    digest.link = MEMBER_LINK_DOWN;
+    give_snapshot(1022);
+    snapshot.role = MEMBER_ROLE_REPLICA;
+    snapshot.link = MEMBER_LINK_DOWN;
     seen = 0;
-    give_digest(1030);
+    give_snapshot(1030);
     echo(1031);
-    assert_true(protocol_rests(&machine));
+    assert_true(protocol_is_idle(&machine));
     assert_true(machine.handover.yields);
     assert_false(was_seen(PROTOCOL_EFFECT_RESUME));
     peer[2].role = MEMBER_ROLE_PRIMARY;
-    peer[2].open = true;
+    peer[2].writable = true;
     peer[2].epoch = 2;
     peer[2].newest = (struct redis_timeline){.epoch = 2, .replid = {{8}}, .primary = 2};
     give_told(1060, 2, &peer[2]);
     assert_false(was_seen(PROTOCOL_EFFECT_RESUME));
     assert_false(was_seen(PROTOCOL_EFFECT_DROP_CLIENTS));
-    digest.link = MEMBER_LINK_UP;
-    digest.following = 2;
-    give_digest(1080);
+    snapshot.link = MEMBER_LINK_UP;
+    snapshot.upstream = 2;
+    give_snapshot(1080);
     assert_true(was_seen(PROTOCOL_EFFECT_DROP_CLIENTS));
     assert_true(was_seen(PROTOCOL_EFFECT_RESUME));
 }
@@ -155,7 +155,7 @@ static void clients_of_a_former_primary_wait_for_the_next_one(void **unused)
 static void a_lost_node_was_silent_before(void **unused)
 {
     follow();
-    peer[2].shown.status = PROTOCOL_STATUS_PRIMARY;
+    peer[2].display.status = PROTOCOL_STATUS_PRIMARY;
     give_told(1015, 2, &peer[2]);
     give_members(4990, PROTOCOL_EVENT_GROUP, 2, 1); /* its watch is missed first */
     give_members(5000, PROTOCOL_EVENT_RING, 2, 1);
@@ -194,20 +194,20 @@ static void a_primary_that_its_watch_killed_did_not_end_by_itself(void **unused)
     wake(4300);
     assert_true(has(PROTOCOL_EFFECT_KILL));
     give(4301, (struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_GONE});
-    assert_true(machine.told.shown.killed);
-    digest.run++;
-    digest.role = MEMBER_ROLE_REPLICA;
-    give_digest(4400);
-    assert_true(machine.told.shown.killed); /* it may be back before another leads */
-    digest.link = MEMBER_LINK_UP;
-    give_digest(4500);
-    assert_false(machine.told.shown.killed);
+    assert_true(machine.outgoing.display.killed);
+    snapshot.run++;
+    snapshot.role = MEMBER_ROLE_REPLICA;
+    give_snapshot(4400);
+    assert_true(machine.outgoing.display.killed); /* it may be back before another leads */
+    snapshot.link = MEMBER_LINK_UP;
+    give_snapshot(4500);
+    assert_false(machine.outgoing.display.killed);
 }
 
 static void the_next_primary_knows_that_the_last_was_killed(void **unused)
 {
     follow();
-    peer[2].shown.killed = true;
+    peer[2].display.killed = true;
     lose_the_primary();
     assert_int_equal(machine.next.cause, REDIS_CAUSE_KILLED);
 }
@@ -224,7 +224,7 @@ static void a_lost_node_may_be_back_before_another_leads(void **unused)
     peer[2].ring = 3;
     peer[2].role = MEMBER_ROLE_REPLICA;
     peer[2].link = MEMBER_LINK_DOWN;
-    peer[2].open = false;
+    peer[2].writable = false;
     assert_int_equal(cause_if(35010, false, false), REDIS_CAUSE_LOST);
     day_s = 0;
 }
@@ -232,12 +232,12 @@ static void a_lost_node_may_be_back_before_another_leads(void **unused)
 static void what_another_has_noted_of_an_outage_is_taken_over(void **unused)
 {
     follow();
-    peer[2].newest.off_ms = 250;
+    peer[2].newest.downtime_ms = 250;
     give_told(1020, 2, &peer[2]);
-    assert_int_equal(machine.record.timelines[0].off_ms, 250);
-    peer[2].newest.off_ms = 0;
+    assert_int_equal(machine.record.timelines[0].downtime_ms, 250);
+    peer[2].newest.downtime_ms = 0;
     give_told(1021, 2, &peer[2]);
-    assert_int_equal(machine.record.timelines[0].off_ms, 250);
+    assert_int_equal(machine.record.timelines[0].downtime_ms, 250);
 }
 
 /* A failover interrupts the link of each replica. */
@@ -245,22 +245,22 @@ static void a_moment_without_a_link_is_no_news(void **unused)
 {
     follow();
     day_s = 1000;
-    digest.run = 2; /* another server, which links up now */
-    digest.link = MEMBER_LINK_DOWN;
-    give_digest(2000);
-    digest.link = MEMBER_LINK_UP;
-    give_digest(2010);
+    snapshot.run = 2; /* another server, which links up now */
+    snapshot.link = MEMBER_LINK_DOWN;
+    give_snapshot(2000);
+    snapshot.link = MEMBER_LINK_UP;
+    give_snapshot(2010);
     day_s = 1060;
     wake(62000);
-    assert_int_equal(machine.told.shown.since_s, 1000);
+    assert_int_equal(machine.outgoing.display.since_s, 1000);
     day_s = 1061;
-    digest.link = MEMBER_LINK_DOWN;
-    give_digest(63000);
-    assert_int_equal(machine.told.shown.since_s, 1061);
+    snapshot.link = MEMBER_LINK_DOWN;
+    give_snapshot(63000);
+    assert_int_equal(machine.outgoing.display.since_s, 1061);
     day_s = 1062;
-    digest.link = MEMBER_LINK_UP;
-    give_digest(64000);
-    assert_int_equal(machine.told.shown.since_s, 1000);
+    snapshot.link = MEMBER_LINK_UP;
+    give_snapshot(64000);
+    assert_int_equal(machine.outgoing.display.since_s, 1000);
     day_s = 0;
 }
 
@@ -268,13 +268,13 @@ static void a_moment_without_a_link_is_no_news(void **unused)
 static void a_replica_that_awaits_its_copy_is_syncing(void **unused)
 {
     follow();
-    digest.link = MEMBER_LINK_DOWN;
-    give_digest(2000);
+    snapshot.link = MEMBER_LINK_DOWN;
+    give_snapshot(2000);
     assert_int_equal(history.standing.status, PROTOCOL_STATUS_DISCONNECTED);
-    digest.awaits_copy = true;
-    give_digest(2010);
+    snapshot.awaits_full_sync = true;
+    give_snapshot(2010);
     assert_int_equal(history.standing.status, PROTOCOL_STATUS_SYNCING);
-    digest.awaits_copy = false;
+    snapshot.awaits_full_sync = false;
 }
 
 int main(void)

@@ -19,7 +19,7 @@
 
 static uint64_t state = 1;
 static char names[REDIS_MEMBERS_MAX][8];
-static struct redis_told lasts[REDIS_MEMBERS_MAX];
+static struct redis_state_message lasts[REDIS_MEMBERS_MAX];
 
 static unsigned below(unsigned limit)
 {
@@ -30,7 +30,7 @@ static unsigned below(unsigned limit)
 static void draw(struct rank_candidate *c, unsigned i)
 {
     snprintf(names[i], sizeof(names[i]), "n%u", i);
-    lasts[i] = (struct redis_told){
+    lasts[i] = (struct redis_state_message){
         .server = below(10) ? 5 : below(6),
         .role = MEMBER_ROLE_REPLICA,
         .link = below(20) ? MEMBER_LINK_DOWN : MEMBER_LINK_SYNCING,
@@ -39,7 +39,7 @@ static void draw(struct rank_candidate *c, unsigned i)
         .live = below(2),
         .exact = below(10) > 0,
         .empty = below(4) == 0,
-        .fit = below(12) > 0,
+        .eligible = below(12) > 0,
         .full = below(8) == 0,
         .yields = below(8) == 0,
     };
@@ -47,18 +47,18 @@ static void draw(struct rank_candidate *c, unsigned i)
         .node = i + 1,
         .name = names[i],
         .in_ring = below(8) > 0,
-        .told = below(10) > 0,
+        .has_reported = below(10) > 0,
         .written_off = below(10) == 0,
         .awaited = below(2),
         .epoch = below(3),
         .final = below(20) > 0,
         .last = &lasts[i],
     };
-    lasts[i].lacks = c->epoch && below(8) == 0;
+    lasts[i].files_missing = c->epoch && below(8) == 0;
     lasts[i].replid.byte[0] = (uint8_t)(c->epoch ? c->epoch : 10 + below(2));
 }
 
-static void draw_question(struct rank_question *question)
+static void draw_question(struct rank_input *question)
 {
     memset(question, 0, sizeof(*question));
     question->count = 1 + below(5);
@@ -72,15 +72,15 @@ static void draw_question(struct rank_question *question)
 
 static bool is_here(const struct rank_candidate *c)
 {
-    return c->in_ring && c->told && c->last->server == MEMBER_SERVER_ANSWERS &&
+    return c->in_ring && c->has_reported && c->last->server == MEMBER_SERVER_RESPONDING &&
            c->last->link != MEMBER_LINK_SYNCING;
 }
 
 static void one_positive_score(void **unused)
 {
     for (int i = 0; i < STATES; i++) {
-        struct rank_question question;
-        struct rank_answer answer;
+        struct rank_input question;
+        struct rank_result answer;
         int positive = 0;
         draw_question(&question);
         rank_candidates(&question, &answer);
@@ -97,24 +97,26 @@ static void one_positive_score(void **unused)
 static void never_older_over_newer(void **unused)
 {
     for (int i = 0; i < STATES; i++) {
-        struct rank_question question;
-        struct rank_answer answer;
+        struct rank_input question;
+        struct rank_result answer;
         draw_question(&question);
         rank_candidates(&question, &answer);
         if (answer.verdict != RANK_DECIDED)
             continue;
         const struct rank_candidate *winner = &question.candidate[answer.winner];
-        bool heir = winner->last->priority; /* a server of priority 0 hands its data on to one */
-        assert_true(is_here(winner) && winner->last->fit && !winner->last->lacks);
+        bool successor =
+            winner->last->priority; /* a server of priority 0 hands its data on to one */
+        assert_true(is_here(winner) && winner->last->eligible && !winner->last->files_missing);
         for (size_t j = 0; j < question.count; j++) {
             const struct rank_candidate *c = &question.candidate[j];
             if (!is_here(c))
                 continue;
             assert_true(c->final); /* else it may go on, and be the newer one */
             assert_true(c->epoch <= winner->epoch);
-            heir = heir || ((c->last->fit || c->last->lacks) && c->last->priority);
+            successor =
+                successor || ((c->last->eligible || c->last->files_missing) && c->last->priority);
             /* One that refuses orders does not lead, and is waited for. */
-            bool rival = c->epoch == winner->epoch && (c->last->fit || !c->written_off) &&
+            bool rival = c->epoch == winner->epoch && (c->last->eligible || !c->written_off) &&
                          c->last->exact && winner->last->exact &&
                          (c->epoch || !c->last->empty || winner->last->empty);
             if (rival)
@@ -122,7 +124,7 @@ static void never_older_over_newer(void **unused)
             if (answer.score[j] == RANK_SCORE_EQUAL)
                 assert_int_equal(c->last->offset, winner->last->offset);
         }
-        assert_true(heir);
+        assert_true(successor);
     }
 }
 
@@ -130,8 +132,8 @@ static void never_older_over_newer(void **unused)
 static void order_does_not_matter(void **unused)
 {
     for (int i = 0; i < STATES; i++) {
-        struct rank_question question, turned;
-        struct rank_answer answer, other;
+        struct rank_input question, turned;
+        struct rank_result answer, other;
         draw_question(&question);
         turned = question;
         for (size_t j = 0; j < question.count; j++)
@@ -147,23 +149,23 @@ static void order_does_not_matter(void **unused)
 }
 
 /* Two sound replicas; the first has the better priority, the second more data. */
-static struct rank_question two_replicas(void)
+static struct rank_input two_replicas(void)
 {
-    struct rank_question question = {.count = 2};
+    struct rank_input question = {.count = 2};
 
     for (unsigned i = 0; i < 2; i++) {
         draw(&question.candidate[i], i);
-        lasts[i] = (struct redis_told){.server = MEMBER_SERVER_ANSWERS,
-                                       .role = MEMBER_ROLE_REPLICA,
-                                       .offset = 100 + i,
-                                       .priority = i ? 100 : 1,
-                                       .live = true,
-                                       .exact = true,
-                                       .fit = true};
+        lasts[i] = (struct redis_state_message){.server = MEMBER_SERVER_RESPONDING,
+                                                .role = MEMBER_ROLE_REPLICA,
+                                                .offset = 100 + i,
+                                                .priority = i ? 100 : 1,
+                                                .live = true,
+                                                .exact = true,
+                                                .eligible = true};
         question.candidate[i] = (struct rank_candidate){.node = i + 1,
                                                         .name = names[i],
                                                         .in_ring = true,
-                                                        .told = true,
+                                                        .has_reported = true,
                                                         .epoch = 1,
                                                         .final = true,
                                                         .last = &lasts[i]};
@@ -173,18 +175,18 @@ static struct rank_question two_replicas(void)
 
 static void the_furthest_leads_whatever_its_priority(void **unused)
 {
-    struct rank_question question = two_replicas();
-    struct rank_answer answer;
+    struct rank_input question = two_replicas();
+    struct rank_result answer;
 
     rank_candidates(&question, &answer);
     assert_int_equal(answer.winner, 1);
     lasts[1].offset = 100;
     rank_candidates(&question, &answer);
     assert_int_equal(answer.winner, 0);
-    lasts[1].heir = true; /* an operator moves the role there */
+    lasts[1].switchover_target = true; /* an operator moves the role there */
     rank_candidates(&question, &answer);
     assert_int_equal(answer.winner, 1);
-    lasts[1].heir = false;
+    lasts[1].switchover_target = false;
     lasts[0].yields = true; /* it has just handed the role over */
     rank_candidates(&question, &answer);
     assert_int_equal(answer.winner, 1);
@@ -193,13 +195,13 @@ static void the_furthest_leads_whatever_its_priority(void **unused)
 
 static void a_server_that_loads_more_than_the_others_have_is_waited_for(void **unused)
 {
-    struct rank_question question = two_replicas();
-    struct rank_answer answer;
+    struct rank_input question = two_replicas();
+    struct rank_result answer;
 
     question.waited = true;
     lasts[1].server = MEMBER_SERVER_LOADING;
     rank_candidates(&question, &answer);
-    assert_int_equal(answer.verdict, RANK_HELD);
+    assert_int_equal(answer.verdict, RANK_BLOCKED);
     assert_int_equal(answer.reason, RANK_REASON_AHEAD);
     assert_int_equal(answer.about, question.candidate[1].node);
     lasts[1].offset = lasts[0].offset;
@@ -210,8 +212,8 @@ static void a_server_that_loads_more_than_the_others_have_is_waited_for(void **u
 
 static void the_operators_word_ends_the_wait_for_a_seal(void **unused)
 {
-    struct rank_question question = two_replicas();
-    struct rank_answer answer;
+    struct rank_input question = two_replicas();
+    struct rank_result answer;
 
     lasts[0].forced = true;
     question.candidate[1].final = false;
@@ -226,16 +228,16 @@ static void the_operators_word_ends_the_wait_for_a_seal(void **unused)
 /* Node 1 lost its link a while before the primary, node 2, went away. */
 static void whoever_was_left_behind_does_not_lead_before_those_who_went_on(void **unused)
 {
-    struct rank_question question = two_replicas();
-    struct rank_answer answer;
+    struct rank_input question = two_replicas();
+    struct rank_result answer;
     struct rank_candidate *primary = &question.candidate[1];
 
     question.waited = true;
-    primary->in_ring = primary->told = false;
+    primary->in_ring = primary->has_reported = false;
     primary->awaited = primary->last_primary = true;
     lasts[1].offset = lasts[0].offset + 100;
     rank_candidates(&question, &answer);
-    assert_int_equal(answer.verdict, RANK_HELD);
+    assert_int_equal(answer.verdict, RANK_BLOCKED);
     assert_int_equal(answer.about, primary->node);
     lasts[0].current = true; /* but for a moment it had everything */
     rank_candidates(&question, &answer);
@@ -250,8 +252,8 @@ static void whoever_was_left_behind_does_not_lead_before_those_who_went_on(void 
 static void a_primary_that_is_there_stays_whatever_its_priority(void **unused)
 {
     for (unsigned epoch = 0; epoch < 2; epoch++) {
-        struct rank_question question = two_replicas();
-        struct rank_answer answer;
+        struct rank_input question = two_replicas();
+        struct rank_result answer;
 
         lasts[1].role = MEMBER_ROLE_PRIMARY;
         for (unsigned i = 0; i < 2; i++) {

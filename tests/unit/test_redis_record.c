@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "lib/base/copies.h"
+#include "lib/base/dual_file.h"
 #include "protocol/protocol.h"
 
 #include "lib/base/util.h"
@@ -27,14 +27,14 @@ static struct protocol_record full(void)
             .epoch = i + 1,
             .begin = UINT64_MAX - i,
             .primary = (uint32_t)i + 1,
-            .reach = {.offset = UINT64_MAX - i, .shared_s = i, .last_s = i + 1},
+            .last_offset = {.offset = UINT64_MAX - i, .shared_s = i, .last_s = i + 1},
         };
         memset(record.timelines[i].replid.byte, (int)(0xa0 + i), sizeof(struct redis_replid));
     }
-    record.held_count = REDIS_MEMBERS_MAX;
+    record.holder_count = REDIS_MEMBERS_MAX;
     for (size_t i = 0; i < REDIS_MEMBERS_MAX; i++)
-        record.held[i] =
-            (struct redis_held){.node = UINT32_MAX - (uint32_t)i, .epoch = i, .written_off = i & 1};
+        record.holders[i] = (struct redis_holder){
+            .node = UINT32_MAX - (uint32_t)i, .epoch = i, .written_off = i & 1};
     record.stored.epoch = 6;
     record.stored.offset = 123456789012345;
     record.stored.exact = true;
@@ -52,10 +52,10 @@ static void a_record_survives_its_text(void **state)
     assert_string_equal(text, again);
     assert_int_equal(after.stored.offset, before.stored.offset);
     assert_int_equal(after.ended, 7);
-    assert_int_equal(after.timelines[3].reach.last_s, 4);
+    assert_int_equal(after.timelines[3].last_offset.last_s, 4);
     assert_memory_equal(&after.timelines[3].replid, &before.timelines[3].replid,
                         sizeof(struct redis_replid));
-    assert_true(strlen(text) < COPIES_TEXT_MAX);
+    assert_true(strlen(text) < DUAL_FILE_TEXT_MAX);
 }
 
 static void an_empty_record_survives_too(void **state)
@@ -65,7 +65,7 @@ static void an_empty_record_survives_too(void **state)
 
     assert_int_equal(redis_record_parse(text, &after), 0);
     assert_int_equal(after.timeline_count, 0);
-    assert_int_equal(after.held_count, 0);
+    assert_int_equal(after.holder_count, 0);
 }
 
 static void no_part_of_a_record_is_one(void **state)
@@ -135,7 +135,7 @@ static void what_only_a_newer_build_knows_is_skipped(void **state)
     assert_int_equal(record.timelines[PROTOCOL_TIMELINES - 1].epoch, PROTOCOL_TIMELINES + 2);
     assert_int_equal(record.timelines[0].unix_s, 1700000000);
     assert_int_equal(record.timelines[0].cause, 0);
-    assert_int_equal(record.held_count, PROTOCOL_TIMELINES + 2);
+    assert_int_equal(record.holder_count, PROTOCOL_TIMELINES + 2);
 }
 
 /* Nodes come and go for years, each with a new id. */
@@ -144,12 +144,12 @@ static void a_full_table_gives_up_the_holder_of_the_oldest_epoch(void **unused)
     struct protocol_record record = {0};
 
     for (uint32_t node = 1; node <= REDIS_MEMBERS_MAX; node++)
-        protocol_place_of(&record, node, 100 + node)->epoch = 100 + node;
-    assert_null(protocol_place_of(&record, 50, 101));
-    assert_int_equal(protocol_place_of(&record, 50, 102)->node, 50);
-    assert_int_equal(record.held_count, REDIS_MEMBERS_MAX);
-    assert_int_equal(record.held[0].node, 50);
-    assert_int_equal(protocol_place_of(&record, 2, 0)->epoch, 102);
+        protocol_holder_slot(&record, node, 100 + node)->epoch = 100 + node;
+    assert_null(protocol_holder_slot(&record, 50, 101));
+    assert_int_equal(protocol_holder_slot(&record, 50, 102)->node, 50);
+    assert_int_equal(record.holder_count, REDIS_MEMBERS_MAX);
+    assert_int_equal(record.holders[0].node, 50);
+    assert_int_equal(protocol_holder_slot(&record, 2, 0)->epoch, 102);
 }
 
 int main(void)

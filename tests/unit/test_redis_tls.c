@@ -127,14 +127,14 @@ static void large_values_go_and_come(void **state)
     const struct redis_endpoint endpoint = endpoint_with(&right);
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
-    cleanup_words struct words reply = {0};
+    cleanup_strlist struct strlist reply = {0};
 
     assert_int_equal(redis_client_open(&endpoint, patience(), &client, &problem), 0);
-    assert_int_equal(redis_ask_words(client, patience(), NULL, "SET", "key", value, NULL), 0);
-    assert_int_equal(redis_ask_words(client, patience(), &reply, "GET", "key"), 0);
-    assert_string_equal(reply.word[0], value);
+    assert_int_equal(redis_command_args(client, patience(), NULL, "SET", "key", value, NULL), 0);
+    assert_int_equal(redis_command_args(client, patience(), &reply, "GET", "key"), 0);
+    assert_string_equal(reply.item[0], value);
     server_freeze(server);
-    assert_int_equal(redis_ask_words(client, deadline_in(50), NULL, "PING", NULL), -ETIMEDOUT);
+    assert_int_equal(redis_command_args(client, deadline_in(50), NULL, "PING", NULL), -ETIMEDOUT);
 }
 
 static void who_is_not_trusted_is_told_why(void **state)
@@ -175,7 +175,7 @@ static struct {
     char down_text[256];
 } seen;
 
-static void answered(void *data, const struct redis_answer *answer)
+static void answered(void *data, const struct redis_reply *answer)
 {
     seen.length = answer->text ? strlen(answer->text) : 0;
     if (seen.length == LARGE)
@@ -184,11 +184,11 @@ static void answered(void *data, const struct redis_answer *answer)
 
 static void came_up(void *data)
 {
+    assert_int_equal(redis_async_command_args(seen.connection, LONG_MS, answered, NULL, "SET",
+                                              "key", value, NULL),
+                     0);
     assert_int_equal(
-        redis_async_ask_words(seen.connection, LONG_MS, answered, NULL, "SET", "key", value, NULL),
-        0);
-    assert_int_equal(
-        redis_async_ask_words(seen.connection, LONG_MS, answered, NULL, "GET", "key", NULL), 0);
+        redis_async_command_args(seen.connection, LONG_MS, answered, NULL, "GET", "key", NULL), 0);
 }
 
 static void went_down(void *data, int rc, const char *text)

@@ -54,12 +54,12 @@ static void words_are_passed_as_they_are(void **state)
 static void what_cannot_be_run_is_an_error(void **state)
 {
     const char *const absent[] = {"redis-ha-no-such-program", NULL};
-    const char *const folder[] = {"/tmp", NULL};
+    const char *const directory[] = {"/tmp", NULL};
     struct run_result result;
 
     assert_int_equal(run_program(absent, patience(), &result), -ENOENT);
     run_clear(&result);
-    assert_int_equal(run_program(folder, patience(), &result), -EACCES);
+    assert_int_equal(run_program(directory, patience(), &result), -EACCES);
     run_clear(&result);
 }
 
@@ -78,7 +78,7 @@ static void long_output_is_cut_and_the_program_not_held_up(void **state)
     run_clear(&result);
 }
 
-static bool goes_on(void *data)
+static bool should_continue(void *data)
 {
     return ++*(int *)data < 3;
 }
@@ -87,7 +87,8 @@ static void somebody_is_asked_whether_to_go_on(void **state)
 {
     const char *const argv[] = {"sh", "-c", "echo first; printf 'la\\33st\\n\\n'; sleep 60", NULL};
     int asked = 0;
-    const struct run_how how = {.deadline = patience(), .goes_on = goes_on, .data = &asked};
+    const struct run_options how = {
+        .deadline = patience(), .should_continue = should_continue, .data = &asked};
     struct run_result result;
 
     assert_int_equal(run_program_as(&how, argv, &result), -ETIMEDOUT);
@@ -131,7 +132,7 @@ static struct proc_id sleep_said(const char *output)
     pid_t pid = (pid_t)strtol(output, NULL, 10);
     struct proc_id id;
 
-    wait_for(proc_identify(pid, &id) == 0 && proc_runs(&id, "/bin/sleep"));
+    wait_for(proc_identify(pid, &id) == 0 && proc_runs_binary(&id, "/bin/sleep"));
     return id;
 }
 
@@ -143,7 +144,7 @@ static void end_of_the_program_is_enough(void **state)
     /* It leaves a process that has its output open. */
     assert_int_equal(run_sh("sleep 1000 & echo $!", &result), 0);
     left = sleep_said(result.output);
-    assert_int_equal(proc_end(&left, SIGKILL, 0, patience()), 0);
+    assert_int_equal(proc_terminate(&left, SIGKILL, 0, patience()), 0);
     run_clear(&result);
 }
 

@@ -3,14 +3,14 @@
  * What sentinel-feed says to its Sentinel after a promotion, and when it sends the clients of the
  * former primary away. Sentinel, the bus and redis-watch are this test.
  */
-#include "common/leader.h"
-#include "lib/corosync/bus.h"
+#include "common/announcement.h"
+#include "lib/corosync/cpg_group.h"
 #include "lib/redis/async.h"
 
-#define redis_async_ask record_ask
-#define fd_unix_connect record_drop
-#define main            feed_main
-static int record_ask(struct redis_async *connection, int64_t deadline_ms, redis_answer_fn fn,
+#define redis_async_command record_ask
+#define fd_unix_connect     record_drop
+#define main                feed_main
+static int record_ask(struct redis_async *connection, int64_t deadline_ms, redis_reply_fn fn,
                       void *data, const char *const *words);
 static int record_drop(const char *path);
 #include "sentinel/feed.c"
@@ -28,10 +28,10 @@ static int record_drop(const char *path);
 static char said[4096]; /* all but questions */
 static int dropped;
 
-static int record_ask(struct redis_async *connection, int64_t deadline_ms, redis_answer_fn fn,
+static int record_ask(struct redis_async *connection, int64_t deadline_ms, redis_reply_fn fn,
                       void *data, const char *const *words)
 {
-    cleanup_free char *line = words_join(words, " ", " ");
+    cleanup_free char *line = strlist_join(words, " ", " ");
 
     if (str_starts(line, "PUBLISH ") || str_starts(line, "SENTINEL RESET "))
         snprintf(said + strlen(said), sizeof(said) - strlen(said), "%s\n", line);
@@ -54,15 +54,15 @@ static void names(const char *host, const char *epoch)
     char *items[] = {"name",         "mymaster",   "ip",     (char *)host,          "port",
                      "6379",         "flags",      "master", "num-other-sentinels", "1",
                      "config-epoch", (char *)epoch};
-    const struct words words = {.word = items, .count = ARRAY_SIZE(items)};
+    const struct strlist words = {.item = items, .count = ARRAY_SIZE(items)};
 
     *said = '\0';
-    primaries_came(&feed, &(struct redis_answer){.words = &words});
+    primaries_came(&feed, &(struct redis_reply){.words = &words});
 }
 
 static void hear(const char *text)
 {
-    message_came(&feed, (struct bus_member){.node = 2}, text, strlen(text));
+    message_came(&feed, (struct cpg_group_member){.node = 2}, text, strlen(text));
 }
 
 static int begin(void **state)
@@ -125,7 +125,7 @@ static void clients_are_sent_away_twice(void **state)
     assert_int_equal(dropped, 2);
 }
 
-static void who_leaves_the_bus_is_no_peer(void **state)
+static void who_leaves_the_group_is_no_peer(void **state)
 {
     const uint32_t other = 3;
 
@@ -140,7 +140,7 @@ int main(void)
         cmocka_unit_test_setup(another_sentinel_tells_of_the_primary, begin),
         cmocka_unit_test_setup(a_lone_one_gets_a_made_up_one, begin),
         cmocka_unit_test_setup(clients_are_sent_away_twice, begin),
-        cmocka_unit_test_setup(who_leaves_the_bus_is_no_peer, begin),
+        cmocka_unit_test_setup(who_leaves_the_group_is_no_peer, begin),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

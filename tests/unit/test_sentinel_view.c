@@ -16,15 +16,15 @@
     "name", name, "ip", host, "port", "6379", "flags", flags, "config-epoch", epoch,               \
         "num-other-sentinels", "2"
 #define LIST(...)                                                                                  \
-    (struct words)                                                                                 \
+    (struct strlist)                                                                               \
     {                                                                                              \
-        .word = (char *[]){__VA_ARGS__}, .count = sizeof((char *[]){__VA_ARGS__}) / sizeof(char *) \
+        .item = (char *[]){__VA_ARGS__}, .count = sizeof((char *[]){__VA_ARGS__}) / sizeof(char *) \
     }
 
 static void each_primary_is_read_and_what_is_beyond_the_room_left_out(void **unused)
 {
-    struct words list = LIST(PRIMARY("shop", "192.0.2.11", "master", "7"),
-                             PRIMARY("cache", "n2.example", "master,s_down,o_down", "9"));
+    struct strlist list = LIST(PRIMARY("shop", "192.0.2.11", "master", "7"),
+                               PRIMARY("cache", "n2.example", "master,s_down,o_down", "9"));
     struct sentinel_entry entries[2];
 
     assert_int_equal(sentinel_entries_read(&list, entries, 1), 1);
@@ -40,11 +40,11 @@ static void each_primary_is_read_and_what_is_beyond_the_room_left_out(void **unu
 
 static void what_is_no_such_list_has_no_entries(void **unused)
 {
-    struct words lists[] = {{0},
-                            LIST("name"),
-                            LIST("ip", "192.0.2.11"),
-                            LIST("name", NULL),
-                            LIST("name", "x", NULL, "y", "port", "-7", "ip", "a b")};
+    struct strlist lists[] = {{0},
+                              LIST("name"),
+                              LIST("ip", "192.0.2.11"),
+                              LIST("name", NULL),
+                              LIST("name", "x", NULL, "y", "port", "-7", "ip", "a b")};
     static const size_t counts[] = {0, 0, 0, 1, 1};
     struct sentinel_entry entries[2];
 

@@ -116,18 +116,18 @@ static void unsent_bytes_are_counted_until_the_other_side_has_them(void **state)
 /* Anybody can listen at the same port on an address that is free. */
 static void the_user_who_listens_at_that_address_is_told(void **state)
 {
-    const struct rights nobody = {.uid = 65534, .gid = 65534};
+    const struct privileges nobody = {.uid = 65534, .gid = 65534};
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(0x7f000002)};
     int port = port_free();
     cleanup_close int ours = tcp_listen(false, port), theirs = -1, accepted = -1;
     cleanup_close int client = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    struct rights before;
+    struct privileges before;
     uid_t uid = 1;
 
     address.sin_port = htons((uint16_t)port);
-    before = rights_take(&nobody);
+    before = privileges_assume(&nobody);
     theirs = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    rights_return(&before);
+    privileges_restore(&before);
     assert_int_equal(bind(theirs, (struct sockaddr *)&address, sizeof(address)), 0);
     assert_int_equal(listen(theirs, 1), 0);
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -144,18 +144,18 @@ static void the_user_who_listens_at_that_address_is_told(void **state)
  * the kernel's table only. */
 static void another_user_who_listens_at_any_address_is_told(void **state)
 {
-    const struct rights nobody = {.uid = 65534, .gid = 65534};
+    const struct privileges nobody = {.uid = 65534, .gid = 65534};
 
     for (int kind = 0; kind < 3; kind++) {
         uint16_t port = htons((uint16_t)port_free());
         struct sockaddr_in6 six = {.sin6_family = AF_INET6, .sin6_port = port};
         struct sockaddr_in four = {.sin_family = AF_INET, .sin_port = port};
-        struct rights before = rights_take(&nobody);
+        struct privileges before = privileges_assume(&nobody);
         cleanup_close int theirs = socket(kind == 1 ? AF_INET6 : AF_INET, SOCK_STREAM, 0);
         cleanup_close int client = socket(AF_INET, SOCK_STREAM, 0);
         uid_t uid = 1;
 
-        rights_return(&before);
+        privileges_restore(&before);
         if (kind == 2)
             assert_int_equal(setsockopt(theirs, SOL_SOCKET, SO_BINDTODEVICE, "lo", 3), 0);
         assert_int_equal(kind == 1 ? bind(theirs, (struct sockaddr *)&six, sizeof(six))

@@ -147,11 +147,11 @@ static void write_replaces_and_sets_the_mode(void **state)
 
 static void write_leaves_nothing_when_it_fails(void **state)
 {
-    cleanup_free char *folder = scratch_path("folder");
+    cleanup_free char *directory = scratch_path("folder");
     cleanup_free char *below = scratch_path("missing/file");
 
-    assert_int_equal(mkdir(folder, 0700), 0);
-    assert_int_equal(file_write_atomic(folder, "text", 0600), -EISDIR);
+    assert_int_equal(mkdir(directory, 0700), 0);
+    assert_int_equal(file_write_atomic(directory, "text", 0600), -EISDIR);
     assert_int_equal(file_write_atomic(below, "text", 0600), -ENOENT);
     assert_false(scratch_has_files());
 }

@@ -18,7 +18,7 @@ static void reply(struct protocol *p, int result)
     protocol_reply(p, result, true);
     p->claim.awaited = false;
     if (!result)
-        protocol_was_promoted(p);
+        protocol_on_promoted(p);
 }
 
 /* Without an answer to Pacemaker, which may have asked: an early primary may yet hand over to us.
@@ -27,7 +27,7 @@ static void withdraw(struct protocol *p)
 {
     p->claim.epoch = 0;
     p->claim.since_ms = p->now_ms;
-    if (protocol_claims(p))
+    if (protocol_is_claiming(p))
         protocol_rest(p);
 }
 
@@ -43,7 +43,7 @@ void protocol_claim_ask(struct protocol *p, uint64_t deadline_ms, bool fenced)
     p->claim.awaited = true;
     p->claim.fenced = fenced;
     p->claim.deadline_ms = deadline_ms;
-    if (!protocol_claims(p))
+    if (!protocol_is_claiming(p))
         p->claim.since_ms = p->now_ms;
 }
 
@@ -64,10 +64,10 @@ static uint64_t next_epoch(const struct protocol *p)
 /* What was ranked is what came back over the bus: is it still what the server holds? */
 static bool is_as_told(const struct protocol *p)
 {
-    const struct redis_told *told = &self_of(p)->last;
+    const struct redis_state_message *told = &self_of(p)->last;
 
     return told->epoch == p->own.epoch && told->offset == p->own.offset &&
-           redis_replid_equal(&told->replid, &p->server.digest.replid);
+           redis_replid_equal(&told->replid, &p->server.snapshot.replid);
 }
 
 static bool may_lead(const struct protocol *p)
@@ -78,17 +78,17 @@ static bool may_lead(const struct protocol *p)
 /* It has just taken the role, and that is not told yet. */
 static bool is_news(const struct protocol *p)
 {
-    return protocol_leads(p) && self_of(p)->last.role != MEMBER_ROLE_PRIMARY;
+    return protocol_is_primary(p) && self_of(p)->last.role != MEMBER_ROLE_PRIMARY;
 }
 
 /* But for the lease. */
 bool protocol_may_claim(const struct protocol *p)
 {
-    return p->role.is <= PROTOCOL_LEADING && p->election.held && !protocol_somebody_claims(p) &&
-           p->server.state == MEMBER_SERVER_ANSWERS;
+    return p->role.is <= PROTOCOL_PRIMARY && p->election.in_progress &&
+           !protocol_somebody_claims(p) && p->server.state == MEMBER_SERVER_RESPONDING;
 }
 
-void protocol_lead(struct protocol *p)
+void protocol_promote_early(struct protocol *p)
 {
     protocol_change(p, PROTOCOL_CLAIMING);
     p->claim.epoch = next_epoch(p);
@@ -99,19 +99,19 @@ void protocol_lead(struct protocol *p)
  * be under way. A primary that leads early hands over. */
 static void check_asked(struct protocol *p)
 {
-    const struct protocol_member *primary = protocol_good_primary(p);
+    const struct protocol_member *primary = protocol_writable_primary(p);
     bool late = p->now_ms >= p->claim.since_ms + PROTOCOL_WAIT_MS;
     bool may = protocol_may_claim(p) && protocol_lease_holds(p) && !is_news(p);
     bool leads = may && may_lead(p);
     bool barred = (primary && !primary->last.early) ||
                   (may && !leads && p->election.rank.verdict == RANK_DECIDED);
 
-    if (protocol_leads(p) && primary == self_of(p))
+    if (protocol_is_primary(p) && primary == self_of(p))
         reply(p, 0);
     else if (late && barred)
         protocol_claim_drop(p);
     else if (leads)
-        protocol_lead(p);
+        protocol_promote_early(p);
 }
 
 /* Rule 4. Our claim came back: it stands if no other came before it on the bus. */
@@ -132,13 +132,13 @@ static void begin_epoch(struct protocol *p)
     struct redis_timeline timeline = p->next;
 
     timeline.epoch = p->claim.epoch;
-    timeline.replid = p->server.digest.replid;
+    timeline.replid = p->server.snapshot.replid;
     timeline.begin = protocol_begin_of_data(p);
     timeline.primary = p->config.self;
     protocol_timeline_add(p, &timeline);
     protocol_server_lives(p);
     protocol_force(p, false); /* the operator has what he wanted */
-    protocol_change(p, PROTOCOL_NOTING);
+    protocol_change(p, PROTOCOL_PERSISTING);
     p->claim.since_ms = p->now_ms;
 }
 
@@ -169,8 +169,8 @@ static bool old_leases_are_over(struct protocol *p)
 {
     bool over = true, unknown = !protocol_meets_quorums(p, p->ring.quorum);
     for_each_member (p, m) {
-        bool led = m->heard && (m->last.role == MEMBER_ROLE_PRIMARY || m->last.claim);
-        if (led || unknown || m->id == protocol_newest(p)->primary)
+        bool led = m->has_state && (m->last.role == MEMBER_ROLE_PRIMARY || m->last.claim);
+        if (led || unknown || m->id == protocol_newest_timeline(p)->primary)
             over = lease_is_over(p, m) && over;
     }
     return over;
@@ -179,34 +179,35 @@ static bool old_leases_are_over(struct protocol *p)
 static bool may_take(struct protocol *p)
 {
     /* Its file can be written, which the promotion will need: the last epoch's end is there. */
-    bool end_noted = p->file.on_disk.ended >= protocol_newest(p)->epoch || protocol_hands_on(p);
+    bool end_noted = p->file.on_disk.ended >= protocol_newest_timeline(p)->epoch ||
+                     protocol_is_interim_primary(p);
 
-    return p->election.held && may_lead(p) && end_noted && old_leases_are_over(p) &&
+    return p->election.in_progress && may_lead(p) && end_noted && old_leases_are_over(p) &&
            protocol_lease_holds(p) && protocol_pause_stands(p);
 }
 
-/* protocol_hands_on() says why. */
+/* protocol_is_interim_primary() says why. */
 static bool can_only_hand_on(const struct protocol *p)
 {
-    return (!p->server.digest.priority || p->file.failed_ms) && !self_of(p)->last.forced;
+    return (!p->server.snapshot.priority || p->file.failed_ms) && !self_of(p)->last.forced;
 }
 
 /* It has the role with priority 0, and without `force-promote`. No promotion of Pacemaker's changes
  * that: it may be for a score that the server before this one has left. */
 static bool is_never_to_write(const struct protocol *p)
 {
-    return p->early.mute && !p->server.digest.priority;
+    return p->early.interim && !p->server.snapshot.priority;
 }
 
 /* Somebody else has made it a primary. */
 static bool is_by_hand(const struct protocol *p)
 {
-    return protocol_leads(p) && !protocol_server_epoch(p);
+    return protocol_is_primary(p) && !protocol_server_epoch(p);
 }
 
 static void check_preparing(struct protocol *p)
 {
-    if (p->election.held && p->election.rank.verdict != RANK_WAIT && !may_lead(p)) {
+    if (p->election.in_progress && p->election.rank.verdict != RANK_WAIT && !may_lead(p)) {
         protocol_claim_drop(p);
         return;
     }
@@ -215,21 +216,21 @@ static void check_preparing(struct protocol *p)
     bool hangs = !asked && protocol_primary_is(p, MEMBER_SERVER_HUNG);
     if (hangs || !may_take(p) || !protocol_has_just_answered(p))
         return;
-    if (protocol_leads(p)) {
+    if (protocol_is_primary(p)) {
         if (is_by_hand(p) && can_only_hand_on(p))
-            p->early.leads = p->early.mute = true;
+            p->early.promoted = p->early.interim = true;
         begin_epoch(p); /* a renewal: the role is ours, the epoch is new */
         return;
     }
-    if (!asked && !protocol_hands_on(p) && !p->scheduler.stands) {
+    if (!asked && !protocol_is_interim_primary(p) && !p->scheduler.stands) {
         protocol_claim_drop(p);
         return;
     }
-    p->early.mute = protocol_hands_on(p);
-    p->early.leads = !asked || is_never_to_write(p);
-    protocol_change(p, PROTOCOL_TAKING);
-    protocol_order_backstop(p, 0); /* writes wait in the pause, and are not refused */
-    protocol_order_role(p, PROTOCOL_EFFECT_TAKE_ROLE, 0);
+    p->early.interim = protocol_is_interim_primary(p);
+    p->early.promoted = !asked || is_never_to_write(p);
+    protocol_change(p, PROTOCOL_PROMOTING);
+    protocol_order_min_replicas(p, 0); /* writes wait in the pause, and are not refused */
+    protocol_order_role(p, PROTOCOL_EFFECT_PROMOTE, 0);
 }
 
 /* It was asked again since it is late: this watch may have stood still, with the answer unread. */
@@ -248,13 +249,13 @@ static void check_taking(struct protocol *p)
 {
     if (!protocol_has_order(p)) {
         /* It hangs with the order in its socket, and would lead when it wakes, unasked by then. */
-        if (has_not_answered(p) || protocol_good_primary(p)) {
+        if (has_not_answered(p) || protocol_writable_primary(p)) {
             protocol_kill(p);
             protocol_claim_drop(p);
         }
         return;
     }
-    if (protocol_leads(p))
+    if (protocol_is_primary(p))
         begin_epoch(p);
     else
         protocol_claim_drop(p);
@@ -280,10 +281,11 @@ static bool is_noted(const struct protocol *p)
  * takes. */
 static bool awaits_replica(struct protocol *p)
 {
-    if (p->server.digest.replicas || !find_member(p, m,
-                                                  !is_self(p, m) && m->told && m->last.live &&
-                                                      m->last.server == MEMBER_SERVER_ANSWERS &&
-                                                      m->last.role == MEMBER_ROLE_REPLICA))
+    if (p->server.snapshot.replicas ||
+        !find_member(p, m,
+                     !is_self(p, m) && m->has_reported && m->last.live &&
+                         m->last.server == MEMBER_SERVER_RESPONDING &&
+                         m->last.role == MEMBER_ROLE_REPLICA))
         return false;
     protocol_keep_asking(p, LINK_MS);
     return true;
@@ -291,11 +293,12 @@ static bool awaits_replica(struct protocol *p)
 
 static void check_noting(struct protocol *p)
 {
-    if (protocol_newest_in(&p->file.on_disk)->epoch < p->claim.epoch && !protocol_hands_on(p))
+    if (protocol_newest_in(&p->file.on_disk)->epoch < p->claim.epoch &&
+        !protocol_is_interim_primary(p))
         return;
     if (p->now_ms < p->claim.since_ms + NOTED_MS && (!is_noted(p) || awaits_replica(p)))
         return;
-    protocol_order_backstop(p, 1);
+    protocol_order_min_replicas(p, 1);
     protocol_rest(p);
     p->claim.epoch = 0;
 }
@@ -311,15 +314,15 @@ static void consider_renewal(struct protocol *p)
      */
     if (is_by_hand(p) && !protocol_meets_quorums(p, p->ring.count))
         return;
-    if (protocol_leads(p) && self->fresh && self->last.role == MEMBER_ROLE_PRIMARY &&
+    if (protocol_is_primary(p) && self->fresh && self->last.role == MEMBER_ROLE_PRIMARY &&
         protocol_own_rank(p) == RANK_SCORE_CHOSEN && protocol_may_claim(p) &&
         protocol_lease_holds(p))
-        protocol_lead(p);
+        protocol_promote_early(p);
 }
 
 static void check_deadline(struct protocol *p)
 {
-    if (protocol_takes(p) || !(protocol_claims(p) || p->claim.awaited))
+    if (protocol_is_promoting(p) || !(protocol_is_claiming(p) || p->claim.awaited))
         return;
     uint64_t deadline_ms = p->claim.awaited ? p->claim.deadline_ms : p->claim.since_ms + 5000;
     if (!p->server.answered || p->server.state == MEMBER_SERVER_HUNG || p->now_ms >= deadline_ms)
@@ -332,31 +335,32 @@ void protocol_settle_claim(struct protocol *p)
     enum protocol_role before;
 
     /* A claim is for the process that was ranked; another under its name may hold nothing. */
-    if (protocol_claims(p) && (!p->server.answered || p->event.process))
+    if (protocol_is_claiming(p) && (!p->server.answered || p->event.process))
         protocol_claim_drop(p);
     check_deadline(p);
     /* Another ring may have brought another claim. Whoever is taking the role goes on. */
-    if (protocol_claims(p) && !protocol_takes(p) && p->claim.since_ms < p->ring.since_ms)
+    if (protocol_is_claiming(p) && !protocol_is_promoting(p) &&
+        p->claim.since_ms < p->ring.since_ms)
         withdraw(p);
     do {
         before = p->role.is;
-        if (p->claim.awaited && before <= PROTOCOL_LEADING)
+        if (p->claim.awaited && before <= PROTOCOL_PRIMARY)
             check_asked(p);
-        else if (before == PROTOCOL_LEADING)
+        else if (before == PROTOCOL_PRIMARY)
             consider_renewal(p);
         else if (before == PROTOCOL_CLAIMING)
             check_claiming(p);
         else if (before == PROTOCOL_PREPARING)
             check_preparing(p);
-        else if (before == PROTOCOL_TAKING)
+        else if (before == PROTOCOL_PROMOTING)
             check_taking(p);
-        else if (before == PROTOCOL_NOTING)
+        else if (before == PROTOCOL_PERSISTING)
             check_noting(p);
     } while (p->role.is > before);
-    if (protocol_claims(p) || p->claim.awaited)
+    if (protocol_is_claiming(p) || p->claim.awaited)
         protocol_wake(p, p->now_ms + 50);
-    if (known && !protocol_leads(p) && !protocol_takes(p))
-        p->early.leads = false;
+    if (known && !protocol_is_primary(p) && !protocol_is_promoting(p))
+        p->early.promoted = false;
 }
 
 /*
@@ -364,24 +368,24 @@ void protocol_settle_claim(struct protocol *p)
  * role only to hand them on: it takes no writes, and gives the role up as soon as another has
  * everything. So nobody need allow it. Where an operator had it promoted, it leads as any other.
  */
-bool protocol_hands_on(const struct protocol *p)
+bool protocol_is_interim_primary(const struct protocol *p)
 {
-    return protocol_leads(p) ? p->early.leads && p->early.mute : can_only_hand_on(p);
+    return protocol_is_primary(p) ? p->early.promoted && p->early.interim : can_only_hand_on(p);
 }
 
 /* A probe may have found it. One that can only hand its data on does so all the same. */
-void protocol_was_promoted(struct protocol *p)
+void protocol_on_promoted(struct protocol *p)
 {
     if (!is_never_to_write(p) && !p->file.failed_ms)
-        p->early.leads = false;
+        p->early.promoted = false;
 }
 
 bool protocol_is_deposed(const struct protocol *p)
 {
-    return protocol_leads(p) && p->own.epoch < protocol_newest(p)->epoch;
+    return protocol_is_primary(p) && p->own.epoch < protocol_newest_timeline(p)->epoch;
 }
 
-bool protocol_is_open(const struct protocol *p)
+bool protocol_accepts_writes(const struct protocol *p)
 {
-    return protocol_leads(p) && !p->pause.reasons && p->paused.value != 1;
+    return protocol_is_primary(p) && !p->pause.reasons && p->paused.value != 1;
 }

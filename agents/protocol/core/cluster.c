@@ -58,8 +58,8 @@ static void find_primary(struct protocol *p)
 {
     p->primary = NULL;
     for_each_member (p, m)
-        if (m->told && m->last.role == MEMBER_ROLE_PRIMARY &&
-            m->last.server == MEMBER_SERVER_ANSWERS &&
+        if (m->has_reported && m->last.role == MEMBER_ROLE_PRIMARY &&
+            m->last.server == MEMBER_SERVER_RESPONDING &&
             (!p->primary || m->last.epoch > p->primary->last.epoch))
             p->primary = m;
 }
@@ -72,7 +72,7 @@ void protocol_ring(struct protocol *p, const struct protocol_members *members)
         bool here = is_listed(members, m->id);
         m->fresh = false; /* what was told in another ring may be overtaken: say it again */
         if (here != m->in_ring)
-            m->told = false;
+            m->has_reported = false;
         if (!here && m->in_ring) {
             m->left = true;
             m->left_s = p->unix_s;
@@ -82,9 +82,9 @@ void protocol_ring(struct protocol *p, const struct protocol_members *members)
     }
     find_primary(p);
     /* Nobody is promoted, nor left behind, without a watch that was away for less. */
-    if (!p->ring.on_bus && p->ring.number && p->now_ms >= p->ring.lost_ms + CURRENT_MS)
+    if (!p->ring.on_group && p->ring.number && p->now_ms >= p->ring.lost_ms + CURRENT_MS)
         p->ring.current = false;
-    p->ring.on_bus = true;
+    p->ring.on_group = true;
     p->ring.number = members->ring;
     p->ring.count = (uint32_t)members->count;
     p->ring.since_ms = p->now_ms;
@@ -98,8 +98,8 @@ void protocol_group(struct protocol *p, const struct protocol_members *members)
     for_each_member (p, m) {
         bool here = is_listed(members, m->id);
         if (here != m->in_group) {
-            m->told = m->fresh = false;
-            p->ring.anew++; /* a newcomer has heard nothing: everybody tells again */
+            m->has_reported = m->fresh = false;
+            p->ring.resend_count++; /* a newcomer has heard nothing: everybody tells again */
         }
         if (here && !m->in_group)
             m->joined_ms = p->now_ms;
@@ -112,13 +112,13 @@ void protocol_group(struct protocol *p, const struct protocol_members *members)
  * The connection, and what was told meanwhile. Corosync and the ring may stand as before: then
  * nobody tells the quorum once more, so what its own connection has told last counts on.
  */
-void protocol_bus_lost(struct protocol *p)
+void protocol_group_lost(struct protocol *p)
 {
-    if (p->ring.on_bus) /* else another try has failed */
+    if (p->ring.on_group) /* else another try has failed */
         p->ring.lost_ms = p->now_ms;
-    p->ring.on_bus = false;
+    p->ring.on_group = false;
     for_each_member (p, m)
-        m->told = m->fresh = false;
+        m->has_reported = m->fresh = false;
     find_primary(p);
 }
 
@@ -151,7 +151,7 @@ void protocol_quorum(struct protocol *p, const struct protocol_event *event)
 /* Rule 1. Only a node of a quorate ring acts. */
 bool protocol_quorate(const struct protocol *p)
 {
-    return p->ring.on_bus && p->ring.quorate && p->ring.quorum_number == p->ring.number;
+    return p->ring.on_group && p->ring.quorate && p->ring.quorum_number == p->ring.number;
 }
 
 bool protocol_meets_quorums(const struct protocol *p, size_t nodes)
@@ -164,13 +164,14 @@ bool protocol_meets_quorums(const struct protocol *p, size_t nodes)
 /* Its primary crashed, was stopped or demoted, or hangs by the word of two witnesses. */
 static void note_end(struct protocol *p, const struct protocol_member *m)
 {
-    const struct redis_timeline *newest = protocol_newest(p);
-    bool over = m->last.server == MEMBER_SERVER_GONE || m->last.server == MEMBER_SERVER_STOPPED ||
-                m->last.server == MEMBER_SERVER_HUNG ||
-                (m->last.server == MEMBER_SERVER_ANSWERS && m->last.role == MEMBER_ROLE_REPLICA &&
-                 m->last.claim != newest->epoch); /* it is taking the role: not told yet */
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+    bool over =
+        m->last.server == MEMBER_SERVER_GONE || m->last.server == MEMBER_SERVER_STOPPED ||
+        m->last.server == MEMBER_SERVER_HUNG ||
+        (m->last.server == MEMBER_SERVER_RESPONDING && m->last.role == MEMBER_ROLE_REPLICA &&
+         m->last.claim != newest->epoch); /* it is taking the role: not told yet */
 
-    if (m->id == newest->primary && over && m->told)
+    if (m->id == newest->primary && over && m->has_reported)
         protocol_end_epoch(p, newest->epoch);
 }
 
@@ -178,13 +179,13 @@ static void note_end(struct protocol *p, const struct protocol_member *m)
 static void note_claim(struct protocol *p, const struct protocol_member *m)
 {
     p->claimed = MAX(p->claimed, m->last.claim);
-    if (m->last.claim > protocol_newest(p)->epoch && m != protocol_good_primary(p))
-        protocol_end_epoch(p, protocol_newest(p)->epoch);
+    if (m->last.claim > protocol_newest_timeline(p)->epoch && m != protocol_writable_primary(p))
+        protocol_end_epoch(p, protocol_newest_timeline(p)->epoch);
 }
 
 uint64_t protocol_highest(const struct protocol *p)
 {
-    return MAX(protocol_newest(p)->epoch, MAX(p->claimed, p->record.ended));
+    return MAX(protocol_newest_timeline(p)->epoch, MAX(p->claimed, p->record.ended));
 }
 
 /*
@@ -203,19 +204,19 @@ void protocol_claim_above_absent(struct protocol *p)
  * A ring's number, and the time of day, give an epoch far below this. One near the end of its type
  * would be on record for good, and leave none to lead. Clocks may be far apart.
  */
-static bool is_possible(const struct protocol *p, const struct redis_told *told)
+static bool is_possible(const struct protocol *p, const struct redis_state_message *told)
 {
     uint64_t highest = protocol_highest(p), by_time = (p->unix_s + UINT32_MAX)
                                                       << PROTOCOL_PROMOTIONS_BITS;
     uint64_t limit = MAX(highest, by_time) + (1 << PROTOCOL_PROMOTIONS_BITS);
-    const uint64_t epochs[] = {told->epoch, told->claim, told->ended, told->led,
+    const uint64_t epochs[] = {told->epoch, told->claim, told->ended, told->led_epoch,
                                told->newest.epoch};
 
     for (size_t i = 0; i < ARRAY_SIZE(epochs); i++)
         if (epochs[i] > limit)
             return false;
-    for (size_t i = 0; i < told->held_count; i++)
-        if (told->held[i].epoch > limit)
+    for (size_t i = 0; i < told->holder_count; i++)
+        if (told->holders[i].epoch > limit)
             return false;
     return true;
 }
@@ -225,7 +226,7 @@ static bool is_possible(const struct protocol *p, const struct redis_told *told)
 static bool speaks_for_itself(const struct protocol_member *m)
 {
     return m->fresh && m->last.link != MEMBER_LINK_SYNCING &&
-           (m->last.server == MEMBER_SERVER_ANSWERS ||
+           (m->last.server == MEMBER_SERVER_RESPONDING ||
             (m->last.server == MEMBER_SERVER_STOPPED && m->last.epoch));
 }
 
@@ -233,54 +234,55 @@ static bool speaks_for_itself(const struct protocol_member *m)
  * believed, for it makes us wait. */
 static void absorb_held(struct protocol *p, const struct protocol_member *teller)
 {
-    const struct redis_told *told = &teller->last;
+    const struct redis_state_message *told = &teller->last;
 
-    for (size_t i = 0; i < told->held_count; i++) {
-        const struct redis_held *theirs = &told->held[i];
+    for (size_t i = 0; i < told->holder_count; i++) {
+        const struct redis_holder *theirs = &told->holders[i];
         const struct protocol_member *m = protocol_find_member(p, theirs->node);
-        const struct redis_held *ours = protocol_holds(p, theirs->node);
+        const struct redis_holder *ours = protocol_find_holder(p, theirs->node);
         if (m && (!m->fresh || (m == teller && !speaks_for_itself(m))) &&
             (!ours->node || theirs->epoch > ours->epoch ||
              (theirs->epoch == ours->epoch && theirs->written_off)))
-            protocol_hold(p, theirs->node, theirs->epoch, theirs->written_off);
+            protocol_set_holder(p, theirs->node, theirs->epoch, theirs->written_off);
     }
 }
 
 /* What it told goes on record. */
 static void absorb(struct protocol *p, const struct protocol_member *m)
 {
-    const struct redis_told *told = &m->last;
+    const struct redis_state_message *told = &m->last;
 
     protocol_timeline_add(p, &told->newest);
     protocol_end_epoch(p, told->ended);
-    uint64_t newest = protocol_newest(p)->epoch;
+    uint64_t newest = protocol_newest_timeline(p)->epoch;
     if (speaks_for_itself(m))
         /* of a timeline that nobody was told of, nobody can hold anything */
-        protocol_hold(p, m->id, MIN(told->epoch, newest), false);
+        protocol_set_holder(p, m->id, MIN(told->epoch, newest), false);
     absorb_held(p, m);
 }
 
 /* After a clean stop its node may have gone on, and have made a quorum for a promotion. */
 void protocol_cluster_loaded(struct protocol *p)
 {
-    p->ring.knows = p->record.timeline_count > 0 && !p->record.stored.exact;
+    p->ring.knows_history = p->record.timeline_count > 0 && !p->record.stored.exact;
     for_each_member (p, m)
-        if (m->heard) /* while the file was being read */
+        if (m->has_state) /* while the file was being read */
             absorb(p, m);
 }
 
-void protocol_hear(struct protocol *p, uint32_t node, const struct redis_told *told)
+void protocol_on_state_message(struct protocol *p, uint32_t node,
+                               const struct redis_state_message *told)
 {
     struct protocol_member *m = is_possible(p, told) ? add_member(p, node) : NULL;
 
     if (!m)
         return;
     m->last = *told;
-    m->heard = true;
+    m->has_state = true;
     m->left = false;
     /* A message that waited through a ring change tells of a time before it. */
     if (told->ring == p->ring.number && m->in_ring && m->in_group)
-        m->told = m->fresh = true;
+        m->has_reported = m->fresh = true;
     find_primary(p);
     absorb(p, m);
     note_claim(p, m);
@@ -292,8 +294,8 @@ void protocol_give_up(struct protocol *p, uint32_t node)
 {
     const struct protocol_member *m = protocol_find_member(p, node);
 
-    if (m && !m->in_group && !protocol_holds(p, node)->written_off) {
-        protocol_hold(p, node, protocol_holds(p, node)->epoch, true);
+    if (m && !m->in_group && !protocol_find_holder(p, node)->written_off) {
+        protocol_set_holder(p, node, protocol_find_holder(p, node)->epoch, true);
         protocol_claim_above_absent(p);
     }
 }
@@ -303,7 +305,7 @@ void protocol_give_up(struct protocol *p, uint32_t node)
 /* It told all, or its agent stopped server and watch, and it has not left the ring since. */
 bool protocol_is_heard(const struct protocol_member *m)
 {
-    bool stopped = m->in_ring && !m->in_group && m->heard && !m->left &&
+    bool stopped = m->in_ring && !m->in_group && m->has_state && !m->left &&
                    m->last.server == MEMBER_SERVER_STOPPED;
 
     return stopped || m->fresh;
@@ -318,8 +320,8 @@ bool protocol_everybody_heard(const struct protocol *p)
 /* By its last answer our server is linked to that one, and has data of its epoch. */
 bool protocol_is_linked(const struct protocol *p, const struct protocol_member *primary)
 {
-    return p->server.digest.link == MEMBER_LINK_UP && p->server.digest.following == primary->id &&
-           p->own.epoch == primary->last.epoch;
+    return p->server.snapshot.link == MEMBER_LINK_UP &&
+           p->server.snapshot.upstream == primary->id && p->own.epoch == primary->last.epoch;
 }
 
 /* A server that hangs says nothing of its link any more, and Redis calls a link up for a minute
@@ -329,18 +331,18 @@ static bool is_linked_now(const struct protocol *p, const struct protocol_member
     bool moves = p->own.offset >= primary->last.offset || p->own.offset != p->ring.linked_offset;
 
     return moves && primary->fresh && primary->last.current && protocol_is_linked(p, primary) &&
-           p->now_ms < p->server.digest_ms + CURRENT_MS;
+           p->now_ms < p->server.snapshot_ms + CURRENT_MS;
 }
 
 /* A primary that may write, or a replica that follows one: nothing newer is elsewhere. */
 static void find_current(struct protocol *p)
 {
-    const struct protocol_member *primary = protocol_good_primary(p);
+    const struct protocol_member *primary = protocol_writable_primary(p);
 
     if (!primary || !protocol_quorate(p) || !p->server.answered)
         return;
     if (is_self(p, primary)) {
-        p->ring.current = p->ring.current || (protocol_leads(p) && !p->lease.unheard);
+        p->ring.current = p->ring.current || (protocol_is_primary(p) && !p->lease.unheard);
     } else if (is_linked_now(p, primary) &&
                (p->ring.current || p->own.offset >= primary->last.offset)) {
         p->ring.current = true;
@@ -365,7 +367,7 @@ void protocol_settle_current(struct protocol *p)
     if (rivals_are_here(p))
         p->ring.current = p->ring.rivals = false;
     find_current(p);
-    p->ring.knows = p->ring.knows || p->ring.current;
+    p->ring.knows_history = p->ring.knows_history || p->ring.current;
 }
 
 /* What was told in this ring is old: the others may have had one without us since. */
@@ -373,7 +375,7 @@ void protocol_doubt_told(struct protocol *p, bool same_ring)
 {
     if (same_ring && !protocol_meets_quorums(p, p->ring.quorum))
         p->ring.current = false; /* they may have had a quorum without any of ours */
-    p->ring.anew++;
+    p->ring.resend_count++;
     for_each_member (p, m)
         m->fresh = false;
 }
@@ -384,10 +386,10 @@ void protocol_doubt_told(struct protocol *p, bool same_ring)
  */
 static bool may_know_more(const struct protocol *p, const struct protocol_member *m)
 {
-    const struct redis_held *held = protocol_holds(p, m->id);
+    const struct redis_holder *held = protocol_find_holder(p, m->id);
 
     return held->node && !held->written_off &&
-           (!held->epoch || held->epoch >= protocol_newest(p)->epoch);
+           (!held->epoch || held->epoch >= protocol_newest_timeline(p)->epoch);
 }
 
 /*
@@ -400,7 +402,7 @@ uint32_t protocol_missing_watch(const struct protocol *p)
     uint32_t missing = 0, knowing = 0;
 
     for_each_member (p, m)
-        knowing += protocol_is_heard(m) && m->last.knows;
+        knowing += protocol_is_heard(m) && m->last.knows_history;
     if (protocol_meets_quorums(p, knowing))
         return 0;
     for_each_member (p, m) {
@@ -415,10 +417,11 @@ uint32_t protocol_missing_watch(const struct protocol *p)
 /* ---- who leads ---- */
 
 /* It leads the newest epoch that is known, and nobody has found that to be over. */
-const struct protocol_member *protocol_good_primary(const struct protocol *p)
+const struct protocol_member *protocol_writable_primary(const struct protocol *p)
 {
     const struct protocol_member *m = p->primary;
-    bool good = m && m->last.epoch > p->record.ended && m->last.epoch >= protocol_newest(p)->epoch;
+    bool good =
+        m && m->last.epoch > p->record.ended && m->last.epoch >= protocol_newest_timeline(p)->epoch;
 
     return good ? m : NULL;
 }
@@ -431,17 +434,17 @@ const struct protocol_member *protocol_good_primary(const struct protocol *p)
  */
 bool protocol_primary_unknown(const struct protocol *p)
 {
-    const struct redis_timeline *newest = protocol_newest(p);
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
 
     if (newest->epoch && p->record.ended >= newest->epoch)
         return false;
     for_each_member (p, m) {
-        if (!m->in_ring || m->told || (m->left && !m->in_group) ||
-            protocol_holds(p, m->id)->written_off)
+        if (!m->in_ring || m->has_reported || (m->left && !m->in_group) ||
+            protocol_find_holder(p, m->id)->written_off)
             continue;
-        bool led = m->last.role == MEMBER_ROLE_PRIMARY && m->last.server == MEMBER_SERVER_ANSWERS &&
-                   m->last.epoch >= newest->epoch;
-        if (led || (newest->epoch && newest->primary == m->id && (m->in_group || !m->heard)))
+        bool led = m->last.role == MEMBER_ROLE_PRIMARY &&
+                   m->last.server == MEMBER_SERVER_RESPONDING && m->last.epoch >= newest->epoch;
+        if (led || (newest->epoch && newest->primary == m->id && (m->in_group || !m->has_state)))
             return true;
     }
     return false;
@@ -449,14 +452,14 @@ bool protocol_primary_unknown(const struct protocol *p)
 
 bool protocol_primary_is(const struct protocol *p, enum member_server state)
 {
-    const struct protocol_member *m = protocol_find_member(p, protocol_newest(p)->primary);
+    const struct protocol_member *m = protocol_find_member(p, protocol_newest_timeline(p)->primary);
 
     return m && m->fresh && m->last.server == state && m->last.role != MEMBER_ROLE_REPLICA;
 }
 
 bool protocol_somebody_claims(const struct protocol *p)
 {
-    uint64_t newest = protocol_newest(p)->epoch;
+    uint64_t newest = protocol_newest_timeline(p)->epoch;
 
     return find_member(p, m, !is_self(p, m) && m->fresh && m->last.claim > newest);
 }

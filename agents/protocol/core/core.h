@@ -32,7 +32,7 @@ void protocol_find_own(struct protocol *p);
 uint64_t protocol_begin_of_data(const struct protocol *p);
 bool protocol_is_before(const struct protocol_position *a, const struct protocol_position *b);
 const struct redis_timeline *protocol_newest_in(const struct protocol_record *record);
-void protocol_hold(struct protocol *p, uint32_t node, uint64_t epoch, bool written_off);
+void protocol_set_holder(struct protocol *p, uint32_t node, uint64_t epoch, bool written_off);
 void protocol_end_epoch(struct protocol *p, uint64_t epoch); /* it is over, and all before it */
 
 /* protocol/core/file.c: the file that keeps them, and the position of our data on disk */
@@ -47,8 +47,9 @@ void protocol_cluster_loaded(struct protocol *p);
 void protocol_ring(struct protocol *p, const struct protocol_members *members);
 void protocol_group(struct protocol *p, const struct protocol_members *members);
 void protocol_quorum(struct protocol *p, const struct protocol_event *event);
-void protocol_bus_lost(struct protocol *p);
-void protocol_hear(struct protocol *p, uint32_t node, const struct redis_told *told);
+void protocol_group_lost(struct protocol *p);
+void protocol_on_state_message(struct protocol *p, uint32_t node,
+                               const struct redis_state_message *told);
 void protocol_doubt_told(struct protocol *p, bool same_ring);
 void protocol_give_up(struct protocol *p, uint32_t node);
 /* So many nodes that every ring which is quorate has one of them. */
@@ -65,7 +66,7 @@ bool protocol_somebody_claims(const struct protocol *p); /* in this ring: it goe
 
 /* protocol/core/server.c: our own server */
 void protocol_server_loaded(struct protocol *p);
-void protocol_digest(struct protocol *p, const struct protocol_digest *digest);
+void protocol_on_snapshot(struct protocol *p, const struct info_snapshot *snapshot);
 void protocol_silent(struct protocol *p, uint64_t silent_ms);
 void protocol_hangs(struct protocol *p, bool hangs);
 void protocol_refused(struct protocol *p);
@@ -82,7 +83,7 @@ void protocol_settle_server(struct protocol *p);
 void protocol_tick_back(struct protocol *p, uint64_t sent_ms);
 void protocol_links(struct protocol *p, const struct protocol_members *members, uint64_t at_ms);
 void protocol_confirmed(struct protocol *p, uint64_t order);
-void protocol_order_backstop(struct protocol *p, int replicas);
+void protocol_order_min_replicas(struct protocol *p, int replicas);
 bool protocol_lease_holds(const struct protocol *p);
 bool protocol_pause_stands(const struct protocol *p); /* confirmed, and the position read after */
 void protocol_pause_forget(struct protocol *p, bool ended); /* its process; else another runs */
@@ -90,7 +91,7 @@ void protocol_kill(struct protocol *p);
 void protocol_settle_lease(struct protocol *p);
 /* `role`: reasons that follow from what our server is doing. */
 void protocol_settle_pause(struct protocol *p, unsigned role);
-void protocol_settle_backstop(struct protocol *p);
+void protocol_settle_min_replicas(struct protocol *p);
 
 /* protocol/core/election.c: there is no primary, so all are ranked */
 void protocol_force(struct protocol *p, bool ours); /* the operator wants our server to lead */
@@ -111,7 +112,7 @@ void protocol_settle_role(struct protocol *p);
 void protocol_claim_ask(struct protocol *p, uint64_t deadline_ms, bool fenced);
 void protocol_claim_drop(struct protocol *p);
 bool protocol_may_claim(const struct protocol *p); /* whoever is chosen */
-void protocol_lead(struct protocol *p);            /* unasked */
+void protocol_promote_early(struct protocol *p);   /* unasked */
 void protocol_settle_claim(struct protocol *p);
 
 /* protocol/core/handover.c: planned changes */

@@ -14,26 +14,26 @@
  */
 static bool seal_counts(const struct protocol *p, const struct protocol_member *m)
 {
-    return m->last.final &&
-           (m->last.role == MEMBER_ROLE_PRIMARY || m->last.ended >= protocol_newest(p)->epoch);
+    return m->last.final && (m->last.role == MEMBER_ROLE_PRIMARY ||
+                             m->last.ended >= protocol_newest_timeline(p)->epoch);
 }
 
 static void make_candidate(const struct protocol *p, const struct protocol_member *m,
                            struct rank_candidate *c)
 {
-    const struct redis_timeline *newest = protocol_newest(p);
-    const struct redis_told *last = &m->last;
-    bool works = last->server == MEMBER_SERVER_ANSWERS;
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+    const struct redis_state_message *last = &m->last;
+    bool works = last->server == MEMBER_SERVER_RESPONDING;
 
     *c = (struct rank_candidate){.node = m->id,
                                  .name = m->name,
                                  .in_ring = m->in_ring,
-                                 .told = protocol_is_heard(m),
+                                 .has_reported = protocol_is_heard(m),
                                  .final = seal_counts(p, m),
                                  .epoch = last->epoch,
                                  .last = last};
     if (!m->fresh || !works) { /* it cannot be asked now: what the record says of it */
-        const struct redis_held *held = protocol_holds(p, m->id);
+        const struct redis_holder *held = protocol_find_holder(p, m->id);
         c->written_off = held->written_off;
         c->epoch = held->epoch;
         c->awaited = held->epoch > 0;
@@ -47,8 +47,8 @@ static void make_candidate(const struct protocol *p, const struct protocol_membe
 
 static void rank_all(struct protocol *p)
 {
-    struct rank_question question; /* large, and asked often: no more of it is written than asked */
-    const struct redis_timeline *newest = protocol_newest(p);
+    struct rank_input question; /* large, and asked often: no more of it is written than asked */
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
 
     question.count = p->member_count;
     question.max_lag = p->config.max_lag;
@@ -58,7 +58,7 @@ static void rank_all(struct protocol *p)
                       p->now_ms >= p->ring.since_ms + PROTOCOL_WAIT_MS;
     for_each_member (p, m) {
         make_candidate(p, m, &question.candidate[m - p->member]);
-        if (m->id == newest->primary && m->heard && m->last.epoch == newest->epoch)
+        if (m->id == newest->primary && m->has_state && m->last.epoch == newest->epoch)
             question.primary_offset = m->last.offset;
     }
     rank_candidates(&question, &p->election.rank);
@@ -66,21 +66,21 @@ static void rank_all(struct protocol *p)
 
 void protocol_settle_election(struct protocol *p)
 {
-    bool before = p->election.held;
+    bool before = p->election.in_progress;
 
     /* The operator has what he wanted, or another leads, or the data that he chose are gone. Who
      * cannot note a promotion takes no writes, and his word would keep all others from it. */
-    if ((p->event.rests && !p->early.leads) || p->event.process || p->file.failed_ms)
+    if ((p->event.rests && !p->early.promoted) || p->event.process || p->file.failed_ms)
         p->election.forced_ms = 0;
-    p->election.held =
-        protocol_quorate(p) && !protocol_good_primary(p) && !protocol_primary_unknown(p);
-    if (!p->election.held) {
+    p->election.in_progress =
+        protocol_quorate(p) && !protocol_writable_primary(p) && !protocol_primary_unknown(p);
+    if (!p->election.in_progress) {
         memset(&p->election.rank, 0, sizeof(p->election.rank));
         return;
     }
-    if (!protocol_leads(p) ||
-        p->own.epoch < protocol_newest(p)->epoch) /* else it is not told yet */
-        protocol_end_epoch(p, protocol_newest(p)->epoch);
+    if (!protocol_is_primary(p) ||
+        p->own.epoch < protocol_newest_timeline(p)->epoch) /* else it is not told yet */
+        protocol_end_epoch(p, protocol_newest_timeline(p)->epoch);
     if (!before)
         p->election.since_ms = p->now_ms;
     rank_all(p);
@@ -92,7 +92,7 @@ void protocol_settle_election(struct protocol *p)
 
 int protocol_own_rank(const struct protocol *p)
 {
-    if (!p->election.held || p->election.rank.verdict != RANK_DECIDED)
+    if (!p->election.in_progress || p->election.rank.verdict != RANK_DECIDED)
         return RANK_SCORE_NEVER;
     return p->election.rank.score[p->self];
 }

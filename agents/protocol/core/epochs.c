@@ -14,7 +14,7 @@ const struct redis_timeline *protocol_newest_in(const struct protocol_record *re
     return record->timeline_count ? &record->timelines[record->timeline_count - 1] : &none;
 }
 
-const struct redis_timeline *protocol_newest(const struct protocol *p)
+const struct redis_timeline *protocol_newest_timeline(const struct protocol *p)
 {
     return protocol_newest_in(&p->record);
 }
@@ -37,21 +37,21 @@ static uint64_t epoch_of(const struct protocol *p, const struct redis_replid *re
 
 uint64_t protocol_server_epoch(const struct protocol *p)
 {
-    return epoch_of(p, &p->server.digest.replid, p->server.digest.offset);
+    return epoch_of(p, &p->server.snapshot.replid, p->server.snapshot.offset);
 }
 
 /* It was noted before the server was stopped, and all of it has reached the disk since. */
 static bool store_is_exact(const struct protocol *p)
 {
     return p->record.stored.exact &&
-           (!p->server.answered || p->server.digest.files == PROTOCOL_FILES_WHOLE);
+           (!p->server.answered || p->server.snapshot.files == PROTOCOL_FILES_CLEAN);
 }
 
 /* Somebody else started our server as a primary. It is of no epoch, and must not get one from the
  * store: with one it would take writes. */
 static bool is_stray(const struct protocol *p)
 {
-    return protocol_leads(p) && !protocol_takes(p);
+    return protocol_is_primary(p) && !protocol_is_promoting(p);
 }
 
 /*
@@ -62,9 +62,9 @@ static bool speaks_from_store(const struct protocol *p)
 {
     if (is_stray(p))
         return false;
-    if (p->server.answered ? p->server.digest.loading : !p->server.stopping)
+    if (p->server.answered ? p->server.snapshot.loading : !p->server.stopping)
         return store_is_exact(p); /* stopped cleanly, loads: it will have what it had */
-    return p->server.digest.from_aof && !p->server.digest.empty && !p->server.live;
+    return p->server.snapshot.from_aof && !p->server.snapshot.empty && !p->server.live;
 }
 
 bool protocol_is_before(const struct protocol_position *a, const struct protocol_position *b)
@@ -81,11 +81,11 @@ static bool is_below_store(const struct protocol *p, const struct protocol_posit
 {
     static const struct redis_replid none;
     const struct protocol_position *stored = &p->record.stored;
-    const struct protocol_digest *digest = &p->server.digest;
+    const struct info_snapshot *snapshot = &p->server.snapshot;
     /* An append only file has no position: its length tells. */
-    bool tells = !digest->from_aof || digest->files == PROTOCOL_FILES_SHORT;
+    bool tells = !snapshot->from_aof || snapshot->files == PROTOCOL_FILES_TRUNCATED;
 
-    if (!p->server.answered || digest->loading || is_stray(p) || p->server.live || !tells ||
+    if (!p->server.answered || snapshot->loading || is_stray(p) || p->server.live || !tells ||
         !stored->epoch || redis_replid_equal(&stored->replid, &none))
         return false;
     /* The epoch of that id may have left the record since. */
@@ -106,7 +106,7 @@ static uint64_t drop_void(const struct protocol *p, const struct protocol_positi
 
     while (i > 0 && record->timelines[i - 1].epoch > own->epoch)
         i--;
-    while (i > 1 && p->server.digest.link != MEMBER_LINK_UP && record->timelines[i - 1].begin &&
+    while (i > 1 && p->server.snapshot.link != MEMBER_LINK_UP && record->timelines[i - 1].begin &&
            own->offset <= record->timelines[i - 1].begin)
         i--;
     return i > 0 && own->epoch ? record->timelines[i - 1].epoch : own->epoch;
@@ -120,24 +120,24 @@ static uint64_t drop_void(const struct protocol *p, const struct protocol_positi
  */
 static uint64_t former_epoch(const struct protocol *p)
 {
-    const struct protocol_digest *digest = &p->server.digest;
+    const struct info_snapshot *snapshot = &p->server.snapshot;
     uint64_t epoch;
 
-    if ((protocol_takes(p) && protocol_leads(p)) || protocol_server_epoch(p))
+    if ((protocol_is_promoting(p) && protocol_is_primary(p)) || protocol_server_epoch(p))
         return 0;
-    epoch = epoch_of(p, &digest->former, digest->former_offset);
-    return epoch < protocol_newest(p)->epoch || epoch <= p->record.ended ? epoch : 0;
+    epoch = epoch_of(p, &snapshot->replid2, snapshot->replid2_offset);
+    return epoch < protocol_newest_timeline(p)->epoch || epoch <= p->record.ended ? epoch : 0;
 }
 
 /* Where a new epoch begins: what our server has from there on belongs to no other one. 0: all that
  * it has, of a primary by hand whose origin nobody knows, or after a start from AOF. */
 uint64_t protocol_begin_of_data(const struct protocol *p)
 {
-    const struct protocol_digest *digest = &p->server.digest;
+    const struct info_snapshot *snapshot = &p->server.snapshot;
 
-    if (protocol_server_epoch(p) || (p->role.is == PROTOCOL_TAKING && !digest->from_aof))
-        return digest->offset;
-    return epoch_of(p, &digest->former, digest->former_offset) ? digest->former_offset : 0;
+    if (protocol_server_epoch(p) || (p->role.is == PROTOCOL_PROMOTING && !snapshot->from_aof))
+        return snapshot->offset;
+    return epoch_of(p, &snapshot->replid2, snapshot->replid2_offset) ? snapshot->replid2_offset : 0;
 }
 
 /*
@@ -149,23 +149,24 @@ void protocol_find_own(struct protocol *p)
     struct protocol_position *own = &p->own;
     uint64_t former = former_epoch(p);
 
-    own->replid = p->server.digest.replid;
+    own->replid = p->server.snapshot.replid;
     own->epoch = former ? former : protocol_server_epoch(p);
-    own->offset = former ? p->server.digest.former_offset : p->server.digest.offset;
+    own->offset = former ? p->server.snapshot.replid2_offset : p->server.snapshot.offset;
     own->exact = true;
     /* What it had when it was stopped may never have reached the disk. */
-    own->lacks = is_below_store(p, own) &&
-                 (!p->record.stored.exact || p->server.digest.files != PROTOCOL_FILES_CUT);
-    if (own->lacks || (!own->epoch && speaks_from_store(p))) {
+    own->files_missing =
+        is_below_store(p, own) &&
+        (!p->record.stored.exact || p->server.snapshot.files != PROTOCOL_FILES_UNCLEAN);
+    if (own->files_missing || (!own->epoch && speaks_from_store(p))) {
         own->epoch = p->record.stored.epoch;
         own->offset = p->record.stored.offset;
-        own->exact = own->lacks || store_is_exact(p);
+        own->exact = own->files_missing || store_is_exact(p);
     }
-    if (!protocol_leads(p))
+    if (!protocol_is_primary(p))
         own->epoch = drop_void(p, own);
 }
 
-void protocol_changed(struct protocol *p)
+void protocol_mark_record_dirty(struct protocol *p)
 {
     p->record.generation++;
     protocol_find_own(p);
@@ -205,45 +206,46 @@ void protocol_timeline_add(struct protocol *p, const struct redis_timeline *time
     memmove(&timelines[at + 1], &timelines[at],
             sizeof(timelines[0]) * (record->timeline_count++ - at));
     timelines[at] = *timeline;
-    protocol_changed(p);
+    protocol_mark_record_dirty(p);
 }
 
-const struct redis_held *protocol_holds(const struct protocol *p, uint32_t node)
+const struct redis_holder *protocol_find_holder(const struct protocol *p, uint32_t node)
 {
-    static const struct redis_held nothing;
+    static const struct redis_holder nothing;
 
-    for (size_t i = 0; i < p->record.held_count; i++)
-        if (p->record.held[i].node == node)
-            return &p->record.held[i];
+    for (size_t i = 0; i < p->record.holder_count; i++)
+        if (p->record.holders[i].node == node)
+            return &p->record.holders[i];
     return &nothing;
 }
 
-struct redis_held *protocol_place_of(struct protocol_record *record, uint32_t node, uint64_t epoch)
+struct redis_holder *protocol_holder_slot(struct protocol_record *record, uint32_t node,
+                                          uint64_t epoch)
 {
-    struct redis_held *oldest = record->held, *end = record->held + record->held_count;
+    struct redis_holder *oldest = record->holders, *end = record->holders + record->holder_count;
 
-    for (struct redis_held *held = record->held; held < end; held++) {
+    for (struct redis_holder *held = record->holders; held < end; held++) {
         if (held->node == node)
             return held;
         if (held->epoch < oldest->epoch)
             oldest = held;
     }
-    if (record->held_count < REDIS_MEMBERS_MAX)
-        oldest = &record->held[record->held_count++];
+    if (record->holder_count < REDIS_MEMBERS_MAX)
+        oldest = &record->holders[record->holder_count++];
     else if (oldest->epoch >= epoch)
         return NULL;
-    *oldest = (struct redis_held){.node = node};
+    *oldest = (struct redis_holder){.node = node};
     return oldest;
 }
 
-void protocol_hold(struct protocol *p, uint32_t node, uint64_t epoch, bool written_off)
+void protocol_set_holder(struct protocol *p, uint32_t node, uint64_t epoch, bool written_off)
 {
-    struct redis_held *held = protocol_place_of(&p->record, node, epoch);
+    struct redis_holder *held = protocol_holder_slot(&p->record, node, epoch);
 
     if (held && (held->epoch != epoch || held->written_off != written_off)) {
         held->epoch = epoch;
         held->written_off = written_off;
-        protocol_changed(p);
+        protocol_mark_record_dirty(p);
     }
 }
 
@@ -256,5 +258,5 @@ void protocol_end_epoch(struct protocol *p, uint64_t epoch)
     if (epoch <= p->record.ended)
         return;
     p->record.ended = epoch;
-    protocol_changed(p);
+    protocol_mark_record_dirty(p);
 }

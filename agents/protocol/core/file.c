@@ -26,7 +26,7 @@ static void store(struct protocol *p, struct protocol_position position, bool ex
 {
     p->record.stored = position;
     p->record.stored.exact = exact;
-    protocol_changed(p);
+    protocol_mark_record_dirty(p);
 }
 
 void protocol_store_position(struct protocol *p)
@@ -35,7 +35,7 @@ void protocol_store_position(struct protocol *p)
     bool exact = p->own.exact;
 
     /* What its disk once held is still missed; or it was loading, and has written nothing. */
-    if (p->own.lacks || p->server.digest.loading || !p->server.digest.keeps)
+    if (p->own.files_missing || p->server.snapshot.loading || !p->server.snapshot.is_persistent)
         return;
     if (stored->epoch != p->own.epoch || stored->exact != exact ||
         (exact && stored->offset != p->own.offset))
@@ -49,25 +49,25 @@ void protocol_store_position(struct protocol *p)
 static void keep_position(struct protocol *p)
 {
     const struct protocol_position *stored = &p->record.stored;
-    const struct protocol_digest *digest = &p->server.digest;
-    const struct protocol_position *kept = &p->file.kept;
-    bool saved = p->file.saved_s && digest->saved_s != p->file.saved_s;
+    const struct info_snapshot *snapshot = &p->server.snapshot;
+    const struct protocol_position *text_own = &p->file.next_stored;
+    bool saved = p->file.saved_s && snapshot->saved_s != p->file.saved_s;
 
     if (stored->exact) /* it goes on from there */
         store(p, *stored, false);
-    if (!digest->keeps && stored->epoch)
+    if (!snapshot->is_persistent && stored->epoch)
         store(p, (struct protocol_position){0}, false);
-    if (!digest->keeps)
+    if (!snapshot->is_persistent)
         return;
-    p->file.saved_s = digest->saved_s;
-    if (digest->aof ? p->now_ms < p->file.kept_ms + KEEP_MS : digest->saving && !saved)
+    p->file.saved_s = snapshot->saved_s;
+    if (snapshot->aof ? p->now_ms < p->file.kept_ms + KEEP_MS : snapshot->saving && !saved)
         return;
-    if ((digest->aof || saved) && protocol_is_before(stored, kept))
-        store(p, *kept, false);
+    if ((snapshot->aof || saved) && protocol_is_before(stored, text_own))
+        store(p, *text_own, false);
     p->file.kept_ms = p->now_ms;
-    p->file.kept = p->own;
-    if (digest->saving)
-        p->file.kept.epoch = 0; /* nothing of what it holds now is surely there */
+    p->file.next_stored = p->own;
+    if (snapshot->saving)
+        p->file.next_stored.epoch = 0; /* nothing of what it holds now is surely there */
 }
 
 void protocol_settle_file(struct protocol *p)
@@ -75,8 +75,9 @@ void protocol_settle_file(struct protocol *p)
     bool live = p->server.answered && p->server.live;
 
     if (p->event.file) /* another process, or another file, keeps the data */
-        p->file.kept.epoch = p->file.saved_s = 0;
-    if (p->own.lacks && p->record.stored.exact) /* it was on the disk, as the agent has seen */
+        p->file.next_stored.epoch = p->file.saved_s = 0;
+    if (p->own.files_missing &&
+        p->record.stored.exact) /* it was on the disk, as the agent has seen */
         store(p, p->record.stored, false);
     if (live && protocol_is_before(&p->own, &p->record.stored)) /* the cluster went on with that */
         store(p, (struct protocol_position){0}, false);

@@ -44,16 +44,16 @@ void protocol_handover_ask(struct protocol *p, enum protocol_request request, ui
     p->handover.awaited = true;
     p->handover.began_ms = p->now_ms;
     p->handover.deadline_ms = deadline_ms;
-    if (!protocol_takes(p) && (protocol_claims(p) || p->claim.awaited))
+    if (!protocol_is_promoting(p) && (protocol_is_claiming(p) || p->claim.awaited))
         protocol_claim_drop(p);
     if (!p->server.answered || p->server.state == MEMBER_SERVER_HUNG)
         finish(p, -ESRCH);
     else if (busy)
         return; /* asked again: the same work answers both */
-    else if (protocol_takes(p)) {
+    else if (protocol_is_promoting(p)) {
         protocol_claim_drop(p);
         detach(p, false); /* its order comes after the one that takes the role */
-    } else if (protocol_leads(p)) {
+    } else if (protocol_is_primary(p)) {
         p->handover.to = to;
         protocol_rest(p); /* it may have been found a moment ago */
         protocol_change(p, PROTOCOL_PAUSING);
@@ -66,9 +66,9 @@ void protocol_handover_ask(struct protocol *p, enum protocol_request request, ui
 
 bool protocol_can_take_over(const struct protocol *p, const struct protocol_member *m)
 {
-    return !is_self(p, m) && m->told && (!p->handover.to || p->handover.to == m->id) &&
-           m->last.server == MEMBER_SERVER_ANSWERS && m->last.role == MEMBER_ROLE_REPLICA &&
-           m->last.link == MEMBER_LINK_UP && m->last.priority && m->last.fit &&
+    return !is_self(p, m) && m->has_reported && (!p->handover.to || p->handover.to == m->id) &&
+           m->last.server == MEMBER_SERVER_RESPONDING && m->last.role == MEMBER_ROLE_REPLICA &&
+           m->last.link == MEMBER_LINK_UP && m->last.priority && m->last.eligible &&
            m->last.epoch == p->own.epoch;
 }
 
@@ -81,10 +81,10 @@ static bool is_hopeless(const struct protocol *p)
     for_each_member (p, m) {
         bool comes =
             m->last.server == MEMBER_SERVER_LOADING ||
-            (m->last.server == MEMBER_SERVER_ANSWERS && m->last.link == MEMBER_LINK_SYNCING);
-        bool serves = comes || m->last.server == MEMBER_SERVER_ANSWERS ||
+            (m->last.server == MEMBER_SERVER_RESPONDING && m->last.link == MEMBER_LINK_SYNCING);
+        bool serves = comes || m->last.server == MEMBER_SERVER_RESPONDING ||
                       m->last.server == MEMBER_SERVER_UNKNOWN;
-        if (is_self(p, m) || !m->in_group || !serves || (m->told && !m->last.priority))
+        if (is_self(p, m) || !m->in_group || !serves || (m->has_reported && !m->last.priority))
             continue;
         if (comes || p->now_ms < p->handover.began_ms + NOBODY_MS)
             return false; /* the deadline of the demotion is the end of the wait */
@@ -96,7 +96,7 @@ static void check_pausing(struct protocol *p)
 {
     if (!protocol_pause_stands(p))
         return;
-    p->handover.final = p->server.digest.offset;
+    p->handover.final = p->server.snapshot.offset;
     p->handover.ready_ms = 0;
     protocol_change(p, PROTOCOL_HANDING_OVER);
 }
@@ -159,7 +159,7 @@ void protocol_move(struct protocol *p, uint32_t to)
  */
 static void settle_move(struct protocol *p)
 {
-    const struct protocol_member *primary = protocol_good_primary(p);
+    const struct protocol_member *primary = protocol_writable_primary(p);
 
     if (!p->move.to)
         return;
@@ -181,7 +181,7 @@ bool protocol_is_moving_away(const struct protocol *p)
 /* A replica whose primary waits for it says at once how far it is. */
 static void look_for_mover(struct protocol *p)
 {
-    if (!p->primary || !p->primary->last.moving || p->server.digest.role != MEMBER_ROLE_REPLICA)
+    if (!p->primary || !p->primary->last.moving || p->server.snapshot.role != MEMBER_ROLE_REPLICA)
         return;
     protocol_keep_asking(p, 20);
 }
@@ -200,7 +200,7 @@ void protocol_settle_handover(struct protocol *p)
         finish(p, -ESRCH);
         return;
     }
-    if (p->server.digest.barred) {
+    if (p->server.snapshot.rejects_commands) {
         finish(p, -EPERM);
         return;
     }
@@ -231,15 +231,16 @@ void protocol_step_down(struct protocol *p, uint32_t to)
  */
 static bool holds_clients(const struct protocol *p)
 {
-    return p->handover.yields && p->server.digest.link != MEMBER_LINK_SYNCING &&
+    return p->handover.yields && p->server.snapshot.link != MEMBER_LINK_SYNCING &&
            p->now_ms < p->handover.began_ms + PROTOCOL_MOVE_MS;
 }
 
 unsigned protocol_role_pauses(const struct protocol *p)
 {
-    bool planned = protocol_leads(p) || protocol_claims(p) ? is_under_way(p) || protocol_hands_on(p)
-                                                           : holds_clients(p);
+    bool planned = protocol_is_primary(p) || protocol_is_claiming(p)
+                       ? is_under_way(p) || protocol_is_interim_primary(p)
+                       : holds_clients(p);
 
-    return (protocol_claims(p) ? PROTOCOL_PAUSE_PROMOTE : 0) |
+    return (protocol_is_claiming(p) ? PROTOCOL_PAUSE_PROMOTE : 0) |
            (planned ? PROTOCOL_PAUSE_HANDOVER : 0);
 }

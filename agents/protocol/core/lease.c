@@ -46,7 +46,7 @@ void protocol_links(struct protocol *p, const struct protocol_members *members, 
         const struct protocol_member *m = protocol_find_member(p, members->id[i]);
         seen += m && m->in_ring && !is_self(p, m);
     }
-    if (p->ring.on_bus && p->ring.quorate && seen && protocol_meets_quorums(p, seen + 1) &&
+    if (p->ring.on_group && p->ring.quorate && seen && protocol_meets_quorums(p, seen + 1) &&
         at_ms < p->lease.until_ms && at_ms <= p->now_ms)
         extend(p, at_ms + PROTOCOL_LEASE_MS);
 }
@@ -60,12 +60,13 @@ bool protocol_lease_holds(const struct protocol *p)
 /* A lease is for one who leads, or may come to: a replica beside a sound primary needs no ticks. */
 static bool needs_lease(const struct protocol *p)
 {
-    return protocol_leads(p) || p->claim.awaited || protocol_claims(p) || p->election.held;
+    return protocol_is_primary(p) || p->claim.awaited || protocol_is_claiming(p) ||
+           p->election.in_progress;
 }
 
 static void settle_tick(struct protocol *p)
 {
-    if (!p->ring.on_bus || !needs_lease(p))
+    if (!p->ring.on_group || !needs_lease(p))
         return;
     if (p->now_ms >= p->lease.tick_sent_ms + PROTOCOL_TICK_MS) {
         p->lease.tick_sent_ms = p->now_ms;
@@ -106,7 +107,7 @@ static void settle_unheard(struct protocol *p, bool holds)
 /* A ring that is too small to be quorate is told of first, and the others count from theirs. */
 static bool may_be_quorate(const struct protocol *p)
 {
-    return p->ring.on_bus && p->ring.quorate &&
+    return p->ring.on_group && p->ring.quorate &&
            (p->ring.count >= p->ring.quorum || p->ring.quorum_number == p->ring.number);
 }
 
@@ -118,14 +119,14 @@ void protocol_settle_lease(struct protocol *p)
 
     settle_unheard(p, holds);
     settle_tick(p);
-    if (!holds || !(protocol_leads(p) || protocol_claims(p)))
+    if (!holds || !(protocol_is_primary(p) || protocol_is_claiming(p)))
         return;
     protocol_wake(p, p->lease.until_ms - CONFIRM_MS);
     if (p->now_ms < p->lease.tick_ms + STALL_MS)
         protocol_wake(p, p->lease.tick_ms + STALL_MS);
     else if (p->now_ms >= p->lease.links_asked_ms + LINKS_MS) {
         p->lease.links_asked_ms = p->now_ms;
-        protocol_add(p, PROTOCOL_EFFECT_ASK_LINKS);
+        protocol_add(p, PROTOCOL_EFFECT_POLL_LINKS);
     }
 }
 
@@ -140,10 +141,10 @@ static bool is_overtaken(const struct protocol *p)
     const struct protocol_member *self = self_of(p);
     uint64_t epoch = p->own.epoch;
 
-    if (protocol_claims(p))
+    if (protocol_is_claiming(p))
         return true;
-    return epoch == 0 || epoch <= p->record.ended || epoch < protocol_newest(p)->epoch ||
-           !self->heard || self->last.role != MEMBER_ROLE_PRIMARY || self->last.epoch != epoch;
+    return epoch == 0 || epoch <= p->record.ended || epoch < protocol_newest_timeline(p)->epoch ||
+           !self->has_state || self->last.role != MEMBER_ROLE_PRIMARY || self->last.epoch != epoch;
 }
 
 /* `role`: those that follow from what our server is doing. */
@@ -151,13 +152,13 @@ static unsigned pause_reasons(const struct protocol *p, unsigned role)
 {
     unsigned reasons = role;
 
-    if (!protocol_leads(p) && !(role & PROTOCOL_PAUSE_PROMOTE))
+    if (!protocol_is_primary(p) && !(role & PROTOCOL_PAUSE_PROMOTE))
         return role;
     if (!protocol_lease_holds(p))
         reasons |= PROTOCOL_PAUSE_LEASE;
     if (p->lease.unheard)
         reasons |= PROTOCOL_PAUSE_UNHEARD;
-    if (protocol_leads(p) && is_overtaken(p))
+    if (protocol_is_primary(p) && is_overtaken(p))
         reasons |= PROTOCOL_PAUSE_HIGHER;
     return reasons;
 }
@@ -195,7 +196,7 @@ void protocol_confirmed(struct protocol *p, uint64_t order)
 
 bool protocol_pause_stands(const struct protocol *p)
 {
-    return protocol_is_paused(p) && p->server.digest.order >= p->paused.order;
+    return protocol_is_paused(p) && p->server.snapshot.order >= p->paused.order;
 }
 
 /* The watch before us may have paused one that runs. */
@@ -212,7 +213,7 @@ void protocol_pause_forget(struct protocol *p, bool ended)
 /* While we hold the lease nobody can have gone on: their claim would have reached us. */
 static bool others_went_on(const struct protocol *p, uint64_t since_ms)
 {
-    return p->own.epoch < protocol_newest(p)->epoch ||
+    return p->own.epoch < protocol_newest_timeline(p)->epoch ||
            ((p->pause.reasons & PROTOCOL_PAUSE_LEASE) &&
             p->now_ms >= since_ms + p->config.ring_change_ms);
 }
@@ -223,14 +224,14 @@ static bool others_went_on(const struct protocol *p, uint64_t since_ms)
  */
 static void end_waits(struct protocol *p)
 {
-    bool over = others_went_on(p, p->pause.apart_ms);
-    bool late = p->server.digest.order < p->pause.drop_order &&
+    bool over = others_went_on(p, p->pause.partitioned_ms);
+    bool late = p->server.snapshot.order < p->pause.drop_order &&
                 p->now_ms >= p->pause.dropped_ms + PROTOCOL_LOST_MS;
 
     if (!(p->pause.reasons & GRAVE)) {
         p->pause.drop_order = 0;
     } else if (!over && (p->pause.reasons & PROTOCOL_PAUSE_LEASE)) {
-        protocol_wake(p, p->pause.apart_ms + p->config.ring_change_ms);
+        protocol_wake(p, p->pause.partitioned_ms + p->config.ring_change_ms);
     } else if (over && protocol_is_paused(p) && (!p->pause.drop_order || late)) {
         p->pause.dropped_ms = p->now_ms;
         p->pause.drop_order = protocol_order(p, PROTOCOL_EFFECT_DROP_CLIENTS, 0)->order;
@@ -246,8 +247,8 @@ void protocol_kill(struct protocol *p)
 static bool is_waited_for(const struct protocol *p)
 {
     return !(p->pause.reasons & (PROTOCOL_PAUSE_LEASE | PROTOCOL_PAUSE_UNHEARD)) &&
-           p->own.epoch >= protocol_newest(p)->epoch && !protocol_somebody_claims(p) &&
-           p->server.state == MEMBER_SERVER_ANSWERS && !p->server.refused_ms;
+           p->own.epoch >= protocol_newest_timeline(p)->epoch && !protocol_somebody_claims(p) &&
+           p->server.state == MEMBER_SERVER_RESPONDING && !p->server.refused_ms;
 }
 
 /*
@@ -257,12 +258,12 @@ static bool is_waited_for(const struct protocol *p)
  */
 static void stop_server(struct protocol *p)
 {
-    bool must = (p->pause.reasons & GRAVE) && protocol_leads(p) && !protocol_is_paused(p) &&
+    bool must = (p->pause.reasons & GRAVE) && protocol_is_primary(p) && !protocol_is_paused(p) &&
                 p->server.state != MEMBER_SERVER_GONE && !is_waited_for(p);
 
     if (!must && !p->pause.doomed) {
         /* The watch before us may have stopped it, and ended before it could let it go on. */
-        bool inherited = p->server.digest.run == PROTOCOL_UNSEEN && !p->pause.continued;
+        bool inherited = p->server.snapshot.run == PROTOCOL_UNSEEN && !p->pause.continued;
         if (p->pause.stopped || inherited) {
             p->pause.stopped = false;
             p->pause.continued = true;
@@ -278,8 +279,8 @@ static void stop_server(struct protocol *p)
         protocol_add(p, PROTOCOL_EFFECT_STOP);
     }
     /* After a standstill of this machine the ring has time to tell whether it is still there. */
-    uint64_t since_ms =
-        p->pause.apart_ms > p->pause.unconfirmed_ms ? p->pause.apart_ms : p->pause.unconfirmed_ms;
+    uint64_t since_ms = p->pause.partitioned_ms > p->pause.unconfirmed_ms ? p->pause.partitioned_ms
+                                                                          : p->pause.unconfirmed_ms;
     p->pause.doomed = p->pause.doomed || others_went_on(p, since_ms);
     if (!p->pause.doomed)
         return;
@@ -299,7 +300,8 @@ static void settle_paused(struct protocol *p, unsigned before)
         return;
     if (wanted && p->paused.value != 1)
         p->pause.unconfirmed_ms = p->now_ms;
-    if (!wanted && p->paused.value == 1 && (before & PROTOCOL_PAUSE_HANDOVER) && !protocol_leads(p))
+    if (!wanted && p->paused.value == 1 && (before & PROTOCOL_PAUSE_HANDOVER) &&
+        !protocol_is_primary(p))
         (void)protocol_order(p, PROTOCOL_EFFECT_DROP_CLIENTS, 0);
     order_setting(p, &p->paused, wanted, wanted ? PROTOCOL_EFFECT_PAUSE : PROTOCOL_EFFECT_RESUME);
 }
@@ -314,10 +316,10 @@ void protocol_settle_pause(struct protocol *p, unsigned role)
     if (!(reasons & GRAVE))
         p->pause.blocked_ms = 0;
     if ((reasons & PROTOCOL_PAUSE_LEASE) && !(before & PROTOCOL_PAUSE_LEASE))
-        p->pause.apart_ms = find_end_ms(p);
+        p->pause.partitioned_ms = find_end_ms(p);
     if (p->server.answered)
         settle_paused(p, before);
-    if (protocol_leads(p))
+    if (protocol_is_primary(p))
         end_waits(p);
     stop_server(p);
 }
@@ -330,29 +332,29 @@ void protocol_settle_pause(struct protocol *p, unsigned role)
  */
 static bool may_write_alone(const struct protocol *p)
 {
-    return !p->claim.awaited && !protocol_claims(p) && !p->lease.unheard &&
-           p->own.epoch == protocol_newest(p)->epoch &&
-           (p->server.digest.late || !p->server.digest.replicas);
+    return !p->claim.awaited && !protocol_is_claiming(p) && !p->lease.unheard &&
+           p->own.epoch == protocol_newest_timeline(p)->epoch &&
+           (p->server.snapshot.replicas_late || !p->server.snapshot.replicas);
 }
 
-void protocol_order_backstop(struct protocol *p, int replicas)
+void protocol_order_min_replicas(struct protocol *p, int replicas)
 {
-    order_setting(p, &p->replicas, replicas, PROTOCOL_EFFECT_BACKSTOP);
+    order_setting(p, &p->replicas, replicas, PROTOCOL_EFFECT_MIN_REPLICAS);
 }
 
 /*
  * min-replicas-to-write 1: should this watch die or freeze, a primary that was cut off or deposed
  * stops taking writes by itself as soon as no replica has acknowledged for 2 seconds.
  */
-void protocol_settle_backstop(struct protocol *p)
+void protocol_settle_min_replicas(struct protocol *p)
 {
-    if (protocol_takes(p))
+    if (protocol_is_promoting(p))
         return; /* paused; it comes before the first write (claim.c) */
-    if (!protocol_leads(p)) {
+    if (!protocol_is_primary(p)) {
         p->replicas.value = -1;
         return;
     }
     int wanted = may_write_alone(p) ? 0 : 1;
     if (is_due(p, &p->replicas, wanted))
-        protocol_order_backstop(p, wanted);
+        protocol_order_min_replicas(p, wanted);
 }

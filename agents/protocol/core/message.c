@@ -23,67 +23,67 @@ struct field {
 #define FIELD(name, width, last)                                                                   \
     offsetof(struct redis_message, name), sizeof(((struct redis_message *)0)->name), width, last
 #define NUMBER(name)     FIELD(name, sizeof(((struct redis_message *)0)->name), 0)
-#define WORD(name, last) FIELD(told.name, 1, last)
-#define FLAG(name)       FIELD(told.name, 1, 1)
+#define WORD(name, last) FIELD(state.name, 1, last)
+#define FLAG(name)       FIELD(state.name, 1, 1)
 /* Bytes that mean nothing. Older builds, which may sit on other nodes, want zeros there. */
 #define UNUSED(width) 0, 0, width, 0
 /* Before the nodes held, and after them. A new field comes last. */
-static const struct field told[] = {{NUMBER(told.ring)},
-                                    {WORD(server, MEMBER_SERVER_ANSWERS)},
+static const struct field told[] = {{NUMBER(state.ring)},
+                                    {WORD(server, MEMBER_SERVER_RESPONDING)},
                                     {WORD(role, MEMBER_ROLE_PRIMARY)},
                                     {WORD(link, MEMBER_LINK_UP)},
                                     {WORD(suspect_answers, MEMBER_ANSWER_NO)},
                                     {FLAG(final)},
-                                    {FLAG(open)},
+                                    {FLAG(writable)},
                                     {FLAG(current)},
-                                    {FLAG(knows)},
+                                    {FLAG(knows_history)},
                                     {FLAG(live)},
                                     {FLAG(exact)},
                                     {FLAG(empty)},
-                                    {FLAG(fit)},
+                                    {FLAG(eligible)},
                                     {FLAG(full)},
                                     {FLAG(yields)},
                                     {FLAG(forced)},
                                     {FLAG(early)},
-                                    {FLAG(heir)},
-                                    {FLAG(asked)},
+                                    {FLAG(switchover_target)},
+                                    {FLAG(promote_requested)},
                                     {UNUSED(1)},
                                     {FLAG(moving)},
-                                    {NUMBER(told.epoch)},
-                                    {NUMBER(told.replid)},
-                                    {NUMBER(told.offset)},
-                                    {NUMBER(told.priority)},
-                                    {NUMBER(told.room)},
-                                    {NUMBER(told.claim)},
-                                    {NUMBER(told.ended)},
-                                    {NUMBER(told.newest.epoch)},
-                                    {NUMBER(told.newest.replid)},
-                                    {NUMBER(told.newest.begin)},
-                                    {NUMBER(told.newest.primary)},
-                                    {NUMBER(told.newest.from)},
+                                    {NUMBER(state.epoch)},
+                                    {NUMBER(state.replid)},
+                                    {NUMBER(state.offset)},
+                                    {NUMBER(state.priority)},
+                                    {NUMBER(state.memory_capacity)},
+                                    {NUMBER(state.claim)},
+                                    {NUMBER(state.ended)},
+                                    {NUMBER(state.newest.epoch)},
+                                    {NUMBER(state.newest.replid)},
+                                    {NUMBER(state.newest.begin)},
+                                    {NUMBER(state.newest.primary)},
+                                    {NUMBER(state.newest.from)},
                                     {WORD(newest.cause, REDIS_CAUSE_LAST)},
-                                    {NUMBER(told.newest.unix_s)},
-                                    {NUMBER(told.newest.off_ms)},
+                                    {NUMBER(state.newest.unix_s)},
+                                    {NUMBER(state.newest.downtime_ms)},
                                     {UNUSED(57)},
-                                    {NUMBER(told.suspect)},
-                                    {NUMBER(told.move_to)},
+                                    {NUMBER(state.suspect)},
+                                    {NUMBER(state.move_to)},
                                     {UNUSED(24)},
-                                    {FLAG(lacks)},
-                                    {WORD(shown.status, PROTOCOL_STATUS_SEALED)},
-                                    {NUMBER(told.shown.since_s)},
-                                    {NUMBER(told.shown.served_s)},
-                                    {NUMBER(told.shown.until_s)},
-                                    {NUMBER(told.led)},
-                                    {NUMBER(told.reach.offset)},
-                                    {NUMBER(told.reach.shared_s)},
-                                    {NUMBER(told.reach.last_s)}};
+                                    {FLAG(files_missing)},
+                                    {WORD(display.status, PROTOCOL_STATUS_SEALED)},
+                                    {NUMBER(state.display.since_s)},
+                                    {NUMBER(state.display.served_s)},
+                                    {NUMBER(state.display.until_s)},
+                                    {NUMBER(state.led_epoch)},
+                                    {NUMBER(state.last_offset.offset)},
+                                    {NUMBER(state.last_offset.shared_s)},
+                                    {NUMBER(state.last_offset.last_s)}};
 static const struct field told_later[] = {
-    {NUMBER(address.host)},        {NUMBER(address.port)},
-    {NUMBER(told.keys)},           {NUMBER(told.newest.keys)},
-    {NUMBER(told.newest.until_s)}, {NUMBER(told.reach.keys)},
-    {NUMBER(told.unreached_ms)},   {FLAG(mute)},
-    {FLAG(shown.killed)},          {NUMBER(told.loaded_epoch)},
-    {NUMBER(told.loaded_offset)}};
+    {NUMBER(address.host)},         {NUMBER(address.port)},
+    {NUMBER(state.keys)},           {NUMBER(state.newest.keys)},
+    {NUMBER(state.newest.until_s)}, {NUMBER(state.last_offset.keys)},
+    {NUMBER(state.unreachable_ms)}, {FLAG(interim)},
+    {FLAG(display.killed)},         {NUMBER(state.loaded_epoch)},
+    {NUMBER(state.loaded_offset)}};
 static const struct field tick[] = {{NUMBER(tick_ms)}};
 static const struct field node[] = {{NUMBER(node)}};
 
@@ -125,23 +125,23 @@ static void walk_field(struct cursor *cursor, const struct field *field, void *v
     for (size_t i = 0; i < ARRAY_SIZE(fields); i++)                                                \
     walk_field(cursor, &fields[i], (uint8_t *)(message) + fields[i].at)
 
-static void walk_held(struct cursor *cursor, struct redis_told *message)
+static void walk_held(struct cursor *cursor, struct redis_state_message *message)
 {
     static const struct field count = {.memory = 1, .width = 1}, id = {.memory = 4, .width = 4},
                               epoch = {.memory = 8, .width = 8},
                               flag = {.memory = 1, .width = 1, .last = 1};
-    struct redis_held left_out = {0}; /* a newer build may tell of more */
-    uint8_t all = message->held_count;
+    struct redis_holder left_out = {0}; /* a newer build may tell of more */
+    uint8_t all = message->holder_count;
 
     walk_field(cursor, &count, &all);
     for (size_t i = 0; i < all; i++) {
-        struct redis_held *held = i < REDIS_MEMBERS_MAX ? &message->held[i] : &left_out;
+        struct redis_holder *held = i < REDIS_MEMBERS_MAX ? &message->holders[i] : &left_out;
 
         walk_field(cursor, &id, &held->node);
         walk_field(cursor, &epoch, &held->epoch);
         walk_field(cursor, &flag, &held->written_off);
     }
-    message->held_count = all < REDIS_MEMBERS_MAX ? all : REDIS_MEMBERS_MAX;
+    message->holder_count = all < REDIS_MEMBERS_MAX ? all : REDIS_MEMBERS_MAX;
 }
 
 /* It is put into commands and logs as it is, so anything but a number counts as not known. */
@@ -157,9 +157,9 @@ static void judge_address(struct redis_address *address)
 static void walk_message(struct cursor *cursor, struct redis_message *message)
 {
     switch (message->kind) {
-    case REDIS_MESSAGE_TELL:
+    case REDIS_MESSAGE_STATE:
         WALK(cursor, told, message);
-        walk_held(cursor, &message->told);
+        walk_held(cursor, &message->state);
         cursor->may_end = cursor->in;
         WALK(cursor, told_later, message);
         judge_address(&message->address);
@@ -197,7 +197,7 @@ int redis_message_decode(const uint8_t *bytes, size_t length, struct redis_messa
     memset(message, 0, sizeof(*message));
     if (length < 4 || memcmp(bytes, magic, sizeof(magic)) != 0)
         return -EBADMSG;
-    if (bytes[2] != REDIS_MESSAGE_VERSION || bytes[3] < REDIS_MESSAGE_TELL ||
+    if (bytes[2] != REDIS_MESSAGE_VERSION || bytes[3] < REDIS_MESSAGE_STATE ||
         bytes[3] > REDIS_MESSAGE_MOVE)
         return -EPROTONOSUPPORT;
     message->kind = (enum redis_message_kind)bytes[3];

@@ -32,7 +32,7 @@ enum member_server {
     MEMBER_SERVER_STOPPED, /* an agent ended it; its last position was told */
     MEMBER_SERVER_HUNG,    /* alive, no answer; of a primary: two witnesses say so */
     MEMBER_SERVER_LOADING, /* its position is not known yet */
-    MEMBER_SERVER_ANSWERS,
+    MEMBER_SERVER_RESPONDING,
 };
 
 enum member_role {
@@ -71,18 +71,18 @@ enum redis_cause {       /* of a promotion */
     REDIS_CAUSE_MOVED,   /* planned */
     REDIS_CAUSE_CRASHED, /* the primary's process ended by itself */
     REDIS_CAUSE_HUNG,
-    REDIS_CAUSE_LOST,      /* its node left the ring */
-    REDIS_CAUSE_FORCED,    /* the operator wanted it so */
-    REDIS_CAUSE_STAYED,    /* the same primary goes on in a new epoch */
-    REDIS_CAUSE_FULL,      /* the primary took no writes for want of disk or memory */
-    REDIS_CAUSE_DETACHED,  /* it was cut off, or demoted without an heir; its process ran on */
-    REDIS_CAUSE_UNREACHED, /* clients did not come to the primary's node */
-    REDIS_CAUSE_KILLED,    /* by its watch, which could not pause it */
+    REDIS_CAUSE_LOST,        /* its node left the ring */
+    REDIS_CAUSE_FORCED,      /* the operator wanted it so */
+    REDIS_CAUSE_STAYED,      /* the same primary goes on in a new epoch */
+    REDIS_CAUSE_FULL,        /* the primary took no writes for want of disk or memory */
+    REDIS_CAUSE_DETACHED,    /* it was cut off, or demoted without an heir; its process ran on */
+    REDIS_CAUSE_UNREACHABLE, /* clients did not come to the primary's node */
+    REDIS_CAUSE_KILLED,      /* by its watch, which could not pause it */
 };
 #define REDIS_CAUSE_LAST REDIS_CAUSE_KILLED
 
 /* How far the writes of a promotion came. What the next promotion lacks of them is lost. */
-struct redis_reach {
+struct redis_last_offset {
     uint64_t offset; /* 0: not known */
     uint64_t keys;   /* that the primary had there */
     /* By the primary's clock, 0: not known. Others had all that was written until `shared_s`. The
@@ -98,23 +98,23 @@ struct redis_timeline {
     uint32_t primary; /* node id */
     uint32_t from;    /* who led before; 0: nobody */
     enum redis_cause cause;
-    uint64_t unix_s;  /* when, by the new primary's clock */
-    uint32_t off_ms;  /* how long nobody took writes; 0: not known */
-    uint64_t keys;    /* with which it began */
-    uint64_t until_s; /* they have every write until then, by the time of day; 0: not known */
-    struct redis_reach reach; /* when it is over; each node hears of it apart */
+    uint64_t unix_s;      /* when, by the new primary's clock */
+    uint32_t downtime_ms; /* how long nobody took writes; 0: not known */
+    uint64_t keys;        /* with which it began */
+    uint64_t until_s;     /* they have every write until then, by the time of day; 0: not known */
+    struct redis_last_offset last_offset; /* when it is over; each node hears of it apart */
     uint64_t lost; /* bytes of the epoch before that it lacks, as this node told people */
 };
 
 /* The epoch whose data a node was last known to hold. */
-struct redis_held {
+struct redis_holder {
     uint32_t node;
     uint64_t epoch;
     bool written_off; /* by the operator, up to that epoch */
 };
 
 /* What people ask of a server. Times are those of the day, in seconds; 0: not known. */
-struct redis_shown {
+struct redis_display_state {
     enum protocol_status status;
     uint64_t since_s;
     uint64_t served_s; /* when a primary was last known to take writes */
@@ -122,50 +122,52 @@ struct redis_shown {
     bool killed;       /* by its watch (rule 5), and no server here has been live since */
 };
 
-struct redis_told {
+struct redis_state_message {
     uint64_t ring; /* sequence of the ring in which it was sent */
     enum member_server server;
     enum member_role role;
     enum member_link link;
     enum member_answer suspect_answers; /* the teller's word on the server of `suspect` */
-    bool final;   /* this position cannot grow: detached, or writes are paused and confirmed so */
-    bool open;    /* a primary that may take writes */
-    bool current; /* no promotion can have happened that the teller does not know of */
-    bool knows;   /* of the promotions so far: its epoch file is none that began a moment ago */
-    bool live;    /* this process was linked or primary since it started: not just what disk had */
-    bool exact;   /* the offset is known, not guessed (AOF keeps none) */
-    bool empty;   /* no keys */
-    bool fit;     /* may lead, as far as its node can tell */
-    bool full;    /* takes no writes as a primary, for want of disk, memory or clients */
-    bool yields;  /* gave its role up with all data handed over: others first at equal data */
-    bool forced;  /* the operator wants it to lead and accepts what that loses */
-    bool early;   /* leads, and Pacemaker has not given it the role yet */
-    bool mute;    /* leads only to hand its data on, and takes no writes */
-    bool heir;    /* the operator moves the role here: first at equal data */
-    bool asked;   /* Pacemaker has asked for its promotion, which has not begun */
+    bool final;    /* this position cannot grow: detached, or writes are paused and confirmed so */
+    bool writable; /* a primary that may take writes */
+    bool current;  /* no promotion can have happened that the teller does not know of */
+    bool knows_history; /* of the promotions so far: its epoch file is none that began a moment ago
+                         */
+    bool live;     /* this process was linked or primary since it started: not just what disk had */
+    bool exact;    /* the offset is known, not guessed (AOF keeps none) */
+    bool empty;    /* no keys */
+    bool eligible; /* may lead, as far as its node can tell */
+    bool full;     /* takes no writes as a primary, for want of disk, memory or clients */
+    bool yields;   /* gave its role up with all data handed over: others first at equal data */
+    bool forced;   /* the operator wants it to lead and accepts what that loses */
+    bool early;    /* leads, and Pacemaker has not given it the role yet */
+    bool interim;  /* leads only to hand its data on, and takes no writes */
+    bool switchover_target; /* the operator moves the role here: first at equal data */
+    bool promote_requested; /* Pacemaker has asked for its promotion, which has not begun */
     /* Its disk was known to hold data that the server has not loaded: `epoch` and `offset` are of
      * those. */
-    bool lacks;
+    bool files_missing;
     uint64_t epoch; /* of the data; 0: belongs to no promotion that is known */
     struct redis_replid replid;
     uint64_t offset, keys; /* they move together */
     uint32_t priority;     /* replica-priority; lower leads, 0 never */
-    uint64_t room;  /* bytes of memory that it may fill; 0: its disk is in the way of writes */
-    uint64_t claim; /* active claim; 0: none */
+    uint64_t
+        memory_capacity; /* bytes of memory that it may fill; 0: its disk is in the way of writes */
+    uint64_t claim;      /* active claim; 0: none */
     uint64_t ended; /* this epoch, and any before it, is over: its primary is followed no more */
     struct redis_timeline newest; /* newest timeline in this node's file */
     uint32_t suspect;             /* node id; 0: none */
     uint32_t move_to;             /* the server here can take no writes: this node is to lead; 0 */
     bool moving;                  /* writes paused for a planned change: tell positions at once */
-    struct redis_shown shown;
-    uint32_t unreached_ms;    /* as the digest has it */
-    uint64_t led;             /* the last epoch that the server led, and that is over; 0: none */
-    struct redis_reach reach; /* of that epoch */
+    struct redis_display_state display;
+    uint32_t unreachable_ms; /* as the digest has it */
+    uint64_t led_epoch;      /* the last epoch that the server led, and that is over; 0: none */
+    struct redis_last_offset last_offset; /* of that epoch */
     /* The position of what the server did load while `lacks` is set, otherwise 0. It is shown to
      * the operator; no protocol rule depends on it. An epoch of 0 means that it is unknown. */
     uint64_t loaded_epoch, loaded_offset;
-    uint8_t held_count;
-    struct redis_held held[REDIS_MEMBERS_MAX];
+    uint8_t holder_count;
+    struct redis_holder holders[REDIS_MEMBERS_MAX];
 };
 
 /* By which the other nodes reach a server. */
@@ -175,7 +177,7 @@ struct redis_address {
 };
 
 enum redis_message_kind {
-    REDIS_MESSAGE_TELL = 1,
+    REDIS_MESSAGE_STATE = 1,
     REDIS_MESSAGE_TICK = 2,
     REDIS_MESSAGE_GIVE_UP = 4, /* 3 is an older build's: nobody acts on it */
     REDIS_MESSAGE_FORCE = 5,
@@ -186,7 +188,7 @@ struct redis_message {
     enum redis_message_kind kind;
     struct redis_address address; /* TELL: of the teller's server */
     union {
-        struct redis_told told;
+        struct redis_state_message state;
         /* GIVE_UP: the operator gives up its data. FORCE: he wants it to lead, whatever that loses.
          * MOVE: he wants it to lead once it has everything. */
         uint32_t node;

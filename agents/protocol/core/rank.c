@@ -24,14 +24,14 @@
 /* In this ring, and not half-way through a resync. */
 static bool answers(const struct rank_candidate *c)
 {
-    return c->in_ring && c->told && c->last->server == MEMBER_SERVER_ANSWERS &&
+    return c->in_ring && c->has_reported && c->last->server == MEMBER_SERVER_RESPONDING &&
            c->last->link != MEMBER_LINK_SYNCING;
 }
 
 /* Holds data that can be counted. */
 static bool is_here(const struct rank_candidate *c)
 {
-    return answers(c) && !c->last->lacks;
+    return answers(c) && !c->last->files_missing;
 }
 
 /* Somebody whose data we cannot look at now, though its disk or process may have it. */
@@ -40,7 +40,7 @@ static bool is_out_of_sight(const struct rank_candidate *c)
     return !is_here(c) && c->awaited && !c->written_off;
 }
 
-static uint64_t top_epoch(const struct rank_question *question)
+static uint64_t top_epoch(const struct rank_input *question)
 {
     uint64_t top = 0;
 
@@ -53,7 +53,7 @@ static uint64_t top_epoch(const struct rank_question *question)
 
 static bool in_pool(const struct rank_candidate *c, uint64_t top)
 {
-    return is_here(c) && c->last->fit && c->epoch == top;
+    return is_here(c) && c->last->eligible && c->epoch == top;
 }
 
 /* Does a lead over b? Never by anything but data first. A primary that is still there stays: a rule
@@ -70,8 +70,8 @@ static bool leads(const struct rank_candidate *a, const struct rank_candidate *b
         return a->last->priority;
     if (a->last->yields != b->last->yields)
         return b->last->yields;
-    if (a->last->heir != b->last->heir)
-        return a->last->heir;
+    if (a->last->switchover_target != b->last->switchover_target)
+        return a->last->switchover_target;
     if (a->last->full != b->last->full)
         return b->last->full;
     if (a->last->priority != b->last->priority)
@@ -85,20 +85,21 @@ static bool leads(const struct rank_candidate *a, const struct rank_candidate *b
  * before any is ranked; else the one that is ranked second confirms a write that the first does not
  * have. 0, or the node to wait for.
  */
-static uint32_t find_unsealed(const struct rank_question *question)
+static uint32_t find_unsealed(const struct rank_input *question)
 {
     for_each_candidate (question, c) {
         if (!c->in_ring)
             continue;
         /* An empty server whose watch died may have been copied to since. */
-        if (!c->told && ((c->awaited && !question->waited) || (c->unwatched && !c->written_off)))
+        if (!c->has_reported &&
+            ((c->awaited && !question->waited) || (c->unwatched && !c->written_off)))
             return c->node;
-        if (!c->told)
+        if (!c->has_reported)
             continue;
         /* Neither gone nor hung by two witnesses: what is not known yet is waited for. */
         bool unknown = c->last->server == MEMBER_SERVER_UNKNOWN;
         bool hung = c->last->server == MEMBER_SERVER_HUNG && c->last->role != MEMBER_ROLE_PRIMARY;
-        if (unknown || (c->last->server == MEMBER_SERVER_ANSWERS && !c->final) ||
+        if (unknown || (c->last->server == MEMBER_SERVER_RESPONDING && !c->final) ||
             (hung && !question->waited))
             return c->node;
     }
@@ -109,7 +110,7 @@ static uint32_t find_unsealed(const struct rank_question *question)
  * Without any promotion on record no server's data belongs to the cluster more than another's. Data
  * beats no data; two kinds of data need the operator. 0, or the node that disagrees.
  */
-static uint32_t strangers(const struct rank_question *question)
+static uint32_t strangers(const struct rank_input *question)
 {
     const struct rank_candidate *first = NULL;
 
@@ -123,7 +124,7 @@ static uint32_t strangers(const struct rank_question *question)
     return 0;
 }
 
-static const struct rank_candidate *best_of_pool(const struct rank_question *question, uint64_t top)
+static const struct rank_candidate *best_of_pool(const struct rank_input *question, uint64_t top)
 {
     const struct rank_candidate *best = NULL;
     bool data = find_node(question, c, is_here(c) && !c->last->empty);
@@ -138,12 +139,12 @@ static const struct rank_candidate *best_of_pool(const struct rank_question *que
 }
 
 /* A holder of the newest epoch that cannot be looked at now. 0: all are here or written off. */
-static uint32_t absent_holder(const struct rank_question *question, uint64_t top)
+static uint32_t absent_holder(const struct rank_input *question, uint64_t top)
 {
     return find_node(question, c, is_out_of_sight(c) && c->epoch == top);
 }
 
-static bool is_blind(const struct rank_question *question, uint64_t top)
+static bool is_blind(const struct rank_input *question, uint64_t top)
 {
     return find_node(question, c, in_pool(c, top) && !c->last->exact);
 }
@@ -152,8 +153,7 @@ static bool is_blind(const struct rank_question *question, uint64_t top)
  * AOF gives no offset: among those the last primary is preferred, else nobody unasked. NULL: the
  * positions do not tell.
  */
-static const struct rank_candidate *best_of_disks(const struct rank_question *question,
-                                                  uint64_t top)
+static const struct rank_candidate *best_of_disks(const struct rank_input *question, uint64_t top)
 {
     const struct rank_candidate *best = best_of_pool(question, top), *last = NULL;
 
@@ -168,16 +168,16 @@ static const struct rank_candidate *best_of_disks(const struct rank_question *qu
 }
 
 /* A server that has told, or last told, a position above the winner's and is not dead. */
-static uint32_t known_ahead(const struct rank_question *question, const struct rank_candidate *best)
+static uint32_t known_ahead(const struct rank_input *question, const struct rank_candidate *best)
 {
     for_each_candidate (question, c) {
         if (c == best || !c->last->exact || c->written_off || c->epoch != best->epoch)
             continue;
         bool stopped = c->last->server == MEMBER_SERVER_STOPPED;
-        bool silent = c->in_ring && !c->told && c->awaited;
+        bool silent = c->in_ring && !c->has_reported && c->awaited;
         /* It loads what it stopped with, or its watch has not reached it yet. */
         bool loads =
-            c->in_ring && c->told &&
+            c->in_ring && c->has_reported &&
             (c->last->server == MEMBER_SERVER_LOADING || c->last->server == MEMBER_SERVER_UNKNOWN);
         /* Whoever is here and ahead, and still not the best, refuses orders or is being stopped. */
         if ((stopped || silent || loads || is_here(c)) && c->last->offset > best->last->offset)
@@ -187,11 +187,11 @@ static uint32_t known_ahead(const struct rank_question *question, const struct r
 }
 
 /* Somebody's disk was known to hold more than the best has (NULL: nobody has such data). */
-static uint32_t missing_file(const struct rank_question *question, uint64_t top,
+static uint32_t missing_file(const struct rank_input *question, uint64_t top,
                              const struct rank_candidate *best)
 {
     return find_node(question, c,
-                     answers(c) && c->last->lacks && c->epoch == top &&
+                     answers(c) && c->last->files_missing && c->epoch == top &&
                          (!best || c->last->offset > best->last->offset));
 }
 
@@ -199,7 +199,7 @@ static uint32_t missing_file(const struct rank_question *question, uint64_t top,
  * Whoever was left behind does not lead before the last primary, which went on and is away: that
  * node, or 0. Where a current server is here, the best has no less than that one.
  */
-static uint32_t went_on(const struct rank_question *question, const struct rank_candidate *best)
+static uint32_t went_on(const struct rank_input *question, const struct rank_candidate *best)
 {
     uint32_t primary = 0;
 
@@ -215,11 +215,11 @@ static uint32_t went_on(const struct rank_question *question, const struct rank_
 }
 
 /* A server of priority 0 leads only to hand its data on, so there must be somebody who can lead. */
-static bool has_heir(const struct rank_question *question, const struct rank_candidate *best)
+static bool has_successor(const struct rank_input *question, const struct rank_candidate *best)
 {
-    return best->last->priority ||
-           find_node(question, c,
-                     answers(c) && c->last->priority && (c->last->fit || c->last->lacks));
+    return best->last->priority || find_node(question, c,
+                                             answers(c) && c->last->priority &&
+                                                 (c->last->eligible || c->last->files_missing));
 }
 
 /* Without an epoch an offset says nothing of data of another origin. */
@@ -231,8 +231,8 @@ static bool is_same_data(const struct rank_candidate *a, const struct rank_candi
             redis_replid_equal(&a->last->replid, &b->last->replid));
 }
 
-static void decide(const struct rank_question *question, const struct rank_candidate *best,
-                   bool forced, struct rank_answer *answer)
+static void decide(const struct rank_input *question, const struct rank_candidate *best,
+                   bool forced, struct rank_result *answer)
 {
     answer->verdict = RANK_DECIDED;
     answer->winner = (size_t)(best - question->candidate);
@@ -243,7 +243,7 @@ static void decide(const struct rank_question *question, const struct rank_candi
 }
 
 /* The operator's word, given to one node that is here. */
-static const struct rank_candidate *find_forced(const struct rank_question *question)
+static const struct rank_candidate *find_forced(const struct rank_input *question)
 {
     for_each_candidate (question, c)
         if (answers(c) && c->last->forced)
@@ -252,7 +252,7 @@ static const struct rank_candidate *find_forced(const struct rank_question *ques
 }
 
 /* Rule 3. Finds the best (NULL: there is none). Why that is not to lead, and whom that is about. */
-static enum rank_reason find_objection(const struct rank_question *question,
+static enum rank_reason find_objection(const struct rank_input *question,
                                        const struct rank_candidate **found, uint32_t *about)
 {
     uint64_t top = top_epoch(question);
@@ -262,17 +262,17 @@ static enum rank_reason find_objection(const struct rank_question *question,
 
     *found = best;
     if (!top && (*about = strangers(question)))
-        return RANK_REASON_STRANGERS;
+        return RANK_REASON_UNRELATED_DATA;
     if ((*about = question->missing) || (!live && (*about = absent_holder(question, top))))
         return RANK_REASON_HOLDER_ABSENT;
     if ((*about = missing_file(question, top, best)))
-        return RANK_REASON_LACKS;
+        return RANK_REASON_FILES_MISSING;
     if (!best && !live && is_blind(question, top))
         return RANK_REASON_NO_POSITION;
     if (!best)
         *about = absent_holder(question, top);
-    if (!best || !has_heir(question, best))
-        return RANK_REASON_NOBODY;
+    if (!best || !has_successor(question, best))
+        return RANK_REASON_NO_CANDIDATE;
     if ((*about = known_ahead(question, best)))
         return RANK_REASON_AHEAD;
     if (top && (*about = went_on(question, best)))
@@ -282,7 +282,7 @@ static enum rank_reason find_objection(const struct rank_question *question,
                : RANK_REASON_NONE;
 }
 
-void rank_candidates(const struct rank_question *question, struct rank_answer *answer)
+void rank_candidates(const struct rank_input *question, struct rank_result *answer)
 {
     const struct rank_candidate *best = find_forced(question);
     uint32_t unsealed = find_unsealed(question);
@@ -296,7 +296,7 @@ void rank_candidates(const struct rank_question *question, struct rank_answer *a
         answer->reason = RANK_REASON_NOT_FINAL;
         answer->about = unsealed;
     } else {
-        answer->verdict = RANK_HELD;
+        answer->verdict = RANK_BLOCKED;
         answer->reason = find_objection(question, &best, &answer->about);
         if (answer->reason == RANK_REASON_NONE)
             decide(question, best, false, answer);

@@ -14,12 +14,18 @@
 #define DIGITS (2 * sizeof(struct redis_replid))
 
 const char *const redis_cause_names[] = {
-    [REDIS_CAUSE_FIRST] = "first",         [REDIS_CAUSE_STARTED] = "started",
-    [REDIS_CAUSE_MOVED] = "moved",         [REDIS_CAUSE_CRASHED] = "crashed",
-    [REDIS_CAUSE_HUNG] = "hung",           [REDIS_CAUSE_LOST] = "lost",
-    [REDIS_CAUSE_FORCED] = "forced",       [REDIS_CAUSE_STAYED] = "stayed",
-    [REDIS_CAUSE_FULL] = "full",           [REDIS_CAUSE_DETACHED] = "detached",
-    [REDIS_CAUSE_UNREACHED] = "unreached", [REDIS_CAUSE_KILLED] = "killed",
+    [REDIS_CAUSE_FIRST] = "first",
+    [REDIS_CAUSE_STARTED] = "started",
+    [REDIS_CAUSE_MOVED] = "moved",
+    [REDIS_CAUSE_CRASHED] = "crashed",
+    [REDIS_CAUSE_HUNG] = "hung",
+    [REDIS_CAUSE_LOST] = "lost",
+    [REDIS_CAUSE_FORCED] = "forced",
+    [REDIS_CAUSE_STAYED] = "stayed",
+    [REDIS_CAUSE_FULL] = "full",
+    [REDIS_CAUSE_DETACHED] = "detached",
+    [REDIS_CAUSE_UNREACHABLE] = "unreached",
+    [REDIS_CAUSE_KILLED] = "killed",
 };
 
 static void put_replid(FILE *out, const struct redis_replid *replid)
@@ -34,10 +40,11 @@ static void put_timeline(FILE *out, const struct redis_timeline *timeline)
             timeline->epoch, timeline->primary, timeline->begin, timeline->from,
             redis_cause_names[timeline->cause], timeline->unix_s);
     put_replid(out, &timeline->replid);
-    fprintf(out, " %" PRIu32 " %" PRIu64 " %" PRIu64, timeline->off_ms, timeline->keys,
+    fprintf(out, " %" PRIu32 " %" PRIu64 " %" PRIu64, timeline->downtime_ms, timeline->keys,
             timeline->until_s);
-    fprintf(out, " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", timeline->reach.offset,
-            timeline->reach.shared_s, timeline->reach.last_s, timeline->reach.keys);
+    fprintf(out, " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", timeline->last_offset.offset,
+            timeline->last_offset.shared_s, timeline->last_offset.last_s,
+            timeline->last_offset.keys);
 }
 
 char *redis_record_format(const struct protocol_record *record)
@@ -58,9 +65,9 @@ char *redis_record_format(const struct protocol_record *record)
     fputc('\n', out);
     for (size_t i = 0; i < record->timeline_count; i++)
         put_timeline(out, &record->timelines[i]);
-    for (size_t i = 0; i < record->held_count; i++)
-        fprintf(out, "held %" PRIu32 " %" PRIu64 " %d\n", record->held[i].node,
-                record->held[i].epoch, record->held[i].written_off);
+    for (size_t i = 0; i < record->holder_count; i++)
+        fprintf(out, "held %" PRIu32 " %" PRIu64 " %d\n", record->holders[i].node,
+                record->holders[i].epoch, record->holders[i].written_off);
     fputs("end\n", out);
     if (fclose(out))
         abort();
@@ -88,9 +95,9 @@ static bool take_timeline(const char *line, struct protocol_record *record)
                " %40[0-9a-f] %" SCNu32 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64
                " %" SCNu64,
                &timeline.epoch, &timeline.primary, &timeline.begin, &timeline.from, cause,
-               &timeline.unix_s, replid, &timeline.off_ms, &timeline.keys, &timeline.until_s,
-               &timeline.reach.offset, &timeline.reach.shared_s, &timeline.reach.last_s,
-               &timeline.reach.keys) < 7)
+               &timeline.unix_s, replid, &timeline.downtime_ms, &timeline.keys, &timeline.until_s,
+               &timeline.last_offset.offset, &timeline.last_offset.shared_s,
+               &timeline.last_offset.last_s, &timeline.last_offset.keys) < 7)
         return false;
     if (redis_replid_parse(replid, &timeline.replid) < 0)
         return false;
@@ -103,14 +110,14 @@ static bool take_timeline(const char *line, struct protocol_record *record)
 
 static bool take_held(const char *line, struct protocol_record *record)
 {
-    struct redis_held held;
+    struct redis_holder held;
     int written_off;
 
     if (sscanf(line, "held %" SCNu32 " %" SCNu64 " %d", &held.node, &held.epoch, &written_off) != 3)
         return false;
     held.written_off = written_off;
-    if (record->held_count < REDIS_MEMBERS_MAX)
-        record->held[record->held_count++] = held;
+    if (record->holder_count < REDIS_MEMBERS_MAX)
+        record->holders[record->holder_count++] = held;
     return true;
 }
 

@@ -9,27 +9,27 @@
 
 #include "lib/base/util.h"
 
-#define COPY_MS 30000 /* between two full copies, once PROTOCOL_COPIES have failed */
+#define COPY_MS 30000 /* between two full copies, once PROTOCOL_SYNC_ATTEMPTS have failed */
 
 /* docs/dev/protocol.md has these rows too. */
 static const struct {
     enum protocol_role from, to;
     const char *why;
 } changes[] = {
-    {PROTOCOL_FOLLOWING, PROTOCOL_SEALED, "nobody leads, or this node has no quorum"},
-    {PROTOCOL_SEALED, PROTOCOL_FOLLOWING, "another leads"},
-    {PROTOCOL_FOLLOWING, PROTOCOL_LEADING, "it is a primary already"},
-    {PROTOCOL_SEALED, PROTOCOL_LEADING, "it is a primary already"},
-    {PROTOCOL_LEADING, PROTOCOL_FOLLOWING, "it is a replica now, and another leads"},
-    {PROTOCOL_LEADING, PROTOCOL_SEALED, "it ended, or is a replica now, and nobody leads"},
+    {PROTOCOL_REPLICA, PROTOCOL_SEALED, "nobody leads, or this node has no quorum"},
+    {PROTOCOL_SEALED, PROTOCOL_REPLICA, "another leads"},
+    {PROTOCOL_REPLICA, PROTOCOL_PRIMARY, "it is a primary already"},
+    {PROTOCOL_SEALED, PROTOCOL_PRIMARY, "it is a primary already"},
+    {PROTOCOL_PRIMARY, PROTOCOL_REPLICA, "it is a replica now, and another leads"},
+    {PROTOCOL_PRIMARY, PROTOCOL_SEALED, "it ended, or is a replica now, and nobody leads"},
     {PROTOCOL_SEALED, PROTOCOL_CLAIMING, "everybody is sealed, and its data are the newest"},
-    {PROTOCOL_LEADING, PROTOCOL_CLAIMING, "its epoch is over, and it stays"},
+    {PROTOCOL_PRIMARY, PROTOCOL_CLAIMING, "its epoch is over, and it stays"},
     {PROTOCOL_CLAIMING, PROTOCOL_PREPARING, "no other claim came first"},
-    {PROTOCOL_PREPARING, PROTOCOL_TAKING, "no other server can take writes"},
-    {PROTOCOL_PREPARING, PROTOCOL_NOTING, "the same, and it leads already"},
-    {PROTOCOL_TAKING, PROTOCOL_NOTING, "it is a primary"},
-    {PROTOCOL_NOTING, PROTOCOL_LEADING, "enough have noted the epoch, or had time to"},
-    {PROTOCOL_LEADING, PROTOCOL_PAUSING, "a planned change"},
+    {PROTOCOL_PREPARING, PROTOCOL_PROMOTING, "no other server can take writes"},
+    {PROTOCOL_PREPARING, PROTOCOL_PERSISTING, "the same, and it leads already"},
+    {PROTOCOL_PROMOTING, PROTOCOL_PERSISTING, "it is a primary"},
+    {PROTOCOL_PERSISTING, PROTOCOL_PRIMARY, "enough have noted the epoch, or had time to"},
+    {PROTOCOL_PRIMARY, PROTOCOL_PAUSING, "a planned change"},
     {PROTOCOL_PAUSING, PROTOCOL_HANDING_OVER, "no write can come any more"},
     {PROTOCOL_HANDING_OVER, PROTOCOL_DETACHING, "another has everything, or nobody will"},
 };
@@ -37,7 +37,7 @@ static const struct {
 /* From any of the others back to rest: the claim was dropped, or the planned change is over. */
 static bool is_allowed(enum protocol_role from, enum protocol_role to)
 {
-    bool allowed = from == to || (from > PROTOCOL_LEADING && to <= PROTOCOL_LEADING) ||
+    bool allowed = from == to || (from > PROTOCOL_PRIMARY && to <= PROTOCOL_PRIMARY) ||
                    to == PROTOCOL_DETACHING; /* an agent will stop it, whatever it does */
 
     for (size_t i = 0; i < ARRAY_SIZE(changes); i++)
@@ -55,9 +55,9 @@ void protocol_rest(struct protocol *p)
 {
     bool sealed = p->role.order && p->role.kind == PROTOCOL_EFFECT_SEAL;
 
-    protocol_change(p, protocol_leads(p) ? PROTOCOL_LEADING
-                       : sealed          ? PROTOCOL_SEALED
-                                         : PROTOCOL_FOLLOWING);
+    protocol_change(p, protocol_is_primary(p) ? PROTOCOL_PRIMARY
+                       : sealed               ? PROTOCOL_SEALED
+                                              : PROTOCOL_REPLICA);
 }
 
 void protocol_order_role(struct protocol *p, enum protocol_effect_kind kind, uint32_t node)
@@ -80,19 +80,19 @@ static bool was_given(const struct protocol *p, enum protocol_effect_kind kind, 
 
 bool protocol_has_order(const struct protocol *p)
 {
-    return p->server.digest.order >= p->role.order;
+    return p->server.snapshot.order >= p->role.order;
 }
 
 /* And told so after that. */
 static bool is_detached(const struct protocol *p)
 {
     return was_given(p, PROTOCOL_EFFECT_SEAL, 0) && p->server.answered && protocol_has_order(p) &&
-           p->server.digest.role == MEMBER_ROLE_REPLICA && p->server.digest.following == 0;
+           p->server.snapshot.role == MEMBER_ROLE_REPLICA && p->server.snapshot.upstream == 0;
 }
 
 bool protocol_sealed(const struct protocol *p)
 {
-    return is_detached(p) && !p->server.digest.loading;
+    return is_detached(p) && !p->server.snapshot.loading;
 }
 
 /* Carried out without effect, or never carried out though the server answers. */
@@ -111,12 +111,12 @@ bool protocol_detach(struct protocol *p)
 
 static void follow(struct protocol *p, uint32_t node)
 {
-    bool follows = p->server.digest.following == node;
+    bool follows = p->server.snapshot.upstream == node;
 
-    if (was_given(p, PROTOCOL_EFFECT_FOLLOW, node)
+    if (was_given(p, PROTOCOL_EFFECT_REPLICATE, node)
             ? is_due_again(p) && !(follows && protocol_has_order(p))
             : p->role.order || !follows) /* after its start our watch finds a server that does */
-        protocol_order_role(p, PROTOCOL_EFFECT_FOLLOW, node);
+        protocol_order_role(p, PROTOCOL_EFFECT_REPLICATE, node);
 }
 
 /* Would following it throw newer data away? */
@@ -124,7 +124,7 @@ static bool may_follow(const struct protocol *p, const struct protocol_member *p
 {
     /* The timeline is in our file first: data under it must never be unknown to a quorum. */
     return p->own.epoch <= primary->last.epoch && primary->fresh &&
-           protocol_newest(p)->epoch == primary->last.epoch &&
+           protocol_newest_timeline(p)->epoch == primary->last.epoch &&
            protocol_newest_in(&p->file.on_disk)->epoch >= primary->last.epoch;
 }
 
@@ -135,9 +135,10 @@ static bool may_follow(const struct protocol *p, const struct protocol_member *p
  */
 static bool awaits_adoption(const struct protocol *p)
 {
-    const struct protocol_member *m = protocol_find_member(p, p->server.digest.following);
+    const struct protocol_member *m = protocol_find_member(p, p->server.snapshot.upstream);
 
-    return !protocol_newest(p)->epoch && p->server.digest.link == MEMBER_LINK_UP && m && !m->told;
+    return !protocol_newest_timeline(p)->epoch && p->server.snapshot.link == MEMBER_LINK_UP && m &&
+           !m->has_reported;
 }
 
 /*
@@ -146,31 +147,32 @@ static bool awaits_adoption(const struct protocol *p)
  */
 static void settle_orders(struct protocol *p)
 {
-    const struct protocol_member *primary = protocol_good_primary(p);
-    bool lost = (p->ring.quorum_number && !p->ring.quorate) || !p->ring.on_bus;
+    const struct protocol_member *primary = protocol_writable_primary(p);
+    bool lost = (p->ring.quorum_number && !p->ring.quorate) || !p->ring.on_group;
 
-    if (!p->server.answered || p->server.digest.role != MEMBER_ROLE_REPLICA || p->server.stopping ||
-        p->server.state != MEMBER_SERVER_ANSWERS || protocol_takes(p) ||
-        p->role.is >= PROTOCOL_PAUSING || awaits_adoption(p))
+    if (!p->server.answered || p->server.snapshot.role != MEMBER_ROLE_REPLICA ||
+        p->server.stopping || p->server.state != MEMBER_SERVER_RESPONDING ||
+        protocol_is_promoting(p) || p->role.is >= PROTOCOL_PAUSING || awaits_adoption(p))
         return;
-    if (p->election.held || lost || protocol_copy_waits(p))
+    if (p->election.in_progress || lost || protocol_full_sync_is_delayed(p))
         (void)protocol_detach(p);
-    else if (primary && !is_self(p, primary) && protocol_quorate(p) && !protocol_claims(p) &&
+    else if (primary && !is_self(p, primary) && protocol_quorate(p) && !protocol_is_claiming(p) &&
              may_follow(p, primary))
         follow(p, primary->id);
 }
 
-bool protocol_copy_waits(const struct protocol *p)
+bool protocol_full_sync_is_delayed(const struct protocol *p)
 {
-    const struct protocol_member *primary = protocol_good_primary(p);
+    const struct protocol_member *primary = protocol_writable_primary(p);
 
-    return primary && p->copy.node == primary->id && !protocol_leads(p) &&
-           p->copy.failed >= PROTOCOL_COPIES && p->now_ms < p->copy.tried_ms + COPY_MS;
+    return primary && p->full_sync.node == primary->id && !protocol_is_primary(p) &&
+           p->full_sync.failed >= PROTOCOL_SYNC_ATTEMPTS &&
+           p->now_ms < p->full_sync.tried_ms + COPY_MS;
 }
 
 void protocol_settle_role(struct protocol *p)
 {
     settle_orders(p);
-    if (p->role.is <= PROTOCOL_LEADING)
+    if (p->role.is <= PROTOCOL_PRIMARY)
         protocol_rest(p);
 }

@@ -15,12 +15,12 @@ struct protocol_member {
     char name[64];
     bool in_ring, in_group;
     bool left;          /* the ring, since it was last heard */
-    bool told;          /* since its watch joined */
+    bool has_reported;  /* since its watch joined */
     bool fresh;         /* told in the current ring */
-    bool heard;         /* `last` holds something */
+    bool has_state;     /* `last` holds something */
     uint64_t joined_ms; /* the group of watches */
     uint64_t left_s;    /* when it left the ring, by the time of day; 0: not known */
-    struct redis_told last;
+    struct redis_state_message last;
 };
 
 enum protocol_pause {
@@ -34,13 +34,13 @@ enum protocol_pause {
 /* What our server is doing. role.c has the table of its changes. From CLAIMING on, states are
  * compared by this order. */
 enum protocol_role {
-    PROTOCOL_FOLLOWING, /* a primary, or it is on the way to one */
-    PROTOCOL_SEALED,    /* detached, until somebody leads */
-    PROTOCOL_LEADING,
+    PROTOCOL_REPLICA, /* a primary, or it is on the way to one */
+    PROTOCOL_SEALED,  /* detached, until somebody leads */
+    PROTOCOL_PRIMARY,
     PROTOCOL_CLAIMING,     /* our claim is on its way over the bus */
     PROTOCOL_PREPARING,    /* the claim stands: pause, and wait for the end of the old lease */
-    PROTOCOL_TAKING,       /* it is told to take the role, and does, unless that order is lost */
-    PROTOCOL_NOTING,       /* it has it: everybody notes its epoch before the first write */
+    PROTOCOL_PROMOTING,    /* it is told to take the role, and does, unless that order is lost */
+    PROTOCOL_PERSISTING,   /* it has it: everybody notes its epoch before the first write */
     PROTOCOL_PAUSING,      /* a planned change: its clients are to wait */
     PROTOCOL_HANDING_OVER, /* until another has everything */
     PROTOCOL_DETACHING,    /* it is to become a sealed replica */
@@ -73,14 +73,15 @@ struct protocol {
         uint64_t number, since_ms;
         uint32_t count, quorum; /* its members; as many as are needed */
         uint64_t quorum_number; /* of the ring that the last quorum callback was about; 0: none */
-        bool on_bus, quorate;
-        uint64_t lost_ms; /* when the bus was lost */
-        uint32_t anew;    /* counts up whenever everybody has to tell all again */
-        bool rivals;      /* those who joined it could have had a quorum before */
+        bool on_group, quorate;
+        uint64_t lost_ms;      /* when the bus was lost */
+        uint32_t resend_count; /* counts up whenever everybody has to tell all again */
+        bool rivals;           /* those who joined it could have had a quorum before */
         /* Our data are the newest but for a moment, and no promotion can have gone unheard. */
         bool current;
         uint64_t linked_ms, linked_offset; /* last seen so, and where */
-        bool knows; /* this node was current some time, or had an epoch file when its watch began */
+        bool knows_history; /* this node was current some time, or had an epoch file when its watch
+                               began */
     } ring;
 
     /*
@@ -96,7 +97,7 @@ struct protocol {
         struct protocol_record writing, on_disk; /* on its way there; as it is there */
         bool asked;                              /* it is being written */
         uint64_t failed_ms;
-        struct protocol_position kept; /* that is stored next */
+        struct protocol_position next_stored; /* that is stored next */
         uint64_t kept_ms, saved_s; /* saved_s: the last save that was seen to end; 0: none yet */
     } file;
 
@@ -104,11 +105,11 @@ struct protocol {
     struct {
         enum member_server state;
         bool answered; /* `digest` is of this process */
-        struct protocol_digest digest;
-        uint64_t digest_ms, asked_ms; /* when it came, when it was asked for */
-        bool live;                    /* this process was linked, or led, since it started */
-        uint64_t refused_ms;          /* since when it does not let us in; 0 */
-        uint64_t full_ms;             /* since when its disk or memory is full; 0 */
+        struct info_snapshot snapshot;
+        uint64_t snapshot_ms, asked_ms; /* when it came, when it was asked for */
+        bool live;                      /* this process was linked, or led, since it started */
+        uint64_t refused_ms;            /* since when it does not let us in; 0 */
+        uint64_t full_ms;               /* since when its disk or memory is full; 0 */
         bool silent, stopping;
     } server;
     struct {
@@ -126,7 +127,7 @@ struct protocol {
     struct {                   /* of the primary's data to our server (server.c) */
         uint32_t node, failed; /* from there, in a row */
         uint64_t tried_ms;
-    } copy;
+    } full_sync;
     struct {
         uint32_t node; /* whose server we look at for another watch */
         enum member_answer answer;
@@ -147,17 +148,17 @@ struct protocol {
         bool stopped, continued;
         bool doomed; /* its process is to end */
         uint64_t killed_ms, unconfirmed_ms;
-        uint64_t blocked_ms; /* since when it may not write, but for a planned change; 0 */
-        uint64_t apart_ms;   /* since when others may go on without us */
+        uint64_t blocked_ms;     /* since when it may not write, but for a planned change; 0 */
+        uint64_t partitioned_ms; /* since when others may go on without us */
         uint64_t drop_order, dropped_ms; /* of its clients, when others can have gone on */
     } pause;
     struct protocol_setting paused, replicas; /* replicas: without which it takes no writes */
 
     /* Nobody leads: all are sealed and ranked (election.c). */
     struct {
-        bool held;
+        bool in_progress;
         uint64_t since_ms;
-        struct rank_answer rank;
+        struct rank_result rank;
         uint64_t forced_ms; /* when the operator wanted our server to lead; 0: he does not */
     } election;
 
@@ -182,8 +183,8 @@ struct protocol {
 
     /* Leading before Pacemaker has carried the move out (claim.c). */
     struct {
-        bool leads; /* our server does, and Pacemaker has not given it the role yet */
-        bool mute;  /* nor said that it will, as far as this watch knows: it takes no writes */
+        bool promoted; /* our server does, and Pacemaker has not given it the role yet */
+        bool interim;  /* nor said that it will, as far as this watch knows: it takes no writes */
     } early;
     struct {                  /* Pacemaker's (early.c) */
         uint64_t epoch, ring; /* it was asked who leads after this epoch, in this ring */
@@ -196,17 +197,17 @@ struct protocol {
     } scheduler;
 
     /* What goes out (policy/tell.c). */
-    struct redis_told told;
+    struct redis_state_message outgoing;
     struct { /* when it was sent last */
-        struct redis_told told;
+        struct redis_state_message outgoing;
         uint64_t at_ms;
-        uint32_t anew; /* ring.anew */
+        uint32_t resend_count; /* ring.anew */
     } sent;
     struct { /* to Pacemaker (score.c) */
         bool has_score;
         int score;
         uint64_t differs_ms; /* since when another score follows from what is known; 0 */
-    } said;
+    } published;
 };
 
 /* Each node that is known. */
@@ -223,14 +224,14 @@ struct protocol {
     })
 
 /* From its claim of an epoch to the first write in it. */
-static inline bool protocol_claims(const struct protocol *protocol)
+static inline bool protocol_is_claiming(const struct protocol *protocol)
 {
-    return protocol->role.is >= PROTOCOL_CLAIMING && protocol->role.is <= PROTOCOL_NOTING;
+    return protocol->role.is >= PROTOCOL_CLAIMING && protocol->role.is <= PROTOCOL_PERSISTING;
 }
 /* It was told to take the role, and is not to write yet. */
-static inline bool protocol_takes(const struct protocol *protocol)
+static inline bool protocol_is_promoting(const struct protocol *protocol)
 {
-    return protocol->role.is == PROTOCOL_TAKING || protocol->role.is == PROTOCOL_NOTING;
+    return protocol->role.is == PROTOCOL_PROMOTING || protocol->role.is == PROTOCOL_PERSISTING;
 }
 /* And has confirmed it. */
 static inline bool protocol_is_paused(const struct protocol *protocol)
@@ -238,9 +239,9 @@ static inline bool protocol_is_paused(const struct protocol *protocol)
     return protocol->paused.value == 1 && protocol->paused.confirmed;
 }
 /* Nothing is under way. */
-static inline bool protocol_rests(const struct protocol *protocol)
+static inline bool protocol_is_idle(const struct protocol *protocol)
 {
-    return protocol->role.is <= PROTOCOL_LEADING && !protocol->claim.awaited;
+    return protocol->role.is <= PROTOCOL_PRIMARY && !protocol->claim.awaited;
 }
 
 /* Questions, for everybody. */
@@ -249,34 +250,35 @@ bool protocol_quorate(const struct protocol *protocol); /* the ring that stands 
 /* The node to wait for, as it may know of a promotion that no watch of this ring knows of; or 0. */
 uint32_t protocol_missing_watch(const struct protocol *protocol);
 /* The primary that leads the newest epoch and may write; NULL: there is none. */
-const struct protocol_member *protocol_good_primary(const struct protocol *protocol);
+const struct protocol_member *protocol_writable_primary(const struct protocol *protocol);
 /* The last promotion that is known; epoch 0: none. */
-const struct redis_timeline *protocol_newest(const struct protocol *protocol);
+const struct redis_timeline *protocol_newest_timeline(const struct protocol *protocol);
 /* What a node was last known to hold. Its `node` is 0 if nothing is on record. */
-const struct redis_held *protocol_holds(const struct protocol *protocol, uint32_t node);
+const struct redis_holder *protocol_find_holder(const struct protocol *protocol, uint32_t node);
 /* Where that node's epoch is noted. A full table gives up the node of the oldest epoch for it;
  * NULL: none is older than `epoch`. */
-struct redis_held *protocol_place_of(struct protocol_record *record, uint32_t node, uint64_t epoch);
+struct redis_holder *protocol_holder_slot(struct protocol_record *record, uint32_t node,
+                                          uint64_t epoch);
 /* The record has changed: it is to be written. */
-void protocol_changed(struct protocol *protocol);
+void protocol_mark_record_dirty(struct protocol *protocol);
 /* Our server has the role of primary. */
-static inline bool protocol_leads(const struct protocol *protocol)
+static inline bool protocol_is_primary(const struct protocol *protocol)
 {
-    return protocol->server.answered && protocol->server.digest.role == MEMBER_ROLE_PRIMARY;
+    return protocol->server.answered && protocol->server.snapshot.role == MEMBER_ROLE_PRIMARY;
 }
 /* It is to have it only until another has its data, and to take no writes meanwhile. */
-bool protocol_hands_on(const struct protocol *protocol);
+bool protocol_is_interim_primary(const struct protocol *protocol);
 /* Full copies of the primary's data to our server fail again and again: it waits with the next. */
-bool protocol_copy_waits(const struct protocol *protocol);
+bool protocol_full_sync_is_delayed(const struct protocol *protocol);
 /* A monitor of the Promoted role fails (9): this server leads a timeline that is over. */
 bool protocol_is_deposed(const struct protocol *protocol);
 /* Pacemaker is to move the role, or about to. Each change of an attribute has it plan anew. */
-bool protocol_role_moves(const struct protocol *protocol);
+bool protocol_role_is_moving(const struct protocol *protocol);
 /* Pacemaker has given our server the role. */
-void protocol_was_promoted(struct protocol *protocol);
+void protocol_on_promoted(struct protocol *protocol);
 /* The last primary is so by the word of its own watch, in this ring. */
 bool protocol_primary_is(const struct protocol *protocol, enum member_server state);
 /* May clients write to this node's server as far as the protocol is concerned. */
-bool protocol_is_open(const struct protocol *protocol);
+bool protocol_accepts_writes(const struct protocol *protocol);
 
 #endif

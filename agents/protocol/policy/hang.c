@@ -10,7 +10,7 @@ static bool another_says(const struct protocol *p, enum member_answer answer)
 {
     return p->witness.sentinel == answer ||
            find_member(p, m,
-                       m->told && !is_self(p, m) && m->last.suspect == p->config.self &&
+                       m->has_reported && !is_self(p, m) && m->last.suspect == p->config.self &&
                            m->last.suspect_answers == answer);
 }
 
@@ -46,7 +46,7 @@ void protocol_witness(struct protocol *p, uint32_t of, enum member_answer answer
 void protocol_settle_witness(struct protocol *p)
 {
     const struct protocol_member *ill =
-        find_member(p, m, !is_self(p, m) && m->told && m->last.suspect == m->id);
+        find_member(p, m, !is_self(p, m) && m->has_reported && m->last.suspect == m->id);
     uint32_t node = ill ? ill->id : 0;
 
     if (p->witness.node != node)
@@ -56,5 +56,5 @@ void protocol_settle_witness(struct protocol *p)
     p->witness.node = node;
     p->witness.asked_ms = p->now_ms;
     if (node)
-        protocol_add(p, PROTOCOL_EFFECT_ASK_WITNESS)->node = node;
+        protocol_add(p, PROTOCOL_EFFECT_PING_SUSPECT)->node = node;
 }

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * How an agent launches, pings and ends its companion, and which capabilities the companion keeps.
+ * The agent's parameters are its environment, which a companion does not have, so they go through a
+ * file.
+ */
+#include "common/helper.h"
+
+#include "common/process.h"
+#include "common/state_file.h"
+#include "config.h"
+#include "lib/base/log.h"
+#include "lib/base/util.h"
+#include <errno.h>
+#include <linux/capability.h>
+#include <signal.h>
+#include <string.h>
+
+#define PING_MS      500 /* the companion answers far sooner unless it is stopped */
+#define PARAMS_MAX   65536
+#define READY_MS     3000
+#define READY_PAUSE  20
+#define END_GRACE_MS 1000
+
+/* For files, processes and IPC of the servers' users and of Pacemaker's, for clients of an address
+ * that has left (watch/addresses.c), and to give a server none of it. */
+#define CAPABILITIES                                                                               \
+    (1 << CAP_CHOWN | 1 << CAP_DAC_OVERRIDE | 1 << CAP_KILL | 1 << CAP_NET_RAW | 1 << CAP_SETGID | \
+     1 << CAP_SETUID | 1 << CAP_SETPCAP | 1 << CAP_SYS_PTRACE)
+
+struct ocf_context helper_context(const char *agent, const char *instance, const char *node)
+{
+    return (struct ocf_context){.agent = agent,
+                                .action = "watch",
+                                .instance = instance,
+                                .node = node,
+                                .in_cluster = true,
+                                .is_clone = true,
+                                .is_promotable = true,
+                                .params_valid = true,
+                                .params_name_server = true,
+                                .run_dir = xasprintf("%s/%s/%s", RHA_RUN_DIR, agent, instance),
+                                .state_dir = xasprintf("%s/%s/%s", RHA_STATE_DIR, agent, instance)};
+}
+
+/* An agent has one: Sentinel's feeds it, the others watch. */
+static const char *name_of(const struct ocf_context *context)
+{
+    return str_eq(context->agent, "sentinel") ? "feed" : "watch";
+}
+
+char *helper_path(const struct ocf_context *context, const char *what)
+{
+    return xasprintf("%s/%s.%s", context->run_dir, name_of(context), what);
+}
+
+int helper_request(const struct ocf_context *context, const char *request, struct deadline deadline,
+                   char line[REQUEST_LINE_SIZE])
+{
+    cleanup_free char *path = helper_path(context, "sock");
+    cleanup_free char *text = xasprintf("%s\n", request), *answer = NULL;
+    cleanup_close int fd = fd_unix_connect(path);
+    int rc = fd < 0 ? fd : fd_request(fd, text, REQUEST_LINE_SIZE - 1, deadline, &answer);
+
+    if (!rc)
+        snprintf(line, REQUEST_LINE_SIZE, "%.*s", (int)strcspn(answer, "\n"), answer);
+    return rc;
+}
+
+bool helper_ping(const struct ocf_context *context, char line[REQUEST_LINE_SIZE])
+{
+    struct deadline deadline = deadline_min(context->deadline, deadline_in(PING_MS));
+    cleanup_free char *log = helper_path(context, "log");
+
+    server_log_trim(log);
+    return helper_request(context, "ping", deadline, line) == 0 && str_starts(line, "done");
+}
+
+bool helper_is_running(const struct ocf_context *context)
+{
+    cleanup_free char *path = helper_path(context, "process");
+    struct proc_id id;
+
+    return proc_load(path, &id) == 0 && proc_check(&id) != PROC_GONE;
+}
+
+char *helper_params_text(const struct param *table, const void *params)
+{
+    cleanup_strlist struct strlist lines = {0};
+
+    for (const struct param *param = table; param->name; param++) {
+        cleanup_free char *value = param_text(param, params);
+        bool is_number = param->type == PARAM_INTEGER || param->type == PARAM_MS;
+
+        if (!str_is_empty(value) && !(is_number && str_eq(value, "0"))) /* it is given */
+            strlist_add(&lines, xasprintf("%s %s\n", param->name, value));
+    }
+    return strlist_join((const char *const *)lines.item, "", "");
+}
+
+static const char *param_from_lines(const char *name, void *data)
+{
+    const char *text = data;
+    size_t length = strlen(name);
+
+    for (const char *line = text; line; line = strchr(line, '\n')) {
+        line += *line == '\n';
+        if (strncmp(line, name, length) == 0 && line[length] == ' ')
+            return strndup(line + length + 1, strcspn(line + length + 1, "\n"));
+    }
+    return NULL;
+}
+
+int helper_params_read(const struct ocf_context *context, const struct param *table, void *params)
+{
+    cleanup_free char *path = helper_path(context, "params");
+    cleanup_free char *text = NULL;
+    cleanup_free char *problems = NULL;
+    int rc = file_read(path, PARAMS_MAX, &text);
+
+    if (!rc)
+        rc = params_parse(table, params, param_from_lines, text, &problems);
+    if (rc)
+        log_error("%s cannot be used: %s", path, problems ? problems : strerror(-rc));
+    return rc;
+}
+
+static int launch_process(const struct ocf_context *context, struct proc_id *id)
+{
+    cleanup_free char *program =
+        xasprintf(RHA_LIBEXEC_DIR "/%s-%s", context->agent, name_of(context));
+    const char *const argv[] = {program, context->instance, context->node, NULL};
+    cleanup_free char *log = helper_path(context, "log");
+    cleanup_free char *process = helper_path(context, "process");
+    struct proc_spec spec = {.argv = argv, .log_path = log, .capabilities = CAPABILITIES};
+    int rc;
+
+    if (str_eq(context->agent, "haproxy")) /* it needs whatever its configuration asks for */
+        spec.capabilities = 0;
+    rc = proc_start(&spec, id);
+    if (rc)
+        return rc;
+    log_notice("%s was launched, pid %d", program, (int)id->pid);
+    return proc_save(process, id);
+}
+
+int helper_terminate(const struct ocf_context *context)
+{
+    cleanup_free char *path = helper_path(context, "process");
+    struct proc_id id;
+    int rc = proc_load(path, &id);
+
+    if (rc == -ENOENT)
+        return 0;
+    if (rc == 0 && proc_check(&id) != PROC_GONE)
+        rc = proc_terminate(&id, SIGTERM, END_GRACE_MS, context->deadline);
+    if (!rc)
+        return file_remove(path);
+    log_warning("%s-%s could not be ended: %s", context->agent, name_of(context), strerror(-rc));
+    return rc;
+}
+
+/* `params` NULL: those in the file. 0; -ECHILD: it ended at once, see its log; -ETIMEDOUT; -errno.
+ */
+static int launch(const struct ocf_context *context, const char *params)
+{
+    struct deadline ready = deadline_min(context->deadline, deadline_in(READY_MS));
+    cleanup_free char *note = xasprintf("%s.params", name_of(context));
+    char line[REQUEST_LINE_SIZE];
+    struct proc_id id;
+    int rc = helper_terminate(context);
+
+    if (!rc && params)
+        rc = state_file_write(context->run_dir, note, params);
+    if (!rc)
+        rc = launch_process(context, &id);
+    if (rc)
+        return rc;
+    while (!helper_ping(context, line)) {
+        if (proc_check(&id) == PROC_GONE)
+            return -ECHILD;
+        if (!deadline_sleep(ready, READY_PAUSE))
+            return -ETIMEDOUT;
+    }
+    return 0;
+}
+
+void helper_launch(const struct ocf_context *context, const struct param *table, const void *params,
+                   const char *lost)
+{
+    cleanup_free char *log = helper_path(context, "log"), *text = NULL;
+    cleanup_free char *known = helper_path(context, "params");
+    int rc;
+
+    if (!context->in_cluster)
+        return;
+    if (context->params_valid || access(known, F_OK) < 0) /* else those of before count */
+        text = helper_params_text(table, params);
+    rc = launch(context, text);
+    if (rc)
+        log_error("%s-%s does not run (%s), so %s; see %s", context->agent, name_of(context),
+                  strerror(-rc), lost, log);
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * What every companion does beside its own work. Handles signals, and logs each value that the
+ * attribute manager has taken.
+ */
+#include "common/helper.h"
+
+#include "lib/base/log.h"
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+
+bool helper_init(int argc, char **argv, const char *agent, struct ocf_context *context)
+{
+    if (argc != 3) {
+        fprintf(stderr,
+                "usage: %s INSTANCE NODE\n"
+                "The companion of ocf:redis-ha:%s; the agent launches it.\n",
+                program_invocation_short_name, agent);
+        return false;
+    }
+    log_open_resident(program_invocation_short_name);
+    signal(SIGPIPE, SIG_IGN); /* a server that ends while it is written to */
+    *context = helper_context(agent, argv[1], argv[2]);
+    return true;
+}
+
+int helper_run(struct loop **loop, int (*open)(void *data), void *data)
+{
+    int rc, signal_number;
+
+    *loop = loop_new();
+    loop_stop_on_signals();
+    rc = open(data);
+    if (rc)
+        return rc;
+    signal_number = loop_run(*loop);
+    if (signal_number)
+        log_info("ending by signal %d", signal_number);
+    return 0;
+}
+
+static void agent_asked(void *data, struct request *caller, const char *line)
+{
+    request_reply(caller, str_starts(line, "ping") ? "done" : "refused that request is not known");
+}
+
+int helper_answer_pings(struct loop *loop, const struct ocf_context *context)
+{
+    cleanup_free char *path = helper_path(context, "sock");
+    struct request_server *callers;
+    int rc = request_server_open(loop, path, agent_asked, NULL, &callers);
+
+    if (rc)
+        log_error("%s cannot run: %s", program_invocation_short_name, strerror(-rc));
+    return rc;
+}
+
+/* ---- node attributes ---- */
+
+static void log_manager_down(void *data, int rc)
+{
+    const char *what = data;
+
+    log_warning("the connection to pacemaker-attrd does not work (%s); using attrd_updater for %s",
+                strerror(-rc), what);
+}
+
+static void log_written(void *data, const char *name, const char *value, int rc)
+{
+    if (rc)
+        log_warning("%s=%s was refused: %s", name, value ? value : "", strerror(-rc));
+    else
+        log_info("%s=%s", name, value ? value : "");
+}
+
+struct attr_manager *helper_attributes_open(struct loop *loop, const char *what)
+{
+    static const struct attr_manager_events events = {.down = log_manager_down,
+                                                      .written = log_written};
+
+    return attr_manager_open(loop, &events, (void *)what);
+}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The server's port, and TLS there. A server has one port for clients, replicas and agents alike.
+ * Where redis.conf has no plain port, none is ever opened.
+ */
+#include "common/redis/server.h"
+
+#include "common/process.h"
+#include "lib/redis/tls.h"
+
+static int plain_port(const struct redis_server *server)
+{
+    return redis_conf_number(server->conf, "port", 0, 65535, REDIS_PORT);
+}
+
+/* 0: none. */
+static int tls_port(const struct redis_server *server)
+{
+    return redis_conf_number(server->conf, "tls-port", 0, 65535, 0);
+}
+
+int redis_port_of_start(const struct redis_server *server)
+{
+    int plain = plain_port(server), tls = tls_port(server);
+
+    if (server->params->port)
+        return (int)server->params->port;
+    if (tls && (server->params->tls || !plain))
+        return tls;
+    return plain || !server->params->tls ? plain : REDIS_PORT;
+}
+
+void redis_port_find(struct redis_server *server)
+{
+    const struct redis_params *params = server->params;
+
+    if (!*server->local) {
+        server->port = redis_port_of_start(server);
+        server->uses_tls =
+            params->tls ||
+            (tls_port(server) && (server->port == tls_port(server) || !plain_port(server)));
+    }
+    if (!server->uses_tls)
+        return;
+    redis_tls_files_find(server->conf, &server->privileges, params->tls_ca_file,
+                         params->tls_cert_file, params->tls_key_file, false, &server->tls_files);
+    redis_tls_use_copies(server);
+}
+
+/* The server itself says no more than that TLS could not be configured. */
+static enum ocf_exit validate_servers_files(const struct redis_server *server)
+{
+    static const char *const keys[] = {"tls-cert-file", "tls-key-file", "tls-ca-cert-file"};
+    const char *user = server_user(server->params->user, server->binary);
+
+    for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+        cleanup_free char *path = redis_conf_path(server->conf, keys[i]);
+        int rc = path ? server_user_access(user, path, R_OK) : 0;
+
+        if (rc)
+            return ocf_fail(ocf_fault(rc),
+                            "config: %s: user %s cannot read \"%s\"; expected a file that it can",
+                            keys[i], user, path);
+    }
+    return OCF_SUCCESS;
+}
+
+static enum ocf_exit validate_tls(const struct redis_server *server)
+{
+    const struct redis_params *params = server->params;
+    struct redis_tls_files files;
+    struct redis_tls *tls = NULL;
+    enum ocf_exit code = validate_servers_files(server);
+    int rc;
+
+    if (code)
+        return code;
+    /* The next start uses the files on disk, whereas server->tls_files may name copies. */
+    redis_tls_files_find(server->conf, &server->privileges, params->tls_ca_file,
+                         params->tls_cert_file, params->tls_key_file, false, &files);
+    rc = redis_tls_new(&files, &tls);
+    if (rc)
+        code = ocf_fail(ocf_fault(rc), "%s", redis_tls_problem(tls));
+    redis_tls_free(tls);
+    redis_tls_files_clear(&files);
+    return code;
+}
+
+/* Replicas connect to this port, by TLS if `tls-replication` says so. */
+static enum ocf_exit validate_plain_replication(const struct redis_server *server)
+{
+    int tls = tls_port(server);
+
+    if (server->mode != REDIS_MODE_PROMOTABLE ||
+        !redis_conf_equals(server->conf, "tls-replication", "yes"))
+        return OCF_SUCCESS;
+    return ocf_fail(OCF_ERR_ARGS,
+                    "port: %d is plain, but %s has `tls-replication yes`; expected port=%d%s",
+                    server->port, server->config, tls ? tls : server->port,
+                    tls ? ", its tls-port" : " and tls=true");
+}
+
+enum ocf_exit redis_port_validate(const struct redis_server *server)
+{
+    if (server->uses_tls)
+        return validate_tls(server);
+    if (server->port && !plain_port(server))
+        return ocf_fail(OCF_ERR_ARGS,
+                        "port: %d, but %s has `port 0`, which forbids a plain port; expected "
+                        "`port %d` there",
+                        server->port, server->config, server->port);
+    return validate_plain_replication(server);
+}
+
+void redis_port_options(const struct redis_server *server, struct strlist *command)
+{
+    cleanup_free char *port = xasprintf("%d", server->port);
+
+    strlist_append(command, server->uses_tls ? "--tls-port" : "--port", port, NULL);
+    if (!server->port)
+        strlist_append(command, "--unixsocket", server->endpoint.unix_path, NULL);
+    if (!server->uses_tls)
+        return;
+    if (plain_port(server) == server->port)
+        strlist_append(command, "--port", "0", NULL);
+    if (server->mode != REDIS_MODE_PLAIN) /* such a server follows whom its configuration names */
+        strlist_append(command, "--tls-replication", "yes", NULL);
+}

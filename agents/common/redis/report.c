@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Writes, reads and asks for redis-watch's report to redis-ha. watch/report.c fills it in. As text
+ * it has a line for each fact, enumerators as numbers:
+ *
+ *     redis-ha-report 1 RESOURCE NODE
+ *     state STATE REASON 0 OFF PRIMARY HEIR SAW_END
+ *     node NAME PRESENCE STATUS SINCE UNTIL EPOCH OFFSET PRIORITY HANGS AWAITED - HOST PORT KEYS
+ *          HANDS_ON DATASET_EPOCH DATASET_OFFSET IS_EXACT FILES_MISSING IS_BARRED
+ *     promotion WHEN CAUSE OFF LOST FROM TO KEYS KEYS_BEFORE UNTIL LAST
+ *     way NODE HOST PORT ERROR OPEN
+ *     haproxy NAME
+ *     ticks SINCE LATE
+ *     certificate UNTIL FILE
+ *     foreign ADDRESS
+ *     end
+ *
+ * A name that is not known is `-`. The `0` and the `-` above are only there for redis-ha of older
+ * builds. A newer build may add words to a line, and lines of other kinds: they are ignored. An
+ * enumerator that is not known counts as 0, but without a known STATE there is no report.
+ */
+#include "common/redis/report.h"
+
+#include "config.h"
+#include "lib/base/util.h"
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+
+#define TEXT_VERSION 1
+
+const char *const report_status_names[] = {
+    [PROTOCOL_STATUS_DOWN] = "down",       [PROTOCOL_STATUS_LOADING] = "loading",
+    [PROTOCOL_STATUS_PRIMARY] = "primary", [PROTOCOL_STATUS_PAUSED] = "paused",
+    [PROTOCOL_STATUS_REPLICA] = "replica", [PROTOCOL_STATUS_SYNCING] = "syncing",
+    [PROTOCOL_STATUS_SEALED] = "waiting",  [PROTOCOL_STATUS_DISCONNECTED] = "disconnected",
+};
+
+const struct report_node *report_find(const struct report *report, const char *name)
+{
+    for (size_t i = 0; i < report->node_count; i++) {
+        if (str_eq(report->nodes[i].name, name))
+            return &report->nodes[i];
+    }
+    return NULL;
+}
+
+bool report_is_handover(enum redis_cause cause)
+{
+    return cause == REDIS_CAUSE_MOVED || cause == REDIS_CAUSE_FULL ||
+           cause == REDIS_CAUSE_UNREACHABLE;
+}
+
+static const char *word(const char *name)
+{
+    return *name ? name : "-";
+}
+
+static void write_node(FILE *out, const struct report_node *node)
+{
+    fprintf(out, "node %s %d %d %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu32,
+            node->name, node->presence, node->status, node->since_s, node->until_s, node->epoch,
+            node->offset, node->priority);
+    fprintf(out, " %d %d - %s %d %" PRIu64 " %d", node->hangs, node->awaited, word(node->host),
+            node->port, node->keys, node->is_interim);
+    fprintf(out, " %" PRIu64 " %" PRIu64 " %d %d %d\n", node->dataset.epoch, node->dataset.offset,
+            node->dataset.is_exact, node->dataset.files_missing, node->dataset.is_barred);
+}
+
+char *report_write(const struct report *report)
+{
+    char *text = NULL;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+
+    if (!out)
+        abort();
+    fprintf(out, "redis-ha-report %d %s %s\n", TEXT_VERSION, report->resource, report->node);
+    fprintf(out, "state %d %d 0 %" PRIu64 " %s %s %d\n", report->state, report->reason,
+            report->down_since_s, word(report->primary), word(report->successor), report->saw_end);
+    for (size_t i = 0; i < report->node_count; i++)
+        write_node(out, &report->nodes[i]);
+    for (size_t i = 0; i < report->promotion_count; i++) {
+        const struct report_promotion *promotion = &report->promotions[i];
+
+        fprintf(out, "promotion %" PRIu64 " %d %" PRIu32 " %" PRId64 " %s %s", promotion->when_s,
+                promotion->cause, promotion->downtime_ms, promotion->lost, word(promotion->from),
+                promotion->to);
+        fprintf(out, " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", promotion->keys,
+                promotion->keys_before, promotion->until_s, promotion->last_s);
+    }
+    for (size_t i = 0; i < report->endpoint_count; i++)
+        fprintf(out, "way %s %s %d %d %" PRIu64 "\n", report->endpoints[i].node,
+                report->endpoints[i].host, report->endpoints[i].port, report->endpoints[i].error,
+                report->endpoints[i].open_s);
+    fprintf(out, "ticks %" PRIu64 " %" PRId64 "\n", report->ticks_since_s, report->late_ms);
+    fprintf(out, "certificate %" PRIu64 " %s\nhaproxy %s\n", report->certificate_s,
+            word(report->certificate), word(report->haproxy));
+    for (size_t i = 0; i < report->foreign_count; i++)
+        fprintf(out, "foreign %s\n", report->foreign[i]);
+    fputs("end", out);
+    if (fclose(out))
+        abort();
+    return text;
+}
+
+static void clear_unknown(char *name)
+{
+    if (str_eq(name, "-"))
+        *name = '\0';
+}
+
+static int known(int value, size_t count)
+{
+    return value >= 0 && value < (int)count ? value : 0;
+}
+
+/* Each returns false for a line that is not understood. */
+static bool read_state(const char *line, struct report *report)
+{
+    int state, reason, saw_end = 0;
+
+    if (sscanf(line, "state %d %d %*d %" SCNu64 " %63s %63s %d", &state, &reason,
+               &report->down_since_s, report->primary, report->successor, &saw_end) < 4)
+        return false;
+    clear_unknown(report->primary);
+    clear_unknown(report->successor);
+    report->saw_end = saw_end;
+    report->state = (enum report_state)state;
+    report->reason = (enum rank_reason)known(reason, RANK_REASON_FILES_MISSING + 1);
+    return state >= 0 && state < REPORT_STATES;
+}
+
+static bool read_node(const char *line, struct report *report)
+{
+    struct report_node *node = &report->nodes[report->node_count];
+    int presence, status, hangs, awaited, hands_on = 0, is_exact = 0, files_missing = 0,
+                                          is_barred = 0;
+
+    if (report->node_count == ARRAY_SIZE(report->nodes))
+        return true;
+    if (sscanf(line,
+               "node %63s %d %d %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu32
+               " %d %d %*s %255s %d %" SCNu64 " %d %" SCNu64 " %" SCNu64 " %d %d %d",
+               node->name, &presence, &status, &node->since_s, &node->until_s, &node->epoch,
+               &node->offset, &node->priority, &hangs, &awaited, node->host, &node->port,
+               &node->keys, &hands_on, &node->dataset.epoch, &node->dataset.offset, &is_exact,
+               &files_missing, &is_barred) < 12)
+        return false;
+    clear_unknown(node->host);
+    node->presence = (enum report_presence)known(presence, REPORT_PRESENCES);
+    node->status = (enum protocol_status)known(status, ARRAY_SIZE(report_status_names));
+    node->hangs = hangs;
+    node->awaited = awaited;
+    node->is_interim = hands_on;
+    node->dataset.is_exact = is_exact;
+    node->dataset.files_missing = files_missing;
+    node->dataset.is_barred = is_barred;
+    report->node_count++;
+    return true;
+}
+
+static bool read_promotion(const char *line, struct report *report)
+{
+    struct report_promotion *first = report->promotions, *promotion;
+    int cause;
+
+    if (report->promotion_count == ARRAY_SIZE(report->promotions))
+        memmove(first, first + 1, --report->promotion_count * sizeof(*first));
+    promotion = &first[report->promotion_count];
+    if (sscanf(line,
+               "promotion %" SCNu64 " %d %" SCNu32 " %" SCNd64 " %63s %63s %" SCNu64 " %" SCNu64
+               " %" SCNu64 " %" SCNu64,
+               &promotion->when_s, &cause, &promotion->downtime_ms, &promotion->lost,
+               promotion->from, promotion->to, &promotion->keys, &promotion->keys_before,
+               &promotion->until_s, &promotion->last_s) < 6)
+        return false;
+    clear_unknown(promotion->from);
+    promotion->cause = (enum redis_cause)known(cause, REDIS_CAUSE_LAST + 1);
+    /* A redis-watch of 1.0.0 reports 0 whenever it knows of no loss. */
+    if (promotion->lost == 0 && !report_is_handover(promotion->cause))
+        promotion->lost = -1;
+    report->promotion_count++;
+    return true;
+}
+
+static bool read_way(const char *line, struct report *report)
+{
+    struct report_endpoint_probe *way = &report->endpoints[report->endpoint_count];
+
+    if (report->endpoint_count == ARRAY_SIZE(report->endpoints))
+        return true;
+    report->endpoint_count++;
+    return sscanf(line, "way %63s %63s %d %d %" SCNu64, way->node, way->host, &way->port,
+                  &way->error, &way->open_s) == 5;
+}
+
+static void read_foreign(const char *line, struct report *report)
+{
+    if (report->foreign_count < ARRAY_SIZE(report->foreign) &&
+        sscanf(line, "foreign %63s", report->foreign[report->foreign_count]) == 1)
+        report->foreign_count++;
+}
+
+static int read_head(const char *line, struct report *report)
+{
+    int version;
+
+    if (!line || sscanf(line, "redis-ha-report %d", &version) != 1)
+        return -EBADMSG;
+    if (version != TEXT_VERSION)
+        return -EPROTONOSUPPORT;
+    return sscanf(line, "%*s %*s %63s %63s", report->resource, report->node) == 2 ? 0 : -EBADMSG;
+}
+
+int report_read(const char *text, struct report *report)
+{
+    cleanup_free char *copy = xstrdup(text);
+    char *rest = copy, *line = strsep(&rest, "\n");
+    bool good = true;
+    int rc;
+
+    *report = (struct report){0};
+    rc = read_head(line, report);
+    while (!rc && good && (line = strsep(&rest, "\n"))) {
+        if (str_eq(line, "end")) {
+            clear_unknown(report->certificate);
+            clear_unknown(report->haproxy);
+            return 0;
+        }
+        if (str_starts(line, "state "))
+            good = read_state(line, report);
+        else if (str_starts(line, "node "))
+            good = read_node(line, report);
+        else if (str_starts(line, "promotion "))
+            good = read_promotion(line, report);
+        else if (str_starts(line, "way "))
+            good = read_way(line, report);
+        else if (str_starts(line, "certificate "))
+            good = sscanf(line, "certificate %" SCNu64 " %255s", &report->certificate_s,
+                          report->certificate) >= 1;
+        else if (str_starts(line, "foreign "))
+            read_foreign(line, report);
+        else if (str_starts(line, "ticks "))
+            good = sscanf(line, "ticks %" SCNu64 " %" SCNd64, &report->ticks_since_s,
+                          &report->late_ms) == 2;
+        else
+            (void)sscanf(line, "haproxy %63s", report->haproxy);
+    }
+    return rc ? rc : -EBADMSG;
+}
+
+/* The watch tells it up to the end of the connection. */
+int report_query(const char *resource, const char *question, struct deadline deadline,
+                 struct report *report)
+{
+    cleanup_free char *path = xasprintf(RHA_RUN_DIR "/" REPORT_DIRECTORY "/%s.sock", resource);
+    cleanup_free char *line = xasprintf("%s\n", question), *text = NULL;
+    cleanup_close int fd = fd_unix_connect(path);
+    int rc = fd < 0 ? fd : fd_request(fd, line, REPORT_TEXT_MAX, deadline, &text);
+    struct report newer;
+
+    rc = rc ? rc : report_read(text, &newer);
+    if (!rc)
+        *report = newer;
+    return rc;
+}

@@ -1,0 +1,428 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Puts together parameters, redis.conf and the agent's notes, and checks them. Has the usual places
+ * of redis.conf, and what validate-all and a start refuse: user, dir, bind, protected-mode, too
+ * many servers. port.c checks the port and TLS.
+ */
+#include "common/redis/server.h"
+
+#include "common/address.h"
+#include "common/process.h"
+#include "common/redis/state_files.h"
+#include "lib/pacemaker/cib.h"
+#include "lib/process/sockets.h"
+#include "lib/redis/tls.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#define LOOPBACK  "127.0.0.1"
+#define LOOPBACK6 "::1"
+#define FIND_MS   500 /* for an answer at each place */
+#define FILES_MAX 10000
+
+static const char *const redis_configs[] = {
+    "/etc/redis/redis.conf",
+    "/etc/redis.conf",
+    "/usr/local/etc/redis/redis.conf",
+};
+static const char *const valkey_configs[] = {
+    "/etc/valkey/valkey.conf",
+    "/etc/valkey.conf",
+    "/usr/local/etc/valkey/valkey.conf",
+};
+
+bool redis_config_is_usual(const char *path)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(redis_configs); i++) {
+        if (str_eq(path, redis_configs[i]) || str_eq(path, valkey_configs[i]))
+            return true;
+    }
+    return false;
+}
+
+static const char *find_config(const char *param, const char *binary)
+{
+    const char *const *configs = server_is_valkey(binary) ? valkey_configs : redis_configs;
+
+    if (param)
+        return param;
+    for (size_t i = 0; i < ARRAY_SIZE(redis_configs); i++) {
+        if (access(configs[i], F_OK) == 0)
+            return configs[i];
+    }
+    return NULL;
+}
+
+const char *redis_config_default(void)
+{
+    return find_config(NULL, server_find_program("redis-server", "valkey-server"));
+}
+
+static enum redis_mode find_mode(const struct ocf_context *context)
+{
+    if (!context->in_cluster && !context->is_promotable)
+        return REDIS_MODE_STANDALONE;
+    return context->is_promotable || context->is_clone ? REDIS_MODE_PROMOTABLE : REDIS_MODE_PLAIN;
+}
+
+/* The address by which this node itself connects: loopback where the server listens there, since
+ * protected mode lets in nobody else. */
+static const char *local_host(const struct redis_server *server)
+{
+    const char *first = NULL;
+
+    if (*server->local)
+        return server->local;
+    if (!server->conf || redis_conf_bind(server->conf, LOOPBACK) == REDIS_BIND_COVERED)
+        return LOOPBACK;
+    if (redis_conf_bind(server->conf, server->address) == REDIS_BIND_COVERED)
+        return server->address;
+    if (redis_conf_bind(server->conf, LOOPBACK6) == REDIS_BIND_COVERED)
+        return LOOPBACK6;
+    first = redis_conf_argument(server->conf, "bind", 0);
+    return first ? first + (first[0] == '-') : LOOPBACK;
+}
+
+static void find_socket(struct redis_server *server)
+{
+    cleanup_free char *path = NULL;
+
+    if (server->port || *server->local || !server->conf)
+        return;
+    path = redis_conf_path(server->conf, "unixsocket");
+    snprintf(server->local, sizeof(server->local), "%s", path ? path : "");
+}
+
+static void fill_endpoint(struct redis_server *server)
+{
+    server->endpoint = (struct redis_endpoint){
+        .host = local_host(server),
+        .port = server->port,
+        .unix_path = server->port == 0 && *server->local ? server->local : NULL,
+        .username = server->credentials.username,
+        .password = server->credentials.password,
+        .tls = server->uses_tls ? &server->tls_files : NULL,
+        .user = &server->privileges,
+    };
+}
+
+void redis_server_open(struct redis_server *server, const struct ocf_context *context,
+                       const struct redis_params *params)
+{
+    memset(server, 0, sizeof(*server));
+    server->context = context;
+    server->params = params;
+    server->mode = find_mode(context);
+    server->binary =
+        params->binary ? params->binary : server_find_program("redis-server", "valkey-server");
+    server->config = find_config(params->config, server->binary);
+    server->privileges = server_privileges(context, params->user, server->binary);
+    server->response_timeout_ms = deadline_left_ms(context->deadline) / 3;
+    if (server->response_timeout_ms > params->down_after_ms)
+        server->response_timeout_ms = params->down_after_ms;
+    if (server->config)
+        server->conf_error = redis_conf_read(server->config, &server->privileges, &server->conf,
+                                             &server->conf_problem);
+    if (params->auth_file)
+        server->auth_error =
+            credentials_read(params->auth_file, &server->credentials, &server->auth_problem);
+    credentials_complete(&server->credentials, server->conf);
+    snprintf(server->address, sizeof(server->address), "%s", LOOPBACK);
+    redis_load_endpoint(server);
+    redis_port_find(server);
+    find_socket(server);
+    redis_user_settings(server);
+    fill_endpoint(server);
+}
+
+void redis_server_close(struct redis_server *server)
+{
+    redis_conf_free(&server->conf);
+    credentials_clear(&server->credentials);
+    redis_tls_files_clear(&server->tls_files);
+    free(server->conf_problem);
+    free(server->auth_problem);
+}
+
+static bool is_same_auth(const struct redis_server *a, const struct redis_server *b)
+{
+    const struct redis_tls_files *one = &a->tls_files, *other = &b->tls_files;
+
+    return str_eq(a->credentials.password, b->credentials.password) &&
+           str_eq(a->credentials.username, b->credentials.username) &&
+           str_eq(one->ca_file, other->ca_file) && str_eq(one->ca_dir, other->ca_dir) &&
+           str_eq(one->cert_file, other->cert_file) && str_eq(one->key_file, other->key_file) &&
+           str_eq(one->key_password, other->key_password);
+}
+
+/* In its place: some of its strings and pointers lead into the struct itself. The server has the
+ * settings of its start until it ends. */
+bool redis_server_reload(struct redis_server *server)
+{
+    struct redis_server former = *server;
+    bool is_same;
+
+    redis_server_open(server, former.context, former.params);
+    server->priority = former.priority;
+    server->min_replicas = former.min_replicas;
+    if (server->conf_error || server->auth_error || !str_eq(server->config, former.config)) {
+        redis_server_close(server);
+        *server = former;
+        return false;
+    }
+    is_same = is_same_auth(server, &former);
+    redis_server_close(&former);
+    return !is_same;
+}
+
+int redis_server_locate(struct redis_server *server, char **problem)
+{
+    const struct ocf_context *context = server->context;
+    int rc = node_address(context, server->params->address, server->address,
+                          sizeof(server->address), problem);
+
+    /* On a remote node a server without replicas does with loopback. */
+    if (rc == -ENOTCONN && server->mode != REDIS_MODE_PROMOTABLE) {
+        free(steal_pointer(problem));
+        rc = 0;
+    }
+    fill_endpoint(server);
+    return rc;
+}
+
+/* The kernel knows where the process listens. */
+bool redis_server_find(struct redis_server *server, const struct proc_id *id)
+{
+    cleanup_listeners struct listeners all = {0};
+    int rc = listeners_read(&all);
+
+    for (size_t i = 0; i < all.count && !server->has_moved; i++) {
+        struct listener *one = &all.listener[i];
+        cleanup_redis_client struct redis_client *client = NULL;
+        cleanup_free char *problem = NULL;
+
+        if (listeners_check(&(struct listeners){.count = 1, .listener = one}, id->pid))
+            continue;
+        server->port = one->port;
+        snprintf(server->local, sizeof(server->local), "%s", one->address);
+        fill_endpoint(server);
+        rc = redis_client_open(&server->endpoint, deadline_in(FIND_MS), &client, &problem);
+        server->has_moved = rc == 0 || redis_client_was_refused(rc);
+    }
+    return server->has_moved;
+}
+
+/* A script becomes another program, which nothing ties to `binary` any more. */
+static bool is_script(const char *path)
+{
+    cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC);
+    char start[2];
+
+    return fd >= 0 && read(fd, start, 2) == 2 && start[0] == '#' && start[1] == '!';
+}
+
+static enum ocf_exit validate_binary(const struct redis_server *server)
+{
+    enum ocf_exit rc = server_check_program(server->binary, "redis-server or valkey-server");
+
+    if (rc)
+        return rc;
+    if (is_script(server->binary))
+        return ocf_fail(OCF_ERR_ARGS,
+                        "binary: \"%s\" is a script; expected redis-server or valkey-server itself",
+                        server->binary);
+    return OCF_SUCCESS;
+}
+
+/* Redis would wait for ever for somebody at the other end of a FIFO, or for what a terminal says.
+ * What is in /dev is ours here, and the server's own there. */
+static bool may_wait(const char *path)
+{
+    struct stat st;
+
+    return path && !str_starts(path, "/dev/") && stat(path, &st) == 0 &&
+           (S_ISFIFO(st.st_mode) || (S_ISCHR(st.st_mode) && st.st_rdev != makedev(1, 3)));
+}
+
+/* Of the files that the server opens; NULL: none is like that. Caller frees. */
+static char *find_fifo(const struct redis_server *server)
+{
+    static const char *const keys[] = {"logfile", "pidfile", "dbfilename", "appendfilename"};
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    const char *name = redis_conf_value(server->conf, "appenddirname");
+    cleanup_free char *directory =
+        xasprintf("%s/%s", redis_conf_data_dir(server->conf), name ? name : "appendonlydir");
+    cleanup_free char *path = NULL;
+    const struct dirent *entry;
+    cleanup_closedir DIR *files = opendir(directory);
+
+    for (size_t i = 0; i < ARRAY_SIZE(keys) && !may_wait(path); i++) {
+        free(path);
+        path = redis_conf_path(server->conf, keys[i]);
+    }
+    for (int i = 0; files && i < FILES_MAX && !may_wait(path) && (entry = readdir(files)); i++) {
+        free(path);
+        path = xasprintf("%s/%s", directory, entry->d_name);
+    }
+    return may_wait(path) ? steal_pointer(&path) : NULL;
+}
+
+static enum ocf_exit validate_paths(const struct redis_server *server, const char *user)
+{
+    cleanup_free char *fifo = find_fifo(server);
+    const char *dir = redis_conf_data_dir(server->conf);
+    bool is_needed = redis_conf_value(server->conf, "dir") ||
+                     redis_conf_is_persistent(server->conf) ||
+                     server->mode == REDIS_MODE_PROMOTABLE; /* a replica receives a file there */
+
+    if (fifo)
+        return ocf_fail(OCF_ERR_ARGS, "config: \"%s\" is a FIFO or a terminal; expected a file",
+                        fifo);
+    if (is_needed && server_user_access(user, dir, W_OK | X_OK) == -EACCES)
+        return ocf_fail(OCF_ERR_ARGS,
+                        "config: dir: user %s cannot write to \"%s\"; expected a data "
+                        "directory that belongs to that user",
+                        user, dir);
+    return OCF_SUCCESS;
+}
+
+static enum ocf_exit validate_config(const struct redis_server *server)
+{
+    const char *user = server_user(server->params->user, server->binary);
+    int rc;
+
+    if (!server->config)
+        return ocf_fail(OCF_ERR_INSTALLED, "config: none is given and no redis.conf was found in "
+                                           "the distribution's places; set config");
+    rc = server_user_access(user, server->config, R_OK);
+    if (rc)
+        return ocf_fail(ocf_fault(rc),
+                        "config: user %s cannot read \"%s\": %s; expected a redis.conf", user,
+                        server->config, strerror(-rc));
+    if (!server->conf)
+        return ocf_fail(ocf_fault(server->conf_error), "config: %s", server->conf_problem);
+    return validate_paths(server, user);
+}
+
+static enum ocf_exit validate_files(const struct redis_server *server)
+{
+    enum ocf_exit rc = validate_binary(server);
+
+    if (!rc)
+        rc = server_check_user(server_user(server->params->user, server->binary));
+    if (!rc)
+        rc = validate_config(server);
+    if (rc)
+        return rc;
+    if (server->auth_problem)
+        return ocf_fail(ocf_fault(server->auth_error), "%s", server->auth_problem);
+    return OCF_SUCCESS;
+}
+
+/* Redis lets in nobody from elsewhere while its default user needs no password, whoever else has
+ * one. */
+static enum ocf_exit validate_protection(const struct redis_server *server)
+{
+    const char *aclfile = redis_conf_value(server->conf, "aclfile");
+
+    if (redis_conf_equals(server->conf, "protected-mode", "no") ||
+        !redis_conf_is_passwordless(server->conf))
+        return OCF_SUCCESS;
+    if (aclfile)
+        return ocf_fail(OCF_ERR_ARGS,
+                        "config: replicas are refused: set protected-mode no, or `user default` "
+                        "with a password in %s (requirepass does not count beside an aclfile)",
+                        aclfile);
+    return ocf_fail(OCF_ERR_ARGS,
+                    "config: no password and protected-mode on, so replicas are refused; set "
+                    "requirepass and masterauth, or protected-mode no, in %s",
+                    server->config);
+}
+
+static enum ocf_exit validate_bind(const struct redis_server *server)
+{
+    cleanup_free char *bind = redis_conf_bind_text(server->conf);
+
+    switch (redis_conf_bind(server->conf, server->address)) {
+    case REDIS_BIND_COVERED:
+        break;
+    case REDIS_BIND_MISSING:
+        return ocf_fail(OCF_ERR_ARGS,
+                        "config: %s has `bind %s`; expected %s (or *) among them, "
+                        "since replicas on the other nodes connect to it",
+                        server->config, bind, server->address);
+    case REDIS_BIND_UNKNOWN:
+        return ocf_fail(
+            OCF_ERR_GENERIC,
+            "config: a name in `bind %s` of %s cannot be looked up now; write %s in its "
+            "place",
+            bind, server->config, server->address);
+    }
+    return OCF_SUCCESS;
+}
+
+/* What runs elsewhere goes on, so this one server is refused. A node that only votes costs nothing.
+ */
+static enum ocf_exit validate_count(const struct redis_server *server)
+{
+    const struct ocf_context *context = server->context;
+    cleanup_free char *status = xasprintf("%s-status", context->instance);
+    struct nodes nodes;
+    size_t others = 0;
+
+    if (context->in_cluster && nodes_read(&nodes) == 0 && nodes.count > REDIS_MEMBERS_MAX)
+        (void)attr_count_others(context->node, status, "down", context->deadline, &others);
+    if (others < REDIS_MEMBERS_MAX)
+        return OCF_SUCCESS;
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "set clone-max=%d: so many servers of %s run on other nodes, and no more can "
+                    "take part",
+                    REDIS_MEMBERS_MAX, context->instance);
+}
+
+static enum ocf_exit validate_for_replicas(const struct redis_server *server)
+{
+    enum ocf_exit rc;
+
+    if (!server->context->is_promotable)
+        return ocf_fail(OCF_ERR_CONFIGURED, "the resource is a clone that is not promotable, so "
+                                            "that no server would ever be primary; expected meta "
+                                            "promotable=true");
+    if (server->port == 0)
+        return ocf_fail(OCF_ERR_ARGS,
+                        "port: 0 in %s; expected a TCP port, since replicas connect "
+                        "to it",
+                        server->config);
+    rc = validate_bind(server);
+    if (!rc)
+        rc = validate_protection(server);
+    return rc ? rc : validate_count(server);
+}
+
+enum ocf_exit redis_server_validate(const struct redis_server *server)
+{
+    enum ocf_exit rc = validate_files(server);
+
+    if (!rc)
+        rc = redis_port_validate(server);
+    if (rc)
+        return rc;
+    if (server->mode != REDIS_MODE_PLAIN &&
+        redis_conf_equals(server->conf, "cluster-enabled", "yes"))
+        return ocf_fail(OCF_ERR_ARGS,
+                        "config: cluster-enabled yes in %s; expected no, since Redis Cluster "
+                        "chooses its primaries itself",
+                        server->config);
+    if (server->port == 0 && !server->endpoint.unix_path)
+        return ocf_fail(OCF_ERR_ARGS, "port: 0 without a `unixsocket` in %s; expected one of both",
+                        server->config);
+    return server->mode == REDIS_MODE_PROMOTABLE ? validate_for_replicas(server) : OCF_SUCCESS;
+}
+
+bool redis_server_is_watched(const struct redis_server *server)
+{
+    return server->mode == REDIS_MODE_PROMOTABLE && server->context->in_cluster;
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Ends a Sentinel at our port that is not ours. The kernel tells whose process has the port.
+ * systemd would start a service again that ends, so it is asked to stop the one whose main process
+ * that is.
+ */
+#include "sentinel/sentinel.h"
+
+#include "lib/base/log.h"
+#include "lib/process/run.h"
+#include "lib/process/sockets.h"
+#include <errno.h>
+#include <string.h>
+
+/* ---- what it watches ---- */
+
+/* Where the owner of the port listens; connecting to 0.0.0.0 or :: leads to this machine. */
+static void find_address(int port, char host[256])
+{
+    cleanup_listeners struct listeners listeners = {0};
+
+    (void)listeners_read(&listeners);
+    for (size_t i = 0; i < listeners.count; i++)
+        if (listeners.listener[i].port == port)
+            snprintf(host, 256, "%s", listeners.listener[i].address);
+}
+
+/* The names that ours would not watch, ", " between them; *names "": none. Caller frees. 0, or
+ * -errno with *problem. */
+static int find_others(const struct sentinel_server *server, const struct sentinel_redis *redis,
+                       const struct redis_conf *config, char **names, char **problem)
+{
+    static const struct redis_tls_files no_files;
+    char host[256] = "";
+    const struct redis_endpoint endpoint = {
+        .host = host,
+        .port = (int)server->params->port,
+        .username = redis->credentials.sentinel_username,
+        .password = redis->credentials.sentinel_password,
+        .tls = redis->speaks_tls ? &no_files : NULL,
+        .user = &server->privileges,
+    };
+    struct sentinel_entry entries[SENTINEL_ENTRIES_MAX];
+    cleanup_redis_client struct redis_client *client = NULL;
+    cleanup_strlist struct strlist others = {0}, reply = {0};
+    size_t count;
+    int rc;
+
+    find_address(endpoint.port, host);
+    rc = redis_client_open(&endpoint, sentinel_deadline(server), &client, problem);
+    if (rc)
+        return rc;
+    rc = redis_command_args(client, sentinel_deadline(server), &reply, "SENTINEL", "MASTERS");
+    if (rc)
+        *problem = xstrdup(rc == -EREMOTEIO ? redis_client_error_text(client) : strerror(-rc));
+    count = sentinel_entries_read(&reply, entries, ARRAY_SIZE(entries));
+    for (size_t i = 0; i < count; i++)
+        if (!str_eq(entries[i].name, server->params->master_name) &&
+            !strlist_contains(redis_conf_monitored_names(config), entries[i].name))
+            strlist_add(&others, xstrdup(entries[i].name));
+    *names = strlist_join((const char *const *)others.item, ", ", ", ");
+    return rc;
+}
+
+/* ---- its end ---- */
+
+static enum ocf_exit end_process(const struct sentinel_server *server, const struct proc_id *id)
+{
+    cleanup_free char *unit = server_unit(id->pid, sentinel_deadline(server));
+    const char *const stop[] = {"systemctl", "stop", unit, NULL};
+    cleanup_run struct run_result result = {0};
+
+    log_notice("the Sentinel that runs, pid %d%s%s, is ended, and this resource's started in its "
+               "place",
+               (int)id->pid, unit ? ", of " : "", unit ? unit : "");
+    if (unit)
+        (void)run_program(stop, server->context->deadline, &result);
+    return sentinel_end(server, id);
+}
+
+enum ocf_exit sentinel_stop_foreign(const struct sentinel_server *server,
+                                    const struct sentinel_redis *redis,
+                                    const struct redis_conf *config)
+{
+    int port = (int)server->params->port;
+    cleanup_free char *names = NULL, *problem = NULL;
+    struct proc_id id;
+    int rc = listener_owner(NULL, NULL, port, server->binary, &id);
+
+    if (rc == -ENOENT || rc == -ESRCH) /* what is left of a process that was killed */
+        return OCF_SUCCESS;
+    if (!rc &&
+        (!proc_runs_binary(&id, server->binary) || !proc_is_owned_by(&id, server->privileges.uid) ||
+         server_is_claimed(server->context, &id)))
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "port %d is taken by pid %d (%s), which is no Sentinel of this resource; "
+                        "expected a free port",
+                        port, (int)id.pid, id.exe);
+    if (!rc && (id.pid != server->process.pid || !*server->self.id)) /* else it has our file */
+        rc = find_others(server, redis, config, &names, &problem);
+    if (rc && id.pid != server->process.pid) /* else a build before has started it */
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "port %d is taken, and cannot be asked what Sentinel there watches: %s; "
+                        "end that program, "
+                        "or give its sentinel_password in auth_file",
+                        port, problem ? problem : strerror(-rc));
+    if (!rc && names && *names)
+        return ocf_fail(OCF_ERR_ARGS,
+                        "the Sentinel that runs at port %d also watches %s; expected `sentinel "
+                        "monitor` lines for that in the file of parameter config",
+                        port, names);
+    return end_process(server, &id);
+}
