@@ -106,11 +106,11 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/cli/judge_ways.c \
 	agents/cli/metrics.c \
 	agents/cli/pacemaker.c \
-	agents/cli/plan.c agents/cli/plan.h \
+	agents/cli/verbs/plan.c agents/cli/verbs/plan.h \
 	agents/cli/print.c \
 	agents/cli/save_fit.c agents/cli/save_fit.h \
 	agents/cli/verdict.c \
-	agents/cli/format.c \
+	agents/cli/text/format.c agents/cli/text/format.h \
 	agents/common/address.c agents/common/address.h \
 	agents/common/blocked.c agents/common/blocked.h \
 	agents/common/helper.c agents/common/helper.h \
@@ -197,29 +197,30 @@ ocf_PROGRAMS = agents/haproxy/haproxy agents/redis/redis agents/sentinel/sentine
 sbin_PROGRAMS = agents/cli/redis-ha
 resident_PROGRAMS = agents/haproxy/haproxy-watch agents/watch/redis-watch agents/sentinel/sentinel-feed \
 	agents/cli/redis-selfcheck
-agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/cli.h \
-	agents/cli/append_config.c \
-	agents/cli/backup.c \
-	agents/cli/backup_dir.c agents/cli/backup_dir.h \
+agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
+	agents/cli/verbs/append_config.c \
+	agents/cli/verbs/backup.c \
+	agents/cli/verbs/backup_dir.c agents/cli/verbs/backup_dir.h \
 	agents/cli/check.c \
-	agents/cli/dump.c agents/cli/dump.h \
-	agents/cli/force_promote.c \
+	agents/cli/support/dump.c agents/cli/support/dump.h \
+	agents/cli/verbs/dump_cluster.c agents/cli/verbs/dump_cluster.h \
+	agents/cli/verbs/force_promote.c \
 	agents/cli/gather.c \
-	agents/cli/history.c \
-	agents/cli/maintenance_lock.c \
-	agents/cli/paths.c \
-	agents/cli/progress.c agents/cli/progress.h \
-	agents/cli/restart.c \
-	agents/cli/restore.c agents/cli/restore.h \
-	agents/cli/restore_files.c \
-	agents/cli/restore_servers.c \
-	agents/cli/scratch.c agents/cli/scratch.h \
-	agents/cli/startable.c agents/cli/startable.h \
-	agents/cli/setup.c \
+	agents/cli/verbs/history.c \
+	agents/cli/verbs/maintenance_lock.c agents/cli/verbs/maintenance_lock.h \
+	agents/cli/support/paths.c \
+	agents/cli/support/progress.c agents/cli/support/progress.h \
+	agents/cli/verbs/restart.c \
+	agents/cli/verbs/restore.c agents/cli/verbs/restore.h \
+	agents/cli/verbs/restore_files.c \
+	agents/cli/verbs/restore_servers.c \
+	agents/cli/support/scratch.c agents/cli/support/scratch.h \
+	agents/cli/support/startable.c agents/cli/support/startable.h \
+	agents/cli/verbs/setup.c \
 	agents/cli/status.c \
-	agents/cli/switchover.c \
-	agents/cli/watch.c \
-	agents/cli/write_pause.c agents/cli/write_pause.h
+	agents/cli/verbs/switchover.c \
+	agents/cli/support/watch.c \
+	agents/cli/verbs/write_pause.c agents/cli/verbs/write_pause.h
 agents_haproxy_haproxy_watch_SOURCES = agents/haproxy/watch.c
 agents_sentinel_sentinel_feed_SOURCES = agents/sentinel/feed.c
 agents_watch_redis_watch_SOURCES = agents/watch/watch.c
@@ -383,7 +384,8 @@ AM_DISTCHECK_CONFIGURE_FLAGS = --with-ocf-root='$$dc_install_base/lib/ocf'
 # Tests, examples and documents go into a release whole; what Python and a build left beside them
 # does not.
 folders = lib/base lib/process lib/loop lib/ocf lib/corosync lib/pacemaker lib/redis \
-	agents/common agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/watch agents/sentinel agents/haproxy agents/cli
+	agents/common agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/watch agents/sentinel agents/haproxy \
+	agents/cli agents/cli/support agents/cli/text agents/cli/verbs
 EXTRA_DIST = $(unit_headers) $(folders:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
 	tests/agent tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/demo tests/documents.py tests/former tests/fuzz tests/lab tests/observer tests/on-debian tests/certificates.py tests/ports.py tests/probe tests/sim tests/valkey.py tests/waits.py
 dist-hook:

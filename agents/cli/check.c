@@ -6,9 +6,9 @@
  */
 #include "cli/check.h"
 
-#include "cli/cli.h"
 #include "cli/judge.h"
 #include "cli/save_fit.h"
+#include "cli/support/cli.h"
 #include "common/announcement.h"
 #include "common/redis/report.h"
 #include "common/risk.h"

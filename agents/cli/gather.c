@@ -4,8 +4,9 @@
  * knows most, and answers at once. Pacemaker's tools last, since they may hang with it.
  */
 
-#include "cli/cli.h"
-#include "cli/dump.h"
+#include "cli/facts.h"
+#include "cli/support/cli.h"
+#include "cli/support/dump.h"
 #include "common/state_file.h"
 #include "config.h"
 #include "lib/redis/client.h"

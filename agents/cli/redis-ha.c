@@ -4,7 +4,7 @@
  * something: 0 it is done, 1 it is not and nothing has changed, 2 it went wrong on the way. Those
  * of `status` are a monitoring plugin's; `check` ends with 1 where it has found something.
  */
-#include "cli/cli.h"
+#include "cli/support/cli.h"
 
 #include "config.h"
 #include "lib/base/privileges.h"

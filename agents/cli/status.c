@@ -4,7 +4,7 @@
  * the exit code are those of a monitoring plugin. redis-ha metrics: the same for Prometheus. The
  * loop of --watch is here. judge.c makes the verdict, and print.c prints it.
  */
-#include "cli/cli.h"
+#include "cli/support/cli.h"
 
 #include "cli/judge.h"
 #include <string.h>

@@ -3,7 +3,7 @@
  * The files of crm-examples/ are what `redis-ha setup` prints for their nodes, to the letter. Where
  * one differs, the text as it is printed now is in the file that the failure names.
  */
-#include "cli/plan.h"
+#include "cli/verbs/plan.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * RDB files contain what clients wrote, so root only copies them and never parses them.
+ */
+#include "cli/support/dump.h"
+
+#include "cli/support/cli.h"
+#include "cli/support/progress.h"
+#include "lib/process/run.h"
+#include "lib/redis/snapshot.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#define OPEN_MS     10000
+#define ANSWER_MS   3000
+#define VERIFY_MS   (60 * 60 * 1000)
+#define DOWNLOAD_MS (24 * 60 * 60 * 1000)
+#define COPY_CHUNK  (16 << 20)
+/* A temporary copy must leave this many bytes free for the state files and the CIB. */
+#define DISK_RESERVE (INT64_C(64) << 20)
+
+struct step {
+    const struct dump *dump;
+    struct progress progress;
+};
+
+/* ---- configuration ---- */
+
+int dump_open(struct dump *dump, const char *resource)
+{
+    int rc;
+
+    dump->context = helper_context("redis", resource, "");
+    dump->context.deadline = deadline_in(OPEN_MS);
+    rc = helper_params_read(&dump->context, redis_param_table, &dump->params);
+    if (rc)
+        return cli_refuse("the parameters of %s cannot be read here: %s", resource, strerror(-rc));
+    redis_server_open(&dump->server, &dump->context, &dump->params);
+    return CLI_DONE;
+}
+
+/* ---- servers ---- */
+
+struct redis_endpoint dump_endpoint(const struct dump *dump, const struct report_node *node)
+{
+    struct redis_endpoint endpoint = dump->server.endpoint;
+
+    endpoint.host = node->host;
+    endpoint.port = node->port;
+    endpoint.unix_path = NULL;
+    endpoint.user = NULL; /* The owner of a process on another machine cannot be checked. */
+    return endpoint;
+}
+
+int dump_command(const struct redis_endpoint *endpoint, const char *const *command,
+                 struct strlist *reply, const char **problem)
+{
+    struct deadline deadline = deadline_in(ANSWER_MS);
+    cleanup_redis_client struct redis_client *client = NULL;
+    char *refusal = NULL;
+    int rc = redis_client_open(endpoint, deadline, &client, &refusal);
+
+    *problem = text_own(refusal);
+    if (rc)
+        return rc;
+    rc = redis_command(client, deadline, reply, command);
+    if (rc)
+        *problem =
+            text_format("%s", rc == -EREMOTEIO ? redis_client_error_text(client) : strerror(-rc));
+    return rc;
+}
+
+int dump_query_info(const struct redis_endpoint *endpoint, struct redis_info *info)
+{
+    cleanup_strlist struct strlist reply = {0};
+    const char *problem;
+    int rc = dump_command(endpoint, (const char *const[]){"INFO", NULL}, &reply, &problem);
+
+    return rc ? rc : redis_info_parse(reply.item[0], info);
+}
+
+/* ---- files ---- */
+
+static bool download_goes_on(const struct redis_snapshot *snapshot, void *data)
+{
+    struct step *step = data;
+
+    progress_update(&step->progress, snapshot->received, snapshot->total);
+    return step->dump->should_continue(step->dump->data);
+}
+
+const char *dump_download(const struct dump *dump, const struct report_node *node, int fd,
+                          bool *write_failed)
+{
+    const struct credentials *credentials = &dump->server.credentials;
+    struct redis_endpoint endpoint = dump_endpoint(dump, node);
+    struct step step = {dump,
+                        progress_begin(text_format("Copying the dataset from %s", node->name))};
+    struct redis_snapshot snapshot = {.fd = fd, .on_progress = download_goes_on, .data = &step};
+    cleanup_free char *problem = NULL;
+    int rc;
+
+    if (credentials->replication_password) {
+        endpoint.username = credentials->replication_username;
+        endpoint.password = credentials->replication_password;
+    }
+    rc = redis_snapshot_download(&endpoint, deadline_in(DOWNLOAD_MS), &snapshot, &problem);
+    if (!rc && fsync(fd) < 0) {
+        rc = -errno;
+        snapshot.write_failed = true;
+    }
+    *write_failed = snapshot.write_failed;
+    if (rc == -ECANCELED)
+        return DUMP_INTERRUPTED;
+    if (snapshot.write_failed)
+        return text_format("the file cannot be written: %s", strerror(-rc));
+    return rc ? text_format("the transfer from %s failed: %s", node->name, problem) : NULL;
+}
+
+/* The checker is installed next to the server: redis-check-rdb or valkey-check-rdb. */
+static const char *find_checker(const struct dump *dump)
+{
+    const char *server = dump->server.binary, *suffix = strrchr(server, '-');
+    const char *path =
+        suffix ? text_format("%.*s-check-rdb", (int)(suffix - server), server) : NULL;
+
+    return file_is_program(path) ? path : "redis-check-rdb";
+}
+
+/* Returns false if the checker's output has no key count. */
+static bool parse_summary(char *output, struct rdb_summary *summary)
+{
+    bool has_keys = false;
+    char *line;
+
+    while ((line = strsep(&output, "\n"))) {
+        char name[32];
+        long long number;
+
+        if (sscanf(line, "[offset %*d] AUX FIELD %31s = '%lld", name, &number) != 2 &&
+            sscanf(line, "[info] %lld %31[a-z ]", &number, name) != 2)
+            continue;
+        if (number < 0)
+            continue;
+        if (str_eq(name, "ctime")) {
+            summary->saved_s = number;
+        } else if (str_eq(name, "used-mem")) {
+            summary->memory = number;
+        } else if (str_eq(name, "expires")) {
+            summary->volatile_keys = number;
+        } else if (str_eq(name, "keys read")) {
+            summary->keys = number;
+            has_keys = true;
+        }
+    }
+    return has_keys;
+}
+
+static bool verification_goes_on(void *data)
+{
+    struct step *step = data;
+
+    progress_update(&step->progress, -1, -1);
+    return step->dump->should_continue(step->dump->data);
+}
+
+/* Redis's user must not get a descriptor with write access. Returns a descriptor or -errno. */
+static int reopen_read_only(const struct dump *dump, int fd)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&dump->server.privileges);
+    int copy = open(text_format("/proc/self/fd/%d", fd), O_RDONLY | O_CLOEXEC);
+
+    return copy < 0 ? -errno : copy;
+}
+
+/* Has the checker read `input`, which Redis's user has opened. */
+static const char *run_checker(const struct dump *dump, int input, struct rdb_summary *summary)
+{
+    const char *const argv[] = {find_checker(dump), "/proc/self/fd/0", NULL};
+    struct step step = {dump, progress_begin("Verifying the file")};
+    const struct run_options how = {.deadline = deadline_in(VERIFY_MS),
+                                    .should_continue = verification_goes_on,
+                                    .data = &step,
+                                    .user = &dump->server.privileges,
+                                    .input = input};
+    cleanup_run struct run_result result = {0};
+    int rc = input < 0 ? input : run_program_as(&how, argv, &result);
+
+    if (!dump->should_continue(dump->data))
+        return DUMP_INTERRUPTED;
+    if (rc)
+        return text_format("%s cannot be run: %s", argv[0], strerror(-rc));
+    if (result.exit_code || !parse_summary(result.output, summary))
+        return text_format("%s refuses the file: it is damaged, or from a newer server version",
+                           argv[0]);
+    return NULL;
+}
+
+/* Copies `size` bytes into the empty file `copy`, and lets everybody read it. Returns 0 or -errno.
+ */
+static int copy_readably(const struct dump *dump, int from, int copy, int64_t size)
+{
+    struct progress progress = progress_begin("Copying the file to the local disk to verify it");
+    struct statvfs disk;
+    int64_t needed = 2 * size + DISK_RESERVE; /* Redis may have to save on the same disk. */
+    off_t copied = 0;
+
+    if (fchmod(copy, 0644) < 0 || fstatvfs(copy, &disk) < 0)
+        return -errno;
+    if (disk.f_blocks && (int64_t)(disk.f_bavail * disk.f_frsize) < needed)
+        return -ENOSPC;
+    while (copied < size) {
+        ssize_t count = sendfile(copy, from, &copied, COPY_CHUNK);
+
+        if (count <= 0)
+            return count < 0 ? -errno : -EIO;
+        if (!dump->should_continue(dump->data))
+            return -ECANCELED;
+        progress_update(&progress, copied, size);
+    }
+    return 0;
+}
+
+/*
+ * Some mounts are for root only (FUSE, CIFS), so the checker gets a copy of what was written. The
+ * copy has no name, so nobody else can open it, and it disappears even if this process is killed.
+ */
+static const char *verify_copy(const struct dump *dump, int fd, struct rdb_summary *summary)
+{
+    cleanup_close int copy = open(dump->context.state_dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    cleanup_close int input = -1;
+    int rc = copy < 0 ? -errno : copy_readably(dump, fd, copy, summary->size);
+
+    if (rc == -ECANCELED)
+        return DUMP_INTERRUPTED;
+    if (rc)
+        return text_format("Redis's user may not read files in this directory, and a copy for "
+                           "verification cannot be made in %s: %s",
+                           dump->context.state_dir, strerror(-rc));
+    input = reopen_read_only(dump, copy);
+    return run_checker(dump, input, summary);
+}
+
+const char *dump_verify(const struct dump *dump, int fd, struct rdb_summary *summary)
+{
+    cleanup_close int input = reopen_read_only(dump, fd);
+    struct stat status;
+
+    if (fstat(fd, &status) < 0)
+        return text_format("the file cannot be read: %s", strerror(errno));
+    *summary = (struct rdb_summary){.size = status.st_size};
+    if (input == -EACCES || input == -EPERM)
+        return verify_copy(dump, fd, summary);
+    return run_checker(dump, input, summary);
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * What `backup` and `restore` share: the local Redis configuration, connections to the cluster's
+ * servers, and downloading and verifying RDB files.
+ *
+ * A function that returns a text returns NULL on success and otherwise the problem. The text need
+ * not be freed.
+ */
+#ifndef RHA_CLI_SUPPORT_DUMP_H
+#define RHA_CLI_SUPPORT_DUMP_H
+
+#include "cli/text/format.h"
+#include "common/redis/server.h"
+#include "lib/redis/info.h"
+
+struct dump {
+    struct ocf_context context;
+    struct redis_params params;
+    struct redis_server server; /* The caller closes this with redis_server_close(). */
+    /* Long operations call this regularly. Returning false cancels them. */
+    bool (*should_continue)(void *data);
+    void *data;
+};
+
+/* The contents of a verified RDB file. */
+struct rdb_summary {
+    int64_t keys;
+    int64_t volatile_keys; /* The keys that have a TTL. */
+    int64_t saved_s;       /* The Unix time of the snapshot; 0 if the file does not say. */
+    int64_t size;          /* Bytes of the file. */
+    int64_t memory;        /* Bytes that the server used at that time; 0 if unknown. */
+};
+
+#define DUMP_INTERRUPTED "the command was interrupted"
+
+/*
+ * Reads the Redis configuration, using the parameters of the local redis-watch. Returns an exit
+ * code of redis-ha, and prints the reason if it is not CLI_DONE. `resource` must outlive `dump`.
+ */
+int dump_open(struct dump *dump, const char *resource);
+
+/* Returns the endpoint of a node's server. It points into both arguments. */
+struct redis_endpoint dump_endpoint(const struct dump *dump, const struct report_node *node);
+
+/*
+ * Runs one command on a new connection, with a timeout of a few seconds. `reply` may be NULL.
+ * Returns 0 or -errno, and sets *problem, which need not be freed, on failure.
+ */
+int dump_command(const struct redis_endpoint *endpoint, const char *const *command,
+                 struct strlist *reply, const char **problem);
+/* Reads INFO in the same way. Returns 0 or -errno. */
+int dump_query_info(const struct redis_endpoint *endpoint, struct redis_info *info);
+
+/*
+ * Downloads a node's dataset into the empty file `fd`, and syncs it. *write_failed is set if the
+ * problem is with the file and not with the server.
+ */
+const char *dump_download(const struct dump *dump, const struct report_node *node, int fd,
+                          bool *write_failed);
+
+/*
+ * Has redis-check-rdb read the whole file, as Redis's user. If that user may not read it, the
+ * checker gets a temporary copy in the state directory.
+ */
+const char *dump_verify(const struct dump *dump, int fd, struct rdb_summary *summary);
+
+#endif

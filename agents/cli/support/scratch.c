@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The scratch server is asked for INFO on a Unix socket in its directory until it has loaded.
+ */
+#include "cli/support/scratch.h"
+
+#include "cli/support/progress.h"
+#include "lib/process/memory.h"
+#include "lib/process/run.h"
+#include "redis/redis.h"
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/un.h>
+
+#define LOAD_MS (60 * 60 * 1000)
+/* This many bytes of memory remain for the real server and the rest of the node. */
+#define RESERVE (INT64_C(128) << 20)
+
+struct scratch {
+    const struct dump *dump;
+    struct redis_endpoint endpoint;
+    struct progress progress;
+    struct scratch_result result;
+    bool is_decided;
+};
+
+static struct scratch_result not_verified(const char *reason)
+{
+    return (struct scratch_result){.outcome = SCRATCH_NOT_VERIFIED, .reason = reason};
+}
+
+/* Returns NULL if the dataset fits in memory with a margin of a quarter, and otherwise why not. */
+static const char *check_memory(const struct rdb_summary *summary)
+{
+    int64_t dataset = MIN(MAX(summary->memory, summary->size), INT64_MAX / 2);
+    int64_t needed = dataset + dataset / 4 + RESERVE;
+    int64_t available = memory_available();
+
+    if (available < 0)
+        return "the amount of available memory is unknown";
+    if (available < needed)
+        return text_format("a scratch server needs about %s of memory, and %s is available",
+                           format_bytes(needed), format_bytes(available));
+    return NULL;
+}
+
+/*
+ * Redis resolves a relative module path in its working directory, and no option can override a
+ * `loadmodule` line. The first component of such a path therefore gets a symbolic link to the real
+ * directory. Returns NULL, or why the scratch server cannot load a module.
+ */
+static const char *link_modules(const struct redis_server *server, const char *directory)
+{
+    const struct strlist *modules = redis_conf_modules(server->conf);
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+
+    for (size_t i = 0; i < modules->count; i++) {
+        const char *path = modules->item[i], *first, *target;
+
+        if (*path == '/')
+            continue;
+        while (str_starts(path, "./"))
+            path += 1 + strspn(path + 1, "/");
+        first = text_format("%.*s", (int)strcspn(path, "/"), path);
+        if (str_eq(first, ".."))
+            return text_format("a scratch server needs an absolute path for the module %s", path);
+        target = text_format("%s/%s", redis_conf_data_dir(server->conf), first);
+        if (symlink(target, text_format("%s/%s", directory, first)) < 0 && errno != EEXIST)
+            return text_format("the module %s cannot be linked: %s", path, strerror(errno));
+    }
+    return NULL;
+}
+
+/* Options on the command line override redis.conf. */
+static void build_command(const struct scratch *scratch, const char *directory,
+                          struct strlist *argv)
+{
+    /* A server that was built without one of these features rejects its option. */
+    static const char *const other_ports[] = {"tls-port", "rdma-port"};
+    const struct redis_server *server = &scratch->dump->server;
+    cleanup_free char *aclfile = redis_conf_path(server->conf, "aclfile");
+
+    strlist_append(argv, server->binary, server->config, NULL);
+    strlist_append(argv, "--dir", directory, "--dbfilename", SCRATCH_RDB, NULL);
+    strlist_append(argv, "--port", "0", "--unixsocket", scratch->endpoint.unix_path, NULL);
+    strlist_append(argv, "--unixsocketperm", "700", "--replicaof", "no", "one", NULL);
+    strlist_append(argv, "--appendonly", "no", "--save", "", "--pidfile", "", NULL);
+    strlist_append(argv, "--daemonize", "no", "--supervised", "no", NULL);
+    strlist_append(argv, "--logfile", "", "--syslog-enabled", "no", NULL);
+    strlist_append(argv, "--maxmemory-policy", "noeviction", NULL);
+    /* If memory runs out after all, the kernel must kill this server and not the real one. */
+    strlist_append(argv, "--oom-score-adj", "absolute", NULL);
+    strlist_append(argv, "--oom-score-adj-values", "1000", "1000", "1000", NULL);
+    for (size_t i = 0; i < ARRAY_SIZE(other_ports); i++) {
+        if (redis_conf_value(server->conf, other_ports[i]))
+            strlist_add_pair(argv, text_format("--%s", other_ports[i]), "0");
+    }
+    if (redis_conf_value(server->conf, "tls-replication"))
+        strlist_add_pair(argv, "--tls-replication", "no");
+    strlist_add_pair(argv, "--aclfile", aclfile); /* It may be relative to the real directory. */
+}
+
+/* Returns false to end the server. */
+static bool poll_server(void *data)
+{
+    struct scratch *scratch = data;
+    struct redis_info info = {0};
+    int rc = dump_query_info(&scratch->endpoint, &info);
+
+    if (!rc && !info.loading) {
+        scratch->result =
+            (struct scratch_result){.outcome = SCRATCH_LOADED,
+                                    .keys = info.keys,
+                                    .exceeds_maxmemory = redis_info_is_out_of_memory(&info)};
+    } else if (rc == -EACCES || rc == -EREMOTEIO) {
+        scratch->result = not_verified("the scratch server rejects the resource's credentials");
+    } else if (memory_available() < RESERVE / 2) {
+        scratch->result = not_verified("memory ran low while the scratch server was loading it");
+    } else {
+        progress_update(&scratch->progress, -1, -1);
+        return scratch->dump->should_continue(scratch->dump->data);
+    }
+    scratch->is_decided = true;
+    return false;
+}
+
+static const char *explain_exit(const struct redis_server *server, struct run_result *run)
+{
+    bool in_config;
+    char *words =
+        redis_log_exit_reason(run->output, server->config, &server->privileges, &in_config);
+
+    if (!words)
+        return text_format("the server exited with code %d", run->exit_code);
+    str_one_line(words);
+    return text_own(words);
+}
+
+static struct scratch_result run_server(struct scratch *scratch, const char *directory)
+{
+    const struct redis_server *server = &scratch->dump->server;
+    const struct run_options how = {.deadline = deadline_in(LOAD_MS),
+                                    .should_continue = poll_server,
+                                    .data = scratch,
+                                    .user = &server->privileges};
+    cleanup_strlist struct strlist argv = {0};
+    cleanup_run struct run_result run = {0};
+    struct scratch_result failure = {.outcome = SCRATCH_FAILED};
+    int rc;
+
+    build_command(scratch, directory, &argv);
+    scratch->progress = progress_begin("Loading the file in a scratch server");
+    rc = run_program_as(&how, (const char *const *)argv.item, &run);
+    if (scratch->is_decided)
+        return scratch->result;
+    if (!rc && run.exit_code == 128 + SIGKILL)
+        return not_verified("the scratch server was killed, possibly for lack of memory");
+    failure.reason = rc ? strerror(-rc) : explain_exit(server, &run);
+    return failure;
+}
+
+struct scratch_result scratch_load(const struct dump *dump, const char *directory,
+                                   const struct rdb_summary *summary)
+{
+    struct scratch scratch = {.dump = dump, .endpoint = dump->server.endpoint};
+    const char *obstacle = check_memory(summary);
+
+    if (!obstacle)
+        obstacle = link_modules(&dump->server, directory);
+    if (obstacle)
+        return not_verified(obstacle);
+    scratch.endpoint.unix_path = text_format("%s/" SCRATCH_SOCKET, directory);
+    scratch.endpoint.tls = NULL;
+    if (strlen(scratch.endpoint.unix_path) >= sizeof(((struct sockaddr_un *)NULL)->sun_path))
+        return not_verified("the path of the data directory is too long for a Unix socket");
+    return run_server(&scratch, directory);
+}

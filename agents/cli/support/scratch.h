@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Proves that an RDB file loads, by starting a scratch server with the real redis.conf and modules.
+ * The server runs as Redis's user, with no TCP port, pidfile, log file, replication or persistence.
+ * It is killed afterwards, and also if this process dies.
+ */
+#ifndef RHA_CLI_SUPPORT_SCRATCH_H
+#define RHA_CLI_SUPPORT_SCRATCH_H
+
+#include "cli/support/dump.h"
+
+#define SCRATCH_RDB    "dump.rdb"
+#define SCRATCH_SOCKET "socket"
+
+enum scratch_outcome {
+    SCRATCH_LOADED,
+    SCRATCH_FAILED,
+    SCRATCH_NOT_VERIFIED, /* The test could not be carried out, usually for lack of memory. */
+};
+
+struct scratch_result {
+    enum scratch_outcome outcome;
+    const char *reason;     /* Why the outcome is not SCRATCH_LOADED. It need not be freed. */
+    int64_t keys;           /* The keys that were loaded and have not expired. */
+    bool exceeds_maxmemory; /* The real server would evict keys or refuse writes. */
+};
+
+/* `directory` belongs to Redis's user and contains only SCRATCH_RDB, which `summary` describes. */
+struct scratch_result scratch_load(const struct dump *dump, const char *directory,
+                                   const struct rdb_summary *summary);
+
+#endif

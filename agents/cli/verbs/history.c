@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * redis-ha history: the last promotions, the latest first, as the watches have them on record.
+ */
+#include "cli/support/cli.h"
+
+#include "cli/judge.h"
+#include <string.h>
+#include <sys/param.h>
+
+#define ROW "%-12s  %-*s  %12s  %13s  %s\n"
+
+static void print_table(const struct report *report)
+{
+    int width = (int)strlen("PRIMARY");
+
+    for (size_t i = 0; i < report->promotion_count; i++)
+        width = MAX(width, (int)strlen(format_role_change(&report->promotions[i])));
+    printf(ROW, "WHEN", width, "PRIMARY", "WRITES OFF", "LOST AT LEAST", "WHY");
+    for (size_t i = report->promotion_count; i-- > 0;) {
+        const struct report_promotion *promotion = &report->promotions[i];
+
+        /* The time is as of another day: a list has dates. */
+        printf(ROW, format_time(promotion->when_s, promotion->when_s + 86400), width,
+               format_role_change(promotion), format_downtime(promotion), format_loss(promotion),
+               format_cause(promotion));
+    }
+}
+
+static void print_list(const struct report *report)
+{
+    print_json_text(stdout, "{\"resource\": ", report->resource);
+    fputs(", \"promotions\": [", stdout);
+    for (size_t i = report->promotion_count; i-- > 0;) {
+        const struct report_promotion *promotion = &report->promotions[i];
+
+        print_json_text(stdout, "{\"when\": ", format_utc(promotion->when_s));
+        print_json_text(stdout, ", \"from\": ", promotion->from);
+        print_json_text(stdout, ", \"to\": ", promotion->to);
+        print_json_number(stdout, ", \"writes_off_ms\": ",
+                          promotion->downtime_ms ? (int64_t)promotion->downtime_ms : -1);
+        print_json_number(stdout, ", \"lost_bytes\": ", promotion->lost);
+        print_json_text(stdout, ", \"why\": ", redis_cause_names[promotion->cause]);
+        fputs(i ? "}, " : "}", stdout);
+    }
+    puts("]}");
+}
+
+int cli_history(const struct cli_args *words)
+{
+    struct report report;
+
+    if (!cli_query_report(words->resource, &report))
+        return CLI_NOT_DONE;
+    if (strlist_lookup(&words->options, "json"))
+        print_list(&report);
+    else
+        print_table(&report);
+    return CLI_DONE;
+}

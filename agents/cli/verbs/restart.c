@@ -1,0 +1,572 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * redis-ha restart: a rolling restart. The replicas go first, then a switchover, then the previous
+ * primary. Pacemaker stops and starts each server, through the constraint of hold.c.
+ *
+ * A server is stopped only while it is a replica of a primary that has just responded, so the
+ * dataset always stays in memory on another node. Each step is verified, and anything unexpected
+ * ends the run. See "Orderly stop" in docs/dev/architecture.md.
+ */
+#include "cli/verbs/maintenance_lock.h"
+
+#include "config.h"
+#include "lib/process/run.h"
+#include <string.h>
+
+#define PACEMAKER_MS     10000
+#define COMMAND_MS       (60 * 60 * 1000)
+#define RESUME_MS        (60 * 60 * 1000) /* A later run resumes an earlier one for this long. */
+#define PROGRESS_MAX     65536
+#define SETTLE_MS        10000 /* Sentinels and HAProxies need a moment after the last restart. */
+#define FAILOVER_MS      20000 /* A failed run waits this long for a failover before it reports. */
+#define PROBE_MS         2000  /* A healthy primary may pause this long, for example to fork. */
+#define POLL_MS          100
+#define SWITCHOVER_TRIES 3
+
+struct restart {
+    struct maintenance_lock hold;
+    const char *command;       /* The value of --run, or "". */
+    const char *only;          /* The node that was named, or NULL for all nodes. */
+    bool skips_save_check;     /* --force */
+    bool is_repair;            /* The primary refuses writes, and `only` cannot connect to it. */
+    const char *progress_path; /* This file has the command, then one line per node of `done`. */
+    struct strlist done;       /* The nodes that this run, or the one that it resumes, completed. */
+    struct strlist offline;    /* The nodes that were offline at the start. */
+    const char *unfinished;    /* The node whose restart has begun but is not complete, or NULL. */
+    uint64_t last_promotion_s; /* The time of the last promotion before this run. */
+    int switchovers;           /* The number of attempts so far. */
+    bool changed;              /* A server may have been stopped, or the primary moved. */
+    const char *failure;       /* Why the run ended early, or NULL. */
+};
+
+/* Records why the run ends. Returns false, so that a step can return it. */
+static bool fail(struct restart *run, const char *reason)
+{
+    run->failure = lock_keep_alive(&run->hold) ? reason : "the command was interrupted.";
+    return false;
+}
+
+/* ---- Resuming an earlier run ---- */
+
+static void read_progress(struct restart *run)
+{
+    const char *first_line = text_format("%s\n", run->command);
+    cleanup_free char *text = NULL;
+
+    if (run->only || file_age_ms(run->progress_path) > RESUME_MS)
+        return;
+    if (file_read(run->progress_path, PROGRESS_MAX, &text) < 0 || !str_starts(text, first_line))
+        return;
+    strlist_split(text + strlen(first_line), &run->done);
+    for (size_t i = 0; i < run->done.count; i++)
+        printf("%s: skipped, restarted by the previous run\n", run->done.item[i]);
+}
+
+static void record_done(struct restart *run, const char *node)
+{
+    const char *nodes;
+    int rc;
+
+    strlist_add(&run->done, xstrdup(node));
+    run->unfinished = NULL;
+    if (run->only)
+        return;
+    nodes = text_own(strlist_join((const char *const *)run->done.item, "\n", "\n"));
+    rc = file_write_atomic(run->progress_path, text_format("%s\n%s\n", run->command, nodes), 0600);
+    if (rc)
+        fprintf(stderr, "Warning: cannot write %s: %s. Another run would restart %s again.\n",
+                run->progress_path, strerror(-rc), node);
+}
+
+/* ---- The order of the nodes ---- */
+
+static bool is_pending(const struct restart *run, const struct report_node *node)
+{
+    return !strlist_contains(&run->done, node->name) &&
+           (!run->only || str_eq(run->only, node->name));
+}
+
+static bool any_pending(const struct restart *run)
+{
+    for_each_node (node, &run->hold.report) {
+        if (is_pending(run, node))
+            return true;
+    }
+    return false;
+}
+
+static bool is_due(const struct restart *run, const struct report_node *node)
+{
+    return node->presence != REPORT_OFFLINE && is_pending(run, node);
+}
+
+/* Returns true for a running replica that cannot connect. Its restart may be the remedy. */
+static bool is_due_and_disconnected(const struct restart *run, const struct report_node *node)
+{
+    return is_due(run, node) && node->presence == REPORT_PRESENT &&
+           node->status == PROTOCOL_STATUS_DISCONNECTED;
+}
+
+/* Returns an online replica that must be replicating before the run continues, or NULL. */
+static const struct report_node *find_missing_replica(const struct restart *run)
+{
+    const struct report *report = &run->hold.report;
+
+    for_each_node (node, report) {
+        if (node->presence == REPORT_OFFLINE || str_eq(node->name, report->primary))
+            continue;
+        if (!cli_is_replicating(report, node) && !is_due_and_disconnected(run, node))
+            return node;
+    }
+    return NULL;
+}
+
+/* Disconnected replicas go first, and the primary goes last. Returns NULL if no node is due. */
+static const struct report_node *find_next(const struct restart *run)
+{
+    const struct report *report = &run->hold.report;
+    const struct report_node *next = NULL;
+
+    for_each_node (node, report) {
+        if (is_due_and_disconnected(run, node))
+            return node;
+        if (is_due(run, node) && (!next || str_eq(next->name, report->primary)))
+            next = node;
+    }
+    return next;
+}
+
+/* ---- Verification ---- */
+
+/* Returns the failure of a primary or a node since the run began, or NULL if there was none. */
+static const char *find_incident(const struct restart *run, const struct report *report)
+{
+    if (report->state == REPORT_NO_QUORUM)
+        return text_format("%s has lost quorum.", report->node);
+    for (size_t i = 0; i < report->promotion_count; i++) {
+        const struct report_promotion *promotion = &report->promotions[i];
+        bool is_clean_switchover = promotion->cause == REDIS_CAUSE_MOVED && promotion->lost == 0;
+
+        if (promotion->when_s > run->last_promotion_s && !is_clean_switchover)
+            return text_format(
+                "there was a failover to %s during the restart (%s). `redis-ha history` "
+                "shows whether writes were lost.",
+                promotion->to, format_cause(promotion));
+    }
+    for_each_node (node, report) {
+        if (node->presence == REPORT_OFFLINE && !strlist_contains(&run->offline, node->name))
+            return text_format("%s went offline during the restart.", node->name);
+    }
+    return NULL;
+}
+
+/* Ends the run because a server is not replicating, with the best explanation that is known. */
+static bool fail_not_replicating(struct restart *run, const char *name, const char *what)
+{
+    cleanup_gathered struct gathered gathered = {0};
+    const struct facts_node *node;
+    const char *incident;
+
+    gather(run->hold.report.resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
+    incident = find_incident(run, &gathered.facts[0]->report);
+    node = facts_find(gathered.facts[0], name);
+    if (incident)
+        return fail(run, incident);
+    if (node && node->standby)
+        return fail(run, text_format("%s is in standby, so Redis does not run there.", name));
+    if (node && !facts_is_replicating(node) && *node->redis_trouble.why)
+        return fail(run, text_format("Redis on %s %s: %s", name, what, node->redis_trouble.why));
+    return fail(run, text_format("Redis on %s %s.", name, what));
+}
+
+/* Waits until every online replica replicates. An earlier run may have left one stopped. */
+static bool wait_for_replicas(struct restart *run)
+{
+    struct report *report = &run->hold.report;
+
+    if (!cli_query_report(report->resource, report))
+        return fail(run, "the state of the cluster is not known on this node.");
+    for (;;) {
+        const char *incident = find_incident(run, report), *name;
+        const struct report_node *missing = find_missing_replica(run);
+
+        if (incident)
+            return fail(run, incident);
+        if (!missing)
+            return true;
+        name = text_format("%s", missing->name); /* The next report overwrites `missing`. */
+
+        /* Pacemaker may have given up on that server. */
+        if (missing->presence == REPORT_SILENT || missing->status == PROTOCOL_STATUS_DOWN)
+            (void)run_pacemaker_tool((const char *const[]){
+                "crm_resource", "--cleanup", "--resource", run->hold.clone, "--node", name, NULL});
+        if (!lock_wait_replicating(&run->hold, name))
+            return fail_not_replicating(run, name, "is not replicating from the primary");
+    }
+}
+
+/* A primary may refuse writes precisely because it lacks the replica that is being repaired. */
+static bool is_primary_usable(const struct restart *run)
+{
+    const struct report *report = &run->hold.report;
+
+    if (cli_accepts_writes(report))
+        return true;
+    return run->is_repair && report->state == REPORT_HAS_PRIMARY;
+}
+
+/*
+ * Verifies that another server has the dataset right now. The cluster notices a dead or hung
+ * primary only after seconds, so the primary itself has to respond, as the last step before the
+ * stop.
+ */
+static bool verify_other_copy(struct restart *run, const char *name)
+{
+    struct deadline deadline = deadline_in(PROBE_MS);
+    struct report *report = &run->hold.report;
+
+    do {
+        const char *incident;
+
+        if (!cli_query_report(report->resource, report))
+            return fail(run, "the state of the cluster is not known on this node.");
+        incident = find_incident(run, report);
+        if (incident)
+            return fail(run, incident);
+        if (str_eq(report->primary, name))
+            return fail(
+                run, text_format("%s has just become the primary, so it was not stopped.", name));
+        if (is_primary_usable(run) && gather_probe_primary(report, deadline))
+            return true;
+    } while (deadline_sleep(deadline, POLL_MS));
+    return fail(run, text_format("the primary does not respond or accepts no writes. %s may have "
+                                 "the only up-to-date copy, so it was not stopped.",
+                                 name));
+}
+
+/* A disk may have filled up since the check at the start. NULL selects all nodes. */
+static bool verify_can_save(struct restart *run, const char *name)
+{
+    if (!run->changed || run->skips_save_check || cli_save_fits(run->hold.report.resource, name))
+        return true;
+    return fail(run, "a server may be unable to save its dataset, so no further one was stopped.");
+}
+
+/* A server also disappears from Pacemaker's status if its node is partitioned and still runs it. */
+static bool verify_stopped(struct restart *run, const char *name)
+{
+    cleanup_gathered struct gathered gathered = {0};
+    const struct facts_node *node;
+
+    gather(run->hold.report.resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
+    node = facts_find(gathered.facts[0], name);
+    if (!gathered.monitor || !node || !node->online || node->runs)
+        return fail(run,
+                    text_format("Pacemaker does not confirm that Redis on %s has stopped.", name));
+    return true;
+}
+
+/* ---- One server ---- */
+
+/*
+ * Runs a command on a node through the operator's own ssh, in batch mode because nobody would see a
+ * prompt. Returns NULL on success, else the reason.
+ */
+static const char *run_on_node(struct restart *run, const char *node, const char *command)
+{
+    const char *const argv[] = {"ssh", "-o", "BatchMode=yes", "--", node, command, NULL};
+    const struct run_options how = {.deadline = deadline_in(COMMAND_MS),
+                                    .should_continue = lock_keep_alive_callback,
+                                    .data = &run->hold};
+    cleanup_run struct run_result result = {0};
+    int rc = run_program_as(&how, argv, &result);
+
+    if (rc)
+        return text_format("%s", strerror(-rc));
+    if (result.exit_code)
+        return text_format("exit code %d: %s", result.exit_code, run_last_line(&result));
+    return NULL;
+}
+
+static void print_step(const char *node, const char *step, int64_t begun_ms)
+{
+    printf("%s: %s (%s)\n", node, step, format_duration((uint64_t)(clock_ms() - begun_ms)));
+    fflush(stdout);
+}
+
+static bool stop_server(struct restart *run, const char *name)
+{
+    int64_t begun_ms;
+
+    if (!verify_other_copy(run, name))
+        return false;
+    if (!lock_keep_alive(&run->hold))
+        return fail(run, NULL);
+    begun_ms = clock_ms();
+    run->changed = true;
+    run->unfinished = name;
+    if (!lock_stop_servers(&run->hold, false, name))
+        return fail(run, text_format("Pacemaker did not stop Redis on %s.", name));
+    if (!verify_stopped(run, name))
+        return false;
+    print_step(name, "stopped", begun_ms);
+    return true;
+}
+
+/* Returns NULL on success, else the reason. */
+static const char *run_command(struct restart *run, const char *name)
+{
+    int64_t begun_ms = clock_ms();
+    const char *error = run_on_node(run, name, run->command);
+
+    if (!lock_keep_alive(&run->hold) && error)
+        print_step(name, "command interrupted, and may still be running there", begun_ms);
+    else
+        print_step(name, error ? text_format("command failed, %s", error) : "command done",
+                   begun_ms);
+    return error;
+}
+
+static bool start_server(struct restart *run, const char *name)
+{
+    int64_t begun_ms = clock_ms();
+
+    if (!lock_ban(&run->hold, false, NULL))
+        return fail(run,
+                    text_format("Pacemaker did not accept the change that lets Redis on %s start. "
+                                "The constraint expires within a minute.",
+                                name));
+    if (!lock_wait_replicating(&run->hold, name))
+        return fail_not_replicating(run, name, "is not replicating after its restart");
+    if (str_eq(run->hold.report.primary, name))
+        print_step(name, "started, and has been promoted", begun_ms);
+    else
+        print_step(name, text_format("started, replicates from %s", run->hold.report.primary),
+                   begun_ms);
+    return true;
+}
+
+static bool restart_replica(struct restart *run, const char *name)
+{
+    const char *command_error = NULL;
+
+    if (!stop_server(run, name))
+        return false;
+    if (*run->command)
+        command_error = run_command(run, name);
+    if (!start_server(run, name))
+        return false;
+    if (command_error)
+        return fail(run, text_format("the command failed on %s. Redis runs there again.", name));
+    record_done(run, name);
+    return true;
+}
+
+/* Returns true if the run can continue, which may be with another attempt. */
+static bool switch_over(struct restart *run, const char *name)
+{
+    const char *incident;
+    bool other_took_over;
+    int rc;
+
+    if (!lock_keep_alive(&run->hold))
+        return fail(run, NULL);
+    printf("%s: is the primary, switching over\n", name);
+    fflush(stdout);
+    rc = cli_hand_over(&run->hold.report, &other_took_over);
+    fflush(stdout);
+    if (rc != CLI_NOT_DONE)
+        run->changed = true;
+    incident = find_incident(run, &run->hold.report);
+    if (incident)
+        return fail(run, incident);
+    if (rc == CLI_DONE || (other_took_over && ++run->switchovers < SWITCHOVER_TRIES))
+        return true;
+    return fail(
+        run, text_format("the switchover from %s failed, so Redis was not stopped there.", name));
+}
+
+/* ---- The whole run ---- */
+
+/* The other replicas are not waited for, because they may need a repair of their own. */
+static bool repair_replica(struct restart *run)
+{
+    const char *incident;
+
+    run->hold.tolerates_paused_primary = true;
+    if (!restart_replica(run, run->only))
+        return false;
+    incident = find_incident(run, &run->hold.report);
+    return incident ? fail(run, incident) : true;
+}
+
+static bool restart_all(struct restart *run)
+{
+    if (run->is_repair)
+        return repair_replica(run);
+    while (wait_for_replicas(run)) {
+        const struct report_node *next = find_next(run);
+        const char *name;
+        bool is_primary;
+
+        if (!next)
+            return true;
+        name = text_format("%s", next->name); /* The next report overwrites `next`. */
+        is_primary = str_eq(name, run->hold.report.primary);
+
+        /* A switchover must not promote a server that cannot save, so all nodes count then. */
+        if (!verify_can_save(run, is_primary ? NULL : name))
+            return false;
+        if (!(is_primary ? switch_over(run, name) : restart_replica(run, name)))
+            return false;
+    }
+    return false;
+}
+
+static int require_ssh(struct restart *run)
+{
+    const struct report *report = &run->hold.report;
+
+    for_each_node (node, report) {
+        const char *error = is_due(run, node) ? run_on_node(run, node->name, "true") : NULL;
+
+        if (error)
+            return cli_refuse("`ssh %s` failed, %s\n"
+                              "Without ssh, run this on one node after the other, %s last:\n"
+                              "%s && redis-ha restart NODE",
+                              node->name, error, report->primary, run->command);
+    }
+    return CLI_DONE;
+}
+
+/* Checks the preconditions and changes nothing. Returns an exit code. */
+static int prepare(struct restart *run)
+{
+    const struct report *report = &run->hold.report;
+    const struct report_node *named = run->only ? report_find(report, run->only) : NULL;
+    bool needs_switchover = !run->only || str_eq(run->only, report->primary);
+
+    if (run->only && !named)
+        return cli_refuse("%s runs no Redis.", run->only);
+    if (named && named->presence == REPORT_OFFLINE)
+        return cli_refuse("%s is offline.", run->only);
+    run->is_repair = named && !cli_accepts_writes(report) && is_due_and_disconnected(run, named);
+    if (!is_primary_usable(run))
+        return cli_refuse("no primary accepts writes. See redis-ha status.");
+    if (!run->skips_save_check &&
+        !cli_save_fits(report->resource, needs_switchover ? NULL : run->only))
+        return cli_refuse(
+            "Redis may be unable to save its dataset within the stop timeout. No server was "
+            "stopped.\n"
+            "With --force the servers are restarted anyway, and may need a full sync.");
+    if (!run->skips_save_check && cli_require_accepted_certificates(report->resource))
+        return CLI_NOT_DONE;
+
+    run->last_promotion_s = facts_last_change(report)->when_s;
+    for_each_node (node, report) {
+        if (node->presence == REPORT_OFFLINE)
+            strlist_add(&run->offline, xstrdup(node->name));
+    }
+    run->progress_path = text_format(RHA_STATE_DIR "/redis/%s/restart", report->resource);
+    read_progress(run);
+    return *run->command ? require_ssh(run) : CLI_DONE;
+}
+
+/* An offline node starts a new server when it returns, but it has missed the command of --run. */
+static bool account_for_offline_nodes(struct restart *run)
+{
+    for_each_node (node, &run->hold.report) {
+        if (!is_pending(run, node))
+            continue;
+        if (*run->command)
+            return fail(
+                run, text_format("%s is offline, so the command did not run there.", node->name));
+        printf("%s: skipped, the node is offline\n", node->name);
+    }
+    return true;
+}
+
+static void print_nodes(const char *label, const struct strlist *nodes)
+{
+    if (nodes->count)
+        fprintf(stderr, "  %-15s%s\n", label,
+                text_own(strlist_join((const char *const *)nodes->item, ", ", ", ")));
+}
+
+/* Another run can start a failed server on any node but this one, where it needs redis-watch. */
+static void print_action(const struct restart *run)
+{
+    const struct report *report = &run->hold.report;
+    struct report current;
+
+    if (report_query(report->resource, REPORT_NOW, deadline_in(PROBE_MS), &current) == 0) {
+        fprintf(stderr, "  %-15sSee `redis-ha status`%s.\n", "Action",
+                any_pending(run) ? ", fix the cause, and run this command again" : "");
+        return;
+    }
+    fprintf(stderr, "  %-15sFix the cause, and let Pacemaker start Redis on this node:\n",
+            "Action");
+    fprintf(stderr, "  %-15s  pcs resource cleanup %s\n", "", shell_quoted(run->hold.clone));
+    fprintf(stderr, "  %-15sWhen Redis runs here, run this command again.\n", "Follow-up");
+}
+
+/* Says how far the run got and whether clients can write now. Returns the exit code. */
+static int report_failure(struct restart *run)
+{
+    struct report *report = &run->hold.report;
+    struct deadline deadline = deadline_in(FAILOVER_MS);
+    cleanup_strlist struct strlist untouched = {0};
+    int rc;
+
+    fflush(stdout);
+    rc = cli_end(run->changed, "%s", run->failure);
+    for_each_node (node, report) {
+        if (is_pending(run, node) && !str_eq(node->name, run->unfinished))
+            strlist_add(&untouched, xstrdup(node->name));
+    }
+    print_nodes("Restarted", &run->done);
+    if (run->unfinished)
+        fprintf(stderr, "  %-15s%s\n", "Incomplete", run->unfinished);
+    print_nodes("Not restarted", &untouched);
+    print_action(run);
+
+    while (lock_keep_alive(&run->hold) &&
+           !report_query(report->resource, REPORT_NOW, deadline, report)) {
+        if (cli_accepts_writes(report) || !deadline_sleep(deadline, POLL_MS))
+            break;
+    }
+    (void)cli_print_state(report->resource, 0);
+    return rc;
+}
+
+static int run_with_hold(struct restart *run)
+{
+    int rc = prepare(run);
+    bool is_complete;
+
+    if (rc)
+        return rc;
+    is_complete = restart_all(run) && account_for_offline_nodes(run);
+    lock_release(&run->hold);
+    if (!run->only && (is_complete || !any_pending(run)))
+        (void)file_remove(run->progress_path);
+    if (!is_complete)
+        return report_failure(run);
+    return cli_print_state(run->hold.report.resource, SETTLE_MS);
+}
+
+int cli_restart(const struct cli_args *words)
+{
+    const char *command = strlist_lookup(&words->options, "run");
+    struct restart run = {.command = command ? command : "",
+                          .only = words->name,
+                          .skips_save_check = strlist_lookup(&words->options, "force")};
+    int rc = lock_begin(&run.hold, words->resource);
+
+    if (rc == CLI_DONE)
+        rc = run_with_hold(&run);
+    lock_release(&run.hold);
+    strlist_clear(&run.done);
+    strlist_clear(&run.offline);
+    return rc;
+}
