@@ -37,6 +37,7 @@ lib_librha_a_SOURCES = \
 	lib/process/sockets.c lib/process/sockets.h \
 	lib/process/start.c \
 	lib/ocf/man.c \
+	lib/ocf/markdown.c \
 	lib/ocf/meta.c \
 	lib/ocf/ocf.c lib/ocf/ocf.h \
 	lib/ocf/param.c lib/ocf/param.h \

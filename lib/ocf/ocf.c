@@ -317,6 +317,8 @@ int ocf_main(const struct ocf_agent *agent, int argc, char **argv)
         return print(agent, usage_print);
     if (str_eq(name, "man"))
         return print(agent, ocf_print_man);
+    if (str_eq(name, "markdown"))
+        return print(agent, ocf_print_markdown);
     if (!action) {
         usage_print(agent, stderr);
         return OCF_ERR_UNIMPLEMENTED;

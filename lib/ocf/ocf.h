@@ -117,6 +117,8 @@ enum ocf_exit ocf_fault(int error);
 void ocf_print_metadata(const struct ocf_agent *agent, FILE *out);
 /* ocf_redis-ha_NAME(7) in roff to `out` (lib/ocf/man.c). */
 void ocf_print_man(const struct ocf_agent *agent, FILE *out);
+/* Prints the agent's reference page in Markdown, with prose wrapped at 100 columns. */
+void ocf_print_markdown(const struct ocf_agent *agent, FILE *out);
 
 /* The first row of that name; NULL: the agent has no such action. */
 const struct ocf_action *ocf_action_find(const struct ocf_agent *agent, const char *name);

@@ -221,6 +221,37 @@ static void page_tells_parameters_actions_and_codes(void **state)
     assert_in(shown, "\n       190    Running, but not as it should");
 }
 
+static void markdown_lists_parameters_and_actions(void **state)
+{
+    cleanup_free char *text = printed(ocf_print_markdown);
+
+    assert_in(text, "# ocf:redis-ha:sample\n\nA sample of \\<everything> - no more\n");
+    assert_in(text, "| [`port`](#port) | integer | `6379` | no |\n");
+    assert_in(text, "| [`down_after`](#down_after) | duration | `2s` | yes |\n");
+    assert_in(text, "\n### `port`\n\n");
+    assert_in(text, "\n\n- Allowed values: 1 to 65535\n- Default: `6379`\n- Reloadable: no\n");
+    assert_in(text, "| `start` | 60 s | | | |\n");
+    assert_in(text, "| `monitor` | 30 s | 31 s | Promoted | 10 |\n");
+}
+
+static void markdown_wraps_prose_but_not_code(void **state)
+{
+    cleanup_free char *description =
+        xasprintf("%095d fits next\n\n%095d word - dash\n  %0120d `<a>`", 1, 2, 3);
+    cleanup_free char *expected =
+        xasprintf("\n\n%095d fits\nnext\n\n%095d\nword - dash\n\n    %0120d `<a>`\n\n", 1, 2, 3);
+    struct ocf_agent agent = sample_agent;
+    cleanup_free char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+
+    assert_non_null(out);
+    agent.longdesc = description;
+    ocf_print_markdown(&agent, out);
+    assert_int_equal(fclose(out), 0);
+    assert_in(text, expected);
+}
+
 static int group_set_up(void **state)
 {
     if (scratch_make(state))
@@ -250,6 +281,8 @@ int main(void)
         cmocka_unit_test(page_is_shown_without_a_warning),
         cmocka_unit_test(page_shows_text_as_it_was_written),
         cmocka_unit_test(page_tells_parameters_actions_and_codes),
+        cmocka_unit_test(markdown_lists_parameters_and_actions),
+        cmocka_unit_test(markdown_wraps_prose_but_not_code),
     };
 
     return cmocka_run_group_tests_name("meta", tests, group_set_up, group_tear_down);
