@@ -126,7 +126,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/common/redis/file_conflicts.c \
 	agents/common/redis/dataset.c \
 	agents/common/redis/last_save.c agents/common/redis/last_save.h \
-	agents/common/redis/log_parser.c \
+	agents/common/redis/log_parser.c agents/common/redis/log_parser.h \
 	agents/common/redis/probe.c agents/common/redis/probe.h \
 	agents/redis/monitor.c \
 	agents/redis/monitor_result.c \
@@ -385,7 +385,7 @@ AM_DISTCHECK_CONFIGURE_FLAGS = --with-ocf-root='$$dc_install_base/lib/ocf'
 # Tests, examples and documents go into a release whole; what Python and a build left beside them
 # does not.
 folders = lib/base lib/process lib/loop lib/ocf lib/corosync lib/pacemaker lib/redis \
-	agents/common agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/watch agents/sentinel agents/haproxy \
+	agents/common agents/common/redis agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/watch agents/sentinel agents/haproxy \
 	agents/cli agents/cli/support agents/cli/text agents/cli/verbs
 EXTRA_DIST = $(unit_headers) $(folders:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
 	tests/agent tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/demo tests/documents.py tests/former tests/fuzz tests/lab tests/observer tests/on-debian tests/certificates.py tests/ports.py tests/probe tests/sim tests/valkey.py tests/waits.py

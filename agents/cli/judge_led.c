@@ -7,10 +7,10 @@
  */
 #include "cli/judge.h"
 
+#include "common/redis/log_parser.h"
 #include "common/state_file.h"
 #include "config.h"
 #include "lib/pacemaker/cib.h"
-#include "redis/redis.h"
 #include <ctype.h>
 #include <string.h>
 

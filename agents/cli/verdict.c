@@ -5,7 +5,7 @@
  */
 #include "cli/judge.h"
 
-#include "redis/redis.h"
+#include "common/redis/log_parser.h"
 #include <string.h>
 
 const char *const verdict_names[] = {"OK", "DEGRADED", "DOWN", "UNKNOWN"};

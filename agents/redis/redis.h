@@ -5,6 +5,7 @@
 #ifndef RHA_REDIS_REDIS_H
 #define RHA_REDIS_REDIS_H
 
+#include "common/redis/log_parser.h"
 #include "common/redis/probe.h"
 #include "common/redis/watch_client.h"
 
@@ -40,32 +41,6 @@ char *redis_log_tail(const struct redis_server *server);
  * logged. */
 void redis_set_replication_credentials(const struct redis_server *server, struct redis_view *view,
                                        struct deadline deadline);
-
-/* ---- last_words.c: why a server ended at its start, or has no link, by what it wrote ---- */
-
-/*
- * The reason in one line without passwords, from the server's output or log, which is changed.
- * `config`: the redis.conf that it was started with, `rights`: by which that is read. *in_config:
- * it names the file and the line that the server refuses. NULL: nothing was written. Caller frees.
- */
-char *redis_log_exit_reason(char *log, const char *config, const struct privileges *privileges,
-                            bool *in_config);
-/* In an exit reason: what follows it is from the server's own log. */
-#define REDIS_SAYS ". Redis says: "
-/* At the end of that of a server whose last save has failed. */
-#define REDIS_UNSAVED "Redis cannot save its data, so it refuses writes"
-/* In that of a primary which cuts replicas off: redis_log_aborted_sync(). */
-#define REDIS_CUTS "client-output-buffer-limit replica "
-
-/* The last warning of a replica about the way to its primary. NULL: there is none. Changes the log.
- * Caller frees. */
-char *redis_log_link_error(char *log);
-/*
- * What to do where a primary has lately cut a replica off in the middle of a full copy, since more
- * was written meanwhile than it may keep for a replica. `memory`: what its data take. NULL: it has
- * not. Caller frees.
- */
-char *redis_log_aborted_sync(const char *log, time_t now, int64_t memory);
 
 /* ---- stop.c: the end ---- */
 

@@ -4,8 +4,8 @@
  */
 #include "replay.h"
 
+#include "common/redis/log_parser.h"
 #include "lib/base/util.h"
-#include "redis/redis.h"
 
 static bool is_line(const char *reason)
 {

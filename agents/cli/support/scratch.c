@@ -5,9 +5,9 @@
 #include "cli/support/scratch.h"
 
 #include "cli/support/progress.h"
+#include "common/redis/log_parser.h"
 #include "lib/process/memory.h"
 #include "lib/process/run.h"
-#include "redis/redis.h"
 #include <errno.h>
 #include <signal.h>
 #include <string.h>

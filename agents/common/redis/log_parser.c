@@ -5,8 +5,9 @@
  * else goes to the log, where the last line may only say that Redis ends. Also advises on full
  * copies that the primary's output buffer limit cuts off.
  */
-#include "redis/redis.h"
+#include "common/redis/log_parser.h"
 
+#include "common/redis/probe.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>

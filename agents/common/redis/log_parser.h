@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Extracts the cause of a failed start or of a broken replication link from the server's log.
+ */
+#ifndef RHA_COMMON_REDIS_LOG_PARSER_H
+#define RHA_COMMON_REDIS_LOG_PARSER_H
+
+#include "lib/base/privileges.h"
+#include <stdbool.h>
+#include <stdint.h>
+#include <time.h>
+
+/* In an exit reason: what follows it is from the server's own log. */
+#define REDIS_SAYS ". Redis says: "
+/* At the end of that of a server whose last save has failed. */
+#define REDIS_UNSAVED "Redis cannot save its data, so it refuses writes"
+/* In that of a primary which cuts replicas off: redis_log_aborted_sync(). */
+#define REDIS_CUTS "client-output-buffer-limit replica "
+
+/*
+ * Returns the reason why the server exited, as one line without passwords, or NULL if `log` is
+ * empty. `log` is the server's output or log, and is modified. `config` is the redis.conf that the
+ * server was started with; it is read with `privileges`. *in_config is set if the server rejected
+ * its configuration, and the reason then names the file and the line. The caller frees the result.
+ */
+char *redis_log_exit_reason(char *log, const char *config, const struct privileges *privileges,
+                            bool *in_config);
+
+/*
+ * Returns a replica's last warning about its replication link, or NULL if there is none. `log` is
+ * modified. The caller frees the result.
+ */
+char *redis_log_link_error(char *log);
+
+/*
+ * Returns advice if the primary has recently aborted a full sync because the replica's output
+ * buffer overflowed, or NULL otherwise. `memory` is the size of the dataset in bytes. The caller
+ * frees the result.
+ */
+char *redis_log_aborted_sync(const char *log, time_t now, int64_t memory);
+
+#endif
