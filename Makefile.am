@@ -112,6 +112,10 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/cli/save_fit.c agents/cli/save_fit.h \
 	agents/cli/verdict.c \
 	agents/cli/text/format.c agents/cli/text/format.h \
+	agents/findings/findings.h agents/findings/table.def \
+	agents/findings/reason.c \
+	agents/findings/table.c \
+	agents/findings/template.c \
 	agents/common/address.c agents/common/address.h \
 	agents/common/blocked.c agents/common/blocked.h \
 	agents/common/helper.c agents/common/helper.h \

@@ -238,7 +238,7 @@ static void say_missing(const struct facts *facts, struct verdict *verdict, cons
     char directory[FACTS_WHY_SIZE] = "";
 
     if (about) /* Pacemaker knows it some seconds later */
-        (void)sscanf(about->redis_trouble.why, REPORT_MISSED "/%158s", directory);
+        (void)sscanf(about->redis_trouble.why, "[data-files-missing dir=/%158[^]]", directory);
     verdict_say(verdict, "Why", "The files of %s held more than any server has now.", node);
     verdict_say(
         verdict, "Do now",

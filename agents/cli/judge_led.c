@@ -8,8 +8,8 @@
 #include "cli/judge.h"
 
 #include "common/redis/log_parser.h"
-#include "common/state_file.h"
 #include "config.h"
+#include "findings/findings.h"
 #include "lib/pacemaker/cib.h"
 #include <ctype.h>
 #include <string.h>
@@ -74,7 +74,7 @@ static void explain_copy(const struct facts *facts, struct verdict *verdict,
 {
     bool loads = node->redis.status == PROTOCOL_STATUS_LOADING;
     bool copies = node->redis.status == PROTOCOL_STATUS_SYNCING;
-    const char *said = told_after(node, REDIS_SAYS), *name = node->name;
+    const char *said = told_after(node, "Redis log: "), *name = node->name;
 
     verdict_say(verdict, "Why", "%s %s%s.", name,
                 said     ? "gets no copy of the data. Redis there says: "
@@ -111,8 +111,9 @@ static bool is_stopped(const struct facts_node *node)
 static void explain_replica(const struct facts *facts, struct verdict *verdict,
                             const struct facts_node *node, const struct facts_node *primary)
 {
-    const char *name = node->name, *said = told_after(node, REDIS_SAYS);
-    const char *cuts = told_after(primary, REDIS_CUTS); /* it begins with the MB that it needs */
+    const char *name = node->name, *said = told_after(node, "Redis log: ");
+    const char *cuts =
+        told_after(primary, "[full-sync-aborted mb="); /* it begins with the MB that it needs */
 
     if (node->standby || is_stopped(node)) {
         say_down(facts, verdict, node);
@@ -132,7 +133,8 @@ static void explain_replica(const struct facts *facts, struct verdict *verdict,
         verdict_say(verdict, "Why", "%s needs a copy of all data, and %s cuts it off.", name,
                     primary->name);
         verdict_say(verdict, "Do now",
-                    "On %s, set `" REDIS_CUTS "%dmb %dmb 60` by CONFIG SET and in redis.conf.",
+                    "On %s, set `client-output-buffer-limit replica %dmb %dmb 60` by CONFIG SET "
+                    "and in redis.conf.",
                     primary->name, atoi(cuts), atoi(cuts));
         verdict->is_about[primary - facts->nodes] = true;
     } else if (node->redis.status == PROTOCOL_STATUS_DISCONNECTED && *primary->redis.host &&
@@ -379,7 +381,8 @@ static void check_parts(const struct facts *facts, struct verdict *verdict,
             continue;
         if (node == primary ? !verdict->is_about[node - facts->nodes] : facts_is_replicating(node))
             check_part(facts, verdict, "Redis", node, "", &node->redis_trouble);
-        if (!str_eq(node->haproxy, "up") || !str_starts(node->haproxy_trouble.why, UNSERVED))
+        if (!str_eq(node->haproxy, "up") ||
+            !finding_reason_is(node->haproxy_trouble.why, FINDING_HAPROXY_NO_SERVER))
             check_part(facts, verdict, "HAProxy", node, node->haproxy, &node->haproxy_trouble);
         /* One that has failed, and was stopped for that, has no attribute. */
         check_part(facts, verdict, "the Sentinel", node,

@@ -7,6 +7,7 @@
 #include "cli/judge.h"
 
 #include "common/state_file.h"
+#include "findings/findings.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -142,9 +143,11 @@ bool explain_haproxy(const struct facts *facts, struct verdict *verdict,
     const char *why = node->haproxy_trouble.why;
     bool is_down = str_eq(node->haproxy, "down"), is_degraded = str_eq(node->haproxy, "degraded");
     bool is_cause = node->haproxy_trouble.lasts &&
-                    (is_degraded ? !str_starts(why, UNSERVED) : str_starts(why, ALL_TAKEN));
+                    (is_degraded ? !finding_reason_is(why, FINDING_HAPROXY_NO_SERVER)
+                                 : finding_reason_is(why, FINDING_HAPROXY_MAXCONN_REACHED));
 
-    if (!is_down && primary->redis_trouble.lasts && strstr(primary->redis_trouble.why, ALL_TAKEN)) {
+    if (!is_down && primary->redis_trouble.lasts &&
+        finding_reason_is(primary->redis_trouble.why, FINDING_MAXCLIENTS_REACHED)) {
         verdict_say(verdict, "Why", "Redis on %s has reached `maxclients`, and refuses HAProxy.",
                     primary->name);
         verdict_say(
@@ -272,7 +275,7 @@ static void say_no_haproxy(const struct facts *facts, struct verdict *verdict, b
 static bool say_mixed(const struct facts *facts, struct verdict *verdict)
 {
     for_each_node (node, facts) {
-        const char *said = strstr(node->haproxy_trouble.why, MIXED);
+        const char *said = strstr(node->haproxy_trouble.why, "parameter backend=");
 
         if (!said || !node->haproxy_trouble.lasts)
             continue;
@@ -283,7 +286,7 @@ static bool say_mixed(const struct facts *facts, struct verdict *verdict)
                     "Its checks on %s take a replica for as good. Clients get READONLY there.",
                     node->name);
         verdict_say(verdict, "Do now", "pcs resource update %s %s", shell_quoted(facts->haproxy),
-                    shell_quoted(text_format("backend=%s", said + strlen(MIXED))));
+                    shell_quoted(text_format("backend=%s", said + strlen("parameter backend="))));
         return true;
     }
     return false;

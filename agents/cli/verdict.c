@@ -182,7 +182,7 @@ void say_mend(struct verdict *verdict, const struct facts_trouble *trouble)
     if (trouble->lasts) /* Redis saves by itself only when a `save` line is due */
         verdict_say(verdict, "Do now",
                     "Put that right%s. If that is done, wait: the cluster looks every %d s.",
-                    strstr(trouble->why, REDIS_UNSAVED) ? ", then send that Redis BGSAVE" : "",
+                    str_starts(trouble->why, "[save-") ? ", then send that Redis BGSAVE" : "",
                     trouble->every_s);
     else
         verdict_say(verdict, "Do now", "Put that right, then: " COMMAND "pcs resource cleanup %s",

@@ -5,6 +5,7 @@
  */
 #include "common/risk.h"
 
+#include "findings/findings.h"
 #include "lib/base/util.h"
 #include "lib/corosync/votes.h"
 #include "lib/pacemaker/cib.h"
@@ -40,11 +41,8 @@ int cluster_risk(struct deadline deadline, char **risk, bool *is_fenced)
         return rc;
     split = votes_split_by(&votes);
     if (split && is_unfenced)
-        *risk = xasprintf("%s without fencing: after a cut both%s may take writes, and one side's "
-                          "are lost",
-                          split, nodes.count == 2 ? "" : " sides");
+        *risk = finding_reason(FINDING_SPLIT_BRAIN_POSSIBLE, "setting", split);
     else if (strlist_contains(&found, NO_QUORUM))
-        *risk = xstrdup("no-quorum-policy=ignore: a node that is cut off keeps its addresses but "
-                        "takes no writes, and may fence the others");
+        *risk = finding_reason(FINDING_QUORUM_IGNORED, NULL);
     return 0;
 }

@@ -36,10 +36,6 @@ int64_t condition_duration_ms(const struct ocf_context *context, const char *nam
  */
 #define ATTRIBUTES_FILE "attributes"
 void attribute_publish(const struct ocf_context *context, const char *name, const char *value);
-/* The exit reason of a monitor that begins so is what <haproxy>-status tells, too, and sooner. */
-#define UNSERVED "no usable server"
-/* In that of an HAProxy whose checks take a replica for the primary. The backend's name follows. */
-#define MIXED "leads to replicas too, which refuse writes; set backend="
 
 /* This file in any resource's run directory says why its renewed certificates were refused. */
 #define CERTIFICATE_REFUSAL_FILE "certificate-refusal"
@@ -59,7 +55,5 @@ char *certificate_refusals(const char *redis_run_dir);
 #define FAILED_CHECK_FILE "fails"
 /* redis-watch: "MS WHY". Clients do not reach this node, which holds until that clock_ms(). */
 #define UNREACHABLE_FILE "cut-off"
-/* In that of a Redis at its maxclients, and of an HAProxy at its maxconn. */
-#define ALL_TAKEN "all its connections are taken"
 
 #endif

@@ -6,6 +6,7 @@
  */
 #include "haproxy/haproxy.h"
 
+#include "findings/findings.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <string.h>
@@ -195,16 +196,20 @@ static enum ocf_exit judge(const struct haproxy_server *server)
     cleanup_free char *certificate = state_file_read(context->run_dir, CERTIFICATE_REFUSAL_FILE);
 
     /* Its status stays `up`: a move of the address would cut off all whom it serves. */
-    if (server->limit)
-        return ocf_fail(OCF_DEGRADED,
-                        ALL_TAKEN ": end clients, or raise `maxconn %d` and set a new reload_token",
-                        server->limit);
+    if (server->limit) {
+        cleanup_free char *limit = xasprintf("%d", server->limit);
+
+        problem = finding_reason(FINDING_HAPROXY_MAXCONN_REACHED, "limit", limit);
+        return ocf_fail(OCF_DEGRADED, "%s", problem);
+    }
     if (certificate)
         return ocf_fail(OCF_DEGRADED, "%s; not reloaded", certificate);
     if (refusal)
         return ocf_fail(OCF_DEGRADED, "%s; not reloaded, what ran before goes on", refusal);
-    if (mixed)
-        return ocf_fail(OCF_DEGRADED, "%s " MIXED "%s", mixed, mixed);
+    if (mixed) {
+        problem = finding_reason(FINDING_HAPROXY_ROUTES_TO_REPLICAS, "backend", mixed);
+        return ocf_fail(OCF_DEGRADED, "%s", problem);
+    }
     if (context->check_level < OCF_CHECK_LEVEL_DEEP)
         return OCF_SUCCESS;
     left_over = look_for_clients(server);

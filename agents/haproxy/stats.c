@@ -7,6 +7,7 @@
  */
 #include "haproxy/haproxy.h"
 
+#include "findings/findings.h"
 #include <errno.h>
 #include <string.h>
 
@@ -215,5 +216,9 @@ char *haproxy_trouble(const struct haproxy_stat *stat, const char *backend, bool
             backend);
     if (usable || unsure || (!servers && !backend))
         return NULL;
-    return xasprintf(UNSERVED " in %s: 0 of %zu", backend ? backend : "any backend", servers);
+
+    cleanup_free char *count = xasprintf("%zu", servers);
+
+    return finding_reason(FINDING_HAPROXY_NO_SERVER, "backend", backend ? backend : "any backend",
+                          "count", count);
 }

@@ -10,6 +10,7 @@
 #include "common/process.h"
 #include "common/redis/last_save.h"
 #include "common/redis/state_files.h"
+#include "findings/findings.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <string.h>
@@ -81,14 +82,15 @@ static char *find_unsaved(const struct redis_server *server, struct redis_view *
     user = server_user(server->params->user, server->binary);
     rc = dir ? server_user_access(user, dir, W_OK | X_OK) : 0;
     if (rc)
-        return xasprintf("let user %s write to %s (%s): " REDIS_UNSAVED, user, dir, strerror(-rc));
+        return finding_reason(FINDING_SAVE_DENIED, "user", user, "dir", dir, "error",
+                              strerror(-rc));
 
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     if (dir && statvfs(dir, &disk) == 0 &&
         (disk.f_bavail * disk.f_frsize < (uint64_t)view->info.memory_used ||
          (disk.f_files && !disk.f_favail)))
-        return xasprintf("free space in %s: " REDIS_UNSAVED, dir);
-    return xstrdup("see its log for why: " REDIS_UNSAVED);
+        return finding_reason(FINDING_SAVE_DISK_FULL, "dir", dir);
+    return finding_reason(FINDING_SAVE_FAILED, NULL);
 }
 
 /* Only a monitor that is too short for down_after has to remember the ones before. */

@@ -5,6 +5,7 @@
 #include "redis/redis.h"
 
 #include "common/redis/state_files.h"
+#include "findings/findings.h"
 #include <string.h>
 
 static enum ocf_exit judge_stopped(const struct redis_monitor_input *found, char **reason)
@@ -26,8 +27,47 @@ static enum ocf_exit judge_by_last_role(const struct redis_monitor_input *found,
 {
     if (found->is_probe)
         return leads ? OCF_RUNNING_PROMOTED : OCF_SUCCESS;
-    *reason = xasprintf("the server on port %d: %s", found->port, found->view->problem);
+    if (found->view->state == REDIS_FULL) {
+        cleanup_free char *port = xasprintf("%d", found->port);
+
+        *reason = finding_reason(FINDING_MAXCLIENTS_REACHED, "port", port);
+    } else {
+        *reason = xasprintf("the server on port %d: %s", found->port, found->view->problem);
+    }
     return leads ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED;
+}
+
+/* `log` is the last replication warning in the replica's log. The caller frees the reason. */
+static char *sync_failure_reason(const char *detail, const char *log)
+{
+    if (strstr(log, "RDB format version"))
+        return finding_reason(FINDING_RDB_VERSION_UNSUPPORTED, "log", log);
+    return finding_reason(FINDING_FULL_SYNC_FAILED, "log", log, "detail", detail);
+}
+
+/* `log` is as above, or NULL if there is no such warning. The caller frees the reason. */
+static char *link_down_reason(const struct redis_info *info, const char *log)
+{
+    cleanup_free char *address = xasprintf("%s:%d", info->primary_host, info->primary_port);
+
+    if (log && strstr(log, "RDB format version"))
+        return finding_reason(FINDING_RDB_VERSION_UNSUPPORTED, "log", log);
+    if (log && strstr(log, "AUTH"))
+        return finding_reason(FINDING_REPLICA_AUTH_FAILED, "address", address, "log", log);
+    return finding_reason(FINDING_REPLICA_LINK_DOWN, "address", address, "log", log);
+}
+
+/* `error` is the server's reply to the test write. The caller frees the reason. */
+static char *write_failure_reason(const char *error)
+{
+    /* If only the agent's user is rejected, clients may still be able to write. */
+    if (redis_error_is_permanent(error))
+        return xasprintf("the write path could not be checked: %s", error);
+    if (str_starts(error, "OOM "))
+        return finding_reason(FINDING_WRITES_REJECTED_OOM, "error", error);
+    if (str_starts(error, "NOREPLICAS "))
+        return finding_reason(FINDING_WRITES_REJECTED_NOREPLICAS, "error", error);
+    return finding_reason(FINDING_WRITES_REJECTED, "error", error);
 }
 
 static enum ocf_exit judge_replica(const struct redis_monitor_input *found, char **reason)
@@ -42,7 +82,7 @@ static enum ocf_exit judge_replica(const struct redis_monitor_input *found, char
     if (!found->unlinked || found->word->state == REDIS_WATCH_CHOSEN)
         return OCF_SUCCESS;
     if (*why && found->log && found->word->state == REDIS_WATCH_OK)
-        *reason = xasprintf("%s" REDIS_SAYS "%s", why, found->log);
+        *reason = sync_failure_reason(why, found->log);
     else if (redis_is_detached(info))
         *reason = xstrdup(*why ? why : "this replica follows nobody: no primary is known yet");
     else if (info->sync_in_progress)
@@ -52,12 +92,7 @@ static enum ocf_exit judge_replica(const struct redis_monitor_input *found, char
         *reason = xasprintf("not a word from the primary %s:%d; look at it and the network",
                             info->primary_host, info->primary_port);
     else
-        *reason =
-            xasprintf("no link to the primary %s:%d%s%s%s", info->primary_host, info->primary_port,
-                      !found->log                  ? "; check that address, port and masterauth"
-                      : strstr(found->log, "AUTH") ? "; masterauth is refused there"
-                                                   : "",
-                      found->log ? REDIS_SAYS : "", found->log ? found->log : "");
+        *reason = link_down_reason(info, found->log);
     return OCF_DEGRADED;
 }
 
@@ -73,12 +108,8 @@ static enum ocf_exit judge_primary(const struct redis_monitor_input *found, char
         *reason = xasprintf("writes are paused: %s", found->word->reason);
     else if (found->unsaved)
         *reason = xstrdup(found->unsaved);
-    else if (found->refusal) /* if it bars the agent only, clients may write all the same */
-        *reason = xasprintf("%s: %s",
-                            redis_error_is_permanent(found->refusal)
-                                ? "the write path could not be checked"
-                                : "writes are not taken",
-                            found->refusal);
+    else if (found->refusal)
+        *reason = write_failure_reason(found->refusal);
     else if (found->log)
         *reason = xstrdup(found->log);
     else

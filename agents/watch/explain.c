@@ -5,6 +5,7 @@
  */
 #include "watch/watch.h"
 
+#include "findings/findings.h"
 #include "lib/base/log.h"
 #include <inttypes.h>
 #include <time.h>
@@ -201,12 +202,14 @@ static const char *verdict_text(const struct watch *watch, char *text, size_t si
                  "choose whose data stay: redis-ha force-promote NODE. Nobody leads: AOF does not "
                  "tell whose are newest");
         break;
-    case RANK_REASON_FILES_MISSING:
-        snprintf(text, size,
-                 "%s%s on %s, whose files held newer data; lost for good? redis-ha force-promote "
-                 "%s. Nobody leads",
-                 REPORT_MISSED, find_directory(watch, rank->about), node, successor);
+    case RANK_REASON_FILES_MISSING: {
+        cleanup_free char *reason =
+            finding_reason(FINDING_DATA_FILES_MISSING, "dir", find_directory(watch, rank->about),
+                           "node", node, "successor", successor);
+
+        snprintf(text, size, "%s", reason);
         break;
+    }
     case RANK_REASON_NO_CANDIDATE:
         snprintf(text, size,
                  "see replica-priority, or: redis-ha force-promote %s. Nobody leads: no server may",

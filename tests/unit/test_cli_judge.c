@@ -290,7 +290,7 @@ static void their_directory_is_known(void)
 {
     files_are_missing();
     snprintf(n2->redis_trouble.why, sizeof(n2->redis_trouble.why),
-             REPORT_MISSED "/var/lib/redis on n2, whose files held newer data");
+             "[data-files-missing dir=/var/lib/redis] no primary");
 }
 
 static void the_database_is_empty(void)
@@ -371,7 +371,7 @@ static void an_haproxy_takes_a_replica_for_the_primary(void)
 {
     strcpy(facts.haproxy, "haproxy");
     facts.nodes[2].haproxy_trouble =
-        (struct facts_trouble){.why = "writes " MIXED "writes", .lasts = true};
+        (struct facts_trouble){.why = "set the parameter backend=writes", .lasts = true};
 }
 
 static void a_sentinel_has_failed_for_good(void)
@@ -550,13 +550,15 @@ static void one_haproxy_does_not_start(void)
 static void the_primary_is_full_of_clients(void)
 {
     no_haproxy_sees_a_server();
-    n2->redis_trouble = (struct facts_trouble){.why = "port 6379: " ALL_TAKEN, .lasts = true};
+    n2->redis_trouble =
+        (struct facts_trouble){.why = "[maxclients-reached] port 6379", .lasts = true};
 }
 
 static void haproxy_is_full_of_clients(void)
 {
     two_nodes_do_not_come_through();
-    n2->haproxy_trouble = (struct facts_trouble){.why = ALL_TAKEN ": maxconn 20", .lasts = true};
+    n2->haproxy_trouble =
+        (struct facts_trouble){.why = "[haproxy-maxconn-reached] maxconn 20", .lasts = true};
 }
 
 /* That is not why. */

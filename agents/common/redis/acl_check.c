@@ -6,6 +6,7 @@
  */
 #include "common/redis/server.h"
 
+#include "findings/findings.h"
 #include <errno.h>
 #include <string.h>
 
@@ -50,8 +51,9 @@ static char *lacks(const struct redis_endpoint *endpoint, const struct right *ri
                    const char *error)
 {
     if (str_starts(error, "NOPERM "))
-        return xasprintf("give user %s %s: %s", endpoint->username ? endpoint->username : "default",
-                         right->rules, error);
+        return finding_reason(FINDING_ACL_PERMISSION_MISSING, "user",
+                              endpoint->username ? endpoint->username : "default", "rules",
+                              right->rules, "error", error);
     return xasprintf("take `rename-command %s` out of redis.conf: %s", right->words[0], error);
 }
 

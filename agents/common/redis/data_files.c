@@ -6,6 +6,7 @@
  */
 #include "common/redis/state_files.h"
 
+#include "findings/findings.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <inttypes.h>
@@ -183,9 +184,13 @@ char *redis_data_changes(const struct redis_server *server, const struct redis_v
         line = xasprintf("%s %d", server->uses_tls ? "tls-port" : "port", server->port);
         place = server->params->port ? "the parameters" : place;
     }
-    return line ? xasprintf("set `%s` in %s, as the server runs: a restart would change it", line,
-                            place)
-                : NULL;
+    if (!line)
+        return NULL;
+
+    cleanup_free char *setting = xasprintf("%.*s", (int)strcspn(line, " "), line);
+
+    return finding_reason(FINDING_CONFIG_DRIFT, "setting", setting, "value",
+                          line + strlen(setting) + 1, "place", place);
 }
 
 /* ---- before a start ---- */

@@ -8,6 +8,7 @@
 #include "common/redis/log_parser.h"
 
 #include "common/redis/probe.h"
+#include "findings/findings.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -171,9 +172,10 @@ char *redis_log_aborted_sync(const char *log, time_t now, int64_t memory)
         return NULL;
     while (wanted < text_own >> 19 || wanted < memory >> 20) /* twice what it kept */
         wanted *= 2;
-    return xasprintf("set `" REDIS_CUTS "%" PRId64 "mb %" PRId64
-                     "mb 60` by CONFIG SET and in redis.conf: full copies are cut off",
-                     wanted, wanted);
+
+    cleanup_free char *megabytes = xasprintf("%" PRId64, wanted);
+
+    return finding_reason(FINDING_FULL_SYNC_ABORTED, "mb", megabytes);
 }
 
 char *redis_log_exit_reason(char *log, const char *config, const struct privileges *privileges,

@@ -328,7 +328,7 @@ static void look_once(const struct redis_server *server, struct deadline deadlin
         rc ? redis_state_unconnected(view->recorded, rc) : ask_info(server, deadline, view);
     view->timed_out |= rc == -ETIMEDOUT;
     if (view->state == REDIS_FULL)
-        set_problem(view, xstrdup(ALL_TAKEN ": raise maxclients, or end clients"));
+        set_problem(view, xstrdup("maxclients is reached; raise it or disconnect clients"));
     if (view->state == REDIS_REFUSING && server->conf_problem)
         set_problem(view, xasprintf("its password is not known: %s", server->conf_problem));
     else if (view->state == REDIS_REFUSING && server->conf && !server->credentials.password &&

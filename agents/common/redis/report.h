@@ -149,9 +149,6 @@ const struct report_node *report_find_most_data(const struct report *report);
  */
 bool report_may_lose_data(const struct report_node *node, const struct report_node *target);
 
-/* In the exit reason of a node whose disk had newer data: their folder comes next. */
-#define REPORT_MISSED "see "
-
 /* The words of the attribute <redis>-status. */
 extern const char *const report_status_names[];
 
