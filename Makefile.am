@@ -203,6 +203,8 @@ sbin_PROGRAMS = agents/cli/redis-ha
 resident_PROGRAMS = agents/haproxy/haproxy-watch agents/watch/redis-watch agents/sentinel/sentinel-feed \
 	agents/cli/redis-selfcheck
 agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
+	agents/cli/help.c agents/cli/help.h \
+	agents/cli/verb_table.c agents/cli/verb_table.h \
 	agents/cli/verbs/append_config.c \
 	agents/cli/verbs/backup.c \
 	agents/cli/verbs/backup_dir.c agents/cli/verbs/backup_dir.h \
@@ -230,7 +232,6 @@ agents_haproxy_haproxy_watch_SOURCES = agents/haproxy/watch.c
 agents_sentinel_sentinel_feed_SOURCES = agents/sentinel/feed.c
 agents_watch_redis_watch_SOURCES = agents/watch/watch.c
 
-dist_man8_MANS = agents/cli/redis-ha.8
 dist_pkgdata_DATA = lib/ocf/resource-agent.dtd agents/cli/sos/redis_ha.py
 # What `redis-ha setup` fills in.
 pkgdata_DATA = crm-examples/three-nodes/auth crm-examples/three-nodes/haproxy.cfg crm-examples/three-nodes/redis.conf \
@@ -241,13 +242,16 @@ dist_bashcompletion_DATA = agents/cli/completion/redis-ha
 pacemakerunitdir = $(prefix)/lib/systemd/system/pacemaker.service.d
 dist_pacemakerunit_DATA = agents/common/pacemaker.service.d/redis-ha-agents.conf
 
-# Man pages: what the agents print of themselves, so they cannot differ from the code.
+# The programs print their own man pages, so the pages cannot differ from the code.
 if CAN_RUN
 nodist_man7_MANS = man/ocf_redis-ha_haproxy.7 man/ocf_redis-ha_redis.7 man/ocf_redis-ha_sentinel.7
+nodist_man8_MANS = man/redis-ha.8
 endif
 man/ocf_redis-ha_%.7: $(ocf_PROGRAMS)
 	$(AM_V_GEN)$(MKDIR_P) man && agents/$*/$* man > $@.tmp && mv $@.tmp $@
-CLEANFILES = $(nodist_man7_MANS)
+man/redis-ha.8: agents/cli/redis-ha$(EXEEXT)
+	$(AM_V_GEN)$(MKDIR_P) man && agents/cli/redis-ha help --man > $@.tmp && mv $@.tmp $@
+CLEANFILES = $(nodist_man7_MANS) $(nodist_man8_MANS)
 
 # Unit tests: a program or more a module, tests/unit/NAME.c each. They report as TAP, so that
 # automake counts every test. A single one by hand: make check TESTS=tests/unit/test_param

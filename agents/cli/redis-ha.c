@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * redis-ha [VERB ...]: what an operator asks of the cluster. Exit codes of a verb that changes
- * something: 0 it is done, 1 it is not and nothing has changed, 2 it went wrong on the way. Those
- * of `status` are a monitoring plugin's; `check` ends with 1 where it has found something.
+ * The main program of redis-ha. It parses the command line according to the table of verbs, and
+ * runs the verb or prints its help.
  */
-#include "cli/support/cli.h"
+#include "cli/help.h"
+#include "cli/verb_table.h"
 
 #include "config.h"
 #include "lib/base/privileges.h"
@@ -12,116 +12,159 @@
 #include <signal.h>
 #include <string.h>
 
-#define OPTIONS_MAX 16
+/* getopt_long() returns this plus the index of a verb's option, which no short option can equal. */
+#define OPTION_BASE 256
 
-/* A verb takes the options that its usage names, `[--NAME]` or `[--NAME VALUE]`. */
-static const struct verb {
-    const char *name;
-    int (*run)(const struct cli_args *words);
-    int names;   /* how many words it takes that are no options */
-    bool is_one; /* it is about one resource, whose redis-watch is asked here */
-    const char *usage;
-} verbs[] = {
-    {"status", cli_status, 0, false,
-     "[status] [--all] [--json] [--watch] [--resource ID]\n"
-     "      can clients write, and is anything to be done?"},
-    {"switchover", cli_switchover, 1, true,
-     "switchover [NODE] [--dry-run] [--resource ID]\n"
-     "      moves the role of primary to NODE, else to the best replica"},
-    {"check", cli_check, 0, false,
-     "check [--all] [--resource ID]\n"
-     "      what would fail on the day it is needed, and what to type against it"},
-    {"history", cli_history, 0, true,
-     "history [--json] [--resource ID]\n"
-     "      the last changes of the primary, and how long writes were off"},
-    {"force-promote", cli_force_promote, 1, false,
-     "force-promote NODE [--give-up NODE]... [--resource ID]\n"
-     "      promotes NODE when there is no primary; asks before it discards any data"},
-    {"restart", cli_restart, 1, true,
-     "restart [NODE] [--run COMMAND] [--force] [--resource ID]\n"
-     "      restarts one server after the other, while clients write"},
-    {"backup", cli_backup, 1, false,
-     "backup DIR [--keep N] [--resource ID]\n"
-     "      writes a verified backup into DIR without stopping any server"},
-    {"restore", cli_restore, 1, false,
-     "restore FILE [--resource ID]\n"
-     "      replaces the dataset on all nodes with a backup, and rolls back on failure"},
-    {"metrics", cli_metrics, 0, false,
-     "metrics [--output FILE]\n"
-     "      the cluster's state for Prometheus"},
-    {"setup", cli_setup, 0, false,
-     "setup [--address IP/BITS] [--haproxy] [--no-haproxy] [--sentinel] [--voter NODE]\n"
-     "      [--readers IP/BITS] [--second NAME:PORT] [--crmsh]\n"
-     "      prints the commands for a new cluster, or what one lacks, and writes its nodes' files"},
-    {"append-config", cli_append_config, 1, false,
-     "append-config [LINE] [--file FILE]\n"
-     "      appends LINE, or standard input, to redis.conf on this node"},
+enum parse_result {
+    PARSE_OK,
+    PARSE_HELP,
+    PARSE_ERROR, /* The error has been printed. */
 };
 
-/* argv[0] is passed over. */
-static int read_words(const struct verb *verb, int argc, char **argv, struct cli_args *words)
+/* `verb` is NULL if the error is not about the arguments of a verb. */
+static void print_usage_error(const struct verb *verb, const char *message)
 {
-    struct option options[OPTIONS_MAX + 1] = {0}, *next = options;
-    const char *at = verb->usage;
-    int option, place;
-    char *text;
+    const char *command = verb ? text_format("redis-ha %s", verb->name) : "redis-ha";
 
-    while ((at = strstr(at, "[--"))) {
-        size_t length = strcspn(at += strlen("[--"), " ]");
+    fprintf(stderr, "%s: %s. See '%s --help'.\n", command, message, command);
+}
 
-        *next++ =
-            (struct option){.name = text_own(strndup(at, length)), .has_arg = at[length] == ' '};
+/* Explains why getopt_long() has returned `code`, which is ':' or '?'. */
+static const char *describe_bad_option(const struct verb *verb, int code, char **argv)
+{
+    const char *argument = argv[optind - 1];
+    const struct verb_option *option;
+
+    if (optopt == 0) /* The value is not repeated, since it could be a password. */
+        return text_format("unknown option '%.*s'", (int)strcspn(argument, "="), argument);
+    if (optopt == 'h')
+        return "option '--help' does not take a value";
+    if (optopt < OPTION_BASE)
+        return text_format("unknown option '-%c'", optopt);
+    option = &verb->options[optopt - OPTION_BASE];
+    if (code == ':')
+        return text_format("option '--%s' requires a value (%s)", option->name, option->value);
+    return text_format("option '--%s' does not take a value", option->name);
+}
+
+static void store_option(struct cli_args *args, const struct verb_option *option, const char *value)
+{
+    char *assignment = xasprintf("%s=%s", option->name, value ? value : "");
+
+    if (option->is_repeatable)
+        strlist_add(&args->options, assignment);
+    else
+        strlist_assign(&args->options, assignment);
+}
+
+/* Parses everything after argv[0] into `args`. */
+static enum parse_result parse_arguments(const struct verb *verb, int argc, char **argv,
+                                         struct cli_args *args)
+{
+    struct option long_options[VERB_OPTIONS_MAX + 2] = {{.name = "help", .val = 'h'}};
+    int operands_max = verb->operand ? 1 : 0;
+    int code;
+
+    for_each_verb_option (option, verb) {
+        int index = (int)(option - verb->options);
+
+        long_options[index + 1] =
+            (struct option){.name = option->name,
+                            .has_arg = option->value ? required_argument : no_argument,
+                            .val = OPTION_BASE + index};
     }
-    while ((option = getopt_long(argc, argv, "", options, &place)) != -1) {
-        if (option == '?')
+    while ((code = getopt_long(argc, argv, ":h", long_options, NULL)) != -1) {
+        if (code == 'h')
+            return PARSE_HELP;
+        if (code < OPTION_BASE) {
+            print_usage_error(verb, describe_bad_option(verb, code, argv));
+            return PARSE_ERROR;
+        }
+        store_option(args, &verb->options[code - OPTION_BASE], optarg);
+    }
+    if (argc - optind > operands_max) {
+        print_usage_error(verb,
+                          text_format("unexpected argument '%s'", argv[optind + operands_max]));
+        return PARSE_ERROR;
+    }
+    args->name = argv[optind];
+    args->resource = strlist_lookup(&args->options, "resource");
+    return PARSE_OK;
+}
+
+/* The build redirects the help into files, so a write error must not go unnoticed. */
+static int finish_output(void)
+{
+    return fflush(stdout) || ferror(stdout) ? CLI_NOT_DONE : CLI_DONE;
+}
+
+static int run_verb(const struct verb *verb, int argc, char **argv)
+{
+    static struct cli_args args; /* The arguments live until the program exits. */
+    enum parse_result result = parse_arguments(verb, argc, argv, &args);
+
+    if (result == PARSE_ERROR)
+        return verb->is_plugin ? CLI_UNKNOWN : CLI_NOT_DONE;
+    if (result == PARSE_HELP) {
+        help_print_verb(verb);
+        return finish_output();
+    }
+    if (verb->needs_local_watch && !args.resource) {
+        args.resource = cli_find_resource();
+        if (!args.resource)
             return CLI_NOT_DONE;
-        text = xasprintf("%s=%s", options[place].name, optarg ? optarg : "");
-        if (str_starts(text, "give-up=") || str_starts(text, "voter="))
-            strlist_add(&words->options, text); /* one for each node */
-        else
-            strlist_assign(&words->options, text);
     }
-    words->name = argv[optind];
-    return argc - optind > verb->names
-               ? cli_refuse("%s takes no word like '%s'", verb->name, argv[argc - 1])
-               : CLI_DONE;
+    return verb->run(&args);
 }
 
-static int run(const struct verb *verb, int argc, char **argv)
+static int reject_unknown_verb(const char *name)
 {
-    static struct cli_args words; /* they last as long as the program */
-
-    if (read_words(verb, argc, argv, &words))
-        return verb->run == cli_status ? CLI_UNKNOWN : CLI_NOT_DONE;
-    words.resource = strlist_lookup(&words.options, "resource");
-    if (verb->is_one && !words.resource && !(words.resource = cli_find_resource()))
-        return CLI_NOT_DONE;
-    return verb->run(&words);
+    print_usage_error(NULL, text_format("unknown verb '%s'", name));
+    return CLI_NOT_DONE;
 }
 
-static int usage(FILE *out)
+static bool is_help_option(const char *argument)
 {
-    fputs("usage:\n", out);
-    for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
-        fprintf(out, "  redis-ha %s\n", verbs[i].usage);
-    fputs("  redis-ha --version\n", out);
-    return out == stdout ? CLI_DONE : CLI_NOT_DONE;
+    return str_eq(argument, "--help") || str_eq(argument, "-h");
+}
+
+/* `topic` is a verb, NULL, or one of the hidden options that the build and the completion use. */
+static int run_help(const char *topic)
+{
+    const struct verb *verb = verb_find(topic);
+
+    if (verb)
+        help_print_verb(verb);
+    else if (!topic || str_eq(topic, "help") || is_help_option(topic))
+        help_print_overview();
+    else if (str_eq(topic, "--man"))
+        help_print_man();
+    else if (str_eq(topic, "--markdown"))
+        help_print_markdown();
+    else if (str_eq(topic, "--completion"))
+        help_print_completion();
+    else
+        return reject_unknown_verb(topic);
+    return finish_output();
 }
 
 int main(int argc, char **argv)
 {
+    const char *first = argc > 1 ? argv[1] : NULL;
+    const struct verb *verb = verb_find(first);
+
     disable_core_dumps();
-    signal(SIGPIPE, SIG_IGN); /* a watch that ends while it is asked */
-    if (argc > 1 && (str_eq(argv[1], "--help") || str_eq(argv[1], "help")))
-        return usage(stdout);
-    if (argc > 1 && str_eq(argv[1], "--version"))
-        return puts("redis-ha-agents " PACKAGE_VERSION) < 0 ? CLI_NOT_DONE : CLI_DONE;
-    if (argc < 2 || str_starts(argv[1], "--"))
-        return run(&verbs[0], argc, argv);
-    for (size_t i = 0; i < ARRAY_SIZE(verbs); i++) {
-        if (str_eq(argv[1], verbs[i].name))
-            return run(&verbs[i], argc - 1, argv + 1);
+    signal(SIGPIPE, SIG_IGN); /* A redis-watch may exit in the middle of a request. */
+
+    if (verb)
+        return run_verb(verb, argc - 1, argv + 1);
+    if (str_eq(first, "help") || is_help_option(first))
+        return run_help(argv[2]);
+    if (str_eq(first, "--version")) {
+        puts("redis-ha-agents " PACKAGE_VERSION);
+        return finish_output();
     }
-    fprintf(stderr, "redis-ha: '%s' is no verb\n", argv[1]);
-    return usage(stderr);
+    if (!first || str_starts(first, "--"))
+        return run_verb(&verb_table[0], argc, argv);
+    return reject_unknown_verb(first);
 }

@@ -1,0 +1,265 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Describes every verb of redis-ha. To add a verb or an option, add it here and nowhere else.
+ */
+#include "cli/verb_table.h"
+
+#define RESOURCE_OPTION                                                                            \
+    {                                                                                              \
+        "resource", "ID", "Select the Redis resource, if the cluster has several."                 \
+    }
+
+const struct verb verb_table[] = {
+    {
+        .name = "status",
+        .run = cli_status,
+        .is_plugin = true,
+        .summary = "Show whether clients can write, and what to do if not",
+        .description =
+            "The first line says whether clients can write. The lines below it give the cause of "
+            "each problem and the action to take, and the affected nodes are marked with `>`. The "
+            "first line and the exit status follow the conventions of monitoring plugins.\n"
+            "If the cluster has several Redis resources, there is one line for each, the worst "
+            "first, and `--json` prints the object `{\"resources\": [...]}`.",
+        .options =
+            {
+                {"all", NULL,
+                 "Show everything that is known, with one column per node. Include this in bug "
+                 "reports."},
+                {"json", NULL, "Print the same result as JSON."},
+                {"watch", NULL, "Refresh every two seconds until interrupted."},
+                RESOURCE_OPTION,
+            },
+        .exit_codes = {"OK: clients can write, and nothing needs attention.",
+                       "DEGRADED: clients can write, but something needs attention.",
+                       "DOWN: clients cannot write.",
+                       "UNKNOWN: this node cannot determine the state, or the usage was wrong."},
+        .example = "redis-ha status --watch",
+    },
+    {
+        .name = "check",
+        .run = cli_check,
+        .summary = "Find configuration problems before they cause an outage",
+        .description =
+            "Checks all nodes for problems that would make a failover, a restart or a restore "
+            "fail, and prints a remedy for each. Requires root.\n"
+            "Run a remedy on the node under which it is listed, and a remedy for all nodes on any "
+            "one of them. A change to redis.conf takes effect when that server next starts. "
+            "`redis-cli` reads the password from the environment variable `REDISCLI_AUTH`.",
+        .options =
+            {
+                {"all", NULL, "Also list the checks that passed."},
+                RESOURCE_OPTION,
+            },
+        .exit_codes = {"No problems were found.", "Problems were found, or the check did not run."},
+        .example = "redis-ha check --all",
+    },
+    {
+        .name = "history",
+        .run = cli_history,
+        .needs_local_watch = true,
+        .summary = "List recent failovers and switchovers",
+        .description =
+            "Lists the last eight promotions, newest first, with the previous and the new "
+            "primary, the write downtime, the amount of lost writes and the cause.\n"
+            "The loss is a lower bound. Replication is asynchronous, so a failed primary may have "
+            "accepted writes that no other node knows about.",
+        .options = {{"json", NULL, "Print the list as JSON."}, RESOURCE_OPTION},
+        .exit_codes = {"The list was printed.", "The local redis-watch does not respond."},
+        .example = "redis-ha history --json",
+    },
+    {
+        .name = "switchover",
+        .run = cli_switchover,
+        .operand = "NODE",
+        .needs_local_watch = true,
+        .summary = "Move the primary role to a replica without losing writes",
+        .description =
+            "Promotes NODE, or else the best replica. The primary pauses writes until the target "
+            "has caught up, so nothing is lost. No constraint is left behind, even if the command "
+            "is interrupted.\n"
+            "The switchover is complete when the new primary accepts writes and has a replica. "
+            "Otherwise the command says what is missing.",
+        .options =
+            {
+                {"dry-run", NULL, "Only show which node would be promoted."},
+                RESOURCE_OPTION,
+            },
+        .exit_codes = {"The switchover is complete.", "It was not started; nothing was changed.",
+                       "It was started, but did not complete as planned."},
+        .example = "redis-ha switchover n3",
+    },
+    {
+        .name = "restart",
+        .run = cli_restart,
+        .operand = "NODE",
+        .needs_local_watch = true,
+        .summary = "Restart the servers one at a time (rolling restart)",
+        .description =
+            "Restarts the replicas one at a time, switches over, and then restarts the previous "
+            "primary. Clients can write throughout, except during the switchover. With NODE, only "
+            "that server is restarted.\n"
+            "The command refuses to start if a server could not save its dataset within "
+            "Pacemaker's stop timeout. It stops early if a server does not come back, a node goes "
+            "offline or a failover happens, and then lists the nodes that were restarted. Running "
+            "the same command on the same node within an hour resumes the restart.\n"
+            "While the command runs, the constraint `RESOURCE-restart` locks out other operators. "
+            "The constraint expires if the command is killed.",
+        .options =
+            {
+                {"run", "COMMAND",
+                 "Run COMMAND on each node while Redis is stopped there, using `ssh` in batch mode "
+                 "with your keys. If COMMAND fails, Redis is started again and the restart stops."},
+                {"force", NULL,
+                 "Restart servers even if they may be unable to save, after which they may need a "
+                 "full resynchronization. Also restart them while a node has rejected new "
+                 "certificates, which a restarted server loads."},
+                RESOURCE_OPTION,
+            },
+        .exit_codes = {"The servers were restarted.", "No server was stopped.",
+                       "The restart stopped early, or clients cannot write afterwards."},
+        .example = "redis-ha restart --run 'apt-get install -y redis-server'",
+    },
+    {
+        .name = "force-promote",
+        .run = cli_force_promote,
+        .operand = "NODE",
+        .requires_operand = true,
+        .summary = "Promote a node when there is no primary, accepting data loss",
+        .description =
+            "Promotes NODE when the cluster has no primary because newer data may be missing, or "
+            "because the datasets cannot be compared. All other nodes replace their data with the "
+            "dataset of NODE. `redis-ha status` suggests the node with the most data.\n"
+            "The command first shows the number of keys and the replication position of every "
+            "node, and asks you to type the name of each node that may lose data. Without a "
+            "terminal it changes nothing, unless `--give-up` names each of those nodes.",
+        .options =
+            {
+                {"give-up", "NODE", "Accept the loss of the data on NODE without being asked.",
+                 .is_repeatable = true},
+                RESOURCE_OPTION,
+            },
+        .exit_codes = {"NODE is the primary.", "Nothing was changed.",
+                       "The promotion was requested, but did not complete as planned."},
+        .example = "redis-ha force-promote n2 --give-up n1",
+    },
+    {
+        .name = "backup",
+        .run = cli_backup,
+        .operand = "DIR",
+        .requires_operand = true,
+        .summary = "Write a verified backup without stopping any server",
+        .description =
+            "Writes the dataset to an RDB file in DIR on this node, and verifies it with "
+            "`redis-check-rdb`. The data come from a replica, or from the primary if no replica "
+            "can provide them. The replication user needs the ACL permission `+sync`.\n"
+            "The file name contains the cluster, the resource, the time in UTC and the number of "
+            "keys.",
+        .options =
+            {
+                {"keep", "N",
+                 "Delete an old backup of this cluster once N newer ones each have at least half "
+                 "its keys and half its size."},
+                RESOURCE_OPTION,
+            },
+        .exit_codes = {"The backup was written and verified.", "No backup was written or deleted."},
+        .example = "redis-ha backup /var/backups/redis --keep 7",
+    },
+    {
+        .name = "restore",
+        .run = cli_restore,
+        .operand = "FILE",
+        .requires_operand = true,
+        .summary = "Replace the dataset on all nodes with a backup",
+        .description =
+            "Replaces the dataset on all nodes with FILE, and makes this node the primary. The "
+            "command first loads FILE in a scratch server and asks for confirmation. If there is "
+            "not enough memory for the test load, it says that the file is not verified.\n"
+            "It then pauses writes, saves the primary's dataset in the subdirectory "
+            "`before-restore` of the data directory, and restarts all servers. It succeeds when "
+            "the replicas have the restored dataset, and otherwise rolls back.\n"
+            "If there is no primary, each node keeps its existing files in such a subdirectory, "
+            "and a disabled resource is enabled. If the command is killed, the cluster recovers by "
+            "itself with one of the two datasets.",
+        .options = {RESOURCE_OPTION},
+        .exit_codes = {"The backup was restored.", "Nothing was changed.",
+                       "The restore failed; the output says whether it was rolled back."},
+        .example = "redis-ha restore /var/backups/redis/dump.rdb",
+    },
+    {
+        .name = "metrics",
+        .run = cli_metrics,
+        .summary = "Print the state of the cluster for Prometheus",
+        .description = "Prints the state of all Redis resources in the Prometheus text format. "
+                       "Collect the metrics on every node, because any one node may be down.",
+        .options = {{"output", "FILE",
+                     "Replace FILE atomically instead of printing. This is meant for the directory "
+                     "of the node exporter's textfile collector."}},
+        .exit_codes = {"The metrics were written.", "FILE could not be written."},
+        .example = "redis-ha metrics --output /var/lib/prometheus/node-exporter/redis-ha.prom",
+    },
+    {
+        .name = "setup",
+        .run = cli_setup,
+        .summary = "Generate the configuration for a new cluster, or extend one",
+        .description =
+            "Prints the commands that add Redis to this Pacemaker cluster, on the nodes that "
+            "Corosync knows. If the cluster was configured with `setup` before, it prints only "
+            "what is missing. It applies nothing.\n"
+            "The configuration files for the nodes, with a new password, are written to the "
+            "directory `./files`. The steps to follow are printed on standard error.",
+        .options =
+            {
+                {"address", "IP/BITS",
+                 "Use this unassigned address as the virtual IP for clients. In a new cluster, "
+                 "HAProxy runs behind it on every node: ports 6379 and 6380 are for writes, and "
+                 "port 6381 is for reads."},
+                {"no-haproxy", NULL, "Omit HAProxy. The virtual IP then runs on the primary."},
+                {"haproxy", NULL,
+                 "Add HAProxy to a cluster that already runs Redis, with port 6380 for writes and "
+                 "port 6381 for reads."},
+                {"sentinel", NULL,
+                 "Run a Sentinel on every node, for clients that discover the primary that way."},
+                {"voter", "NODE", "Do not run Redis on NODE, which only provides a quorum vote.",
+                 .is_repeatable = true},
+                {"readers", "IP/BITS",
+                 "Add a read-only virtual IP. It runs on a connected replica, or on the primary if "
+                 "there is none. Redis must listen on all addresses (`bind * -::*`). This cannot "
+                 "be combined with HAProxy, whose port 6381 serves the same purpose."},
+                {"second", "NAME:PORT",
+                 "Add another Redis resource, with its own redis.conf and data directory. Its "
+                 "virtual IP, if any, runs on its primary."},
+                {"crmsh", NULL,
+                 "Print input for `crm configure load update` instead of pcs commands."},
+            },
+        .exit_codes = {"The configuration was printed.",
+                       "It could not be generated, or there is nothing to add."},
+        .example = "redis-ha setup --address 192.0.2.10/24 >redis.sh",
+    },
+    {
+        .name = "append-config",
+        .run = cli_append_config,
+        .operand = "LINE",
+        .summary = "Append settings to redis.conf on this node",
+        .description =
+            "Appends LINE, or standard input, to the distribution's redis.conf on this node. If "
+            "several lines have the same setting, Redis uses the last one. Pass lines that contain "
+            "a password on standard input.\n"
+            "Use this instead of the shell's `>>`. The Redis user can replace redis.conf with a "
+            "link to any other file, and this command does not follow such a link.",
+        .options = {{"file", "FILE", "Append to FILE instead."}},
+        .exit_codes = {"The lines were appended.", "Nothing was changed.",
+                       "The write failed, and the file may end with an incomplete line."},
+        .example = "redis-ha append-config 'maxmemory 4gb'",
+    },
+    {0},
+};
+
+const struct verb *verb_find(const char *name)
+{
+    for_each_verb (verb) {
+        if (str_eq(verb->name, name))
+            return verb;
+    }
+    return NULL;
+}
