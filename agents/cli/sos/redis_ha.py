@@ -14,14 +14,14 @@ import stat
 from sos.report.plugins import DebianPlugin, Plugin, RedHatPlugin
 
 # Each expression matches a password, with the text before it as group 1.
-OF_REDIS = (
+REDIS_SECRETS = (
     r"(?i)(requirepass|masterauth|file-pass|sentinel-pass|auth-pass)\b.*",
     r"([ \t][\"'][<>]).*",
     r"([ \t][<>])(?!-> )\S+",  # "MASTER <-> REPLICA" is not a password.
     r"([#!])[0-9a-f]{64}",  # The hash of a password has no salt.
 )
 # This does not match the path of the file `auth`, or the name of a variable.
-OF_HAPROXY = (r"(?i)((?<![/.(])(?:auth|password)\b|setenv[ \t]+\S+|send-binary).*",)
+HAPROXY_SECRETS = (r"(?i)((?<![/.(])(?:auth|password)\b|setenv[ \t]+\S+|send-binary).*",)
 HIDDEN = r"\1 ********"
 
 # Redis's user owns these directories. add_copy_spec() would follow that user's links as root, and
@@ -47,7 +47,7 @@ def read_untrusted(path):
 
 class RedisHA(Plugin, RedHatPlugin, DebianPlugin):  # The sos of Debian 12 ignores an IndependentPlugin.
 
-    short_desc = "Redis, kept available by Pacemaker"
+    short_desc = "Redis high availability with Pacemaker"
     plugin_name = "redis_ha"
     profiles = ("cluster", "services")
     packages = ("redis-ha-agents",)
@@ -63,12 +63,12 @@ class RedisHA(Plugin, RedHatPlugin, DebianPlugin):  # The sos of Debian 12 ignor
         text = read_untrusted(path)
         if text is None:
             text = "Not collected: this is a link, not a regular file, or not readable.\n"
-        for expression in OF_REDIS:
+        for expression in REDIS_SECRETS:
             text = re.sub(expression, HIDDEN, text)
         self.add_string_as_file(text, path.strip("/").replace("/", "."))
 
     def postproc(self):
-        for expression in OF_REDIS:
+        for expression in REDIS_SECRETS:
             self.do_path_regex_sub(r".*/(redis|valkey|sentinel)/", expression, HIDDEN)
-        for expression in OF_HAPROXY:
+        for expression in HAPROXY_SECRETS:
             self.do_path_regex_sub(r".*/haproxy", expression, HIDDEN)

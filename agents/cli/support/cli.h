@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What the verbs of redis-ha share: their exit codes, and the way to this node's redis-watch.
+ * Declares the verbs of redis-ha and what they share: exit codes, error reporting, and access to
+ * the local redis-watch.
  */
 #ifndef RHA_CLI_SUPPORT_CLI_H
 #define RHA_CLI_SUPPORT_CLI_H
@@ -9,43 +10,46 @@
 #include "common/helper.h"
 #include "common/redis/server.h"
 
-enum cli_exit { /* of a verb that changes something; `status` has those of enum verdict_state */
+/* `status` has exit codes of its own, which follow the conventions of monitoring plugins. */
+enum cli_exit {
     CLI_DONE = 0,
-    CLI_NOT_DONE = 1, /* nothing has changed */
-    CLI_FAILED = 2,   /* something has */
-    CLI_UNKNOWN = 3,  /* of `status`: it could not find out */
+    CLI_NOT_DONE = 1, /* The verb failed and changed nothing. */
+    CLI_FAILED = 2,   /* The verb failed after it had changed something. */
+    CLI_UNKNOWN = 3,  /* `status` could not determine the state. */
 };
 
-/* What was typed behind the verb. */
+/* The parsed command line of a verb. */
 struct cli_args {
-    struct strlist options; /* NAME=VALUE, or `NAME=` */
-    const char *name;       /* the word that is no option; NULL */
-    const char *resource;   /* of a verb that is about one; of others NULL if none was given */
+    struct strlist options; /* "NAME=VALUE" for each option, or "NAME=" for a flag. */
+    const char *name;       /* The positional argument, or NULL. */
+    const char *resource;   /* The Redis resource. NULL if none was given or required. */
 };
 
-/* Each returns an exit code, and has told what there is to tell. */
-int cli_status(const struct cli_args *words);
-int cli_switchover(const struct cli_args *words);
-int cli_check(const struct cli_args *words);
-int cli_history(const struct cli_args *words);
-int cli_force_promote(const struct cli_args *words);
-int cli_metrics(const struct cli_args *words);
-int cli_restart(const struct cli_args *words);
-int cli_backup(const struct cli_args *words);
-int cli_restore(const struct cli_args *words);
-int cli_setup(const struct cli_args *words);
-int cli_append_config(const struct cli_args *words);
+/* Each verb prints its own result or error, and returns the exit code of the program. */
+int cli_status(const struct cli_args *args);
+int cli_switchover(const struct cli_args *args);
+int cli_check(const struct cli_args *args);
+int cli_history(const struct cli_args *args);
+int cli_force_promote(const struct cli_args *args);
+int cli_metrics(const struct cli_args *args);
+int cli_restart(const struct cli_args *args);
+int cli_backup(const struct cli_args *args);
+int cli_restore(const struct cli_args *args);
+int cli_setup(const struct cli_args *args);
+int cli_append_config(const struct cli_args *args);
 
-/* ---- what a verb does for another one ---- */
+/* ---- Parts of one verb that other verbs use ---- */
 
 /*
  * Switches over to the best replica, prints the result in one line, and updates `report`. Returns
  * an exit code. Sets `other_took_over` if it failed because a node other than that replica was
  * promoted.
  */
-int cli_hand_over(struct report *report, bool *other_took_over);
-/* Prints the first line of `status`, once all is well or the time is over. CLI_FAILED: clients
- * cannot write. */
+int cli_switch_to_best_replica(struct report *report, bool *other_took_over);
+/*
+ * Prints the first line of `status` as soon as the state is OK, or else after `settle_ms`. Returns
+ * CLI_DONE if clients can write, and CLI_FAILED if they cannot or if that is unknown.
+ */
 int cli_print_state(const char *resource, int64_t settle_ms);
 /*
  * Verifies that every running server could save its dataset within Pacemaker's stop timeout.
@@ -64,25 +68,49 @@ int cli_require_accepted_certificates(const char *resource);
 
 /* ---- watch.c ---- */
 
-/* Says why, on standard error. Returns CLI_FAILED if something has changed, else CLI_NOT_DONE. */
-#define cli_end(changed, ...) cli_end_because(changed, text_format(__VA_ARGS__))
+/*
+ * Prints why a verb has failed on standard error. Returns CLI_FAILED if `changed` is true, and
+ * otherwise CLI_NOT_DONE. The macros take a printf format.
+ */
+int cli_print_failure(bool changed, const char *reason);
+#define cli_end(changed, ...) cli_print_failure(changed, text_format(__VA_ARGS__))
 #define cli_refuse(...)       cli_end(false, __VA_ARGS__)
-int cli_end_because(bool changed, const char *why);
-/* Those that have a redis-watch on this node. The caller clears them. */
+
+/* Returns the IDs of the resources that have a redis-watch on this node. The caller clears them. */
 struct strlist cli_resources(void);
-/* The only one that there is. NULL, with the reason on standard error: there is none, or there are
- * several. */
+
+/*
+ * Returns the ID of the only resource that has a redis-watch on this node. If there is none, or
+ * more than one, prints an error and returns NULL.
+ */
 const char *cli_find_resource(void);
-/* Root's order to the redis-watch. NULL: it is done; else why not, as phrase(). */
-const char *cli_watch_request(const char *resource, const char *order, const char *node);
-/* report_query() for a verb that cannot do without. False, with the reason on standard error. */
+
+/* The commands of cli_watch_request(). They are part of the control socket's protocol. */
+#define CLI_REQUEST_SWITCHOVER "move"    /* Makes the node the switchover target. */
+#define CLI_REQUEST_FORCE      "force"   /* Promotes the node even if data may be lost. */
+#define CLI_REQUEST_GIVE_UP    "give-up" /* Stops waiting for the data of an absent node. */
+#define CLI_REQUEST_IS_RUNNING "runs"    /* Succeeds if the node's redis-watch is running. */
+
+/*
+ * Sends a command about `node` to the local redis-watch. Requires root. Returns NULL if it was
+ * accepted, and otherwise the reason, which need not be freed.
+ */
+const char *cli_watch_request(const char *resource, const char *command, const char *node);
+
+/* Queries the local redis-watch for its report. Prints an error and returns false on failure. */
 bool cli_query_report(const char *resource, struct report *report);
-/* Asks again until it is so of that node. False: in vain. */
-bool cli_wait(struct report *report, int64_t ms, const char *node,
-              bool (*is_so)(const struct report *report, const char *node));
-/* It has data of the primary's epoch, which come from the primary. */
+
+/*
+ * Refreshes `report` until `condition` is true for it and `node`. Returns false if that does not
+ * happen within `timeout_ms`. `node` must not point into the report.
+ */
+bool cli_wait(struct report *report, int64_t timeout_ms, const char *node,
+              bool (*condition)(const struct report *report, const char *node));
+
+/* Returns true if the node is a connected replica and its data are from the primary's epoch. */
 bool cli_is_replicating(const struct report *report, const struct report_node *node);
-/* Somebody leads, and takes writes. */
+
+/* Returns true if there is a primary and it accepts writes. */
 bool cli_accepts_writes(const struct report *report);
 
 /* ---- paths.c ---- */

@@ -16,7 +16,7 @@
 #include <sys/statvfs.h>
 
 #define OPEN_MS     10000
-#define ANSWER_MS   3000
+#define REPLY_MS    3000
 #define VERIFY_MS   (60 * 60 * 1000)
 #define DOWNLOAD_MS (24 * 60 * 60 * 1000)
 #define COPY_CHUNK  (16 << 20)
@@ -28,7 +28,7 @@ struct step {
     struct progress progress;
 };
 
-/* ---- configuration ---- */
+/* ---- Configuration ---- */
 
 int dump_open(struct dump *dump, const char *resource)
 {
@@ -43,7 +43,7 @@ int dump_open(struct dump *dump, const char *resource)
     return CLI_DONE;
 }
 
-/* ---- servers ---- */
+/* ---- Servers ---- */
 
 struct redis_endpoint dump_endpoint(const struct dump *dump, const struct report_node *node)
 {
@@ -59,7 +59,7 @@ struct redis_endpoint dump_endpoint(const struct dump *dump, const struct report
 int dump_command(const struct redis_endpoint *endpoint, const char *const *command,
                  struct strlist *reply, const char **problem)
 {
-    struct deadline deadline = deadline_in(ANSWER_MS);
+    struct deadline deadline = deadline_in(REPLY_MS);
     cleanup_redis_client struct redis_client *client = NULL;
     char *refusal = NULL;
     int rc = redis_client_open(endpoint, deadline, &client, &refusal);
@@ -80,12 +80,14 @@ int dump_query_info(const struct redis_endpoint *endpoint, struct redis_info *in
     const char *problem;
     int rc = dump_command(endpoint, (const char *const[]){"INFO", NULL}, &reply, &problem);
 
-    return rc ? rc : redis_info_parse(reply.item[0], info);
+    if (rc)
+        return rc;
+    return redis_info_parse(reply.item[0], info);
 }
 
-/* ---- files ---- */
+/* ---- Files ---- */
 
-static bool download_goes_on(const struct redis_snapshot *snapshot, void *data)
+static bool on_download_progress(const struct redis_snapshot *snapshot, void *data)
 {
     struct step *step = data;
 
@@ -100,7 +102,7 @@ const char *dump_download(const struct dump *dump, const struct report_node *nod
     struct redis_endpoint endpoint = dump_endpoint(dump, node);
     struct step step = {dump,
                         progress_begin(text_format("Copying the dataset from %s", node->name))};
-    struct redis_snapshot snapshot = {.fd = fd, .on_progress = download_goes_on, .data = &step};
+    struct redis_snapshot snapshot = {.fd = fd, .on_progress = on_download_progress, .data = &step};
     cleanup_free char *problem = NULL;
     int rc;
 
@@ -160,7 +162,7 @@ static bool parse_summary(char *output, struct rdb_summary *summary)
     return has_keys;
 }
 
-static bool verification_goes_on(void *data)
+static bool on_verification_progress(void *data)
 {
     struct step *step = data;
 
@@ -177,18 +179,18 @@ static int reopen_read_only(const struct dump *dump, int fd)
     return copy < 0 ? -errno : copy;
 }
 
-/* Has the checker read `input`, which Redis's user has opened. */
+/* Runs the checker on `input`, which Redis's user has opened. */
 static const char *run_checker(const struct dump *dump, int input, struct rdb_summary *summary)
 {
     const char *const argv[] = {find_checker(dump), "/proc/self/fd/0", NULL};
     struct step step = {dump, progress_begin("Verifying the file")};
-    const struct run_options how = {.deadline = deadline_in(VERIFY_MS),
-                                    .should_continue = verification_goes_on,
-                                    .data = &step,
-                                    .user = &dump->server.privileges,
-                                    .input = input};
+    const struct run_options options = {.deadline = deadline_in(VERIFY_MS),
+                                        .should_continue = on_verification_progress,
+                                        .data = &step,
+                                        .user = &dump->server.privileges,
+                                        .input = input};
     cleanup_run struct run_result result = {0};
-    int rc = input < 0 ? input : run_program_as(&how, argv, &result);
+    int rc = input < 0 ? input : run_program_as(&options, argv, &result);
 
     if (!dump->should_continue(dump->data))
         return DUMP_INTERRUPTED;
@@ -200,9 +202,8 @@ static const char *run_checker(const struct dump *dump, int input, struct rdb_su
     return NULL;
 }
 
-/* Copies `size` bytes into the empty file `copy`, and lets everybody read it. Returns 0 or -errno.
- */
-static int copy_readably(const struct dump *dump, int from, int copy, int64_t size)
+/* Copies `size` bytes into the empty file `copy`, with mode 0644. Returns 0 or -errno. */
+static int copy_world_readable(const struct dump *dump, int from, int copy, int64_t size)
 {
     struct progress progress = progress_begin("Copying the file to the local disk to verify it");
     struct statvfs disk;
@@ -233,7 +234,7 @@ static const char *verify_copy(const struct dump *dump, int fd, struct rdb_summa
 {
     cleanup_close int copy = open(dump->context.state_dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
     cleanup_close int input = -1;
-    int rc = copy < 0 ? -errno : copy_readably(dump, fd, copy, summary->size);
+    int rc = copy < 0 ? -errno : copy_world_readable(dump, fd, copy, summary->size);
 
     if (rc == -ECANCELED)
         return DUMP_INTERRUPTED;

@@ -3,8 +3,8 @@
  * What `backup` and `restore` share: the local Redis configuration, connections to the cluster's
  * servers, and downloading and verifying RDB files.
  *
- * A function that returns a text returns NULL on success and otherwise the problem. The text need
- * not be freed.
+ * A function that returns a string returns NULL on success and otherwise the problem. The string
+ * need not be freed.
  */
 #ifndef RHA_CLI_SUPPORT_DUMP_H
 #define RHA_CLI_SUPPORT_DUMP_H
@@ -59,7 +59,7 @@ const char *dump_download(const struct dump *dump, const struct report_node *nod
                           bool *write_failed);
 
 /*
- * Has redis-check-rdb read the whole file, as Redis's user. If that user may not read it, the
+ * Runs redis-check-rdb on the whole file, as Redis's user. If that user may not read it, the
  * checker gets a temporary copy in the state directory.
  */
 const char *dump_verify(const struct dump *dump, int fd, struct rdb_summary *summary);

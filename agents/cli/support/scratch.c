@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The scratch server is asked for INFO on a Unix socket in its directory until it has loaded.
+ * The scratch server is polled with INFO on a Unix socket in its directory until it has loaded.
  */
 #include "cli/support/scratch.h"
 
@@ -102,7 +102,7 @@ static void build_command(const struct scratch *scratch, const char *directory,
     strlist_add_pair(argv, "--aclfile", aclfile); /* It may be relative to the real directory. */
 }
 
-/* Returns false to end the server. */
+/* Checks whether the server has finished loading. Returns false to have it killed. */
 static bool poll_server(void *data)
 {
     struct scratch *scratch = data;
@@ -129,22 +129,22 @@ static bool poll_server(void *data)
 static const char *explain_exit(const struct redis_server *server, struct run_result *run)
 {
     bool in_config;
-    char *words =
+    char *reason =
         redis_log_exit_reason(run->output, server->config, &server->privileges, &in_config);
 
-    if (!words)
+    if (!reason)
         return text_format("the server exited with code %d", run->exit_code);
-    str_one_line(words);
-    return text_own(words);
+    str_one_line(reason);
+    return text_own(reason);
 }
 
 static struct scratch_result run_server(struct scratch *scratch, const char *directory)
 {
     const struct redis_server *server = &scratch->dump->server;
-    const struct run_options how = {.deadline = deadline_in(LOAD_MS),
-                                    .should_continue = poll_server,
-                                    .data = scratch,
-                                    .user = &server->privileges};
+    const struct run_options options = {.deadline = deadline_in(LOAD_MS),
+                                        .should_continue = poll_server,
+                                        .data = scratch,
+                                        .user = &server->privileges};
     cleanup_strlist struct strlist argv = {0};
     cleanup_run struct run_result run = {0};
     struct scratch_result failure = {.outcome = SCRATCH_FAILED};
@@ -152,7 +152,7 @@ static struct scratch_result run_server(struct scratch *scratch, const char *dir
 
     build_command(scratch, directory, &argv);
     scratch->progress = progress_begin("Loading the file in a scratch server");
-    rc = run_program_as(&how, (const char *const *)argv.item, &run);
+    rc = run_program_as(&options, (const char *const *)argv.item, &run);
     if (scratch->is_decided)
         return scratch->result;
     if (!rc && run.exit_code == 128 + SIGKILL)

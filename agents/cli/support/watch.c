@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The way to this node's redis-watch. It has two sockets: one tells all that it knows, to whoever
- * is in the group haclient; the other takes root's orders. Also finds the resource where --resource
- * is not given, and prints "Not done:" for all verbs.
+ * The client side of the local redis-watch, which has two sockets. The status socket serves its
+ * report to root and the group haclient, and the control socket accepts commands from root.
  */
 #include "cli/support/cli.h"
 
@@ -11,13 +10,17 @@
 #include <glob.h>
 #include <string.h>
 
-#define ASK_MS    5000
-#define LOOK_MS   20
-#define DIRECTORY RHA_RUN_DIR "/" REPORT_DIRECTORY "/"
+#define REQUEST_MS       5000
+#define POLL_MS          20
+#define SOCKET_DIRECTORY RHA_RUN_DIR "/" REPORT_DIRECTORY "/"
 
-int cli_end_because(bool changed, const char *why)
+/* A reply on the control socket begins with one of these keywords. */
+#define REPLY_ACCEPTED "done"
+#define REPLY_REFUSED  "refused "
+
+int cli_print_failure(bool changed, const char *reason)
 {
-    fprintf(stderr, "%s%s\n", changed ? "Not done yet: " : "Not done: ", why);
+    fprintf(stderr, "%s%s\n", changed ? "Not done yet: " : "Not done: ", reason);
     return changed ? CLI_FAILED : CLI_NOT_DONE;
 }
 
@@ -26,9 +29,9 @@ struct strlist cli_resources(void)
     struct strlist names = {0};
     glob_t sockets = {0};
 
-    (void)glob(DIRECTORY "*.sock", 0, NULL, &sockets);
+    (void)glob(SOCKET_DIRECTORY "*.sock", 0, NULL, &sockets);
     for (size_t i = 0; i < sockets.gl_pathc; i++) {
-        const char *name = sockets.gl_pathv[i] + strlen(DIRECTORY);
+        const char *name = sockets.gl_pathv[i] + strlen(SOCKET_DIRECTORY);
 
         strlist_add(&names, strndup(name, strlen(name) - strlen(".sock")));
     }
@@ -38,7 +41,7 @@ struct strlist cli_resources(void)
 
 const char *cli_find_resource(void)
 {
-    static struct strlist names; /* it ends with the program */
+    static struct strlist names; /* The result must stay valid until the program exits. */
 
     names = cli_resources();
     if (names.count == 1)
@@ -52,22 +55,25 @@ const char *cli_find_resource(void)
     return NULL;
 }
 
-const char *cli_watch_request(const char *resource, const char *order, const char *node)
+const char *cli_watch_request(const char *resource, const char *command, const char *node)
 {
     const struct ocf_context context = helper_context("redis", resource, "");
-    char line[REQUEST_LINE_SIZE];
-    int rc = helper_request(&context, text_format("%s %s", order, node), deadline_in(ASK_MS), line);
+    char reply[REQUEST_LINE_SIZE];
+    int rc = helper_request(&context, text_format("%s %s", command, node), deadline_in(REQUEST_MS),
+                            reply);
 
     if (rc)
         return text_format("redis-watch gives no answer here: %s", strerror(-rc));
-    if (str_starts(line, "done"))
+    if (str_starts(reply, REPLY_ACCEPTED))
         return NULL;
-    return text_format("%s", line + (str_starts(line, "refused ") ? strlen("refused ") : 0));
+    if (str_starts(reply, REPLY_REFUSED))
+        return text_format("%s", reply + strlen(REPLY_REFUSED));
+    return text_format("%s", reply);
 }
 
 bool cli_query_report(const char *resource, struct report *report)
 {
-    int rc = report_query(resource, REPORT_NOW, deadline_in(ASK_MS), report);
+    int rc = report_query(resource, REPORT_NOW, deadline_in(REQUEST_MS), report);
 
     if (rc)
         fprintf(stderr, "redis-ha: the redis-watch of %s gives no answer here: %s\n", resource,
@@ -75,15 +81,16 @@ bool cli_query_report(const char *resource, struct report *report)
     return rc == 0;
 }
 
-bool cli_wait(struct report *report, int64_t ms, const char *node,
-              bool (*is_so)(const struct report *report, const char *node))
+bool cli_wait(struct report *report, int64_t timeout_ms, const char *node,
+              bool (*condition)(const struct report *report, const char *node))
 {
-    struct deadline deadline = deadline_in(ms);
+    struct deadline deadline = deadline_in(timeout_ms);
 
-    while (!is_so(report, node)) {
-        if (!deadline_sleep(deadline, LOOK_MS))
+    while (!condition(report, node)) {
+        if (!deadline_sleep(deadline, POLL_MS))
             return false;
-        (void)report_query(report->resource, REPORT_NOW, deadline, report); /* else once more */
+        /* A failed query leaves the report unchanged, and is retried. */
+        (void)report_query(report->resource, REPORT_NOW, deadline, report);
     }
     return true;
 }
@@ -92,8 +99,9 @@ bool cli_is_replicating(const struct report *report, const struct report_node *n
 {
     const struct report_node *primary = report_find(report, report->primary);
 
-    return primary && node->presence == REPORT_PRESENT && node->status == PROTOCOL_STATUS_REPLICA &&
-           node->epoch == primary->epoch;
+    if (!primary || node->presence != REPORT_PRESENT)
+        return false;
+    return node->status == PROTOCOL_STATUS_REPLICA && node->epoch == primary->epoch;
 }
 
 bool cli_accepts_writes(const struct report *report)

@@ -1,35 +1,39 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Times, amounts and causes in words for people. The day's clock is this node's, in its time zone.
+ * Implements the string pool, and the formatting of times, amounts and promotions.
  */
 #include "cli/text/format.h"
 
 #include <inttypes.h>
 #include <time.h>
 
-#define LONG_MS 10000 /* without a write: nobody has planned that */
+/* A planned switchover never causes this much write downtime. */
+#define SLOW_SWITCHOVER_MS 10000
 
 #define MINUTE_S 60
 #define HOUR_S   (60 * MINUTE_S)
 #define DAY_S    (24 * HOUR_S)
 
-static struct strlist texts;
+/* A date from last year is unambiguous without its year for this long. */
+#define RECENT_S (300 * DAY_S)
+
+static struct strlist pool;
 
 const char *text_own(char *text)
 {
     if (text)
-        strlist_add(&texts, text);
+        strlist_add(&pool, text);
     return text;
 }
 
 void text_free_all(void)
 {
-    strlist_clear(&texts);
+    strlist_clear(&pool);
 }
 
-const char *shell_quoted(const char *word)
+const char *shell_quoted(const char *argument)
 {
-    return text_own(shell_quote(word));
+    return text_own(shell_quote(argument));
 }
 
 const char *format_time(uint64_t time_s, uint64_t now_s)
@@ -43,9 +47,11 @@ const char *format_time(uint64_t time_s, uint64_t now_s)
     localtime_r(&now, &today);
     if (then.tm_year == today.tm_year && then.tm_yday == today.tm_yday)
         format = "%H:%M:%S";
-    else if (then.tm_year == today.tm_year || now_s < time_s + 300 * DAY_S)
+    else if (then.tm_year == today.tm_year || now_s < time_s + RECENT_S)
         format = "%b %d %H:%M";
-    return time_s && strftime(text, sizeof(text), format, &then) ? text_format("%s", text) : "-";
+    if (!time_s || !strftime(text, sizeof(text), format, &then))
+        return "-";
+    return text_format("%s", text);
 }
 
 const char *format_utc(uint64_t time_s)
@@ -70,11 +76,13 @@ const char *format_age(uint64_t age_s)
     return text_format("%" PRIu64 " days", age_s / DAY_S);
 }
 
-const char *format_duration(uint64_t length_ms)
+const char *format_duration(uint64_t duration_ms)
 {
-    return length_ms >= 10 * 1000
-               ? format_age(length_ms / 1000)
-               : text_format("%.*f s", length_ms < 100 ? 2 : 1, (double)length_ms / 1000);
+    int decimals = duration_ms < 100 ? 2 : 1;
+
+    if (duration_ms >= 10 * 1000)
+        return format_age(duration_ms / 1000);
+    return text_format("%.*f s", decimals, (double)duration_ms / 1000);
 }
 
 const char *format_bytes(int64_t bytes)
@@ -119,23 +127,23 @@ const char *format_loss(const struct report_promotion *promotion)
 
 const char *format_downtime(const struct report_promotion *promotion)
 {
-    const char *most = promotion->cause == REDIS_CAUSE_STARTED ? "up to " : "";
-
-    return promotion->downtime_ms
-               ? text_format("%s%s", most, format_duration(promotion->downtime_ms))
-               : "-";
+    if (!promotion->downtime_ms)
+        return "-";
+    if (promotion->cause == REDIS_CAUSE_STARTED)
+        return text_format("up to %s", format_duration(promotion->downtime_ms));
+    return format_duration(promotion->downtime_ms);
 }
 
 const char *format_role_change(const struct report_promotion *promotion)
 {
-    return !*promotion->from || str_eq(promotion->from, promotion->to)
-               ? promotion->to
-               : text_format("%s -> %s", promotion->from, promotion->to);
+    if (!*promotion->from || str_eq(promotion->from, promotion->to))
+        return promotion->to;
+    return text_format("%s -> %s", promotion->from, promotion->to);
 }
 
 bool promotion_was_slow(const struct report_promotion *promotion)
 {
-    return promotion->cause == REDIS_CAUSE_MOVED && promotion->downtime_ms >= LONG_MS;
+    return promotion->cause == REDIS_CAUSE_MOVED && promotion->downtime_ms >= SLOW_SWITCHOVER_MS;
 }
 
 const char *format_cause(const struct report_promotion *promotion)
@@ -155,12 +163,12 @@ const char *format_cause(const struct report_promotion *promotion)
         [REDIS_CAUSE_UNREACHABLE] = "%s was cut off from its clients",
         [REDIS_CAUSE_KILLED] = "Redis on %s was killed, as its writes could not be paused",
     };
+    const char *previous = *promotion->from ? promotion->from : "the last primary";
 
     if (promotion_was_slow(promotion))
-        return text_format("Pacemaker demoted %s",
-                           *promotion->from ? promotion->from : "the last primary");
+        return text_format("Pacemaker demoted %s", previous);
+    /* A cause that a newer release has recorded is read as REDIS_CAUSE_FIRST. */
     if (promotion->cause == REDIS_CAUSE_FIRST && *promotion->from)
         return "for a reason that only a newer build knows";
-    return text_format(causes[promotion->cause],
-                       *promotion->from ? promotion->from : "the last primary");
+    return text_format(causes[promotion->cause], previous);
 }

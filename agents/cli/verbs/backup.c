@@ -20,7 +20,7 @@
 
 struct backup {
     const char *path;
-    int64_t keep; /* 0: nothing is deleted. */
+    int64_t keep; /* The value of --keep, or 0 to delete nothing. */
     const struct facts *facts;
     struct dump dump;
     struct backup_dir dir;
@@ -151,23 +151,23 @@ static int run_backup(struct backup *backup)
     return rc;
 }
 
-int cli_backup(const struct cli_args *words)
+int cli_backup(const struct cli_args *args)
 {
-    const char *keep = strlist_lookup(&words->options, "keep");
+    const char *keep = strlist_lookup(&args->options, "keep");
     cleanup_gathered struct gathered gathered = {0};
-    struct maintenance_lock no_hold = {0}; /* It only reports signals. */
+    struct maintenance_lock unused_lock = {0}; /* It is never acquired, and only reports signals. */
     struct backup backup = {
-        .path = words->name,
-        .dump = {.should_continue = lock_keep_alive_callback, .data = &no_hold}};
+        .path = args->name,
+        .dump = {.should_continue = lock_keep_alive_callback, .data = &unused_lock}};
     int rc;
 
-    if (!words->name)
+    if (!args->name)
         return cli_refuse("specify the directory for the backup.");
     if (geteuid() != 0)
         return cli_refuse("run this command as root.");
     if (keep && parse_int64(keep, 1, KEEP_MAX, &backup.keep) < 0)
         return cli_refuse("--keep %s: expected the number of backups to keep.", keep);
-    gather(words->resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
+    gather(args->resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
     backup.facts = gathered.facts[0];
     rc = dump_open_gathered(&backup.dump, &gathered);
     if (!rc) {

@@ -27,7 +27,7 @@ struct backup_file {
     int64_t keys, size;
 };
 
-/* ---- names ---- */
+/* ---- Names ---- */
 
 static uint32_t hash_of(const char *text)
 {
@@ -97,7 +97,7 @@ static struct strlist list_names(const struct backup_dir *dir, const char *prefi
     return names;
 }
 
-/* ---- the unfinished file ---- */
+/* ---- The unfinished file ---- */
 
 static void remove_work_directory(const struct backup_dir *dir, const char *name)
 {
@@ -189,7 +189,7 @@ void backup_dir_close(struct backup_dir *dir)
     cleanup_closep(&dir->fd);
 }
 
-/* ---- retention ---- */
+/* ---- Retention ---- */
 
 /* Only regular files with the same owner as the new backup count, so nobody can plant one. */
 static size_t find_backups(const struct backup_dir *dir, const struct strlist *names,

@@ -11,10 +11,10 @@
 #include "config.h"
 #include <string.h>
 
-#define WATCH_START_MS 3000  /* A watch that has just started needs this to hear the others. */
+#define WATCH_START_MS 3000  /* A new redis-watch needs this long to discover its peers. */
 #define ELECTION_MS    15000 /* An election that is in progress may succeed without help. */
-#define PROMOTION_MS   60000 /* The watch honours a forced promotion for this long. */
-#define SETTLE_MS      5000  /* Replicas and client endpoints follow the new primary. */
+#define PROMOTION_MS   60000 /* redis-watch honours a forced promotion for this long. */
+#define SETTLE_MS      5000  /* Replicas and client endpoints need this long to switch. */
 #define POLL_MS        200
 #define WATCH_MS       5000
 #define PACEMAKER_MS   10000
@@ -55,7 +55,7 @@ static int require_watch_on(const char *resource, const char *node)
     struct deadline deadline = deadline_in(WATCH_START_MS);
     const char *error;
 
-    while ((error = cli_watch_request(resource, "runs", node))) {
+    while ((error = cli_watch_request(resource, CLI_REQUEST_IS_RUNNING, node))) {
         if (!deadline_sleep(deadline, POLL_MS))
             return cli_refuse("%s", error);
     }
@@ -93,7 +93,7 @@ static int gather_settled(const char *resource, struct gathered *gathered)
     }
 }
 
-/* A server without its watch may be accepting writes, and nothing can make it stop. */
+/* A server without its redis-watch may be accepting writes, and nothing can make it stop. */
 static int require_no_unwatched_server(const struct facts *facts)
 {
     for_each_node (node, facts) {
@@ -195,7 +195,7 @@ static int refuse_without_terminal(const struct promotion *promotion)
 static int confirm_losses(const struct promotion *promotion, const struct strlist *options)
 {
     for_each_loser (node, promotion) {
-        char answer[2 * REPORT_NAME_SIZE] = "";
+        char input[2 * REPORT_NAME_SIZE] = "";
 
         if (strlist_contains(options, text_format("give-up=%s", node->name)))
             continue;
@@ -203,9 +203,9 @@ static int confirm_losses(const struct promotion *promotion, const struct strlis
             return refuse_without_terminal(promotion);
         printf("Type %s to give up its data: ", node->name);
         fflush(stdout);
-        if (fgets(answer, sizeof(answer), stdin))
-            answer[strcspn(answer, "\r\n")] = '\0';
-        if (!str_eq(answer, node->name))
+        if (fgets(input, sizeof(input), stdin))
+            input[strcspn(input, "\r\n")] = '\0';
+        if (!str_eq(input, node->name))
             return cli_refuse("confirmation did not match. Aborted; nothing was changed.");
     }
     return CLI_DONE;
@@ -225,6 +225,13 @@ static bool is_loss_confirmed(const struct promotion *promotion, const struct re
     return false;
 }
 
+static bool still_has_dataset(const struct report_node *now, const struct report_node *shown)
+{
+    if (!report_has_dataset(now))
+        return false;
+    return now->keys >= shown->keys && now->dataset.offset >= shown->dataset.offset;
+}
+
 /* The operator may take minutes to answer. Meanwhile a server can crash, or a node can return. */
 static int require_unchanged(const struct promotion *promotion, const struct report *now)
 {
@@ -233,8 +240,7 @@ static int require_unchanged(const struct promotion *promotion, const struct rep
 
     if (!str_eq(now->primary, promotion->facts->report.primary))
         return cli_refuse("the primary has changed in the meantime. See redis-ha status.");
-    if (!target || !report_has_dataset(target) || target->keys < shown->keys ||
-        target->dataset.offset < shown->dataset.offset)
+    if (!target || !still_has_dataset(target, shown))
         return cli_refuse("Redis on %s does not respond, or has less data than shown above.\n"
                           "Nothing was changed. See redis-ha status.",
                           shown->name);
@@ -252,13 +258,15 @@ static int require_unchanged(const struct promotion *promotion, const struct rep
 
 /*
  * Writes off the absent node that the cluster is waiting for, if the operator has confirmed its
- * loss. The watch names one such node at a time. A refusal is retried at the next poll.
+ * loss. The report names one such node at a time. A refusal is retried at the next poll.
  */
 static void give_up_awaited_node(const struct promotion *promotion, const struct report *report)
 {
     for_each_node (node, report) {
-        if (node->awaited && node->presence != REPORT_PRESENT && is_loss_confirmed(promotion, node))
-            (void)cli_watch_request(report->resource, "give-up", node->name);
+        bool is_absent = node->presence != REPORT_PRESENT;
+
+        if (node->awaited && is_absent && is_loss_confirmed(promotion, node))
+            (void)cli_watch_request(report->resource, CLI_REQUEST_GIVE_UP, node->name);
     }
 }
 
@@ -270,7 +278,7 @@ static int promote(const struct promotion *promotion, struct report *report)
 {
     const char *resource = promotion->facts->resource, *target = promotion->target->name;
     struct deadline deadline = deadline_in(PROMOTION_MS);
-    const char *error = cli_watch_request(resource, "force", target);
+    const char *error = cli_watch_request(resource, CLI_REQUEST_FORCE, target);
 
     if (error)
         return cli_refuse("%s", error);
@@ -308,10 +316,10 @@ static int force(struct facts *facts, const char *name, const struct strlist *op
     return promote(&promotion, &report);
 }
 
-int cli_force_promote(const struct cli_args *words)
+int cli_force_promote(const struct cli_args *args)
 {
     cleanup_gathered struct gathered gathered = {0};
-    const char *resource = words->resource, *name = words->name;
+    const char *resource = args->resource, *name = args->name;
     const struct report *report;
     bool is_other_primary;
 
@@ -337,5 +345,5 @@ int cli_force_promote(const struct cli_args *words)
         printf("%s is already the primary.\n", name);
         return CLI_DONE;
     }
-    return force(gathered.facts[0], name, &words->options);
+    return force(gathered.facts[0], name, &args->options);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * redis-ha history: the last promotions, the latest first, as the watches have them on record.
+ * redis-ha history: lists the promotions that redis-watch has recorded, newest first.
  */
 #include "cli/support/cli.h"
 
@@ -8,7 +8,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define ROW "%-12s  %-*s  %12s  %13s  %s\n"
+#define DAY_S 86400
+#define ROW   "%-12s  %-*s  %12s  %13s  %s\n"
 
 static void print_table(const struct report *report)
 {
@@ -20,14 +21,14 @@ static void print_table(const struct report *report)
     for (size_t i = report->promotion_count; i-- > 0;) {
         const struct report_promotion *promotion = &report->promotions[i];
 
-        /* The time is as of another day: a list has dates. */
-        printf(ROW, format_time(promotion->when_s, promotion->when_s + 86400), width,
+        /* Formatting the time relative to the next day puts a date in every row. */
+        printf(ROW, format_time(promotion->when_s, promotion->when_s + DAY_S), width,
                format_role_change(promotion), format_downtime(promotion), format_loss(promotion),
                format_cause(promotion));
     }
 }
 
-static void print_list(const struct report *report)
+static void print_promotions_json(const struct report *report)
 {
     print_json_text(stdout, "{\"resource\": ", report->resource);
     fputs(", \"promotions\": [", stdout);
@@ -46,14 +47,14 @@ static void print_list(const struct report *report)
     puts("]}");
 }
 
-int cli_history(const struct cli_args *words)
+int cli_history(const struct cli_args *args)
 {
     struct report report;
 
-    if (!cli_query_report(words->resource, &report))
+    if (!cli_query_report(args->resource, &report))
         return CLI_NOT_DONE;
-    if (strlist_lookup(&words->options, "json"))
-        print_list(&report);
+    if (strlist_lookup(&args->options, "json"))
+        print_promotions_json(&report);
     else
         print_table(&report);
     return CLI_DONE;

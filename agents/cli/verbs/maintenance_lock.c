@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Has Pacemaker stop and start servers for `restart` and `restore`, and waits until each is off,
- * back, and follows again. cibadmin makes or changes the constraint for that in one step. The
- * maker's node stands in the id of the date, since Pacemaker's schema has no place for a remark.
+ * cibadmin creates or replaces the constraint atomically, which is what makes it a lock. The
+ * owner's node is encoded in the ID of the date expression, because Pacemaker's schema has no place
+ * for a comment.
  */
 #include "cli/verbs/maintenance_lock.h"
 
@@ -16,24 +16,26 @@
 #include <sys/file.h>
 #include <time.h>
 
-#define LOOK_MS      50
+#define POLL_MS      50
 #define PACEMAKER_MS 10000
 #define STOP_MS      (10 * 60 * 1000) /* This is allowed on top of the stop timeout. */
-#define BACK_MS      20000            /* without a sign of life */
-#define SYNC_MS      (60 * 60 * 1000) /* with one: it loads its data, and copies what it lacks */
-#define LASTS_S      60
+#define IDLE_MS      20000            /* A replica gets this long without any sign of progress. */
+#define SYNC_MS      (60 * 60 * 1000) /* It gets this long while it loads or synchronizes. */
+#define LIFETIME_S   60
 #define RENEW_MS     20000
-#define ANOTHER      "somebody else restarts Redis now."
-#define EXISTS       108 /* cibadmin's exit code: an element of that id is there */
+
+#define NO_NODE         "-" /* No node can have this name. */
+#define ALREADY_LOCKED  "somebody else restarts Redis now."
+#define CIBADMIN_EXISTS 108 /* cibadmin exits with this if an element with that ID exists. */
 
 static volatile sig_atomic_t is_interrupted;
 
-static void interrupt(int signal)
+static void on_interrupt(int signal)
 {
     is_interrupted = true;
 }
 
-/* ---- the constraint ---- */
+/* ---- The constraint ---- */
 
 int run_pacemaker_tool(const char *const *argv)
 {
@@ -43,149 +45,172 @@ int run_pacemaker_tool(const char *const *argv)
     return rc ? rc : result.exit_code;
 }
 
-static int change(const char *action, const char *where, const char *what, const char *xml)
+/* Runs `cibadmin ACTION OPTION VALUE`, with `xml` as input unless that is NULL. */
+static int run_cibadmin(const char *action, const char *option, const char *value, const char *xml)
 {
-    return run_pacemaker_tool((const char *const[]){"cibadmin", action, where, what,
+    return run_pacemaker_tool((const char *const[]){"cibadmin", action, option, value,
                                                     xml ? "--xml-text" : NULL, xml, NULL});
 }
 
-/* No node is called "-". */
-static const char *write_constraint(const struct maintenance_lock *hold)
+static const char *constraint_xml(const struct maintenance_lock *lock)
 {
-    const char *id = hold->report.resource;
-    const char *role = hold->bans_promotion_only ? " role=\"Promoted\"" : "";
+    const char *id = lock->report.resource;
+    const char *role = lock->bans_promotion_only ? " role=\"Promoted\"" : "";
     const char *expression =
-        hold->expression_id ? hold->expression_id : text_format("%s-restart-node", id);
+        lock->expression_id ? lock->expression_id : text_format("%s-restart-node", id);
 
     return text_format("<rsc_location id=\"%s-restart\" rsc=\"%s\">"
                        "<rule id=\"%s-restart-rule\" score=\"-INFINITY\" boolean-op=\"and\"%s>"
                        "<expression id=\"%s\" attribute=\"#uname\" operation=\"%s\" value=\"%s\"/>"
                        "<date_expression id=\"" LOCK_OWNER_ID "%s\" operation=\"lt\" end=\"%s\"/>"
                        "</rule></rsc_location>",
-                       id, hold->clone, id, role, expression, hold->on_others ? "ne" : "eq",
-                       hold->node ? hold->node : "-", id, hold->report.node,
-                       format_utc((uint64_t)time(NULL) + LASTS_S));
+                       id, lock->clone, id, role, expression,
+                       lock->scope == LOCK_BAN_ALL_EXCEPT ? "ne" : "eq",
+                       lock->node ? lock->node : NO_NODE, id, lock->report.node,
+                       format_utc((uint64_t)time(NULL) + LIFETIME_S));
 }
 
-/* That of this node, or any for which `more` is true. */
-static const char *write_path(const struct maintenance_lock *hold, const char *more)
+/* Selects the constraint if this node owns it. `alternative` is "" or an XPath `or` clause. */
+static const char *constraint_xpath(const struct maintenance_lock *lock, const char *alternative)
 {
-    const char *id = hold->report.resource;
+    const char *id = lock->report.resource;
 
     return text_format("//rsc_location[@id='%s-restart']"
                        "[.//date_expression[@id='" LOCK_OWNER_ID "%s'%s]]",
-                       id, id, hold->report.node, more);
+                       id, id, lock->report.node, alternative);
 }
 
-/* What a process that is dead has left on this node goes, and all whose time is over. The lock
- * lasts as long as this process. As change(). */
-static int take_hold(struct maintenance_lock *hold)
+/*
+ * Creates the constraint, after deleting one that has expired or that a dead process on this node
+ * left behind. The file lock proves that no such process is alive; its descriptor deliberately
+ * stays open until this process exits. Returns 0, -errno, or the exit code of cibadmin.
+ */
+static int create_constraint(struct maintenance_lock *lock)
 {
-    const char *lock = text_format(RHA_STATE_DIR "/redis/%s/restart.lock", hold->report.resource);
-    const char *over = text_format(" or translate(@end, '-:TZ', '') < translate('%s', '-:TZ', '')",
-                                   format_utc((uint64_t)time(NULL)));
-    int fd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC, 0600), rc;
+    const char *path = text_format(RHA_STATE_DIR "/redis/%s/restart.lock", lock->report.resource);
+    const char *or_expired =
+        text_format(" or translate(@end, '-:TZ', '') < translate('%s', '-:TZ', '')",
+                    format_utc((uint64_t)time(NULL)));
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    int rc;
 
     if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) < 0)
-        return errno == EWOULDBLOCK ? EXISTS : -errno;
-    rc = change("--delete", "--xpath", write_path(hold, over), NULL);
-    rc = rc ? rc : change("--create", "--scope", "constraints", write_constraint(hold));
-    if (!rc)
-        hold->renewed_ms = clock_ms();
-    return rc;
+        return errno == EWOULDBLOCK ? CIBADMIN_EXISTS : -errno;
+    rc = run_cibadmin("--delete", "--xpath", constraint_xpath(lock, or_expired), NULL);
+    if (rc)
+        return rc;
+    rc = run_cibadmin("--create", "--scope", "constraints", constraint_xml(lock));
+    if (rc)
+        return rc;
+    lock->renewed_ms = clock_ms();
+    return 0;
 }
 
-bool lock_ban(struct maintenance_lock *hold, bool on_others, const char *node)
+bool lock_ban(struct maintenance_lock *lock, enum lock_scope scope, const char *node)
 {
-    bool done;
-
-    hold->on_others = on_others;
-    hold->node = node;
-    done = change("--replace", "--xpath", write_path(hold, ""), write_constraint(hold)) == 0;
-    if (done)
-        hold->renewed_ms = clock_ms();
-    return done;
+    lock->scope = scope;
+    lock->node = node;
+    if (run_cibadmin("--replace", "--xpath", constraint_xpath(lock, ""), constraint_xml(lock)))
+        return false;
+    lock->renewed_ms = clock_ms();
+    return true;
 }
 
-bool lock_keep_alive(struct maintenance_lock *hold)
+bool lock_keep_alive(struct maintenance_lock *lock)
 {
-    if (hold->renewed_ms && clock_ms() - hold->renewed_ms > RENEW_MS)
-        (void)lock_ban(hold, hold->on_others, hold->node); /* else it is tried again */
-    return !is_interrupted || hold->ignores_signals;
+    if (lock->renewed_ms && clock_ms() - lock->renewed_ms > RENEW_MS)
+        (void)lock_ban(lock, lock->scope, lock->node); /* The next call retries a failure. */
+    return !is_interrupted || lock->ignores_signals;
 }
 
-bool lock_keep_alive_callback(void *hold)
+bool lock_keep_alive_callback(void *lock)
 {
-    return lock_keep_alive(hold);
+    return lock_keep_alive(lock);
 }
 
-/* ---- the servers ---- */
+/* ---- The servers ---- */
 
-/* Where it is not to run. */
-static bool any_runs(const struct maintenance_lock *hold)
+/* Returns true if Redis still runs on a banned node, or if Pacemaker does not respond. */
+static bool is_banned_server_running(const struct maintenance_lock *lock)
 {
-    const char *id = hold->report.resource;
+    const char *id = lock->report.resource;
     cleanup_cluster_status struct cluster_status *monitor = NULL;
 
-    return cluster_status_query(deadline_in(PACEMAKER_MS), &monitor) ||
-           cluster_status_has(
-               monitor,
-               "/all/pacemaker-result/resources//resource[@id='%s' or starts-with(@id, "
-               "'%s:')][@active='true']/node[@name%s'%s']",
-               id, id, hold->on_others ? "!=" : "=", hold->node ? hold->node : "-");
+    if (cluster_status_query(deadline_in(PACEMAKER_MS), &monitor))
+        return true;
+    return cluster_status_has(
+        monitor,
+        "/all/pacemaker-result/resources//resource[@id='%s' or starts-with(@id, "
+        "'%s:')][@active='true']/node[@name%s'%s']",
+        id, id, lock->scope == LOCK_BAN_ALL_EXCEPT ? "!=" : "=", lock->node ? lock->node : NO_NODE);
 }
 
 /* A large dataset may have a stop timeout of any length. */
-static struct deadline stop_deadline(const struct maintenance_lock *hold)
+static struct deadline stop_deadline(const struct maintenance_lock *lock)
 {
     cleanup_cluster_status struct cluster_status *monitor = NULL;
 
     if (cluster_status_query(deadline_in(PACEMAKER_MS), &monitor) < 0)
         return deadline_in(STOP_MS);
-    return deadline_in(STOP_MS + save_fit_stop_timeout_ms(monitor, hold->report.resource));
+    return deadline_in(STOP_MS + save_fit_stop_timeout_ms(monitor, lock->report.resource));
 }
 
-bool lock_stop_servers(struct maintenance_lock *hold, bool on_others, const char *node)
+bool lock_stop_servers(struct maintenance_lock *lock, enum lock_scope scope, const char *node)
 {
     struct deadline deadline;
 
-    if (!lock_ban(hold, on_others, node))
+    if (!lock_ban(lock, scope, node))
         return false;
-    deadline = stop_deadline(hold);
-    while (any_runs(hold)) {
-        if (!lock_keep_alive(hold) || !deadline_sleep(deadline, LOOK_MS))
+    deadline = stop_deadline(lock);
+    while (is_banned_server_running(lock)) {
+        if (!lock_keep_alive(lock) || !deadline_sleep(deadline, POLL_MS))
             return false;
     }
     return true;
 }
 
-bool lock_wait_replicating(struct maintenance_lock *hold, const char *name)
+static bool has_rejoined(const struct maintenance_lock *lock, const struct report_node *node)
 {
-    struct deadline last = deadline_in(SYNC_MS), deadline = deadline_in(BACK_MS);
-    struct report *report = &hold->report;
+    const struct report *report = &lock->report;
+    /* A read-only interim primary passes its role to the first replica that catches up. */
+    bool was_promoted = str_eq(report->primary, node->name);
+
+    if (!was_promoted && !cli_is_replicating(report, node))
+        return false;
+    return lock->tolerates_paused_primary || cli_accepts_writes(report);
+}
+
+static bool is_making_progress(const struct report_node *node)
+{
+    return node->status == PROTOCOL_STATUS_LOADING || node->status == PROTOCOL_STATUS_SYNCING;
+}
+
+bool lock_wait_replicating(struct maintenance_lock *lock, const char *name)
+{
+    struct deadline limit = deadline_in(SYNC_MS), deadline = deadline_in(IDLE_MS);
+    struct report *report = &lock->report;
 
     do {
-        const struct report_node *node =
-            report_query(report->resource, REPORT_NOW, deadline, report)
-                ? NULL
-                : report_find(report, name);
-        /* A read-only interim primary hands its role to the first replica that catches up. */
-        bool is_back = node && (cli_is_replicating(report, node) || str_eq(report->primary, name));
+        const struct report_node *node;
 
-        if (is_back && (hold->tolerates_paused_primary || cli_accepts_writes(report)))
+        if (report_query(report->resource, REPORT_NOW, deadline, report))
+            continue;
+        node = report_find(report, name);
+        if (!node)
+            continue;
+        if (has_rejoined(lock, node))
             return true;
-        if (node &&
-            (node->status == PROTOCOL_STATUS_LOADING || node->status == PROTOCOL_STATUS_SYNCING))
-            deadline = deadline_min(last, deadline_in(BACK_MS));
-    } while (lock_keep_alive(hold) && deadline_sleep(deadline, LOOK_MS));
+        if (is_making_progress(node))
+            deadline = deadline_min(limit, deadline_in(IDLE_MS));
+    } while (lock_keep_alive(lock) && deadline_sleep(deadline, POLL_MS));
     return false;
 }
 
-/* ---- all ---- */
+/* ---- Acquiring and releasing the lock ---- */
 
 void catch_interrupts(void)
 {
-    const struct sigaction action = {.sa_handler = interrupt};
+    const struct sigaction action = {.sa_handler = on_interrupt};
     struct sigaction hangup = {0};
 
     (void)sigaction(SIGINT, &action, NULL);
@@ -195,20 +220,21 @@ void catch_interrupts(void)
         (void)sigaction(SIGHUP, &action, NULL);
 }
 
-int lock_acquire(struct maintenance_lock *hold, const struct facts *facts)
+int lock_acquire(struct maintenance_lock *lock, const struct facts *facts)
 {
     int rc;
 
-    memcpy(hold->report.resource, facts->resource, sizeof(hold->report.resource));
-    memcpy(hold->report.node, facts->here, sizeof(hold->report.node));
-    memcpy(hold->clone, facts->clone, sizeof(hold->clone));
-    rc = take_hold(hold);
+    memcpy(lock->report.resource, facts->resource, sizeof(lock->report.resource));
+    memcpy(lock->report.node, facts->here, sizeof(lock->report.node));
+    memcpy(lock->clone, facts->clone, sizeof(lock->clone));
+    rc = create_constraint(lock);
     if (rc)
-        return cli_refuse("%s", rc == EXISTS ? ANOTHER : "Pacemaker takes no constraint.");
+        return cli_refuse("%s", rc == CIBADMIN_EXISTS ? ALREADY_LOCKED
+                                                      : "Pacemaker takes no constraint.");
     return CLI_DONE;
 }
 
-int lock_begin(struct maintenance_lock *hold, const char *resource)
+int lock_begin(struct maintenance_lock *lock, const char *resource)
 {
     cleanup_gathered struct gathered gathered = {0};
     int rc;
@@ -216,29 +242,29 @@ int lock_begin(struct maintenance_lock *hold, const char *resource)
     if (geteuid() != 0)
         return cli_refuse("ask as root.");
     gather(resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
-    /* Another operator may stop the server here at any time, and with it its watch. */
+    /* Another operator may stop the local server, and its redis-watch, at any time. */
     if (gathered.facts[0]->watch == FACTS_ANSWERS)
-        hold->report = gathered.facts[0]->report;
+        lock->report = gathered.facts[0]->report;
     else if (gathered.monitor &&
              cluster_status_has(gathered.monitor,
                                 "/all/configuration//rsc_location[@id='%s-restart']", resource))
-        return cli_refuse(ANOTHER);
-    else if (!cli_query_report(resource, &hold->report))
+        return cli_refuse(ALREADY_LOCKED);
+    else if (!cli_query_report(resource, &lock->report))
         return cli_refuse("this command needs Redis to run on this node. Use another node or, if "
                           "Redis failed to start here, fix the cause and run:\n"
                           "pcs resource cleanup %s",
                           shell_quoted(gathered.facts[0]->clone));
     if (!gathered.facts[0]->managed)
         return cli_refuse("Pacemaker does not manage Redis now. See redis-ha status.");
-    rc = lock_acquire(hold, gathered.facts[0]);
+    rc = lock_acquire(lock, gathered.facts[0]);
     if (!rc)
         catch_interrupts();
     return rc;
 }
 
-void lock_release(struct maintenance_lock *hold)
+void lock_release(struct maintenance_lock *lock)
 {
-    if (hold->renewed_ms)
-        (void)change("--delete", "--xpath", write_path(hold, ""), NULL);
-    hold->renewed_ms = 0;
+    if (lock->renewed_ms)
+        (void)run_cibadmin("--delete", "--xpath", constraint_xpath(lock, ""), NULL);
+    lock->renewed_ms = 0;
 }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The maintenance lock of `restart` and `restore`.
+ * The maintenance lock lets one operator at a time stop and start the servers of a resource.
+ *
+ * The lock is a location constraint, which also bans Redis from the nodes that its owner chooses.
+ * It expires a minute after its last renewal, so the servers come back even if the command is
+ * killed.
  */
 #ifndef RHA_CLI_VERBS_MAINTENANCE_LOCK_H
 #define RHA_CLI_VERBS_MAINTENANCE_LOCK_H
@@ -8,51 +12,76 @@
 #include "cli/facts.h"
 #include "cli/support/cli.h"
 
-/*
- * To stop servers of a resource one operator at a time has hold of it: by a constraint, which keeps
- * Redis off the nodes that he wants. It ends by itself, a minute after its last renewal, so servers
- * come back even if this command is killed.
- */
+enum lock_scope {
+    LOCK_BAN_NODE,
+    LOCK_BAN_ALL_EXCEPT,
+};
+
 struct maintenance_lock {
-    struct report report; /* the last one that was asked for */
-    /* The next two take effect at the next lock_ban(). */
+    struct report report; /* The most recent report of the local redis-watch. */
+
+    /* These two take effect at the next lock_ban(). */
     bool bans_promotion_only;  /* Redis may run on the banned nodes, but not be promoted there. */
-    const char *expression_id; /* An ID in the constraint for agents to find; NULL: the default. */
-    bool ignores_signals;      /* If set, lock_keep_alive() is true even after a signal. */
+    const char *expression_id; /* An ID in the constraint for agents to find, or NULL. */
+
+    bool ignores_signals;          /* If set, lock_keep_alive() is true even after a signal. */
     bool tolerates_paused_primary; /* If set, lock_wait_replicating() does not wait for writes. */
-    /* The rest is hold.c's. */
+
+    /* The remaining fields are private. */
     char clone[REPORT_NAME_SIZE];
-    bool on_others;
+    enum lock_scope scope;
     const char *node;
-    int64_t renewed_ms; /* 0: there is no constraint */
+    int64_t renewed_ms; /* The clock_ms() of the last renewal; 0 if the lock is not held. */
 };
 
 /*
- * Returns an exit code, and says why it is not CLI_DONE. No server is touched yet. From here on
- * INT, TERM and HUP do not end this process: lock_keep_alive() tells of them.
+ * Verifies that this is root, that the local redis-watch responds and that Pacemaker manages the
+ * resource. Then calls lock_acquire() and catch_interrupts(). No server is affected yet. Returns an
+ * exit code, and prints the reason if it is not CLI_DONE.
  */
-int lock_begin(struct maintenance_lock *hold, const char *resource);
-/* These are the two parts of lock_begin(), for a caller that has checked the facts itself. They
- * need no local redis-watch. lock_acquire() returns an exit code and prints the reason. */
-int lock_acquire(struct maintenance_lock *hold, const struct facts *facts);
-void catch_interrupts(void);
-/* If that fails the constraint ends by itself. */
-void lock_release(struct maintenance_lock *hold);
+int lock_begin(struct maintenance_lock *lock, const char *resource);
 
-/* Keeps Redis off `node`, or off all others if `on_others`. NULL is a node that there is not: Redis
- * may run everywhere, or nowhere. `node` stays the caller's. False: somebody else has hold now, or
- * Pacemaker gives no answer. */
-bool lock_ban(struct maintenance_lock *hold, bool on_others, const char *node);
-/* The same, and waits until the servers there have ended. */
-bool lock_stop_servers(struct maintenance_lock *hold, bool on_others, const char *node);
-/* Until the server there follows, as long as it gives a sign of life. False: in vain. `name` must
- * not be part of the report, which is asked for anew. */
-bool lock_wait_replicating(struct maintenance_lock *hold, const char *name);
-/* Runs one of Pacemaker's tools. 0, -errno or its exit code. */
-int run_pacemaker_tool(const char *const *argv);
-/* To be called at least each 30 s. False: this process was asked to end. */
-bool lock_keep_alive(struct maintenance_lock *hold);
+/*
+ * Acquires the lock, for a caller that has checked the facts itself. This needs no local
+ * redis-watch. Returns an exit code, and prints the reason if it is not CLI_DONE.
+ */
+int lock_acquire(struct maintenance_lock *lock, const struct facts *facts);
+
+/* Deletes the constraint if the lock is held. If that fails, the constraint expires by itself. */
+void lock_release(struct maintenance_lock *lock);
+
+/* Keeps SIGINT, SIGTERM and SIGHUP from terminating the process. See lock_keep_alive(). */
+void catch_interrupts(void);
+
+/*
+ * Renews the lock if that is due, so it must be called at least every 30 seconds. Returns false if
+ * a signal has asked the process to exit.
+ */
+bool lock_keep_alive(struct maintenance_lock *lock);
 /* Calls lock_keep_alive(), and has the signature of a callback. */
-bool lock_keep_alive_callback(void *hold);
+bool lock_keep_alive_callback(void *lock);
+
+/*
+ * Replaces the previous ban. If `node` is NULL, LOCK_BAN_NODE bans nothing and LOCK_BAN_ALL_EXCEPT
+ * bans every node. `node` must stay valid until the next ban. Returns false if another operator has
+ * the lock now, or if Pacemaker does not respond.
+ */
+bool lock_ban(struct maintenance_lock *lock, enum lock_scope scope, const char *node);
+
+/*
+ * Calls lock_ban(), and waits until Pacemaker has stopped the banned servers. Returns false on an
+ * error, a timeout or a signal.
+ */
+bool lock_stop_servers(struct maintenance_lock *lock, enum lock_scope scope, const char *node);
+
+/*
+ * Waits until the server on the node `name` is replicating, and extends the timeout while that
+ * server is loading or synchronizing. Returns false on a timeout or a signal. `name` must not point
+ * into lock->report, which is refreshed.
+ */
+bool lock_wait_replicating(struct maintenance_lock *lock, const char *name);
+
+/* Runs a Pacemaker tool, and discards its output. Returns its exit code, or -errno. */
+int run_pacemaker_tool(const char *const *argv);
 
 #endif

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * redis-ha restart: a rolling restart. The replicas go first, then a switchover, then the previous
- * primary. Pacemaker stops and starts each server, through the constraint of hold.c.
+ * primary. Pacemaker stops and starts each server, under the maintenance lock.
  *
  * A server is stopped only while it is a replica of a primary that has just responded, so the
  * dataset always stays in memory on another node. Each step is verified, and anything unexpected
- * ends the run. See "Orderly stop" in docs/dev/architecture.md.
+ * stops the run. See "Orderly stop" in docs/dev/architecture.md.
  */
 #include "cli/verbs/maintenance_lock.h"
 
@@ -13,18 +13,18 @@
 #include "lib/process/run.h"
 #include <string.h>
 
-#define PACEMAKER_MS     10000
-#define COMMAND_MS       (60 * 60 * 1000)
-#define RESUME_MS        (60 * 60 * 1000) /* A later run resumes an earlier one for this long. */
-#define PROGRESS_MAX     65536
-#define SETTLE_MS        10000 /* Sentinels and HAProxies need a moment after the last restart. */
-#define FAILOVER_MS      20000 /* A failed run waits this long for a failover before it reports. */
-#define PROBE_MS         2000  /* A healthy primary may pause this long, for example to fork. */
-#define POLL_MS          100
-#define SWITCHOVER_TRIES 3
+#define PACEMAKER_MS        10000
+#define COMMAND_MS          (60 * 60 * 1000)
+#define RESUME_MS           (60 * 60 * 1000) /* A later run resumes an earlier one for this long. */
+#define PROGRESS_MAX        65536
+#define SETTLE_MS           10000 /* Sentinels and HAProxies need a moment after the last restart. */
+#define FAILOVER_MS         20000 /* A failed run waits this long for a failover before it reports. */
+#define PROBE_MS            2000 /* A healthy primary may pause this long, for example to fork. */
+#define POLL_MS             100
+#define SWITCHOVER_ATTEMPTS 3
 
 struct restart {
-    struct maintenance_lock hold;
+    struct maintenance_lock lock;
     const char *command;       /* The value of --run, or "". */
     const char *only;          /* The node that was named, or NULL for all nodes. */
     bool skips_save_check;     /* --force */
@@ -36,13 +36,13 @@ struct restart {
     uint64_t last_promotion_s; /* The time of the last promotion before this run. */
     int switchovers;           /* The number of attempts so far. */
     bool changed;              /* A server may have been stopped, or the primary moved. */
-    const char *failure;       /* Why the run ended early, or NULL. */
+    const char *failure;       /* Why the run stopped early, or NULL. */
 };
 
-/* Records why the run ends. Returns false, so that a step can return it. */
+/* Records why the run stops. Returns false, so that a step can return it. */
 static bool fail(struct restart *run, const char *reason)
 {
-    run->failure = lock_keep_alive(&run->hold) ? reason : "the command was interrupted.";
+    run->failure = lock_keep_alive(&run->lock) ? reason : "the command was interrupted.";
     return false;
 }
 
@@ -88,7 +88,7 @@ static bool is_pending(const struct restart *run, const struct report_node *node
 
 static bool any_pending(const struct restart *run)
 {
-    for_each_node (node, &run->hold.report) {
+    for_each_node (node, &run->lock.report) {
         if (is_pending(run, node))
             return true;
     }
@@ -110,7 +110,7 @@ static bool is_due_and_disconnected(const struct restart *run, const struct repo
 /* Returns an online replica that must be replicating before the run continues, or NULL. */
 static const struct report_node *find_missing_replica(const struct restart *run)
 {
-    const struct report *report = &run->hold.report;
+    const struct report *report = &run->lock.report;
 
     for_each_node (node, report) {
         if (node->presence == REPORT_OFFLINE || str_eq(node->name, report->primary))
@@ -124,7 +124,7 @@ static const struct report_node *find_missing_replica(const struct restart *run)
 /* Disconnected replicas go first, and the primary goes last. Returns NULL if no node is due. */
 static const struct report_node *find_next(const struct restart *run)
 {
-    const struct report *report = &run->hold.report;
+    const struct report *report = &run->lock.report;
     const struct report_node *next = NULL;
 
     for_each_node (node, report) {
@@ -160,14 +160,14 @@ static const char *find_incident(const struct restart *run, const struct report 
     return NULL;
 }
 
-/* Ends the run because a server is not replicating, with the best explanation that is known. */
+/* Stops the run because a server is not replicating, with the best explanation that is known. */
 static bool fail_not_replicating(struct restart *run, const char *name, const char *what)
 {
     cleanup_gathered struct gathered gathered = {0};
     const struct facts_node *node;
     const char *incident;
 
-    gather(run->hold.report.resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
+    gather(run->lock.report.resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
     incident = find_incident(run, &gathered.facts[0]->report);
     node = facts_find(gathered.facts[0], name);
     if (incident)
@@ -182,7 +182,7 @@ static bool fail_not_replicating(struct restart *run, const char *name, const ch
 /* Waits until every online replica replicates. An earlier run may have left one stopped. */
 static bool wait_for_replicas(struct restart *run)
 {
-    struct report *report = &run->hold.report;
+    struct report *report = &run->lock.report;
 
     if (!cli_query_report(report->resource, report))
         return fail(run, "the state of the cluster is not known on this node.");
@@ -199,8 +199,8 @@ static bool wait_for_replicas(struct restart *run)
         /* Pacemaker may have given up on that server. */
         if (missing->presence == REPORT_SILENT || missing->status == PROTOCOL_STATUS_DOWN)
             (void)run_pacemaker_tool((const char *const[]){
-                "crm_resource", "--cleanup", "--resource", run->hold.clone, "--node", name, NULL});
-        if (!lock_wait_replicating(&run->hold, name))
+                "crm_resource", "--cleanup", "--resource", run->lock.clone, "--node", name, NULL});
+        if (!lock_wait_replicating(&run->lock, name))
             return fail_not_replicating(run, name, "is not replicating from the primary");
     }
 }
@@ -208,7 +208,7 @@ static bool wait_for_replicas(struct restart *run)
 /* A primary may refuse writes precisely because it lacks the replica that is being repaired. */
 static bool is_primary_usable(const struct restart *run)
 {
-    const struct report *report = &run->hold.report;
+    const struct report *report = &run->lock.report;
 
     if (cli_accepts_writes(report))
         return true;
@@ -223,7 +223,7 @@ static bool is_primary_usable(const struct restart *run)
 static bool verify_other_copy(struct restart *run, const char *name)
 {
     struct deadline deadline = deadline_in(PROBE_MS);
-    struct report *report = &run->hold.report;
+    struct report *report = &run->lock.report;
 
     do {
         const char *incident;
@@ -247,7 +247,7 @@ static bool verify_other_copy(struct restart *run, const char *name)
 /* A disk may have filled up since the check at the start. NULL selects all nodes. */
 static bool verify_can_save(struct restart *run, const char *name)
 {
-    if (!run->changed || run->skips_save_check || cli_save_fits(run->hold.report.resource, name))
+    if (!run->changed || run->skips_save_check || cli_save_fits(run->lock.report.resource, name))
         return true;
     return fail(run, "a server may be unable to save its dataset, so no further one was stopped.");
 }
@@ -257,10 +257,12 @@ static bool verify_stopped(struct restart *run, const char *name)
 {
     cleanup_gathered struct gathered gathered = {0};
     const struct facts_node *node;
+    bool is_known;
 
-    gather(run->hold.report.resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
+    gather(run->lock.report.resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
     node = facts_find(gathered.facts[0], name);
-    if (!gathered.monitor || !node || !node->online || node->runs)
+    is_known = gathered.monitor && node && node->online;
+    if (!is_known || node->runs)
         return fail(run,
                     text_format("Pacemaker does not confirm that Redis on %s has stopped.", name));
     return true;
@@ -275,11 +277,11 @@ static bool verify_stopped(struct restart *run, const char *name)
 static const char *run_on_node(struct restart *run, const char *node, const char *command)
 {
     const char *const argv[] = {"ssh", "-o", "BatchMode=yes", "--", node, command, NULL};
-    const struct run_options how = {.deadline = deadline_in(COMMAND_MS),
-                                    .should_continue = lock_keep_alive_callback,
-                                    .data = &run->hold};
+    const struct run_options options = {.deadline = deadline_in(COMMAND_MS),
+                                        .should_continue = lock_keep_alive_callback,
+                                        .data = &run->lock};
     cleanup_run struct run_result result = {0};
-    int rc = run_program_as(&how, argv, &result);
+    int rc = run_program_as(&options, argv, &result);
 
     if (rc)
         return text_format("%s", strerror(-rc));
@@ -300,12 +302,12 @@ static bool stop_server(struct restart *run, const char *name)
 
     if (!verify_other_copy(run, name))
         return false;
-    if (!lock_keep_alive(&run->hold))
+    if (!lock_keep_alive(&run->lock))
         return fail(run, NULL);
     begun_ms = clock_ms();
     run->changed = true;
     run->unfinished = name;
-    if (!lock_stop_servers(&run->hold, false, name))
+    if (!lock_stop_servers(&run->lock, LOCK_BAN_NODE, name))
         return fail(run, text_format("Pacemaker did not stop Redis on %s.", name));
     if (!verify_stopped(run, name))
         return false;
@@ -319,7 +321,7 @@ static const char *run_command(struct restart *run, const char *name)
     int64_t begun_ms = clock_ms();
     const char *error = run_on_node(run, name, run->command);
 
-    if (!lock_keep_alive(&run->hold) && error)
+    if (!lock_keep_alive(&run->lock) && error)
         print_step(name, "command interrupted, and may still be running there", begun_ms);
     else
         print_step(name, error ? text_format("command failed, %s", error) : "command done",
@@ -331,17 +333,17 @@ static bool start_server(struct restart *run, const char *name)
 {
     int64_t begun_ms = clock_ms();
 
-    if (!lock_ban(&run->hold, false, NULL))
+    if (!lock_ban(&run->lock, LOCK_BAN_NODE, NULL))
         return fail(run,
                     text_format("Pacemaker did not accept the change that lets Redis on %s start. "
                                 "The constraint expires within a minute.",
                                 name));
-    if (!lock_wait_replicating(&run->hold, name))
+    if (!lock_wait_replicating(&run->lock, name))
         return fail_not_replicating(run, name, "is not replicating after its restart");
-    if (str_eq(run->hold.report.primary, name))
+    if (str_eq(run->lock.report.primary, name))
         print_step(name, "started, and has been promoted", begun_ms);
     else
-        print_step(name, text_format("started, replicates from %s", run->hold.report.primary),
+        print_step(name, text_format("started, replicates from %s", run->lock.report.primary),
                    begun_ms);
     return true;
 }
@@ -369,18 +371,18 @@ static bool switch_over(struct restart *run, const char *name)
     bool other_took_over;
     int rc;
 
-    if (!lock_keep_alive(&run->hold))
+    if (!lock_keep_alive(&run->lock))
         return fail(run, NULL);
     printf("%s: is the primary, switching over\n", name);
     fflush(stdout);
-    rc = cli_hand_over(&run->hold.report, &other_took_over);
+    rc = cli_switch_to_best_replica(&run->lock.report, &other_took_over);
     fflush(stdout);
     if (rc != CLI_NOT_DONE)
         run->changed = true;
-    incident = find_incident(run, &run->hold.report);
+    incident = find_incident(run, &run->lock.report);
     if (incident)
         return fail(run, incident);
-    if (rc == CLI_DONE || (other_took_over && ++run->switchovers < SWITCHOVER_TRIES))
+    if (rc == CLI_DONE || (other_took_over && ++run->switchovers < SWITCHOVER_ATTEMPTS))
         return true;
     return fail(
         run, text_format("the switchover from %s failed, so Redis was not stopped there.", name));
@@ -393,10 +395,10 @@ static bool repair_replica(struct restart *run)
 {
     const char *incident;
 
-    run->hold.tolerates_paused_primary = true;
+    run->lock.tolerates_paused_primary = true;
     if (!restart_replica(run, run->only))
         return false;
-    incident = find_incident(run, &run->hold.report);
+    incident = find_incident(run, &run->lock.report);
     return incident ? fail(run, incident) : true;
 }
 
@@ -407,17 +409,18 @@ static bool restart_all(struct restart *run)
     while (wait_for_replicas(run)) {
         const struct report_node *next = find_next(run);
         const char *name;
-        bool is_primary;
+        bool is_primary, succeeded;
 
         if (!next)
             return true;
         name = text_format("%s", next->name); /* The next report overwrites `next`. */
-        is_primary = str_eq(name, run->hold.report.primary);
+        is_primary = str_eq(name, run->lock.report.primary);
 
         /* A switchover must not promote a server that cannot save, so all nodes count then. */
         if (!verify_can_save(run, is_primary ? NULL : name))
             return false;
-        if (!(is_primary ? switch_over(run, name) : restart_replica(run, name)))
+        succeeded = is_primary ? switch_over(run, name) : restart_replica(run, name);
+        if (!succeeded)
             return false;
     }
     return false;
@@ -425,7 +428,7 @@ static bool restart_all(struct restart *run)
 
 static int require_ssh(struct restart *run)
 {
-    const struct report *report = &run->hold.report;
+    const struct report *report = &run->lock.report;
 
     for_each_node (node, report) {
         const char *error = is_due(run, node) ? run_on_node(run, node->name, "true") : NULL;
@@ -442,7 +445,7 @@ static int require_ssh(struct restart *run)
 /* Checks the preconditions and changes nothing. Returns an exit code. */
 static int prepare(struct restart *run)
 {
-    const struct report *report = &run->hold.report;
+    const struct report *report = &run->lock.report;
     const struct report_node *named = run->only ? report_find(report, run->only) : NULL;
     bool needs_switchover = !run->only || str_eq(run->only, report->primary);
 
@@ -475,7 +478,7 @@ static int prepare(struct restart *run)
 /* An offline node starts a new server when it returns, but it has missed the command of --run. */
 static bool account_for_offline_nodes(struct restart *run)
 {
-    for_each_node (node, &run->hold.report) {
+    for_each_node (node, &run->lock.report) {
         if (!is_pending(run, node))
             continue;
         if (*run->command)
@@ -496,7 +499,7 @@ static void print_nodes(const char *label, const struct strlist *nodes)
 /* Another run can start a failed server on any node but this one, where it needs redis-watch. */
 static void print_action(const struct restart *run)
 {
-    const struct report *report = &run->hold.report;
+    const struct report *report = &run->lock.report;
     struct report current;
 
     if (report_query(report->resource, REPORT_NOW, deadline_in(PROBE_MS), &current) == 0) {
@@ -506,14 +509,14 @@ static void print_action(const struct restart *run)
     }
     fprintf(stderr, "  %-15sFix the cause, and let Pacemaker start Redis on this node:\n",
             "Action");
-    fprintf(stderr, "  %-15s  pcs resource cleanup %s\n", "", shell_quoted(run->hold.clone));
+    fprintf(stderr, "  %-15s  pcs resource cleanup %s\n", "", shell_quoted(run->lock.clone));
     fprintf(stderr, "  %-15sWhen Redis runs here, run this command again.\n", "Follow-up");
 }
 
-/* Says how far the run got and whether clients can write now. Returns the exit code. */
+/* Prints how far the run got and whether clients can write now. Returns the exit code. */
 static int report_failure(struct restart *run)
 {
-    struct report *report = &run->hold.report;
+    struct report *report = &run->lock.report;
     struct deadline deadline = deadline_in(FAILOVER_MS);
     cleanup_strlist struct strlist untouched = {0};
     int rc;
@@ -530,7 +533,7 @@ static int report_failure(struct restart *run)
     print_nodes("Not restarted", &untouched);
     print_action(run);
 
-    while (lock_keep_alive(&run->hold) &&
+    while (lock_keep_alive(&run->lock) &&
            !report_query(report->resource, REPORT_NOW, deadline, report)) {
         if (cli_accepts_writes(report) || !deadline_sleep(deadline, POLL_MS))
             break;
@@ -539,7 +542,7 @@ static int report_failure(struct restart *run)
     return rc;
 }
 
-static int run_with_hold(struct restart *run)
+static int run_with_lock(struct restart *run)
 {
     int rc = prepare(run);
     bool is_complete;
@@ -547,25 +550,25 @@ static int run_with_hold(struct restart *run)
     if (rc)
         return rc;
     is_complete = restart_all(run) && account_for_offline_nodes(run);
-    lock_release(&run->hold);
+    lock_release(&run->lock);
     if (!run->only && (is_complete || !any_pending(run)))
         (void)file_remove(run->progress_path);
     if (!is_complete)
         return report_failure(run);
-    return cli_print_state(run->hold.report.resource, SETTLE_MS);
+    return cli_print_state(run->lock.report.resource, SETTLE_MS);
 }
 
-int cli_restart(const struct cli_args *words)
+int cli_restart(const struct cli_args *args)
 {
-    const char *command = strlist_lookup(&words->options, "run");
+    const char *command = strlist_lookup(&args->options, "run");
     struct restart run = {.command = command ? command : "",
-                          .only = words->name,
-                          .skips_save_check = strlist_lookup(&words->options, "force")};
-    int rc = lock_begin(&run.hold, words->resource);
+                          .only = args->name,
+                          .skips_save_check = strlist_lookup(&args->options, "force")};
+    int rc = lock_begin(&run.lock, args->resource);
 
     if (rc == CLI_DONE)
-        rc = run_with_hold(&run);
-    lock_release(&run.hold);
+        rc = run_with_lock(&run);
+    lock_release(&run.lock);
     strlist_clear(&run.done);
     strlist_clear(&run.offline);
     return rc;

@@ -33,7 +33,7 @@ static const char *join_names(const struct strlist *names)
     return text_own(strlist_join((const char *const *)names->item, ", ", " and "));
 }
 
-/* ---- the cluster ---- */
+/* ---- The cluster ---- */
 
 /* Returns the ID of a constraint that bans Redis from the node, or NULL. `role` is an XPath
  * condition on the constraint. */
@@ -78,7 +78,7 @@ static const char *find_local_obstacle(const struct restore *run)
 {
     const struct facts *facts = run->facts;
     const struct facts_node *here = facts_find(run->gathered.facts[0], facts->here);
-    const struct simulate_goal wish = {
+    const struct simulate_goal goal = {
         .resource = facts->resource, .node = facts->here, .promotes = true};
     const char *ban = find_ban(run, facts->here, "true()");
     cleanup_strlist struct strlist constraints = {0};
@@ -90,7 +90,7 @@ static const char *find_local_obstacle(const struct restore *run)
         return "it is in standby";
     if (ban)
         return text_format("constraint %s forbids it", ban);
-    (void)simulate_find_constraints(&wish, deadline_in(SCHEDULER_MS), &will_start, &constraints);
+    (void)simulate_find_constraints(&goal, deadline_in(SCHEDULER_MS), &will_start, &constraints);
     for (size_t i = 0; i < constraints.count; i++) {
         /* lock_acquire() deals with the constraint of another restore or restart. */
         if (!str_eq(constraints.item[i], text_format("%s-restart", facts->resource)))
@@ -192,7 +192,7 @@ static void disable_resource(const struct restore *run)
         fprintf(stderr, "Warning: %s could not be disabled again.\n", run->facts->clone);
 }
 
-/* ---- step 1: the file and the confirmation ---- */
+/* ---- Step 1: the file and the confirmation ---- */
 
 static int prove_file_loads(struct restore *run)
 {
@@ -201,7 +201,7 @@ static int prove_file_loads(struct restore *run)
     if (problem)
         return refuse_unchanged("%s cannot be restored: %s", run->source, problem);
     run->scratch = scratch_load(&run->dump, run->staging_dir, &run->backup.summary);
-    if (!lock_keep_alive(&run->hold))
+    if (!lock_keep_alive(&run->lock))
         return refuse_unchanged(DUMP_INTERRUPTED);
     if (run->scratch.outcome == SCRATCH_FAILED)
         return cli_refuse("Redis cannot load %s with the settings in %s. Nothing was changed.\n"
@@ -280,7 +280,7 @@ static int ask_for_confirmation(const struct restore *run)
     return CLI_DONE;
 }
 
-/* ---- step 2: the way back ---- */
+/* ---- Step 2: the backup for a rollback ---- */
 
 /* The backup is complete if the same primary has had its writes paused all the time. */
 static const char *back_up_primary(struct restore *run, struct write_pause **pause)
@@ -318,10 +318,10 @@ static const char *secure_current_data(struct restore *run, struct write_pause *
     problem = run->primary ? back_up_primary(run, pause) : restore_save_volatile_servers(run);
     if (problem)
         return problem;
-    return lock_keep_alive(&run->hold) ? NULL : DUMP_INTERRUPTED;
+    return lock_keep_alive(&run->lock) ? NULL : DUMP_INTERRUPTED;
 }
 
-/* ---- steps 3 and 4, and their rollback ---- */
+/* ---- Steps 3 and 4, and their rollback ---- */
 
 static void report_kept_files(struct restore *run, FILE *out)
 {
@@ -348,7 +348,7 @@ static void stop_pausing(struct restore *run, struct write_pause **pause)
 
 /*
  * No new epoch has begun, so the other nodes can continue with the files that they saved. They wait
- * for this node, however, and only a running redis-watch can pass on the order not to.
+ * for this node, however, and only a running redis-watch can make them stop waiting.
  */
 static void advise_promoting_another_node(const struct restore *run)
 {
@@ -436,7 +436,9 @@ static const char *activate_backup(struct restore *run, struct write_pause **pau
     problem = restore_install_backup(run);
     if (!problem && run->facts->disabled)
         problem = enable_resource(run);
-    return problem ? problem : restore_start_servers(run, &run->backup);
+    if (problem)
+        return problem;
+    return restore_start_servers(run, &run->backup);
 }
 
 static void report_success(struct restore *run)
@@ -473,7 +475,7 @@ static int replace_dataset(struct restore *run)
     }
     fflush(stdout);
     fprintf(stderr, "Restore failed: %s.\n", problem);
-    run->hold.ignores_signals = true;
+    run->lock.ignores_signals = true;
     if (run->previous.path)
         roll_back_to_previous(run, &pause);
     else
@@ -481,7 +483,7 @@ static int replace_dataset(struct restore *run)
     return CLI_FAILED;
 }
 
-/* ---- the command ---- */
+/* ---- The command ---- */
 
 /* The operator may take minutes to answer, so the cluster is read again. */
 static int run_confirmed(struct restore *run)
@@ -496,11 +498,11 @@ static int run_confirmed(struct restore *run)
         return rc;
     if (had_primary != (run->primary != NULL) || was_disabled != run->facts->disabled)
         return refuse_unchanged("the state of the cluster has changed; run the command again");
-    rc = lock_acquire(&run->hold, run->facts);
+    rc = lock_acquire(&run->lock, run->facts);
     if (rc)
         return rc;
     rc = replace_dataset(run);
-    lock_release(&run->hold);
+    lock_release(&run->lock);
     if (rc != CLI_NOT_DONE)
         (void)cli_print_state(resource, SETTLE_MS);
     return rc;
@@ -510,10 +512,10 @@ static int run_restore(struct restore *run)
 {
     const struct redis_server *server = &run->dump.server;
     const char *lock_path = text_format("%s/restore.lock", run->dump.context.state_dir);
-    cleanup_close int lock = open(lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    cleanup_close int lock_fd = open(lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     int rc;
 
-    if (lock < 0 || flock(lock, LOCK_EX | LOCK_NB) < 0)
+    if (lock_fd < 0 || flock(lock_fd, LOCK_EX | LOCK_NB) < 0)
         return errno == EWOULDBLOCK ? cli_refuse("another restore is running on this node.")
                                     : cli_refuse("%s: %s", lock_path, strerror(errno));
     if (!server->conf || server->auth_problem)
@@ -531,18 +533,18 @@ static int run_restore(struct restore *run)
     return rc;
 }
 
-int cli_restore(const struct cli_args *words)
+int cli_restore(const struct cli_args *args)
 {
-    struct restore run = {.source = words->name};
+    struct restore run = {.source = args->name};
     int rc;
 
-    if (!words->name)
+    if (!args->name)
         return cli_refuse("specify the file to restore.");
     if (geteuid() != 0)
         return cli_refuse("run this command as root.");
     run.dump.should_continue = lock_keep_alive_callback;
-    run.dump.data = &run.hold;
-    read_cluster(&run, words->resource);
+    run.dump.data = &run.lock;
+    read_cluster(&run, args->resource);
     rc = dump_open_gathered(&run.dump, &run.gathered);
     if (!rc)
         rc = run_restore(&run);

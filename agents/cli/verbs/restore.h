@@ -20,7 +20,7 @@ struct dataset {
 struct restore {
     const char *source; /* The file that the operator named. */
     struct dump dump;
-    struct maintenance_lock hold;
+    struct maintenance_lock lock;
     struct gathered gathered;
     const struct facts *facts;        /* The cluster before anything was stopped. */
     const struct facts_node *primary; /* The primary at that time; NULL if there was none. */

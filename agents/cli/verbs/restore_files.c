@@ -47,7 +47,9 @@ static int rename_into(const struct restore *run, const char *path, const char *
     cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
     cleanup_close int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-    return fd < 0 || renameat(AT_FDCWD, path, fd, name) < 0 || fsync(fd) < 0 ? -errno : 0;
+    if (fd < 0 || renameat(AT_FDCWD, path, fd, name) < 0)
+        return -errno;
+    return fsync(fd) < 0 ? -errno : 0;
 }
 
 static const char *verify_dataset(const struct restore *run, int fd, struct dataset *dataset)
@@ -58,7 +60,7 @@ static const char *verify_dataset(const struct restore *run, int fd, struct data
     return problem;
 }
 
-/* ---- the operator's file ---- */
+/* ---- The operator's file ---- */
 
 static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *walk)
 {
@@ -111,7 +113,7 @@ static const char *copy_file(struct restore *run, int from, int to, int64_t size
     while (copied < size) {
         ssize_t count = sendfile(to, from, NULL, COPY_CHUNK);
 
-        if (!lock_keep_alive(&run->hold))
+        if (!lock_keep_alive(&run->lock))
             return DUMP_INTERRUPTED;
         if (count < 0)
             return text_format("it cannot be copied to %s",
@@ -143,10 +145,12 @@ const char *restore_stage_backup(struct restore *run)
     if (to < 0)
         return describe_error(run->backup.path, -to);
     problem = copy_file(run, from, to, status.st_size);
-    return problem ? problem : verify_dataset(run, to, &run->backup);
+    if (problem)
+        return problem;
+    return verify_dataset(run, to, &run->backup);
 }
 
-/* ---- the previous dataset ---- */
+/* ---- The previous dataset ---- */
 
 /* The subdirectory is created now, so that a rollback needs no free disk space. */
 const char *restore_make_kept_dir(struct restore *run)
@@ -198,7 +202,7 @@ void restore_discard_previous(struct restore *run)
     run->previous.path = NULL;
 }
 
-/* ---- the server's files ---- */
+/* ---- The server's files ---- */
 
 static const char *install(const struct restore *run, const char *path, const char *old_files_dir)
 {

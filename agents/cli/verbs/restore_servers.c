@@ -32,7 +32,7 @@ struct start {
     bool responds;                  /* That INFO is from the last poll. */
 };
 
-/* ---- stopping ---- */
+/* ---- Stopping ---- */
 
 static const char *save_server(struct restore *run, const struct facts_node *node)
 {
@@ -52,7 +52,7 @@ static const char *save_server(struct restore *run, const struct facts_node *nod
             return "it does not respond";
         if (!info.rdb_saving)
             break;
-        if (!lock_keep_alive(&run->hold))
+        if (!lock_keep_alive(&run->lock))
             return DUMP_INTERRUPTED;
         if (!deadline_sleep(deadline, POLL_MS))
             return "the save did not finish in time";
@@ -77,13 +77,13 @@ const char *restore_save_volatile_servers(struct restore *run)
 const char *restore_stop_servers(struct restore *run)
 {
     (void)progress_begin("Stopping Redis on all nodes");
-    run->hold.bans_promotion_only = false;
-    if (lock_stop_servers(&run->hold, true, NULL))
+    run->lock.bans_promotion_only = false;
+    if (lock_stop_servers(&run->lock, LOCK_BAN_ALL_EXCEPT, NULL))
         return NULL;
-    return lock_keep_alive(&run->hold) ? "Pacemaker did not stop all servers" : DUMP_INTERRUPTED;
+    return lock_keep_alive(&run->lock) ? "Pacemaker did not stop all servers" : DUMP_INTERRUPTED;
 }
 
-/* ---- the local server ---- */
+/* ---- The local server ---- */
 
 /* Polls the local server. Returns NULL if the attempt can continue. */
 static const char *poll_local(struct start *start)
@@ -92,7 +92,7 @@ static const char *poll_local(struct start *start)
     int rc = dump_query_info(&start->run->dump.server.endpoint, &info);
     bool has_exited = rc ? rc == -ECONNREFUSED : !str_eq(info.run_id, start->run_id);
 
-    if (!lock_keep_alive(&start->run->hold))
+    if (!lock_keep_alive(&start->run->lock))
         return DUMP_INTERRUPTED;
     if (*start->run_id && has_exited)
         return text_format("Redis on %s exited unexpectedly; see its log", start->here);
@@ -130,16 +130,16 @@ static const char *find_failed_start(const struct start *start)
 
 static const char *load_local(struct start *start, const struct dataset *dataset)
 {
-    struct maintenance_lock *hold = &start->run->hold;
+    struct maintenance_lock *lock = &start->run->lock;
     struct progress progress = progress_begin(text_format("Starting Redis on %s", start->here));
-    struct deadline last = deadline_in(LONGEST_MS), deadline = deadline_in(IDLE_MS);
+    struct deadline limit = deadline_in(LONGEST_MS), deadline = deadline_in(IDLE_MS);
     struct deadline next_query = deadline_in(CIB_POLL_MS);
     const char *old_failure = find_failed_start(start);
 
     /* Pacemaker may have given up on servers that could not load their old files. */
     (void)run_pacemaker_tool(
-        (const char *const[]){"crm_resource", "--cleanup", "--resource", hold->clone, NULL});
-    if (!lock_ban(hold, true, start->here))
+        (const char *const[]){"crm_resource", "--cleanup", "--resource", lock->clone, NULL});
+    if (!lock_ban(lock, LOCK_BAN_ALL_EXCEPT, start->here))
         return "the constraint cannot be updated in the CIB";
     for (;;) {
         const char *problem = poll_local(start);
@@ -149,7 +149,7 @@ static const char *load_local(struct start *start, const struct dataset *dataset
         if (start->responds && !start->local.loading)
             break;
         if (start->responds)
-            deadline = deadline_min(last, deadline_in(IDLE_MS));
+            deadline = deadline_min(limit, deadline_in(IDLE_MS));
         if (!start->responds && deadline_passed(next_query)) {
             const char *failure = find_failed_start(start);
 
@@ -176,15 +176,15 @@ static void give_up_stopped_nodes(const struct report *report)
 {
     for_each_node (node, report) {
         if (node->awaited && node->presence == REPORT_SILENT)
-            (void)cli_watch_request(report->resource, "give-up", node->name);
+            (void)cli_watch_request(report->resource, CLI_REQUEST_GIVE_UP, node->name);
     }
 }
 
 static const char *promote_local(struct start *start)
 {
     struct restore *run = start->run;
-    struct report *report = &run->hold.report;
-    struct deadline deadline = deadline_in(PROMOTE_MS), patience = deadline_in(FORCE_MS);
+    struct report *report = &run->lock.report;
+    struct deadline deadline = deadline_in(PROMOTE_MS), force_deadline = deadline_in(FORCE_MS);
 
     do {
         const char *problem = poll_local(start);
@@ -198,15 +198,15 @@ static const char *promote_local(struct start *start)
             return NULL;
         if (report->state == REPORT_HAS_PRIMARY)
             continue;
-        if (deadline_passed(patience))
+        if (deadline_passed(force_deadline))
             give_up_stopped_nodes(report);
         run->was_promotion_requested = true;
-        (void)cli_watch_request(run->facts->resource, "force", start->here);
+        (void)cli_watch_request(run->facts->resource, CLI_REQUEST_FORCE, start->here);
     } while (deadline_sleep(deadline, POLL_MS));
     return text_format("Redis on %s was not promoted", start->here);
 }
 
-/* ---- the replicas ---- */
+/* ---- The replicas ---- */
 
 /*
  * The other nodes may start, but not be promoted: they do not have the dataset yet. If there is no
@@ -217,23 +217,24 @@ static const char *start_replicas(struct start *start)
 {
     struct restore *run = start->run;
 
-    if ((!run->previous.path || run->may_lack_writes) && !run->hold.expression_id) {
+    if ((!run->previous.path || run->may_lack_writes) && !run->lock.expression_id) {
         const char *request =
             text_format(SET_ASIDE_REQUEST "%lld", run->facts->resource, (long long)time(NULL));
 
         if (set_aside_mark_done(&run->dump.server, request))
             return text_format("no file can be written in %s", run->dump.context.state_dir);
-        run->hold.expression_id = request;
+        run->lock.expression_id = request;
     }
-    run->hold.bans_promotion_only = true;
-    return lock_ban(&run->hold, true, start->here) ? NULL
-                                                   : "the constraint cannot be updated in the CIB";
+    run->lock.bans_promotion_only = true;
+    return lock_ban(&run->lock, LOCK_BAN_ALL_EXCEPT, start->here)
+               ? NULL
+               : "the constraint cannot be updated in the CIB";
 }
 
 /* Returns the directory to which the node has moved its files for this restore, or NULL. */
-static const char *ask_set_aside_directory(const struct restore *run, const char *node)
+static const char *query_set_aside_directory(const struct restore *run, const char *node)
 {
-    const char *prefix = text_format("%s:", run->hold.expression_id);
+    const char *prefix = text_format("%s:", run->lock.expression_id);
     cleanup_free char *value = NULL;
 
     (void)attr_get(node, text_format(SET_ASIDE_ATTRIBUTE, run->facts->resource),
@@ -245,14 +246,14 @@ void restore_report_replica_files(struct restore *run, FILE *out)
 {
     struct deadline deadline = deadline_in(IDLE_MS);
 
-    if (!run->hold.expression_id)
+    if (!run->lock.expression_id)
         return;
     for (size_t i = 0; i < run->replicas.count; i++) {
         const char *node = run->replicas.item[i], *directory;
 
         do {
-            directory = ask_set_aside_directory(run, node);
-        } while (!directory && lock_keep_alive(&run->hold) &&
+            directory = query_set_aside_directory(run, node);
+        } while (!directory && lock_keep_alive(&run->lock) &&
                  deadline_sleep(deadline, CIB_POLL_MS));
         if (directory)
             fprintf(out, "Any previous data files of %s are in %s.\n", node, directory);
@@ -273,7 +274,7 @@ enum sync_state {
 /* A replica takes the primary's replication ID only after it has loaded the primary's dataset. */
 static enum sync_state poll_replica(const struct start *start, const char *name, int64_t offset)
 {
-    const struct report *report = &start->run->hold.report;
+    const struct report *report = &start->run->lock.report;
     const struct report_node *node = report_find(report, name);
     struct redis_endpoint endpoint;
     struct redis_info info = {0};
@@ -299,7 +300,7 @@ static bool poll_replicas(struct start *start, int64_t offset, struct strlist *m
     struct restore *run = start->run;
     bool is_progressing = false;
 
-    (void)report_query(run->facts->resource, REPORT_NOW, deadline_in(IDLE_MS), &run->hold.report);
+    (void)report_query(run->facts->resource, REPORT_NOW, deadline_in(IDLE_MS), &run->lock.report);
     for (size_t i = 0; i < run->replicas.count; i++) {
         enum sync_state state = poll_replica(start, run->replicas.item[i], offset);
 
@@ -311,12 +312,20 @@ static bool poll_replicas(struct start *start, int64_t offset, struct strlist *m
     return is_progressing;
 }
 
+static const char *explain_sync_timeout(const struct start *start, const struct strlist *missing)
+{
+    if (!missing->count)
+        return text_format("Redis on %s does not respond", start->here);
+    return text_format("%s did not synchronize",
+                       text_own(strlist_join((const char *const *)missing->item, ", ", " and ")));
+}
+
 static const char *wait_for_replicas(struct start *start)
 {
     struct progress progress = progress_begin("Waiting for the replicas to synchronize");
-    struct deadline last = deadline_in(LONGEST_MS), deadline = deadline_in(IDLE_MS);
+    struct deadline limit = deadline_in(LONGEST_MS), deadline = deadline_in(IDLE_MS);
     int64_t offset = start->local.offset;
-    int64_t most_syncs = FULL_SYNCS * (int64_t)start->run->facts->node_count;
+    int64_t max_syncs = FULL_SYNCS * (int64_t)start->run->facts->node_count;
 
     for (;;) {
         cleanup_strlist struct strlist missing = {0};
@@ -329,14 +338,10 @@ static const char *wait_for_replicas(struct start *start)
             return text_format("Redis on %s was demoted", start->here);
         if (start->responds && !missing.count)
             return NULL;
-        if (is_progressing && start->local.full_syncs <= most_syncs)
-            deadline = deadline_min(last, deadline_in(IDLE_MS));
+        if (is_progressing && start->local.full_syncs <= max_syncs)
+            deadline = deadline_min(limit, deadline_in(IDLE_MS));
         if (!deadline_sleep(deadline, POLL_MS))
-            return missing.count
-                       ? text_format("%s did not synchronize",
-                                     text_own(strlist_join((const char *const *)missing.item, ", ",
-                                                           " and ")))
-                       : text_format("Redis on %s does not respond", start->here);
+            return explain_sync_timeout(start, &missing);
         progress_update(&progress, -1, -1);
     }
 }
@@ -358,5 +363,7 @@ const char *restore_start_servers(struct restore *run, const struct dataset *dat
     (void)signal(SIGHUP, SIG_IGN);
     printf("%s is primary and accepts writes.\n", start.here);
     problem = start_replicas(&start);
-    return problem ? problem : wait_for_replicas(&start);
+    if (problem)
+        return problem;
+    return wait_for_replicas(&start);
 }

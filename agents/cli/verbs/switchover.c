@@ -178,7 +178,7 @@ static int move(struct report *report, const char *node, bool in_steps)
     return finish(report, from, to, in_steps);
 }
 
-int cli_hand_over(struct report *report, bool *other_took_over)
+int cli_switch_to_best_replica(struct report *report, bool *other_took_over)
 {
     const struct report_node *node = NULL;
     const char *target;

@@ -13,7 +13,7 @@
 #define PAUSE_MS   3000
 #define PAUSE_TEXT "3000"
 #define RENEW_MS   50
-#define ANSWER_MS  2000
+#define REPLY_MS   2000
 
 struct write_pause {
     struct redis_endpoint endpoint;
@@ -22,13 +22,14 @@ struct write_pause {
     _Atomic int64_t until_ms; /* Writes are paused at least until this clock_ms(). */
     int64_t changes;          /* The server's write counter at the last renewal. */
     atomic_bool had_gap, is_closing;
-    atomic_bool has_ended; /* The server was demoted or has exited, so it accepts no writes. */
+    atomic_bool
+        is_primary_gone; /* The server was demoted or has exited, so it accepts no writes. */
 };
 
 /* Returns 0 or -errno. */
-static int pause_and_ask_info(struct write_pause *pause, struct redis_info *info)
+static int pause_and_query_info(struct write_pause *pause, struct redis_info *info)
 {
-    struct deadline deadline = deadline_in(ANSWER_MS);
+    struct deadline deadline = deadline_in(REPLY_MS);
     cleanup_strlist struct strlist reply = {0};
     cleanup_free char *problem = NULL;
     int rc = 0;
@@ -41,28 +42,30 @@ static int pause_and_ask_info(struct write_pause *pause, struct redis_info *info
     if (rc)
         return rc;
     rc = redis_command_args(pause->client, deadline, &reply, "INFO");
-    return rc ? rc : redis_info_parse(reply.item[0], info);
+    if (rc)
+        return rc;
+    return redis_info_parse(reply.item[0], info);
 }
 
-/* The write counter reveals a CLIENT UNPAUSE of somebody else. Only a save makes it decrease. */
+/* The write counter reveals a CLIENT UNPAUSE from another client. Only a save makes it decrease. */
 static bool renew(struct write_pause *pause)
 {
     struct redis_info info = {0};
     int64_t sent_ms = clock_ms();
-    int rc = pause_and_ask_info(pause, &info);
+    int rc = pause_and_query_info(pause, &info);
     bool is_renewal = pause->until_ms != 0;
 
     if (is_renewal && clock_ms() > pause->until_ms)
         pause->had_gap = true;
     if (rc) {
-        pause->has_ended = rc == -ECONNREFUSED;
+        pause->is_primary_gone = rc == -ECONNREFUSED;
         redis_client_close(&pause->client);
         return false;
     }
     if (is_renewal && info.changes > pause->changes)
         pause->had_gap = true;
     pause->changes = info.changes;
-    pause->has_ended = info.role != REDIS_ROLE_PRIMARY;
+    pause->is_primary_gone = info.role != REDIS_ROLE_PRIMARY;
     pause->until_ms = sent_ms + PAUSE_MS;
     return true;
 }
@@ -71,7 +74,7 @@ static void *keep_renewing(void *data)
 {
     struct write_pause *pause = data;
 
-    while (!pause->is_closing && !pause->has_ended) {
+    while (!pause->is_closing && !pause->is_primary_gone) {
         (void)renew(pause);
         (void)deadline_sleep(deadline_in(RENEW_MS), RENEW_MS);
     }
@@ -92,7 +95,7 @@ struct write_pause *write_pause_open(const struct redis_endpoint *endpoint)
 
 bool write_pause_is_intact(const struct write_pause *pause)
 {
-    return clock_ms() < pause->until_ms && !pause->had_gap && !pause->has_ended;
+    return clock_ms() < pause->until_ms && !pause->had_gap && !pause->is_primary_gone;
 }
 
 bool write_pause_close(struct write_pause **pause)
@@ -103,7 +106,7 @@ bool write_pause_close(struct write_pause **pause)
         return false;
     (*pause)->is_closing = true;
     pthread_join((*pause)->thread, NULL);
-    had_gap = (*pause)->had_gap || (!(*pause)->has_ended && !write_pause_is_intact(*pause));
+    had_gap = (*pause)->had_gap || (!(*pause)->is_primary_gone && !write_pause_is_intact(*pause));
     redis_client_close(&(*pause)->client);
     free(steal_pointer(pause));
     return had_gap;
