@@ -1120,7 +1120,7 @@ static void only_what_was_seen_has_a_time(void **unused)
                         "Change 20 s ago, n1 -> n2: writes were off for up to 20 s.");
     for (size_t i = 0; i < verdict.said_count; i++)
         is_told =
-            is_told || str_eq(verdict.said[i].text, "start after all had been off, at 01:46:20.");
+            is_told || str_eq(verdict.said[i].text, "start after a full outage, at 01:46:20.");
     assert_true(is_told);
     facts.report.promotions[0].cause = REDIS_CAUSE_CRASHED;
     assert_string_equal(format_downtime(&facts.report.promotions[0]), "20 s");
@@ -1133,9 +1133,9 @@ static void a_cause_is_true_of_all_that_have_it(void **unused)
 {
     struct report_promotion promotion = {.from = "n1", .cause = REDIS_CAUSE_FORCED};
 
-    assert_string_equal(format_cause(&promotion), "an operator chose the data");
+    assert_string_equal(format_cause(&promotion), "forced by an operator");
     promotion.cause = REDIS_CAUSE_DETACHED;
-    assert_string_equal(format_cause(&promotion), "n1 was cut off, or demoted");
+    assert_string_equal(format_cause(&promotion), "n1 was partitioned or demoted");
 }
 
 static void a_long_command_is_complete_and_on_one_line(void **unused)

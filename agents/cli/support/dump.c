@@ -38,7 +38,8 @@ int dump_open(struct dump *dump, const char *resource)
     dump->context.deadline = deadline_in(OPEN_MS);
     rc = helper_params_read(&dump->context, redis_param_table, &dump->params);
     if (rc)
-        return cli_refuse("the parameters of %s cannot be read here: %s", resource, strerror(-rc));
+        return cli_refuse("the parameters of %s cannot be read on this node: %s", resource,
+                          strerror(-rc));
     redis_server_open(&dump->server, &dump->context, &dump->params);
     return CLI_DONE;
 }

@@ -20,7 +20,7 @@
 
 int cli_print_failure(bool changed, const char *reason)
 {
-    fprintf(stderr, "%s%s\n", changed ? "Not done yet: " : "Not done: ", reason);
+    fprintf(stderr, "%s%s\n", changed ? "Not completed: " : "Not done: ", reason);
     return changed ? CLI_FAILED : CLI_NOT_DONE;
 }
 
@@ -47,11 +47,16 @@ const char *cli_find_resource(void)
     if (names.count == 1)
         return names.item[0];
     if (names.count)
-        fprintf(stderr, "redis-ha: there are several resources: %s. Add --resource ID.\n",
+        fprintf(stderr,
+                "redis-ha: there are several resources: %s. Select one with --resource ID.\n",
                 text_own(strlist_join((const char *const *)names.item, " ", " ")));
+    else if (geteuid() == 0)
+        fputs("redis-ha: redis-watch is not running on this node. Use a node that runs Redis.\n",
+              stderr);
     else
-        fprintf(stderr, "redis-ha: no redis-watch runs here%s on a node that runs Redis.\n",
-                geteuid() == 0 ? ". Ask" : ", as far as this user can see. Ask as root, or");
+        fputs("redis-ha: no redis-watch is visible to this user. Run the command as root, on a "
+              "node that runs Redis.\n",
+              stderr);
     return NULL;
 }
 
@@ -63,7 +68,7 @@ const char *cli_watch_request(const char *resource, const char *command, const c
                             reply);
 
     if (rc)
-        return text_format("redis-watch gives no answer here: %s", strerror(-rc));
+        return text_format("redis-watch does not respond on this node: %s", strerror(-rc));
     if (str_starts(reply, REPLY_ACCEPTED))
         return NULL;
     if (str_starts(reply, REPLY_REFUSED))
@@ -76,8 +81,8 @@ bool cli_query_report(const char *resource, struct report *report)
     int rc = report_query(resource, REPORT_NOW, deadline_in(REQUEST_MS), report);
 
     if (rc)
-        fprintf(stderr, "redis-ha: the redis-watch of %s gives no answer here: %s\n", resource,
-                strerror(-rc));
+        fprintf(stderr, "redis-ha: the redis-watch of %s does not respond on this node: %s\n",
+                resource, strerror(-rc));
     return rc == 0;
 }
 

@@ -150,25 +150,25 @@ const char *format_cause(const struct report_promotion *promotion)
 {
     static const char *const causes[] = {
         [REDIS_CAUSE_FIRST] = "first start",
-        [REDIS_CAUSE_STARTED] = "start after all had been off",
-        [REDIS_CAUSE_MOVED] = "planned",
-        [REDIS_CAUSE_CRASHED] = "Redis on %s ended by itself",
-        [REDIS_CAUSE_HUNG] = "Redis on %s gave no answer",
-        [REDIS_CAUSE_LOST] = "%s lost its power or network",
-        [REDIS_CAUSE_FORCED] = "an operator chose the data",
-        [REDIS_CAUSE_STAYED] = "it went on after others had given it up",
+        [REDIS_CAUSE_STARTED] = "start after a full outage",
+        [REDIS_CAUSE_MOVED] = "planned switchover",
+        [REDIS_CAUSE_CRASHED] = "Redis on %s crashed",
+        [REDIS_CAUSE_HUNG] = "Redis on %s stopped responding",
+        [REDIS_CAUSE_LOST] = "%s lost power or its network connection",
+        [REDIS_CAUSE_FORCED] = "forced by an operator",
+        [REDIS_CAUSE_STAYED] = "the primary resumed after the other nodes had declared it failed",
         [REDIS_CAUSE_FULL] =
-            "Redis on %s took no writes: its disk was full, or it was at maxmemory",
-        [REDIS_CAUSE_DETACHED] = "%s was cut off, or demoted",
-        [REDIS_CAUSE_UNREACHABLE] = "%s was cut off from its clients",
-        [REDIS_CAUSE_KILLED] = "Redis on %s was killed, as its writes could not be paused",
+            "Redis on %s refused writes because its disk was full or it reached maxmemory",
+        [REDIS_CAUSE_DETACHED] = "%s was partitioned or demoted",
+        [REDIS_CAUSE_UNREACHABLE] = "%s was unreachable for clients",
+        [REDIS_CAUSE_KILLED] = "Redis on %s was killed because its writes could not be paused",
     };
-    const char *previous = *promotion->from ? promotion->from : "the last primary";
+    const char *previous = *promotion->from ? promotion->from : "the previous primary";
 
     if (promotion_was_slow(promotion))
         return text_format("Pacemaker demoted %s", previous);
     /* A cause that a newer release has recorded is read as REDIS_CAUSE_FIRST. */
     if (promotion->cause == REDIS_CAUSE_FIRST && *promotion->from)
-        return "for a reason that only a newer build knows";
+        return "unknown cause, recorded by a newer release";
     return text_format(causes[promotion->cause], previous);
 }

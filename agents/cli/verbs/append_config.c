@@ -28,8 +28,8 @@ static int open_config(const char *path)
     fd =
         openat(directory, name, O_RDWR | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     if (fd < 0 && errno == ELOOP) {
-        (void)cli_refuse("%s is a symbolic link. If you trust its target, name that with --file.",
-                         path);
+        (void)cli_refuse(
+            "%s is a symbolic link. If you trust its target, specify that with --file.", path);
         return -1;
     }
     if (fd < 0) {
@@ -75,7 +75,7 @@ int cli_append_config(const struct cli_args *args)
     cleanup_close int fd = -1;
 
     if (!path)
-        return cli_refuse("there is no redis.conf in the usual places. Name it with --file.");
+        return cli_refuse("there is no redis.conf in the usual places. Specify it with --file.");
     if (!args->name && !isatty(STDIN_FILENO) && fread(input, 1, INPUT_MAX, stdin) == INPUT_MAX)
         return cli_refuse("the input is longer than %d bytes.", INPUT_MAX - 1);
     if (!*lines)

@@ -39,7 +39,8 @@ static int require_no_unclean_node(void)
     const char *node;
 
     if (cluster_status_query(deadline_in(PACEMAKER_MS), &monitor))
-        return cli_refuse("Pacemaker does not respond here. Use a node where it is running.");
+        return cli_refuse(
+            "Pacemaker does not respond on this node. Use a node where it is running.");
     node = text_own(
         cluster_status_text(monitor, "/all/pacemaker-result/nodes/node[@unclean='true']/@name"));
     if (!node)
@@ -81,7 +82,7 @@ static int gather_settled(const char *resource, struct gathered *gathered)
         gather(resource, WATCH_MS, PACEMAKER_MS, gathered);
         facts = gathered->facts[0];
         if (facts->watch != FACTS_ANSWERS)
-            return cli_refuse("redis-watch does not respond here. See redis-ha status.");
+            return cli_refuse("redis-watch does not respond on this node. See redis-ha status.");
         if (facts->report.state == REPORT_NO_QUORUM)
             return cli_refuse("this node has no quorum. Start more nodes, or use another node.");
         if (gathered->monitor && facts->report.state != REPORT_ELECTING)

@@ -17,7 +17,7 @@ static void print_table(const struct report *report)
 
     for (size_t i = 0; i < report->promotion_count; i++)
         width = MAX(width, (int)strlen(format_role_change(&report->promotions[i])));
-    printf(ROW, "WHEN", width, "PRIMARY", "WRITES OFF", "LOST AT LEAST", "WHY");
+    printf(ROW, "TIME", width, "PRIMARY", "DOWNTIME", "LOST AT LEAST", "CAUSE");
     for (size_t i = report->promotion_count; i-- > 0;) {
         const struct report_promotion *promotion = &report->promotions[i];
 

@@ -25,7 +25,7 @@
 #define RENEW_MS     20000
 
 #define NO_NODE         "-" /* No node can have this name. */
-#define ALREADY_LOCKED  "somebody else restarts Redis now."
+#define ALREADY_LOCKED  "another restart or restore is in progress."
 #define CIBADMIN_EXISTS 108 /* cibadmin exits with this if an element with that ID exists. */
 
 static volatile sig_atomic_t is_interrupted;
@@ -229,8 +229,9 @@ int lock_acquire(struct maintenance_lock *lock, const struct facts *facts)
     memcpy(lock->clone, facts->clone, sizeof(lock->clone));
     rc = create_constraint(lock);
     if (rc)
-        return cli_refuse("%s", rc == CIBADMIN_EXISTS ? ALREADY_LOCKED
-                                                      : "Pacemaker takes no constraint.");
+        return cli_refuse("%s", rc == CIBADMIN_EXISTS
+                                    ? ALREADY_LOCKED
+                                    : "the maintenance lock could not be created in the CIB.");
     return CLI_DONE;
 }
 
@@ -240,7 +241,7 @@ int lock_begin(struct maintenance_lock *lock, const char *resource)
     int rc;
 
     if (geteuid() != 0)
-        return cli_refuse("ask as root.");
+        return cli_refuse("run this command as root.");
     gather(resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
     /* Another operator may stop the local server, and its redis-watch, at any time. */
     if (gathered.facts[0]->watch == FACTS_ANSWERS)
@@ -255,7 +256,7 @@ int lock_begin(struct maintenance_lock *lock, const char *resource)
                           "pcs resource cleanup %s",
                           shell_quoted(gathered.facts[0]->clone));
     if (!gathered.facts[0]->managed)
-        return cli_refuse("Pacemaker does not manage Redis now. See redis-ha status.");
+        return cli_refuse("Redis is currently not managed by Pacemaker. See redis-ha status.");
     rc = lock_acquire(lock, gathered.facts[0]);
     if (!rc)
         catch_interrupts();

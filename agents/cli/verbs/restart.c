@@ -239,7 +239,7 @@ static bool verify_other_copy(struct restart *run, const char *name)
         if (is_primary_usable(run) && gather_probe_primary(report, deadline))
             return true;
     } while (deadline_sleep(deadline, POLL_MS));
-    return fail(run, text_format("the primary does not respond or accepts no writes. %s may have "
+    return fail(run, text_format("the primary does not respond or refuses writes. %s may have "
                                  "the only up-to-date copy, so it was not stopped.",
                                  name));
 }
@@ -450,7 +450,7 @@ static int prepare(struct restart *run)
     bool needs_switchover = !run->only || str_eq(run->only, report->primary);
 
     if (run->only && !named)
-        return cli_refuse("%s runs no Redis.", run->only);
+        return cli_refuse("%s does not run Redis.", run->only);
     if (named && named->presence == REPORT_OFFLINE)
         return cli_refuse("%s is offline.", run->only);
     run->is_repair = named && !cli_accepts_writes(report) && is_due_and_disconnected(run, named);

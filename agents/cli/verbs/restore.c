@@ -146,7 +146,7 @@ static int check_cluster(struct restore *run)
     if (!facts->quorate)
         return refuse_unchanged("this node has no quorum");
     if (!facts->managed)
-        return refuse_unchanged("Pacemaker does not manage Redis now; see redis-ha status");
+        return refuse_unchanged("Redis is currently not managed by Pacemaker; see redis-ha status");
     strlist_clear(&run->replicas);
     for_each_node (node, facts) {
         if (node->unclean)
