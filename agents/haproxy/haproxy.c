@@ -190,8 +190,7 @@ static char *look_for_clients(const struct haproxy_server *server)
 static enum ocf_exit judge(const struct haproxy_server *server)
 {
     const struct ocf_context *context = server->context;
-    cleanup_free char *refusal = state_file_read(context->run_dir, "refusal"), *problem = NULL;
-    cleanup_free char *socket = state_file_read(context->run_dir, "socket");
+    cleanup_free char *refusal = state_file_read(context->run_dir, "refusal");
     cleanup_free char *mixed = state_file_read(context->run_dir, "mixed"), *left_over = NULL;
     cleanup_free char *certificate = state_file_read(context->run_dir, CERTIFICATE_REFUSAL_FILE);
 
@@ -219,15 +218,11 @@ static enum ocf_exit judge(const struct haproxy_server *server)
         return ocf_fail(OCF_DEGRADED, "%s", server->trouble);
     if (left_over)
         return ocf_fail(OCF_DEGRADED, "%s", left_over);
-    /* `socket`: of a build before the release, and perhaps with more than this resource names. */
-    if (context->params_valid && socket && haproxy_config_check(server, &problem))
-        return ocf_fail(OCF_DEGRADED, "HAProxy could not start again: %s", problem);
     if (!context->params_valid || !is_file_new(server))
         return OCF_SUCCESS;
-    return ocf_fail(OCF_DEGRADED, "config: \"%s\" on disk is not what runs; %s",
-                    server->params->config,
-                    socket ? "set extra_config (see /etc/default/haproxy), or a new reload_token"
-                           : "a new reload_token loads it");
+    return ocf_fail(OCF_DEGRADED,
+                    "config: \"%s\" on disk is not what runs; a new reload_token loads it",
+                    server->params->config);
 }
 
 static enum ocf_exit haproxy_monitor(const struct ocf_context *context, const void *params)

@@ -27,7 +27,6 @@ struct haproxy_params {
     const char *extra_config; /* the same; NULL: none */
     const char *environment;  /* NAME=VALUE words, quoted as in a shell; NULL: none */
     const char *user;         /* NULL: the `user` of config */
-    const char *stats_socket; /* not used any more */
     const char *backend;      /* NULL: all */
     int64_t drain_timeout_s;
     int64_t max_old_workers;

@@ -58,15 +58,6 @@ const struct param haproxy_param_table[] = {
                     "place of the `user` in its configuration.",
     },
     {
-        .name = "stats_socket",
-        .type = PARAM_PATH,
-        .offset = FIELD(stats_socket),
-        .default_shown = "one of the agent's own",
-        .shortdesc = "Not used any more",
-        .longdesc = "The agent has HAProxy open a stats socket of its own, beside those of the "
-                    "configuration. This parameter does nothing.",
-    },
-    {
         .name = "backend",
         .type = PARAM_STRING,
         .offset = FIELD(backend),

@@ -22,13 +22,9 @@
 
 /* ---- what there is ---- */
 
-/* An HAProxy that a build before the first release has started, or taken over, has no socket of
- * ours: its own is noted. */
 char *haproxy_socket(const struct ocf_context *context)
 {
-    char *noted = state_file_read(context->run_dir, "socket");
-
-    return noted ? noted : xasprintf("%s/stats.sock", context->run_dir);
+    return xasprintf("%s/stats.sock", context->run_dir);
 }
 
 /* Nothing of Pacemaker's own environment counts: a start by the agent is one by haproxy-watch. */
@@ -253,9 +249,6 @@ enum ocf_exit haproxy_launch(struct haproxy_server *server)
     stranger = haproxy_stranger(server);
     if (stranger)
         return ocf_fail(OCF_ERR_GENERIC, "%s", stranger);
-    (void)state_file_write(server->context->run_dir, "socket", NULL);
-    free(server->socket);
-    server->socket = haproxy_socket(server->context);
     haproxy_config_directories(server->params);
     (void)listeners_read(&others);
     outcome = launch_beside(server, &others);

@@ -2,7 +2,6 @@
 """An HAProxy that another hand started is left alone. A start beside it is refused, and says what ends it."""
 
 import sys
-from pathlib import Path
 
 import pytest
 
@@ -65,25 +64,3 @@ def test_one_in_a_container_is_none(proxy, spawn, until):
     proxy.agent.must("start")
     proxy.agent.must("stop")
     assert process.poll() is None
-
-
-@pytest.mark.gate
-def test_what_a_build_before_the_release_ran_is_ours_until_it_ends(proxy, spawn, until):
-    """That build took over what systemd had started, and noted its master and its stats socket."""
-    process = spawn("haproxy", "-W", "-db", "-f", proxy.file)
-    until(lambda: proxy.socket.exists() and not proxy.refuses() and proxy.worker, "HAProxy serves")
-    proxy.agent.run_dir.mkdir(parents=True)
-    ticks = Path(f"/proc/{process.pid}/stat").read_text().rsplit(")", 1)[1].split()[19]
-    for name, text in (("process", f"{process.pid} {ticks} /usr/sbin/haproxy\n"), ("socket", proxy.socket), ("token", "1")):
-        (proxy.agent.run_dir / name).write_text(str(text))
-    worker = proxy.worker
-    proxy.agent.must("monitor", interval=0, reload_token="1")
-    proxy.agent.must("start", reload_token="1")
-    proxy.agent.must("monitor", interval=5000, level=10, reload_token="1")
-    proxy.agent.must("reload-agent", reload_token="2")
-    until(lambda: proxy.worker != worker, "another worker serves")
-    assert process.poll() is None and proxy.agent.recorded_pid() == process.pid
-    proxy.agent.must("stop")
-    assert process.wait(60) == 0
-    proxy.agent.must("start")
-    assert proxy.agent.recorded_pid() != process.pid and not (proxy.agent.run_dir / "socket").exists()

@@ -13,7 +13,6 @@ from haproxy_kit import LISTEN
     ({"config": "/usr"}, ocf.ERR_ARGS, ["config", "/usr", "*.cfg"]),
     ({"user": "nobody-at-all"}, ocf.ERR_INSTALLED, ["user", "nobody-at-all", "expected"]),
     ({"drain_timeout": "soon"}, ocf.ERR_ARGS, ["drain_timeout", "soon", "expected"]),
-    ({"stats_socket": "stats"}, ocf.ERR_CONFIGURED, ["stats_socket", "stats", "expected"]),
 ])
 def test_bad_parameter(proxy, params, code, words):
     for action in ("validate-all", "start"):
@@ -41,6 +40,12 @@ def test_name_that_cannot_be_looked_up_is_no_wrong_setting(proxy, listen):
     proxy.agent.inside = ["unshare", "--net"]
     for action in ("validate-all", "start"):
         assert str(proxy.file) in proxy.agent.must(action, ocf.ERR_GENERIC).reason
+
+
+def test_removed_stats_socket_parameter_is_ignored(proxy):
+    """Release 1.0.0 accepted this parameter without using it, so a cluster may still set it."""
+    for action in ("validate-all", "start", "monitor", "reload-agent", "stop"):
+        proxy.agent.must(action, stats_socket="/run/haproxy/admin.sock")
 
 
 def test_a_config_needs_no_stats_socket(proxy):

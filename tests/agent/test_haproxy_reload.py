@@ -110,16 +110,6 @@ def test_says_whether_it_runs_what_is_on_disk(proxy):
     proxy.agent.must("monitor", level=10, reload_token="2")
 
 
-def test_what_an_earlier_build_took_over_may_have_more_files(proxy):
-    """That build noted the stats socket by which it reached HAProxy, and a number of all files that ran."""
-    proxy.agent.must("start")
-    (proxy.agent.run_dir / "socket").write_text(str(proxy.socket))
-    proxy.agent.must("monitor", level=10)
-    (proxy.agent.run_dir / "configuration").write_text("0123456789abcdef")
-    assert "set extra_config" in proxy.agent.must("monitor", ocf.DEGRADED, level=10).reason
-    proxy.agent.must("monitor")
-
-
 # ---- old workers ----
 
 
