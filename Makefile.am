@@ -187,7 +187,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/sentinel/view.c \
 	agents/haproxy/certificates.c \
 	agents/haproxy/configuration.c \
-	agents/haproxy/follow.c \
+	agents/haproxy/updater.c \
 	agents/haproxy/haproxy.h \
 	agents/haproxy/params.c \
 	agents/haproxy/ports.c \
@@ -271,7 +271,7 @@ unit_tests = \
 	tests/unit/test_dual_file \
 	tests/unit/test_compatibility \
 	tests/unit/test_haproxy_config \
-	tests/unit/test_haproxy_follow \
+	tests/unit/test_haproxy_updater \
 	tests/unit/test_haproxy_primaries \
 	tests/unit/test_haproxy_route \
 	tests/unit/test_haproxy_sections \

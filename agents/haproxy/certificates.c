@@ -35,20 +35,21 @@ static void inspection_close(struct inspection *inspection)
 /* ---- what the running HAProxy has loaded ---- */
 
 /* Returns the reply, which the caller frees, or NULL. */
-static char *ask(const struct inspection *inspection, const char *commands)
+static char *query(const struct inspection *inspection, const char *commands)
 {
     char *reply = NULL;
 
-    (void)haproxy_ask(inspection->server->socket, commands,
-                      deadline_min(inspection->deadline, deadline_in(SERVER_RESPONSE_MS)), &reply);
+    (void)haproxy_request(inspection->server->socket, commands,
+                          deadline_min(inspection->deadline, deadline_in(SERVER_RESPONSE_MS)),
+                          &reply);
     return reply;
 }
 
-/* A line is "FILE", or "FILE - 2 certificate(s)". */
+/* Adds the paths that `command` lists. Each line is "FILE" or "FILE - 2 certificate(s)". */
 static void list_files(const struct inspection *inspection, const char *command,
                        struct strlist *files)
 {
-    cleanup_free char *reply = ask(inspection, command);
+    cleanup_free char *reply = query(inspection, command);
     char *rest = reply, *line;
 
     while ((line = strsep(&rest, "\n"))) {
@@ -63,7 +64,7 @@ static void list_files(const struct inspection *inspection, const char *command,
 static char *loaded_field(const struct inspection *inspection, const char *file, const char *field)
 {
     cleanup_free char *command = xasprintf("show ssl cert %s", file);
-    cleanup_free char *reply = strpbrk(file, "; \n") ? NULL : ask(inspection, command);
+    cleanup_free char *reply = strpbrk(file, "; \n") ? NULL : query(inspection, command);
     const char *value = NULL;
 
     for (const char *at = reply; at && (at = strstr(at, field)); at++)
@@ -88,7 +89,10 @@ static char *key_file_of(const char *certificate)
     return access(replaced, F_OK) == 0 ? steal_pointer(&replaced) : steal_pointer(&appended);
 }
 
-/* Either path may be NULL. */
+/*
+ * Returns the milliseconds since the certificate, its key or the CA last changed. Either path may
+ * be NULL.
+ */
 static int64_t age_of(const char *certificate, const char *authority)
 {
     cleanup_free char *key = certificate ? key_file_of(certificate) : NULL;
@@ -133,8 +137,9 @@ static char *resolve(const struct inspection *inspection, const char *path,
 
     if (!path || *path == '/' || *path == '@')
         return xstrdup(path);
-    for (const struct haproxy_section *one = inspection->sections.first; one; one = one->next)
-        for_each_line (line, one)
+    for (const struct haproxy_section *section = inspection->sections.first; section;
+         section = section->next)
+        for_each_line (line, section)
             if (str_eq(line->item[0], base_keyword))
                 base = line->item[1];
     return base ? xasprintf("%s/%s", base, path) : xstrdup(path);
@@ -204,8 +209,9 @@ static bool bind_line_loads(const struct inspection *inspection, const struct st
 
 static bool is_listener_certificate(const struct inspection *inspection, const char *certificate)
 {
-    for (const struct haproxy_section *one = inspection->sections.first; one; one = one->next)
-        for_each_line (line, one)
+    for (const struct haproxy_section *section = inspection->sections.first; section;
+         section = section->next)
+        for_each_line (line, section)
             if (str_eq(line->item[0], "bind") && bind_line_loads(inspection, line, certificate))
                 return true;
     return false;
@@ -245,8 +251,9 @@ static char *test_new_listener_paths(const struct inspection *inspection)
 {
     char *problem = NULL;
 
-    for (const struct haproxy_section *one = inspection->sections.first; one; one = one->next)
-        for_each_line (line, one)
+    for (const struct haproxy_section *section = inspection->sections.first; section;
+         section = section->next)
+        for_each_line (line, section)
             if (!problem && str_eq(line->item[0], "bind"))
                 problem = test_new_paths_of_bind_line(inspection, line);
     return problem;
@@ -284,14 +291,14 @@ static bool has_special_handshake(const struct strlist *options)
     return false;
 }
 
-/* The verdicts of all servers in one backend on the renewed files. */
-struct verdicts {
+/* The results of testing the renewed files against the servers of one backend. */
+struct results {
     bool is_renewed, is_accepted;
-    char *problem;      /* This is from a server that is up, or from a file itself. It is final. */
-    char *weak_problem; /* This is from a server that is down. It counts if none accepts. */
+    char *problem;           /* A definite failure, of a file itself or of a server that is up. */
+    char *tentative_problem; /* A failure of a server that is down; used if none accepts. */
 };
 
-/* A certificate that HAProxy shares with its servers must also be fit for them. */
+/* If the server uses the same certificate as HAProxy, the new one must also work for a server. */
 static char *test_shared_certificate(const struct inspection *inspection,
                                      const struct redis_tls_files *files,
                                      const struct tls_peer *peer)
@@ -324,7 +331,7 @@ static const char *address_of(const struct haproxy_section *backend, const struc
 
 static void test_server(const struct inspection *inspection, const struct haproxy_section *backend,
                         const struct haproxy_row *row, const struct redis_tls_files *files,
-                        struct verdicts *verdicts)
+                        struct results *results)
 {
     const char *name = row->field[HAPROXY_NAME];
     struct deadline deadline = deadline_min(inspection->deadline, deadline_in(HANDSHAKE_MS));
@@ -334,11 +341,11 @@ static void test_server(const struct inspection *inspection, const struct haprox
     cleanup_free char *host = haproxy_split_address(address_of(backend, row), &port);
     int rc = host && port ? tls_test_server(files, host, port, deadline, &peer) : -EPROTO;
 
-    if (rc == -EPROTO) /* The server does not speak TLS yet, so it has no opinion. */
-        verdicts->is_accepted = true;
+    if (rc == -EPROTO) /* The server does not use TLS yet, so there is nothing to test. */
+        results->is_accepted = true;
     if (rc)
         return;
-    verdicts->problem = test_shared_certificate(inspection, files, &peer);
+    results->problem = test_shared_certificate(inspection, files, &peer);
     if (peer.rejection)
         problem = xasprintf("TLS: server %s rejects %s as a client certificate", name,
                             files->cert_file ? files->cert_file : "HAProxy");
@@ -346,9 +353,9 @@ static void test_server(const struct inspection *inspection, const struct haprox
         problem =
             xasprintf("TLS: %s does not verify server %s: %s", files->ca_file, name, peer.distrust);
     else
-        verdicts->is_accepted = true;
+        results->is_accepted = true;
 
-    char **slot = haproxy_row_is_up(row) ? &verdicts->problem : &verdicts->weak_problem;
+    char **slot = haproxy_row_is_up(row) ? &results->problem : &results->tentative_problem;
 
     if (!*slot)
         *slot = steal_pointer(&problem);
@@ -376,8 +383,9 @@ static char *option_path(const struct inspection *inspection, const struct strli
     return steal_pointer(&path);
 }
 
-static void judge_server(const struct inspection *inspection, const struct haproxy_section *backend,
-                         const struct haproxy_row *row, struct verdicts *verdicts)
+static void check_server_files(const struct inspection *inspection,
+                               const struct haproxy_section *backend, const struct haproxy_row *row,
+                               struct results *results)
 {
     cleanup_strlist struct strlist options = {0};
     struct redis_tls_files files = {0};
@@ -390,39 +398,50 @@ static void judge_server(const struct inspection *inspection, const struct hapro
     if (age_of(files.cert_file, files.ca_file) < inspection->loaded_ms ||
         is_new_path(inspection, &inspection->certificates, files.cert_file) ||
         is_new_path(inspection, &inspection->authorities, files.ca_file)) {
-        verdicts->is_renewed = true;
-        verdicts->problem = test_loading(&files);
+        results->is_renewed = true;
+        results->problem = test_loading(&files);
         if (has_special_handshake(&options))
-            verdicts->is_accepted = true;
-        else if (!verdicts->problem)
-            test_server(inspection, backend, row, &files, verdicts);
+            results->is_accepted = true;
+        else if (!results->problem)
+            test_server(inspection, backend, row, &files, results);
     }
     redis_tls_files_clear(&files);
+}
+
+/* Tests the backend's servers that are up, or those that are down, until one fails. */
+static void check_servers(const struct inspection *inspection,
+                          const struct haproxy_section *backend, bool is_up,
+                          struct results *results)
+{
+    for (size_t i = 0; i < inspection->stat.count && !results->problem; i++) {
+        const struct haproxy_row *row = &inspection->stat.row[i];
+
+        if (!haproxy_row_is_server(row) || !str_eq(row->field[HAPROXY_PROXY], backend->name))
+            continue;
+        if (haproxy_row_is_up(row) == is_up)
+            check_server_files(inspection, backend, row, results);
+    }
 }
 
 static char *test_backend(const struct inspection *inspection,
                           const struct haproxy_section *backend)
 {
-    const struct haproxy_stat *stat = &inspection->stat;
-    struct verdicts verdicts = {0};
+    struct results results = {0};
 
     if (!haproxy_section_has_server_option(backend, "crt") &&
         !haproxy_section_has_server_option(backend, "ca-file"))
         return NULL;
     /* The servers that are up come first. Those that are down may only time out. */
-    for (int wants_up = 1; wants_up >= 0 && !verdicts.is_accepted; wants_up--)
-        for (const struct haproxy_row *row = stat->row; row < stat->row + stat->count; row++)
-            if (!verdicts.problem && haproxy_row_is_server(row) &&
-                str_eq(row->field[HAPROXY_PROXY], backend->name) &&
-                haproxy_row_is_up(row) == wants_up)
-                judge_server(inspection, backend, row, &verdicts);
+    check_servers(inspection, backend, true, &results);
+    if (!results.is_accepted)
+        check_servers(inspection, backend, false, &results);
 
-    cleanup_free char *weak_problem = verdicts.weak_problem;
+    cleanup_free char *tentative_problem = results.tentative_problem;
 
-    if (verdicts.problem || !verdicts.is_renewed || verdicts.is_accepted)
-        return verdicts.problem;
-    if (weak_problem || inspection->is_requested)
-        return steal_pointer(&weak_problem);
+    if (results.problem || !results.is_renewed || results.is_accepted)
+        return results.problem;
+    if (tentative_problem || inspection->is_requested)
+        return steal_pointer(&tentative_problem);
     return xasprintf("TLS: no server of backend %s responds, so the new files cannot be tested yet",
                      backend->name);
 }
@@ -431,10 +450,10 @@ static char *test_backends(const struct inspection *inspection)
 {
     char *problem = NULL;
 
-    for (const struct haproxy_section *one = inspection->sections.first; one && !problem;
-         one = one->next)
-        if (haproxy_section_is_backend(one))
-            problem = test_backend(inspection, one);
+    for (const struct haproxy_section *section = inspection->sections.first; section && !problem;
+         section = section->next)
+        if (haproxy_section_is_backend(section))
+            problem = test_backend(inspection, section);
     return problem;
 }
 
@@ -447,11 +466,11 @@ enum tls_renewal_state haproxy_certificates_check(const struct haproxy_server *s
         .server = server,
         .deadline = deadline_in(deadline_left_ms(server->context->deadline) / 2),
         .is_requested = is_requested};
-    cleanup_free char *reply = ask(&inspection, "show info;show stat");
+    cleanup_free char *reply = query(&inspection, "show info;show stat");
     struct proc_id worker;
 
     /* Without a reply nothing is known, so the caller must neither reload nor report. */
-    if (!reply || proc_identify(haproxy_worker(reply), &worker) ||
+    if (!reply || proc_identify(haproxy_worker_pid(reply), &worker) ||
         haproxy_stat_read(reply, &inspection.stat))
         return TLS_SETTLING;
     inspection.loaded_ms = (int64_t)proc_age_ms(&worker);

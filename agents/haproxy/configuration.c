@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Reads of HAProxy's configuration what the agent must know before HAProxy runs; all else is asked
- * of HAProxy. Makes its command line, for a start and for a check.
+ * Reads the parts of HAProxy's configuration that the agent needs before HAProxy runs, builds the
+ * command line, and validates the configuration.
  */
 #include "haproxy/haproxy.h"
 #include "lib/process/run.h"
@@ -18,10 +18,10 @@
 void haproxy_command_line(const struct haproxy_server *server, const char *mode,
                           struct strlist *argv)
 {
-    const char *const files[] = {str_eq(mode, "-c") ? NULL : server->own_file,
+    const char *const files[] = {str_eq(mode, "-c") ? NULL : server->global_config,
                                  server->params->config, server->params->extra_config};
 
-    /* Some sections (program) are an error without -W. */
+    /* Some sections, such as `program`, are only valid with -W. */
     strlist_append(argv, server->binary, "-W", mode, NULL);
     for (size_t i = 0; i < ARRAY_SIZE(files); i++)
         strlist_add_pair(argv, "-f", files[i]);
@@ -29,31 +29,44 @@ void haproxy_command_line(const struct haproxy_server *server, const char *mode,
 
 /* ---- files ---- */
 
-/* HAProxy sorts them by bytes, as alphasort() does without a locale. */
+/* HAProxy loads these files in byte order, which is how alphasort() sorts in the C locale. */
 static int is_config_name(const struct dirent *entry)
 {
     return fnmatch("*.cfg", entry->d_name, FNM_PERIOD) == 0;
 }
 
-/* 0, or -errno with *problem. */
-static int list_files(const char *parameter, const char *path, struct strlist *files,
-                      char **problem)
+/*
+ * Adds the file, or the directory's *.cfg files. Returns 0, -EINVAL if there are none, or -errno.
+ */
+static int expand_path(const char *path, struct strlist *files)
 {
     struct dirent **entries = NULL;
     struct stat st;
-    int count = 0, rc = stat(path, &st) < 0 ? -errno : 0;
+    int count;
 
-    if (!rc && S_ISREG(st.st_mode))
+    if (stat(path, &st) < 0)
+        return -errno;
+    if (S_ISREG(st.st_mode)) {
         strlist_add(files, xstrdup(path));
-    else if (!rc)
-        rc = (count = scandir(path, &entries, is_config_name, alphasort)) < 0 ? -errno : 0;
-    if (!rc && !S_ISREG(st.st_mode) && !count)
-        rc = -EINVAL;
+        return 0;
+    }
+    count = scandir(path, &entries, is_config_name, alphasort);
+    if (count < 0)
+        return -errno;
     for (int i = 0; i < count; i++) {
         strlist_add(files, xasprintf("%s/%s", path, entries[i]->d_name));
         free(entries[i]);
     }
     free(entries);
+    return count ? 0 : -EINVAL;
+}
+
+/* Adds the files that a parameter names. Returns 0, or -errno with *problem set. */
+static int list_files(const char *parameter, const char *path, struct strlist *files,
+                      char **problem)
+{
+    int rc = expand_path(path, files);
+
     if (rc)
         *problem = xasprintf("%s: \"%s\": %s; expected a file, or a folder that has *.cfg",
                              parameter, path, strerror(-rc));
@@ -65,20 +78,20 @@ static int list_all_files(const struct haproxy_params *params, struct strlist *f
 {
     int rc = list_files("config", params->config, files, problem);
 
-    return rc || !params->extra_config
-               ? rc
-               : list_files("extra_config", params->extra_config, files, problem);
+    if (rc || !params->extra_config)
+        return rc;
+    return list_files("extra_config", params->extra_config, files, problem);
 }
 
-/* FNV-1a, 64 bits (Fowler, Noll, Vo): to see a change, not to keep off an attacker. */
-static uint64_t mix(uint64_t hash, const char *text)
+/* This is the 64-bit FNV-1a hash. It only has to detect changes, not to resist an attacker. */
+static uint64_t hash_string(uint64_t hash, const char *text)
 {
     for (; *text; text++)
         hash = (hash ^ (unsigned char)*text) * UINT64_C(0x100000001b3);
     return (hash ^ 0xff) * UINT64_C(0x100000001b3);
 }
 
-char *haproxy_config_print(const struct haproxy_params *params)
+char *haproxy_config_checksum(const struct haproxy_params *params)
 {
     cleanup_strlist struct strlist files = {0};
     cleanup_free char *problem = NULL;
@@ -90,17 +103,17 @@ char *haproxy_config_print(const struct haproxy_params *params)
 
         rc = file_read(files.item[i], FILE_LIMIT, &text);
         if (!rc)
-            hash = mix(mix(hash, files.item[i]), text);
+            hash = hash_string(hash_string(hash, files.item[i]), text);
     }
     return rc ? NULL : xasprintf("%016" PRIx64, hash);
 }
 
 /* ---- lines ---- */
 
-/* Called for each line that has at least one word. Returning a text ends the search. */
+/* This is called for each line that has a token. Returning an allocated string ends the search. */
 typedef char *(*line_fn)(const struct strlist *line, void *data);
 
-/* NULL, or FILE:LINE and that text. Caller frees. */
+/* Returns "FILE:LINE: " and the first string that `fn` returns, or NULL. The caller frees it. */
 static char *search_lines(const struct haproxy_params *params, line_fn fn, void *data)
 {
     cleanup_strlist struct strlist files = {0};
@@ -112,15 +125,15 @@ static char *search_lines(const struct haproxy_params *params, line_fn fn, void 
         char *line, *rest = file_read(files.item[i], FILE_LIMIT, &text) ? NULL : text;
 
         for (int number = 1; !found && (line = strsep(&rest, "\n")); number++) {
-            cleanup_strlist struct strlist words = {0};
-            cleanup_free char *said = NULL;
+            cleanup_strlist struct strlist tokens = {0};
+            cleanup_free char *output = NULL;
             const char *at = line;
-            char *word;
+            char *token;
 
-            while ((word = shell_next_word(&at, true)))
-                strlist_add(&words, word);
-            said = words.count ? fn(&words, data) : NULL;
-            found = said ? xasprintf("%s:%d: %s", files.item[i], number, said) : NULL;
+            while ((token = shell_next_word(&at, true)))
+                strlist_add(&tokens, token);
+            output = tokens.count ? fn(&tokens, data) : NULL;
+            found = output ? xasprintf("%s:%d: %s", files.item[i], number, output) : NULL;
         }
     }
     return found;
@@ -137,19 +150,22 @@ void haproxy_config_sections(const struct haproxy_params *params, struct haproxy
     free(search_lines(params, add_to_sections, sections));
 }
 
-/* Of /run/a/b, unix@/run/a/b and /run/a/b,level,admin. A variable in it only HAProxy knows. */
+/*
+ * Creates the directory for a path of the form /run/a/b, unix@/run/a/b or /run/a/b,level,admin.
+ * Paths with variables are skipped, since only HAProxy can expand them.
+ */
 static char *make_directory(const struct strlist *line, void *data)
 {
-    char *const *word = line->item;
-    bool is_stats = str_eq(word[0], "stats") && str_eq(word[1], "socket");
-    const char *path = is_stats ? word[2] : word[1], *end = path ? strrchr(path, '/') : NULL;
+    char *const *token = line->item;
+    bool is_stats = str_eq(token[0], "stats") && str_eq(token[1], "socket");
+    const char *path = is_stats ? token[2] : token[1], *end = path ? strrchr(path, '/') : NULL;
     cleanup_free char *directory = NULL;
 
     if (!end || strchr(path, '$'))
         return NULL;
-    if (str_eq(word[0], "chroot"))
+    if (str_eq(token[0], "chroot"))
         end = path + strlen(path);
-    else if (!is_stats && !str_eq(word[0], "pidfile") && !str_eq(word[0], "bind"))
+    else if (!is_stats && !str_eq(token[0], "pidfile") && !str_eq(token[0], "bind"))
         return NULL;
     path += str_starts(path, "unix@") ? strlen("unix@") : 0;
     directory = strndup(path, (size_t)(end - path));
@@ -157,53 +173,59 @@ static char *make_directory(const struct strlist *line, void *data)
     return NULL;
 }
 
-void haproxy_config_directories(const struct haproxy_params *params)
+void haproxy_create_run_directories(const struct haproxy_params *params)
 {
     free(search_lines(params, make_directory, NULL));
 }
 
-/* `data`: the variables that are set; a line may add one. HAProxy sets those with its own name. */
-static char *find_unset(const struct strlist *line, void *data)
+/*
+ * Reports a `bind` line that uses an unset variable. `data` lists the variables that are set, and a
+ * setenv line adds to it. HAProxy itself sets those that begin with HAPROXY_.
+ */
+static char *find_unset_variable(const struct strlist *line, void *data)
 {
-    char *const *word = line->item;
-    struct strlist *set = data;
+    char *const *token = line->item;
+    struct strlist *variables = data;
 
     if (line->count < 2)
         return NULL;
-    if (str_eq(word[0], "setenv") || str_eq(word[0], "presetenv"))
-        strlist_assign(set, xasprintf("%s=", word[1]));
-    if (!str_eq(word[0], "bind"))
+    if (str_eq(token[0], "setenv") || str_eq(token[0], "presetenv"))
+        strlist_assign(variables, xasprintf("%s=", token[1]));
+    if (!str_eq(token[0], "bind"))
         return NULL;
-    for (const char *at = word[1]; (at = strchr(at, '$'));) {
+    for (const char *at = token[1]; (at = strchr(at, '$'));) {
         size_t length = 0;
 
         at += at[1] == '{' ? 2 : 1;
         while (isalnum((unsigned char)at[length]) || at[length] == '_')
             length++;
         cleanup_free char *name = strndup(at, length);
-        if (*name && at[length] != '-' && !str_starts(name, "HAPROXY_") &&
-            !strlist_lookup(set, name))
+        bool has_default = at[length] == '-';
+
+        if (!*name || has_default || str_starts(name, "HAPROXY_"))
+            continue;
+        if (!strlist_lookup(variables, name))
             return xasprintf("%s is not set (environment); this line would listen at all addresses",
                              name);
     }
     return NULL;
 }
 
-/* ---- what HAProxy says of it ---- */
+/* ---- validation by HAProxy ---- */
 
 /*
- * "[ALERT]    (123) : config : parsing [FILE:LINE] : ..." HAProxy quotes words of the line that it
- * refuses, and a password may be one of them, as in a `tcp-check send AUTH PASSWORD`. So the text
- * ends where a quote begins, but for the name of a certificate's file.
+ * Extracts the message from "[ALERT] (123) : config : parsing [FILE:LINE] : ...". HAProxy quotes
+ * parts of the rejected line, which may contain a password, as in `tcp-check send AUTH PASSWORD`.
+ * So the message is truncated at the first quote, unless it names a certificate file.
  */
 static char *alert_text(const char *line)
 {
     const char *text = strstr(line, ") : ");
-    const char *pair = strstr(line, "inconsistencies between private key and certificate");
+    const char *key_mismatch = strstr(line, "inconsistencies between private key and certificate");
     size_t length, shown;
 
-    if (pair)
-        return xasprintf("%.*s", (int)strcspn(pair, "\r\n"), pair);
+    if (key_mismatch)
+        return xasprintf("%.*s", (int)strcspn(key_mismatch, "\r\n"), key_mismatch);
     text = text ? text + strlen(") : ") : line;
     if (str_starts(text, "config : "))
         text += strlen("config : ");
@@ -217,65 +239,70 @@ char *haproxy_alert(const char *output, pid_t pid)
 {
     for (const char *line = output; line && *line; line = strchr(line, '\n')) {
         cleanup_free char *text = NULL;
-        const char *open;
+        const char *parenthesis;
 
         line += strspn(line, "\n");
-        open = str_starts(line, "[ALERT]") ? strchr(line, '(') : NULL;
-        if (!open || (pid && strtol(open + 1, NULL, 10) != pid))
+        parenthesis = str_starts(line, "[ALERT]") ? strchr(line, '(') : NULL;
+        if (!parenthesis || (pid && strtol(parenthesis + 1, NULL, 10) != pid))
             continue;
         text = alert_text(line);
-        if (!strstr(text, "Continuing.")) /* HAProxy does */
+        if (!strstr(text, "Continuing.")) /* Such an alert is not fatal. */
             return steal_pointer(&text);
     }
     return NULL;
 }
 
-/* HAProxy looks up names while it reads. It says so in other words of a server than of a `bind`. */
-static bool lacks_a_name(const char *output)
+/* HAProxy resolves host names while parsing. The error differs for `server` and `bind` lines. */
+static bool is_resolver_failure(const char *output)
 {
     return strstr(output, "could not resolve address") || strstr(output, "invalid address: '");
 }
 
 static int run_check(const struct haproxy_server *server, char **problem)
 {
-    const struct run_options how = {.environment = &server->environment,
-                                    .deadline = server->context->deadline};
+    const struct run_options options = {.environment = &server->environment,
+                                        .deadline = server->context->deadline};
     cleanup_strlist struct strlist argv = {0};
     cleanup_run struct run_result result = {0};
     int rc;
 
     haproxy_command_line(server, "-c", &argv);
-    rc = run_program_as(&how, (const char *const *)argv.item, &result);
-    if (rc)
+    rc = run_program_as(&options, (const char *const *)argv.item, &result);
+    if (rc) {
         *problem = xasprintf("`%s -c` could not be run: %s", server->binary, strerror(-rc));
-    else if (result.exit_code != 0 && (*problem = haproxy_alert(result.output, 0)))
-        rc = lacks_a_name(result.output) ? -EAGAIN : -EINVAL;
-    else if (result.exit_code != 0) { /* it was killed, or could not begin */
-        rc = -EIO;
-        *problem = xasprintf("`%s -c -f %s` exits with %d", server->binary, server->params->config,
-                             result.exit_code);
+        return rc;
     }
-    return rc;
+    if (result.exit_code == 0)
+        return 0;
+    *problem = haproxy_alert(result.output, 0);
+    if (*problem)
+        return is_resolver_failure(result.output) ? -EAGAIN : -EINVAL;
+    /* Without an alert, HAProxy was killed or could not start at all. */
+    *problem = xasprintf("`%s -c -f %s` exits with %d", server->binary, server->params->config,
+                         result.exit_code);
+    return -EIO;
 }
 
 int haproxy_config_check(const struct haproxy_server *server, char **problem)
 {
-    cleanup_strlist struct strlist files = {0}, set = {0};
+    cleanup_strlist struct strlist files = {0}, variables = {0};
     int rc = list_all_files(server->params, &files, problem);
 
-    for (size_t i = 0; !rc && i < server->environment.count; i++) {
-        const char *word = server->environment.item[i];
+    if (rc)
+        return rc;
+    for (size_t i = 0; i < server->environment.count; i++) {
+        const char *assignment = server->environment.item[i];
 
-        if (!strchr(word, '=')) {
-            *problem =
-                xasprintf("environment: \"%s\" is not NAME=VALUE; quote a value with blanks", word);
-            rc = -EINVAL;
+        if (!strchr(assignment, '=')) {
+            *problem = xasprintf("environment: \"%s\" is not NAME=VALUE; quote a value with blanks",
+                                 assignment);
+            return -EINVAL;
         }
-        strlist_add(&set, xstrdup(word));
+        strlist_add(&variables, xstrdup(assignment));
     }
-    if (!rc)
-        rc = run_check(server, problem);
-    if (!rc && (*problem = search_lines(server->params, find_unset, &set)))
-        rc = -EINVAL;
-    return rc;
+    rc = run_check(server, problem);
+    if (rc)
+        return rc;
+    *problem = search_lines(server->params, find_unset_variable, &variables);
+    return *problem ? -EINVAL : 0;
 }

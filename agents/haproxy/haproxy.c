@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * ocf:redis-ha:haproxy, one HAProxy: checked before it starts or reloads, asked over its stats
- * socket how it is, drained before it ends. Has the actions and their advised timeouts, when a
- * monitor reloads (reload_token, certificates), and when it answers "degraded".
+ * The actions of ocf:redis-ha:haproxy. The agent validates the configuration before a start or
+ * reload, monitors HAProxy through its stats socket, and drains sessions before a stop. The monitor
+ * also reloads HAProxy when reload_token or a certificate has changed.
  */
 #include "haproxy/haproxy.h"
 
@@ -12,10 +12,10 @@
 #include <string.h>
 
 #define POLL_MS     20
-#define RESTART_MS  5000 /* for haproxy-watch to start HAProxy again */
-#define ANSWER_MS   8000 /* for that, too, where HAProxy hangs */
+#define RESTART_MS  5000 /* The time for haproxy-watch to restart an HAProxy that has exited. */
+#define RESPONSE_MS 8000 /* The same for an HAProxy that hangs. */
 #define CLUSTER_MS  2000
-#define FAILOVER_MS 5000 /* how long clients may be without a server before Pacemaker is told */
+#define FAILOVER_MS 5000 /* An outage shorter than this is not reported to Pacemaker. */
 
 /* ---- validate-all ---- */
 
@@ -27,8 +27,12 @@ static enum ocf_exit validate_all(const struct haproxy_server *server)
 
     if (!outcome && server->params->user)
         outcome = server_check_user(server->params->user);
-    rc = outcome ? 0 : haproxy_config_check(server, &problem);
-    return rc ? ocf_fail(ocf_fault(rc), "%s", problem) : outcome;
+    if (outcome)
+        return outcome;
+    rc = haproxy_config_check(server, &problem);
+    if (rc)
+        return ocf_fail(ocf_fault(rc), "%s", problem);
+    return OCF_SUCCESS;
 }
 
 static enum ocf_exit haproxy_validate(const struct ocf_context *context, const void *params)
@@ -39,20 +43,20 @@ static enum ocf_exit haproxy_validate(const struct ocf_context *context, const v
     return validate_all(&server);
 }
 
-/* ---- what the cluster knows ---- */
+/* ---- the status attribute and the helper daemon ---- */
 
-/* A cluster that hangs must not cost an action its time. */
-static void publish(const struct haproxy_server *server, const char *status)
+/* The update has a short deadline, so that an unresponsive cluster cannot time the action out. */
+static void publish_status(const struct haproxy_server *server, const char *status)
 {
     cleanup_free char *name = xasprintf("%s-status", server->context->instance);
-    struct ocf_context brief = *server->context;
+    struct ocf_context limited = *server->context;
 
-    brief.deadline =
-        deadline_min(deadline_in(deadline_left_ms(brief.deadline) / 4), deadline_in(CLUSTER_MS));
-    attribute_publish(&brief, name, status);
+    limited.deadline =
+        deadline_min(deadline_in(deadline_left_ms(limited.deadline) / 4), deadline_in(CLUSTER_MS));
+    attribute_publish(&limited, name, status);
 }
 
-static void keep_watch(const struct haproxy_server *server)
+static void ensure_helper(const struct haproxy_server *server)
 {
     char line[REQUEST_LINE_SIZE];
 
@@ -66,8 +70,8 @@ static void keep_watch(const struct haproxy_server *server)
 
 /* ---- reload ---- */
 
-/* Where haproxy-watch starts HAProxy again at this moment, that one counts. */
-static enum proc_state find(struct haproxy_server *server)
+/* Looks up the master process, and waits if haproxy-watch is restarting it right now. */
+static enum proc_state find_master(struct haproxy_server *server)
 {
     struct deadline deadline = deadline_min(server->context->deadline, deadline_in(RESTART_MS));
     enum proc_state state;
@@ -79,49 +83,60 @@ static enum proc_state find(struct haproxy_server *server)
     return state;
 }
 
-/* A new file that nobody has asked to load: HAProxy would take it at its next start. */
-static bool is_file_new(const struct haproxy_server *server)
+/* Returns true if the configuration on disk differs from the one that HAProxy has loaded. */
+static bool has_config_changed(const struct haproxy_server *server)
 {
-    cleanup_free char *loaded = state_file_read(server->context->run_dir, "configuration");
-    cleanup_free char *on_disk = haproxy_config_print(server->params);
+    cleanup_free char *loaded = state_file_read(server->context->run_dir, CHECKSUM_FILE);
+    cleanup_free char *on_disk = haproxy_config_checksum(server->params);
 
     return loaded && on_disk && !str_eq(loaded, on_disk);
 }
 
-static const char *token_of(const struct haproxy_server *server)
+static const char *current_token(const struct haproxy_server *server)
 {
     return server->params->reload_token ? server->params->reload_token : "";
 }
 
-/* A failed reload would make Pacemaker stop what serves. So it is a success, and the monitor tells
- * the operator, as lib/ocf/ocf.c does it with a bad value. */
+/* Records the outcome of a reload. `problem` is NULL if it succeeded. */
+static void record_reload(const struct haproxy_server *server, const char *problem)
+{
+    (void)state_file_write(server->context->run_dir, RELOAD_ERROR_FILE, problem);
+    (void)state_file_write(server->context->run_dir, TOKEN_FILE, current_token(server));
+}
+
+/*
+ * Pacemaker would react to a failed reload by stopping a working HAProxy. So the action succeeds,
+ * and the monitor reports the problem. lib/ocf/ocf.c treats an invalid value the same way.
+ */
+static enum ocf_exit report_rejected_reload(const char *problem)
+{
+    return ocf_fail(OCF_SUCCESS, "not reloaded, the running configuration stays: %s", problem);
+}
+
 static enum ocf_exit reload(struct haproxy_server *server)
 {
-    const struct ocf_context *context = server->context;
     cleanup_free char *problem = NULL;
     int rc = haproxy_config_check(server, &problem);
 
     if (!rc)
         rc = haproxy_reload(server, &problem);
-    (void)state_file_write(context->run_dir, "refusal", problem);
-    (void)state_file_write(context->run_dir, "token", token_of(server));
+    record_reload(server, problem);
     if (rc == -ESRCH)
         return ocf_fail(OCF_ERR_GENERIC, "%s", problem);
-    return rc ? ocf_fail(OCF_SUCCESS, "not reloaded, the running configuration stays: %s", problem)
-              : OCF_SUCCESS;
+    if (rc)
+        return report_rejected_reload(problem);
+    return OCF_SUCCESS;
 }
 
-/* A refused request is not repeated, unless the monitor finds the certificates corrected. */
+/* A rejected request is not retried, unless the monitor finds that the certificates were fixed. */
 static enum ocf_exit reload_on_request(struct haproxy_server *server)
 {
-    const struct ocf_context *context = server->context;
     cleanup_free char *problem = NULL;
 
     if (haproxy_certificates_check(server, true, &problem) != TLS_REFUSED)
         return reload(server);
-    (void)state_file_write(context->run_dir, "refusal", problem);
-    (void)state_file_write(context->run_dir, "token", token_of(server));
-    return ocf_fail(OCF_SUCCESS, "not reloaded, the running configuration stays: %s", problem);
+    record_reload(server, problem);
+    return report_rejected_reload(problem);
 }
 
 static void reload_for_certificates(struct haproxy_server *server)
@@ -133,68 +148,78 @@ static void reload_for_certificates(struct haproxy_server *server)
     if (state == TLS_SETTLING)
         return;
     (void)state_file_write(run_dir, CERTIFICATE_REFUSAL_FILE, problem);
-    /* A reload would also load a configuration that nobody has asked to load. */
-    if (state == TLS_READY && !is_file_new(server))
+    /* A reload would also apply configuration changes that the operator has not requested. */
+    if (state == TLS_READY && !has_config_changed(server))
         (void)reload(server);
 }
 
 static enum ocf_exit haproxy_reload_agent(const struct ocf_context *context, const void *params)
 {
     cleanup_haproxy_server struct haproxy_server server = {0};
-    cleanup_free char *token = state_file_read(context->run_dir, "token");
+    cleanup_free char *token = state_file_read(context->run_dir, TOKEN_FILE);
 
     haproxy_server_open(&server, context, params);
-    if (find(&server) != PROC_ALIVE)
+    if (find_master(&server) != PROC_ALIVE)
         return ocf_fail(OCF_ERR_GENERIC, "HAProxy cannot be reloaded: it does not run");
-    return str_eq(token, token_of(&server)) ? OCF_SUCCESS : reload_on_request(&server);
+    return str_eq(token, current_token(&server)) ? OCF_SUCCESS : reload_on_request(&server);
 }
 
 /* ---- monitor ---- */
 
-/* Publishes what it sees. A worker that hands over to the next one gives no answer, and neither
- * does an HAProxy that is started again: both are asked once more. */
-static enum ocf_exit look(struct haproxy_server *server)
+/*
+ * Polls HAProxy and publishes its status. Errors other than a timeout are retried, because they
+ * also occur during a reload or a restart by haproxy-watch.
+ */
+static enum ocf_exit poll_and_publish(struct haproxy_server *server)
 {
-    struct deadline deadline = deadline_min(server->context->deadline, deadline_in(ANSWER_MS));
+    struct deadline deadline = deadline_min(server->context->deadline, deadline_in(RESPONSE_MS));
     cleanup_free char *name = xasprintf("%s-status", server->context->instance);
     cleanup_strlist struct strlist written = {0};
     int rc;
 
     state_file_read_pairs(server->context->run_dir, ATTRIBUTES_FILE, &written);
     do
-        rc = haproxy_look(server, deadline, strlist_lookup(&written, name));
+        rc = haproxy_poll(server, deadline, strlist_lookup(&written, name));
     while (rc && rc != -ETIMEDOUT && deadline_sleep(deadline, POLL_MS));
-    publish(server, rc ? "down" : server->status);
-    return rc ? ocf_fail(OCF_ERR_GENERIC, "HAProxy, master %d, at %s: %s", (int)server->process.pid,
-                         server->socket, rc == -ETIMEDOUT ? "no answer in time" : strerror(-rc))
-              : OCF_SUCCESS;
+    publish_status(server, rc ? "down" : server->status);
+    if (rc)
+        return ocf_fail(OCF_ERR_GENERIC, "HAProxy, master %d, at %s: %s", (int)server->process.pid,
+                        server->socket, rc == -ETIMEDOUT ? "no answer in time" : strerror(-rc));
+    return OCF_SUCCESS;
 }
 
-/* Returns *left_over of haproxy_find_clients(). */
-static char *look_for_clients(const struct haproxy_server *server)
+/*
+ * Records a virtual IP on which HAProxy does not listen. Returns the exit reason for a stale `bind`
+ * address, which the caller frees, or NULL.
+ */
+static char *check_vips(const struct haproxy_server *server)
 {
     cleanup_free char *unreachable = NULL;
-    char *left_over = NULL;
-    int rc =
-        server->context->in_cluster ? haproxy_find_clients(server, &unreachable, &left_over) : 0;
+    char *stale_bind = NULL;
+    int rc = 0;
 
+    if (server->context->in_cluster)
+        rc = haproxy_check_vips(server, &unreachable, &stale_bind);
     if (rc)
         log_info("HAProxy's floating addresses could not be found out: %s", strerror(-rc));
     else
-        (void)state_file_write(server->context->run_dir, "unreached", unreachable);
-    return left_over;
+        (void)state_file_write(server->context->run_dir, UNBOUND_VIP_FILE, unreachable);
+    return stale_bind;
 }
 
-/* HAProxy serves; OCF_DEGRADED where an operator should have a look. What Pacemaker is told stays
- * in crm_mon until a cleanup, so a failover is not told. */
-static enum ocf_exit judge(const struct haproxy_server *server)
+/*
+ * Returns OCF_DEGRADED if the running HAProxy needs an operator's attention. Such a result stays in
+ * crm_mon until a cleanup, so the brief outage of a failover is not reported.
+ */
+static enum ocf_exit report_degradation(const struct haproxy_server *server)
 {
     const struct ocf_context *context = server->context;
-    cleanup_free char *refusal = state_file_read(context->run_dir, "refusal");
-    cleanup_free char *mixed = state_file_read(context->run_dir, "mixed"), *left_over = NULL;
+    cleanup_free char *refusal = state_file_read(context->run_dir, RELOAD_ERROR_FILE);
+    cleanup_free char *mixed = state_file_read(context->run_dir, MIXED_BACKEND_FILE);
     cleanup_free char *certificate = state_file_read(context->run_dir, CERTIFICATE_REFUSAL_FILE);
+    cleanup_free char *problem = NULL, *stale_bind = NULL;
 
-    /* Its status stays `up`: a move of the address would cut off all whom it serves. */
+    /* The status stays "up", because moving the virtual IP would disconnect all clients. */
     if (server->limit) {
         cleanup_free char *limit = xasprintf("%d", server->limit);
 
@@ -211,14 +236,14 @@ static enum ocf_exit judge(const struct haproxy_server *server)
     }
     if (context->check_level < OCF_CHECK_LEVEL_DEEP)
         return OCF_SUCCESS;
-    left_over = look_for_clients(server);
-    if (!server->trouble)
-        (void)state_file_write(context->run_dir, "unserved", NULL);
-    else if (condition_duration_ms(context, "unserved", "") >= FAILOVER_MS)
-        return ocf_fail(OCF_DEGRADED, "%s", server->trouble);
-    if (left_over)
-        return ocf_fail(OCF_DEGRADED, "%s", left_over);
-    if (!context->params_valid || !is_file_new(server))
+    stale_bind = check_vips(server);
+    if (!server->service_problem)
+        (void)state_file_write(context->run_dir, OUTAGE_FILE, NULL);
+    else if (condition_duration_ms(context, OUTAGE_FILE, "") >= FAILOVER_MS)
+        return ocf_fail(OCF_DEGRADED, "%s", server->service_problem);
+    if (stale_bind)
+        return ocf_fail(OCF_DEGRADED, "%s", stale_bind);
+    if (!context->params_valid || !has_config_changed(server))
         return OCF_SUCCESS;
     return ocf_fail(OCF_DEGRADED,
                     "config: \"%s\" on disk is not what runs; a new reload_token loads it",
@@ -228,44 +253,51 @@ static enum ocf_exit judge(const struct haproxy_server *server)
 static enum ocf_exit haproxy_monitor(const struct ocf_context *context, const void *params)
 {
     cleanup_haproxy_server struct haproxy_server server = {0};
-    cleanup_free char *token = state_file_read(context->run_dir, "token");
+    cleanup_free char *token = state_file_read(context->run_dir, TOKEN_FILE);
     enum ocf_exit outcome;
     enum proc_state state;
+    bool may_reconfigure = !context->is_probe && context->params_valid;
 
     haproxy_server_open(&server, context, params);
-    state = find(&server);
+    state = find_master(&server);
     if (state == PROC_GONE) {
-        (void)helper_terminate(context); /* there may come no stop after this */
-        publish(&server, "down");
+        (void)helper_terminate(context); /* Pacemaker may not call stop after this. */
+        publish_status(&server, "down");
     }
     if (state != PROC_ALIVE)
         return server_report_absence(context, state, &server.process, "HAProxy, master",
                                      server.log_path);
     server_log_trim(server.log_path);
-    if (!context->is_probe && context->params_valid) {
-        keep_watch(&server);
-        /* Pacemaker compares parameters with those of the start or of a probe after it. A monitor
-         * that was degraded can take the place of that probe; then no reload is asked for. */
-        if (token && !str_eq(token, token_of(&server)))
+    if (may_reconfigure) {
+        ensure_helper(&server);
+        /*
+         * Pacemaker compares the parameters with those of the start or of a later probe. A degraded
+         * monitor result can replace that probe, and then Pacemaker never requests the reload.
+         */
+        if (token && !str_eq(token, current_token(&server)))
             (void)reload_on_request(&server);
     }
-    outcome = look(&server);
-    if (!outcome && !context->is_probe && context->params_valid)
+    outcome = poll_and_publish(&server);
+    if (outcome)
+        return outcome;
+    if (may_reconfigure)
         reload_for_certificates(&server);
-    return outcome ? outcome : judge(&server);
+    return report_degradation(&server);
 }
 
 /* ---- start ---- */
 
-/* Resources that are ordered after this start may go by `<haproxy>-status`, so the start ends when
- * the cluster has it. */
+/*
+ * Resources that are ordered after this one may depend on <haproxy>-status, so the attribute is
+ * published before the action returns.
+ */
 static enum ocf_exit haproxy_start(const struct ocf_context *context, const void *params)
 {
     cleanup_haproxy_server struct haproxy_server server = {0};
     enum ocf_exit outcome;
 
     haproxy_server_open(&server, context, params);
-    if (find(&server) != PROC_ALIVE) {
+    if (find_master(&server) != PROC_ALIVE) {
         outcome = validate_all(&server);
         if (outcome)
             return outcome;
@@ -273,11 +305,11 @@ static enum ocf_exit haproxy_start(const struct ocf_context *context, const void
         outcome = haproxy_launch(&server);
         if (outcome)
             return outcome;
-        (void)state_file_write(context->run_dir, "token", token_of(&server));
-        free(look_for_clients(&server));
+        (void)state_file_write(context->run_dir, TOKEN_FILE, current_token(&server));
+        free(check_vips(&server));
     }
-    outcome = look(&server);
-    keep_watch(&server);
+    outcome = poll_and_publish(&server);
+    ensure_helper(&server);
     return outcome;
 }
 
@@ -288,19 +320,22 @@ static enum ocf_exit haproxy_stop(const struct ocf_context *context, const void 
     cleanup_haproxy_server struct haproxy_server server = {0};
     enum ocf_exit outcome;
 
-    (void)helper_terminate(context); /* which would start it again */
+    (void)helper_terminate(context); /* It would restart HAProxy. */
     haproxy_server_open(&server, context, params);
     if (server_recorded(context, &server.process) == PROC_GONE)
         server.process.pid = 0;
-    /* This takes some time. So an HAProxy that the watch has begun to start can be seen below. */
-    publish(&server, server.process.pid ? "draining" : "down");
-    outcome = haproxy_end(&server);
+    /*
+     * This takes long enough for an HAProxy that haproxy-watch had just forked to become visible to
+     * haproxy_terminate().
+     */
+    publish_status(&server, server.process.pid ? "draining" : "down");
+    outcome = haproxy_terminate(&server);
     if (!outcome)
-        publish(&server, "down");
+        publish_status(&server, "down");
     return outcome;
 }
 
-/* ---- the tables ---- */
+/* ---- meta-data ---- */
 
 static const struct ocf_action haproxy_actions[] = {
     {.name = "start", .run = haproxy_start, .needs_valid_params = true, .timeout_s = 30},

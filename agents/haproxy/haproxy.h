@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What the files of the agent ocf:redis-ha:haproxy, and of its companion, know of each other.
+ * Internal interfaces of the agent ocf:redis-ha:haproxy and its helper daemon haproxy-watch.
  *
- * The local HAProxy is a master that the agent or haproxy-watch starts, and workers that the master
- * forks at its start and at each reload. It runs with the files and variables of the parameters,
- * and with a small file of ours before them, which opens a stats socket that nobody else reaches.
+ * The local HAProxy consists of a master process, which the agent or haproxy-watch starts, and the
+ * workers that the master forks at startup and at each reload. It loads a small generated file
+ * before the user's configuration. That file opens a stats socket that only root can access.
  */
 #ifndef RHA_HAPROXY_HAPROXY_H
 #define RHA_HAPROXY_HAPROXY_H
@@ -21,55 +21,62 @@
 
 /* ---- params.c: the parameters ---- */
 
+/* The resource's parameters. params.c describes each of them. */
 struct haproxy_params {
-    const char *binary;       /* NULL: the haproxy that is installed */
-    const char *config;       /* a file, or a folder of *.cfg */
-    const char *extra_config; /* the same; NULL: none */
-    const char *environment;  /* NAME=VALUE words, quoted as in a shell; NULL: none */
-    const char *user;         /* NULL: the `user` of config */
-    const char *backend;      /* NULL: all */
+    const char *binary;       /* NULL selects the installed haproxy. */
+    const char *config;       /* A file, or a directory of *.cfg files. */
+    const char *extra_config; /* A second file or directory, or NULL. */
+    const char *environment;  /* Shell-quoted NAME=VALUE assignments, or NULL. */
+    const char *user;         /* NULL keeps the user that the configuration sets. */
+    const char *backend;      /* NULL selects all backends. */
     int64_t drain_timeout_s;
     int64_t max_old_workers;
-    const char *reload_token; /* NULL: none */
+    const char *reload_token; /* May be NULL. */
 };
 extern const struct param haproxy_param_table[];
 
-/* ---- stats.c: HAProxy's runtime API on its stats socket: one question, one answer ---- */
+/* ---- stats.c: the runtime API on the stats socket ---- */
 
-/* Asks a socket that root, or our own user, listens at: another one's answers could be made up.
- * Several commands have `;` between them. 0 with *answer (caller frees); -ENOENT, -ECONNREFUSED:
- * nobody there; -ECONNRESET: closed without an answer, as by a worker that hands over to the next;
- * -EPERM: somebody else's; -ETIMEDOUT; -EFBIG: more than 16 MiB; -errno. */
-int haproxy_ask(const char *socket_path, const char *commands, struct deadline deadline,
-                char **answer);
+/*
+ * Sends commands, separated by semicolons, to the stats socket and reads the reply. The socket must
+ * belong to root or to our own user, since any other user could forge replies.
+ *
+ * Returns 0 and sets *reply, which the caller frees. Returns -ENOENT or -ECONNREFUSED if nothing
+ * listens, -ECONNRESET if the connection is closed without a reply (as during a reload), -EPERM if
+ * another user owns the socket, -EFBIG if the reply exceeds 16 MiB, -ETIMEDOUT, or another -errno.
+ */
+int haproxy_request(const char *socket_path, const char *commands, struct deadline deadline,
+                    char **reply);
 
-/* The process that has answered `show info`; 0: that is no such answer, or it is about to end. */
-pid_t haproxy_worker(const char *answer);
+/* Returns the PID in a `show info` reply, or 0 if there is none or that worker is stopping. */
+pid_t haproxy_worker_pid(const char *reply);
 
-/* Of `show stat`. */
+/* The columns of `show stat` that we use. */
 enum haproxy_column {
     HAPROXY_PROXY,
-    HAPROXY_NAME, /* of the server; or FRONTEND, BACKEND */
+    HAPROXY_NAME, /* The server's name, "FRONTEND" or "BACKEND". */
     HAPROXY_STATUS,
     HAPROXY_TYPE,
-    HAPROXY_CHECK, /* the last check's result; "": it has no checks of its own */
+    HAPROXY_CHECK, /* The last health check's result; empty if checks are disabled. */
     HAPROXY_CHECK_TEXT,
     HAPROXY_ADDRESS,
     HAPROXY_SESSIONS,
-    HAPROXY_LIMIT, /* of those */
+    HAPROXY_LIMIT, /* The session limit. */
     HAPROXY_COLUMNS,
 };
 struct haproxy_row {
     const char *field[HAPROXY_COLUMNS];
 };
 struct haproxy_stat {
-    char *text; /* in which the fields are */
+    char *text; /* The buffer that the fields point into. */
     size_t count;
     struct haproxy_row *row;
 };
-/* Other answers may stand before it. 0, or -EINVAL where it is missing or cut off;
- * haproxy_stat_clear in any case. */
-int haproxy_stat_read(const char *answer, struct haproxy_stat *stat);
+/*
+ * Parses the output of `show stat`, which may follow the output of other commands. Returns 0, or
+ * -EINVAL if it is missing or truncated. Call haproxy_stat_clear() in either case.
+ */
+int haproxy_stat_read(const char *reply, struct haproxy_stat *stat);
 void haproxy_stat_clear(struct haproxy_stat *stat);
 #define cleanup_haproxy_stat __attribute__((cleanup(haproxy_stat_clear)))
 bool haproxy_row_is_server(const struct haproxy_row *row);
@@ -78,12 +85,15 @@ bool haproxy_row_is_up(const struct haproxy_row *row);
 bool haproxy_row_is_frontend(const struct haproxy_row *row);
 
 /*
- * NULL: clients are served. Else why not, for an exit reason; caller frees. `backend`: whose
- * servers count; NULL: all. *is_unsure: no server's check has a result yet, or the server is
- * busy with a script. A new worker takes every server for up until its check.
+ * Returns NULL if HAProxy can serve clients, or else an exit reason, which the caller frees. Only
+ * the servers of `backend` are considered, or all if it is NULL.
+ *
+ * Sets *is_pending if the only candidates are servers that have no conclusive check result yet or
+ * are busy with a script. A new worker considers every server up until its first check.
  */
-char *haproxy_trouble(const struct haproxy_stat *stat, const char *backend, bool *is_unsure);
-/* The maxconn at which new clients have to wait now: HAProxy's, or a frontend's; 0: none. */
+char *haproxy_service_problem(const struct haproxy_stat *stat, const char *backend,
+                              bool *is_pending);
+/* Returns the global or frontend maxconn value that has been reached, or 0 if none has. */
 int haproxy_limit_reached(const char *info, const struct haproxy_stat *stat);
 
 /* ---- server.c: HAProxy's process ---- */
@@ -91,61 +101,69 @@ int haproxy_limit_reached(const char *info, const struct haproxy_stat *stat);
 struct haproxy_server {
     const struct ocf_context *context;
     const struct haproxy_params *params;
-    const char *binary;         /* NULL: none is installed */
-    struct strlist environment; /* all of it */
-    char *own_file;
-    char *socket;           /* the stats socket */
-    char *log_path;         /* standard error of the master and its workers */
-    struct proc_id process; /* the master, once it was found or started */
-    pid_t worker;           /* that answered last; 0: none has */
-    /* Of the last look: */
-    const char *status; /* `<haproxy>-status`: up or degraded */
-    char *trouble;      /* why clients are not served; NULL: they are */
-    int limit;          /* see haproxy_limit_reached() */
+    const char *binary;         /* NULL if HAProxy is not installed. */
+    struct strlist environment; /* HAProxy's complete environment. */
+    char *global_config;
+    char *socket;           /* The path of our stats socket. */
+    char *log_path;         /* The standard error of the master and its workers. */
+    struct proc_id process; /* The master, once it has been found or started. */
+    pid_t worker;           /* The worker that responded last, or 0. */
+    /* haproxy_poll() sets the following fields. */
+    const char *status;    /* The value for <haproxy>-status, "up" or "degraded". */
+    char *service_problem; /* Why clients cannot be served, or NULL. */
+    int limit;             /* See haproxy_limit_reached(). */
 };
 
-/* Gathers what can be had without waiting. Never fails, since `stop` goes on with what there is. */
+/* Initializes *server without blocking. This cannot fail, because `stop` must always proceed. */
 void haproxy_server_open(struct haproxy_server *server, const struct ocf_context *context,
                          const struct haproxy_params *params);
 void haproxy_server_close(struct haproxy_server *server);
 #define cleanup_haproxy_server __attribute__((cleanup(haproxy_server_close)))
 
-/* Where HAProxy answers. Caller frees. */
+/* Returns the path of our stats socket, which the caller frees. */
 char *haproxy_socket(const struct ocf_context *context);
 
-/* Looks at HAProxy. `last`: the status before, or NULL; it stays until a new worker's checks have
- * told. 0 or -errno, see haproxy_ask(); -EAGAIN: HAProxy was told to stop. */
-int haproxy_look(struct haproxy_server *server, struct deadline deadline, const char *last);
+/*
+ * Queries HAProxy's state. `last` is the previous status or NULL; "degraded" persists until a new
+ * worker's health checks have results. Returns 0, -EAGAIN if HAProxy is stopping, or an error of
+ * haproxy_request().
+ */
+int haproxy_poll(struct haproxy_server *server, struct deadline deadline, const char *last);
 
 /*
- * Starts HAProxy, and waits until it answers. What an HAProxy of ours has left behind is ended
- * first. OCF_SUCCESS, or an error whose exit reason was given; no process of it is left then.
+ * Kills leftovers of a previous instance, starts HAProxy and waits until it responds. On failure it
+ * sets the exit reason and leaves no process behind.
  */
 enum ocf_exit haproxy_launch(struct haproxy_server *server);
 /*
- * Has HAProxy load its configuration again, which was checked before, and waits until a new worker
- * answers. 0; -ESRCH: HAProxy has ended; -errno: the old configuration goes on. *problem says why;
- * caller frees.
+ * Reloads the configuration, which the caller has validated, and waits until a new worker responds.
+ * Returns 0, -ESRCH if HAProxy has exited, or another -errno if the previous configuration is still
+ * running. On failure it sets *problem, which the caller frees.
  */
 int haproxy_reload(struct haproxy_server *server, char **problem);
-/* Has HAProxy stop listening, lets its sessions end for drain_timeout, then ends it and whatever is
- * left of it. server->process may have a pid of 0. OCF_SUCCESS, or an error whose exit reason was
- * given. */
-enum ocf_exit haproxy_end(struct haproxy_server *server);
+/*
+ * Closes the listeners, drains sessions for up to drain_timeout, and terminates all remaining
+ * processes. The PID in server->process may be 0. On failure it sets the exit reason.
+ */
+enum ocf_exit haproxy_terminate(struct haproxy_server *server);
 
 /*
- * Notes in the run folder:
- *
- * - `token`: the reload_token that was tried last. The action reload-agent does not say which
- *   parameter is new.
- * - `refusal`: why that reload failed; else there is none.
- * - `configuration`: a number of the files that were loaded.
- * - `unreached`: a floating address at which HAProxy does not listen; else there is none.
- * - `mixed`: a backend that leads to replicas as to the primary, where none leads to the primary
- *   alone; else there is none.
- * - Those of common/state_file.h and common/blocked.h.
+ * The following state files are in the run directory, in addition to those of common/state_file.h
+ * and common/blocked.h. Their names must stay compatible with release 1.0.0.
  */
 
+/* The last reload_token that was tried. reload-agent does not say which parameter has changed. */
+#define TOKEN_FILE "token"
+/* The reason why the last reload failed. The file is absent after a successful one. */
+#define RELOAD_ERROR_FILE "refusal"
+/* The checksum of the configuration that HAProxy has loaded. */
+#define CHECKSUM_FILE "configuration"
+/* A virtual IP on which HAProxy does not listen, if there is one. */
+#define UNBOUND_VIP_FILE "unreached"
+/* A backend that mixes the primary and replicas, if no backend routes to the primary only. */
+#define MIXED_BACKEND_FILE "mixed"
+/* The time since which HAProxy has been unable to serve clients. */
+#define OUTAGE_FILE "unserved"
 /* This file in the run directory names the running configuration's write backends, one per line. */
 #define WRITE_BACKENDS_FILE "write-backends"
 /* This list in the state directory has all servers of those backends (see common/blocked.h). */
@@ -158,24 +176,24 @@ struct haproxy_section {
     char *name;                             /* NULL if the section has no name. */
     const struct haproxy_section *defaults; /* The section that it inherits from, or NULL. */
     size_t count;
-    struct strlist *line; /* Each line has at least one word. */
+    struct strlist *line; /* Each line has at least one token. */
     struct haproxy_section *next;
 };
 struct haproxy_sections {
     struct haproxy_section *first, *last, *latest_defaults;
 };
-#define for_each_line(one, section)                                                                \
-    for (const struct strlist *one = (section)->line;                                              \
-         one && one < (section)->line + (section)->count; one++)
+#define for_each_line(cursor, section)                                                             \
+    for (const struct strlist *cursor = (section)->line;                                           \
+         cursor && cursor < (section)->line + (section)->count; cursor++)
 
-/* Appends a copy of the configuration's next line, which must have at least one word. */
+/* Appends a copy of the configuration's next line, which must have at least one token. */
 void haproxy_sections_add_line(struct haproxy_sections *sections, const struct strlist *line);
 void haproxy_sections_clear(struct haproxy_sections *sections);
 #define cleanup_haproxy_sections __attribute__((cleanup(haproxy_sections_clear)))
 bool haproxy_section_is_backend(const struct haproxy_section *section);
 /* Returns true if a server line of the section, or of its defaults, has the keyword. */
 bool haproxy_section_has_server_option(const struct haproxy_section *section, const char *keyword);
-/* Returns the word after the last `keyword` in the line, or NULL. */
+/* Returns the token after the last `keyword` in the line, or NULL. */
 const char *haproxy_option(const struct strlist *line, const char *keyword);
 /*
  * Adds the names of the write backends to *names. A write backend carries client traffic, and its
@@ -206,23 +224,31 @@ void haproxy_startup_restore(const struct ocf_context *context);
  */
 void haproxy_release_servers(const struct ocf_context *context);
 
-/* ---- configuration.c: what has to be known before HAProxy runs; it alone parses it ---- */
+/* ---- configuration.c: reading and validating the configuration files ---- */
 
-/* The words that run HAProxy with these files. `mode`: -db in the foreground, -c to check them. */
+/* Appends HAProxy's command line to *argv. `mode` is "-db" to run it, or "-c" to validate. */
 void haproxy_command_line(const struct haproxy_server *server, const char *mode,
                           struct strlist *argv);
-/* What `haproxy -c` says, and whether each variable of a `bind` line is set. 0; -EAGAIN: a name in
- * it cannot be looked up now; -errno. *problem says why not; caller frees. */
+/*
+ * Validates the configuration with `haproxy -c`, and checks that every variable in a `bind` line is
+ * set. Returns 0, -EAGAIN if a host name cannot be resolved at the moment, or another -errno. On
+ * failure it sets *problem, which the caller frees.
+ */
 int haproxy_config_check(const struct haproxy_server *server, char **problem);
-/* A number of the files' names and contents, as text; NULL: they cannot be read. Caller frees. */
-char *haproxy_config_print(const struct haproxy_params *params);
+/*
+ * Returns a checksum of the files' names and contents, which the caller frees, or NULL if they
+ * cannot be read.
+ */
+char *haproxy_config_checksum(const struct haproxy_params *params);
 /* Reads all files of the configuration into *sections. Files that cannot be read are skipped. */
 void haproxy_config_sections(const struct haproxy_params *params,
                              struct haproxy_sections *sections);
-/* Makes the folders below /run that the configuration names: a boot empties /run. */
-void haproxy_config_directories(const struct haproxy_params *params);
-/* Pure: the first [ALERT] line of process `pid` (0: of any), without the values of the
- * configuration that it quotes; NULL: none. Caller frees. */
+/* Creates the directories under /run that the configuration uses, since a reboot removes them. */
+void haproxy_create_run_directories(const struct haproxy_params *params);
+/*
+ * Returns the first fatal [ALERT] message that process `pid` (0 for any) has written to `output`,
+ * or NULL. Quoted configuration values are removed. The caller frees the result.
+ */
 char *haproxy_alert(const char *output, pid_t pid);
 
 /* ---- certificates.c: renewed certificates ---- */
@@ -237,25 +263,35 @@ char *haproxy_alert(const char *output, pid_t pid);
 enum tls_renewal_state haproxy_certificates_check(const struct haproxy_server *server,
                                                   bool is_requested, char **problem);
 
-/* ---- ports.c: HAProxy shares its ports (SO_REUSEPORT), and the kernel gives each process some of
- * the connections ---- */
+/* ---- ports.c: port conflicts and virtual IPs ---- */
 
-/* NULL, or which port that was taken `before` HAProxy shares now, and what to do. Caller frees. */
-char *haproxy_shared_port(const struct listeners *before);
-/* NULL, or what runs with our configuration though we did not start it, and what to do. Caller
- * frees. */
-char *haproxy_stranger(const struct haproxy_server *server);
-/* Whether that is a master or a worker that we have started: its standard error is our log, which
- * only root can open. */
-bool haproxy_is_ours(const struct haproxy_server *server, pid_t pid);
-/* Whether a master or a worker is left that we have started: *id is one. */
-bool haproxy_remains(const struct haproxy_server *server, struct proc_id *id);
-/* Where clients do not find it. *unreached: the first floating address that Pacemaker places with
- * this HAProxy and at which its worker does not listen. *left_over: what to do where it listens at
- * an address that neither this node nor any resource has, as after another `ip` of the floating
- * one. Both NULL before, and where there is none; the caller frees them. Asks the CIB. 0 or -errno.
+/*
+ * HAProxy binds with SO_REUSEPORT, so a port conflict does not fail: the kernel splits the
+ * connections between the processes. Returns an exit reason if HAProxy now shares a port with one
+ * of the listeners in `before`, or else NULL. The caller frees it.
  */
-int haproxy_find_clients(const struct haproxy_server *server, char **unreachable, char **left_over);
+char *haproxy_shared_port(const struct listeners *before);
+/*
+ * Returns an exit reason if an HAProxy that we did not start is running with our configuration, or
+ * else NULL. The caller frees it.
+ */
+char *haproxy_foreign_instance(const struct haproxy_server *server);
+/*
+ * Returns true if the process is a master or worker that we started. Such a process has our log
+ * file, which only root can open, as its standard error.
+ */
+bool haproxy_is_ours(const struct haproxy_server *server, pid_t pid);
+/* Returns true and sets *id if a master or worker that we started is still running. */
+bool haproxy_find_leftover(const struct haproxy_server *server, struct proc_id *id);
+/*
+ * Compares the worker's listeners with the virtual IPs that the CIB colocates with this resource.
+ * Sets *unreachable to the first VIP without a listener. Sets *stale_bind to an exit reason if
+ * HAProxy listens on an address that belongs to neither this node nor any resource, as happens
+ * after a VIP is changed.
+ *
+ * Both must be NULL on entry, and the caller frees them. Returns 0 or -errno.
+ */
+int haproxy_check_vips(const struct haproxy_server *server, char **unreachable, char **stale_bind);
 
 /* ---- primaries.c: which server of each Redis resource is the elected primary ---- */
 
@@ -263,12 +299,12 @@ int haproxy_find_clients(const struct haproxy_server *server, char **unreachable
 enum primary_state {
     PRIMARY_RESOURCE_DELETED,
     PRIMARY_UNKNOWN, /* Only the list of servers is known, from a previous run. */
-    PRIMARY_NONE,    /* The first server in `news` was the last known primary. */
-    PRIMARY_ELECTED, /* The first server in `news` is the primary. */
+    PRIMARY_NONE,    /* The first announced server was the last known primary. */
+    PRIMARY_ELECTED, /* The first announced server is the primary. */
 };
 
 struct haproxy_primary {
-    struct announcement news;
+    struct announcement announcement;
     enum primary_state state;
     bool is_confirmed; /* It has announced itself since the group's membership last changed. */
     bool has_resigned;
@@ -288,11 +324,11 @@ struct haproxy_primaries {
 void haproxy_primaries_restore(struct haproxy_primaries *all, char *list);
 /* Records an announcement. Returns the resource's entry if the primary has changed, else NULL. */
 struct haproxy_primary *haproxy_primaries_announce(struct haproxy_primaries *all,
-                                                   const struct announcement *news);
+                                                   const struct announcement *announcement);
 /* Records a resignation. Returns false if it is outdated or the resource is not known. */
 bool haproxy_primaries_resign(struct haproxy_primaries *all, const char *resource, uint64_t epoch);
 /* Marks all primaries as unconfirmed, after a membership change or the loss of corosync. */
-void haproxy_primaries_doubt(struct haproxy_primaries *all, bool may_have_missed_messages);
+void haproxy_primaries_unconfirm(struct haproxy_primaries *all, bool may_have_missed_messages);
 /* Returns true if an announcement or repeated replies of Pacemaker support the current state. */
 bool haproxy_primary_is_settled(const struct haproxy_primary *primary);
 /* Records Pacemaker's reply: whether the resource exists, and its primary's node or NULL. */
@@ -307,10 +343,10 @@ void haproxy_primary_polled(struct haproxy_primary *primary, bool exists, const 
  * is done in the backend that the parameter `backend` names, once its checks have been seen to pass
  * for the primary and for another server.
  *
- * Any other backend follows a promotion if the new primary is down in it and no server is up except
- * the previous primary, or if the new primary is already up while a third server is down. Backends
- * for reads do not match this pattern. Servers without checks are not changed there, because
- * nothing would correct a mistake. Servers in maintenance or drain mode are never changed.
+ * Any other backend is switched at a promotion if the new primary is down in it and no server is up
+ * except the previous primary, or if the new primary is already up while a third server is down.
+ * Backends for reads do not match this pattern. Servers without checks are not changed there,
+ * because nothing would correct a mistake. Servers in maintenance or drain mode are never changed.
  */
 enum route_trigger {
     ROUTE_PROMOTION, /* The primary has just changed. */
@@ -328,14 +364,14 @@ struct haproxy_route_request {
 };
 
 struct haproxy_route {
-    struct strlist backends; /* These backends follow the primary. */
-    struct strlist up,
-        down;            /* Commands. All of `up` are sent first, so no backend is left empty. */
-    struct strlist left; /* The clients of each BACKEND/SERVER are to be disconnected. */
+    struct strlist backends; /* The backends that are routed to the primary. */
+    /* Runtime API commands. All of `up` are sent first, so that no backend is left empty. */
+    struct strlist up, down;
+    struct strlist to_disconnect; /* The clients of each BACKEND/SERVER are to be disconnected. */
     struct strlist servers, blocked; /* The lines for SERVERS_FILE and BLOCKED_FILE. */
-    char *mixed; /* A backend that includes replicas, if none leads to the primary alone. */
-    char *fails; /* The result of a check in `backend` that has marked the primary DOWN. */
-    bool serves; /* HAProxy has a server of the resource. */
+    char *mixed;        /* A backend with replicas, if none routes to the primary only. */
+    char *failed_check; /* The result of a check in `backend` that has marked the primary DOWN. */
+    bool has_servers;   /* HAProxy has a server of the resource. */
 };
 /* Fills *route, which the caller clears. */
 void haproxy_route_plan(const struct haproxy_stat *stat,
@@ -345,26 +381,26 @@ void haproxy_route_clear(struct haproxy_route *route);
 
 /* Splits "HOST:PORT" or "[HOST]:PORT". Returns the host, which the caller frees, or NULL. */
 char *haproxy_split_address(const char *address, int *port);
-/* Whether two texts are the same address, or the same name. */
+/* Returns true if both strings are the same IP address or the same host name. */
 bool haproxy_same_host(const char *a, const char *b);
 
-/* A connection of HAProxy's with a client. */
+/* A client's connection to HAProxy. */
 struct haproxy_client {
-    int fd;           /* HAProxy's own */
-    char address[64]; /* the client's, ADDRESS:PORT */
+    int fd;           /* The file descriptor in HAProxy's worker. */
+    char address[64]; /* The client's ADDRESS:PORT. */
 };
 /*
- * The next client in `show sess` whom HAProxy has assigned to a server in `left`, connected to it
- * or not, but for those who only have the rest of an answer to read. *sessions moves on, and is in
- * pieces afterwards. false: no other.
+ * Finds the next client in the output of `show sess` that is assigned to a server in
+ * `to_disconnect`, whether or not it is connected yet. Skips clients that only have the rest of a
+ * reply to read. Modifies the text and advances *sessions. Returns false at the end.
  */
-bool haproxy_route_client(char **sessions, const struct strlist *left,
-                          struct haproxy_client *client);
+bool haproxy_route_next_client(char **sessions, const struct strlist *to_disconnect,
+                               struct haproxy_client *client);
 
-/* ---- follow.c: haproxy-watch keeps HAProxy's write backends on the elected primary ---- */
+/* ---- updater.c: keeping the write backends on the elected primary ---- */
 
 /* Runs until the program exits. `context` and `params` must live as long. */
-void haproxy_follow_open(struct loop *loop, const struct ocf_context *context,
-                         const struct haproxy_params *params);
+void haproxy_updater_open(struct loop *loop, const struct ocf_context *context,
+                          const struct haproxy_params *params);
 
 #endif

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Where HAProxy listens: whether clients find it there, and nobody else.
+ * Checks HAProxy's listeners: no other process may share their ports, and they must cover the
+ * virtual IPs.
  */
 #include "haproxy/haproxy.h"
 #include "lib/pacemaker/cib.h"
@@ -10,19 +11,19 @@
 
 #define CIB_MS 2000
 
-/* ---- nobody else ---- */
+/* ---- other processes ---- */
 
-/* A program in a container may have the same path, and other ports. */
-static bool is_beside_us(pid_t pid)
+/* A process in a container may use the same paths, but it has its own ports. */
+static bool is_in_our_network_namespace(pid_t pid)
 {
     cleanup_free char *path = xasprintf("/proc/%d/ns/net", (int)pid);
 
     return file_is_same(path, "/proc/self/ns/net");
 }
 
-/* The first process that fits. */
+/* Returns true and sets *id to the first process for which `matches` returns true. */
 static bool find_process(const struct haproxy_server *server,
-                         bool (*fits)(const struct haproxy_server *server, pid_t pid),
+                         bool (*matches)(const struct haproxy_server *server, pid_t pid),
                          struct proc_id *id)
 {
     const struct dirent *entry;
@@ -30,9 +31,9 @@ static bool find_process(const struct haproxy_server *server,
     bool found = false;
 
     while (proc && !found && (entry = readdir(proc))) {
-        pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10); /* 0: no process */
+        pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10); /* This is 0 for other entries. */
 
-        found = pid && fits(server, pid) && proc_identify(pid, id) == 0;
+        found = pid && matches(server, pid) && proc_identify(pid, id) == 0;
     }
     if (proc)
         closedir(proc);
@@ -46,64 +47,70 @@ bool haproxy_is_ours(const struct haproxy_server *server, pid_t pid)
     return file_is_same(path, server->log_path);
 }
 
-bool haproxy_remains(const struct haproxy_server *server, struct proc_id *id)
+bool haproxy_find_leftover(const struct haproxy_server *server, struct proc_id *id)
 {
     return find_process(server, haproxy_is_ours, id);
 }
 
-/* Only root's: what another user runs can have none of root's ports. */
-static bool is_stranger(const struct haproxy_server *server, pid_t pid)
+/* Only processes of root are considered, because another user cannot share root's ports. */
+static bool is_foreign_instance(const struct haproxy_server *server, pid_t pid)
 {
     cleanup_strlist struct strlist arguments = {0};
     struct proc_id id;
 
-    return proc_arguments(pid, &arguments) == 0 &&
-           strlist_contains(&arguments, server->params->config) &&
-           !strlist_contains(&arguments, "-c") && is_beside_us(pid) &&
-           proc_identify(pid, &id) == 0 && proc_runs_binary(&id, server->binary) &&
-           proc_is_owned_by(&id, 0);
+    if (proc_arguments(pid, &arguments) || !strlist_contains(&arguments, server->params->config))
+        return false;
+    if (strlist_contains(&arguments, "-c")) /* It only validates the configuration. */
+        return false;
+    if (!is_in_our_network_namespace(pid) || proc_identify(pid, &id))
+        return false;
+    return proc_runs_binary(&id, server->binary) && proc_is_owned_by(&id, 0);
 }
 
-char *haproxy_stranger(const struct haproxy_server *server)
+char *haproxy_foreign_instance(const struct haproxy_server *server)
 {
-    cleanup_free char *way = NULL;
+    cleanup_free char *stop_command = NULL;
     struct proc_id id;
 
-    if (!find_process(server, is_stranger, &id))
+    if (!find_process(server, is_foreign_instance, &id))
         return NULL;
-    way = server_stop_command(&id);
+    stop_command = server_stop_command(&id);
     return xasprintf("another HAProxy runs with this configuration, process %d; end it: %s",
-                     (int)id.pid, way);
+                     (int)id.pid, stop_command);
 }
 
-/* A listener of all IPv6 addresses takes IPv4 too, unless it was told not to (v6only). */
-static bool takes(const struct listener *listener, const char *address)
+/* A listener on the IPv6 wildcard address also accepts IPv4, unless it has the v6only option. */
+static bool accepts_address(const struct listener *listener, const char *address)
 {
-    return str_eq(listener->address, "::") ||
-           (str_eq(listener->address, "0.0.0.0") && !strchr(address, ':')) ||
-           haproxy_same_host(listener->address, address);
+    if (str_eq(listener->address, "::"))
+        return true;
+    if (str_eq(listener->address, "0.0.0.0"))
+        return !strchr(address, ':');
+    return haproxy_same_host(listener->address, address);
 }
 
-/* Only sockets of one user share a port. */
-static bool meet(const struct listener *a, const struct listener *b)
+static bool listeners_overlap(const struct listener *a, const struct listener *b)
 {
-    return a->port == b->port && a->uid == b->uid && (takes(a, b->address) || takes(b, a->address));
+    /* The kernel only lets sockets of the same user share a port. */
+    if (a->port != b->port || a->uid != b->uid)
+        return false;
+    return accepts_address(a, b->address) || accepts_address(b, a->address);
 }
 
-static char *sharing_text(struct listener *other)
+static char *describe_conflict(struct listener *other)
 {
-    const struct listeners one = {.count = 1, .listener = other};
-    cleanup_free char *way = NULL;
-    struct proc_id holder;
+    const struct listeners single = {.count = 1, .listener = other};
+    cleanup_free char *stop_command = NULL;
+    struct proc_id owner;
 
-    if (listeners_owner(&one, NULL, &holder))
+    if (listeners_owner(&single, NULL, &owner))
         return xasprintf("port %d belongs to a process that cannot be seen", other->port);
-    way = server_stop_command(&holder);
-    return xasprintf("port %d belongs to process %d (%s); end it: %s", other->port, (int)holder.pid,
-                     holder.exe, way);
+    stop_command = server_stop_command(&owner);
+    return xasprintf("port %d belongs to process %d (%s); end it: %s", other->port, (int)owner.pid,
+                     owner.exe, stop_command);
 }
 
-static bool has(const struct listeners *listeners, const struct listener *listener)
+static bool contains_listener(const struct listeners *listeners, const struct listener *listener)
 {
     for (size_t i = 0; i < listeners->count; i++)
         if (listeners->listener[i].inode == listener->inode)
@@ -113,56 +120,72 @@ static bool has(const struct listeners *listeners, const struct listener *listen
 
 char *haproxy_shared_port(const struct listeners *before)
 {
-    struct listeners now;
-    char *problem = NULL;
+    cleanup_listeners struct listeners now = {0};
 
-    (void)listeners_read(&now); /* what cannot be read is no reason to refuse a start */
-    for (size_t i = 0; i < now.count && !problem; i++)
-        for (size_t j = 0; j < before->count && !problem; j++)
-            if (!has(before, &now.listener[i]) && has(&now, &before->listener[j]) &&
-                meet(&now.listener[i], &before->listener[j]))
-                problem = sharing_text(&before->listener[j]);
-    listeners_clear(&now);
-    return problem;
+    (void)listeners_read(&now); /* A failure here must not prevent the start. */
+    for (size_t i = 0; i < now.count; i++) {
+        const struct listener *added = &now.listener[i];
+
+        if (contains_listener(before, added))
+            continue;
+        for (size_t j = 0; j < before->count; j++) {
+            struct listener *other = &before->listener[j];
+
+            if (contains_listener(&now, other) && listeners_overlap(added, other))
+                return describe_conflict(other);
+        }
+    }
+    return NULL;
 }
 
-/* ---- clients ---- */
+/* ---- virtual IPs ---- */
 
-static bool is_left_over(const struct listener *listener, const struct strlist *addresses,
-                         struct deadline deadline)
+/* Returns true if the listener's address belongs to neither this node nor any resource. */
+static bool is_stale_listener(const struct listener *listener, const struct strlist *vips,
+                              struct deadline deadline)
 {
-    cleanup_strlist struct strlist all = {0};
+    cleanup_strlist struct strlist configured = {0};
+    const char *address = listener->address;
 
-    return !str_eq(listener->address, "::") && !str_eq(listener->address, "0.0.0.0") &&
-           !strlist_contains(addresses, listener->address) &&
-           !address_is_local(listener->address) &&
-           !cib_values("//primitive//nvpair[@name='ip']", "nvpair", "value", deadline, &all) &&
-           !strlist_contains(&all, listener->address);
+    if (str_eq(address, "::") || str_eq(address, "0.0.0.0"))
+        return false;
+    if (strlist_contains(vips, address) || address_is_local(address))
+        return false;
+    if (cib_values("//primitive//nvpair[@name='ip']", "nvpair", "value", deadline, &configured))
+        return false;
+    return !strlist_contains(&configured, address);
 }
 
-int haproxy_find_clients(const struct haproxy_server *server, char **unreachable, char **left_over)
+static bool has_listener_for(const struct listeners *listeners, const char *address)
+{
+    for (size_t i = 0; i < listeners->count; i++)
+        if (accepts_address(&listeners->listener[i], address))
+            return true;
+    return false;
+}
+
+int haproxy_check_vips(const struct haproxy_server *server, char **unreachable, char **stale_bind)
 {
     struct deadline deadline = deadline_min(server->context->deadline, deadline_in(CIB_MS));
-    cleanup_strlist struct strlist addresses = {0};
+    cleanup_strlist struct strlist vips = {0};
     cleanup_listeners struct listeners ours = {0};
-    int rc = cib_addresses_of(server->context->instance, false, deadline, &addresses);
+    int rc = cib_addresses_of(server->context->instance, false, deadline, &vips);
 
-    if (!rc)
-        rc = listeners_read(&ours);
+    if (rc)
+        return rc;
+    rc = listeners_read(&ours);
+    if (rc || !vips.count)
+        return rc;
     listeners_keep(&ours, server->worker);
-    for (size_t i = 0; !rc && !*unreachable && i < addresses.count; i++) {
-        size_t k = 0;
-
-        while (k < ours.count && !takes(&ours.listener[k], addresses.item[i]))
-            k++;
-        *unreachable = k < ours.count ? NULL : xstrdup(addresses.item[i]);
-    }
-    for (size_t i = 0; !rc && addresses.count && !*left_over && i < ours.count; i++)
-        if (is_left_over(&ours.listener[i], &addresses, deadline))
-            *left_over =
+    for (size_t i = 0; i < vips.count && !*unreachable; i++)
+        if (!has_listener_for(&ours, vips.item[i]))
+            *unreachable = xstrdup(vips.item[i]);
+    for (size_t i = 0; i < ours.count && !*stale_bind; i++)
+        if (is_stale_listener(&ours.listener[i], &vips, deadline))
+            *stale_bind =
                 xasprintf("clients are refused at %s port %d: %s still has %s there; change one of "
                           "them, then set a new reload_token",
-                          addresses.item[0], ours.listener[i].port, server->params->config,
+                          vips.item[0], ours.listener[i].port, server->params->config,
                           ours.listener[i].address);
-    return rc;
+    return 0;
 }

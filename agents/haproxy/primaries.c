@@ -20,7 +20,7 @@
 static struct haproxy_primary *find(struct haproxy_primaries *all, const char *resource)
 {
     for (size_t i = 0; i < all->count; i++)
-        if (str_eq(all->primary[i].news.resource, resource))
+        if (str_eq(all->primary[i].announcement.resource, resource))
             return &all->primary[i];
     return NULL;
 }
@@ -32,23 +32,24 @@ static struct haproxy_primary *find_or_add(struct haproxy_primaries *all, const 
     if (primary || all->count == ARRAY_SIZE(all->primary))
         return primary;
     primary = &all->primary[all->count++];
-    *primary = (struct haproxy_primary){.news.previous = ANNOUNCEMENT_SERVERS_MAX,
+    *primary = (struct haproxy_primary){.announcement.previous = ANNOUNCEMENT_SERVERS_MAX,
                                         .state = PRIMARY_UNKNOWN};
-    snprintf(primary->news.resource, sizeof(primary->news.resource), "%s", resource);
+    snprintf(primary->announcement.resource, sizeof(primary->announcement.resource), "%s",
+             resource);
     return primary;
 }
 
 /* Returns the node's server, which is added if necessary, or NULL if there is no room. */
-static struct announced_server *server_of(struct announcement *news, const char *node)
+static struct announced_server *server_of(struct announcement *announcement, const char *node)
 {
-    struct announced_server *server = news->server;
+    struct announced_server *server = announcement->server;
 
-    for (; server < news->server + news->count; server++)
+    for (; server < announcement->server + announcement->count; server++)
         if (str_eq(server->node, node))
             return server;
-    if (news->count == ANNOUNCEMENT_SERVERS_MAX)
+    if (announcement->count == ANNOUNCEMENT_SERVERS_MAX)
         return NULL;
-    news->count++;
+    announcement->count++;
     *server = (struct announced_server){0};
     snprintf(server->node, sizeof(server->node), "%s", node);
     return server;
@@ -66,7 +67,8 @@ void haproxy_primaries_restore(struct haproxy_primaries *all, char *list)
             continue;
 
         struct haproxy_primary *primary = find_or_add(all, listed.resource);
-        struct announced_server *server = primary ? server_of(&primary->news, listed.node) : NULL;
+        struct announced_server *server =
+            primary ? server_of(&primary->announcement, listed.node) : NULL;
 
         if (!server)
             continue;
@@ -76,19 +78,20 @@ void haproxy_primaries_restore(struct haproxy_primaries *all, char *list)
 }
 
 struct haproxy_primary *haproxy_primaries_announce(struct haproxy_primaries *all,
-                                                   const struct announcement *news)
+                                                   const struct announcement *announcement)
 {
-    struct haproxy_primary *primary = find_or_add(all, news->resource);
+    struct haproxy_primary *primary = find_or_add(all, announcement->resource);
 
     /* A message can be delayed in a stalled corosync until another server has been promoted. */
-    if (!primary || news->epoch < primary->news.epoch)
+    if (!primary || announcement->epoch < primary->announcement.epoch)
         return NULL;
 
-    bool is_repetition = primary->state == PRIMARY_ELECTED && news->epoch == primary->news.epoch &&
-                         str_eq(news->server[0].node, primary->news.server[0].node);
+    bool is_repetition = primary->state == PRIMARY_ELECTED &&
+                         announcement->epoch == primary->announcement.epoch &&
+                         str_eq(announcement->server[0].node, primary->announcement.server[0].node);
 
-    *primary =
-        (struct haproxy_primary){.news = *news, .state = PRIMARY_ELECTED, .is_confirmed = true};
+    *primary = (struct haproxy_primary){
+        .announcement = *announcement, .state = PRIMARY_ELECTED, .is_confirmed = true};
     return is_repetition ? NULL : primary;
 }
 
@@ -96,7 +99,7 @@ bool haproxy_primaries_resign(struct haproxy_primaries *all, const char *resourc
 {
     struct haproxy_primary *primary = find(all, resource);
 
-    if (!primary || epoch < primary->news.epoch)
+    if (!primary || epoch < primary->announcement.epoch)
         return false;
     primary->state = PRIMARY_NONE;
     primary->is_confirmed = false;
@@ -106,13 +109,14 @@ bool haproxy_primaries_resign(struct haproxy_primaries *all, const char *resourc
     return true;
 }
 
-void haproxy_primaries_doubt(struct haproxy_primaries *all, bool may_have_missed_messages)
+void haproxy_primaries_unconfirm(struct haproxy_primaries *all, bool may_have_missed_messages)
 {
-    for (struct haproxy_primary *one = all->primary; one < all->primary + all->count; one++) {
-        one->is_confirmed = false;
-        one->agreeing_polls = 0;
+    for (struct haproxy_primary *primary = all->primary; primary < all->primary + all->count;
+         primary++) {
+        primary->is_confirmed = false;
+        primary->agreeing_polls = 0;
         if (may_have_missed_messages)
-            one->has_resigned = false;
+            primary->has_resigned = false;
     }
 }
 
@@ -125,18 +129,20 @@ bool haproxy_primary_is_settled(const struct haproxy_primary *primary)
 
 static void elect(struct haproxy_primary *primary, const char *node)
 {
-    struct announced_server *server = server_of(&primary->news, node);
-    struct announced_server first = primary->news.server[0];
+    struct announced_server *server = server_of(&primary->announcement, node);
+    struct announced_server first = primary->announcement.server[0];
 
     if (!server)
         return;
-    /* The epoch is not that of this primary, and may be from a deleted resource of the same name.
+    /*
+     * The stored epoch belongs to another primary, possibly of a deleted resource with the same
+     * name.
      */
-    if (primary->state != PRIMARY_ELECTED || server != primary->news.server)
-        primary->news.epoch = 0;
-    primary->news.server[0] = *server;
+    if (primary->state != PRIMARY_ELECTED || server != primary->announcement.server)
+        primary->announcement.epoch = 0;
+    primary->announcement.server[0] = *server;
     *server = first;
-    primary->news.previous = ANNOUNCEMENT_SERVERS_MAX;
+    primary->announcement.previous = ANNOUNCEMENT_SERVERS_MAX;
     primary->state = PRIMARY_ELECTED;
 }
 
@@ -174,7 +180,7 @@ void haproxy_primary_polled(struct haproxy_primary *primary, bool exists, const 
     if (primary->agreeing_polls < AGREEING_POLLS)
         return;
     if (state == PRIMARY_RESOURCE_DELETED)
-        primary->news.epoch = 0;
+        primary->announcement.epoch = 0;
     if (state == PRIMARY_ELECTED)
         elect(primary, node);
     else

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Decides which of HAProxy's servers go up and down when another Redis leads. Servers are those of
- * `show stat`, found by their address and port, or else by their name. The servers of a backend
- * stand together. Also finds a backend that leads to replicas too, and the clients to disconnect.
+ * Decides which of HAProxy's servers to mark up or down when the primary changes, and which clients
+ * to disconnect. It also detects backends that mix the primary and replicas.
+ *
+ * The servers come from `show stat`, which lists those of one backend consecutively. They are
+ * matched to the announced servers by address and port, or else by name and port.
  */
 #include "haproxy/haproxy.h"
 
@@ -11,22 +13,23 @@
 #include <string.h>
 #include <strings.h>
 
-#define NOBODY ANNOUNCEMENT_SERVERS_MAX
-#define CLOSED 10 /* a session's side to the server (HAProxy's include/haproxy/stconn-t.h) */
+#define UNIDENTIFIED  ANNOUNCEMENT_SERVERS_MAX
+#define PRIMARY_INDEX 0  /* An announcement lists the primary first. */
+#define STATE_CLOSED  10 /* SC_ST_CLO in HAProxy's include/haproxy/stconn-t.h. */
 
 struct server {
     const struct haproxy_row *row;
-    size_t who; /* index in the news, or NOBODY */
+    size_t index; /* The index in the announcement, or UNIDENTIFIED. */
 };
 
-/* ---- whose server is it? ---- */
+/* ---- identifying servers ---- */
 
 bool haproxy_same_host(const char *a, const char *b)
 {
-    struct in6_addr one, other;
+    struct in6_addr first, second;
 
-    if (inet_pton(AF_INET6, a, &one) == 1 && inet_pton(AF_INET6, b, &other) == 1)
-        return memcmp(&one, &other, sizeof(one)) == 0;
+    if (inet_pton(AF_INET6, a, &first) == 1 && inet_pton(AF_INET6, b, &second) == 1)
+        return memcmp(&first, &second, sizeof(first)) == 0;
     return str_eq(a, b);
 }
 
@@ -42,8 +45,8 @@ char *haproxy_split_address(const char *address, int *port)
     return strndup(address, (size_t)(colon - address));
 }
 
-static bool is_at(const struct haproxy_row *row, const struct announced_server *server,
-                  bool by_name)
+static bool row_matches(const struct haproxy_row *row, const struct announced_server *server,
+                        bool by_name)
 {
     int port;
     cleanup_free char *host = haproxy_split_address(row->field[HAPROXY_ADDRESS], &port);
@@ -54,24 +57,26 @@ static bool is_at(const struct haproxy_row *row, const struct announced_server *
                    : haproxy_same_host(host, server->host);
 }
 
-static bool find_owners(struct server *servers, size_t count, const struct announcement *news,
-                        bool by_name)
+/* Sets the index of each server. Returns true if any of them belongs to the resource. */
+static bool identify_servers(struct server *servers, size_t count,
+                             const struct announcement *announcement, bool by_name)
 {
     bool found = false;
 
     for (struct server *server = servers; server < servers + count; server++) {
-        server->who = 0;
-        while (server->who < news->count &&
-               !is_at(server->row, &news->server[server->who], by_name))
-            server->who++;
-        found = found || server->who < news->count;
-        if (server->who == news->count)
-            server->who = NOBODY;
+        server->index = UNIDENTIFIED;
+        for (size_t i = 0; i < announcement->count; i++) {
+            if (row_matches(server->row, &announcement->server[i], by_name)) {
+                server->index = i;
+                found = true;
+                break;
+            }
+        }
     }
     return found;
 }
 
-/* ---- what to change ---- */
+/* ---- backends that rely on their own health checks ---- */
 
 static bool has_status(const struct server *server, const char *status)
 {
@@ -83,69 +88,88 @@ static bool is_up(const struct server *server)
     return haproxy_row_is_up(server->row);
 }
 
-/* Not held by an operator's hand. */
-static bool is_free(const struct server *server)
+/* Returns false if an operator has put the server into maintenance or drain mode. */
+static bool is_in_service(const struct server *server)
 {
     return !has_status(server, "MAINT") && !has_status(server, "DRAIN");
 }
 
-static bool follows_role(const struct server *servers, size_t count,
-                         const struct announcement *news)
+/*
+ * Returns true if the servers' states suggest that the backend's checks select the primary.
+ * haproxy.h describes the rule.
+ */
+static bool routes_by_role(const struct server *servers, size_t count,
+                           const struct announcement *announcement)
 {
-    bool is_found = false, is_known = false, has_other = false;
+    bool has_primary = false, is_primary_up = false, has_replica_down = false;
 
     for (const struct server *server = servers; server < servers + count; server++) {
-        if (server->who == NOBODY || server->who == news->previous || !is_free(server))
+        if (server->index == UNIDENTIFIED || server->index == announcement->previous)
             continue;
-        if (server->who == 0) {
-            is_found = true;
-            is_known = is_known || is_up(server);
+        if (!is_in_service(server))
+            continue;
+        if (server->index == PRIMARY_INDEX) {
+            has_primary = true;
+            is_primary_up |= is_up(server);
         } else if (is_up(server)) {
             return false;
         } else {
-            has_other = true;
+            has_replica_down = true;
         }
     }
-    return is_found && (!is_known || has_other);
+    return has_primary && (!is_primary_up || has_replica_down);
 }
 
-/* BACKEND/SERVER, as HAProxy's commands have it. Caller frees. */
+/* Returns "BACKEND/SERVER", as used in runtime API commands. The caller frees it. */
 static char *name_of(const struct server *server)
 {
     return xasprintf("%s/%s", server->row->field[HAPROXY_PROXY], server->row->field[HAPROXY_NAME]);
 }
 
-/* `held`: and from now on, or no longer, by the cluster alone: HAProxy does not check it. */
-static void turn(struct haproxy_route *route, const struct server *server, bool up, bool held)
+/*
+ * Adds the command that marks a server up or down. With `toggle_check`, its health check is also
+ * enabled or disabled, respectively.
+ */
+static void set_health(struct haproxy_route *route, const struct server *server, bool up,
+                       bool toggle_check)
 {
     struct strlist *commands = up ? &route->up : &route->down;
     cleanup_free char *name = name_of(server);
 
-    if (held)
+    if (toggle_check)
         strlist_add(commands, xasprintf("%s health %s;", up ? "enable" : "disable", name));
     strlist_add(commands, xasprintf("set server %s health %s;", name, up ? "up" : "down"));
 }
 
-static void plan_server(struct haproxy_route *route, const struct server *server, bool follows)
+/* Plans the change for the new or the previous primary. */
+static void plan_server(struct haproxy_route *route, const struct server *server, bool is_by_role)
 {
-    bool leads = server->who == 0, turns = follows && is_free(server) && is_up(server) != leads;
+    bool is_primary = server->index == PRIMARY_INDEX;
+    bool has_check = *server->row->field[HAPROXY_CHECK];
+    bool must_change = is_by_role && is_in_service(server) && is_up(server) != is_primary;
 
-    if (turns && *server->row->field[HAPROXY_CHECK])
-        turn(route, server, leads, false);
-    if (!leads && (turns || !is_up(server)))
-        strlist_add(&route->left, name_of(server));
+    if (must_change && has_check)
+        set_health(route, server, is_primary, false);
+    if (is_primary)
+        return;
+    if (must_change || !is_up(server))
+        strlist_add(&route->to_disconnect, name_of(server));
 }
 
 static void plan_backend(struct haproxy_route *route, const struct server *servers, size_t count,
-                         const struct announcement *news)
+                         const struct announcement *announcement)
 {
-    bool follows = follows_role(servers, count, news);
+    bool is_by_role = routes_by_role(servers, count, announcement);
 
-    if (follows)
+    if (is_by_role)
         strlist_add(&route->backends, xstrdup(servers->row->field[HAPROXY_PROXY]));
-    for (size_t i = 0; i < count; i++)
-        if (servers[i].who == 0 || (servers[i].who != NOBODY && servers[i].who == news->previous))
-            plan_server(route, &servers[i], follows);
+    for (size_t i = 0; i < count; i++) {
+        size_t index = servers[i].index;
+        bool was_primary = index != UNIDENTIFIED && index == announcement->previous;
+
+        if (index == PRIMARY_INDEX || was_primary)
+            plan_server(route, &servers[i], is_by_role);
+    }
 }
 
 static size_t backend_size(const struct server *servers, size_t count)
@@ -160,48 +184,51 @@ static size_t backend_size(const struct server *servers, size_t count)
 
 /* ---- backends in which only the elected primary may be up ---- */
 
-/* The cluster has set it so: HAProxy does not check it any more. */
-static bool is_held(const struct server *server)
+/* Returns true if the server is blocked, that is, down with its health check disabled. */
+static bool is_forced_down(const struct server *server)
 {
     return has_status(server, "DOWN") && !*server->row->field[HAPROXY_CHECK];
 }
 
-/* A check has passed, or there is none. */
-static bool is_surely_up(const struct server *server)
+/* Returns true if the server has passed a health check, or has none. */
+static bool is_confirmed_up(const struct server *server)
 {
-    return has_status(server, "no check") || (str_eq(server->row->field[HAPROXY_STATUS], "UP") &&
-                                              strstr(server->row->field[HAPROXY_CHECK], "OK"));
+    const char *const *field = server->row->field;
+
+    if (has_status(server, "no check"))
+        return true;
+    return str_eq(field[HAPROXY_STATUS], "UP") && strstr(field[HAPROXY_CHECK], "OK");
 }
 
-enum ups { /* who of the resource is up */
-    UP_LEADER = 1,
-    UP_OTHER = 2,
-    UP_HELD = 4, /* and that the cluster holds somebody */
+enum health { /* Flags that summarize the resource's servers in one backend. */
+    PRIMARY_UP = 1,
+    REPLICA_UP = 2,
+    HAS_BLOCKED = 4,
 };
 
-static unsigned find_ups(const struct server *servers, size_t count)
+static unsigned summarize_health(const struct server *servers, size_t count)
 {
-    unsigned ups = 0;
+    unsigned health = 0;
 
     for (const struct server *server = servers; server < servers + count; server++) {
-        if (server->who == NOBODY)
+        if (server->index == UNIDENTIFIED)
             continue;
-        if (is_surely_up(server))
-            ups |= server->who == 0 ? UP_LEADER : UP_OTHER;
-        else if (is_held(server))
-            ups |= UP_HELD;
+        if (is_confirmed_up(server))
+            health |= server->index == PRIMARY_INDEX ? PRIMARY_UP : REPLICA_UP;
+        else if (is_forced_down(server))
+            health |= HAS_BLOCKED;
     }
-    return ups;
+    return health;
 }
 
 static void block(struct haproxy_route *route, const struct server *server, bool is_promotion)
 {
-    if (!is_free(server))
+    if (!is_in_service(server))
         return;
-    if (!is_held(server))
-        turn(route, server, false, true);
+    if (!is_forced_down(server))
+        set_health(route, server, false, true);
     if (is_up(server) || is_promotion)
-        strlist_add(&route->left, name_of(server));
+        strlist_add(&route->to_disconnect, name_of(server));
 }
 
 static void unblock(struct haproxy_route *route, const struct server *server, bool is_promotion)
@@ -211,10 +238,10 @@ static void unblock(struct haproxy_route *route, const struct server *server, bo
     /* A server that left maintenance mode while it was blocked is up, but not checked. */
     if (has_status(server, "no check"))
         strlist_add(&route->up, xasprintf("enable health %s;", name));
-    else if (is_held(server))
-        turn(route, server, true, true);
+    else if (is_forced_down(server))
+        set_health(route, server, true, true);
     else if (is_promotion && has_status(server, "DOWN"))
-        turn(route, server, true, false);
+        set_health(route, server, true, false);
 }
 
 /* Returns the best state among the resources that have this server, or -1 if none has it. */
@@ -222,18 +249,19 @@ static int best_claim_on(const struct haproxy_row *row, const struct haproxy_rou
 {
     int best = -1;
 
-    for (const struct haproxy_primary *one = request->all; one < request->all + request->count;
-         one++)
-        for (size_t i = 0; i < one->news.count; i++)
-            if (is_at(row, &one->news.server[i], false) && (int)one->state > best)
-                best = (int)one->state;
+    for (const struct haproxy_primary *resource = request->all;
+         resource < request->all + request->count; resource++)
+        for (size_t i = 0; i < resource->announcement.count; i++)
+            if (row_matches(row, &resource->announcement.server[i], false) &&
+                (int)resource->state > best)
+                best = (int)resource->state;
     return best;
 }
 
 static bool has_first_server(const struct server *servers, size_t count)
 {
     for (size_t i = 0; i < count; i++)
-        if (servers[i].who == 0)
+        if (servers[i].index == PRIMARY_INDEX)
             return true;
     return false;
 }
@@ -244,22 +272,25 @@ static bool must_be_blocked(const struct server *server, enum primary_state stat
 {
     switch (state) {
     case PRIMARY_ELECTED:
-        return server->who == NOBODY ? is_primary_identified : server->who != 0;
+        return server->index == UNIDENTIFIED ? is_primary_identified
+                                             : server->index != PRIMARY_INDEX;
     case PRIMARY_NONE:
         return true;
     case PRIMARY_RESOURCE_DELETED:
         return false;
     default:
-        return is_held(server);
+        return is_forced_down(server);
     }
 }
 
 static void list_server(struct haproxy_route *route, const struct server *server,
-                        const struct announcement *news, bool is_blocked)
+                        const struct announcement *announcement, bool is_blocked)
 {
-    const char *node = server->who == NOBODY ? BLOCKED_NO_NODE : news->server[server->who].node;
+    const char *node =
+        server->index == UNIDENTIFIED ? BLOCKED_NO_NODE : announcement->server[server->index].node;
     cleanup_free char *name = name_of(server);
-    char *line = blocked_line(news->resource, node, server->row->field[HAPROXY_ADDRESS], name);
+    char *line =
+        blocked_line(announcement->resource, node, server->row->field[HAPROXY_ADDRESS], name);
 
     if (is_blocked)
         strlist_add(&route->blocked, xstrdup(line));
@@ -277,14 +308,14 @@ static void pin_backend(struct haproxy_route *route, const struct server *server
     for (const struct server *server = servers; server < servers + count; server++) {
         bool is_blocked = must_be_blocked(server, primary->state, is_primary_identified);
 
-        if (server->who == NOBODY && best_claim_on(server->row, request) >= 0)
+        if (server->index == UNIDENTIFIED && best_claim_on(server->row, request) >= 0)
             continue;
         if (is_blocked)
             block(route, server, is_promotion);
         else
-            unblock(route, server, is_promotion && server->who == 0);
+            unblock(route, server, is_promotion && server->index == PRIMARY_INDEX);
         if (primary->state != PRIMARY_RESOURCE_DELETED)
-            list_server(route, server, &primary->news, is_blocked);
+            list_server(route, server, &primary->announcement, is_blocked);
     }
 }
 
@@ -295,7 +326,7 @@ static bool belongs_to_resource(const struct server *servers, size_t count,
     bool has_server = false;
 
     for (const struct server *server = servers; server < servers + count; server++) {
-        if (server->who == NOBODY)
+        if (server->index == UNIDENTIFIED)
             continue;
         if (best_claim_on(server->row, request) > (int)request->primary->state)
             return false;
@@ -304,7 +335,7 @@ static bool belongs_to_resource(const struct server *servers, size_t count,
     return has_server;
 }
 
-static bool must_be_pinned(const char *backend, unsigned ups, bool is_mixed,
+static bool must_be_pinned(const char *backend, unsigned health, bool is_mixed,
                            const struct haproxy_route_request *request)
 {
     if (strlist_contains(request->write_backends, backend))
@@ -312,23 +343,29 @@ static bool must_be_pinned(const char *backend, unsigned ups, bool is_mixed,
     /* This backend may feed <haproxy>-status, which has to stay `up` during a failover. */
     if (!str_eq(backend, request->backend) || request->primary->state == PRIMARY_NONE)
         return false;
-    return is_mixed || (ups & UP_HELD);
+    return is_mixed || (health & HAS_BLOCKED);
 }
 
-/* Whether clients come there: it listens itself, or some frontend has no servers of its own and so
- * sends its clients elsewhere. */
-static bool is_reached(const struct haproxy_stat *stat, const char *backend)
+static bool proxy_has_servers(const struct haproxy_stat *stat, const char *proxy)
+{
+    for (const struct haproxy_row *row = stat->row; row < stat->row + stat->count; row++)
+        if (haproxy_row_is_server(row) && str_eq(row->field[HAPROXY_PROXY], proxy))
+            return true;
+    return false;
+}
+
+/*
+ * Returns true if clients may reach the backend: it is a listen section, or some frontend has no
+ * servers of its own and therefore forwards to a backend.
+ */
+static bool receives_traffic(const struct haproxy_stat *stat, const char *backend)
 {
     for (const struct haproxy_row *row = stat->row; row < stat->row + stat->count; row++) {
         const char *proxy = row->field[HAPROXY_PROXY];
-        bool has_servers = false;
 
         if (!haproxy_row_is_frontend(row))
             continue;
-        for (const struct haproxy_row *other = stat->row; other < stat->row + stat->count; other++)
-            has_servers = has_servers || (haproxy_row_is_server(other) &&
-                                          str_eq(other->field[HAPROXY_PROXY], proxy));
-        if (!has_servers || str_eq(proxy, backend))
+        if (str_eq(proxy, backend) || !proxy_has_servers(stat, proxy))
             return true;
     }
     return false;
@@ -347,31 +384,39 @@ static void plan_backends(struct haproxy_route *route, const struct haproxy_stat
     for (size_t i = 0, size; i < count; i += size) {
         const char *backend = servers[i].row->field[HAPROXY_PROXY];
         size = backend_size(servers + i, count - i);
-        unsigned ups = find_ups(servers + i, size);
-        bool is_mixed = is_stable && (ups & UP_LEADER) && (ups & UP_OTHER);
+        unsigned health = summarize_health(servers + i, size);
+        bool is_mixed = is_stable && (health & PRIMARY_UP) && (health & REPLICA_UP);
 
         if (!belongs_to_resource(servers + i, size, request))
             continue;
-        if (must_be_pinned(backend, ups, is_mixed, request))
+        if (must_be_pinned(backend, health, is_mixed, request))
             pin_backend(route, servers + i, size, request);
         else if (request->trigger == ROUTE_PROMOTION)
-            plan_backend(route, servers + i, size, &request->primary->news);
+            plan_backend(route, servers + i, size, &request->primary->announcement);
         else if (is_mixed)
             mixed = backend;
-        is_served = is_served || ((ups & UP_LEADER) && !is_mixed && is_reached(stat, backend));
+        if ((health & PRIMARY_UP) && !is_mixed)
+            is_served |= receives_traffic(stat, backend);
     }
     route->mixed = mixed && !is_served ? xstrdup(mixed) : NULL;
 }
 
-/* "L7RSP for writes/n2 at 192.0.2.12:6379: TCPCHK did not match content ...". Caller frees. */
-static char *find_failed_check(const struct server *servers, size_t count, const char *own)
+/*
+ * Describes a check that has marked the primary DOWN, as in "L7RSP for writes/n2 at
+ * 192.0.2.12:6379: TCPCHK did not match content ...", or returns NULL. `backend` limits the search
+ * unless it is NULL. The caller frees the result.
+ */
+static char *find_failed_check(const struct server *servers, size_t count, const char *backend)
 {
     for (const struct server *server = servers; server < servers + count; server++) {
         const char *const *field = server->row->field;
         const char *result = strchr(field[HAPROXY_CHECK], 'L'), *text = field[HAPROXY_CHECK_TEXT];
 
-        if (server->who == 0 && has_status(server, "DOWN") && result && !strstr(result, "OK") &&
-            (!own || str_eq(field[HAPROXY_PROXY], own)))
+        if (server->index != PRIMARY_INDEX || !has_status(server, "DOWN"))
+            continue;
+        if (backend && !str_eq(field[HAPROXY_PROXY], backend))
+            continue;
+        if (result && !strstr(result, "OK"))
             return xasprintf("%s for %s/%s at %s: %s", result, field[HAPROXY_PROXY],
                              field[HAPROXY_NAME], field[HAPROXY_ADDRESS], text + strspn(text, " "));
     }
@@ -381,7 +426,7 @@ static char *find_failed_check(const struct server *servers, size_t count, const
 void haproxy_route_plan(const struct haproxy_stat *stat,
                         const struct haproxy_route_request *request, struct haproxy_route *route)
 {
-    const struct announcement *news = &request->primary->news;
+    const struct announcement *announcement = &request->primary->announcement;
     cleanup_free struct server *servers = xcalloc(stat->count + 1, sizeof(*servers));
     size_t count = 0;
 
@@ -389,13 +434,13 @@ void haproxy_route_plan(const struct haproxy_stat *stat,
     for (size_t i = 0; i < stat->count; i++)
         if (haproxy_row_is_server(&stat->row[i]))
             servers[count++].row = &stat->row[i];
-    route->serves =
-        find_owners(servers, count, news, false) || find_owners(servers, count, news, true);
+    route->has_servers = identify_servers(servers, count, announcement, false) ||
+                         identify_servers(servers, count, announcement, true);
     if (request->primary->state == PRIMARY_RESOURCE_DELETED)
-        route->serves = false;
+        route->has_servers = false;
     plan_backends(route, stat, servers, count, request);
     if (request->trigger == ROUTE_PERIODIC && request->primary->state == PRIMARY_ELECTED)
-        route->fails = find_failed_check(servers, count, request->backend);
+        route->failed_check = find_failed_check(servers, count, request->backend);
 }
 
 void haproxy_route_clear(struct haproxy_route *route)
@@ -403,21 +448,21 @@ void haproxy_route_clear(struct haproxy_route *route)
     strlist_clear(&route->backends);
     strlist_clear(&route->up);
     strlist_clear(&route->down);
-    strlist_clear(&route->left);
+    strlist_clear(&route->to_disconnect);
     strlist_clear(&route->servers);
     strlist_clear(&route->blocked);
     free(route->mixed);
-    free(route->fails);
+    free(route->failed_check);
 }
 
 /* ---- clients ---- */
 
-static bool is_left(const char *session, const struct strlist *left)
+static bool is_assigned_to(const char *session, const struct strlist *to_disconnect)
 {
-    for (size_t i = 0; i < left->count; i++) {
-        int backend = (int)strcspn(left->item[i], "/");
-        cleanup_free char *assigned =
-            xasprintf(" be=%.*s srv=%s ", backend, left->item[i], left->item[i] + backend + 1);
+    for (size_t i = 0; i < to_disconnect->count; i++) {
+        int backend = (int)strcspn(to_disconnect->item[i], "/");
+        cleanup_free char *assigned = xasprintf(" be=%.*s srv=%s ", backend, to_disconnect->item[i],
+                                                to_disconnect->item[i] + backend + 1);
 
         if (strstr(session, assigned))
             return true;
@@ -426,43 +471,52 @@ static bool is_left(const char *session, const struct strlist *left)
 }
 
 /*
- * The server's side is closed, and the client still reads. HAProxy 2.8 to 3.1 also forget clients
- * in that state, with nothing to be written to them: those who waited for a connection when
- * `on-marked-down shutdown-sessions` ended the server's sessions.
+ * Returns true if the server side of a session is closed and the client is still reading.
+ *
+ * HAProxy 2.8 to 3.1 also leave sessions stuck in that state with nothing to write, if they were
+ * waiting for a connection when `on-marked-down shutdown-sessions` fired. Those have no write
+ * timeout ("wex=]") and must be disconnected.
  */
-static bool is_about_to_end(const char *client_side, const char *server_side)
+static bool is_finishing(const char *client_side, const char *server_side)
 {
-    const char *write_expires = strstr(client_side, "wex=");
+    const char *write_timeout = strstr(client_side, "wex=");
     int state;
 
-    return sscanf(server_side, "[%d,", &state) == 1 && state == CLOSED &&
-           !(write_expires && write_expires < server_side && str_starts(write_expires, "wex=]"));
+    if (sscanf(server_side, "[%d,", &state) != 1 || state != STATE_CLOSED)
+        return false;
+    if (!write_timeout || write_timeout >= server_side)
+        return true;
+    return !str_starts(write_timeout, "wex=]");
 }
 
 /*
- * 0x55d0: proto=tcpv4 src=192.0.2.9:4711 fe=writes be=writes srv=n1 ... scf=[8,200h,fd=11]
- * scb=[3,1h,fd=-1] ..., where the brackets are of the client's side and of the server's (s0 and s1
- * before HAProxy 2.6).
+ * Parses a line of `show sess`, and returns true if its client must be disconnected. The line looks
+ * like "0x55d0: proto=tcpv4 src=192.0.2.9:4711 fe=writes be=writes srv=n1 ... scf=[8,200h,fd=11]
+ * scb=[3,1h,fd=-1] ...". scf is the client side and scb the server side; before HAProxy 2.6 they
+ * were called s0 and s1.
  */
-static bool read_client(const char *session, const struct strlist *left,
+static bool read_client(const char *session, const struct strlist *to_disconnect,
                         struct haproxy_client *client)
 {
     const char *source = strstr(session, " src="), *client_side = strstr(session, "h,fd=");
     const char *server_side = strrchr(session, '[');
 
-    return source && client_side && server_side &&
-           sscanf(source, " src=%63s", client->address) == 1 &&
-           sscanf(client_side, "h,fd=%d", &client->fd) == 1 && client->fd >= 0 &&
-           is_left(session, left) && !is_about_to_end(client_side, server_side);
+    if (!source || !client_side || !server_side)
+        return false;
+    if (sscanf(source, " src=%63s", client->address) != 1)
+        return false;
+    if (sscanf(client_side, "h,fd=%d", &client->fd) != 1 || client->fd < 0)
+        return false;
+    return is_assigned_to(session, to_disconnect) && !is_finishing(client_side, server_side);
 }
 
-bool haproxy_route_client(char **sessions, const struct strlist *left,
-                          struct haproxy_client *client)
+bool haproxy_route_next_client(char **sessions, const struct strlist *to_disconnect,
+                               struct haproxy_client *client)
 {
     const char *session;
 
     while ((session = strsep(sessions, "\n")))
-        if (read_client(session, left, client))
+        if (read_client(session, to_disconnect, client))
             return true;
     return false;
 }

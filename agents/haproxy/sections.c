@@ -12,7 +12,7 @@
 enum required_role {
     ROLE_UNSPECIFIED, /* The section has no check rules. */
     ROLE_ANY,         /* Every server that responds passes. */
-    ROLE_OTHER,       /* The checks look for replicas, or we cannot tell what they test. */
+    ROLE_OTHER,       /* The checks look for replicas, or their purpose is unknown. */
     ROLE_PRIMARY,
 };
 

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Starts, reloads and ends HAProxy's process. HAProxy runs in master-worker mode and in the
- * foreground (-W -db) of a session of its own. So the master's pid is known from the start, SIGUSR2
- * reloads, and what HAProxy says at a start or reload that fails is in its log. Also drains
- * sessions, writes the agent's own `global` section, and chooses `up` or
- * `degraded` for `<haproxy>-status`. configuration.c makes the command line.
+ * Starts, polls, reloads and stops HAProxy. It runs in master-worker mode, in the foreground of its
+ * own session (-W -db). That way the master's PID is known from the start, SIGUSR2 triggers a
+ * reload, and the errors of a failed start or reload end up in our log file.
  */
 #include "haproxy/haproxy.h"
 
@@ -15,19 +13,22 @@
 #include <signal.h>
 #include <string.h>
 
-#define POLL_MS         20
-#define TERM_MS         1000 /* TERM drops all sessions at once: a healthy HAProxy ends sooner */
-#define END_MARGIN_MS   2000 /* of an action's time, kept for TERM, KILL and their confirmation */
-#define SIGNAL_AGAIN_MS 500
+#define POLL_MS        20
+#define TERM_MS        1000 /* SIGTERM closes all sessions, so a healthy HAProxy exits sooner. */
+#define STOP_MARGIN_MS 2000 /* The part of a stop that is reserved for SIGTERM and SIGKILL. */
+#define RESIGNAL_MS    500
 
-/* ---- what there is ---- */
+/* ---- state ---- */
 
 char *haproxy_socket(const struct ocf_context *context)
 {
     return xasprintf("%s/stats.sock", context->run_dir);
 }
 
-/* Nothing of Pacemaker's own environment counts: a start by the agent is one by haproxy-watch. */
+/*
+ * Pacemaker's environment is not inherited, so that HAProxy gets the same variables whether the
+ * agent or haproxy-watch starts it.
+ */
 void haproxy_server_open(struct haproxy_server *server, const struct ocf_context *context,
                          const struct haproxy_params *params)
 {
@@ -36,7 +37,7 @@ void haproxy_server_open(struct haproxy_server *server, const struct ocf_context
     strlist_add(&server->environment, xstrdup("PATH=/usr/sbin:/usr/bin:/sbin:/bin"));
     if (params->environment)
         strlist_split(params->environment, &server->environment);
-    server->own_file = xasprintf("%s/haproxy.cfg", context->run_dir);
+    server->global_config = xasprintf("%s/haproxy.cfg", context->run_dir);
     server->log_path = xasprintf("%s/haproxy.log", context->run_dir);
     server->socket = haproxy_socket(context);
 }
@@ -44,65 +45,85 @@ void haproxy_server_open(struct haproxy_server *server, const struct ocf_context
 void haproxy_server_close(struct haproxy_server *server)
 {
     strlist_clear(&server->environment);
-    free(server->own_file);
+    free(server->global_config);
     free(server->log_path);
     free(server->socket);
-    free(server->trouble);
+    free(server->service_problem);
 }
 
-/* NULL: clients reach this node, as far as a redis-watch here knows. Caller frees. */
-static char *find_cut_off(const struct haproxy_server *server)
+/*
+ * Returns the reason why a local redis-watch considers this node unreachable for clients, or NULL.
+ * The caller frees it. The state file contains an expiry time, a space and the reason.
+ */
+static char *read_unreachable_reason(const struct haproxy_server *server)
 {
-    cleanup_free char *note = state_file_read(server->context->run_dir, UNREACHABLE_FILE);
-    char *why;
+    cleanup_free char *text = state_file_read(server->context->run_dir, UNREACHABLE_FILE);
+    int64_t expires_ms;
+    char *rest;
 
-    return note && strtoll(note, &why, 10) > clock_ms() && *why ? xstrdup(why + 1) : NULL;
+    if (!text)
+        return NULL;
+    expires_ms = strtoll(text, &rest, 10);
+    if (expires_ms <= clock_ms() || !*rest)
+        return NULL;
+    return xstrdup(rest + 1);
 }
 
-int haproxy_look(struct haproxy_server *server, struct deadline deadline, const char *last)
+/*
+ * Returns the reason why clients cannot connect to a healthy HAProxy, or NULL. The caller frees it.
+ */
+static char *find_connectivity_problem(const struct haproxy_server *server)
+{
+    cleanup_free char *vip = state_file_read(server->context->run_dir, UNBOUND_VIP_FILE);
+
+    if (vip)
+        return xasprintf("clients come to %s, where HAProxy does not listen: write `bind "
+                         ":::PORT v4v6`",
+                         vip);
+    return read_unreachable_reason(server);
+}
+
+int haproxy_poll(struct haproxy_server *server, struct deadline deadline, const char *last)
 {
     cleanup_haproxy_stat struct haproxy_stat stat = {0};
-    cleanup_free char *answer = NULL, *unreachable = NULL;
-    bool is_unsure;
-    int rc = haproxy_ask(server->socket, "show info;show stat", deadline, &answer);
+    cleanup_free char *reply = NULL;
+    bool is_pending, stays_degraded;
+    int rc = haproxy_request(server->socket, "show info;show stat", deadline, &reply);
 
-    if (!rc && !(server->worker = haproxy_worker(answer)))
-        rc = -EAGAIN;
-    if (!rc)
-        rc = haproxy_stat_read(answer, &stat);
     if (rc)
         return rc;
-    server->limit = haproxy_limit_reached(answer, &stat);
-    free(server->trouble);
-    server->trouble = haproxy_trouble(&stat, server->params->backend, &is_unsure);
-    if (!server->trouble && (unreachable = state_file_read(server->context->run_dir, "unreached")))
-        server->trouble =
-            xasprintf("clients come to %s, where HAProxy does not listen: write `bind "
-                      ":::PORT v4v6`",
-                      unreachable);
-    if (!server->trouble)
-        server->trouble = find_cut_off(server);
-    server->status = server->trouble || (is_unsure && str_eq(last, "degraded")) ? "degraded" : "up";
+    server->worker = haproxy_worker_pid(reply);
+    if (!server->worker)
+        return -EAGAIN;
+    rc = haproxy_stat_read(reply, &stat);
+    if (rc)
+        return rc;
+    server->limit = haproxy_limit_reached(reply, &stat);
+    free(server->service_problem);
+    server->service_problem = haproxy_service_problem(&stat, server->params->backend, &is_pending);
+    if (!server->service_problem)
+        server->service_problem = find_connectivity_problem(server);
+    stays_degraded = is_pending && str_eq(last, "degraded");
+    server->status = server->service_problem || stays_degraded ? "degraded" : "up";
     return 0;
 }
 
 /* ---- stop ---- */
 
-/* Workers whose master was killed end by themselves, but not at once; one that hangs does not. */
-static int end_remains(const struct haproxy_server *server)
+/* Workers take a while to exit after their master is killed, and a hung worker never does. */
+static int kill_leftovers(const struct haproxy_server *server)
 {
     struct proc_id id;
     int rc = 0;
 
-    while (!rc && haproxy_remains(server, &id))
+    while (!rc && haproxy_find_leftover(server, &id))
         rc = proc_terminate(&id, 0, 0, server->context->deadline);
     return rc;
 }
 
 /*
- * Has HAProxy stop listening, and waits until its sessions have ended and it has, too. HAProxy 2.6
- * can lose that signal: 4 of 10 right after its stats socket answered for the first time. A second
- * one does nothing more than the first.
+ * Requests a soft stop and waits until HAProxy has exited. HAProxy 2.6 can lose the signal (4 times
+ * out of 10 right after its stats socket first responds), so it is repeated, which is harmless.
  */
 static int drain_sessions(const struct haproxy_server *server, struct deadline deadline)
 {
@@ -111,25 +132,24 @@ static int drain_sessions(const struct haproxy_server *server, struct deadline d
     do {
         rc = proc_signal(&server->process, SIGUSR1);
         if (!rc)
-            rc = proc_wait_gone(&server->process,
-                                deadline_min(deadline, deadline_in(SIGNAL_AGAIN_MS)));
+            rc = proc_wait_gone(&server->process, deadline_min(deadline, deadline_in(RESIGNAL_MS)));
     } while (rc == -ETIMEDOUT && !deadline_passed(deadline));
     return rc;
 }
 
-static int end_master(const struct haproxy_server *server)
+static int stop_master(const struct haproxy_server *server)
 {
     struct deadline deadline = server->context->deadline;
-    int64_t left = deadline_left_ms(deadline);
-    struct deadline drained =
-        deadline_in(left - (left / 3 < END_MARGIN_MS ? left / 3 : END_MARGIN_MS));
-    cleanup_free char *answer = NULL;
+    int64_t remaining_ms = deadline_left_ms(deadline);
+    int64_t margin_ms = remaining_ms / 3 < STOP_MARGIN_MS ? remaining_ms / 3 : STOP_MARGIN_MS;
+    struct deadline drained = deadline_in(remaining_ms - margin_ms);
+    cleanup_free char *reply = NULL;
     int rc;
 
     drained = deadline_min(drained, deadline_in(server->params->drain_timeout_s * 1000));
-    /* One that hangs has nothing to drain. */
-    rc = haproxy_ask(server->socket, "show info",
-                     deadline_min(drained, deadline_in(SERVER_RESPONSE_MS)), &answer);
+    /* A hung HAProxy cannot drain its sessions. */
+    rc = haproxy_request(server->socket, "show info",
+                         deadline_min(drained, deadline_in(SERVER_RESPONSE_MS)), &reply);
     if (rc != -ETIMEDOUT)
         rc = drain_sessions(server, drained);
     if (!rc || rc == -ESRCH)
@@ -138,18 +158,17 @@ static int end_master(const struct haproxy_server *server)
     return proc_terminate(&server->process, SIGTERM, TERM_MS, deadline);
 }
 
-enum ocf_exit haproxy_end(struct haproxy_server *server)
+enum ocf_exit haproxy_terminate(struct haproxy_server *server)
 {
-    int rc = server->process.pid ? end_master(server) : 0;
+    int rc = server->process.pid ? stop_master(server) : 0;
 
     if (!rc)
-        rc = end_remains(server);
+        rc = kill_leftovers(server);
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "HAProxy, master %d, could not be ended: %s",
                         (int)server->process.pid, proc_terminate_error(rc));
-    (void)state_file_write(server->context->run_dir, "unreached",
-                           NULL); /* a start renews the others */
-    (void)state_file_write(server->context->run_dir, "mixed", NULL);
+    (void)state_file_write(server->context->run_dir, UNBOUND_VIP_FILE, NULL);
+    (void)state_file_write(server->context->run_dir, MIXED_BACKEND_FILE, NULL);
     (void)state_file_write(server->context->run_dir, CERTIFICATE_REFUSAL_FILE, NULL);
     server_forget(server->context);
     return OCF_SUCCESS;
@@ -157,8 +176,11 @@ enum ocf_exit haproxy_end(struct haproxy_server *server)
 
 /* ---- start ---- */
 
-/* HAProxy's own limit of connections at its stats sockets is 10, which an exporter can use up. */
-static int write_own_file(const struct haproxy_server *server)
+/*
+ * Writes the `global` section that precedes the user's configuration. It raises the connection
+ * limit of the stats sockets, because an exporter can exhaust the default of 10.
+ */
+static int write_global_config(const struct haproxy_server *server)
 {
     const char *user = server->params->user;
     const struct passwd *pw = user ? getpwnam(user) : NULL;
@@ -174,18 +196,21 @@ static int write_own_file(const struct haproxy_server *server)
                      "    stats maxconn 100\n"
                      "    mworker-max-reloads %" PRId64 "\n%s%s",
                      server->context->run_dir, server->params->max_old_workers, ids, startup);
-    return file_write_atomic(server->own_file, text, 0600);
+    return file_write_atomic(server->global_config, text, 0600);
 }
 
-/* 0: a worker that is not `old` answers; -ESRCH: HAProxy has ended; -ETIMEDOUT. */
-static int await_worker(struct haproxy_server *server, pid_t old, struct deadline deadline)
+/*
+ * Waits until a worker other than `old_worker` responds. Returns 0, -ESRCH if HAProxy has exited,
+ * or -ETIMEDOUT.
+ */
+static int await_worker(struct haproxy_server *server, pid_t old_worker, struct deadline deadline)
 {
     do {
-        cleanup_free char *answer = NULL;
-        int rc = haproxy_ask(server->socket, "show info", deadline, &answer);
+        cleanup_free char *reply = NULL;
+        int rc = haproxy_request(server->socket, "show info", deadline, &reply);
 
-        server->worker = rc ? 0 : haproxy_worker(answer);
-        if (server->worker && server->worker != old)
+        server->worker = rc ? 0 : haproxy_worker_pid(reply);
+        if (server->worker && server->worker != old_worker)
             return 0;
         if (proc_check(&server->process) == PROC_GONE)
             return -ESRCH;
@@ -193,13 +218,17 @@ static int await_worker(struct haproxy_server *server, pid_t old, struct deadlin
     return -ETIMEDOUT;
 }
 
-static enum ocf_exit fail_launch(const struct haproxy_server *server, off_t log_from, int rc)
+static enum ocf_exit report_failed_start(const struct haproxy_server *server, off_t log_offset,
+                                         int rc)
 {
-    cleanup_free char *said = server_log_since(server->log_path, log_from);
-    cleanup_free char *alert = haproxy_alert(said, 0);
+    cleanup_free char *output = server_log_since(server->log_path, log_offset);
+    cleanup_free char *alert = haproxy_alert(output, 0);
     const char *place = alert ? strchr(alert, '[') : NULL;
 
-    /* A floating address comes after HAProxy, or to another node. "Binding [FILE:LINE] for ..." */
+    /*
+     * A virtual IP starts after HAProxy, or on another node. HAProxy's alert has the form "Binding
+     * [FILE:LINE] for ...".
+     */
     if (place && strstr(alert, strerror(EADDRNOTAVAIL)))
         return ocf_fail(OCF_ERR_GENERIC,
                         "config: %.*s: add `transparent`: the address to bind is not on this node "
@@ -210,13 +239,13 @@ static enum ocf_exit fail_launch(const struct haproxy_server *server, off_t log_
                     alert ? alert : server->log_path);
 }
 
-static enum ocf_exit launch_beside(struct haproxy_server *server, const struct listeners *others)
+static enum ocf_exit start_master(struct haproxy_server *server, const struct listeners *others)
 {
     cleanup_strlist struct strlist argv = {0};
-    cleanup_free char *print = haproxy_config_print(server->params), *shared = NULL;
-    off_t log_from = server_log_end(server->log_path);
+    cleanup_free char *checksum = haproxy_config_checksum(server->params), *shared = NULL;
+    off_t log_offset = server_log_end(server->log_path);
     struct proc_spec spec = {.log_path = server->log_path, .environment = &server->environment};
-    int rc = write_own_file(server);
+    int rc = write_global_config(server);
 
     haproxy_command_line(server, "-db", &argv);
     spec.argv = (const char *const *)argv.item;
@@ -227,94 +256,103 @@ static enum ocf_exit launch_beside(struct haproxy_server *server, const struct l
                         strerror(-rc));
     rc = await_worker(server, 0, deadline_in(deadline_left_ms(server->context->deadline) * 2 / 3));
     if (rc)
-        return fail_launch(server, log_from, rc);
+        return report_failed_start(server, log_offset, rc);
     shared = haproxy_shared_port(others);
     if (shared)
         return ocf_fail(OCF_ERR_GENERIC, "%s", shared);
-    (void)state_file_write(server->context->run_dir, "configuration", print);
-    (void)state_file_write(server->context->run_dir, "refusal", NULL);
+    (void)state_file_write(server->context->run_dir, CHECKSUM_FILE, checksum);
+    (void)state_file_write(server->context->run_dir, RELOAD_ERROR_FILE, NULL);
     rc = server_record(server->context, &server->process);
-    return rc ? ocf_fail(OCF_ERR_GENERIC, "HAProxy's process could not be noted: %s", strerror(-rc))
-              : OCF_SUCCESS;
+    if (rc)
+        return ocf_fail(OCF_ERR_GENERIC, "HAProxy's process could not be noted: %s", strerror(-rc));
+    return OCF_SUCCESS;
 }
 
 enum ocf_exit haproxy_launch(struct haproxy_server *server)
 {
-    cleanup_free char *stranger = NULL;
+    cleanup_free char *foreign = NULL;
     cleanup_listeners struct listeners others = {0};
     enum ocf_exit outcome;
 
-    if (end_remains(server))
+    if (kill_leftovers(server))
         return ocf_fail(OCF_ERR_GENERIC, "what is left of HAProxy could not be ended");
-    stranger = haproxy_stranger(server);
-    if (stranger)
-        return ocf_fail(OCF_ERR_GENERIC, "%s", stranger);
-    haproxy_config_directories(server->params);
+    foreign = haproxy_foreign_instance(server);
+    if (foreign)
+        return ocf_fail(OCF_ERR_GENERIC, "%s", foreign);
+    haproxy_create_run_directories(server->params);
     (void)listeners_read(&others);
-    outcome = launch_beside(server, &others);
+    outcome = start_master(server, &others);
     if (outcome)
-        (void)end_remains(server);
+        (void)kill_leftovers(server);
     return outcome;
 }
 
 /* ---- reload ---- */
 
 /*
- * HAProxy 2.6 loses a signal that comes right after a reload: 6 of 12 as soon as the new worker
- * answers, 1 of 12 20 ms later. A signal that HAProxy heard is in its log at once, if that log is
- * ours. 0; -EINVAL: the master gave the new configuration up, *alert says why; -ESRCH: it has
- * ended; -ETIMEDOUT: no new worker answers.
+ * Sends the reload signal and waits for the new worker. HAProxy 2.6 loses a signal that arrives
+ * right after a reload (6 times out of 12 when the new worker first responds, and once out of 12
+ * after 20 ms). It logs a received signal at once, so the signal is repeated until the log shows
+ * it.
+ *
+ * Returns 0, -EINVAL with *alert set if the master rejected the configuration, -ESRCH if it has
+ * exited, or -ETIMEDOUT.
  */
-static int reload_and_wait(struct haproxy_server *server, pid_t old, char **alert)
+static int reload_and_wait(struct haproxy_server *server, pid_t old_worker, char **alert)
 {
-    off_t log_from = server_log_end(server->log_path);
+    off_t log_offset = server_log_end(server->log_path);
     int rc = proc_signal(&server->process, SIGUSR2);
 
     while (!rc) {
-        struct deadline again =
-            deadline_min(server->context->deadline, deadline_in(SIGNAL_AGAIN_MS));
-        cleanup_free char *said = NULL;
+        struct deadline next_signal =
+            deadline_min(server->context->deadline, deadline_in(RESIGNAL_MS));
+        cleanup_free char *output = NULL;
 
-        rc = await_worker(server, old, again);
+        rc = await_worker(server, old_worker, next_signal);
         if (rc != -ETIMEDOUT)
             return rc;
-        said = server_log_since(server->log_path, log_from);
-        /* Workers give alerts too, of servers that are down: only the master's own count. */
-        if ((*alert = haproxy_alert(said, server->process.pid)))
+        output = server_log_since(server->log_path, log_offset);
+        /* Only the master's alerts are relevant. Workers also log alerts when servers go down. */
+        *alert = haproxy_alert(output, server->process.pid);
+        if (*alert)
             return -EINVAL;
-        if (!deadline_passed(server->context->deadline))
-            rc = log_from && !strstr(said, "Reloading HAProxy")
-                     ? proc_signal(&server->process, SIGUSR2)
-                     : 0;
+        if (deadline_passed(server->context->deadline))
+            return -ETIMEDOUT;
+
+        bool is_signal_lost = log_offset && !strstr(output, "Reloading HAProxy");
+
+        rc = is_signal_lost ? proc_signal(&server->process, SIGUSR2) : 0;
     }
     return rc;
 }
 
 int haproxy_reload(struct haproxy_server *server, char **problem)
 {
-    cleanup_free char *print = haproxy_config_print(server->params), *answer = NULL;
+    cleanup_free char *checksum = haproxy_config_checksum(server->params), *reply = NULL;
     cleanup_free char *write_backends =
         state_file_read(server->context->run_dir, WRITE_BACKENDS_FILE);
-    int rc = haproxy_ask(server->socket, "show info", server->context->deadline, &answer);
-    pid_t old = rc ? 0 : haproxy_worker(answer);
+    int rc = haproxy_request(server->socket, "show info", server->context->deadline, &reply);
+    pid_t old_worker = rc ? 0 : haproxy_worker_pid(reply);
 
-    if (!rc && old == server->process.pid) {
+    if (!rc && old_worker == server->process.pid) {
         *problem =
             xstrdup("HAProxy runs without -W, so it cannot be reloaded; restart the resource");
         return -ENOTSUP;
     }
     if (!rc)
-        rc = write_own_file(server);
+        rc = write_global_config(server);
     if (!rc)
-        rc = reload_and_wait(server, old, problem);
-    if (rc) /* The previous configuration keeps running. */
-        (void)state_file_write(server->context->run_dir, WRITE_BACKENDS_FILE, write_backends);
+        rc = reload_and_wait(server, old_worker, problem);
     if (!rc) {
-        (void)state_file_write(server->context->run_dir, "configuration", print);
-        (void)state_file_write(server->context->run_dir, "mixed", NULL); /* of the worker before */
-    } else if (!*problem) {
+        (void)state_file_write(server->context->run_dir, CHECKSUM_FILE, checksum);
+        /* That finding applied to the previous worker. */
+        (void)state_file_write(server->context->run_dir, MIXED_BACKEND_FILE, NULL);
+        return 0;
+    }
+    /* The previous configuration keeps running. */
+    (void)state_file_write(server->context->run_dir, WRITE_BACKENDS_FILE, write_backends);
+    if (!*problem)
         *problem = xasprintf("HAProxy, master %d, could not be reloaded: %s (log: %s)",
                              (int)server->process.pid, strerror(-rc), server->log_path);
-    }
     return rc;
 }

@@ -13,7 +13,7 @@
 #include <errno.h>
 #include <string.h>
 
-#define SCRIPT_NOTE "block.lua"
+#define SCRIPT_FILE "block.lua"
 #define HAPROXY_MS  2000
 #define CIB_MS      2000
 
@@ -57,11 +57,11 @@ int haproxy_startup_prepare(const struct haproxy_server *server, char **directiv
     cleanup_free char *backends = haproxy_write_backends_text(server->params);
     cleanup_free char *script = xasprintf(SCRIPT, run_dir);
     bool needs_script = server->context->in_cluster && *backends;
-    int rc = state_file_write(run_dir, SCRIPT_NOTE, needs_script ? script : NULL);
+    int rc = state_file_write(run_dir, SCRIPT_FILE, needs_script ? script : NULL);
 
     *directives =
         needs_script
-            ? xasprintf(".if feature(LUA)\n    lua-load %s/" SCRIPT_NOTE "\n.endif\n", run_dir)
+            ? xasprintf(".if feature(LUA)\n    lua-load %s/" SCRIPT_FILE "\n.endif\n", run_dir)
             : xstrdup("");
     if (rc)
         return rc;

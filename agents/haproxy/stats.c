@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The stats socket and its answers: `show info` is one "Name: value" a line, `show stat` is CSV
- * whose first line names the columns (HAProxy management guide, 9.1 and 9.3). Columns are found by
- * name, as each release adds some. Each caller brings its own deadline. Also decides which servers
- * count as usable, and whether maxconn is reached.
+ * A client for HAProxy's stats socket. `show info` returns one "Name: value" per line, and `show
+ * stat` returns CSV with a header line (HAProxy Management Guide, sections 9.1 and 9.3). Columns
+ * are looked up by name, because every release adds some.
  */
 #include "haproxy/haproxy.h"
 
@@ -11,13 +10,13 @@
 #include <errno.h>
 #include <string.h>
 
-#define ANSWER_MAX      (16 * 1024 * 1024)
-#define CONNECT_WAIT_MS 5 /* between attempts while the socket's backlog is full */
+#define REPLY_MAX       (16 * 1024 * 1024)
+#define CONNECT_WAIT_MS 5 /* The retry interval while the socket's backlog is full. */
 
-/* --- the socket --- */
+/* ---- the socket ---- */
 
-/* The descriptor, which does not block, or -errno. */
-static int connect_in_time(const char *path, struct deadline deadline)
+/* Returns a non-blocking descriptor, -EPERM if an untrusted user owns the socket, or -errno. */
+static int connect_trusted(const char *path, struct deadline deadline)
 {
     int fd = fd_unix_connect(path);
     uid_t owner;
@@ -27,43 +26,48 @@ static int connect_in_time(const char *path, struct deadline deadline)
             return -ETIMEDOUT;
         fd = fd_unix_connect(path);
     }
-    if (fd < 0 || (listener_user(fd, &owner) == 0 && (owner == 0 || owner == geteuid())))
+    if (fd < 0)
+        return fd;
+    if (listener_user(fd, &owner) == 0 && (owner == 0 || owner == geteuid()))
         return fd;
     close(fd);
     return -EPERM;
 }
 
-int haproxy_ask(const char *socket_path, const char *commands, struct deadline deadline,
-                char **answer)
+int haproxy_request(const char *socket_path, const char *commands, struct deadline deadline,
+                    char **reply)
 {
     cleanup_free char *line = xasprintf("%s\n", commands);
-    cleanup_close int fd = connect_in_time(socket_path, deadline);
+    cleanup_close int fd = connect_trusted(socket_path, deadline);
 
-    *answer = NULL;
-    return fd < 0 ? fd : fd_request(fd, line, ANSWER_MAX, deadline, answer);
+    *reply = NULL;
+    return fd < 0 ? fd : fd_request(fd, line, REPLY_MAX, deadline, reply);
 }
 
-/* --- show info --- */
+/* ---- show info ---- */
 
-/* 0: there is no such line. */
-static int info_number(const char *answer, const char *begin)
+/* Returns the number that follows `prefix`, or 0 if the reply has no such line. */
+static int info_number(const char *reply, const char *prefix)
 {
-    const char *line = strstr(answer, begin);
+    const char *line = strstr(reply, prefix);
 
-    return line ? (int)strtol(line + strlen(begin), NULL, 10) : 0;
+    return line ? (int)strtol(line + strlen(prefix), NULL, 10) : 0;
 }
 
-pid_t haproxy_worker(const char *answer)
+pid_t haproxy_worker_pid(const char *reply)
 {
-    return info_number(answer, "\nStopping: ") ? 0 : info_number(answer, "\nPid: ");
+    return info_number(reply, "\nStopping: ") ? 0 : info_number(reply, "\nPid: ");
 }
 
-/* --- show stat --- */
+/* ---- show stat ---- */
 
 static const char *const column_names[HAPROXY_COLUMNS] = {
     "pxname", "svname", "status", "type", "check_status", "last_chk", "addr", "scur", "slim"};
 
-/* The next field, in place; quotes hold commas, two quotes are one. NULL at the line's end. */
+/*
+ * Unquotes the next CSV field in place and returns it, or NULL at the end of the line. A quoted
+ * field may contain commas, and a doubled quote stands for one.
+ */
 static char *csv_field(char **rest)
 {
     char *field = *rest, *from = field, *to = field;
@@ -84,43 +88,58 @@ static char *csv_field(char **rest)
     return field;
 }
 
-/* Where each column is, by the heading; or, with `row`, what it has there. False where one is
- * missing. */
-static bool line_read(char *line, size_t places[HAPROXY_COLUMNS], struct haproxy_row *row)
+/* Stores the position of each column that we use. Returns false if one is missing. */
+static bool parse_header(char *line, size_t positions[HAPROXY_COLUMNS])
 {
     size_t found = 0;
     char *field;
 
-    for (size_t place = 0; (field = csv_field(&line)); place++)
+    for (size_t position = 0; (field = csv_field(&line)); position++) {
         for (size_t i = 0; i < HAPROXY_COLUMNS; i++) {
-            if (row ? places[i] != place : !str_eq(field, column_names[i]))
+            if (!str_eq(field, column_names[i]))
                 continue;
-            if (row)
-                row->field[i] = field;
-            places[i] = place;
+            positions[i] = position;
             found++;
         }
+    }
     return found == HAPROXY_COLUMNS;
 }
 
-int haproxy_stat_read(const char *answer, struct haproxy_stat *stat)
+/* Points the fields of *row into the line. Returns false if the line is too short. */
+static bool parse_row(char *line, const size_t positions[HAPROXY_COLUMNS], struct haproxy_row *row)
 {
-    const char *begin = str_starts(answer, "# ") ? answer : strstr(answer, "\n# ");
-    size_t places[HAPROXY_COLUMNS], lines = 1;
+    size_t found = 0;
+    char *field;
+
+    for (size_t position = 0; (field = csv_field(&line)); position++) {
+        for (size_t i = 0; i < HAPROXY_COLUMNS; i++) {
+            if (positions[i] != position)
+                continue;
+            row->field[i] = field;
+            found++;
+        }
+    }
+    return found == HAPROXY_COLUMNS;
+}
+
+int haproxy_stat_read(const char *reply, struct haproxy_stat *stat)
+{
+    const char *header = str_starts(reply, "# ") ? reply : strstr(reply, "\n# ");
+    size_t positions[HAPROXY_COLUMNS], lines = 1;
     char *rest, *line;
 
     *stat = (struct haproxy_stat){0};
-    if (!begin)
+    if (!header)
         return -EINVAL;
-    rest = stat->text = xstrdup(strchr(begin, '#') + 2);
-    if (!line_read(strsep(&rest, "\n"), places, NULL))
+    rest = stat->text = xstrdup(strchr(header, '#') + 2);
+    if (!parse_header(strsep(&rest, "\n"), positions))
         return -EINVAL;
     for (const char *c = rest; c && *c; c++)
         lines += *c == '\n';
     stat->row = xcalloc(lines, sizeof(*stat->row));
     while ((line = strsep(&rest, "\n")))
-        if (*line && !line_read(line, places, &stat->row[stat->count++]))
-            return -EINVAL; /* cut off: what is missing would count as unusable */
+        if (*line && !parse_row(line, positions, &stat->row[stat->count++]))
+            return -EINVAL; /* The reply is truncated, and missing servers would seem unusable. */
     return 0;
 }
 
@@ -147,10 +166,12 @@ bool haproxy_row_is_frontend(const struct haproxy_row *row)
     return str_eq(row->field[HAPROXY_TYPE], "0");
 }
 
-/* --- what it means --- */
+/* ---- health ---- */
 
-/* MAINT, DRAIN, NOLB and DOWN take no new connections; "no check" is taken for up, as HAProxy
- * itself does. */
+/*
+ * Servers in the states MAINT, DRAIN, NOLB and DOWN get no new connections. Like HAProxy, we treat
+ * a server without checks as up.
+ */
 static bool is_usable(const struct haproxy_row *row)
 {
     const char *status = row->field[HAPROXY_STATUS];
@@ -158,19 +179,23 @@ static bool is_usable(const struct haproxy_row *row)
     return str_eq(status, "UP") || str_eq(status, "no check");
 }
 
-/*
- * "UP 1/3" is on its way down; INI and UNK are checks without a result, "* " one that runs. L7OKC
- * is a server that answers, and is busy with a script. Each HAProxy hears that at another instant,
- * and the address would move to the last one, away from the client that waits for the script.
- */
-static bool is_unsure_of(const struct haproxy_row *row)
+/* Returns true if the health check has no conclusive result for the server yet. */
+static bool is_check_pending(const struct haproxy_row *row)
 {
     const char *status = row->field[HAPROXY_STATUS], *check = row->field[HAPROXY_CHECK];
 
-    if (str_starts(check, "* "))
+    if (str_starts(check, "* ")) /* A check is in progress. */
         check += strlen("* ");
-    return str_starts(status, "UP ") || (str_starts(status, "NOLB") && str_eq(check, "L7OKC")) ||
-           (str_eq(status, "UP") && (str_eq(check, "INI") || str_eq(check, "UNK")));
+    if (str_starts(status, "UP ")) /* "UP 1/3" means that the server is going down. */
+        return true;
+    /*
+     * L7OKC means that the server responds but is busy with a script. Each HAProxy notices that at
+     * a different time. The virtual IP would move to the last one, away from the client that waits
+     * for the script.
+     */
+    if (str_starts(status, "NOLB"))
+        return str_eq(check, "L7OKC");
+    return str_eq(status, "UP") && (str_eq(check, "INI") || str_eq(check, "UNK"));
 }
 
 int haproxy_limit_reached(const char *info, const struct haproxy_stat *stat)
@@ -184,29 +209,30 @@ int haproxy_limit_reached(const char *info, const struct haproxy_stat *stat)
     return info_number(info, "\nCurrConns: ") >= limit ? limit : 0;
 }
 
-char *haproxy_trouble(const struct haproxy_stat *stat, const char *backend, bool *is_unsure)
+char *haproxy_service_problem(const struct haproxy_stat *stat, const char *backend,
+                              bool *is_pending)
 {
-    size_t listeners = 0, closed = 0, servers = 0, usable = 0, unsure = 0;
+    size_t listeners = 0, closed = 0, servers = 0, usable = 0, pending = 0;
     bool found = !backend;
 
     for (const struct haproxy_row *row = stat->row; row < stat->row + stat->count; row++) {
         if (haproxy_row_is_frontend(row)) {
             listeners++;
             closed += !str_eq(row->field[HAPROXY_STATUS], "OPEN");
+            continue;
         }
-        if (haproxy_row_is_frontend(row) ||
-            (backend && !str_eq(row->field[HAPROXY_PROXY], backend)))
+        if (backend && !str_eq(row->field[HAPROXY_PROXY], backend))
             continue;
         found = true;
         if (!haproxy_row_is_server(row))
             continue;
         servers++;
-        if (is_unsure_of(row))
-            unsure++;
+        if (is_check_pending(row))
+            pending++;
         else
             usable += is_usable(row);
     }
-    *is_unsure = !closed && found && !usable && unsure;
+    *is_pending = false;
     if (closed)
         return xasprintf("%zu of %zu listeners take no connections", closed, listeners);
     if (!found)
@@ -214,7 +240,10 @@ char *haproxy_trouble(const struct haproxy_stat *stat, const char *backend, bool
             "backend: \"%s\" is not in the running configuration; expected the name of "
             "a backend or listen section",
             backend);
-    if (usable || unsure || (!servers && !backend))
+    *is_pending = pending && !usable;
+    if (usable || pending)
+        return NULL;
+    if (!servers && !backend) /* This configuration does not use any servers. */
         return NULL;
 
     cleanup_free char *count = xasprintf("%zu", servers);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * haproxy-watch, beside each HAProxy of a cluster. It waits for the end of HAProxy and starts it
- * again, in a tenth of a second: Pacemaker takes a second or more, since it moves the floating
- * address meanwhile. It keeps `<haproxy>-status`, and tells HAProxy which Redis leads.
+ * haproxy-watch is the helper daemon that runs next to each HAProxy in a cluster. It restarts a
+ * failed HAProxy in about 100 ms. Pacemaker would need a second or more, because it also moves the
+ * virtual IP. The daemon also maintains <haproxy>-status and runs updater.c.
  *
- * It ends when there is nothing to watch any more: an action of the agent ends it before it ends
- * HAProxy, and it ends by itself when it leaves HAProxy to Pacemaker.
+ * The agent terminates the daemon before it stops HAProxy. The daemon exits by itself when it hands
+ * the recovery over to Pacemaker.
  */
 #include "haproxy/haproxy.h"
 
@@ -16,14 +16,14 @@
 #include <errno.h>
 #include <string.h>
 
-#define LOOK_MS       1000 /* between two looks */
-#define ANSWER_MS     700
-#define LOOK_AGAIN_MS 100   /* after one without an answer */
-#define HANGS_LOOKS   3     /* so many without an answer */
-#define START_MS      10000 /* for a restart */
-#define EXIT_MS       1000  /* The CIB may take this long when the program exits. */
-#define RESTARTS_MAX  3     /* within */
-#define RESTARTS_MS   60000
+#define POLL_MS           1000
+#define RESPONSE_MS       700
+#define RETRY_MS          100   /* The interval after a failed poll. */
+#define HUNG_POLLS        3     /* The number of consecutive failed polls that indicates a hang. */
+#define START_MS          10000 /* The timeout of a restart. */
+#define EXIT_MS           1000  /* The CIB may take this long when the program exits. */
+#define RESTARTS_MAX      3     /* The number of restarts allowed within RESTART_WINDOW_MS. */
+#define RESTART_WINDOW_MS 60000
 
 struct haproxy_watch {
     struct ocf_context context;
@@ -32,19 +32,19 @@ struct haproxy_watch {
     struct worker *worker;
     char *status_name;
 
-    /* The thread's. */
+    /* The worker thread owns the following fields. */
     struct haproxy_params params;
-    const char *status;                 /* NULL: not known yet */
-    struct proc_id answered;            /* the worker that did so last */
-    uint64_t work_ns;                   /* of that one, at the last look */
-    int silent;                         /* looks without an answer */
-    int64_t restarted_ms[RESTARTS_MAX]; /* when, in turn; 0: never */
+    const char *status;                 /* NULL until the first successful poll. */
+    struct proc_id last_worker;         /* The HAProxy worker that responded last. */
+    uint64_t cpu_time_ns;               /* Its CPU time at the last failed poll. */
+    int failed_polls;                   /* Consecutive failures. */
+    int64_t restarted_ms[RESTARTS_MAX]; /* A ring buffer of restart times; 0 if unused. */
     size_t restarts;
 };
 
-/* ---- on the thread ---- */
+/* ---- worker thread ---- */
 
-static int leave_to_pacemaker(struct haproxy_watch *watch)
+static int report_failure(struct haproxy_watch *watch)
 {
     const struct ocf_context *context = &watch->context;
     const char *const argv[] = {"crm_resource", "--fail",      "--resource", context->instance,
@@ -60,8 +60,8 @@ static int leave_to_pacemaker(struct haproxy_watch *watch)
     return -ECHILD;
 }
 
-/* 0: HAProxy runs again. -errno: it is Pacemaker's now, or the operator's. */
-static int start_again(struct haproxy_watch *watch, struct haproxy_server *server)
+/* Returns 0 if HAProxy was restarted, or -errno if Pacemaker or the operator must recover it. */
+static int restart_haproxy(struct haproxy_watch *watch, struct haproxy_server *server)
 {
     int64_t *restarted_ms = &watch->restarted_ms[watch->restarts % RESTARTS_MAX];
     bool managed = false;
@@ -75,51 +75,62 @@ static int start_again(struct haproxy_watch *watch, struct haproxy_server *serve
                    rc ? strerror(-rc) : "maintenance mode");
         return -EPERM;
     }
-    if (*restarted_ms && clock_ms() < *restarted_ms + RESTARTS_MS) {
+    if (*restarted_ms && clock_ms() < *restarted_ms + RESTART_WINDOW_MS) {
         log_error("HAProxy was started again %d times within a minute", RESTARTS_MAX);
-        return leave_to_pacemaker(watch);
+        return report_failure(watch);
     }
-    (void)proc_terminate(&server->process, 0, 0, watch->context.deadline); /* it may hang */
+    (void)proc_terminate(&server->process, 0, 0, watch->context.deadline); /* It may be hung. */
     *restarted_ms = clock_ms();
     watch->restarts++;
-    watch->silent = 0;
+    watch->failed_polls = 0;
     if (haproxy_launch(server))
-        return leave_to_pacemaker(watch);
+        return report_failure(watch);
     log_notice("HAProxy was started again, master %d", (int)server->process.pid);
     return 0;
 }
 
-/* One that answers nobody and has done nothing since the last look. Where the machine stood still,
- * or others hold all connections of the stats socket, HAProxy has worked meanwhile. */
-static bool hangs(struct haproxy_watch *watch)
+/*
+ * Counts a failed poll, and returns true if HAProxy is hung: it has repeatedly failed to respond
+ * and has used no CPU time since the last poll. It does use CPU time if the whole machine was
+ * paused or if other clients occupy all connections to the stats socket.
+ */
+static bool record_failed_poll(struct haproxy_watch *watch)
 {
-    uint64_t before = watch->work_ns;
+    uint64_t before = watch->cpu_time_ns;
 
-    watch->work_ns = proc_work_ns(&watch->answered);
-    watch->silent++;
-    return watch->silent >= HANGS_LOOKS && watch->work_ns == before;
+    watch->cpu_time_ns = proc_work_ns(&watch->last_worker);
+    watch->failed_polls++;
+    return watch->failed_polls >= HUNG_POLLS && watch->cpu_time_ns == before;
+}
+
+/* Waits for one poll interval. Returns true as soon as the master has exited. */
+static bool has_exited(const struct haproxy_watch *watch, struct haproxy_server *server)
+{
+    int64_t interval_ms = watch->failed_polls ? RETRY_MS : POLL_MS;
+
+    if (server_recorded(server->context, &server->process) == PROC_GONE)
+        return true;
+    return proc_wait_gone(&server->process, deadline_in(interval_ms)) == 0;
 }
 
 static int watch_once(struct haproxy_watch *watch, struct haproxy_server *server)
 {
     int rc;
 
-    if (server_recorded(server->context, &server->process) == PROC_GONE ||
-        proc_wait_gone(&server->process, deadline_in(watch->silent ? LOOK_AGAIN_MS : LOOK_MS)) ==
-            0) {
+    if (has_exited(watch, server)) {
         log_error("HAProxy, master %d, has ended without being stopped", (int)server->process.pid);
-        return start_again(watch, server);
+        return restart_haproxy(watch, server);
     }
-    rc = haproxy_look(server, deadline_in(ANSWER_MS), watch->status);
-    if (rc && hangs(watch)) {
+    rc = haproxy_poll(server, deadline_in(RESPONSE_MS), watch->status);
+    if (rc && record_failed_poll(watch)) {
         log_error("HAProxy, master %d, hangs: %s", (int)server->process.pid, strerror(-rc));
-        return start_again(watch, server);
+        return restart_haproxy(watch, server);
     }
     if (rc)
         return 0;
-    watch->silent = 0;
+    watch->failed_polls = 0;
     watch->status = server->status;
-    watch->answered = (struct proc_id){.pid = server->worker};
+    watch->last_worker = (struct proc_id){.pid = server->worker};
     return 0;
 }
 
@@ -137,10 +148,10 @@ static int watch_run(void *data)
     return rc;
 }
 
-/* ---- on the loop ---- */
+/* ---- event loop ---- */
 
-/* Again and again. `rc` is that of the last time. */
-static void watch_on(void *data, int rc)
+/* Publishes the result of the previous poll, whose return code is `rc`, and starts the next. */
+static void schedule_poll(void *data, int rc)
 {
     struct haproxy_watch *watch = data;
 
@@ -149,10 +160,10 @@ static void watch_on(void *data, int rc)
     if (rc)
         loop_stop(watch->loop);
     else
-        (void)worker_start(watch->worker, watch_run, watch_on);
+        (void)worker_start(watch->worker, watch_run, schedule_poll);
 }
 
-/* ---- the program ---- */
+/* ---- startup and exit ---- */
 
 static int watch_open(void *data)
 {
@@ -163,9 +174,9 @@ static int watch_open(void *data)
         return rc;
     watch->status_name = xasprintf("%s-status", watch->context.instance);
     watch->manager = helper_attributes_open(watch->loop, watch->status_name);
-    haproxy_follow_open(watch->loop, &watch->context, &watch->params);
+    haproxy_updater_open(watch->loop, &watch->context, &watch->params);
     watch->worker = worker_new(watch->loop, watch);
-    watch_on(watch, 0);
+    schedule_poll(watch, 0);
     return 0;
 }
 

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * sentinel-feed INSTANCE NODE: the resident companion of ocf:redis-ha:sentinel. It tells Sentinel
- * who leads and who the other Sentinels are, and writes the node attributes. It has the former
- * primary's clients dropped, and tells the watches when Sentinel finds the primary down.
+ * sentinel-feed INSTANCE NODE is the helper daemon of ocf:redis-ha:sentinel. It informs the local
+ * Sentinel of the primary and of the other Sentinels, and maintains the node attributes. It also
+ * has the previous primary's clients disconnected, and notifies redis-watch when Sentinel considers
+ * the primary down.
  *
- * It hears of each promotion on the bus (common/announcement.h), and tells the local Sentinel by a
- * hello, as Sentinels tell each other: the primary's address, and since which epoch. Sentinel takes
- * over what has a higher epoch than its own. The promotion's epoch is that, on every node, so an
- * older message undoes no newer one.
+ * Promotions are announced in the CPG group (common/announcement.h). They are passed on in a hello
+ * message, the way Sentinels inform each other. Sentinel adopts the address in a hello if its epoch
+ * is higher than its own. Every node uses the epoch of the promotion, so an older message can never
+ * undo a newer one.
  *
- * Once a second it asks Sentinel what it says. That goes into node attributes, and shows whether
- * Sentinel has still to be told.
+ * Sentinel is polled once a second. The replies provide the node attributes, and show whether a
+ * promotion still has to be passed on.
  */
 #include "common/announcement.h"
 #include "common/helper.h"
@@ -26,33 +27,33 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define ANSWER_MS 1000 /* a Sentinel that is silent for longer is unreachable */
-#define ASK_MS    1000
-#define AGAIN_MS  200  /* between two tries to connect */
-#define NODES_MS  5000 /* between two looks at corosync's list */
-#define MEET_MS   500  /* by then its node has heard of our Sentinel, and lets it in */
-#define DROPS     2    /* at once, and when the other Sentinels name the new primary too */
+#define RESPONSE_MS       1000 /* A Sentinel that takes longer to respond is unreachable. */
+#define POLL_MS           1000
+#define RECONNECT_MS      200
+#define NODES_MS          5000 /* The minimum interval between reads of corosync's node list. */
+#define PEER_READY_MS     500  /* The time for a new peer to learn our key and authorize it. */
+#define DISCONNECT_ROUNDS 2    /* Once immediately, and once when all Sentinels have switched. */
 
 /*
- * How long the attribute manager gathers changes before it writes them into the CIB. Most of them
- * come while the promoted role moves, and at each change of the CIB Pacemaker begins anew, or even
- * waits for a second.
+ * The attribute manager collects changes for this long before it writes them to the CIB. Most
+ * changes occur during a failover, when every CIB update makes Pacemaker restart its transition,
+ * sometimes after a delay of one second.
  */
-#define GATHER_MS 2000
+#define DAMPEN_MS 2000
 
 /* Another Sentinel of this resource. */
 struct peer {
-    uint32_t node; /* corosync's id */
+    uint32_t node; /* The corosync node ID. */
     int64_t since_ms;
     char host[256];
     int port;
     char id[SENTINEL_SECRET_SIZE], key[SENTINEL_SECRET_SIZE];
 };
 
-/* What is to be done about the last promotion of a redis resource. */
+/* The progress of applying the latest promotion of one Redis resource. */
 struct task {
-    int64_t told_ms; /* when Sentinel was told of it; 0: it was not */
-    int drops;       /* how often clients of the former primary here are still to be dropped */
+    int64_t notified_ms;  /* When Sentinel was last notified, or 0. */
+    int disconnects_left; /* Remaining rounds of disconnecting the local server's clients. */
 };
 
 struct feed {
@@ -60,32 +61,34 @@ struct feed {
     struct sentinel_params params;
     struct sentinel_server server;
     struct loop *loop;
-    struct loop_timer *ask;
+    struct loop_timer *poll_timer;
     struct attr_manager *manager;
     struct cpg_group *group;
-    struct redis_async *sentinel; /* NULL: not connected */
-    bool is_up, is_unreachable;
+    struct redis_async *sentinel; /* NULL between connection attempts. */
+    bool is_connected, is_unreachable;
     struct sentinel_view view;
     struct announcement_cache known;
-    struct task tasks[ANNOUNCEMENT_RESOURCES_MAX]; /* in the same order */
+    struct task tasks[ANNOUNCEMENT_RESOURCES_MAX]; /* Indexed like `known`. */
 
     size_t peer_count;
-    struct peer peers[NODES_MAX]; /* of the nodes on the bus */
-    bool is_introduced;           /* they have heard of ours */
+    struct peer peers[NODES_MAX]; /* One for each other node in the CPG group. */
+    bool is_introduced;           /* Our introduction has been sent. */
 
-    struct worker *worker; /* corosync may not answer */
-    struct nodes nodes;    /* the worker's */
+    struct worker *worker; /* Queries corosync, which may block. */
+    struct nodes nodes;    /* Owned by the worker while it runs. */
     int64_t nodes_ms;
 };
 
-static void ask_sentinel(void *data);
+static void poll_sentinel(void *data);
 
-/* ---- addresses: Sentinel may know servers by the names of their nodes ---- */
+/* ---- addresses ---- */
 
-static const struct announced_server *find_server(const struct announcement *news, const char *host,
-                                                  int port)
+/* Finds a server by its address or its node's name, since Sentinel may use either. */
+static const struct announced_server *find_server(const struct announcement *announcement,
+                                                  const char *host, int port)
 {
-    for (const struct announced_server *s = news->server; s < news->server + news->count; s++)
+    for (const struct announced_server *s = announcement->server;
+         s < announcement->server + announcement->count; s++)
         if (s->port == port && (str_eq(s->host, host) || address_is_name_of(host, s->node)))
             return s;
     return NULL;
@@ -103,19 +106,19 @@ static const char *address_of(const struct feed *feed, const struct sentinel_ent
     return primary->host;
 }
 
-/* ---- what the cluster is told ---- */
+/* ---- node attributes ---- */
 
 static void publish(struct feed *feed, const char *suffix, const char *value)
 {
     cleanup_free char *name = xasprintf("%s-%s", feed->context.instance, suffix);
 
-    attr_manager_set(feed->manager, name, value, GATHER_MS);
+    attr_manager_set(feed->manager, name, value, DAMPEN_MS);
 }
 
-static void publish_unreachable(struct feed *feed, const char *why)
+static void publish_unreachable(struct feed *feed, const char *reason)
 {
     if (!feed->is_unreachable)
-        log_info("Sentinel gives no answer: %s", why);
+        log_info("Sentinel gives no answer: %s", reason);
     feed->is_unreachable = true;
     publish(feed, "status", "unreachable");
 }
@@ -139,163 +142,176 @@ static void publish_view(struct feed *feed)
     }
 }
 
-/* ---- telling Sentinel ---- */
+/* ---- passing promotions to Sentinel ---- */
 
-static void answered(void *data, const struct redis_reply *answer)
+static void on_command_reply(void *data, const struct redis_reply *reply)
 {
-    if (answer->rc)
+    if (reply->rc)
         log_warning("Sentinel could not be told of the others, or of the primary: %s",
-                    answer->text ? answer->text : strerror(-answer->rc));
+                    reply->text ? reply->text : strerror(-reply->rc));
 }
 
-static bool is_met(const struct peer *peer)
+static bool is_peer_ready(const struct peer *peer)
 {
-    return clock_ms() >= peer->since_ms + MEET_MS;
-}
-
-/* Sentinel connects to the speaker, too, if it does not know that one. */
-static void publish_hello(struct feed *feed, const struct peer *speaker, uint64_t current_epoch,
-                          const struct sentinel_entry *primary)
-{
-    cleanup_free char *hello = xasprintf("%s,%d,%s,%" PRIu64 ",%s,%s,%d,%" PRIu64, speaker->host,
-                                         speaker->port, speaker->id, current_epoch, primary->name,
-                                         primary->host, primary->port, primary->epoch);
-
-    (void)redis_async_command_args(feed->sentinel, ANSWER_MS, answered, feed, "PUBLISH",
-                                   "__sentinel__:hello", hello);
-}
-
-static void forget_others(struct feed *feed, const struct sentinel_entry *primary)
-{
-    (void)redis_async_command_args(feed->sentinel, ANSWER_MS, answered, feed, "SENTINEL", "RESET",
-                                   primary->name);
+    return clock_ms() >= peer->since_ms + PEER_READY_MS;
 }
 
 /*
- * Sentinel believes other Sentinels. Without any it gets a made-up one, and forgets it. One that
- * hears of a higher current epoch writes its file before it looks at the primary, which takes as
- * long as the disk does. So that epoch comes in a second hello.
+ * Sends a hello in the name of `sender`. Sentinel also connects to a sender that it does not know.
  */
-static void tell(struct feed *feed, const struct sentinel_entry *before,
-                 const struct announcement *news)
+static void publish_hello(struct feed *feed, const struct peer *sender, uint64_t current_epoch,
+                          const struct sentinel_entry *primary)
 {
-    static const struct peer nobody = {
+    cleanup_free char *hello =
+        xasprintf("%s,%d,%s,%" PRIu64 ",%s,%s,%d,%" PRIu64, sender->host, sender->port, sender->id,
+                  current_epoch, primary->name, primary->host, primary->port, primary->epoch);
+
+    (void)redis_async_command_args(feed->sentinel, RESPONSE_MS, on_command_reply, feed, "PUBLISH",
+                                   "__sentinel__:hello", hello);
+}
+
+static void reset_sentinel(struct feed *feed, const struct sentinel_entry *primary)
+{
+    (void)redis_async_command_args(feed->sentinel, RESPONSE_MS, on_command_reply, feed, "SENTINEL",
+                                   "RESET", primary->name);
+}
+
+/*
+ * Sentinel only accepts a new primary from another Sentinel. If there is no peer, a placeholder is
+ * used and then removed again.
+ *
+ * When Sentinel sees a higher current epoch, it writes its configuration to disk before it
+ * processes the primary. To keep the disk out of the failover, that epoch is sent in a second
+ * hello.
+ */
+static void announce_primary(struct feed *feed, const struct sentinel_entry *before,
+                             const struct announcement *announcement)
+{
+    static const struct peer placeholder = {
         .host = "127.0.0.1", .port = 1, .id = "ffffffffffffffffffffffffffffffffffffffff"};
-    const struct peer *speaker = &nobody;
-    const struct announced_server *leader = &news->server[0];
+    const struct peer *sender = &placeholder;
+    const struct announced_server *promoted = &announcement->server[0];
     struct sentinel_entry primary = *before;
 
     for (size_t i = 0; i < feed->peer_count; i++)
-        speaker = is_met(&feed->peers[i]) ? &feed->peers[i] : speaker;
-    primary.epoch = news->epoch;
-    primary.port = leader->port;
+        if (is_peer_ready(&feed->peers[i]))
+            sender = &feed->peers[i];
+    primary.epoch = announcement->epoch;
+    primary.port = promoted->port;
     snprintf(primary.host, sizeof(primary.host), "%s",
-             address_is_number(before->host) ? leader->host : leader->node);
-    publish_hello(feed, speaker, 0, &primary);
-    publish_hello(feed, speaker, primary.epoch, &primary);
-    if (speaker == &nobody)
-        forget_others(feed, &primary);
+             address_is_number(before->host) ? promoted->host : promoted->node);
+    publish_hello(feed, sender, 0, &primary);
+    publish_hello(feed, sender, primary.epoch, &primary);
+    if (sender == &placeholder)
+        reset_sentinel(feed, &primary);
     log_notice("Sentinel is told that %s is at %s:%d, epoch %" PRIu64, primary.name, primary.host,
                primary.port, primary.epoch);
 }
 
 /*
- * Clients that came back to the former primary after its demotion, while Sentinel still named it,
- * may stay there for ever, though the replica refuses their writes. So they are sent away once
- * Sentinel names the new primary, as Sentinel itself does after a failover of its own.
+ * Clients that reconnected to the previous primary while Sentinel still reported it may stay there
+ * forever, although it rejects their writes. So redis-watch is asked to disconnect them once
+ * Sentinel reports the new primary. Sentinel does the same after a failover of its own.
  */
-static void drop_clients(const struct announcement *news)
+static void disconnect_clients(const struct announcement *announcement)
 {
-    static const char words[] = "drop\n";
-    cleanup_free char *path = xasprintf(RHA_RUN_DIR "/redis/%s/watch.sock", news->resource);
+    static const char request[] = "drop\n";
+    cleanup_free char *path = xasprintf(RHA_RUN_DIR "/redis/%s/watch.sock", announcement->resource);
     cleanup_close int fd = fd_unix_connect(path);
 
-    if (fd < 0 || send(fd, words, strlen(words), MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
+    if (fd < 0 || send(fd, request, strlen(request), MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
         log_warning("clients of the server here cannot be dropped: %s", strerror(errno));
 }
 
-/* The promotion by which that name gets its primary. NULL: none is known. */
-static const struct announcement *find_news(const struct feed *feed,
-                                            const struct sentinel_entry *primary)
+/* Returns the latest promotion that applies to a monitored primary, or NULL if none is known. */
+static const struct announcement *find_announcement(const struct feed *feed,
+                                                    const struct sentinel_entry *primary)
 {
     bool is_ours = str_eq(primary->name, feed->params.master_name);
 
     for (size_t i = 0; i < feed->known.count; i++) {
-        const struct announcement *news = &feed->known.news[i];
+        const struct announcement *announcement = &feed->known.news[i];
 
-        if (is_ours ? str_eq(news->resource, feed->server.redis)
-                    : find_server(news, primary->host, primary->port) != NULL)
-            return news;
+        if (is_ours && str_eq(announcement->resource, feed->server.redis))
+            return announcement;
+        if (!is_ours && find_server(announcement, primary->host, primary->port))
+            return announcement;
     }
     return NULL;
 }
 
-/* `now_ms`: one time for all names. Whether Sentinel was told, and so is to be asked again. */
-static bool do_what_is_due(struct feed *feed, const struct sentinel_entry *primary, int64_t now_ms)
+/*
+ * Takes the next step in applying a promotion to one monitored primary. Returns true if Sentinel
+ * was notified and should be polled again. `now_ms` is the same for all entries of one reply, so
+ * that several names for the same resource are all updated.
+ */
+static bool apply_promotion(struct feed *feed, const struct sentinel_entry *primary, int64_t now_ms)
 {
-    const struct announcement *news = find_news(feed, primary);
+    const struct announcement *announcement = find_announcement(feed, primary);
     struct task *task;
-    bool is_again;
+    bool was_just_notified, is_first_round;
 
-    if (!news)
+    if (!announcement)
         return false;
-    task = &feed->tasks[news - feed->known.news];
-    is_again = task->told_ms < now_ms && now_ms < task->told_ms + ASK_MS;
-    if (primary->epoch < news->epoch && !is_again) {
-        tell(feed, primary, news);
-        task->told_ms = now_ms;
+    task = &feed->tasks[announcement - feed->known.news];
+    was_just_notified = task->notified_ms < now_ms && now_ms < task->notified_ms + POLL_MS;
+    if (primary->epoch < announcement->epoch) {
+        if (was_just_notified)
+            return false;
+        announce_primary(feed, primary, announcement);
+        task->notified_ms = now_ms;
         return true;
     }
-    if (primary->epoch >= news->epoch && task->drops && (task->drops == DROPS || !is_again)) {
-        drop_clients(news);
-        task->drops--;
+    if (!task->disconnects_left)
+        return false;
+    is_first_round = task->disconnects_left == DISCONNECT_ROUNDS;
+    if (is_first_round || !was_just_notified) {
+        disconnect_clients(announcement);
+        task->disconnects_left--;
     }
     return false;
 }
 
 /* ---- the other Sentinels ---- */
 
-static void introduce(struct feed *feed, const struct sentinel_entry *primary)
+static void introduce_peers(struct feed *feed, const struct sentinel_entry *primary)
 {
     for (size_t i = 0; i < feed->peer_count; i++)
-        if (is_met(&feed->peers[i]))
+        if (is_peer_ready(&feed->peers[i]))
             publish_hello(feed, &feed->peers[i], 0, primary);
 }
 
-static void let_peers_in(struct feed *feed)
+static void authorize_peers(struct feed *feed)
 {
     cleanup_free char *command =
-        xasprintf("ACL SETUSER " SENTINEL_PEERS "%s", feed->server.self.others);
-    cleanup_strlist struct strlist words = {0};
+        xasprintf("ACL SETUSER " SENTINEL_PEERS "%s", feed->server.self.peer_keys);
+    cleanup_strlist struct strlist arguments = {0};
 
-    strlist_split(command, &words);
-    if (feed->is_up)
-        (void)redis_async_command(feed->sentinel, ANSWER_MS, answered, feed,
-                                  (const char *const *)words.item);
+    strlist_split(command, &arguments);
+    if (feed->is_connected)
+        (void)redis_async_command(feed->sentinel, RESPONSE_MS, on_command_reply, feed,
+                                  (const char *const *)arguments.item);
 }
 
-/* For Sentinel's next start, too, since they connect before this program runs. */
-static void note_keys(struct feed *feed)
+/* Saves the keys for Sentinel's next start, when peers connect before this daemon is running. */
+static void save_peer_keys(struct feed *feed)
 {
-    char *others = feed->server.self.others;
-    size_t length = 0, size = sizeof(feed->server.self.others);
+    char *keys = feed->server.self.peer_keys;
+    size_t length = 0, size = sizeof(feed->server.self.peer_keys);
     int rc;
 
     for (size_t i = 0; i < feed->peer_count && length < size; i++)
-        length += (size_t)snprintf(others + length, size - length, " >%s", feed->peers[i].key);
+        length += (size_t)snprintf(keys + length, size - length, " >%s", feed->peers[i].key);
     rc = sentinel_identity_write(&feed->server);
     if (rc)
         log_warning("the other Sentinels could not be noted: %s", strerror(-rc));
-    let_peers_in(feed);
+    authorize_peers(feed);
 }
 
 /*
- * Sentinels do not hear what others publish at the servers that they watch (file.c). So their
- * companions introduce them to each other, by the bus:
- *
- *     redis-ha-sentinel 1 RESOURCE HOST PORT ID KEY
- *
- * A later version may add words.
+ * Our Sentinels ignore hello messages on the monitored servers (see file.c), so they cannot
+ * discover each other. Instead, each daemon sends "redis-ha-sentinel 1 RESOURCE HOST PORT ID KEY"
+ * to the CPG group. Later versions may append fields.
  */
 static void introduce_self(struct feed *feed)
 {
@@ -307,13 +323,13 @@ static void introduce_self(struct feed *feed)
     feed->is_introduced = *self->address && !cpg_group_send(feed->group, text, strlen(text));
 }
 
-static bool is_hex(const char *word)
+static bool is_hex(const char *text)
 {
-    return strlen(word) == SENTINEL_SECRET_SIZE - 1 &&
-           strspn(word, "0123456789abcdef") == SENTINEL_SECRET_SIZE - 1;
+    return strlen(text) == SENTINEL_SECRET_SIZE - 1 &&
+           strspn(text, "0123456789abcdef") == SENTINEL_SECRET_SIZE - 1;
 }
 
-/* Takes bytes from anybody. */
+/* Parses untrusted input. Returns true if it introduces another Sentinel of this resource. */
 static bool read_peer(const struct feed *feed, const void *bytes, size_t length, struct peer *peer)
 {
     cleanup_free char *text = strndup(bytes, length);
@@ -323,37 +339,49 @@ static bool read_peer(const struct feed *feed, const void *bytes, size_t length,
     if (!text || sscanf(text, "redis-ha-sentinel 1 %255s %255[0-9a-fA-F.:] %7s %40s %40s", resource,
                         peer->host, port, peer->id, peer->key) != 5)
         return false;
-    peer->port = parse_int64(port, 1, 65535, &number) ? 0 : (int)number;
-    return str_eq(resource, feed->context.instance) && peer->port && is_hex(peer->id) &&
-           is_hex(peer->key) && !str_eq(peer->id, feed->server.self.id);
+    if (parse_int64(port, 1, 65535, &number))
+        return false;
+    peer->port = (int)number;
+    if (!is_hex(peer->id) || !is_hex(peer->key))
+        return false;
+    return str_eq(resource, feed->context.instance) && !str_eq(peer->id, feed->server.self.id);
 }
 
-/* Whether that was one. */
-static bool hear_peer(struct feed *feed, uint32_t node, const void *bytes, size_t length)
+static struct peer *find_peer(struct feed *feed, uint32_t node)
 {
-    struct peer heard = {.node = node, .since_ms = clock_ms()}, *peer = feed->peers;
-    bool is_known;
+    for (size_t i = 0; i < feed->peer_count; i++)
+        if (feed->peers[i].node == node)
+            return &feed->peers[i];
+    return NULL;
+}
 
-    if (!read_peer(feed, bytes, length, &heard))
+/* Records a peer's introduction. Returns false if the message is something else. */
+static bool receive_peer(struct feed *feed, uint32_t node, const void *bytes, size_t length)
+{
+    struct peer received = {.node = node, .since_ms = clock_ms()};
+    struct peer *peer = find_peer(feed, node);
+
+    if (!read_peer(feed, bytes, length, &received))
         return false;
-    while (peer < feed->peers + feed->peer_count && peer->node != node)
-        peer++;
-    if (peer == feed->peers + NODES_MAX)
+    if (peer && str_eq(peer->key, received.key)) {
+        received.since_ms = peer->since_ms;
+        *peer = received;
         return true;
-    is_known = peer < feed->peers + feed->peer_count && str_eq(peer->key, heard.key);
-    if (is_known)
-        heard.since_ms = peer->since_ms;
-    feed->peer_count += peer == feed->peers + feed->peer_count;
-    *peer = heard;
-    if (!is_known)
-        note_keys(feed);
+    }
+    if (!peer) {
+        if (feed->peer_count == NODES_MAX)
+            return true;
+        peer = &feed->peers[feed->peer_count++];
+    }
+    *peer = received;
+    save_peer_keys(feed);
     return true;
 }
 
-static void members_changed(void *data, const uint32_t *nodes, size_t count)
+static void on_membership(void *data, const uint32_t *nodes, size_t count)
 {
     struct feed *feed = data;
-    size_t text_own = 0;
+    size_t kept = 0;
 
     for (size_t i = 0; i < feed->peer_count; i++) {
         size_t k = 0;
@@ -361,13 +389,13 @@ static void members_changed(void *data, const uint32_t *nodes, size_t count)
         while (k < count && nodes[k] != feed->peers[i].node)
             k++;
         if (k < count)
-            feed->peers[text_own++] = feed->peers[i];
+            feed->peers[kept++] = feed->peers[i];
     }
-    feed->peer_count = text_own;
+    feed->peer_count = kept;
     introduce_self(feed);
 }
 
-/* ---- Sentinels that are gone for good ---- */
+/* ---- Sentinels of removed nodes ---- */
 
 static int count_nodes(void *data)
 {
@@ -376,182 +404,191 @@ static int count_nodes(void *data)
     return nodes_read(&feed->nodes);
 }
 
-/* Each node has one Sentinel at most. SENTINEL RESET forgets all of them, and those that live are
- * introduced again in the same breath. */
-static void nodes_counted(void *data, int rc)
+/*
+ * Each node has at most one Sentinel, so any surplus belongs to removed nodes. SENTINEL RESET drops
+ * all peers, and the live ones are reintroduced immediately.
+ */
+static void on_nodes_counted(void *data, int rc)
 {
     struct feed *feed = data;
     const struct sentinel_entry *primary = &feed->view.primary;
 
-    if (rc || !feed->is_up || primary->others < (int)feed->nodes.count || primary->is_sdown)
+    if (rc || !feed->is_connected)
+        return;
+    if (primary->other_sentinels < (int)feed->nodes.count || primary->is_sdown)
         return;
     log_notice("Sentinel forgets those whose node is gone");
-    forget_others(feed, primary);
-    introduce(feed, primary);
+    reset_sentinel(feed, primary);
+    introduce_peers(feed, primary);
 }
 
-/* Sentinel forgets nobody by itself, and counts the dead ones when it wants a majority. */
-static void look_for_dead(struct feed *feed)
+/* Sentinel never removes a peer by itself, and dead peers count towards the required majority. */
+static void check_for_removed_nodes(struct feed *feed)
 {
     int64_t now = clock_ms();
 
-    if (feed->view.primary.others < feed->view.usable || now < feed->nodes_ms + NODES_MS)
+    if (feed->view.primary.other_sentinels < feed->view.usable || now < feed->nodes_ms + NODES_MS)
         return;
     feed->nodes_ms = now;
-    (void)worker_start(feed->worker, count_nodes, nodes_counted);
+    (void)worker_start(feed->worker, count_nodes, on_nodes_counted);
 }
 
-/* ---- what Sentinel says ---- */
+/* ---- polling Sentinel ---- */
 
-static void primaries_came(void *data, const struct redis_reply *answer)
+static void on_masters_reply(void *data, const struct redis_reply *reply)
 {
     struct feed *feed = data;
     struct sentinel_entry entries[SENTINEL_ENTRIES_MAX];
     size_t count =
-        answer->rc ? 0 : sentinel_entries_read(answer->words, entries, ARRAY_SIZE(entries));
+        reply->rc ? 0 : sentinel_entries_read(reply->words, entries, ARRAY_SIZE(entries));
     int64_t now_ms = clock_ms();
-    bool was_told = false;
+    bool was_notified = false;
 
     feed->view.primary = (struct sentinel_entry){.port = 0};
     for (size_t i = 0; i < count; i++) {
         if (str_eq(entries[i].name, feed->params.master_name))
             feed->view.primary = entries[i];
-        was_told |= do_what_is_due(feed, &entries[i], now_ms);
-        if (entries[i].others < (int)feed->peer_count)
-            introduce(feed, &entries[i]);
+        was_notified |= apply_promotion(feed, &entries[i], now_ms);
+        if (entries[i].other_sentinels < (int)feed->peer_count)
+            introduce_peers(feed, &entries[i]);
     }
-    if (was_told)
-        ask_sentinel(feed);
+    if (was_notified)
+        poll_sentinel(feed);
 }
 
-/* After another address of its node Sentinel knows the primary as a replica, too. It would have
- * that one follow the other: itself. */
-static void replicas_came(void *data, const struct redis_reply *answer)
+/*
+ * After the primary's node changes its address, Sentinel lists the primary as a replica too, and
+ * would reconfigure it to replicate from itself. A reset removes that entry.
+ */
+static void on_replicas_reply(void *data, const struct redis_reply *reply)
 {
     struct feed *feed = data;
     const struct sentinel_entry *primary = &feed->view.primary;
     struct sentinel_entry entries[SENTINEL_ENTRIES_MAX];
     size_t count =
-        answer->rc ? 0 : sentinel_entries_read(answer->words, entries, ARRAY_SIZE(entries));
+        reply->rc ? 0 : sentinel_entries_read(reply->words, entries, ARRAY_SIZE(entries));
 
     for (size_t i = 0; i < count; i++) {
         if (!*entries[i].run_id || !str_eq(entries[i].run_id, primary->run_id))
             continue;
         log_notice("Sentinel forgets that the primary was at %s", entries[i].host);
-        forget_others(feed, primary);
-        introduce(feed, primary);
+        reset_sentinel(feed, primary);
+        introduce_peers(feed, primary);
         return;
     }
 }
 
-static void quorum_came(void *data, const struct redis_reply *answer)
+static void on_quorum_reply(void *data, const struct redis_reply *reply)
 {
     struct feed *feed = data;
 
-    sentinel_quorum_read(answer->text ? answer->text : "", &feed->view);
+    sentinel_quorum_read(reply->text ? reply->text : "", &feed->view);
 }
 
-/* Answers come in the order of the questions, so this is the last one of a round. */
-static void info_came(void *data, const struct redis_reply *answer)
+/* Replies arrive in order, so this one completes a poll. */
+static void on_info_reply(void *data, const struct redis_reply *reply)
 {
     struct feed *feed = data;
 
-    if (answer->rc) {
-        publish_unreachable(feed, strerror(-answer->rc));
+    if (reply->rc) {
+        publish_unreachable(feed, strerror(-reply->rc));
         return;
     }
-    feed->view.is_tilt = answer->text && strstr(answer->text, "sentinel_tilt:1");
+    feed->view.is_tilt = reply->text && strstr(reply->text, "sentinel_tilt:1");
     publish_view(feed);
-    look_for_dead(feed);
+    check_for_removed_nodes(feed);
 }
 
-static void connection_up(void *data)
+static void on_connected(void *data)
 {
     struct feed *feed = data;
 
-    feed->is_up = true;
-    let_peers_in(feed);
-    ask_sentinel(feed);
+    feed->is_connected = true;
+    authorize_peers(feed);
+    poll_sentinel(feed);
 }
 
-/* Each answer that was awaited has come as an error before. */
-static void connection_down(void *data, int rc, const char *text)
+/* All outstanding commands have already failed when this is called. */
+static void on_disconnected(void *data, int rc, const char *text)
 {
     struct feed *feed = data;
 
     redis_async_free(feed->sentinel);
     feed->sentinel = NULL;
-    feed->is_up = false;
+    feed->is_connected = false;
     publish_unreachable(feed, *text ? text : strerror(-rc));
-    (void)loop_timer_start(feed->ask, AGAIN_MS);
+    (void)loop_timer_start(feed->poll_timer, RECONNECT_MS);
 }
 
 static void connect_sentinel(struct feed *feed)
 {
-    static const struct redis_async_events events = {.up = connection_up, .down = connection_down};
+    static const struct redis_async_events events = {.up = on_connected, .down = on_disconnected};
     const struct redis_endpoint endpoint = sentinel_endpoint(&feed->server);
     cleanup_privileges struct privileges before = privileges_assume(&feed->server.privileges);
-    int rc = redis_async_open(feed->loop, &endpoint, ANSWER_MS, &events, feed, &feed->sentinel);
+    int rc = redis_async_open(feed->loop, &endpoint, RESPONSE_MS, &events, feed, &feed->sentinel);
 
     if (rc)
         publish_unreachable(feed, strerror(-rc));
 }
 
-static void ask_sentinel(void *data)
+static void poll_sentinel(void *data)
 {
     struct feed *feed = data;
 
-    (void)loop_timer_start(feed->ask, ASK_MS);
+    (void)loop_timer_start(feed->poll_timer, POLL_MS);
     if (!feed->is_introduced)
         introduce_self(feed);
     if (!feed->sentinel)
         connect_sentinel(feed);
-    if (!feed->is_up)
+    if (!feed->is_connected)
         return;
-    (void)redis_async_command_args(feed->sentinel, ANSWER_MS, primaries_came, feed, "SENTINEL",
+    (void)redis_async_command_args(feed->sentinel, RESPONSE_MS, on_masters_reply, feed, "SENTINEL",
                                    "MASTERS");
-    (void)redis_async_command_args(feed->sentinel, ANSWER_MS, replicas_came, feed, "SENTINEL",
+    (void)redis_async_command_args(feed->sentinel, RESPONSE_MS, on_replicas_reply, feed, "SENTINEL",
                                    "REPLICAS", feed->params.master_name);
-    (void)redis_async_command_args(feed->sentinel, ANSWER_MS, quorum_came, feed, "SENTINEL",
+    (void)redis_async_command_args(feed->sentinel, RESPONSE_MS, on_quorum_reply, feed, "SENTINEL",
                                    "CKQUORUM", feed->params.master_name);
-    (void)redis_async_command_args(feed->sentinel, ANSWER_MS, info_came, feed, "INFO", "sentinel");
+    (void)redis_async_command_args(feed->sentinel, RESPONSE_MS, on_info_reply, feed, "INFO",
+                                   "sentinel");
 }
 
-/* ---- from the bus ---- */
+/* ---- messages from the CPG group ---- */
 
-static void message_came(void *data, struct cpg_group_member from, const void *bytes, size_t length)
+static void on_message(void *data, struct cpg_group_member from, const void *bytes, size_t length)
 {
     struct feed *feed = data;
-    const struct announcement *news = hear_peer(feed, from.node, bytes, length)
-                                          ? NULL
-                                          : announcement_receive(&feed->known, bytes, length);
-    bool led = news && news->previous < news->count &&
-               str_eq(news->server[news->previous].node, feed->context.node);
+    const struct announcement *announcement;
+    bool was_primary;
 
-    if (!news)
+    if (receive_peer(feed, from.node, bytes, length))
         return;
-    log_info("%s leads %s since epoch %" PRIu64 ", says node %u", news->server[0].node,
-             news->resource, news->epoch, from.node);
-    feed->tasks[news - feed->known.news] = (struct task){.drops = led ? DROPS : 0};
-    ask_sentinel(feed);
+    announcement = announcement_receive(&feed->known, bytes, length);
+    if (!announcement)
+        return;
+    was_primary = announcement->previous < announcement->count &&
+                  str_eq(announcement->server[announcement->previous].node, feed->context.node);
+    log_info("%s leads %s since epoch %" PRIu64 ", says node %u", announcement->server[0].node,
+             announcement->resource, announcement->epoch, from.node);
+    feed->tasks[announcement - feed->known.news] =
+        (struct task){.disconnects_left = was_primary ? DISCONNECT_ROUNDS : 0};
+    poll_sentinel(feed);
 }
 
-/* ---- the program ---- */
+/* ---- startup and exit ---- */
 
 static int feed_open(void *data)
 {
-    static const struct cpg_group_events events = {.message = message_came,
-                                                   .members = members_changed};
+    static const struct cpg_group_events events = {.message = on_message, .members = on_membership};
     struct feed *feed = data;
     int rc = helper_answer_pings(feed->loop, &feed->context);
 
     if (rc)
         return rc;
-    feed->ask = loop_timer_new(feed->loop, ask_sentinel, feed);
+    feed->poll_timer = loop_timer_new(feed->loop, poll_sentinel, feed);
     feed->manager = helper_attributes_open(feed->loop, "what Sentinel says");
     feed->worker = worker_new(feed->loop, feed);
     feed->group = cpg_group_open(feed->loop, HELPER_CPG_GROUP, &events, feed);
-    loop_timer_start(feed->ask, 0);
+    loop_timer_start(feed->poll_timer, 0);
     return 0;
 }
 

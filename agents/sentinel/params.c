@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The parameters of ocf:redis-ha:sentinel: the one source of their names, types, defaults, ranges,
- * meta-data and man page.
+ * The parameters of ocf:redis-ha:sentinel. Parsing, validation, the meta-data and the man page are
+ * all derived from this table.
  */
 #include "sentinel/sentinel.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * ocf:redis-ha:sentinel, one Redis Sentinel a node. Its actions start Sentinel, give it its
- * settings, and keep sentinel-feed running, which tells it who leads (sentinel/feed.c). A monitor
- * restarts Sentinel for new certificates. The advised timeouts are in the last table.
+ * The actions of ocf:redis-ha:sentinel, which runs one Sentinel per node. They start and configure
+ * Sentinel, and keep sentinel-feed (feed.c) running. The monitor also restarts Sentinel when its
+ * certificates have been renewed.
  */
 #include "sentinel/sentinel.h"
 
@@ -15,29 +15,33 @@
 #include <string.h>
 #include <time.h>
 
-#define NAME_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789.-_"
-#define MEET_MS    60000 /* Sentinels that start together need some seconds to find each other */
-#define TURNS_S    9     /* for all Sentinels to restart, one by one */
+/* This state file says whether Redis used TLS when Sentinel was started. */
+#define TLS_FILE "tls"
+
+#define NAME_CHARS      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789.-_"
+#define DISCOVERY_MS    60000 /* Sentinels that start together need time to find each other. */
+#define RESTART_CYCLE_S 9     /* The period over which the restarts of all Sentinels are spread. */
 
 /* ---- sentinel-feed, which writes the attributes ---- */
 
-static void keep_feed(const struct sentinel_server *server)
+static void ensure_feed(const struct sentinel_server *server)
 {
-    struct sentinel_params known = *server->params;
+    struct sentinel_params resolved = *server->params;
     char line[REQUEST_LINE_SIZE];
 
-    known.redis = server->redis;
+    resolved.redis = server->redis;
     if (!helper_ping(server->context, line))
-        helper_launch(server->context, sentinel_param_table, &known,
+        helper_launch(server->context, sentinel_param_table, &resolved,
                       "Sentinel is not told who leads");
 }
 
-static void end_feed(const struct sentinel_server *server)
+static void stop_feed(const struct sentinel_server *server)
 {
     static const char *const attributes[] = {"status", "master", "sentinels"};
 
     (void)helper_terminate(server->context);
-    (void)state_file_write(server->context->run_dir, ATTRIBUTES_FILE, NULL); /* it wrote others */
+    /* The record of published values is out of date, because sentinel-feed does not update it. */
+    (void)state_file_write(server->context->run_dir, ATTRIBUTES_FILE, NULL);
     for (size_t i = 0; i < ARRAY_SIZE(attributes); i++) {
         cleanup_free char *name = xasprintf("%s-%s", server->context->instance, attributes[i]);
 
@@ -47,7 +51,7 @@ static void end_feed(const struct sentinel_server *server)
 
 /* ---- validate-all ---- */
 
-static enum ocf_exit check_words(const struct sentinel_params *params)
+static enum ocf_exit validate_strings(const struct sentinel_params *params)
 {
     if (params->master_name[strspn(params->master_name, NAME_CHARS)] != '\0')
         return ocf_fail(OCF_ERR_CONFIGURED,
@@ -60,23 +64,29 @@ static enum ocf_exit check_words(const struct sentinel_params *params)
     return OCF_SUCCESS;
 }
 
-/* *config: see sentinel_read_config(). */
-static enum ocf_exit check_server(const struct sentinel_server *server,
+/* Validates all parameters, and sets *config as sentinel_read_config() does. */
+static enum ocf_exit validate_all(const struct sentinel_server *server,
                                   const struct sentinel_redis *redis, struct redis_conf **config)
 {
-    enum ocf_exit rc = check_words(server->params);
+    enum ocf_exit rc = validate_strings(server->params);
 
-    if (!rc && server->has_several)
-        rc = ocf_fail(OCF_ERR_ARGS, /* which leaves the Sentinels of other nodes alone */
-                      "redis: not given; expected the id of one of the redis resources, such as %s",
-                      server->redis);
-    if (!rc)
-        rc = server_check_program(server->binary, "redis-sentinel or valkey-sentinel");
-    if (!rc)
-        rc = server_check_user(server_user(server->params->user, server->binary));
-    if (!rc && redis->problem)
-        rc = ocf_fail(ocf_fault(redis->error), "auth_file: %s", redis->problem);
-    return rc ? rc : sentinel_read_config(server, redis, config);
+    if (rc)
+        return rc;
+    /* Unlike OCF_ERR_CONFIGURED, this does not stop the Sentinels on other nodes. */
+    if (server->is_redis_ambiguous)
+        return ocf_fail(
+            OCF_ERR_ARGS,
+            "redis: not given; expected the id of one of the redis resources, such as %s",
+            server->redis);
+    rc = server_check_program(server->binary, "redis-sentinel or valkey-sentinel");
+    if (rc)
+        return rc;
+    rc = server_check_user(server_user(server->params->user, server->binary));
+    if (rc)
+        return rc;
+    if (redis->problem)
+        return ocf_fail(ocf_fault(redis->error), "auth_file: %s", redis->problem);
+    return sentinel_read_config(server, redis, config);
 }
 
 static enum ocf_exit sentinel_validate(const struct ocf_context *context, const void *params)
@@ -87,38 +97,41 @@ static enum ocf_exit sentinel_validate(const struct ocf_context *context, const 
 
     sentinel_server_open(&server, context, params);
     sentinel_redis_read(&server, &redis);
-    return check_server(&server, &redis, &config);
+    return validate_all(&server, &redis, &config);
 }
 
 /* ---- start ---- */
 
-/* Ends what runs at our port, and starts Sentinel. */
+/* Stops any Sentinel that is using our port, and starts ours. */
 static enum ocf_exit replace_sentinel(struct sentinel_server *server,
                                       const struct sentinel_redis *redis)
 {
     cleanup_redis_conf struct redis_conf *config = NULL;
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
-    enum ocf_exit rc = check_server(server, redis, &config);
+    enum ocf_exit rc = validate_all(server, redis, &config);
 
     if (!rc)
         rc = sentinel_stop_foreign(server, redis, config);
     if (rc)
         return rc;
-    if (!*server->self.id) /* else it is ours, and has the attributes stay */
-        end_feed(server);
-    rc = sentinel_write_file(server, redis, config);
-    (void)state_file_write(server->context->run_dir, "tls", redis->speaks_tls ? "yes\n" : "no\n");
-    if (!rc)
-        rc = sentinel_launch(server, &client);
-    if (!rc && sentinel_settle(server, redis, client, -1, &problem)) {
-        (void)sentinel_end(server, &server->process);
-        rc =
-            ocf_fail(OCF_ERR_GENERIC, "Sentinel was started, but could not be set up: %s", problem);
+    /* When our own Sentinel is restarted, sentinel-feed and the attributes stay. */
+    if (!*server->self.id)
+        stop_feed(server);
+    rc = sentinel_write_config(server, redis, config);
+    (void)state_file_write(server->context->run_dir, TLS_FILE, redis->uses_tls ? "yes\n" : "no\n");
+    if (rc)
+        return rc;
+    rc = sentinel_launch(server, &client);
+    if (rc)
+        return rc;
+    if (sentinel_configure(server, redis, client, -1, &problem)) {
+        (void)sentinel_terminate(server, &server->process);
+        return ocf_fail(OCF_ERR_GENERIC, "Sentinel was started, but could not be set up: %s",
+                        problem);
     }
-    if (!rc)
-        keep_feed(server);
-    return rc;
+    ensure_feed(server);
+    return OCF_SUCCESS;
 }
 
 static enum ocf_exit sentinel_start(const struct ocf_context *context, const void *params)
@@ -130,15 +143,15 @@ static enum ocf_exit sentinel_start(const struct ocf_context *context, const voi
     sentinel_redis_read(&server, &redis);
     if (server_recorded(context, &server.process) != PROC_ALIVE || !*server.self.id)
         return replace_sentinel(&server, &redis);
-    keep_feed(&server);
+    ensure_feed(&server);
     return OCF_SUCCESS;
 }
 
 /* ---- monitor ---- */
 
-/* Asks for master_name. 0, or -errno with *problem. */
-static int ask_primary(const struct sentinel_server *server, struct redis_client **client,
-                       struct sentinel_entry *primary, char **problem)
+/* Connects and queries the entry for master_name. Returns 0, or -errno with *problem set. */
+static int query_primary(const struct sentinel_server *server, struct redis_client **client,
+                         struct sentinel_entry *primary, char **problem)
 {
     cleanup_strlist struct strlist reply = {0};
     int rc = sentinel_connect(server, client, problem);
@@ -158,21 +171,21 @@ static enum ocf_exit check_quorum(const struct sentinel_server *server, struct r
     int rc = redis_command_args(client, sentinel_deadline(server), NULL, "SENTINEL", "CKQUORUM",
                                 server->params->master_name);
 
-    /* The other Sentinels may be starting too, and crm_mon would show the failure for minutes. */
-    if (!rc || (server->context->in_cluster && proc_age_ms(&server->process) < MEET_MS))
+    /* The other Sentinels may still be starting, and crm_mon would show the failure for minutes. */
+    if (!rc || (server->context->in_cluster && proc_age_ms(&server->process) < DISCOVERY_MS))
         return OCF_SUCCESS;
     return ocf_fail(OCF_DEGRADED, "Sentinel cannot reach its quorum: %s",
                     rc == -EREMOTEIO ? redis_client_error_text(client) : strerror(-rc));
 }
 
-static enum ocf_exit look_at_sentinel(const struct sentinel_server *server,
-                                      const struct sentinel_redis *redis)
+static enum ocf_exit check_health(const struct sentinel_server *server,
+                                  const struct sentinel_redis *redis)
 {
     const struct ocf_context *context = server->context;
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
     struct sentinel_entry primary = {.port = 0};
-    int rc = ask_primary(server, &client, &primary, &problem);
+    int rc = query_primary(server, &client, &primary, &problem);
 
     if (rc == -EUSERS)
         return ocf_fail(OCF_DEGRADED, "Sentinel runs, but has no connection left: %s", problem);
@@ -180,12 +193,12 @@ static enum ocf_exit look_at_sentinel(const struct sentinel_server *server,
         return ocf_fail(OCF_ERR_GENERIC, "Sentinel, pid %d, port %d, gives no answer: %s",
                         (int)server->process.pid, (int)server->params->port, problem);
     if (!context->is_probe && context->params_valid) {
-        keep_feed(server);
-        if (sentinel_settle(server, redis, client, primary.others, &problem))
+        ensure_feed(server);
+        if (sentinel_configure(server, redis, client, primary.other_sentinels, &problem))
             log_warning("Sentinel could not be set to the parameters: %s", problem);
     }
     if (primary.is_sdown && !context->is_probe &&
-        sentinel_is_refused(server, redis, primary.host, primary.port))
+        sentinel_is_password_rejected(server, redis, primary.host, primary.port))
         return ocf_fail(OCF_DEGRADED,
                         "compare %s with the other nodes': Redis at %s:%d refuses Sentinel's "
                         "password",
@@ -195,50 +208,86 @@ static enum ocf_exit look_at_sentinel(const struct sentinel_server *server,
                                                         : OCF_SUCCESS;
 }
 
-/* Clients ask the other Sentinels meanwhile. So each has its part of some seconds, in the order of
- * their keys. */
-static void await_turn(const struct sentinel_server *server)
+/*
+ * Clients need the other Sentinels while this one restarts. So each Sentinel waits for its own slot
+ * in a cycle of wall-clock time. The slots are assigned in the order of the Sentinels' keys.
+ */
+static void wait_for_restart_slot(const struct sentinel_server *server)
 {
     const struct sentinel_identity *self = &server->self;
     int64_t count = 1, earlier = 0, wait_s;
 
-    for (const char *key = self->others; (key = strchr(key, '>')); count++)
+    for (const char *key = self->peer_keys; (key = strchr(key, '>')); count++)
         earlier += strncmp(++key, self->key, strlen(self->key)) < 0;
-    wait_s = (TURNS_S + earlier * TURNS_S / count - time(NULL) % TURNS_S) % TURNS_S;
+    wait_s = (RESTART_CYCLE_S + earlier * RESTART_CYCLE_S / count - time(NULL) % RESTART_CYCLE_S) %
+             RESTART_CYCLE_S;
     (void)deadline_sleep(deadline_in(deadline_left_ms(server->context->deadline) / 2),
                          wait_s * 1000);
 }
 
-/* Sentinel reads its certificates at its start only, and then learns whether Redis speaks TLS.
- * OCF_SUCCESS: what it has counts, but for what *is_new. */
+/*
+ * Sentinel loads its certificates and its TLS mode only at startup. Sets *needs_restart if either
+ * has changed. Returns OCF_DEGRADED if new certificates fail their test, or else OCF_SUCCESS.
+ */
 static enum ocf_exit check_tls(const struct sentinel_server *server,
-                               const struct sentinel_redis *redis, bool *is_new)
+                               const struct sentinel_redis *redis, bool *needs_restart)
 {
     const char *path = server->params->config;
+    const struct redis_conf *tls_conf = redis->uses_tls ? redis->conf : NULL;
     cleanup_redis_conf struct redis_conf *own = NULL;
-    cleanup_free char *problem = NULL, *unread = NULL;
-    cleanup_free char *spoke = state_file_read(server->context->run_dir, "tls");
+    cleanup_free char *problem = NULL, *read_error = NULL;
+    cleanup_free char *used_tls = state_file_read(server->context->run_dir, TLS_FILE);
     cleanup_tls_renewal struct tls_renewal renewal = {0};
     enum tls_renewal_state state = TLS_UNCHANGED;
-    int rc = path ? redis_conf_read(path, &server->privileges, &own, &unread) : 0;
+    /* If an older release has started Sentinel, the state file may be missing. */
+    bool has_mode_changed = used_tls && str_starts(used_tls, "yes") != redis->uses_tls;
+    int rc = path ? redis_conf_read(path, &server->privileges, &own, &read_error) : 0;
 
-    tls_renewal_open(&renewal,
-                     redis_conf_value(own, "tls-port") ? own
-                     : redis->speaks_tls               ? redis->conf
-                                                       : NULL,
-                     &server->privileges, server->self.address, (int)server->params->port);
+    *needs_restart = false;
+    if (redis_conf_value(own, "tls-port"))
+        tls_conf = own;
+    tls_renewal_open(&renewal, tls_conf, &server->privileges, server->self.address,
+                     (int)server->params->port);
     renewal.loaded_ca_file = redis_tls_ca_copy(server->context, &renewal.client);
-    if (!rc)
+    if (!rc) {
         state = tls_renewal_check(&renewal, (int64_t)proc_age_ms(&server->process), &problem);
-    if (!rc && state == TLS_UNCHANGED && renewal.client.cert_file)
-        redis_tls_ensure_copies(server->context, &renewal.client);
+        if (state == TLS_UNCHANGED && renewal.client.cert_file)
+            redis_tls_ensure_copies(server->context, &renewal.client);
+    }
     if (state != TLS_SETTLING)
         (void)state_file_write(server->context->run_dir, CERTIFICATE_REFUSAL_FILE, problem);
     if (problem)
         return ocf_fail(OCF_DEGRADED, "%s; Sentinel goes on with the former certificate", problem);
-    /* The former release left no note. */
-    *is_new = state == TLS_READY || (spoke && str_starts(spoke, "yes") != redis->speaks_tls);
+    *needs_restart = state == TLS_READY || has_mode_changed;
     return OCF_SUCCESS;
+}
+
+/* Restarts Sentinel during a monitor. A failure only degrades the resource if it still runs. */
+static enum ocf_exit restart_sentinel(struct sentinel_server *server,
+                                      const struct sentinel_redis *redis)
+{
+    enum ocf_exit rc = replace_sentinel(server, redis);
+
+    if (rc && server_recorded(server->context, &server->process) == PROC_ALIVE)
+        return OCF_DEGRADED;
+    return rc;
+}
+
+static enum ocf_exit apply_tls_changes(struct sentinel_server *server,
+                                       const struct sentinel_redis *redis)
+{
+    bool needs_restart;
+    enum ocf_exit rc = check_tls(server, redis, &needs_restart);
+
+    if (!needs_restart)
+        return rc;
+    log_notice("Sentinel is started again, since its certificates or Redis's use of TLS changed");
+    wait_for_restart_slot(server);
+    /* The files may have changed again during the wait. */
+    rc = check_tls(server, redis, &needs_restart);
+    if (!needs_restart)
+        return rc;
+    return restart_sentinel(server, redis);
 }
 
 static enum ocf_exit sentinel_monitor(const struct ocf_context *context, const void *params)
@@ -246,13 +295,12 @@ static enum ocf_exit sentinel_monitor(const struct ocf_context *context, const v
     cleanup_sentinel_server struct sentinel_server server = {0};
     cleanup_sentinel_redis struct sentinel_redis redis = {0};
     enum proc_state state;
-    bool is_new = false;
     enum ocf_exit rc;
 
     sentinel_server_open(&server, context, params);
     state = server_recorded(context, &server.process);
     if (state == PROC_GONE)
-        end_feed(&server); /* Pacemaker may order no stop */
+        stop_feed(&server); /* Pacemaker may not call stop after this. */
     if (state != PROC_ALIVE)
         return server_report_absence(context, state, &server.process, "Sentinel, pid",
                                      server.log_path);
@@ -260,29 +308,20 @@ static enum ocf_exit sentinel_monitor(const struct ocf_context *context, const v
         return OCF_SUCCESS;
     server_log_trim(server.log_path);
     sentinel_redis_read(&server, &redis);
-    if (*server.self.id) {
-        rc = look_at_sentinel(&server, &redis);
-        if (!rc && !context->is_probe && context->params_valid)
-            rc = check_tls(&server, &redis, &is_new);
-        if (!is_new)
-            return rc;
-        log_notice(
-            "Sentinel is started again, since its certificates or Redis's use of TLS changed");
-        await_turn(&server);
-        /* The files may have changed again during the wait. */
-        is_new = false;
-        rc = check_tls(&server, &redis, &is_new);
-        if (!is_new)
-            return rc;
-    }
-    /* Or a build before this one has started it, and reached it in another way. */
-    rc = replace_sentinel(&server, &redis);
-    return rc && server_recorded(context, &server.process) == PROC_ALIVE ? OCF_DEGRADED : rc;
+    /* If the identity file was lost, we cannot log in to the running Sentinel. */
+    if (!*server.self.id)
+        return restart_sentinel(&server, &redis);
+    rc = check_health(&server, &redis);
+    if (rc)
+        return rc;
+    if (context->is_probe || !context->params_valid)
+        return OCF_SUCCESS;
+    return apply_tls_changes(&server, &redis);
 }
 
 /* ---- reload-agent ---- */
 
-/* A monitor tells Sentinel what is new. */
+/* The monitor applies changed parameters, so a reload only has to run it. */
 static enum ocf_exit sentinel_reload(const struct ocf_context *context, const void *params)
 {
     enum ocf_exit rc = sentinel_monitor(context, params);
@@ -298,14 +337,14 @@ static enum ocf_exit sentinel_stop(const struct ocf_context *context, const void
 
     sentinel_server_open(&server, context, params);
     (void)state_file_write(context->run_dir, CERTIFICATE_REFUSAL_FILE, NULL);
-    end_feed(&server);
+    stop_feed(&server);
     if (server_recorded(context, &server.process) != PROC_UNKNOWN)
-        return sentinel_end(&server, &server.process);
+        return sentinel_terminate(&server, &server.process);
     return server_report_absence(context, PROC_UNKNOWN, &server.process, "Sentinel, pid",
                                  server.log_path);
 }
 
-/* ---- the tables ---- */
+/* ---- meta-data ---- */
 
 static const struct ocf_action sentinel_actions[] = {
     {.name = "start", .run = sentinel_start, .needs_valid_params = true, .timeout_s = 30},

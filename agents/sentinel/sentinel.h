@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What the files of the agent ocf:redis-ha:sentinel, and of its companion, know of each other.
+ * Internal interfaces of the agent ocf:redis-ha:sentinel and its helper daemon sentinel-feed.
  *
- * Root believes its own files alone, which are in the resource's folders. Sentinel's folder below
- * them belongs to Sentinel's user: nothing is read from there, and what is made there is made with
- * that user's rights.
+ * Code that runs as root trusts only root's own files in the resource's directories. Sentinel's
+ * working directory below them belongs to Sentinel's user. Nothing is read from there, and files
+ * there are created with that user's privileges.
  */
 #ifndef RHA_SENTINEL_SENTINEL_H
 #define RHA_SENTINEL_SENTINEL_H
@@ -19,161 +19,180 @@
 
 /* ---- params.c: the parameters ---- */
 
+/* The resource's parameters. params.c describes each of them. */
 struct sentinel_params {
-    const char *binary; /* NULL: the first of redis-sentinel, valkey-sentinel that is installed */
-    const char *config; /* NULL: none */
-    const char *user;   /* NULL: redis; for Valkey valkey */
-    const char *redis;  /* id of the redis resource; NULL: the only one there is */
+    const char *binary; /* NULL selects redis-sentinel or else valkey-sentinel. */
+    const char *config; /* May be NULL. */
+    const char *user;   /* NULL selects "redis", or "valkey" for Valkey. */
+    const char *redis;  /* The ID of the Redis resource; NULL selects the only one. */
     int64_t port;
-    const char *address; /* NULL: this node's */
+    const char *address; /* NULL selects this node's address. */
     const char *master_name;
-    int64_t quorum;        /* 0: the majority */
-    int64_t down_after_ms; /* 0: half of the redis resource's */
+    int64_t quorum;        /* 0 selects the majority. */
+    int64_t down_after_ms; /* 0 selects half of the Redis resource's value. */
     const char *auth_file;
 };
 extern const struct param sentinel_param_table[];
 
-/* ---- server.c: Sentinel's process, and how it is reached ---- */
+/* ---- server.c: Sentinel's process and the connection to it ---- */
 
-/* At Sentinel: this node's programs, which may do everything; and the other Sentinels. */
-#define SENTINEL_USER  "redis-ha"
+/* The ACL user of the agent and of sentinel-feed. It has all permissions. */
+#define SENTINEL_USER "redis-ha"
+/* The ACL user of the other Sentinels. */
 #define SENTINEL_PEERS "redis-ha-sentinels"
-/* Other Sentinels, or primaries, that are listened to. */
+/* The maximum number of other Sentinels, and of monitored primaries. */
 #define SENTINEL_ENTRIES_MAX 64
+/* IDs and passwords have 40 hexadecimal digits. */
 #define SENTINEL_SECRET_SIZE 41
 
-/* In a file of root's. */
+/* This is generated at the first start on a node, and stored in a file that only root can read. */
 struct sentinel_identity {
-    char id[SENTINEL_SECRET_SIZE]; /* for ever; "": no Sentinel of this build was started here */
-    char secret[SENTINEL_SECRET_SIZE]; /* the password of SENTINEL_USER, for this node alone */
-    char key[SENTINEL_SECRET_SIZE];    /* by which Sentinel is let in elsewhere */
-    char address[256];                 /* at which the others reach it */
-    /* Keys of the others, who are let in here, with " >" before each. */
-    char others[SENTINEL_ENTRIES_MAX * (SENTINEL_SECRET_SIZE + 1) + 1];
+    char id[SENTINEL_SECRET_SIZE];     /* Sentinel's permanent ID; empty if not generated yet. */
+    char secret[SENTINEL_SECRET_SIZE]; /* The password of SENTINEL_USER on this node. */
+    char key[SENTINEL_SECRET_SIZE];    /* This Sentinel's password at the other Sentinels. */
+    char address[256];                 /* The address that the other Sentinels connect to. */
+    /* The passwords of the other Sentinels as ACL rules, each in the form " >KEY". */
+    char peer_keys[SENTINEL_ENTRIES_MAX * (SENTINEL_SECRET_SIZE + 1) + 1];
 };
 
 struct sentinel_server {
     const struct ocf_context *context;
     const struct sentinel_params *params;
-    const char *binary;           /* NULL: none is installed */
-    char *redis;                  /* id of the redis resource */
-    bool has_several;             /* parameter `redis` is needed, and not given */
-    struct privileges privileges; /* of Sentinel's user */
+    const char *binary;           /* NULL if Sentinel is not installed. */
+    char *redis;                  /* The ID of the Redis resource. */
+    bool is_redis_ambiguous;      /* There are several, and the parameter `redis` is not set. */
+    struct privileges privileges; /* Those of Sentinel's user. */
     struct sentinel_identity self;
-    char *directory; /* Sentinel's own, with its file and its socket */
+    char *directory; /* Sentinel's working directory, with its configuration and socket. */
     char *conf_path, *socket_path, *log_path;
     struct proc_id process;
 };
 
-/* Never fails, since `stop` goes on with what there is. `start` may ask the CIB. */
+/*
+ * Initializes *server. This cannot fail, because `stop` must always proceed. It may query the CIB
+ * to find the Redis resource.
+ */
 void sentinel_server_open(struct sentinel_server *server, const struct ocf_context *context,
                           const struct sentinel_params *params);
 void sentinel_server_close(struct sentinel_server *server);
 #define cleanup_sentinel_server __attribute__((cleanup(sentinel_server_close)))
 
-/* 0 or -errno. */
+/* Saves server->self. Returns 0 or -errno. */
 int sentinel_identity_write(const struct sentinel_server *server);
 
-/* For one answer: until the action's deadline, SERVER_RESPONSE_MS at most. */
+/* Returns the deadline for one reply: SERVER_RESPONSE_MS, or the action's deadline if earlier. */
 struct deadline sentinel_deadline(const struct sentinel_server *server);
-/* For this node's programs. The endpoint's texts belong to `server`. */
+/* Returns the local endpoint for SENTINEL_USER. Its strings belong to `server`. */
 struct redis_endpoint sentinel_endpoint(const struct sentinel_server *server);
-/* 0, or -errno with *problem (caller frees). */
+/* Connects to that endpoint. Returns 0, or -errno with *problem set; the caller frees it. */
 int sentinel_connect(const struct sentinel_server *server, struct redis_client **client,
                      char **problem);
 
-/* Starts Sentinel, whose file is there, and waits until it answers. OCF_SUCCESS with *client, or
- * the reason is given and no process is left. */
+/*
+ * Starts Sentinel with the generated configuration, and waits until it responds. On success it sets
+ * *client, which the caller closes. On failure it sets the exit reason and leaves no process
+ * behind.
+ */
 enum ocf_exit sentinel_launch(struct sentinel_server *server, struct redis_client **client);
-/* Ends that process within the action's time. OCF_SUCCESS, or the reason is given. */
-enum ocf_exit sentinel_end(const struct sentinel_server *server, const struct proc_id *id);
+/* Terminates the process before the action's deadline. On failure it sets the exit reason. */
+enum ocf_exit sentinel_terminate(const struct sentinel_server *server, const struct proc_id *id);
 
-/* ---- redis.c: what the redis resource's agent has noted, and what its redis-watch says ---- */
+/* ---- redis.c: information from the Redis resource's state files and its redis-watch ---- */
 
 struct sentinel_redis {
-    struct credentials
-        credentials;         /* of auth_file; without Redis's password there, the resource's */
-    char *problem;           /* why auth_file cannot be used; NULL: it can */
-    int error;               /* the -errno that belongs to it, or 0 */
-    char *marks;             /* names and times of the files that the passwords are from */
-    struct redis_conf *conf; /* redis.conf; NULL: it is not known here */
-    bool speaks_tls;
+    /* These come from auth_file, or from the Redis resource if that has no Redis password. */
+    struct credentials credentials;
+    char *problem;           /* Why auth_file is unusable, or NULL. */
+    int error;               /* The corresponding -errno, or 0. */
+    char *file_stamps;       /* Path, inode, mtime and size of each source of the credentials. */
+    struct redis_conf *conf; /* The Redis resource's redis.conf, or NULL if it is unknown. */
+    bool uses_tls;
 };
 
+/* Fills *redis, which the caller clears. Errors are reported in redis->problem. */
 void sentinel_redis_read(const struct sentinel_server *server, struct sentinel_redis *redis);
 void sentinel_redis_clear(struct sentinel_redis *redis);
 #define cleanup_sentinel_redis __attribute__((cleanup(sentinel_redis_clear)))
 
-/* Half of the redis resource's down_after, since Sentinel pings once a second at most; 1000 ms
- * where that is not known. */
+/*
+ * Returns half of the Redis resource's down_after, because Sentinel pings at most once a second.
+ * Returns 1000 if that value is unknown.
+ */
 int64_t sentinel_derived_down_after_ms(const struct sentinel_server *server);
 /*
- * The primary, as far as this node's redis-watch knows it, else this node's server, else one at
- * port 6379 of `address`. The name of its node is in `node`, "" where it is not known.
+ * Finds the primary according to the local redis-watch. Falls back to this node's server, and then
+ * to port 6379 at `address`. `node` receives the node's name, or "" if it is unknown.
  */
 void sentinel_find_primary(const struct sentinel_server *server, const char *address,
                            char node[256], char host[256], int *port);
-/* Whether the Redis there refuses this resource's password. Asks for half a second at most. */
-bool sentinel_is_refused(const struct sentinel_server *server, const struct sentinel_redis *redis,
-                         const char *host, int port);
+/* Returns true if that Redis server rejects our password. This takes at most 500 ms. */
+bool sentinel_is_password_rejected(const struct sentinel_server *server,
+                                   const struct sentinel_redis *redis, const char *host, int port);
 
-/* ---- file.c: sentinel.conf, written whole before each start ---- */
-
-/* Whether parameter `config` can be used: OCF_SUCCESS, or the reason is given. *config is what the
- * file has, the caller's; untouched without that parameter. */
-enum ocf_exit sentinel_read_config(const struct sentinel_server *server,
-                                   const struct sentinel_redis *redis, struct redis_conf **config);
-/* Makes Sentinel's folder and file, and its identity at the first start on a node. `config` may be
- * NULL here and below. OCF_SUCCESS, or the reason is given. */
-enum ocf_exit sentinel_write_file(struct sentinel_server *server,
-                                  const struct sentinel_redis *redis,
-                                  const struct redis_conf *config);
-
-/* ---- former.c: a Sentinel at our port that is not ours, or of a build before ---- */
+/* ---- file.c: sentinel.conf, which is generated before each start ---- */
 
 /*
- * Ends it, so that ours can be started. OCF_SUCCESS, also where nobody is there. Else the reason is
- * given, and all is as it was: it watches primaries that ours would not watch, it cannot be asked,
- * or the port is another program's.
+ * Reads and validates the file that the parameter `config` names. The caller frees *config, which
+ * is left unchanged if the parameter is not set. On failure it sets the exit reason.
+ */
+enum ocf_exit sentinel_read_config(const struct sentinel_server *server,
+                                   const struct sentinel_redis *redis, struct redis_conf **config);
+/*
+ * Creates Sentinel's directory and configuration file, and its identity if there is none yet.
+ * `config` may be NULL. On failure it sets the exit reason.
+ */
+enum ocf_exit sentinel_write_config(struct sentinel_server *server,
+                                    const struct sentinel_redis *redis,
+                                    const struct redis_conf *config);
+
+/* ---- takeover.c: another Sentinel on our port ---- */
+
+/*
+ * Stops the Sentinel that is using our port, if any. `config` may be NULL. It fails with an exit
+ * reason and changes nothing if that Sentinel monitors primaries that ours would not, if it cannot
+ * be queried, or if another program is using the port.
  */
 enum ocf_exit sentinel_stop_foreign(const struct sentinel_server *server,
                                     const struct sentinel_redis *redis,
                                     const struct redis_conf *config);
 
-/* ---- settings.c: what Sentinel is told after its start, and again once it changes ---- */
+/* ---- settings.c: settings that are applied at run time ---- */
 
-/* Who may use it, the passwords, and the settings of master_name. Does nothing if Sentinel was told
- * all of it already. `others`: how many other Sentinels it knows; -1: it was just started. 0, or
- * -errno with *problem (caller frees). */
-int sentinel_settle(const struct sentinel_server *server, const struct sentinel_redis *redis,
-                    struct redis_client *client, int others, char **problem);
+/*
+ * Applies the client ACL, the passwords and the settings of master_name, unless nothing has changed
+ * since the last call. `other_sentinels` is the number of peers that Sentinel knows, or -1 right
+ * after its start. Returns 0, or -errno with *problem set; the caller frees it.
+ */
+int sentinel_configure(const struct sentinel_server *server, const struct sentinel_redis *redis,
+                       struct redis_client *client, int other_sentinels, char **problem);
 
-/* ---- view.c: what Sentinel says. Pure ---- */
+/* ---- view.c: parsing Sentinel's replies, without I/O ---- */
 
-/* One of SENTINEL MASTERS. */
+/* One entry in the reply to SENTINEL MASTERS or SENTINEL REPLICAS. */
 struct sentinel_entry {
-    char name[128]; /* by which clients ask for the primary */
-    char host[256]; /* "": none that we could pass on */
-    int port;       /* 0: the same */
+    char name[128]; /* The name by which clients look up the primary. */
+    char host[256]; /* Empty if missing or invalid. */
+    int port;       /* 0 if missing or invalid. */
     bool is_sdown, is_odown;
-    uint64_t epoch; /* config-epoch */
-    int others;     /* num-other-sentinels */
+    uint64_t epoch;      /* The field config-epoch. */
+    int other_sentinels; /* The field num-other-sentinels. */
     char run_id[41];
 };
-/* Reads a flattened list. Returns how many entries it has, `max` at most. Fields that an entry
- * lacks stay 0. */
-size_t sentinel_entries_read(const struct strlist *words, struct sentinel_entry *entries,
+/*
+ * Parses a flattened reply and returns the number of entries, at most `max`. Missing fields are 0.
+ */
+size_t sentinel_entries_read(const struct strlist *reply, struct sentinel_entry *entries,
                              size_t max);
 
 struct sentinel_view {
-    struct sentinel_entry primary; /* of master_name; name "": Sentinel does not know that */
+    struct sentinel_entry primary; /* The entry for master_name; all zero if there is none. */
     bool is_tilt;
-    bool has_quorum; /* quorum and majority can be reached */
-    int usable;      /* how many Sentinels answer, with this one; 0: not known */
+    bool has_quorum; /* Enough Sentinels are reachable for quorum and majority. */
+    int usable;      /* The usable Sentinels including this one, or 0 if unknown. */
 };
-/* From the text of SENTINEL CKQUORUM: "OK 3 usable Sentinels. ..." or "NOQUORUM 1 usable ...". */
-void sentinel_quorum_read(const char *words, struct sentinel_view *view);
-/* The value of <sentinel>-status: the worst thing that Sentinel says. */
+/* Parses the reply to SENTINEL CKQUORUM: "OK 3 usable Sentinels..." or "NOQUORUM 1 usable...". */
+void sentinel_quorum_read(const char *reply, struct sentinel_view *view);
+/* Returns the value for <sentinel>-status, which is the most severe condition in the view. */
 const char *sentinel_status(const struct sentinel_view *view);
 
 #endif

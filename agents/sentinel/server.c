@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Starts, reaches and ends Sentinel's process. Sentinel runs in the foreground, in a session of its
- * own: so its process is known from the start, and what it writes before it opens its log is kept.
- * Also finds the redis resource where the parameter `redis` is not given.
+ * Starts, connects to and stops Sentinel. It runs in the foreground of its own session, so its PID
+ * is known from the start, and anything it prints before opening its log is captured. This file
+ * also finds the Redis resource if the parameter `redis` is not set.
  */
 #include "sentinel/sentinel.h"
 
@@ -14,43 +14,48 @@
 #include <signal.h>
 #include <string.h>
 
-#define CLONE       "-clone" /* what pcs appends to the id of a resource */
-#define FILES_MAX   10032    /* Redis's maxclients of 10000 and the 32 that it keeps for itself */
-#define POLL_MS     20
-#define TERM_MS     3000 /* Sentinel has nothing to save: it ends within its timer of 100 ms */
-#define KILL_MARGIN 1000
+#define CLONE_SUFFIX "-clone" /* pcs appends this to the ID of a cloned resource. */
+#define FILES_MAX    10032    /* The default maxclients plus 32 reserved descriptors. */
+#define POLL_MS      20
+#define TERM_MS      3000 /* Sentinel has nothing to save, and normally exits within 100 ms. */
+#define KILL_MS      1000
 
-/* ---- which redis resource ---- */
+/* ---- finding the Redis resource ---- */
 
-/* The id of the only redis resource. It is noted, since others may be added later. Outside of a
- * cluster, or without any, it is "redis". */
+/*
+ * Returns the ID of the only Redis resource, which the caller frees. The ID is saved, because more
+ * resources may be added later. Outside a cluster, or without such a resource, it is "redis".
+ */
 static char *find_only_redis(struct sentinel_server *server)
 {
     const struct ocf_context *context = server->context;
-    cleanup_free char *noted = state_file_read(context->state_dir, "redis");
+    cleanup_free char *saved = state_file_read(context->state_dir, "redis");
     cleanup_strlist struct strlist ids = {0};
 
-    if (!context->in_cluster || (noted && !str_eq(context->action, "start")))
-        return xstrdup(noted ? noted : "redis");
+    if (!context->in_cluster || (saved && !str_eq(context->action, "start")))
+        return xstrdup(saved ? saved : "redis");
     (void)cib_resources_of("redis", context->deadline, &ids);
-    if (noted && (!ids.count || strlist_contains(&ids, noted)))
-        return steal_pointer(&noted);
-    server->has_several = ids.count > 1;
+    if (saved && (!ids.count || strlist_contains(&ids, saved)))
+        return steal_pointer(&saved);
+    server->is_redis_ambiguous = ids.count > 1;
     if (ids.count == 1 && !context->is_probe)
         (void)state_file_write(context->state_dir, "redis", ids.item[0]);
     return xstrdup(ids.count ? ids.item[0] : "redis");
 }
 
-/* Parameter `redis` may be the clone's id, as crm_mon shows it; the run folder has the name of the
- * resource in the clone. */
+/*
+ * The parameter `redis` may be the ID of the clone, as crm_mon shows it. Returns the ID of the
+ * primitive, after which the run directory is named. The caller frees it.
+ */
 static char *resource_of(const char *id)
 {
     cleanup_free char *directory = xasprintf(RHA_RUN_DIR "/redis/%s", id);
-    size_t length = strlen(id), end = strlen(CLONE);
+    size_t length = strlen(id), suffix = strlen(CLONE_SUFFIX);
+    bool has_suffix = length > suffix && str_eq(id + length - suffix, CLONE_SUFFIX);
     char *resource = xstrdup(id);
 
-    if (length > end && str_eq(id + length - end, CLONE) && access(directory, F_OK) < 0)
-        resource[length - end] = '\0';
+    if (has_suffix && access(directory, F_OK) < 0)
+        resource[length - suffix] = '\0';
     return resource;
 }
 
@@ -66,7 +71,7 @@ static void read_identity(struct sentinel_server *server)
                         self->address, &end) < 2)
         *self = (struct sentinel_identity){.id = ""};
     else if (end)
-        snprintf(self->others, sizeof(self->others), "%.*s", (int)strcspn(text + end, "\n"),
+        snprintf(self->peer_keys, sizeof(self->peer_keys), "%.*s", (int)strcspn(text + end, "\n"),
                  text + end);
 }
 
@@ -74,7 +79,7 @@ int sentinel_identity_write(const struct sentinel_server *server)
 {
     const struct sentinel_identity *self = &server->self;
     cleanup_free char *text = xasprintf("%s %s %s %s%s\n", self->id, self->secret, self->key,
-                                        self->address, self->others);
+                                        self->address, self->peer_keys);
 
     return state_file_write(server->context->state_dir, "identity", text);
 }
@@ -104,7 +109,7 @@ void sentinel_server_close(struct sentinel_server *server)
     free(server->log_path);
 }
 
-/* ---- how it is reached ---- */
+/* ---- connecting ---- */
 
 struct redis_endpoint sentinel_endpoint(const struct sentinel_server *server)
 {
@@ -129,10 +134,10 @@ int sentinel_connect(const struct sentinel_server *server, struct redis_client *
     return redis_client_open(&endpoint, sentinel_deadline(server), client, problem);
 }
 
-/* ---- starting and ending it ---- */
+/* ---- starting and stopping ---- */
 
-/* 0: it answers; -ESRCH: it ended; -ETIMEDOUT. */
-static int await_first_answer(const struct sentinel_server *server, struct redis_client **client)
+/* Returns 0 once Sentinel responds, -ESRCH if it has exited, or -ETIMEDOUT. */
+static int wait_until_ready(const struct sentinel_server *server, struct redis_client **client)
 {
     do {
         cleanup_free char *problem = NULL;
@@ -146,20 +151,23 @@ static int await_first_answer(const struct sentinel_server *server, struct redis
 }
 
 /*
- * Sentinel's last line says why it ended. Of an error in its file it first writes "at line 3", then
- * the line itself, which may hold a password and is not quoted here.
+ * The last line of Sentinel's output explains why it exited. For a configuration error, it first
+ * prints "at line 3" and the offending line, which is omitted because it may contain a password.
  */
-static enum ocf_exit report_failed_launch(const struct sentinel_server *server, off_t from, int rc)
+static enum ocf_exit report_failed_launch(const struct sentinel_server *server, off_t log_offset,
+                                          int rc)
 {
-    cleanup_free char *said = server_log_since(server->log_path, from);
-    const char *where = strstr(said, "at line ");
-    const char *last = run_last_line(&(struct run_result){.output = said}); /* cuts the text */
+    cleanup_free char *output = server_log_since(server->log_path, log_offset);
+    const char *position = strstr(output, "at line ");
+    const char *last = run_last_line(&(struct run_result){.output = output}); /* Splits the text. */
 
+    if (rc == -ESRCH && position)
+        return ocf_fail(OCF_ERR_ARGS, "Sentinel ended at once: %s: %s (log: %s)", position, last,
+                        server->log_path);
     if (rc == -ESRCH)
-        return ocf_fail(where ? OCF_ERR_ARGS : OCF_ERR_GENERIC,
-                        "Sentinel ended at once: %s%s%s (log: %s)", where ? where : "",
-                        where ? ": " : "", last, server->log_path);
-    (void)proc_terminate(&server->process, SIGTERM, KILL_MARGIN / 2, deadline_in(KILL_MARGIN));
+        return ocf_fail(OCF_ERR_GENERIC, "Sentinel ended at once: %s (log: %s)", last,
+                        server->log_path);
+    (void)proc_terminate(&server->process, SIGTERM, KILL_MS / 2, deadline_in(KILL_MS));
     return ocf_fail(OCF_ERR_GENERIC, "Sentinel was started, but gave no answer in time");
 }
 
@@ -173,25 +181,25 @@ enum ocf_exit sentinel_launch(struct sentinel_server *server, struct redis_clien
         .log_path = server->log_path,
         .nofile = FILES_MAX,
     };
-    off_t from = server_log_end(server->log_path);
+    off_t log_offset = server_log_end(server->log_path);
     int rc = proc_start(&spec, &server->process);
 
-    if (rc == -ESRCH) /* it ended before it could be recorded */
-        return report_failed_launch(server, from, rc);
+    if (rc == -ESRCH) /* It exited before it could be identified. */
+        return report_failed_launch(server, log_offset, rc);
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "%s could not be started: %s", server->binary,
                         strerror(-rc));
     rc = server_record(server->context, &server->process);
     if (rc)
         log_warning("the process could not be recorded: %s", strerror(-rc));
-    rc = await_first_answer(server, client);
+    rc = wait_until_ready(server, client);
     if (rc == 0)
         return OCF_SUCCESS;
     server_forget(server->context);
-    return report_failed_launch(server, from, rc);
+    return report_failed_launch(server, log_offset, rc);
 }
 
-enum ocf_exit sentinel_end(const struct sentinel_server *server, const struct proc_id *id)
+enum ocf_exit sentinel_terminate(const struct sentinel_server *server, const struct proc_id *id)
 {
     int rc = proc_terminate(id, SIGTERM, TERM_MS, server->context->deadline);
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Ends a Sentinel at our port that is not ours. The kernel tells whose process has the port.
- * systemd would start a service again that ends, so it is asked to stop the one whose main process
- * that is.
+ * Stops a Sentinel that is using our port, so that ours can replace it. The process is identified
+ * by its listening socket. If it is the main process of a systemd service, the service is stopped,
+ * because systemd would otherwise restart it.
  */
 #include "sentinel/sentinel.h"
 
@@ -12,9 +12,9 @@
 #include <errno.h>
 #include <string.h>
 
-/* ---- what it watches ---- */
+/* ---- the primaries that it monitors ---- */
 
-/* Where the owner of the port listens; connecting to 0.0.0.0 or :: leads to this machine. */
+/* Finds the address on which the port is bound. Connecting to 0.0.0.0 or :: reaches this host. */
 static void find_address(int port, char host[256])
 {
     cleanup_listeners struct listeners listeners = {0};
@@ -25,10 +25,13 @@ static void find_address(int port, char host[256])
             snprintf(host, 256, "%s", listeners.listener[i].address);
 }
 
-/* The names that ours would not watch, ", " between them; *names "": none. Caller frees. 0, or
- * -errno with *problem. */
-static int find_others(const struct sentinel_server *server, const struct sentinel_redis *redis,
-                       const struct redis_conf *config, char **names, char **problem)
+/*
+ * Sets *names to a comma-separated list, possibly empty, of the primaries that the running Sentinel
+ * monitors and ours would not. Returns 0, or -errno with *problem set. The caller frees both.
+ */
+static int find_extra_primaries(const struct sentinel_server *server,
+                                const struct sentinel_redis *redis, const struct redis_conf *config,
+                                char **names, char **problem)
 {
     static const struct redis_tls_files no_files;
     char host[256] = "";
@@ -37,12 +40,12 @@ static int find_others(const struct sentinel_server *server, const struct sentin
         .port = (int)server->params->port,
         .username = redis->credentials.sentinel_username,
         .password = redis->credentials.sentinel_password,
-        .tls = redis->speaks_tls ? &no_files : NULL,
+        .tls = redis->uses_tls ? &no_files : NULL,
         .user = &server->privileges,
     };
     struct sentinel_entry entries[SENTINEL_ENTRIES_MAX];
     cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_strlist struct strlist others = {0}, reply = {0};
+    cleanup_strlist struct strlist extra = {0}, reply = {0};
     size_t count;
     int rc;
 
@@ -57,14 +60,14 @@ static int find_others(const struct sentinel_server *server, const struct sentin
     for (size_t i = 0; i < count; i++)
         if (!str_eq(entries[i].name, server->params->master_name) &&
             !strlist_contains(redis_conf_monitored_names(config), entries[i].name))
-            strlist_add(&others, xstrdup(entries[i].name));
-    *names = strlist_join((const char *const *)others.item, ", ", ", ");
+            strlist_add(&extra, xstrdup(entries[i].name));
+    *names = strlist_join((const char *const *)extra.item, ", ", ", ");
     return rc;
 }
 
-/* ---- its end ---- */
+/* ---- stopping it ---- */
 
-static enum ocf_exit end_process(const struct sentinel_server *server, const struct proc_id *id)
+static enum ocf_exit stop_process(const struct sentinel_server *server, const struct proc_id *id)
 {
     cleanup_free char *unit = server_unit(id->pid, sentinel_deadline(server));
     const char *const stop[] = {"systemctl", "stop", unit, NULL};
@@ -75,7 +78,24 @@ static enum ocf_exit end_process(const struct sentinel_server *server, const str
                (int)id->pid, unit ? ", of " : "", unit ? unit : "");
     if (unit)
         (void)run_program(stop, server->context->deadline, &result);
-    return sentinel_end(server, id);
+    return sentinel_terminate(server, id);
+}
+
+/* Returns true if the process runs our executable as our user, and no other resource manages it. */
+static bool is_replaceable(const struct sentinel_server *server, const struct proc_id *id)
+{
+    if (!proc_runs_binary(id, server->binary) || !proc_is_owned_by(id, server->privileges.uid))
+        return false;
+    return !server_is_claimed(server->context, id);
+}
+
+static enum ocf_exit report_query_failure(int port, const char *problem)
+{
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "port %d is taken, and cannot be asked what Sentinel there watches: %s; "
+                    "end that program, "
+                    "or give its sentinel_password in auth_file",
+                    port, problem);
 }
 
 enum ocf_exit sentinel_stop_foreign(const struct sentinel_server *server,
@@ -85,29 +105,28 @@ enum ocf_exit sentinel_stop_foreign(const struct sentinel_server *server,
     int port = (int)server->params->port;
     cleanup_free char *names = NULL, *problem = NULL;
     struct proc_id id;
+    bool is_ours;
     int rc = listener_owner(NULL, NULL, port, server->binary, &id);
 
-    if (rc == -ENOENT || rc == -ESRCH) /* what is left of a process that was killed */
+    if (rc == -ENOENT || rc == -ESRCH) /* The port is free, or its owner has just been killed. */
         return OCF_SUCCESS;
-    if (!rc &&
-        (!proc_runs_binary(&id, server->binary) || !proc_is_owned_by(&id, server->privileges.uid) ||
-         server_is_claimed(server->context, &id)))
+    if (rc)
+        return report_query_failure(port, strerror(-rc));
+    if (!is_replaceable(server, &id))
         return ocf_fail(OCF_ERR_GENERIC,
                         "port %d is taken by pid %d (%s), which is no Sentinel of this resource; "
                         "expected a free port",
                         port, (int)id.pid, id.exe);
-    if (!rc && (id.pid != server->process.pid || !*server->self.id)) /* else it has our file */
-        rc = find_others(server, redis, config, &names, &problem);
-    if (rc && id.pid != server->process.pid) /* else a build before has started it */
-        return ocf_fail(OCF_ERR_GENERIC,
-                        "port %d is taken, and cannot be asked what Sentinel there watches: %s; "
-                        "end that program, "
-                        "or give its sentinel_password in auth_file",
-                        port, problem ? problem : strerror(-rc));
-    if (!rc && names && *names)
+    is_ours = id.pid == server->process.pid;
+    if (is_ours && *server->self.id) /* It runs with the configuration that we generated. */
+        return stop_process(server, &id);
+    rc = find_extra_primaries(server, redis, config, &names, &problem);
+    if (rc && !is_ours)
+        return report_query_failure(port, problem ? problem : strerror(-rc));
+    if (!rc && *names)
         return ocf_fail(OCF_ERR_ARGS,
                         "the Sentinel that runs at port %d also watches %s; expected `sentinel "
                         "monitor` lines for that in the file of parameter config",
                         port, names);
-    return end_process(server, &id);
+    return stop_process(server, &id);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Reads Sentinel's answers, and chooses the value of `<sentinel>-status`. Sentinel's lists are
- * pairs of field and value; each entry begins with the field `name`.
+ * Parses Sentinel's replies and chooses the value of <sentinel>-status. Sentinel returns lists as
+ * alternating fields and values, and each entry begins with the field `name`.
  */
 #include "sentinel/sentinel.h"
 
@@ -10,20 +10,25 @@
 
 #define HOST_CHARACTERS "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.:-_%"
 
+/* The host is passed on in hello messages and attributes, so it must not contain separators. */
+static bool is_valid_host(const char *host, size_t size)
+{
+    return strlen(host) < size && host[strspn(host, HOST_CHARACTERS)] == '\0';
+}
+
 static void read_field(struct sentinel_entry *entry, const char *field, const char *value)
 {
     int64_t number = 0;
     bool is_number = parse_int64(value, 0, INT64_MAX, &number) == 0;
 
-    if (str_eq(field, "ip") && strlen(value) < sizeof(entry->host) &&
-        !value[strspn(value, HOST_CHARACTERS)])
+    if (str_eq(field, "ip") && is_valid_host(value, sizeof(entry->host)))
         snprintf(entry->host, sizeof(entry->host), "%s", value);
     else if (str_eq(field, "port") && number <= 65535)
         entry->port = (int)number;
     else if (str_eq(field, "config-epoch") && is_number)
         entry->epoch = (uint64_t)number;
     else if (str_eq(field, "num-other-sentinels") && number < INT_MAX)
-        entry->others = (int)number;
+        entry->other_sentinels = (int)number;
     else if (str_eq(field, "runid"))
         snprintf(entry->run_id, sizeof(entry->run_id), "%s", value);
     else if (str_eq(field, "flags")) {
@@ -32,13 +37,13 @@ static void read_field(struct sentinel_entry *entry, const char *field, const ch
     }
 }
 
-size_t sentinel_entries_read(const struct strlist *words, struct sentinel_entry *entries,
+size_t sentinel_entries_read(const struct strlist *reply, struct sentinel_entry *entries,
                              size_t max)
 {
     size_t count = 0;
 
-    for (size_t i = 0; i + 1 < words->count; i += 2) {
-        const char *field = words->item[i], *value = words->item[i + 1];
+    for (size_t i = 0; i + 1 < reply->count; i += 2) {
+        const char *field = reply->item[i], *value = reply->item[i + 1];
 
         if (str_eq(field, "name")) {
             if (count == max)
@@ -52,12 +57,12 @@ size_t sentinel_entries_read(const struct strlist *words, struct sentinel_entry 
     return count;
 }
 
-void sentinel_quorum_read(const char *words, struct sentinel_view *view)
+void sentinel_quorum_read(const char *reply, struct sentinel_view *view)
 {
     int usable;
 
-    view->has_quorum = str_starts(words, "OK ");
-    view->usable = sscanf(words, "%*15s %d usable", &usable) == 1 && usable > 0 ? usable : 0;
+    view->has_quorum = str_starts(reply, "OK ");
+    view->usable = sscanf(reply, "%*15s %d usable", &usable) == 1 && usable > 0 ? usable : 0;
 }
 
 const char *sentinel_status(const struct sentinel_view *view)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""An HAProxy resource of a test: its configuration, its agent and a client's view of it; a server behind it."""
+"""Fixtures for the HAProxy agent's tests: a resource with its configuration, and an echo server."""
 
 import socket
 import socketserver
@@ -26,12 +26,12 @@ listen {name}
     bind 127.0.0.1:{port}
     server one 127.0.0.1:{server} {check}
 """
-# `inter` is the time that a check has, too: short only until a server is known to be up, or while it is down.
+# `inter` is also the timeout of a check, so the short intervals apply only while a server is not known to be up.
 CHECKED = "check inter 5s fastinter 100ms downinter 100ms"
 
 
 class Proxy:
-    """An agent, the configuration that it runs, and a client's view of it."""
+    """An HAProxy resource: its agent, its configuration, and helpers to connect to it."""
 
     def __init__(self, agent, folder, port):
         self.file, self.socket, self.port = folder / "haproxy.cfg", folder / "stats", port()
@@ -40,7 +40,7 @@ class Proxy:
         self.write()
 
     def write(self, *listens, extra="", server=1, check=""):
-        """`listens`: what comes beside the one listener on self.port."""
+        """Writes the configuration. `listens` are sections in addition to the listener on self.port."""
         self.file.write_text(GLOBAL.format(socket=self.socket, extra=extra) + "\n".join(
             (LISTEN.format(name="main", port=self.port, server=server, check=check), *listens)))
 
@@ -52,7 +52,7 @@ class Proxy:
             self.connect(port).close()
         except ConnectionRefusedError:
             return True
-        except ConnectionResetError:  # it closes the socket at this very moment
+        except ConnectionResetError:  # HAProxy is closing the listener right now.
             return False
         return False
 
@@ -65,14 +65,15 @@ class Proxy:
 
     @property
     def worker(self):
-        """The pid of the worker that answers. During a reload the old worker may close the connection without an answer."""
+        """The PID of the current worker. During a reload, the old worker may close the connection without a
+        reply."""
         def pid():
             with suppress(ConnectionError, StopIteration):
                 return int(next(line for line in self.ask("show info").splitlines() if line.startswith("Pid:"))[4:])
-        return until(pid, "a worker answers")
+        return until(pid, "a worker responds")
 
     def join_cluster(self, hangs=False):
-        """What the agent tells a cluster from now on: call it for the values of its status, in order."""
+        """Simulates a cluster. Returns a function that lists the values published for the status attribute."""
         record = self.file.parent / "attributes"
         self.agent.extra = cluster_around(self.file.parent, record)
         if hangs:
@@ -90,7 +91,7 @@ def proxy(agent, folder, port):
 
 @pytest.fixture
 def echo():
-    """The port of a server that sends back what it gets."""
+    """Starts an echo server and returns its port."""
     class Handler(socketserver.BaseRequestHandler):
         def handle(self):
             with suppress(ConnectionError):
@@ -109,6 +110,6 @@ def echo():
 
 
 def talks(client, text=b"hello", answer=None):
-    """Whether the server answers `text` with `answer`; without `answer` it has to send the text back."""
+    """Sends `text` and returns whether the reply is `answer`, which defaults to `text`."""
     client.sendall(text)
     return client.recv(4096) == (answer or text)

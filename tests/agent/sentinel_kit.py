@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A Sentinel resource of a test: its agent and its Sentinel's own words; Redis servers that it may watch, and
-what an agent of theirs would note."""
+"""Fixtures for the Sentinel agent's tests: a resource, Redis servers to monitor, and a simulated Redis resource."""
 
 import shutil
 import socketserver
@@ -13,11 +12,11 @@ import pytest
 import ocf
 from observer.resp import Connection, Refused
 
-NEVER = str(2**44 + 180000)  # the failover-timeout with which Sentinel begins no failover
+NEVER = str(2**44 + 180000)  # This failover-timeout keeps Sentinel from ever starting a failover.
 
 
 def ask(port, *words, password=None, user=None):
-    """One command to a Redis or a Sentinel."""
+    """Sends one command to a Redis server or Sentinel, and returns the reply."""
     with closing(Connection(("127.0.0.1", port), None if user else password, 30, 30)) as connection:
         if user:
             connection.call("AUTH", user, password)
@@ -32,7 +31,7 @@ def answers(port):
 
 
 class Sentinel:
-    """An agent and its Sentinel's own words."""
+    """A Sentinel resource: its agent, and helpers to query the running Sentinel."""
 
     def __init__(self, agent, port, **params):
         self.port = port()
@@ -41,12 +40,12 @@ class Sentinel:
         self.log = self.agent.state_dir / "sentinel.log"
 
     def as_agent(self, *words):
-        """By the user that may do everything, with the password that this node's programs have."""
+        """Sends a command as the agent's privileged ACL user."""
         secret = (self.agent.state_dir / "identity").read_text().split()[1]
         return ask(self.port, *words, user="redis-ha", password=secret)
 
     def watched(self):
-        """The names of the primaries that it watches."""
+        """Returns the names of the monitored primaries."""
         return {fields[1] for fields in ask(self.port, "SENTINEL", "MASTERS")}
 
     def master(self, name="mymaster"):
@@ -54,13 +53,13 @@ class Sentinel:
         return dict(zip(fields[::2], fields[1::2]))
 
     def names(self, name="mymaster"):
-        """The port of the primary that it names; all servers are on loopback here."""
+        """Returns the port of the primary that Sentinel reports. All servers are on the loopback address."""
         return int(ask(self.port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", name)[1])
 
 
 @pytest.fixture
 def redis_id():
-    """A redis resource that nobody else has; note() tells where its servers are."""
+    """A unique ID for a simulated Redis resource. note() publishes the addresses of its servers."""
     name = f"redis-{uuid.uuid4().hex[:12]}"
     yield name
     forget(name)
@@ -79,14 +78,15 @@ def sentinel(agent, port, redis_id):
 
 @pytest.fixture
 def redis_port(spawn, folder, port, until):
-    """redis_port(*OPTIONS): the port of a Redis server, of priority 0 as in a cluster unless an option says otherwise."""
+    """Returns a function that starts a Redis server with the given options and returns its port. As in a cluster,
+    the replica priority defaults to 0."""
     def start(*options):
         number = port()
         data = folder / str(number)
         data.mkdir()
         spawn("redis-server", "--port", number, "--dir", data, "--save", "", "--replica-priority", "0",
               "--repl-diskless-sync-delay", "0", *options)
-        until(lambda: answers(number) or "NOAUTH" in refusal(number), f"Redis answers on {number}")
+        until(lambda: answers(number) or "NOAUTH" in refusal(number), f"Redis responds on port {number}")
         return number
     return start
 
@@ -102,7 +102,7 @@ def refusal(port):
 
 
 class Report(socketserver.ThreadingUnixStreamServer):
-    """In the place of redis-watch: tells whoever asks where the servers of a resource are."""
+    """A stand-in for redis-watch that reports the addresses of a resource's servers."""
 
     def __init__(self, redis_id, hosts, node):
         self.path = ocf.RUN_DIR / "status" / f"{redis_id}.sock"
@@ -110,7 +110,7 @@ class Report(socketserver.ThreadingUnixStreamServer):
         nodes = "".join(f"node {name} 2 4 0 0 0 0 100 0 0 - {host} {port}\n"
                         for name, (host, port) in zip((node, "n2", "n3"), hosts))
         self.text = f"redis-ha-report 1 {redis_id} {node}\nstate 0 0 0 0 {node} -\n{nodes}end"
-        super().__init__(str(self.path), ReportAnswer)
+        super().__init__(str(self.path), ReportHandler)
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
 
     def close(self):
@@ -119,17 +119,18 @@ class Report(socketserver.ThreadingUnixStreamServer):
         self.path.unlink()
 
 
-class ReportAnswer(socketserver.StreamRequestHandler):
+class ReportHandler(socketserver.StreamRequestHandler):
     def handle(self):
         self.rfile.readline()
         self.wfile.write(self.server.text.encode())
 
 
-reports = {}  # id of a redis resource -> its Report
+reports = {}  # Maps the ID of a Redis resource to its Report.
 
 
 def note(redis_id, local, *peers, node="n1"):
-    """Where this node's server is, which leads, as its agent notes it, and those of n2 and n3: their ports."""
+    """Simulates a Redis resource whose primary is on this node at port `local`. `peers` are the ports on n2 and
+    n3."""
     folder = ocf.RUN_DIR / "redis" / redis_id
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "endpoint").write_text(f"127.0.0.1 {local}\n")

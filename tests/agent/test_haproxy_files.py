@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""More than one file, and variables: what a distribution's unit gives HAProxy in /etc/default/haproxy is in parameters
-here."""
+"""Tests the parameters extra_config and environment, which replace the settings in /etc/default/haproxy."""
 
 import socket
 
@@ -10,8 +9,8 @@ import ocf
 from haproxy_kit import LISTEN
 
 
-def is_open_to_all(port):
-    """A listener of 127.0.0.1 alone refuses who comes by another address."""
+def is_bound_to_all_addresses(port):
+    """A listener on 127.0.0.1 refuses connections to other addresses."""
     try:
         socket.create_connection(("127.0.0.2", port), timeout=30).close()
     except ConnectionRefusedError:
@@ -21,7 +20,7 @@ def is_open_to_all(port):
 
 @pytest.fixture
 def more(proxy, folder):
-    """An address in a variable, and a folder with a second listener."""
+    """Moves the bind address into a variable, and adds a directory with a second listener."""
     proxy.file.write_text(proxy.file.read_text().replace(f"127.0.0.1:{proxy.port}", f'"${{REDIS_IP}}:{proxy.port}"'))
     proxy.second = proxy.pick_port()
     (folder / "conf.d").mkdir()
@@ -31,11 +30,11 @@ def more(proxy, folder):
 
 
 def both_listen(proxy):
-    return not proxy.refuses() and not proxy.refuses(proxy.second) and not is_open_to_all(proxy.port)
+    return not proxy.refuses() and not proxy.refuses(proxy.second) and not is_bound_to_all_addresses(proxy.port)
 
 
 @pytest.mark.gate
-def test_a_reload_keeps_all_of_them(proxy, more, until):
+def test_reload_keeps_extra_config_and_environment(proxy, more, until):
     proxy.agent.must("start", reload_token="1")
     assert both_listen(proxy)
     worker = proxy.worker
@@ -45,12 +44,12 @@ def test_a_reload_keeps_all_of_them(proxy, more, until):
     assert "more.cfg" in reason and proxy.worker == worker and both_listen(proxy)
     more.write_text(more.read_text().replace("    bogus keyword\n", ""))
     proxy.agent.must("reload-agent", reload_token="3")
-    until(lambda: proxy.worker != worker, "another worker serves")
+    until(lambda: proxy.worker != worker, "a new worker is running")
     assert both_listen(proxy)
     proxy.agent.must("monitor", level=10, interval=5000, reload_token="3")
 
 
-def test_never_listens_everywhere_for_want_of_a_variable(proxy, more):
+def test_unset_bind_variable_is_rejected(proxy, more):
     reason = proxy.agent.must("start", ocf.ERR_ARGS, environment=None).reason
     assert f"haproxy.cfg:{proxy.line_of('bind')}" in reason and "REDIS_IP" in reason and len(reason.encode()) < 128
     assert proxy.refuses()
@@ -59,12 +58,12 @@ def test_never_listens_everywhere_for_want_of_a_variable(proxy, more):
     assert both_listen(proxy)
 
 
-def test_what_is_no_variable(proxy):
+def test_malformed_environment_is_rejected(proxy):
     reason = proxy.agent.must("start", ocf.ERR_ARGS, environment="REDIS_IP=127.0.0.1 and more").reason
     assert reason.startswith('environment: "and" is not NAME=VALUE')
 
 
 @pytest.mark.gate
-def test_pacemakers_own_variables_are_none_of_haproxys(proxy, more):
-    """Whoever starts HAProxy, and whenever: it runs with the same ones."""
+def test_pacemaker_environment_is_not_inherited(proxy, more):
+    """HAProxy must get the same environment whether the agent or haproxy-watch starts it."""
     assert "REDIS_IP" in proxy.agent.must("start", ocf.ERR_ARGS, environment=None, extra={"REDIS_IP": "127.0.0.1"}).reason

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""An HAProxy that another hand started is left alone. A start beside it is refused, and says what ends it."""
+"""The agent never stops an HAProxy that it did not start. Its own start fails with instructions."""
 
 import sys
 
@@ -9,15 +9,15 @@ import ocf
 from redis_kit import freeze
 
 
-def by_hand(proxy, spawn, until):
+def start_manually(proxy, spawn, until):
     process = spawn("haproxy", "-db", "-f", proxy.file)
-    until(lambda: proxy.socket.exists() and not proxy.refuses() and proxy.worker, "HAProxy serves")
+    until(lambda: proxy.socket.exists() and not proxy.refuses() and proxy.worker, "HAProxy is listening")
     return process
 
 
 @pytest.mark.gate
-def test_a_start_beside_it_is_refused(proxy, spawn, until):
-    process = by_hand(proxy, spawn, until)
+def test_start_fails_while_another_instance_runs(proxy, spawn, until):
+    process = start_manually(proxy, spawn, until)
     proxy.agent.must("monitor", ocf.NOT_RUNNING, interval=0)
     reason = proxy.agent.must("start", ocf.ERR_GENERIC).reason
     assert reason.endswith(f"kill {process.pid}") and len(reason.encode()) < 128
@@ -29,9 +29,9 @@ def test_a_start_beside_it_is_refused(proxy, spawn, until):
 
 
 @pytest.mark.parametrize("unit, shown", [("haproxy.service", "haproxy.service"), (r"a\x2db.service", r"'a\x2db.service'")])
-def test_one_of_systemd_is_ended_by_its_unit(proxy, spawn, until, folder, unit, shown):
-    """Which would start it again. No systemd runs here, so its tool is a fake one."""
-    process = by_hand(proxy, spawn, until)
+def test_exit_reason_names_the_systemd_unit(proxy, spawn, until, folder, unit, shown):
+    """systemd would restart a process that is merely killed. The test uses a fake systemctl."""
+    process = start_manually(proxy, spawn, until)
     systemctl = folder / "systemctl"
     systemctl.write_text(f"#!/bin/sh\ncat <<'END'\nId=other.service\nMainPID=0\n\nId={unit}\nMainPID={process.pid}\nEND\n")
     systemctl.chmod(0o755)
@@ -39,8 +39,8 @@ def test_one_of_systemd_is_ended_by_its_unit(proxy, spawn, until, folder, unit, 
     assert reason.endswith(f"systemctl disable --now {shown}") and len(reason.encode()) < 128
 
 
-def test_what_another_user_runs_has_no_port_of_ours(proxy, spawn, until):
-    """He listens by IPv4 only, and HAProxy by IPv6 only."""
+def test_listener_of_another_user_is_not_a_conflict(proxy, spawn, until):
+    """The other process listens only on IPv4, and HAProxy only on IPv6."""
     port = proxy.pick_port()
     program = f"import socket\nlistener = socket.create_server(('0.0.0.0', {port}))\nwhile True: listener.accept()"
     spawn(sys.executable, "-c", program, user="nobody", cwd="/")
@@ -49,18 +49,18 @@ def test_what_another_user_runs_has_no_port_of_ours(proxy, spawn, until):
     proxy.agent.must("start")
 
 
-def test_a_check_of_the_file_is_none(proxy, spawn, until):
+def test_configuration_check_is_not_a_conflict(proxy, spawn, until):
     long = proxy.file.with_name("long.cfg")
     long.write_text("".join(f"backend b{number}\n    server one 127.0.0.1:1\n" for number in range(40000)))
     check = spawn("haproxy", "-c", "-f", proxy.file, "-f", long)
     freeze(until, check.pid)
     proxy.agent.must("start")
-    assert check.poll() is None, "the check was over too soon to be seen"
+    assert check.poll() is None, "the check finished before the agent could see it"
 
 
-def test_one_in_a_container_is_none(proxy, spawn, until):
+def test_instance_in_a_container_is_not_a_conflict(proxy, spawn, until):
     process = spawn("unshare", "--net", "haproxy", "-db", "-f", proxy.file)
-    until(lambda: proxy.socket.exists() and proxy.worker, "it answers")
+    until(lambda: proxy.socket.exists() and proxy.worker, "it responds")
     proxy.agent.must("start")
     proxy.agent.must("stop")
     assert process.poll() is None

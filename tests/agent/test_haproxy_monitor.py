@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The monitor of ocf:redis-ha:haproxy, which looks at more than a pid: listeners and usable servers of real
-HAProxy processes; and the node attribute that it keeps."""
+"""Tests how the monitor of ocf:redis-ha:haproxy evaluates listeners and servers, and its node attribute."""
 
 import contextlib
 import socket
@@ -12,9 +11,9 @@ import ocf
 from haproxy_kit import CHECKED, LISTEN
 
 
-def told(proxy, until, **options):
-    """The reason of the first deep monitor that is not content: missing servers are told after 5 s."""
-    result = until(lambda: (answer := proxy.agent("monitor", level=10, **options)).code and answer, "a monitor tells")
+def degraded_reason(proxy, until, **options):
+    """Returns the exit reason of the first degraded deep monitor. An outage is reported after 5 s."""
+    result = until(lambda: (outcome := proxy.agent("monitor", level=10, **options)).code and outcome, "the monitor reports a problem")
     assert result.code == ocf.DEGRADED, result.log
     return result.reason
 
@@ -25,15 +24,16 @@ def test_usable_servers(proxy, echo, until):
     until(lambda: "main,one," in (stat := proxy.ask("show stat")) and "DOWN" in stat, "the check fails")
     proxy.agent.must("monitor", level=10)
     proxy.agent.must("monitor", level=10, backend="good")
-    assert "main" in told(proxy, until, backend="main")
+    assert "main" in degraded_reason(proxy, until, backend="main")
     proxy.agent.must("monitor", backend="main")
-    reason = told(proxy, until, backend="nonsuch")
+    reason = degraded_reason(proxy, until, backend="nonsuch")
     assert "backend" in reason and "nonsuch" in reason and "expected" in reason
 
 
 @pytest.mark.gate
-def test_a_server_that_is_missing_is_told_only_if_that_lasts(proxy, until):
-    """A failover is over sooner, and so is a first start, whose promotion would wait for a monitor that waits."""
+def test_only_a_lasting_outage_is_reported(proxy, until):
+    """A failover or a first start must not be reported. The monitor must not wait either, since that would delay
+    the promotion."""
     proxy.agent.must("start")
     proxy.ask("disable server main/one")
     proxy.agent.must("monitor", level=10)
@@ -41,7 +41,7 @@ def test_a_server_that_is_missing_is_told_only_if_that_lasts(proxy, until):
     proxy.agent.must("monitor", level=10)
     proxy.ask("disable server main/one")
     proxy.agent.must("monitor", level=10)
-    assert "no usable server" in told(proxy, until)
+    assert "no usable server" in degraded_reason(proxy, until)
 
 
 @pytest.mark.gate
@@ -50,44 +50,44 @@ def test_closed_listeners(proxy, until):
     proxy.write(LISTEN.format(name="more", port=proxy.pick_port(), server=1, check=""))
     proxy.agent.must("start")
     proxy.ask("disable frontend more")
-    assert "1 of 2 listeners" in told(proxy, until, interval=5000) and status() == ["up", "degraded"]
+    assert "1 of 2 listeners" in degraded_reason(proxy, until, interval=5000) and status() == ["up", "degraded"]
     proxy.ask("enable frontend more")
     proxy.agent.must("monitor", level=10, interval=5000)
     assert status() == ["up", "degraded", "up"]
 
 
 @pytest.mark.gate
-def test_a_connection_that_ends_without_a_word_is_asked_again(proxy):
-    """As a worker ends them that hands over to the next one at that moment."""
+def test_connection_closed_without_a_reply_is_retried(proxy):
+    """A worker closes connections this way while it hands over to its successor."""
     proxy.agent.must("start")
-    asked = proxy.agent.run_dir / "stats.sock"
-    real = asked.with_name("real")
-    asked.rename(real)
-    ended = []
+    socket_path = proxy.agent.run_dir / "stats.sock"
+    real = socket_path.with_name("real")
+    socket_path.rename(real)
+    closed = []
 
-    def answer_all_but_the_first():
-        with contextlib.suppress(OSError):  # the door is shut
+    def forward_all_but_the_first():
+        with contextlib.suppress(OSError):  # The listener was shut down.
             while True:
-                client, _ = door.accept()
+                client, _ = listener.accept()
                 with client, socket.socket(socket.AF_UNIX) as server:
-                    if not ended:
-                        ended.append(client)
+                    if not closed:
+                        closed.append(client)
                         continue
                     server.connect(str(real))
                     server.sendall(client.recv(4096))
-                    while said := server.recv(65536):
-                        client.sendall(said)
-    with socket.socket(socket.AF_UNIX) as door:
-        door.bind(str(asked))
-        door.listen()
-        answers = threading.Thread(target=answer_all_but_the_first, daemon=True)
-        answers.start()
+                    while data := server.recv(65536):
+                        client.sendall(data)
+    with socket.socket(socket.AF_UNIX) as listener:
+        listener.bind(str(socket_path))
+        listener.listen()
+        forwarder = threading.Thread(target=forward_all_but_the_first, daemon=True)
+        forwarder.start()
         proxy.agent.must("monitor")
-        assert ended
-        door.shutdown(socket.SHUT_RDWR)
-        answers.join()
-    asked.unlink()
-    real.rename(asked)
+        assert closed
+        listener.shutdown(socket.SHUT_RDWR)
+        forwarder.join()
+    socket_path.unlink()
+    real.rename(socket_path)
 
 
 # ---- the node attribute ----
@@ -107,7 +107,7 @@ def test_status_is_written_when_it_changes(proxy, until):
     assert status() == ["up", "degraded", "draining", "down"]
 
 
-def test_a_cluster_that_hangs_does_not_hold_it_up(proxy):
+def test_unresponsive_cluster_does_not_block_actions(proxy):
     proxy.join_cluster(hangs=True)
     proxy.agent.must("start", timeout_ms=20000)
     master = proxy.agent.recorded_pid()
@@ -116,7 +116,7 @@ def test_a_cluster_that_hangs_does_not_hold_it_up(proxy):
     assert not ocf.is_alive(master)
 
 
-# ---- whether clients reach it ----
+# ---- virtual IPs ----
 
 CIB = """<cib crm_feature_set="3.16.2" validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0">
 <configuration><crm_config/><nodes/><resources>
@@ -133,8 +133,8 @@ CIB = """<cib crm_feature_set="3.16.2" validate-with="pacemaker-3.9" epoch="1" n
 @pytest.mark.parametrize("bind, address, reached", [
     ("", "fd00::10", False), (":::{} v4v6", "fd00:0::10", True), (":::{} v4v6", "192.0.2.10", True),
     ("127.0.0.1:{}", "192.0.2.10", False), ("192.0.2.10:{} transparent", "192.0.2.10", True)])
-def test_a_floating_address_at_which_nobody_listens(proxy, echo, until, bind, address, reached):
-    """Usable servers are of no use to clients that are refused."""
+def test_virtual_ip_without_a_listener_is_reported(proxy, echo, until, bind, address, reached):
+    """Healthy servers do not help if connections to the virtual IP are refused."""
     status = proxy.join_cluster()
     cib = proxy.file.parent / "cib.xml"
     cib.write_text(CIB.format(haproxy=proxy.agent.instance, address=address))
@@ -147,5 +147,5 @@ def test_a_floating_address_at_which_nobody_listens(proxy, echo, until, bind, ad
     if reached:
         proxy.agent.must("monitor", level=10, interval=19000)
     else:
-        reason = told(proxy, until, interval=19000)
+        reason = degraded_reason(proxy, until, interval=19000)
         assert address in reason and "bind" in reason

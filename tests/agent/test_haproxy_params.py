@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Bad parameters and configurations of ocf:redis-ha:haproxy: one line, the right code, nothing changed."""
+"""Invalid parameters and configurations of ocf:redis-ha:haproxy fail with the right code and change nothing."""
 
 import pytest
 
@@ -23,7 +23,7 @@ def test_bad_parameter(proxy, params, code, words):
 
 @pytest.mark.parametrize("params", [
     {"config": "/nowhere/haproxy.cfg"}, {"config": "x", "drain_timeout": "soon", "binary": "/nowhere/haproxy"}])
-def test_stop_ends_it_whatever_the_parameters(proxy, params):
+def test_stop_succeeds_with_invalid_parameters(proxy, params):
     proxy.agent.must("start")
     master = proxy.agent.recorded_pid()
     proxy.agent.must("stop", **params)
@@ -34,8 +34,8 @@ def test_stop_ends_it_whatever_the_parameters(proxy, params):
 @pytest.mark.parametrize("listen", [
     "listen away\n    bind 127.0.0.1:{}\n    server n3 n3.dc1.example:6379\n",
     "listen away\n    bind n3.dc1.example:{}\n    server n3 127.0.0.1:6379\n"])
-def test_name_that_cannot_be_looked_up_is_no_wrong_setting(proxy, listen):
-    """DNS is away on all nodes at once; a hard error would last longer than that."""
+def test_unresolvable_name_is_a_soft_error(proxy, listen):
+    """A DNS outage affects all nodes at once, and a hard error would outlast it."""
     proxy.write(listen.format(proxy.pick_port()))
     proxy.agent.inside = ["unshare", "--net"]
     for action in ("validate-all", "start"):
@@ -56,36 +56,36 @@ def test_a_config_needs_no_stats_socket(proxy):
 
 @pytest.mark.gate
 @pytest.mark.parametrize("bind", ["127.0.0.1:{}", "*:{}"])
-def test_a_port_that_another_haproxy_has(proxy, spawn, folder, until, bind):
-    """The kernel would share the port, and each HAProxy would get some of the connections."""
+def test_port_conflict_with_another_haproxy(proxy, spawn, folder, until, bind):
+    """The kernel would let both bind the port, and split the connections between them."""
     other = folder / "other.cfg"
     other.write_text(proxy.file.read_text().replace(str(proxy.socket), str(folder / "other"))
                      .replace(f"127.0.0.1:{proxy.port}", bind.format(proxy.port)))
     process = spawn("haproxy", "-db", "-f", other)
-    until(lambda: not proxy.refuses(), "the other one serves")
+    until(lambda: not proxy.refuses(), "the other HAProxy is listening")
     reason = proxy.agent.must("start", ocf.ERR_GENERIC).reason
     assert f"port {proxy.port} " in reason and f"(/usr/sbin/haproxy); end it: kill {process.pid}" in reason
     assert proxy.agent.recorded_pid() is None and process.poll() is None
     proxy.agent.must("monitor", ocf.NOT_RUNNING)
 
 
-def test_ports_shared_with_itself(proxy):
-    """A listener of several sockets, one a thread."""
+def test_sharded_listener_is_not_a_conflict(proxy):
+    """A sharded listener has several sockets on the same port."""
     proxy.file.write_text(proxy.file.read_text().replace(f":{proxy.port}", f":{proxy.port} shards 2"))
     proxy.agent.must("start")
 
 
-def test_an_ipv6_port_that_another_haproxy_has(proxy, spawn, folder, until):
+def test_ipv6_port_conflict_with_another_haproxy(proxy, spawn, folder, until):
     for path, socket_path in ((proxy.file, proxy.socket), (folder / "other.cfg", folder / "other")):
         path.write_text(proxy.file.read_text().replace(str(proxy.socket), str(socket_path))
                         .replace(f"127.0.0.1:{proxy.port}", f"[::1]:{proxy.port}"))
     spawn("haproxy", "-db", "-f", folder / "other.cfg")
-    until((folder / "other").exists, "the other one serves")
+    until((folder / "other").exists, "the other HAProxy is listening")
     assert f"port {proxy.port} " in proxy.agent.must("start", ocf.ERR_GENERIC).reason
 
 
-def test_an_address_that_is_not_here_yet(proxy):
-    """The floating address comes to a node where HAProxy runs, so HAProxy cannot wait for it."""
+def test_nonlocal_bind_address_requires_transparent(proxy):
+    """The virtual IP starts only after HAProxy, so HAProxy cannot wait for it."""
     proxy.file.write_text(proxy.file.read_text().replace(f"127.0.0.1:{proxy.port}", f"192.0.2.10:{proxy.port}"))
     reason = proxy.agent.must("start", ocf.ERR_GENERIC).reason
     assert f"haproxy.cfg:{proxy.line_of('bind')}: add `transparent`" in reason and len(reason.encode()) < 140

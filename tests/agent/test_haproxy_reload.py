@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The reload of ocf:redis-ha:haproxy: what runs takes a new configuration and keeps its sessions, or
-goes on as it is."""
+"""A reload of ocf:redis-ha:haproxy either applies the new configuration and keeps all sessions, or changes
+nothing."""
 
 import itertools
 import os
@@ -18,7 +18,7 @@ from haproxy_kit import LISTEN, talks
 
 
 @pytest.mark.gate
-def test_reload_takes_a_new_listener_and_keeps_sessions(proxy, echo, until):
+def test_reload_adds_a_listener_and_keeps_sessions(proxy, echo, until):
     proxy.write(server=echo)
     proxy.agent.must("start", reload_token="1")
     master, worker, second = proxy.agent.recorded_pid(), proxy.worker, proxy.pick_port()
@@ -27,19 +27,19 @@ def test_reload_takes_a_new_listener_and_keeps_sessions(proxy, echo, until):
         proxy.write(LISTEN.format(name="more", port=second, server=echo, check=""), server=echo)
         proxy.agent.must("reload-agent", reload_token="2")
         assert proxy.agent.recorded_pid() == master
-        until(lambda: proxy.worker != worker, "another worker serves")
+        until(lambda: proxy.worker != worker, "a new worker is running")
         assert not proxy.refuses(second)
         assert talks(client, b"still here")
         assert sorted(ocf.children(master)) == sorted([worker, proxy.worker])
         proxy.agent.must("monitor")
-    until(lambda: ocf.children(master) == [proxy.worker], "the old worker ends with its session")
+    until(lambda: ocf.children(master) == [proxy.worker], "the old worker exits with its session")
 
 
 @pytest.mark.gate
-def test_what_was_found_of_the_worker_before_is_not_told_of_the_next(proxy):
-    """The reload may be what mends it, and a degraded monitor stays in crm_mon until a cleanup."""
+def test_reload_clears_the_mixed_backend_finding(proxy):
+    """The reload may have fixed the backend, and a degraded result would stay in crm_mon until a cleanup."""
     proxy.agent.must("start", reload_token="1")
-    (proxy.agent.run_dir / "mixed").write_text("writes")  # as haproxy-watch does in a cluster
+    (proxy.agent.run_dir / "mixed").write_text("writes")  # In a cluster, haproxy-watch writes this.
     assert "leads to replicas too" in proxy.agent.must("monitor", ocf.DEGRADED, reload_token="1").reason
     proxy.agent.must("reload-agent", reload_token="2")
     proxy.agent.must("monitor", reload_token="2")
@@ -51,14 +51,14 @@ def test_reload_only_for_a_new_token(proxy, until):
     proxy.agent.must("reload-agent", reload_token="1", drain_timeout=3)
     assert proxy.worker == worker
     proxy.agent.must("reload-agent", reload_token="2")
-    until(lambda: proxy.worker != worker, "another worker serves")
+    until(lambda: proxy.worker != worker, "a new worker is running")
 
 
-def test_monitor_makes_up_for_a_reload_that_pacemaker_did_not_ask_for(proxy, until):
+def test_monitor_performs_a_missed_reload(proxy, until):
     proxy.agent.must("start", reload_token="1")
     worker = proxy.worker
     proxy.agent.must("monitor", interval=5000, reload_token="2")
-    until(lambda: proxy.worker != worker, "another worker serves")
+    until(lambda: proxy.worker != worker, "a new worker is running")
     worker, good = proxy.worker, proxy.file.read_text()
     proxy.agent.must("monitor", interval=5000, reload_token="2")
     proxy.write("listen broken\n    bogus keyword\n")
@@ -67,12 +67,12 @@ def test_monitor_makes_up_for_a_reload_that_pacemaker_did_not_ask_for(proxy, unt
     assert "not reloaded" in proxy.agent.must("monitor", ocf.DEGRADED, interval=5000, reload_token="3").reason
     assert proxy.worker == worker
     proxy.agent.must("monitor", interval=5000, reload_token="4")
-    until(lambda: proxy.worker != worker, "another worker serves")
+    until(lambda: proxy.worker != worker, "a new worker is running")
 
 
 @pytest.mark.gate
 def test_reload_of_a_bad_file_changes_nothing(proxy, until):
-    """Pacemaker would answer a failed reload by stopping what serves: the monitor tells of it instead."""
+    """Pacemaker would stop HAProxy after a failed reload, so the monitor reports the error instead."""
     proxy.agent.must("start", reload_token="1")
     worker, good = proxy.worker, proxy.file.read_text()
     proxy.write("listen broken\n    bogus keyword\n")
@@ -82,11 +82,11 @@ def test_reload_of_a_bad_file_changes_nothing(proxy, until):
         assert proxy.worker == worker and not proxy.refuses()
     proxy.file.write_text(good)
     proxy.agent.must("reload-agent", reload_token="3")
-    until(lambda: proxy.worker != worker, "another worker serves")
+    until(lambda: proxy.worker != worker, "a new worker is running")
     proxy.agent.must("monitor", reload_token="3")
 
 
-def test_reload_with_a_taken_port_keeps_the_running_one(proxy):
+def test_reload_with_a_port_in_use_keeps_the_running_worker(proxy):
     proxy.agent.must("start", reload_token="1")
     worker, taken = proxy.worker, proxy.pick_port()
     with socket.socket() as other:
@@ -99,7 +99,7 @@ def test_reload_with_a_taken_port_keeps_the_running_one(proxy):
     assert proxy.worker == worker and not proxy.refuses()
 
 
-def test_says_whether_it_runs_what_is_on_disk(proxy):
+def test_deep_monitor_reports_a_changed_configuration(proxy):
     proxy.agent.must("start", reload_token="1")
     proxy.agent.must("monitor", level=10, reload_token="1")
     proxy.write("# a new line\n")
@@ -113,8 +113,8 @@ def test_says_whether_it_runs_what_is_on_disk(proxy):
 # ---- old workers ----
 
 
-def test_only_so_many_old_workers(proxy, echo, until):
-    """Each is kept by a session; the oldest ones go first."""
+def test_number_of_old_workers_is_limited(proxy, echo, until):
+    """An open session keeps each old worker alive. The oldest is terminated first."""
     proxy.write(server=echo)
     proxy.agent.must("start", reload_token="0")
     master = proxy.agent.recorded_pid()
@@ -132,35 +132,36 @@ def test_only_so_many_old_workers(proxy, echo, until):
     assert not ocf.children(master) and not ocf.is_alive(master)
 
 
-# ---- right after another one ----
+# ---- reloads in quick succession ----
 
 
-def reload_by_hand(proxy, until):
-    """HAProxy 2.6 loses a signal that comes while its master still ends the reload before; of one that it
-    heard it tells, and a second one would be a second reload."""
+def reload_manually(proxy, until):
+    """HAProxy 2.6 loses a signal while it is finishing the previous reload. The signal is repeated only until it is
+    logged, since another one would cause a second reload."""
     old, master, turn = proxy.worker, proxy.agent.recorded_pid(), itertools.count()
 
-    def heard():
+    def reloads_logged():
         return (proxy.agent.run_dir / "haproxy.log").read_text().count("Reloading HAProxy")
-    before = heard()
+    before = reloads_logged()
 
     def is_new():
-        if next(turn) % 25 == 0 and heard() == before:
+        if next(turn) % 25 == 0 and reloads_logged() == before:
             os.kill(master, signal.SIGUSR2)
         return proxy.worker != old
-    until(is_new, "a new worker answers")
+    until(is_new, "a new worker responds")
 
 
 def test_a_lost_signal_is_sent_again(proxy, until):
-    """Right after another reload: `haproxy -c` would take longer than that needs, so it is left out."""
+    """The signal must closely follow another reload, so the slow `haproxy -c` is replaced by /bin/true."""
     proxy.agent.must("start", reload_token="0")
     for number in range(1, 11):
-        reload_by_hand(proxy, until)
+        reload_manually(proxy, until)
         result = proxy.agent.must("reload-agent", reload_token=number, binary="/bin/true")
         assert result.reason is None
 
 
-# 50 connections a second, one after the other; more after a delay. Each is told with the second that it began in.
+# This client makes 50 sequential connections a second, and catches up after a delay. It prints the start time and
+# outcome of each.
 CLIENT = """
 import itertools, os, signal, socket, sys, time
 ended = []
@@ -183,11 +184,11 @@ frontend answers
     bind 127.0.0.1:{port}
     http-request return status 200
 """
-RUSH = 200
+MIN_RATE = 200
 
 
 def test_no_connection_is_refused_or_lost_during_reloads(proxy, until, spawn, folder):
-    """Ten reloads, in each second of which 200 clients or more have connected. Others do not count."""
+    """Only reloads during which at least 200 clients connected per second count towards the ten."""
     port = proxy.pick_port()
     proxy.write(ANSWER.format(port=port))
     proxy.agent.must("start", reload_token="0")
@@ -196,22 +197,22 @@ def test_no_connection_is_refused_or_lost_during_reloads(proxy, until, spawn, fo
     def connections():
         return [line.split(maxsplit=1) for line in (folder / "connections").read_text().splitlines()]
 
-    def in_a_rush():
+    def reloads_under_load():
         made = Counter(int(second) for second, _ in connections())
-        return [seconds for seconds in reloads if all(made[second] >= RUSH for second in seconds)]
+        return [seconds for seconds in reloads if all(made[second] >= MIN_RATE for second in seconds)]
 
     def reload():
         begun = int(time.monotonic())
         proxy.agent.must("reload-agent", reload_token=len(reloads) + 1)
         reloads.append(range(begun, int(time.monotonic()) + 1))
-        return len(in_a_rush()) >= 10
+        return len(reloads_under_load()) >= 10
 
-    with (folder / "connections").open("a") as told:
-        clients = [spawn(sys.executable, "-c", CLIENT, port, stdout=told) for _ in range(8)]
-    until(reload, f"ten reloads while {RUSH} clients connect each second", 300)
+    with (folder / "connections").open("a") as output:
+        clients = [spawn(sys.executable, "-c", CLIENT, port, stdout=output) for _ in range(8)]
+    until(reload, f"ten reloads while {MIN_RATE} clients connect each second", 300)
     for client in clients:
         client.terminate()
         client.wait()
     made, ends = (Counter(words) for words in zip(*connections()))
-    print(f"{len(in_a_rush())} of {len(reloads)} reloads; connections by the second: {list(made.values())}; {dict(ends)}")
+    print(f"{len(reloads_under_load())} of {len(reloads)} reloads; connections by the second: {list(made.values())}; {dict(ends)}")
     assert list(ends) == ["served"]

@@ -1,9 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""haproxy-watch beside a real HAProxy. Of the cluster there is a configuration in a file: so it knows whether HAProxy is
-managed, and cannot tell Pacemaker of a failure.
-
-    agent, the test --> haproxy-watch --> stats socket, end of the master
-"""
+"""Tests haproxy-watch with a real HAProxy. The CIB is a file, so the daemon can see whether the resource is
+managed, but cannot report a failure to Pacemaker."""
 
 import os
 import signal
@@ -25,7 +22,7 @@ CIB = """<cib crm_feature_set="3.16.2" validate-with="pacemaker-3.9" epoch="1" n
 
 
 class Watch:
-    """A haproxy-watch that the test launches for the agent's resource."""
+    """A haproxy-watch process that the test starts for the agent's resource."""
 
     def __init__(self, proxy, spawn, until, mode):
         proxy.agent.must("start", reload_token="1")
@@ -38,52 +35,52 @@ class Watch:
                                  env={**os.environ, "CIB_file": str(folder / "cib.xml")})
         until((proxy.agent.run_dir / "watch.sock").exists, "it runs")
 
-    def says(self, words):
-        return words in self.log.read_text()
+    def has_logged(self, text):
+        return text in self.log.read_text()
 
     def kill(self, pid, signal=signal.SIGKILL):
-        """Returns when another HAProxy serves."""
+        """Sends the signal and waits until HAProxy has been restarted."""
         master = self.proxy.agent.recorded_pid()
         os.kill(pid, signal)
-        self.until(lambda: self.proxy.agent.recorded_pid() != master, "another HAProxy serves")
+        self.until(lambda: self.proxy.agent.recorded_pid() != master, "HAProxy has been restarted")
         assert not self.proxy.refuses() and not ocf.is_alive(master)
 
 
 @pytest.fixture
 def watch(proxy, spawn, until):
-    """watch(MODE, OF): of the fixture `proxy`, unless told otherwise."""
+    """Returns a function that starts haproxy-watch with the given maintenance mode, by default for `proxy`."""
     return lambda mode="false", of=proxy: Watch(of, spawn, until, mode)
 
 
 @pytest.mark.gate
-def test_starts_haproxy_again_three_times_a_minute(proxy, watch, until):
+def test_restarts_haproxy_at_most_three_times_a_minute(proxy, watch, until):
     watch = watch()
     watch.kill(proxy.agent.recorded_pid())
     watch.kill(proxy.worker)
     watch.kill(proxy.worker, signal.SIGSTOP)
-    assert watch.says("hangs") and not watch.says("3 times")
+    assert watch.has_logged("hangs") and not watch.has_logged("3 times")
     os.kill(proxy.agent.recorded_pid(), signal.SIGKILL)
-    assert watch.process.wait(60) == 0 and watch.says("3 times within a minute") and watch.says("Pacemaker")
-    until(proxy.refuses, "nobody starts it again")
+    assert watch.process.wait(60) == 0 and watch.has_logged("3 times within a minute") and watch.has_logged("Pacemaker")
+    until(proxy.refuses, "HAProxy stays down")
 
 
 def test_does_nothing_in_maintenance_mode(proxy, watch, until):
     watch = watch("true")
     os.kill(proxy.agent.recorded_pid(), signal.SIGKILL)
-    assert watch.process.wait(60) == 0 and watch.says("maintenance mode")
-    until(proxy.refuses, "nobody starts it again")
+    assert watch.process.wait(60) == 0 and watch.has_logged("maintenance mode")
+    until(proxy.refuses, "HAProxy stays down")
 
 
-def test_a_reload_is_no_failure(proxy, watch, until):
+def test_reload_is_not_treated_as_a_failure(proxy, watch, until):
     watch = watch()
     for token in ("2", "3"):
         worker = proxy.worker
         proxy.agent.must("reload-agent", reload_token=token)
-        until(lambda: not ocf.is_alive(worker), "the worker before has ended")
-    assert not watch.says("error:")
+        until(lambda: not ocf.is_alive(worker), "the previous worker has exited")
+    assert not watch.has_logged("error:")
 
 
-def test_haproxy_lives_on_without_it(proxy, watch):
+def test_haproxy_survives_the_loss_of_the_daemon(proxy, watch):
     watch, master = watch(), proxy.agent.recorded_pid()
     watch.process.kill()
     watch.process.wait()
@@ -91,19 +88,19 @@ def test_haproxy_lives_on_without_it(proxy, watch):
     assert proxy.agent.recorded_pid() == master and not proxy.refuses()
 
 
-def test_others_may_hold_all_connections_of_a_stats_socket(proxy, watch):
-    """HAProxy takes ten of them, unless it is told otherwise."""
+def test_busy_stats_socket_is_not_treated_as_a_hang(proxy, watch):
+    """By default, HAProxy accepts only ten connections on its stats sockets."""
     proxy.write(extra="stats timeout 10m")
     watch = watch()
-    with ExitStack() as crowd:
+    with ExitStack() as connections:
         for _ in range(20):
-            crowd.enter_context(socket.socket(socket.AF_UNIX)).connect(str(proxy.socket))
+            connections.enter_context(socket.socket(socket.AF_UNIX)).connect(str(proxy.socket))
         proxy.agent.must("monitor", level=10, interval=5000, reload_token="1")
-    assert not watch.says("hangs")
+    assert not watch.has_logged("hangs")
 
 
 def test_two_resources_on_a_node(proxy, watch, agent, folder, port, until):
-    """Each has a haproxy.cfg and ports of its own. What becomes of one leaves the other as it is."""
+    """Each resource has its own configuration and ports. Restarting or reloading one must not affect the other."""
     (folder / "second").mkdir()
     second = Proxy(agent, folder / "second", port)
     watches = {each: watch(of=each) for each in (proxy, second)}
@@ -112,7 +109,7 @@ def test_two_resources_on_a_node(proxy, watch, agent, folder, port, until):
         watches[one].kill(one.agent.recorded_pid())
         worker = one.worker
         one.agent.must("reload-agent", reload_token="2")
-        until(lambda one=one, worker=worker: one.worker != worker, "another worker serves")
+        until(lambda one=one, worker=worker: one.worker != worker, "a new worker is running")
         one.agent.must("monitor", level=10, interval=5000, reload_token="2")
         assert (other.agent.recorded_pid(), other.worker) == before
     proxy.agent.must("stop")
@@ -122,15 +119,15 @@ def test_two_resources_on_a_node(proxy, watch, agent, folder, port, until):
 # ---- the machine shuts down: systemd sends SIGTERM to haproxy-watch, and Pacemaker stops HAProxy ----
 
 
-def is_there(proxy):
-    """Whether any HAProxy has this configuration, be it only about to start."""
+def is_haproxy_running(proxy):
+    """Returns whether any HAProxy process uses this configuration, even one that is still starting."""
     return subprocess.run(["pgrep", "--full", proxy.file], stdout=subprocess.DEVNULL).returncode == 0
 
 
 def finish(proxy, watch, stop):
-    """Nothing is left, and nobody who could start it again."""
+    """Waits for the stop, and checks that neither HAProxy nor haproxy-watch remains."""
     assert proxy.agent.finish(stop, "stop").code == ocf.SUCCESS
-    assert watch.process.wait(60) == 0 and not is_there(proxy)
+    assert watch.process.wait(60) == 0 and not is_haproxy_running(proxy)
 
 
 def test_a_shutdown_drains_sessions(proxy, watch, echo, until):
@@ -140,16 +137,16 @@ def test_a_shutdown_drains_sessions(proxy, watch, echo, until):
         assert talks(client)
         watch.process.terminate()
         stop = proxy.agent.begin("stop", drain_timeout=60, timeout_ms=60000)
-        until(proxy.refuses, "no new connection is taken")
-        assert talks(client, b"a last word") and stop.poll() is None
+        until(proxy.refuses, "new connections are refused")
+        assert talks(client, b"still connected") and stop.poll() is None
     finish(proxy, watch, stop)
 
 
-def test_a_shutdown_while_haproxy_is_started_again(proxy, watch, until):
-    """HAProxy had its SIGTERM first, and needs some time to read its configuration."""
+def test_shutdown_during_a_restart(proxy, watch, until):
+    """HAProxy receives SIGTERM first, and its replacement is slow to read the large configuration."""
     proxy.write(*(f"backend b{number}\n    server one 127.0.0.1:1\n" for number in range(20000)))
     watch = watch()
     os.kill(proxy.agent.recorded_pid(), signal.SIGTERM)
-    until(lambda: watch.says("without being stopped") and is_there(proxy), "haproxy-watch starts another one")
+    until(lambda: watch.has_logged("without being stopped") and is_haproxy_running(proxy), "haproxy-watch restarts HAProxy")
     watch.process.terminate()
     finish(proxy, watch, proxy.agent.begin("stop"))

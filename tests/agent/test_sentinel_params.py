@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Parameters of ocf:redis-ha:sentinel that are bad, and configurations that it cannot take over."""
+"""Tests invalid parameters and configurations of ocf:redis-ha:sentinel."""
 
 import pytest
 
@@ -28,7 +28,7 @@ def test_bad_parameter(sentinel, params, code, words):
 
 @pytest.mark.parametrize("params", [
     {"port": "x"}, {"quorum": "two", "config": "/usr", "auth_file": "/nowhere/auth", "binary": "/nowhere/sentinel"}])
-def test_stop_ends_it_whatever_the_parameters(sentinel, params):
+def test_stop_succeeds_with_invalid_parameters(sentinel, params):
     sentinel.agent.must("start")
     pid = sentinel.agent.recorded_pid()
     sentinel.agent.must("stop", **params)
@@ -39,7 +39,7 @@ def test_stop_ends_it_whatever_the_parameters(sentinel, params):
 @pytest.mark.parametrize("text, words", [
     ("port 1\nsentinel monitor mymaster 127.0.0.1 7 2\n", ["port", "has port 1", "expected"]),
 ])
-def test_config_that_cannot_be_used(sentinel, folder, text, words):
+def test_unusable_config_is_rejected(sentinel, folder, text, words):
     config = folder / "sentinel.conf"
     config.write_text(text.format(port=sentinel.port))
     reason = sentinel.agent.must("start", ocf.ERR_ARGS, config=config).reason
@@ -47,14 +47,14 @@ def test_config_that_cannot_be_used(sentinel, folder, text, words):
     assert not sentinel.file.exists()
 
 
-def test_config_that_lets_named_users_in_alone(sentinel, folder):
+def test_config_with_only_named_users_is_valid(sentinel, folder):
     config = folder / "sentinel.conf"
     config.write_text(f"port {sentinel.port}\nuser default off\nuser app on >pw ~* &* +@all\n")
     sentinel.agent.must("validate-all", config=config)
 
 
-def test_config_that_sentinel_refuses(sentinel, folder):
-    """The reason gives the number of the line and not its text, which may have a password."""
+def test_config_rejected_by_sentinel(sentinel, folder):
+    """The exit reason gives the line number but not the line, which may contain a password."""
     config = folder / "sentinel.conf"
     config.write_text(f"port {sentinel.port}\nsentinel monitor mymaster 127.0.0.1 7 2\nprotected-mode hush-hush\n")
     result = sentinel.agent.must("start", ocf.ERR_ARGS, config=config)
@@ -63,9 +63,9 @@ def test_config_that_sentinel_refuses(sentinel, folder):
 
 
 def test_port_of_another_program(sentinel, spawn, folder, until):
-    """A Redis, which answers, is no Sentinel: it is not stopped, and named."""
+    """A Redis server on Sentinel's port is reported, and is not stopped."""
     spawn("redis-server", "--port", sentinel.port, "--dir", folder, "--save", "")
-    until(lambda: answers(sentinel.port), "Redis answers")
+    until(lambda: answers(sentinel.port), "Redis responds")
     sentinel.agent.must("monitor", ocf.NOT_RUNNING, interval=0)
     assert f"port {sentinel.port} is taken" in sentinel.agent.must("start", ocf.ERR_GENERIC).reason
     sentinel.agent.must("stop")

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Sentinel's own password, and the one by which it asks Redis: that of its auth_file, else that of the redis resource,
-also once it changes. None is shown."""
+"""Tests the password that Sentinel requires from clients, and the one that it uses for Redis. Changes must be
+applied, and no password may be disclosed."""
 
 import pytest
 
@@ -8,14 +8,14 @@ import ocf
 from sentinel_kit import ask, note, refusal
 
 
-def is_let_in(sentinel):
-    """Sentinel has a connection to the primary and gets answers."""
-    said = sentinel.master()
-    return "disconnected" not in said["flags"] and "s_down" not in said["flags"] and int(said["last-ok-ping-reply"]) < 2000
+def is_authenticated(sentinel):
+    """Returns whether Sentinel is connected to the primary and receives replies."""
+    fields = sentinel.master()
+    return "disconnected" not in fields["flags"] and "s_down" not in fields["flags"] and int(fields["last-ok-ping-reply"]) < 2000
 
 
-def change(server, old, new):
-    """The server has another password, and lets nobody go on by the old one."""
+def change_password(server, old, new):
+    """Changes the server's password and disconnects the clients that used the old one."""
     server.call("CONFIG", "SET", "requirepass", new, password=old)
     server.call("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes", password=new)
     server.call("CLIENT", "KILL", "TYPE", "pubsub", password=new)
@@ -25,39 +25,39 @@ def change(server, old, new):
 def test_a_changed_auth_file_is_read_by_the_next_monitor(sentinel, node, folder, until):
     server = node("requirepass old", "masterauth old")
     server.must("start")
-    server.call("REPLICAOF", "NO", "ONE", password="old")  # Sentinel calls a replica down for good after 20 s
+    server.call("REPLICAOF", "NO", "ONE", password="old")  # Sentinel would mark a replica down after 20 s.
     auth = folder / "auth"
     auth.touch(mode=0o600)
     auth.write_text("password old\n")
     sentinel.agent.params.update(redis=server.agent.instance, auth_file=auth, down_after=500)
     sentinel.agent.must("start")
-    until(lambda: is_let_in(sentinel), "Sentinel is let in")
+    until(lambda: is_authenticated(sentinel), "Sentinel is authenticated")
 
-    change(server, "old", "new")
-    until(lambda: "s_down" in sentinel.master()["flags"], "Sentinel is let in no more")
-    told = sentinel.agent.must("monitor", ocf.DEGRADED, interval=5000).reason
-    assert f"compare {auth} with the other nodes'" in told
+    change_password(server, "old", "new")
+    until(lambda: "s_down" in sentinel.master()["flags"], "Redis rejects Sentinel")
+    reason = sentinel.agent.must("monitor", ocf.DEGRADED, interval=5000).reason
+    assert f"compare {auth} with the other nodes'" in reason
     auth.write_text("password new\n")
     sentinel.agent.must("monitor", interval=5000)
-    until(lambda: is_let_in(sentinel), "Sentinel is let in again")
+    until(lambda: is_authenticated(sentinel), "Sentinel is authenticated again")
     before = sentinel.log.read_text().count("+set ")
     sentinel.agent.must("monitor", interval=5000)
-    assert sentinel.log.read_text().count("+set ") == before, "it is told once"
+    assert sentinel.log.read_text().count("+set ") == before, "the settings were applied twice"
 
 
-def test_without_an_auth_file_the_redis_resources_password_counts(sentinel, node, until):
+def test_password_of_the_redis_resource_is_the_default(sentinel, node, until):
     server = node("requirepass old", "masterauth old")
     server.must("start")
     server.call("REPLICAOF", "NO", "ONE", password="old")
     sentinel.agent.params.update(redis=server.agent.instance, down_after=500)
     log = sentinel.agent.must("start").log
-    until(lambda: is_let_in(sentinel), "Sentinel is let in")
+    until(lambda: is_authenticated(sentinel), "Sentinel is authenticated")
 
-    change(server, "old", "new-one")
+    change_password(server, "old", "new-one")
     server.conf = ["requirepass new-one", "masterauth new-one"]
     server.write()
     log += sentinel.agent.must("monitor", interval=5000).log
-    until(lambda: is_let_in(sentinel), "Sentinel is let in again")
+    until(lambda: is_authenticated(sentinel), "Sentinel is authenticated again")
     assert "new-one" not in log
     for path in sentinel.agent.run_dir.iterdir():
         assert not path.is_file() or "new-one" not in path.read_text(), path
@@ -74,10 +74,10 @@ def auth_file(folder, text):
 
 
 @pytest.mark.gate
-def test_passwords(sentinel, redis_port, redis_id, folder, until):
+def test_passwords_with_special_characters_work_and_are_not_logged(sentinel, redis_port, redis_id, folder, until):
     secret, own = "s3cret \"quoted\" \\ one", "another's #1"
     primary = redis_port()
-    ask(primary, "CONFIG", "SET", "requirepass", secret)  # Valkey 8.1 takes no such word on its command line
+    ask(primary, "CONFIG", "SET", "requirepass", secret)  # Valkey 8.1 rejects this value on its command line.
     note(redis_id, primary)
     auth = auth_file(folder, f"password {secret}\nsentinel_password {own}\n")
     sentinel.agent.params["auth_file"] = auth
@@ -87,13 +87,13 @@ def test_passwords(sentinel, redis_port, redis_id, folder, until):
     def linked():
         fields = ask(sentinel.port, "SENTINEL", "MASTER", "mymaster", password=own)
         return "disconnected" not in fields[fields.index("flags") + 1]
-    until(linked, "Sentinel is let in by Redis")
+    until(linked, "Sentinel is authenticated")
     sentinel.agent.must("stop")
     for hidden in (secret, own):
         assert hidden not in log and hidden not in sentinel.log.read_text()
 
 
-def test_acl_user_of_its_own(sentinel, folder):
+def test_named_acl_user_for_clients(sentinel, folder):
     auth = auth_file(folder, "sentinel_username watcher\nsentinel_password pw\n")
     sentinel.agent.params["auth_file"] = auth
     sentinel.agent.must("start")

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Parameter `config`: its settings count, and not what its Sentinel remembered. And a Sentinel that runs already: ours
-takes its place."""
+"""Tests the parameter `config`, and the replacement of a Sentinel that is already running."""
 
 import pytest
 
@@ -10,7 +9,7 @@ from sentinel_kit import NEVER, Sentinel, answers, ask, follow, note, refusal
 ID = "0123456789abcdef0123456789abcdef01234567"
 
 
-def taken(sentinel, folder, text, **params):
+def start_with_config(sentinel, folder, text, **params):
     config = folder / "sentinel.conf"
     config.write_text(text)
     sentinel.agent.params.update(config=config, **params)
@@ -27,46 +26,46 @@ def replicas(sentinel, name="mymaster"):
 
 
 @pytest.mark.gate
-def test_a_foreign_server_at_an_old_address_is_left_alone(sentinel, agent, port, redis_port, redis_id, folder, until):
-    """The file of a stand-alone installation: its servers' addresses have been given to somebody else since."""
-    local, replica, former, foreign = redis_port(), redis_port(), redis_port(), redis_port()
+def test_saved_state_in_config_is_ignored(sentinel, agent, port, redis_port, redis_id, folder, until):
+    """The file comes from a standalone installation whose addresses now belong to unrelated servers."""
+    local, replica, previous, foreign = redis_port(), redis_port(), redis_port(), redis_port()
     follow(replica, local)
     note(redis_id, local, replica)
-    text = (f"port {{port}}\nsentinel myid {ID}\nsentinel monitor mymaster 127.0.0.1 {former} 2\n"
+    text = (f"port {{port}}\nsentinel myid {ID}\nsentinel monitor mymaster 127.0.0.1 {previous} 2\n"
             "sentinel down-after-milliseconds mymaster 1000\nsentinel config-epoch mymaster 7\n"
             f"sentinel leader-epoch mymaster 7\nSentinel Known-Slave mymaster 127.0.0.1 {foreign}\n"
             f"sentinel known-sentinel mymaster 127.0.0.1 7 {ID[::-1]}\nsentinel current-epoch 7\n"
             "sentinel client-reconfig-script mymaster /bin/true\n")
     other = Sentinel(agent, port, redis=redis_id)
-    taken(sentinel, folder, text.format(port=sentinel.port))
-    taken(other, folder, text.format(port=other.port))
+    start_with_config(sentinel, folder, text.format(port=sentinel.port))
+    start_with_config(other, folder, text.format(port=other.port))
     assert ask(sentinel.port, "SENTINEL", "MYID") != ask(other.port, "SENTINEL", "MYID")
     for one in (sentinel, other):
         until(lambda one=one: replicas(one) == {replica}, "Sentinel has the primary's replica")
         assert one.names() == local and one.master()["config-epoch"] == "0"
         assert one.master()["client-reconfig-script"] == "/bin/true"
-    until(lambda: sentinel.master()["num-other-sentinels"] == "1", "the Sentinels know each other, and nobody else")
-    for server in (former, foreign):
+    until(lambda: sentinel.master()["num-other-sentinels"] == "1", "the Sentinels know only each other")
+    for server in (previous, foreign):
         assert "role:master" in ask(server, "INFO", "replication")
 
 
 def test_a_config_is_read_at_each_start(sentinel, redis_port, redis_id, folder):
-    """It watches another primary too, by settings of its own; those of master_name are the parameters'."""
+    """An additional primary keeps the file's settings, while the parameters apply to master_name."""
     primary, other = redis_port(), redis_port()
     note(redis_id, primary)
     text = (f"port {sentinel.port}\nbind 127.0.0.1\ndaemonize yes\npidfile {folder}/pid\n"
             "sentinel monitor shop 127.0.0.1 7 2\nsentinel down-after-milliseconds shop 10000\n"
             f"sentinel monitor other 127.0.0.1 {other} 1\nsentinel down-after-milliseconds other 12345\n")
-    taken(sentinel, folder, text, master_name="shop", down_after=700)
+    start_with_config(sentinel, folder, text, master_name="shop", down_after=700)
     assert (sentinel.names("shop"), sentinel.names("other")) == (primary, other)
     assert [sentinel.master(name)["down-after-milliseconds"] for name in ("shop", "other")] == ["700", "12345"]
     sentinel.agent.must("stop")
-    taken(sentinel, folder, text.replace("12345", "23456"))
+    start_with_config(sentinel, folder, text.replace("12345", "23456"))
     assert sentinel.master("other")["down-after-milliseconds"] == "23456"
 
 
-def test_takes_settings_from_a_config_that_watches_nobody(sentinel, redis_port, redis_id):
-    """The example's, which has no port either."""
+def test_config_without_monitor_lines(sentinel, redis_port, redis_id):
+    """The example configuration has neither a monitor line nor a port."""
     primary = redis_port()
     note(redis_id, primary)
     config = ocf.TOP / "crm-examples/three-nodes/sentinel.conf"
@@ -77,36 +76,36 @@ def test_takes_settings_from_a_config_that_watches_nobody(sentinel, redis_port, 
     assert "deny-scripts-reconfig yes" in sentinel.file.read_text()
 
 
-def test_clients_that_want_names_get_the_name_of_the_node(sentinel, redis_port, redis_id, folder):
+def test_announce_hostnames_returns_the_node_name(sentinel, redis_port, redis_id, folder):
     note(redis_id, redis_port(), node="localhost")
-    taken(sentinel, folder, "sentinel resolve-hostnames yes\nsentinel announce-hostnames yes\n")
+    start_with_config(sentinel, folder, "sentinel resolve-hostnames yes\nsentinel announce-hostnames yes\n")
     assert ask(sentinel.port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")[0] == "localhost"
 
 
-# ---- a Sentinel that runs already ----
+# ---- a Sentinel that is already running ----
 
 
-def by_hand(sentinel, spawn, folder, until, text="sentinel monitor mymaster 127.0.0.1 7 2\n"):
+def start_manually(sentinel, spawn, folder, until, text="sentinel monitor mymaster 127.0.0.1 7 2\n"):
     config = folder / "by-hand.conf"
     config.write_text(f"port {sentinel.port}\n{text}")
     process = spawn("redis-sentinel", config)
-    until(lambda: answers(sentinel.port) or "NOAUTH" in refusal(sentinel.port), "Sentinel answers")
+    until(lambda: answers(sentinel.port) or "NOAUTH" in refusal(sentinel.port), "Sentinel responds")
     return process
 
 
 @pytest.mark.gate
-def test_ours_takes_the_place_of_one_that_runs(sentinel, spawn, folder, until):
-    process = by_hand(sentinel, spawn, folder, until)
+def test_running_sentinel_is_replaced(sentinel, spawn, folder, until):
+    process = start_manually(sentinel, spawn, folder, until)
     sentinel.agent.must("monitor", ocf.NOT_RUNNING, interval=0)
     sentinel.agent.must("stop")
-    assert process.poll() is None, "it is not ours to stop"
+    assert process.poll() is None, "the agent stopped a Sentinel that it did not start"
     assert f"pid {process.pid}, is ended" in sentinel.agent.must("start").log
     assert process.wait(60) == 0 and sentinel.master()["failover-timeout"] == NEVER
     sentinel.agent.must("monitor")
 
 
-def test_one_that_watches_more_than_ours_would_is_left_alone_and_told(sentinel, spawn, folder, until):
-    process = by_hand(sentinel, spawn, folder, until, "sentinel monitor mymaster 127.0.0.1 7 2\n"
+def test_sentinel_with_additional_primaries_is_not_replaced(sentinel, spawn, folder, until):
+    process = start_manually(sentinel, spawn, folder, until, "sentinel monitor mymaster 127.0.0.1 7 2\n"
                       "sentinel monitor shop 127.0.0.1 7 2\nsentinel monitor cache 127.0.0.1 7 2\n")
     reason = sentinel.agent.must("start", ocf.ERR_ARGS).reason
     assert "also watches" in reason and "shop" in reason and "cache" in reason and "mymaster" not in reason
@@ -115,8 +114,8 @@ def test_one_that_watches_more_than_ours_would_is_left_alone_and_told(sentinel, 
     assert process.wait(60) == 0 and sentinel.watched() == {"mymaster", "shop", "cache"}
 
 
-def test_one_with_a_password_is_asked_by_that(sentinel, spawn, folder, until):
-    process = by_hand(sentinel, spawn, folder, until, "requirepass own\nsentinel monitor mymaster 127.0.0.1 7 2\n")
+def test_replacing_a_sentinel_requires_its_password(sentinel, spawn, folder, until):
+    process = start_manually(sentinel, spawn, folder, until, "requirepass own\nsentinel monitor mymaster 127.0.0.1 7 2\n")
     assert "sentinel_password" in sentinel.agent.must("start", ocf.ERR_GENERIC).reason
     assert "password for clients" in sentinel.agent.must("start", ocf.ERR_ARGS, config=folder / "by-hand.conf").reason
     auth = folder / "auth"
@@ -127,7 +126,7 @@ def test_one_with_a_password_is_asked_by_that(sentinel, spawn, folder, until):
     assert ask(sentinel.port, "PING", password="own") == "PONG"
 
 
-def test_that_of_another_resource_is_left_alone(sentinel, agent):
+def test_sentinel_of_another_resource_is_not_replaced(sentinel, agent):
     sentinel.agent.must("start")
     other = agent("sentinel", port=sentinel.port)
     other.must("monitor", ocf.NOT_RUNNING, interval=0)

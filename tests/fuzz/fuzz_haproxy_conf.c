@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Any bytes as a haproxy.cfg, and as what HAProxy says of one: an alert is one line, and no word
- * that HAProxy quotes is in it.
+ * Fuzzes the input both as a haproxy.cfg and as HAProxy's error output. An extracted alert must be
+ * a single line without quoted values.
  */
 #include "replay.h"
 
@@ -13,7 +13,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     cleanup_close int fd = memfd_create("haproxy.cfg", 0);
     cleanup_free char *path = xasprintf("/proc/self/fd/%d", fd), *text = xcalloc(1, size + 1);
     const struct haproxy_params params = {.config = path};
-    cleanup_free char *print = NULL, *unset = NULL, *alert = NULL;
+    cleanup_free char *checksum = NULL, *unset = NULL, *alert = NULL;
     cleanup_strlist struct strlist set = {0};
 
     memcpy(text, data, size);
@@ -23,9 +23,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (write(fd, data, size) != (ssize_t)size)
         return 0;
     free(haproxy_write_backends_text(&params));
-    print = haproxy_config_print(&params);
-    unset = search_lines(&params, find_unset, &set);
-    if (!print || (unset && !str_starts(unset, path)))
+    checksum = haproxy_config_checksum(&params);
+    unset = search_lines(&params, find_unset_variable, &set);
+    if (!checksum || (unset && !str_starts(unset, path)))
         abort();
     return 0;
 }

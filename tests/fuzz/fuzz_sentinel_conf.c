@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Any bytes as the sentinel.conf of parameter `config`: the agent's lines come last and are whole,
- * and nothing of what a Sentinel remembered is before them.
+ * Fuzzes the sentinel.conf that the parameter `config` names. In the generated file, the agent's
+ * lines must be complete and come last, and no saved Sentinel state may precede them.
  */
 #include "replay.h"
 
 #include "sentinel/file.c"
 #include <sys/mman.h>
 
-static const char own[] = "# Written by ocf:redis-ha:sentinel";
+static const char marker[] = "# Written by ocf:redis-ha:sentinel";
 
 static void check_line(const char *line)
 {
-    char key[32] = "", verb[32] = "";
+    char key[32] = "", directive[32] = "";
 
-    (void)sscanf(line, "%31s %31s", key, verb);
+    (void)sscanf(line, "%31s %31s", key, directive);
     if (strcasecmp(key, "sentinel") == 0 &&
-        (strcasecmp(verb, "myid") == 0 || strcasecmp(verb, "known-sentinel") == 0))
+        (strcasecmp(directive, "myid") == 0 || strcasecmp(directive, "known-sentinel") == 0))
         abort();
 }
 
@@ -30,10 +30,10 @@ static void check_file(const struct sentinel_server *server, const struct sentin
 
     if (copy_config(server, redis, out))
         abort();
-    write_own(server, redis, config, out);
+    write_managed_settings(server, redis, config, out);
     fclose(out);
     rest = text;
-    while ((line = strsep(&rest, "\n")) && !str_starts(line, own))
+    while ((line = strsep(&rest, "\n")) && !str_starts(line, marker))
         check_line(line);
     if (!rest || !strstr(rest, "\nsentinel myid a\n") ||
         !strstr(rest, "\nsentinel rename-command mymaster SUBSCRIBE PSUBSCRIBE\n"))
@@ -54,7 +54,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                            .directory = nowhere,
                                            .socket_path = nowhere,
                                            .self = {.id = "a", .secret = "b", .address = "::1"}};
-    const struct sentinel_redis redis = {.speaks_tls = size % 2};
+    const struct sentinel_redis redis = {.uses_tls = size % 2};
     cleanup_redis_conf struct redis_conf *config = NULL;
 
     if (memchr(data, '\0', size) || write(fd, data, size) != (ssize_t)size ||

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Any bytes as what Sentinel answers to each question of sentinel-feed: nothing but what an
- * attribute or a hello may hold comes out of it.
+ * Fuzzes Sentinel's replies to sentinel-feed. Every parsed value must be safe to use in a node
+ * attribute or a hello message.
  */
 #include "replay.h"
 
@@ -9,9 +9,9 @@
 #include "lib/redis/wire.c"
 #include "sentinel/sentinel.h"
 
-static void must(bool holds)
+static void require(bool condition)
 {
-    if (!holds)
+    if (!condition)
         abort();
 }
 
@@ -24,36 +24,36 @@ __attribute__((destructor)) static void print_seen(void)
 
 static void check_entry(const struct sentinel_entry *entry)
 {
-    must(entry->port >= 0 && entry->port <= 65535 && entry->others >= 0);
-    must(strspn(entry->host, "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-                             ".:-_%") == strlen(entry->host));
-    must(memchr(entry->name, '\0', sizeof(entry->name)));
+    require(entry->port >= 0 && entry->port <= 65535 && entry->other_sentinels >= 0);
+    require(strspn(entry->host, "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+                                ".:-_%") == strlen(entry->host));
+    require(memchr(entry->name, '\0', sizeof(entry->name)));
 }
 
-/* Each answer as that to every question. */
-static void answered(void *data, const struct redis_reply *answer)
+/* Passes the reply to all parsers. */
+static void on_reply(void *data, const struct redis_reply *answer)
 {
     struct sentinel_view view = {.usable = 0};
     struct sentinel_entry entries[4];
     size_t count = sentinel_entries_read(answer->words, entries, ARRAY_SIZE(entries));
 
     seen++;
-    must(count <= ARRAY_SIZE(entries));
+    require(count <= ARRAY_SIZE(entries));
     for (size_t i = 0; i < count; i++)
         check_entry(&entries[i]);
     if (answer->text)
         sentinel_quorum_read(answer->text, &view);
-    must(view.usable >= 0 && *sentinel_status(&view));
+    require(view.usable >= 0 && *sentinel_status(&view));
 }
 
-/* false: there is no other answer. */
-static bool answer_next(struct redis_wire *wire)
+/* Returns false if no reply is left. */
+static bool process_next_reply(struct redis_wire *wire)
 {
     cleanup_strlist struct strlist reply = {0};
     int rc = redis_wire_reply(wire, &reply);
 
     if (reply.count)
-        tell_answer(&(struct ask){.fn = answered}, rc, &reply);
+        tell_answer(&(struct ask){.fn = on_reply}, rc, &reply);
     return reply.count;
 }
 
@@ -63,7 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     reader_new(&wire);
     redisReaderFeed(wire.reader, (const char *)data, size);
-    while (answer_next(&wire))
+    while (process_next_reply(&wire))
         ;
     redis_wire_close(&wire);
     return 0;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What an exit reason takes from HAProxy's own words: where and what, and no value of the
- * configuration. The lines are those of HAProxy 2.6.
+ * Tests that an exit reason keeps the location and cause of an HAProxy alert, but no configuration
+ * values. The samples come from HAProxy 2.6.
  */
 #include "haproxy/haproxy.h"
 
@@ -10,13 +10,13 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <string.h>
-// cmocka wants setjmp, stdarg and stddef before it
+// cmocka.h requires the headers above.
 #include <cmocka.h>
 
 #define ALERT "[NOTICE]   (7) : haproxy version is 2.6.12\n[ALERT]    (7) : config : "
 #define MORE  "... (see haproxy -c -f FILE)"
 
-static void no_value_is_told(void **state)
+static void alerts_omit_configuration_values(void **state)
 {
     static const char *const samples[][2] = {
         {"Fatal errors found in configuration.", "Fatal errors found in configuration."},
@@ -44,7 +44,7 @@ static void no_value_is_told(void **state)
     }
 }
 
-static void alerts_of_others_do_not_count(void **state)
+static void warnings_and_other_processes_are_ignored(void **state)
 {
     assert_null(haproxy_alert(ALERT "of process 7\n", 8));
     assert_null(haproxy_alert("[WARNING]  (7) : config : no alert\n", 0));
@@ -54,8 +54,8 @@ static void alerts_of_others_do_not_count(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_value_is_told),
-        cmocka_unit_test(alerts_of_others_do_not_count),
+        cmocka_unit_test(alerts_omit_configuration_values),
+        cmocka_unit_test(warnings_and_other_processes_are_ignored),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,13 +17,13 @@ static struct haproxy_primary *const redis = all.primary;
 
 static bool announce(uint64_t epoch)
 {
-    const struct announcement news = {
+    const struct announcement announcement = {
         .resource = "redis",
         .epoch = epoch,
         .count = 2,
         .server = {{"n1", "192.0.2.11", 6379}, {"n2", "192.0.2.12", 6379}}};
 
-    return haproxy_primaries_announce(&all, &news);
+    return haproxy_primaries_announce(&all, &announcement);
 }
 
 static void poll_twice(bool exists, const char *node)
@@ -52,14 +52,14 @@ static void pacemaker_decides_only_about_an_unconfirmed_primary(void **state)
 {
     poll_twice(true, NULL);
     assert_int_equal(redis->state, PRIMARY_ELECTED);
-    haproxy_primaries_doubt(&all, false);
+    haproxy_primaries_unconfirm(&all, false);
     haproxy_primary_polled(redis, true, NULL);
     assert_int_equal(redis->state, PRIMARY_ELECTED);
     haproxy_primary_polled(redis, true, NULL);
     assert_int_equal(redis->state, PRIMARY_NONE);
     poll_twice(true, "n2");
     assert_int_equal(redis->state, PRIMARY_ELECTED);
-    assert_string_equal(redis->news.server[0].host, "192.0.2.12");
+    assert_string_equal(redis->announcement.server[0].host, "192.0.2.12");
 }
 
 static void a_stale_attribute_does_not_undo_a_resignation(void **state)
@@ -99,8 +99,8 @@ static void servers_are_restored_without_a_primary(void **state)
     all.count = 0;
     haproxy_primaries_restore(&all, list);
     assert_int_equal(redis->state, PRIMARY_UNKNOWN);
-    assert_int_equal(redis->news.count, 1);
-    assert_string_equal(redis->news.server[0].host, "2001:db8::11");
+    assert_int_equal(redis->announcement.count, 1);
+    assert_string_equal(redis->announcement.server[0].host, "2001:db8::11");
 }
 
 int main(void)

@@ -1,99 +1,99 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/*
- * A real HAProxy asked on its stats socket, and answers of other releases and no answers at all.
- */
+/* Tests the stats socket client with sample replies, a real HAProxy, and unresponsive sockets. */
 #include "haproxy/haproxy.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
-// cmocka wants setjmp, stdarg and stddef before it
+// cmocka.h requires the headers above.
 #include <cmocka.h>
 
 #include "server_run.h"
 
-/* --- answers --- */
+/* ---- sample replies ---- */
 
-static void who_has_answered(void **state)
+static void worker_pid_is_parsed(void **state)
 {
-    assert_int_equal(haproxy_worker("Name: HAProxy\nPid: 4711\nStopping: 0\nNode: a\n"), 4711);
-    assert_int_equal(haproxy_worker("Name: HAProxy\nPid: 4711\nStopping: 1\nNode: a\n"), 0);
-    assert_int_equal(haproxy_worker("Unknown command.\n"), 0);
+    assert_int_equal(haproxy_worker_pid("Name: HAProxy\nPid: 4711\nStopping: 0\nNode: a\n"), 4711);
+    assert_int_equal(haproxy_worker_pid("Name: HAProxy\nPid: 4711\nStopping: 1\nNode: a\n"), 0);
+    assert_int_equal(haproxy_worker_pid("Unknown command.\n"), 0);
 }
 
-/* Columns in an order of their own: they are found by name. */
+/* The columns are in an unusual order, to show that they are looked up by name. */
 #define HEADER "# type,new,svname,status,last_chk,check_status,pxname,addr,scur,slim\n"
 #define OPEN   "0,,FRONTEND,OPEN,,,front,,,\n"
 #define BACK   "1,,BACKEND,UP,,,redis,,,\n"
 
 struct sample {
-    const char *rows, *backend, *trouble;
-    bool is_unsure;
+    const char *rows, *backend, *service_problem;
+    bool is_pending;
 };
 
 static const struct sample samples[] = {
-    {OPEN, .trouble = NULL},
+    {OPEN, .service_problem = NULL},
     {OPEN "2,,a,UP,\"L7OK, \"\"fine\"\"\",L7OK,redis,,,\n2,,b,DOWN,,L4CON,redis,,,\n" BACK,
-     .trouble = NULL},
-    {"2,,a,no check,,,redis,,,\n", .trouble = NULL},
-    {"2,,a,UP,,,redis,,,\n", .trouble = NULL}, /* it follows another's checks */
-    {"2,,a,UP,,* L7OK,redis,,,\n", .trouble = NULL},
-    {"2,,a,UP,,INI,redis,,,\n", .is_unsure = true},
-    {"2,,a,UP,,* INI,redis,,,\n", .is_unsure = true},
-    {"2,,a,UP,,UNK,redis,,,\n2,,b,DOWN,,L7RSP,redis,,,\n", .is_unsure = true},
-    {"2,,a,UP 1/3,,L7RSP,redis,,,\n", .is_unsure = true},
-    {"2,,a,NOLB,,L7OKC,redis,,,\n2,,b,DOWN,,L7RSP,redis,,,\n", .is_unsure = true},
-    {"2,,a,NOLB,,* L7OKC,redis,,,\n", .is_unsure = true},
-    {"2,,a,UP 1/3,,L7RSP,redis,,,\n2,,b,UP,,L7OK,redis,,,\n", .trouble = NULL},
+     .service_problem = NULL},
+    {"2,,a,no check,,,redis,,,\n", .service_problem = NULL},
+    {"2,,a,UP,,,redis,,,\n", .service_problem = NULL}, /* It tracks another server. */
+    {"2,,a,UP,,* L7OK,redis,,,\n", .service_problem = NULL},
+    {"2,,a,UP,,INI,redis,,,\n", .is_pending = true},
+    {"2,,a,UP,,* INI,redis,,,\n", .is_pending = true},
+    {"2,,a,UP,,UNK,redis,,,\n2,,b,DOWN,,L7RSP,redis,,,\n", .is_pending = true},
+    {"2,,a,UP 1/3,,L7RSP,redis,,,\n", .is_pending = true},
+    {"2,,a,NOLB,,L7OKC,redis,,,\n2,,b,DOWN,,L7RSP,redis,,,\n", .is_pending = true},
+    {"2,,a,NOLB,,* L7OKC,redis,,,\n", .is_pending = true},
+    {"2,,a,UP 1/3,,L7RSP,redis,,,\n2,,b,UP,,L7OK,redis,,,\n", .service_problem = NULL},
     {"2,,a,DOWN 1/2,,L7OK,redis,,,\n2,,b,MAINT,,INI,redis,,,\n2,,c,MAINT (via redis/b),,,redis,,,\n"
      "2,,d,DRAIN,,L7OK,redis,,,\n2,,e,NOLB,,L7OK,redis,,,\n",
-     .trouble = "no usable server in any backend: 0 of 5"},
+     .service_problem = "no usable server in any backend: 0 of 5"},
     {"2,,a,UP,,L7OK,other,,,\n2,,a,DOWN,,L4CON,redis,,,\n" BACK, .backend = "redis",
-     .trouble = "no usable server in redis: 0 of 1"},
+     .service_problem = "no usable server in redis: 0 of 1"},
     {"2,,a,UP,,L7OK,\"q\"\",\"\"\",,,\n", .backend = "q\",\""},
-    {BACK, .backend = "redis", .trouble = "no usable server in redis: 0 of 0"},
+    {BACK, .backend = "redis", .service_problem = "no usable server in redis: 0 of 0"},
     {OPEN "2,,a,UP,,L7OK,redis,,,\n", .backend = "front",
-     .trouble = "backend: \"front\" is not in the running configuration; expected the name of a "
-                "backend or "
-                "listen section"},
+     .service_problem =
+         "backend: \"front\" is not in the running configuration; expected the name of a "
+         "backend or "
+         "listen section"},
     {OPEN "0,,FRONTEND,STOP,,,old,,,\n2,,a,UP,,INI,redis,,,\n3,,sock,OPEN,,,front,,,\n",
-     .trouble = "1 of 2 listeners take no connections"},
+     .service_problem = "1 of 2 listeners take no connections"},
 };
 
-static void what_keeps_clients_from_a_server(void **state)
+static void service_problems_are_detected(void **state)
 {
     for (size_t i = 0; i < ARRAY_SIZE(samples); i++) {
-        cleanup_free char *answer = xasprintf("Name: HAProxy\n\n" HEADER "%s\n", samples[i].rows);
+        cleanup_free char *reply = xasprintf("Name: HAProxy\n\n" HEADER "%s\n", samples[i].rows);
         cleanup_haproxy_stat struct haproxy_stat stat;
-        cleanup_free char *trouble = NULL;
-        bool is_unsure;
+        cleanup_free char *service_problem = NULL;
+        bool is_pending;
 
-        assert_int_equal(haproxy_stat_read(answer, &stat), 0);
-        trouble = haproxy_trouble(&stat, samples[i].backend, &is_unsure);
-        if (!str_eq(trouble, samples[i].trouble) || is_unsure != samples[i].is_unsure)
-            fail_msg("%s: %s", samples[i].rows, trouble ? trouble : "no trouble");
+        assert_int_equal(haproxy_stat_read(reply, &stat), 0);
+        service_problem = haproxy_service_problem(&stat, samples[i].backend, &is_pending);
+        if (!str_eq(service_problem, samples[i].service_problem) ||
+            is_pending != samples[i].is_pending)
+            fail_msg("%s: %s", samples[i].rows, service_problem ? service_problem : "no problem");
     }
 }
 
-static void a_limit_of_connections_that_is_reached(void **state)
+static void reached_maxconn_is_detected(void **state)
 {
     static const struct {
-        int all, here, limit;
+        int all, frontend, limit;
     } loads[] = {{0, 0, 0}, {29, 19, 0}, {20, 20, 20}, {30, 10, 30}};
 
     for (size_t i = 0; i < ARRAY_SIZE(loads); i++) {
-        cleanup_free char *answer = xasprintf("Name: HAProxy\nMaxconn: 30\nCurrConns: %d\n\n" HEADER
-                                              "0,,FRONTEND,OPEN,,,front,,%d,20\n"
-                                              "1,,BACKEND,UP,,,redis,,9,2\n",
-                                              loads[i].all, loads[i].here);
+        cleanup_free char *reply = xasprintf("Name: HAProxy\nMaxconn: 30\nCurrConns: %d\n\n" HEADER
+                                             "0,,FRONTEND,OPEN,,,front,,%d,20\n"
+                                             "1,,BACKEND,UP,,,redis,,9,2\n",
+                                             loads[i].all, loads[i].frontend);
         cleanup_haproxy_stat struct haproxy_stat stat;
 
-        assert_int_equal(haproxy_stat_read(answer, &stat), 0);
-        assert_int_equal(haproxy_limit_reached(answer, &stat), loads[i].limit);
+        assert_int_equal(haproxy_stat_read(reply, &stat), 0);
+        assert_int_equal(haproxy_limit_reached(reply, &stat), loads[i].limit);
     }
 }
 
-static void statistics_that_are_none_are_refused(void **state)
+static void malformed_statistics_are_rejected(void **state)
 {
     static const char *const bad[] = {"",
                                       "\n",
@@ -108,11 +108,11 @@ static void statistics_that_are_none_are_refused(void **state)
         cleanup_haproxy_stat struct haproxy_stat stat;
 
         if (haproxy_stat_read(bad[i], &stat) != -EINVAL)
-            fail_msg("taken for statistics: \"%s\"", bad[i]);
+            fail_msg("accepted as statistics: \"%s\"", bad[i]);
     }
 }
 
-/* --- a real one --- */
+/* ---- a real HAProxy ---- */
 
 static const char config[] =
     "global\n"
@@ -143,88 +143,88 @@ static pid_t haproxy_spawn(void)
     assert_int_equal(file_write_atomic(path, text, 0600), 0);
     pid = server_spawn(argv);
     wait_for(({
-        cleanup_free char *answer = NULL;
+        cleanup_free char *reply = NULL;
 
-        haproxy_ask(socket, "show info", patience(), &answer) == 0;
+        haproxy_request(socket, "show info", patience(), &reply) == 0;
     }));
     return pid;
 }
 
-static char *trouble_of(const char *backend)
+static char *current_problem(const char *backend)
 {
-    cleanup_free char *socket = scratch_path("stats.sock"), *answer = NULL;
+    cleanup_free char *socket = scratch_path("stats.sock"), *reply = NULL;
     cleanup_haproxy_stat struct haproxy_stat stat;
-    bool is_unsure;
+    bool is_pending;
 
-    assert_int_equal(haproxy_ask(socket, "show info;show stat", patience(), &answer), 0);
-    assert_int_equal(haproxy_stat_read(answer, &stat), 0);
-    assert_int_not_equal(haproxy_worker(answer), 0);
-    return haproxy_trouble(&stat, backend, &is_unsure);
+    assert_int_equal(haproxy_request(socket, "show info;show stat", patience(), &reply), 0);
+    assert_int_equal(haproxy_stat_read(reply, &stat), 0);
+    assert_int_not_equal(haproxy_worker_pid(reply), 0);
+    return haproxy_service_problem(&stat, backend, &is_pending);
 }
 
-static bool has_trouble(const char *backend, const char *words)
+static bool has_problem(const char *backend, const char *text)
 {
-    cleanup_free char *trouble = trouble_of(backend);
+    cleanup_free char *service_problem = current_problem(backend);
 
-    return trouble && strstr(trouble, words);
+    return service_problem && strstr(service_problem, text);
 }
 
-static void order(const char *command)
+static void run_command(const char *command)
 {
-    cleanup_free char *socket = scratch_path("stats.sock"), *answer = NULL;
+    cleanup_free char *socket = scratch_path("stats.sock"), *reply = NULL;
 
-    assert_int_equal(haproxy_ask(socket, command, patience(), &answer), 0);
-    assert_string_equal(answer, "\n"); /* no complaint */
+    assert_int_equal(haproxy_request(socket, command, patience(), &reply), 0);
+    assert_string_equal(reply, "\n"); /* An empty reply means success. */
 }
 
-static void haproxy_tells_of_itself(void **state)
+static void state_of_a_real_haproxy_is_read(void **state)
 {
-    cleanup_free char *socket = scratch_path("stats.sock"), *answer = NULL;
+    cleanup_free char *socket = scratch_path("stats.sock"), *reply = NULL;
     pid_t pid = haproxy_spawn();
 
-    assert_int_equal(haproxy_ask(socket, "show info", patience(), &answer), 0);
-    assert_int_equal(haproxy_worker(answer), pid);
-    assert_null(trouble_of("redis"));
-    assert_true(has_trouble("absent", "absent"));
-    order("set server redis/up state drain");
-    order("set server redis/unchecked state maint");
-    wait_for(has_trouble("redis", "0 of 4")); /* until `down` was checked */
-    assert_null(trouble_of(NULL));
-    order("disable frontend front");
-    assert_true(has_trouble("redis", "listeners"));
+    assert_int_equal(haproxy_request(socket, "show info", patience(), &reply), 0);
+    assert_int_equal(haproxy_worker_pid(reply), pid);
+    assert_null(current_problem("redis"));
+    assert_true(has_problem("absent", "absent"));
+    run_command("set server redis/up state drain");
+    run_command("set server redis/unchecked state maint");
+    wait_for(has_problem("redis", "0 of 4")); /* The server `down` needs one check. */
+    assert_null(current_problem(NULL));
+    run_command("disable frontend front");
+    assert_true(has_problem("redis", "listeners"));
     server_kill(pid);
 }
 
-static void nobody_there_is_told_from_no_answer(void **state)
+static void absence_is_distinguished_from_a_timeout(void **state)
 {
-    cleanup_free char *socket = scratch_path("stats.sock"), *answer = NULL;
-    char far[200];
+    cleanup_free char *socket = scratch_path("stats.sock"), *reply = NULL;
+    char long_path[200];
     pid_t pid;
 
-    memset(far, 'x', sizeof(far) - 1);
-    far[sizeof(far) - 1] = '\0';
-    assert_int_equal(haproxy_ask(socket, "show info", patience(), &answer), -ENOENT);
-    assert_int_equal(haproxy_ask(far, "show info", patience(), &answer), -ENAMETOOLONG);
+    memset(long_path, 'x', sizeof(long_path) - 1);
+    long_path[sizeof(long_path) - 1] = '\0';
+    assert_int_equal(haproxy_request(socket, "show info", patience(), &reply), -ENOENT);
+    assert_int_equal(haproxy_request(long_path, "show info", patience(), &reply), -ENAMETOOLONG);
     pid = haproxy_spawn();
     server_freeze(pid);
-    assert_int_equal(haproxy_ask(socket, "show info", deadline_in(50), &answer), -ETIMEDOUT);
-    assert_int_equal(haproxy_ask(socket, "show info", deadline_in(-1), &answer), -ETIMEDOUT);
-    assert_null(answer);
+    assert_int_equal(haproxy_request(socket, "show info", deadline_in(50), &reply), -ETIMEDOUT);
+    assert_int_equal(haproxy_request(socket, "show info", deadline_in(-1), &reply), -ETIMEDOUT);
+    assert_null(reply);
     server_kill(pid);
-    assert_int_equal(haproxy_ask(socket, "show info", patience(), &answer), -ECONNREFUSED);
+    assert_int_equal(haproxy_request(socket, "show info", patience(), &reply), -ECONNREFUSED);
 }
 
-static void deadline_holds_though_bytes_come(void **state)
+static void deadline_applies_to_an_endless_reply(void **state)
 {
     cleanup_free char *socket = scratch_path("stats.sock");
     pid_t flood = unix_flood(socket, "Name: "), client = fork();
     int status;
 
     if (client == 0) {
-        char *answer;
+        char *reply;
 
         scratch_forget();
-        _exit(haproxy_ask(socket, "show info", deadline_in(FLOOD_DEADLINE_MS), &answer) ==
+        _exit(haproxy_request(socket, "show info", deadline_in(FLOOD_DEADLINE_MS), &reply) ==
                       -ETIMEDOUT
                   ? 0
                   : 1);
@@ -234,9 +234,9 @@ static void deadline_holds_though_bytes_come(void **state)
     server_kill(flood);
 }
 
-static void full_backlog_is_waited_for(void **state)
+static void full_backlog_is_retried_until_the_deadline(void **state)
 {
-    cleanup_free char *path = scratch_path("stats.sock"), *answer = NULL;
+    cleanup_free char *path = scratch_path("stats.sock"), *reply = NULL;
     cleanup_close int listening = unix_listen(path);
     int waiting[64];
     size_t count = 0;
@@ -251,7 +251,7 @@ static void full_backlog_is_waited_for(void **state)
             break;
     }
     assert_int_equal(errno, EAGAIN);
-    assert_int_equal(haproxy_ask(path, "show info", deadline_in(30), &answer), -ETIMEDOUT);
+    assert_int_equal(haproxy_request(path, "show info", deadline_in(30), &reply), -ETIMEDOUT);
     for (size_t i = 0; i <= count; i++)
         close(waiting[i]);
 }
@@ -259,14 +259,14 @@ static void full_backlog_is_waited_for(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(who_has_answered),
-        cmocka_unit_test(what_keeps_clients_from_a_server),
-        cmocka_unit_test(a_limit_of_connections_that_is_reached),
-        cmocka_unit_test(statistics_that_are_none_are_refused),
-        cmocka_unit_test_setup(haproxy_tells_of_itself, scratch_empty),
-        cmocka_unit_test_setup(nobody_there_is_told_from_no_answer, scratch_empty),
-        cmocka_unit_test_setup(deadline_holds_though_bytes_come, scratch_empty),
-        cmocka_unit_test_setup(full_backlog_is_waited_for, scratch_empty),
+        cmocka_unit_test(worker_pid_is_parsed),
+        cmocka_unit_test(service_problems_are_detected),
+        cmocka_unit_test(reached_maxconn_is_detected),
+        cmocka_unit_test(malformed_statistics_are_rejected),
+        cmocka_unit_test_setup(state_of_a_real_haproxy_is_read, scratch_empty),
+        cmocka_unit_test_setup(absence_is_distinguished_from_a_timeout, scratch_empty),
+        cmocka_unit_test_setup(deadline_applies_to_an_endless_reply, scratch_empty),
+        cmocka_unit_test_setup(full_backlog_is_retried_until_the_deadline, scratch_empty),
     };
 
     return cmocka_run_group_tests_name("haproxy_stats", tests, scratch_make, scratch_remove);

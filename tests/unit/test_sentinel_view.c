@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/*
- * Sentinel's lists, and what they say of its state.
- */
+/* Tests the parsing of Sentinel's replies, and the status that is derived from them. */
 #include "sentinel/sentinel.h"
 
 #include <setjmp.h>
@@ -9,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
-// cmocka wants setjmp, stdarg, stddef and stdint before it
+// cmocka.h requires the headers above.
 #include <cmocka.h>
 
 #define PRIMARY(name, host, flags, epoch)                                                          \
@@ -21,7 +19,7 @@
         .item = (char *[]){__VA_ARGS__}, .count = sizeof((char *[]){__VA_ARGS__}) / sizeof(char *) \
     }
 
-static void each_primary_is_read_and_what_is_beyond_the_room_left_out(void **unused)
+static void entries_are_parsed_up_to_the_limit(void **unused)
 {
     struct strlist list = LIST(PRIMARY("shop", "192.0.2.11", "master", "7"),
                                PRIMARY("cache", "n2.example", "master,s_down,o_down", "9"));
@@ -32,13 +30,13 @@ static void each_primary_is_read_and_what_is_beyond_the_room_left_out(void **unu
     assert_string_equal(entries[0].name, "shop");
     assert_string_equal(entries[0].host, "192.0.2.11");
     assert_int_equal(entries[0].port, 6379);
-    assert_int_equal(entries[0].others, 2);
+    assert_int_equal(entries[0].other_sentinels, 2);
     assert_false(entries[0].is_sdown || entries[0].is_odown);
     assert_true(entries[1].is_sdown && entries[1].is_odown);
     assert_int_equal(entries[1].epoch, 9);
 }
 
-static void what_is_no_such_list_has_no_entries(void **unused)
+static void malformed_replies_are_tolerated(void **unused)
 {
     struct strlist lists[] = {{0},
                               LIST("name"),
@@ -56,7 +54,7 @@ static void what_is_no_such_list_has_no_entries(void **unused)
     }
 }
 
-static void the_worst_is_the_status(void **unused)
+static void status_is_the_most_severe_condition(void **unused)
 {
     struct sentinel_view view = {.is_tilt = true};
 
@@ -77,9 +75,9 @@ static void the_worst_is_the_status(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_primary_is_read_and_what_is_beyond_the_room_left_out),
-        cmocka_unit_test(what_is_no_such_list_has_no_entries),
-        cmocka_unit_test(the_worst_is_the_status),
+        cmocka_unit_test(entries_are_parsed_up_to_the_limit),
+        cmocka_unit_test(malformed_replies_are_tolerated),
+        cmocka_unit_test(status_is_the_most_severe_condition),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * HAProxy's worker says which connections are to be reset, and may be somebody else's by now. Here
- * this process is the one that it names.
+ * HAProxy's reply names the process whose connections are to be reset, and that PID must be
+ * verified. In this test, the reply names the test process itself.
  */
-#include "haproxy/follow.c"
+#include "haproxy/updater.c"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
-// cmocka wants setjmp, stdarg and stddef before it
+// cmocka.h requires the headers above.
 #include <cmocka.h>
 
 #include "scratch.h"
@@ -17,8 +17,8 @@
 #include <poll.h>
 #include <sys/socket.h>
 
-/* What a worker may answer: a client of that address is connected to descriptor `fd` of ours. */
-static char *answer_of_worker(int fd, int port)
+/* Returns a reply in which a client with that port is connected to our descriptor `fd`. */
+static char *worker_reply(int fd, int port)
 {
     return xasprintf("\nPid: %d\n\n0x1: proto=tcpv4 src=127.0.0.1:%d fe=w be=w srv=n1 "
                      "scf=[8,200h,fd=%d] scb=[3,1h,fd=-1]\n",
@@ -27,17 +27,17 @@ static char *answer_of_worker(int fd, int port)
 
 static bool is_reset(int fd)
 {
-    struct pollfd ask = {.fd = fd, .events = POLLIN};
+    struct pollfd poller = {.fd = fd, .events = POLLIN};
 
-    return poll(&ask, 1, 0) == 1;
+    return poll(&poller, 1, 0) == 1;
 }
 
 static void only_connections_of_haproxy_are_reset(void **state)
 {
-    cleanup_free char *log = xasprintf("%s/haproxy.log", scratch_dir), *answer = NULL;
+    cleanup_free char *log = xasprintf("%s/haproxy.log", scratch_dir), *reply = NULL;
     const struct ocf_context context = {.run_dir = scratch_dir};
     char *names[] = {"w/n1", NULL};
-    const struct strlist left = {.count = 1, .item = names};
+    const struct strlist to_disconnect = {.count = 1, .item = names};
     cleanup_close int listener = socket(AF_INET, SOCK_STREAM, 0), error = dup(STDERR_FILENO);
     cleanup_close int client = socket(AF_INET, SOCK_STREAM, 0), server = -1;
     cleanup_close int ours = open(log, O_WRONLY | O_CREAT | O_APPEND, 0600);
@@ -46,19 +46,20 @@ static void only_connections_of_haproxy_are_reset(void **state)
     int count;
 
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    assert_int_equal(listen(listener, 1), 0); /* at any address */
+    assert_int_equal(listen(listener, 1), 0); /* This binds the wildcard address. */
     assert_int_equal(getsockname(listener, (struct sockaddr *)&address, &size), 0);
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     assert_int_equal(connect(client, (struct sockaddr *)&address, size), 0);
     server = accept(listener, (struct sockaddr *)&address, &size);
-    answer = answer_of_worker(server, ntohs(address.sin_port));
+    reply = worker_reply(server, ntohs(address.sin_port));
 
-    assert_int_equal(disconnect_clients(&context, "", &left, answer), 0);
+    assert_int_equal(disconnect_clients(&context, "", &to_disconnect, reply), 0);
     assert_false(is_reset(client));
     dup2(ours, STDERR_FILENO);
-    count = disconnect_clients(&context, "", &left, answer);
+    count = disconnect_clients(&context, "", &to_disconnect, reply);
     dup2(error, STDERR_FILENO);
-    assert_true(count == 1 ? is_reset(client) : count <= 0); /* valgrind knows no pidfd_getfd */
+    assert_true(count == 1 ? is_reset(client)
+                           : count <= 0); /* Valgrind does not support pidfd_getfd. */
 }
 
 int main(void)

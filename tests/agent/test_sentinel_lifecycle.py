@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""ocf:redis-ha:sentinel against real Sentinels: a life from start to stop, and what a monitor finds."""
+"""Tests starting, monitoring and stopping ocf:redis-ha:sentinel with real Sentinel processes."""
 
 import pytest
 
@@ -26,18 +26,18 @@ def test_life_cycle(sentinel):
     assert agent.must("monitor", ocf.NOT_RUNNING, interval=5000).reason is None
 
 
-def test_runs_as_its_user_with_a_file_of_its_own(sentinel):
+def test_runs_unprivileged_with_a_private_configuration(sentinel):
     sentinel.agent.must("start", quorum=3, down_after="1500")
     assert ocf.status(sentinel.agent.recorded_pid())["Uid"].split()[0] != "0"
     assert sentinel.file.owner() == SERVER and sentinel.file.stat().st_mode & 0o777 == 0o600
     assert sentinel.file.parent.stat().st_mode & 0o777 == 0o700
-    said = sentinel.master()
-    assert (said["quorum"], said["down-after-milliseconds"], said["failover-timeout"]) == ("3", "1500", NEVER)
+    fields = sentinel.master()
+    assert (fields["quorum"], fields["down-after-milliseconds"], fields["failover-timeout"]) == ("3", "1500", NEVER)
     assert sentinel.as_agent("SENTINEL", "CONFIG", "GET", "announce-ip") == ["announce-ip", "127.0.0.1"]
 
 
-def test_its_file_is_written_anew_at_each_start_and_its_id_stays(sentinel, redis_port, redis_id):
-    """Whatever Sentinel has made of the file, or somebody else who runs as its user."""
+def test_configuration_is_regenerated_and_the_id_is_kept(sentinel, redis_port, redis_id):
+    """Changes to the file by Sentinel, or by anyone else who runs as its user, must have no effect."""
     primary = redis_port()
     note(redis_id, primary)
     sentinel.agent.must("start")
@@ -53,7 +53,7 @@ def test_its_file_is_written_anew_at_each_start_and_its_id_stays(sentinel, redis
 
 
 @pytest.mark.gate
-def test_reload_sets_values_while_it_runs(sentinel):
+def test_reload_applies_values_without_a_restart(sentinel):
     sentinel.agent.must("start")
     pid = sentinel.agent.recorded_pid()
     sentinel.agent.must("reload-agent", down_after=700)
@@ -61,23 +61,23 @@ def test_reload_sets_values_while_it_runs(sentinel):
     assert sentinel.agent.recorded_pid() == pid and ocf.is_alive(pid)
 
 
-def test_what_is_not_given_is_derived(sentinel, redis_port, redis_id):
-    """down_after from the redis resource's."""
+def test_defaults_are_derived(sentinel, redis_port, redis_id):
+    """The default for down_after is derived from the Redis resource."""
     note(redis_id, redis_port())
     (ocf.RUN_DIR / "redis" / redis_id / "watch.params").write_text("port 6379\ndown_after 3000\n")
     sentinel.agent.must("start")
     assert (sentinel.master()["quorum"], sentinel.master()["down-after-milliseconds"]) == ("2", "1500")
 
 
-def test_the_clones_id_stands_for_the_resource(sentinel, redis_port, redis_id):
+def test_clone_id_is_accepted_for_the_redis_resource(sentinel, redis_port, redis_id):
     primary = redis_port()
     note(redis_id, primary)
     sentinel.agent.must("start", redis=f"{redis_id}-clone")
     assert sentinel.names() == primary
 
 
-def test_clients_may_ask_and_subscribe_and_change_nothing(sentinel):
-    """A forged hello would send all clients elsewhere, and Redis's password with them."""
+def test_clients_may_only_query_and_subscribe(sentinel):
+    """A forged hello would redirect all clients, and disclose the Redis password to the new address."""
     sentinel.agent.must("start")
     assert ask(sentinel.port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
     assert ask(sentinel.port, "SENTINEL", "SENTINELS", "mymaster") == []
@@ -116,7 +116,7 @@ def test_frozen(sentinel, until):
     assert not ocf.is_alive(pid)
 
 
-def test_level_10_tells_in_sentinels_words_that_there_is_no_quorum(sentinel):
+def test_deep_monitor_reports_a_missing_quorum(sentinel):
     sentinel.agent.must("start")
     sentinel.agent.must("monitor")
     assert "NOQUORUM 1 usable" in sentinel.agent.must("monitor", ocf.DEGRADED, level=10).reason
@@ -124,7 +124,7 @@ def test_level_10_tells_in_sentinels_words_that_there_is_no_quorum(sentinel):
     sentinel.agent.must("monitor", level=10)
 
 
-def test_one_that_watches_nobody_any_more_is_started_again(sentinel):
+def test_monitor_fails_if_the_primary_was_removed(sentinel):
     sentinel.agent.must("start")
     sentinel.as_agent("SENTINEL", "REMOVE", "mymaster")
     assert "No such master" in sentinel.agent.must("monitor", ocf.ERR_GENERIC).reason

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""ocf:redis-ha:haproxy against real HAProxy processes: a life from start to stop."""
+"""Tests starting and stopping ocf:redis-ha:haproxy with real HAProxy processes."""
 
 import shutil
 import uuid
@@ -28,7 +28,7 @@ def test_life_cycle(proxy):
     assert haproxy.must("monitor", ocf.NOT_RUNNING, interval=2000).reason is None
 
 
-def test_a_folder_of_files(proxy, agent, folder, port):
+def test_configuration_directory(proxy, agent, folder, port):
     second = port()
     (folder / "conf").mkdir()
     (folder / "conf/10-base.cfg").write_text(proxy.file.read_text())
@@ -38,7 +38,7 @@ def test_a_folder_of_files(proxy, agent, folder, port):
     assert not proxy.refuses() and not proxy.refuses(second)
 
 
-def test_makes_the_folders_below_run_that_a_boot_has_emptied(proxy):
+def test_creates_missing_directories_under_run(proxy):
     folder = Path("/run") / f"redis-ha-test-{uuid.uuid4().hex}"
     proxy.socket = folder / "deeper" / "admin.sock"
     proxy.write(LISTEN.format(name="more", port=proxy.pick_port(), server=1, check="")
@@ -60,8 +60,8 @@ def test_runs_as_user(proxy):
     proxy.agent.must("start", user="nobody", reload_token="1")
     proxy.agent.must("reload-agent", user="nobody", reload_token="2")
     proxy.agent.must("monitor", user="nobody", reload_token="2")
-    said = ocf.status(proxy.worker)
-    assert "0" not in said["Uid"].split() + said["Gid"].split()
+    fields = ocf.status(proxy.worker)
+    assert "0" not in fields["Uid"].split() + fields["Gid"].split()
 
 
 # ---- stop ----
@@ -74,8 +74,8 @@ def test_stop_drains(proxy, echo, until):
     with proxy.connect() as client:
         assert talks(client)
         stop = proxy.agent.begin("stop", drain_timeout=60, timeout_ms=60000)
-        until(proxy.refuses, "no new connection is taken")
-        assert talks(client, b"a last word") and stop.poll() is None
+        until(proxy.refuses, "new connections are refused")
+        assert talks(client, b"still connected") and stop.poll() is None
     result = proxy.agent.finish(stop, "stop")
     assert result.code == ocf.SUCCESS and "ended now" not in result.log
 
@@ -87,13 +87,13 @@ def test_stop_drains_old_workers_too(proxy, echo, until):
         assert talks(client)
         proxy.agent.must("reload-agent", reload_token="2")
         stop = proxy.agent.begin("stop", drain_timeout=60, timeout_ms=60000)
-        until(proxy.refuses, "no new connection is taken")
-        assert talks(client, b"a last word") and stop.poll() is None
+        until(proxy.refuses, "new connections are refused")
+        assert talks(client, b"still connected") and stop.poll() is None
     assert proxy.agent.finish(stop, "stop").code == ocf.SUCCESS
 
 
 @pytest.mark.parametrize("drain_timeout, timeout_ms", [(0, 20000), (1, 20000), (600, 8000)])
-def test_stop_ends_sessions_in_time(proxy, echo, drain_timeout, timeout_ms):
+def test_stop_closes_sessions_before_its_timeout(proxy, echo, drain_timeout, timeout_ms):
     proxy.write(server=echo)
     proxy.agent.must("start")
     master = proxy.agent.recorded_pid()
