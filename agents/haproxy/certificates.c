@@ -184,8 +184,8 @@ static char *test_listener_certificate(const struct inspection *inspection, char
         return NULL;
     if (is_trusted_by_a_configured_ca(inspection, &files))
         return NULL;
-    return xasprintf("TLS: %s lacks an intermediate certificate or has another CA (%s); to load it "
-                     "anyway, set a new reload_token",
+    return xasprintf("TLS: %s lacks an intermediate certificate or has a different CA (%s); change "
+                     "reload_token to load it anyway",
                      certificate, issuers.item[issuers.count - 1]);
 }
 

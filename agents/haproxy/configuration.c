@@ -68,7 +68,7 @@ static int list_files(const char *parameter, const char *path, struct strlist *f
     int rc = expand_path(path, files);
 
     if (rc)
-        *problem = xasprintf("%s: \"%s\": %s; expected a file, or a folder that has *.cfg",
+        *problem = xasprintf("%s: \"%s\": %s; expected a file, or a directory with *.cfg files",
                              parameter, path, strerror(-rc));
     return rc;
 }
@@ -205,7 +205,7 @@ static char *find_unset_variable(const struct strlist *line, void *data)
         if (!*name || has_default || str_starts(name, "HAPROXY_"))
             continue;
         if (!strlist_lookup(variables, name))
-            return xasprintf("%s is not set (environment); this line would listen at all addresses",
+            return xasprintf("%s is not set in environment; this line would bind all addresses",
                              name);
     }
     return NULL;
@@ -269,7 +269,7 @@ static int run_check(const struct haproxy_server *server, char **problem)
     haproxy_command_line(server, "-c", &argv);
     rc = run_program_as(&options, (const char *const *)argv.item, &result);
     if (rc) {
-        *problem = xasprintf("`%s -c` could not be run: %s", server->binary, strerror(-rc));
+        *problem = xasprintf("Could not run `%s -c`: %s", server->binary, strerror(-rc));
         return rc;
     }
     if (result.exit_code == 0)
@@ -278,8 +278,8 @@ static int run_check(const struct haproxy_server *server, char **problem)
     if (*problem)
         return is_resolver_failure(result.output) ? -EAGAIN : -EINVAL;
     /* Without an alert, HAProxy was killed or could not start at all. */
-    *problem = xasprintf("`%s -c -f %s` exits with %d", server->binary, server->params->config,
-                         result.exit_code);
+    *problem = xasprintf("`%s -c -f %s` exited with status %d", server->binary,
+                         server->params->config, result.exit_code);
     return -EIO;
 }
 
@@ -294,8 +294,9 @@ int haproxy_config_check(const struct haproxy_server *server, char **problem)
         const char *assignment = server->environment.item[i];
 
         if (!strchr(assignment, '=')) {
-            *problem = xasprintf("environment: \"%s\" is not NAME=VALUE; quote a value with blanks",
-                                 assignment);
+            *problem =
+                xasprintf("environment: \"%s\" is not NAME=VALUE; quote values that contain spaces",
+                          assignment);
             return -EINVAL;
         }
         strlist_add(&variables, xstrdup(assignment));

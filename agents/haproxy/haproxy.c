@@ -63,7 +63,7 @@ static void ensure_helper(const struct haproxy_server *server)
     if (helper_ping(server->context, line))
         return;
     helper_launch(server->context, haproxy_param_table, server->params,
-                  "the end of HAProxy is noticed at monitors only");
+                  "only the monitor operation will detect an HAProxy failure");
     if (!helper_is_running(server->context))
         haproxy_release_servers(server->context);
 }
@@ -110,7 +110,8 @@ static void record_reload(const struct haproxy_server *server, const char *probl
  */
 static enum ocf_exit report_rejected_reload(const char *problem)
 {
-    return ocf_fail(OCF_SUCCESS, "not reloaded, the running configuration stays: %s", problem);
+    return ocf_fail(OCF_SUCCESS, "HAProxy was not reloaded and keeps its configuration: %s",
+                    problem);
 }
 
 static enum ocf_exit reload(struct haproxy_server *server)
@@ -160,7 +161,7 @@ static enum ocf_exit haproxy_reload_agent(const struct ocf_context *context, con
 
     haproxy_server_open(&server, context, params);
     if (find_master(&server) != PROC_ALIVE)
-        return ocf_fail(OCF_ERR_GENERIC, "HAProxy cannot be reloaded: it does not run");
+        return ocf_fail(OCF_ERR_GENERIC, "Cannot reload HAProxy: it is not running");
     return str_eq(token, current_token(&server)) ? OCF_SUCCESS : reload_on_request(&server);
 }
 
@@ -183,8 +184,9 @@ static enum ocf_exit poll_and_publish(struct haproxy_server *server)
     while (rc && rc != -ETIMEDOUT && deadline_sleep(deadline, POLL_MS));
     publish_status(server, rc ? "down" : server->status);
     if (rc)
-        return ocf_fail(OCF_ERR_GENERIC, "HAProxy, master %d, at %s: %s", (int)server->process.pid,
-                        server->socket, rc == -ETIMEDOUT ? "no answer in time" : strerror(-rc));
+        return ocf_fail(OCF_ERR_GENERIC, "HAProxy (PID %d) does not respond on %s: %s",
+                        (int)server->process.pid, server->socket,
+                        rc == -ETIMEDOUT ? "timed out" : strerror(-rc));
     return OCF_SUCCESS;
 }
 
@@ -201,7 +203,7 @@ static char *check_vips(const struct haproxy_server *server)
     if (server->context->in_cluster)
         rc = haproxy_check_vips(server, &unreachable, &stale_bind);
     if (rc)
-        log_info("HAProxy's floating addresses could not be found out: %s", strerror(-rc));
+        log_info("Could not determine HAProxy's virtual IPs: %s", strerror(-rc));
     else
         (void)state_file_write(server->context->run_dir, UNBOUND_VIP_FILE, unreachable);
     return stale_bind;
@@ -229,7 +231,8 @@ static enum ocf_exit report_degradation(const struct haproxy_server *server)
     if (certificate)
         return ocf_fail(OCF_DEGRADED, "%s; not reloaded", certificate);
     if (refusal)
-        return ocf_fail(OCF_DEGRADED, "%s; not reloaded, what ran before goes on", refusal);
+        return ocf_fail(OCF_DEGRADED,
+                        "%s; not reloaded, the previous configuration is still in use", refusal);
     if (mixed) {
         problem = finding_reason(FINDING_HAPROXY_ROUTES_TO_REPLICAS, "backend", mixed);
         return ocf_fail(OCF_DEGRADED, "%s", problem);
@@ -246,7 +249,7 @@ static enum ocf_exit report_degradation(const struct haproxy_server *server)
     if (!context->params_valid || !has_config_changed(server))
         return OCF_SUCCESS;
     return ocf_fail(OCF_DEGRADED,
-                    "config: \"%s\" on disk is not what runs; a new reload_token loads it",
+                    "config: \"%s\" has changed on disk; change reload_token to load it",
                     server->params->config);
 }
 
@@ -265,7 +268,7 @@ static enum ocf_exit haproxy_monitor(const struct ocf_context *context, const vo
         publish_status(&server, "down");
     }
     if (state != PROC_ALIVE)
-        return server_report_absence(context, state, &server.process, "HAProxy, master",
+        return server_report_absence(context, state, &server.process, "HAProxy master, PID",
                                      server.log_path);
     server_log_trim(server.log_path);
     if (may_reconfigure) {
@@ -349,12 +352,16 @@ static const struct ocf_action haproxy_actions[] = {
 
 static const struct ocf_agent haproxy_agent = {
     .name = "haproxy",
-    .shortdesc = "HAProxy with checked reloads and drained stops",
-    .longdesc = "Runs an HAProxy, as a clone with one on every node or plain. The configuration "
-                "is checked by HAProxy before each start and reload; a bad one leaves what runs as "
-                "it is. Health is asked over a stats socket and published as the node attribute "
-                "<resource>-status. A stop lets open sessions end first. An HAProxy that somebody "
-                "else has started is left alone: a start fails and says how to end it.",
+    .shortdesc = "Manages HAProxy with validated reloads and graceful stops",
+    .longdesc =
+        "Manages an HAProxy instance, either as a clone with one instance per node or as a "
+        "primitive. The configuration is validated before every start and reload, and an invalid "
+        "one does not affect the running instance. The agent monitors HAProxy through a private "
+        "stats socket and publishes the result in the node attribute <resource>-status (up, "
+        "degraded, draining or down). The helper daemon haproxy-watch restarts a failed HAProxy "
+        "and routes write backends to the elected Redis primary. A stop drains established "
+        "sessions first. The agent never stops an HAProxy that it did not start: the start fails, "
+        "and the exit reason shows how to stop the other instance.",
     .params = haproxy_param_table,
     .params_size = sizeof(struct haproxy_params),
     .actions = haproxy_actions,

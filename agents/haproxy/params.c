@@ -12,9 +12,10 @@ const struct param haproxy_param_table[] = {
         .name = "binary",
         .type = PARAM_PATH,
         .offset = FIELD(binary),
-        .default_shown = "the haproxy that is installed",
-        .shortdesc = "HAProxy program",
-        .longdesc = "Path of the HAProxy program.",
+        .default_shown = "the installed haproxy",
+        .shortdesc = "HAProxy executable",
+        .longdesc = "Absolute path of the HAProxy executable. Set this only if HAProxy is "
+                    "installed in a non-standard location.",
     },
     {
         .name = "config",
@@ -22,51 +23,53 @@ const struct param haproxy_param_table[] = {
         .offset = FIELD(config),
         .default_text = "/etc/haproxy/haproxy.cfg",
         .unique_group = "config",
-        .shortdesc = "Configuration, a file or a folder of files",
+        .shortdesc = "Configuration file or directory",
         .longdesc =
-            "HAProxy's configuration: a file, or a folder whose *.cfg files HAProxy reads "
-            "in the order of their names. The agent checks it before each start and reload, "
-            "and never writes it. /etc/default/haproxy and haproxy.service do not count.",
+            "Path of the HAProxy configuration file, or of a directory whose *.cfg files are "
+            "loaded in lexical order. The agent validates the configuration before every start and "
+            "reload, and never modifies it. Settings in /etc/default/haproxy and haproxy.service "
+            "are not used; see extra_config and environment.",
     },
     {
         .name = "extra_config",
         .type = PARAM_PATH,
         .offset = FIELD(extra_config),
         .default_shown = "none",
-        .shortdesc = "More configuration, a file or a folder of files",
-        .longdesc = "A second file or folder, which HAProxy reads after config, as by a second "
-                    "option -f.",
+        .shortdesc = "Additional configuration file or directory",
+        .longdesc = "Path of a second file or directory to load after config. This is equivalent "
+                    "to a second -f option on HAProxy's command line.",
     },
     {
         .name = "environment",
         .type = PARAM_STRING,
         .offset = FIELD(environment),
         .default_shown = "none",
-        .shortdesc = "Variables for the configuration: NAME=VALUE ...",
-        .longdesc = "Variables that the configuration uses, such as REDIS_IP=192.0.2.10 for a line "
-                    "with ${REDIS_IP}. Blanks separate them; quote a value that has some. "
-                    "Everybody who may read the cluster's configuration sees them: for a password "
-                    "write `setenv` into the global section instead.",
+        .shortdesc = "Environment variables (NAME=VALUE ...)",
+        .longdesc = "Space-separated environment variables for use in the configuration, for "
+                    "example REDIS_IP=192.0.2.10 for a line that contains ${REDIS_IP}. Quote "
+                    "values that contain spaces. Anyone who can read the CIB can see these values, "
+                    "so define passwords with setenv in the global section instead.",
     },
     {
         .name = "user",
         .type = PARAM_STRING,
         .offset = FIELD(user),
-        .default_shown = "the `user` of config",
+        .default_shown = "the user set in the configuration",
         .shortdesc = "User to run as",
-        .longdesc = "The system user that HAProxy's worker changes to once it listens, in the "
-                    "place of the `user` in its configuration.",
+        .longdesc = "System user that the HAProxy worker switches to after binding its listeners. "
+                    "Overrides the user directive in the configuration.",
     },
     {
         .name = "backend",
         .type = PARAM_STRING,
         .offset = FIELD(backend),
         .default_shown = "all",
-        .shortdesc = "Backend whose usable servers count",
-        .longdesc = "The backend (or listen section) that must have a usable server for this "
-                    "HAProxy to count as up. Without it, any usable server counts. Backends "
-                    "whose checks expect the primary role only ever lead to the elected primary. "
-                    "So does this backend if its checks accept any role.",
+        .shortdesc = "Backend that determines the status",
+        .longdesc = "Name of the backend or listen section that must have a usable server for the "
+                    "node attribute <resource>-status to be up. If not set, a usable server in any "
+                    "backend is sufficient. Backends whose health checks require the primary role "
+                    "are always routed to the elected primary only. The same applies to this "
+                    "backend if its health checks accept any role.",
     },
     {
         .name = "drain_timeout",
@@ -76,10 +79,11 @@ const struct param haproxy_param_table[] = {
         .min = 0,
         .max = 86400,
         .reloadable = true,
-        .shortdesc = "How long open sessions may go on at a stop (s)",
-        .longdesc = "At a stop, HAProxy takes no new connection from the first moment; sessions "
-                    "that are open may go on for so many seconds, but never beyond the stop "
-                    "operation's own timeout.",
+        .shortdesc = "Time allowed for draining sessions on stop (s)",
+        .longdesc =
+            "Maximum time, in seconds, that established sessions may continue when the resource is "
+            "stopped. HAProxy stops accepting new connections immediately. Draining always ends "
+            "before the stop operation times out. Set to 0 to close all sessions at once.",
     },
     {
         .name = "max_old_workers",
@@ -89,22 +93,23 @@ const struct param haproxy_param_table[] = {
         .min = 0,
         .max = 50,
         .reloadable = true,
-        .shortdesc = "Old workers that may live on after a reload",
-        .longdesc = "After a reload, the worker of the former configuration lives until its "
-                    "sessions end, and checks no server any more. It is ended with its sessions "
-                    "once HAProxy was reloaded more than so many times since. The "
-                    "configuration's hard-stop-after limits its time.",
+        .shortdesc = "Maximum number of old workers after reloads",
+        .longdesc = "Number of reloads that an old worker may survive (HAProxy's "
+                    "mworker-max-reloads). After a reload, the previous worker keeps serving its "
+                    "established sessions but no longer runs health checks. Once it exceeds this "
+                    "number, it is terminated and its sessions are closed. To limit its lifetime "
+                    "as well, use hard-stop-after in the configuration.",
     },
     {
         .name = "reload_token",
         .type = PARAM_STRING,
         .offset = FIELD(reload_token),
         .reloadable = true,
-        .shortdesc = "Any text; a new one reloads the configuration",
+        .shortdesc = "Change this value to reload the configuration",
         .longdesc =
-            "Any text, for example a date. When it changes, HAProxy loads its configuration "
-            "anew on every node, after a check, without a lost connection. A configuration "
-            "with an error leaves the running one as it is.",
+            "An arbitrary string, such as a timestamp. Changing it makes every node validate the "
+            "configuration and reload HAProxy without dropping connections. If validation fails, "
+            "the running configuration stays in effect and the monitor reports the error.",
     },
     {.name = NULL},
 };

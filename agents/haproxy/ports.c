@@ -75,7 +75,7 @@ char *haproxy_foreign_instance(const struct haproxy_server *server)
     if (!find_process(server, is_foreign_instance, &id))
         return NULL;
     stop_command = server_stop_command(&id);
-    return xasprintf("another HAProxy runs with this configuration, process %d; end it: %s",
+    return xasprintf("Another HAProxy (PID %d) uses this configuration; stop it with: %s",
                      (int)id.pid, stop_command);
 }
 
@@ -104,10 +104,11 @@ static char *describe_conflict(struct listener *other)
     struct proc_id owner;
 
     if (listeners_owner(&single, NULL, &owner))
-        return xasprintf("port %d belongs to a process that cannot be seen", other->port);
+        return xasprintf("port %d is in use by a process that could not be identified",
+                         other->port);
     stop_command = server_stop_command(&owner);
-    return xasprintf("port %d belongs to process %d (%s); end it: %s", other->port, (int)owner.pid,
-                     owner.exe, stop_command);
+    return xasprintf("port %d is in use by PID %d (%s); stop it with: %s", other->port,
+                     (int)owner.pid, owner.exe, stop_command);
 }
 
 static bool contains_listener(const struct listeners *listeners, const struct listener *listener)
@@ -182,10 +183,9 @@ int haproxy_check_vips(const struct haproxy_server *server, char **unreachable, 
             *unreachable = xstrdup(vips.item[i]);
     for (size_t i = 0; i < ours.count && !*stale_bind; i++)
         if (is_stale_listener(&ours.listener[i], &vips, deadline))
-            *stale_bind =
-                xasprintf("clients are refused at %s port %d: %s still has %s there; change one of "
-                          "them, then set a new reload_token",
-                          vips.item[0], ours.listener[i].port, server->params->config,
-                          ours.listener[i].address);
+            *stale_bind = xasprintf("Connections to %s port %d are refused: %s still binds %s; "
+                                    "correct one of the addresses, then change reload_token",
+                                    vips.item[0], ours.listener[i].port, server->params->config,
+                                    ours.listener[i].address);
     return 0;
 }

@@ -77,8 +77,7 @@ static char *find_connectivity_problem(const struct haproxy_server *server)
     cleanup_free char *vip = state_file_read(server->context->run_dir, UNBOUND_VIP_FILE);
 
     if (vip)
-        return xasprintf("clients come to %s, where HAProxy does not listen: write `bind "
-                         ":::PORT v4v6`",
+        return xasprintf("HAProxy does not listen on the virtual IP %s; use `bind :::PORT v4v6`",
                          vip);
     return read_unreachable_reason(server);
 }
@@ -154,7 +153,7 @@ static int stop_master(const struct haproxy_server *server)
         rc = drain_sessions(server, drained);
     if (!rc || rc == -ESRCH)
         return 0;
-    log_notice("what is left after the drain time, or hangs, is ended now");
+    log_notice("HAProxy is unresponsive or did not drain in time; terminating it");
     return proc_terminate(&server->process, SIGTERM, TERM_MS, deadline);
 }
 
@@ -165,7 +164,7 @@ enum ocf_exit haproxy_terminate(struct haproxy_server *server)
     if (!rc)
         rc = kill_leftovers(server);
     if (rc)
-        return ocf_fail(OCF_ERR_GENERIC, "HAProxy, master %d, could not be ended: %s",
+        return ocf_fail(OCF_ERR_GENERIC, "Could not stop HAProxy (PID %d): %s",
                         (int)server->process.pid, proc_terminate_error(rc));
     (void)state_file_write(server->context->run_dir, UNBOUND_VIP_FILE, NULL);
     (void)state_file_write(server->context->run_dir, MIXED_BACKEND_FILE, NULL);
@@ -230,12 +229,12 @@ static enum ocf_exit report_failed_start(const struct haproxy_server *server, of
      * [FILE:LINE] for ...".
      */
     if (place && strstr(alert, strerror(EADDRNOTAVAIL)))
-        return ocf_fail(OCF_ERR_GENERIC,
-                        "config: %.*s: add `transparent`: the address to bind is not on this node "
-                        "now",
-                        (int)strcspn(place + 1, "]"), place + 1);
+        return ocf_fail(
+            OCF_ERR_GENERIC,
+            "config: %.*s: add `transparent`: the bind address is not assigned to this node",
+            (int)strcspn(place + 1, "]"), place + 1);
     return ocf_fail(OCF_ERR_GENERIC, "HAProxy %s: %s",
-                    rc == -ESRCH ? "ended at once" : "gives no answer after its start",
+                    rc == -ESRCH ? "exited during startup" : "does not respond after startup",
                     alert ? alert : server->log_path);
 }
 
@@ -252,8 +251,7 @@ static enum ocf_exit start_master(struct haproxy_server *server, const struct li
     if (!rc)
         rc = proc_start(&spec, &server->process);
     if (rc)
-        return ocf_fail(OCF_ERR_GENERIC, "%s could not be started: %s", server->binary,
-                        strerror(-rc));
+        return ocf_fail(OCF_ERR_GENERIC, "Could not start %s: %s", server->binary, strerror(-rc));
     rc = await_worker(server, 0, deadline_in(deadline_left_ms(server->context->deadline) * 2 / 3));
     if (rc)
         return report_failed_start(server, log_offset, rc);
@@ -264,7 +262,7 @@ static enum ocf_exit start_master(struct haproxy_server *server, const struct li
     (void)state_file_write(server->context->run_dir, RELOAD_ERROR_FILE, NULL);
     rc = server_record(server->context, &server->process);
     if (rc)
-        return ocf_fail(OCF_ERR_GENERIC, "HAProxy's process could not be noted: %s", strerror(-rc));
+        return ocf_fail(OCF_ERR_GENERIC, "Could not record HAProxy's PID: %s", strerror(-rc));
     return OCF_SUCCESS;
 }
 
@@ -275,7 +273,8 @@ enum ocf_exit haproxy_launch(struct haproxy_server *server)
     enum ocf_exit outcome;
 
     if (kill_leftovers(server))
-        return ocf_fail(OCF_ERR_GENERIC, "what is left of HAProxy could not be ended");
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "Could not terminate the processes of a previous HAProxy instance");
     foreign = haproxy_foreign_instance(server);
     if (foreign)
         return ocf_fail(OCF_ERR_GENERIC, "%s", foreign);
@@ -336,7 +335,7 @@ int haproxy_reload(struct haproxy_server *server, char **problem)
 
     if (!rc && old_worker == server->process.pid) {
         *problem =
-            xstrdup("HAProxy runs without -W, so it cannot be reloaded; restart the resource");
+            xstrdup("Cannot reload HAProxy because it runs without -W; restart the resource");
         return -ENOTSUP;
     }
     if (!rc)
@@ -352,7 +351,7 @@ int haproxy_reload(struct haproxy_server *server, char **problem)
     /* The previous configuration keeps running. */
     (void)state_file_write(server->context->run_dir, WRITE_BACKENDS_FILE, write_backends);
     if (!*problem)
-        *problem = xasprintf("HAProxy, master %d, could not be reloaded: %s (log: %s)",
+        *problem = xasprintf("Could not reload HAProxy (PID %d): %s (log: %s)",
                              (int)server->process.pid, strerror(-rc), server->log_path);
     return rc;
 }

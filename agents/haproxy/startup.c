@@ -97,6 +97,6 @@ void haproxy_release_servers(const struct ocf_context *context)
 {
     if (blocked_release(context->run_dir, NULL, NULL, deadline_in(HAPROXY_MS)) <= 0)
         return;
-    log_warning("without haproxy-watch, HAProxy's health checks alone select the primary");
+    log_warning("haproxy-watch is not running; only HAProxy's health checks select the primary");
     (void)state_file_write(context->run_dir, BLOCKED_FILE, NULL);
 }

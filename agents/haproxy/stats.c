@@ -234,7 +234,7 @@ char *haproxy_service_problem(const struct haproxy_stat *stat, const char *backe
     }
     *is_pending = false;
     if (closed)
-        return xasprintf("%zu of %zu listeners take no connections", closed, listeners);
+        return xasprintf("%zu of %zu listeners do not accept connections", closed, listeners);
     if (!found)
         return xasprintf(
             "backend: \"%s\" is not in the running configuration; expected the name of "

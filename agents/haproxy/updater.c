@@ -152,10 +152,10 @@ static void log_update(const struct haproxy_primary *primary, const struct hapro
     const struct announcement *announcement = &primary->announcement;
 
     if (rc < 0)
-        log_info("%s leads %s; HAProxy could not be told: %s", announcement->server[0].node,
-                 announcement->resource, strerror(-rc));
+        log_info("%s is the primary of %s; could not update HAProxy: %s",
+                 announcement->server[0].node, announcement->resource, strerror(-rc));
     else if (primary->state == PRIMARY_ELECTED)
-        log_info("%s leads %s; backends that follow: %s; clients disconnected: %d",
+        log_info("%s is the primary of %s; backends switched: %s; clients disconnected: %d",
                  announcement->server[0].node, announcement->resource,
                  *backends ? backends : "none", rc);
     else

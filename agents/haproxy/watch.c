@@ -53,10 +53,10 @@ static int report_failure(struct haproxy_watch *watch)
     int rc = run_program(argv, context->deadline, &result);
 
     if (rc || result.exit_code)
-        log_warning("Pacemaker could not be told: the next monitor does (%s)",
+        log_warning("Could not report the failure to Pacemaker; the next monitor will (%s)",
                     rc ? strerror(-rc) : result.output);
     else
-        log_notice("Pacemaker was told, and recovers HAProxy");
+        log_notice("Reported the failure to Pacemaker, which will recover HAProxy");
     return -ECHILD;
 }
 
@@ -71,12 +71,12 @@ static int restart_haproxy(struct haproxy_watch *watch, struct haproxy_server *s
     rc = cib_is_managed(watch->context.node, watch->context.instance, watch->context.deadline,
                         &managed);
     if (rc || !managed) {
-        log_notice("HAProxy is left alone (%s): Pacemaker is not told",
+        log_notice("Not restarting HAProxy or reporting the failure to Pacemaker (%s)",
                    rc ? strerror(-rc) : "maintenance mode");
         return -EPERM;
     }
     if (*restarted_ms && clock_ms() < *restarted_ms + RESTART_WINDOW_MS) {
-        log_error("HAProxy was started again %d times within a minute", RESTARTS_MAX);
+        log_error("HAProxy was already restarted %d times within a minute", RESTARTS_MAX);
         return report_failure(watch);
     }
     (void)proc_terminate(&server->process, 0, 0, watch->context.deadline); /* It may be hung. */
@@ -85,7 +85,7 @@ static int restart_haproxy(struct haproxy_watch *watch, struct haproxy_server *s
     watch->failed_polls = 0;
     if (haproxy_launch(server))
         return report_failure(watch);
-    log_notice("HAProxy was started again, master %d", (int)server->process.pid);
+    log_notice("Restarted HAProxy (PID %d)", (int)server->process.pid);
     return 0;
 }
 
@@ -118,12 +118,12 @@ static int watch_once(struct haproxy_watch *watch, struct haproxy_server *server
     int rc;
 
     if (has_exited(watch, server)) {
-        log_error("HAProxy, master %d, has ended without being stopped", (int)server->process.pid);
+        log_error("HAProxy (PID %d) exited unexpectedly", (int)server->process.pid);
         return restart_haproxy(watch, server);
     }
     rc = haproxy_poll(server, deadline_in(RESPONSE_MS), watch->status);
     if (rc && record_failed_poll(watch)) {
-        log_error("HAProxy, master %d, hangs: %s", (int)server->process.pid, strerror(-rc));
+        log_error("HAProxy (PID %d) is hung: %s", (int)server->process.pid, strerror(-rc));
         return restart_haproxy(watch, server);
     }
     if (rc)

@@ -118,7 +118,7 @@ static void publish(struct feed *feed, const char *suffix, const char *value)
 static void publish_unreachable(struct feed *feed, const char *reason)
 {
     if (!feed->is_unreachable)
-        log_info("Sentinel gives no answer: %s", reason);
+        log_info("Sentinel does not respond: %s", reason);
     feed->is_unreachable = true;
     publish(feed, "status", "unreachable");
 }
@@ -147,7 +147,7 @@ static void publish_view(struct feed *feed)
 static void on_command_reply(void *data, const struct redis_reply *reply)
 {
     if (reply->rc)
-        log_warning("Sentinel could not be told of the others, or of the primary: %s",
+        log_warning("Could not send the peers or the primary to Sentinel: %s",
                     reply->text ? reply->text : strerror(-reply->rc));
 }
 
@@ -204,7 +204,7 @@ static void announce_primary(struct feed *feed, const struct sentinel_entry *bef
     publish_hello(feed, sender, primary.epoch, &primary);
     if (sender == &placeholder)
         reset_sentinel(feed, &primary);
-    log_notice("Sentinel is told that %s is at %s:%d, epoch %" PRIu64, primary.name, primary.host,
+    log_notice("Notified Sentinel that %s is at %s:%d, epoch %" PRIu64, primary.name, primary.host,
                primary.port, primary.epoch);
 }
 
@@ -220,7 +220,7 @@ static void disconnect_clients(const struct announcement *announcement)
     cleanup_close int fd = fd_unix_connect(path);
 
     if (fd < 0 || send(fd, request, strlen(request), MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
-        log_warning("clients of the server here cannot be dropped: %s", strerror(errno));
+        log_warning("Could not disconnect the clients of the local server: %s", strerror(errno));
 }
 
 /* Returns the latest promotion that applies to a monitored primary, or NULL if none is known. */
@@ -304,7 +304,7 @@ static void save_peer_keys(struct feed *feed)
         length += (size_t)snprintf(keys + length, size - length, " >%s", feed->peers[i].key);
     rc = sentinel_identity_write(&feed->server);
     if (rc)
-        log_warning("the other Sentinels could not be noted: %s", strerror(-rc));
+        log_warning("Could not save the keys of the other Sentinels: %s", strerror(-rc));
     authorize_peers(feed);
 }
 
@@ -417,7 +417,7 @@ static void on_nodes_counted(void *data, int rc)
         return;
     if (primary->other_sentinels < (int)feed->nodes.count || primary->is_sdown)
         return;
-    log_notice("Sentinel forgets those whose node is gone");
+    log_notice("Resetting Sentinel to drop the Sentinels of removed nodes");
     reset_sentinel(feed, primary);
     introduce_peers(feed, primary);
 }
@@ -471,7 +471,7 @@ static void on_replicas_reply(void *data, const struct redis_reply *reply)
     for (size_t i = 0; i < count; i++) {
         if (!*entries[i].run_id || !str_eq(entries[i].run_id, primary->run_id))
             continue;
-        log_notice("Sentinel forgets that the primary was at %s", entries[i].host);
+        log_notice("Resetting Sentinel to drop the primary's previous address %s", entries[i].host);
         reset_sentinel(feed, primary);
         introduce_peers(feed, primary);
         return;
@@ -567,8 +567,8 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
         return;
     was_primary = announcement->previous < announcement->count &&
                   str_eq(announcement->server[announcement->previous].node, feed->context.node);
-    log_info("%s leads %s since epoch %" PRIu64 ", says node %u", announcement->server[0].node,
-             announcement->resource, announcement->epoch, from.node);
+    log_info("%s is the primary of %s since epoch %" PRIu64 ", announced by node %u",
+             announcement->server[0].node, announcement->resource, announcement->epoch, from.node);
     feed->tasks[announcement - feed->known.news] =
         (struct task){.disconnects_left = was_primary ? DISCONNECT_ROUNDS : 0};
     poll_sentinel(feed);
@@ -585,7 +585,7 @@ static int feed_open(void *data)
     if (rc)
         return rc;
     feed->poll_timer = loop_timer_new(feed->loop, poll_sentinel, feed);
-    feed->manager = helper_attributes_open(feed->loop, "what Sentinel says");
+    feed->manager = helper_attributes_open(feed->loop, "Sentinel's state");
     feed->worker = worker_new(feed->loop, feed);
     feed->group = cpg_group_open(feed->loop, HELPER_CPG_GROUP, &events, feed);
     loop_timer_start(feed->poll_timer, 0);

@@ -46,14 +46,15 @@ enum ocf_exit sentinel_read_config(const struct sentinel_server *server,
     if (!path)
         return OCF_SUCCESS;
     if (has_password(*config) && !redis->credentials.sentinel_password)
-        return ocf_fail(OCF_ERR_ARGS,
-                        "config: %s has a password for clients; expected it as "
-                        "sentinel_password in auth_file",
-                        path);
+        return ocf_fail(
+            OCF_ERR_ARGS,
+            "config: %s sets a password for clients; expected it as sentinel_password in auth_file",
+            path);
     /* Clients expect Sentinel on the file's port, and a takeover would miss one that runs there. */
     if (redis_conf_number(*config, "port", 0, 65535, port) != port &&
         redis_conf_number(*config, "tls-port", 0, 65535, 0) != port)
-        return ocf_fail(OCF_ERR_ARGS, "port: %d, but %s has port %s; expected the same", port, path,
+        return ocf_fail(OCF_ERR_ARGS,
+                        "port: %d, but %s has port %s; expected the same port in both", port, path,
                         redis_conf_value(*config, "port"));
     return OCF_SUCCESS;
 }
@@ -302,7 +303,7 @@ enum ocf_exit sentinel_write_config(struct sentinel_server *server,
     if (!rc)
         rc = generate_config(server, redis, config);
     if (rc)
-        return ocf_fail(OCF_ERR_GENERIC, "%s could not be written: %s", server->conf_path,
+        return ocf_fail(OCF_ERR_GENERIC, "Could not write %s: %s", server->conf_path,
                         strerror(-rc));
     return OCF_SUCCESS;
 }

@@ -12,39 +12,40 @@ const struct param sentinel_param_table[] = {
         .name = "binary",
         .type = PARAM_PATH,
         .offset = FIELD(binary),
-        .default_shown = "the first of redis-sentinel, valkey-sentinel that is installed",
-        .shortdesc = "Sentinel program",
-        .longdesc = "Path of the Redis or Valkey Sentinel program.",
+        .default_shown = "redis-sentinel if it is installed, otherwise valkey-sentinel",
+        .shortdesc = "Sentinel executable",
+        .longdesc = "Absolute path of the Redis Sentinel or Valkey Sentinel executable.",
     },
     {
         .name = "config",
         .type = PARAM_PATH,
         .offset = FIELD(config),
-        .shortdesc = "A sentinel.conf whose settings count",
+        .shortdesc = "Optional sentinel.conf with additional settings",
         .longdesc =
-            "A sentinel.conf, which is read at each start and never written. It is for settings "
-            "that have no parameter here, and for other names that Sentinel is to watch: one that "
-            "stands for a redis resource of this cluster is told of its promotions too. No other "
-            "Sentinels may look after those, since ours hear only each other. The "
-            "parameters go before what the file says. What a Sentinel wrote into it by itself does "
-            "not count: its id, epochs, replicas and other Sentinels.",
+            "Path of a sentinel.conf that is read at every start and never modified. Use it for "
+            "settings that have no parameter, and to monitor additional primaries. An additional "
+            "primary that belongs to a Redis resource in this cluster also receives that "
+            "resource's promotions. Sentinels outside the cluster must not monitor these "
+            "primaries, because the managed Sentinels communicate only with each other. Parameters "
+            "take precedence over the file. State that a Sentinel has saved in the file (its ID, "
+            "epochs, known replicas and known Sentinels) is ignored.",
     },
     {
         .name = "user",
         .type = PARAM_STRING,
         .offset = FIELD(user),
-        .default_shown = "redis; for Valkey valkey",
+        .default_shown = "redis, or valkey for Valkey",
         .shortdesc = "User to run as",
-        .longdesc = "The system user that Sentinel runs as.",
+        .longdesc = "System user that Sentinel runs as.",
     },
     {
         .name = "redis",
         .type = PARAM_STRING,
         .offset = FIELD(redis),
-        .default_shown = "the only ocf:redis-ha:redis resource that there is",
-        .shortdesc = "The redis resource that it watches",
-        .longdesc = "The id of the ocf:redis-ha:redis resource whose primary this Sentinel "
-                    "watches. It is needed only where the cluster has several.",
+        .default_shown = "the only ocf:redis-ha:redis resource in the cluster",
+        .shortdesc = "Redis resource to monitor",
+        .longdesc = "ID of the ocf:redis-ha:redis resource whose primary this Sentinel monitors. "
+                    "Required only if the cluster has more than one such resource.",
     },
     {
         .name = "port",
@@ -55,9 +56,8 @@ const struct param sentinel_param_table[] = {
         .max = 65535,
         .unique_group = "instance",
         .shortdesc = "TCP port",
-        .longdesc =
-            "The TCP port on which clients and other Sentinels reach this one. It speaks TLS "
-            "there if Redis does.",
+        .longdesc = "TCP port on which Sentinel accepts connections from clients and other "
+                    "Sentinels. The port uses TLS if Redis does.",
     },
     {
         .name = "address",
@@ -65,56 +65,61 @@ const struct param sentinel_param_table[] = {
         .offset = FIELD(address),
         .default_shown = "this node's corosync link 0 address",
         .shortdesc = "Address of this node",
-        .longdesc = "The address that Sentinel announces to the others. It differs from node to "
-                    "node, so set the node attribute <resource>-address instead where corosync's "
-                    "link 0 is not the right one; the attribute overrides this parameter.",
+        .longdesc = "IP address that Sentinel announces to clients and other Sentinels. Host names "
+                    "are not accepted. Because the address differs on each node, it is usually "
+                    "easier to set the node attribute <resource>-address if corosync's link 0 is "
+                    "not the right network. The attribute takes precedence over this parameter.",
     },
     {
         .name = "master_name",
         .type = PARAM_STRING,
         .offset = FIELD(master_name),
         .default_text = "mymaster",
-        .shortdesc = "Name by which clients ask for the primary",
-        .longdesc = "The name of the watched primary, the same on every Sentinel and in every "
-                    "client.",
+        .shortdesc = "Name by which clients look up the primary",
+        .longdesc = "Name of the monitored primary, as used in SENTINEL GET-MASTER-ADDR-BY-NAME. "
+                    "It must match the clients' configuration, and may contain letters, digits, "
+                    "dots, hyphens and underscores.",
     },
     {
         .name = "quorum",
         .type = PARAM_INTEGER,
         .offset = FIELD(quorum),
-        .default_shown = "the majority of the Sentinels, and 2 at least",
+        .default_shown = "the majority of the Sentinels, but at least 2",
         .default_usual = "2",
         .min = 1,
         .max = 1000,
-        .shortdesc = "How many Sentinels must agree that the primary is down",
-        .longdesc = "The number of Sentinels that must agree that the primary is down (ODOWN). "
-                    "Without a value it follows the number of Sentinels that know each other.",
+        .shortdesc = "Number of Sentinels that must agree that the primary is down",
+        .longdesc = "Number of Sentinels that must agree before the primary is considered "
+                    "objectively down (ODOWN). If not set, it is adjusted automatically to the "
+                    "number of known Sentinels. Reaching the quorum does not make Sentinel start a "
+                    "failover; the cluster alone promotes replicas.",
     },
     {
         .name = "down_after",
         .type = PARAM_MS,
         .offset = FIELD(down_after_ms),
-        .default_shown = "half of the redis resource's",
+        .default_shown = "half of the Redis resource's down_after",
         .default_usual = "1000",
         .min = 1,
         .max = 3600000,
         .reloadable = true,
-        .shortdesc = "How long no answer may last (ms)",
-        .longdesc = "How long a server may give no answer before this Sentinel counts it as down "
-                    "(SDOWN), in milliseconds.",
+        .shortdesc = "Time until an unresponsive server is considered down (ms)",
+        .longdesc = "Time, in milliseconds, that a server may fail to respond before this Sentinel "
+                    "considers it subjectively down (SDOWN). Sets Sentinel's "
+                    "down-after-milliseconds. A change takes effect without a restart.",
     },
     {
         .name = "auth_file",
         .type = PARAM_PATH,
         .offset = FIELD(auth_file),
-        .default_shown = "none: the redis resource's user and password",
+        .default_shown = "none; the Redis resource's credentials are used",
         .shortdesc = "File with user names and passwords",
-        .longdesc =
-            "A file of root, mode 0600, with lines `username X`, `password Y`, by which "
-            "Sentinel asks Redis, and `sentinel_username X`, `sentinel_password Y`, which Sentinel "
-            "wants of its clients. A value is all that follows the key, as it stands. Where it "
-            "names no password of Redis, the redis resource's counts. A file that has changed is "
-            "read at the next monitor.",
+        .longdesc = "Path of a credentials file, which must be owned by root and have mode 0600. "
+                    "The lines `username X` and `password Y` set the credentials that Sentinel "
+                    "uses to connect to Redis; without them, those of the Redis resource are used. "
+                    "The lines `sentinel_username X` and `sentinel_password Y` set the credentials "
+                    "that Sentinel requires from its clients. Everything after the key is taken "
+                    "literally as the value. Changes are applied by the next monitor operation.",
     },
     {.name = NULL},
 };

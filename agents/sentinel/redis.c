@@ -55,7 +55,7 @@ static void read_conf(const struct sentinel_server *server, const char *path,
 
     add_file_stamp(redis, path);
     if (redis_conf_read(path, &privileges, &redis->conf, &problem) < 0)
-        log_debug("the redis resource's config: %s", problem);
+        log_debug("Could not read the Redis resource's configuration: %s", problem);
 }
 
 /*
@@ -77,7 +77,7 @@ static void read_resource(const struct sentinel_server *server, struct sentinel_
     if (!str_is_empty(auth_file)) {
         add_file_stamp(redis, auth_file);
         if (credentials_read(auth_file, &inherited, &problem) < 0)
-            log_debug("the redis resource's %s", problem);
+            log_debug("Could not read the Redis resource's credentials: %s", problem);
     }
     if (!inherited.password)
         credentials_complete(&inherited, redis->conf);

@@ -32,7 +32,7 @@ static void ensure_feed(const struct sentinel_server *server)
     resolved.redis = server->redis;
     if (!helper_ping(server->context, line))
         helper_launch(server->context, sentinel_param_table, &resolved,
-                      "Sentinel is not told who leads");
+                      "Sentinel will not learn about promotions");
 }
 
 static void stop_feed(const struct sentinel_server *server)
@@ -58,9 +58,10 @@ static enum ocf_exit validate_strings(const struct sentinel_params *params)
                         "master_name: \"%s\"; expected letters, digits and .-_ only",
                         params->master_name);
     if (params->address && !address_is_number(params->address))
-        return ocf_fail(OCF_ERR_CONFIGURED,
-                        "address: \"%s\"; expected an IP address, since Sentinel takes no names",
-                        params->address);
+        return ocf_fail(
+            OCF_ERR_CONFIGURED,
+            "address: \"%s\"; expected an IP address, since Sentinel does not accept host names",
+            params->address);
     return OCF_SUCCESS;
 }
 
@@ -74,10 +75,9 @@ static enum ocf_exit validate_all(const struct sentinel_server *server,
         return rc;
     /* Unlike OCF_ERR_CONFIGURED, this does not stop the Sentinels on other nodes. */
     if (server->is_redis_ambiguous)
-        return ocf_fail(
-            OCF_ERR_ARGS,
-            "redis: not given; expected the id of one of the redis resources, such as %s",
-            server->redis);
+        return ocf_fail(OCF_ERR_ARGS,
+                        "redis: not set; expected the ID of one of the Redis resources, such as %s",
+                        server->redis);
     rc = server_check_program(server->binary, "redis-sentinel or valkey-sentinel");
     if (rc)
         return rc;
@@ -127,8 +127,7 @@ static enum ocf_exit replace_sentinel(struct sentinel_server *server,
         return rc;
     if (sentinel_configure(server, redis, client, -1, &problem)) {
         (void)sentinel_terminate(server, &server->process);
-        return ocf_fail(OCF_ERR_GENERIC, "Sentinel was started, but could not be set up: %s",
-                        problem);
+        return ocf_fail(OCF_ERR_GENERIC, "Could not configure Sentinel after startup: %s", problem);
     }
     ensure_feed(server);
     return OCF_SUCCESS;
@@ -188,22 +187,22 @@ static enum ocf_exit check_health(const struct sentinel_server *server,
     int rc = query_primary(server, &client, &primary, &problem);
 
     if (rc == -EUSERS)
-        return ocf_fail(OCF_DEGRADED, "Sentinel runs, but has no connection left: %s", problem);
+        return ocf_fail(OCF_DEGRADED, "Sentinel has reached its connection limit: %s", problem);
     if (rc)
-        return ocf_fail(OCF_ERR_GENERIC, "Sentinel, pid %d, port %d, gives no answer: %s",
+        return ocf_fail(OCF_ERR_GENERIC, "Sentinel (PID %d, port %d) does not respond: %s",
                         (int)server->process.pid, (int)server->params->port, problem);
     if (!context->is_probe && context->params_valid) {
         ensure_feed(server);
         if (sentinel_configure(server, redis, client, primary.other_sentinels, &problem))
-            log_warning("Sentinel could not be set to the parameters: %s", problem);
+            log_warning("Could not apply the parameters to Sentinel: %s", problem);
     }
     if (primary.is_sdown && !context->is_probe &&
         sentinel_is_password_rejected(server, redis, primary.host, primary.port))
-        return ocf_fail(OCF_DEGRADED,
-                        "compare %s with the other nodes': Redis at %s:%d refuses Sentinel's "
-                        "password",
-                        server->params->auth_file ? server->params->auth_file : "redis.conf",
-                        primary.host, primary.port);
+        return ocf_fail(
+            OCF_DEGRADED,
+            "Check that %s is the same on all nodes: Redis at %s:%d rejects Sentinel's password",
+            server->params->auth_file ? server->params->auth_file : "redis.conf", primary.host,
+            primary.port);
     return context->check_level >= OCF_CHECK_LEVEL_DEEP ? check_quorum(server, client)
                                                         : OCF_SUCCESS;
 }
@@ -257,7 +256,7 @@ static enum ocf_exit check_tls(const struct sentinel_server *server,
     if (state != TLS_SETTLING)
         (void)state_file_write(server->context->run_dir, CERTIFICATE_REFUSAL_FILE, problem);
     if (problem)
-        return ocf_fail(OCF_DEGRADED, "%s; Sentinel goes on with the former certificate", problem);
+        return ocf_fail(OCF_DEGRADED, "%s; Sentinel keeps the previous certificate", problem);
     *needs_restart = state == TLS_READY || has_mode_changed;
     return OCF_SUCCESS;
 }
@@ -281,7 +280,7 @@ static enum ocf_exit apply_tls_changes(struct sentinel_server *server,
 
     if (!needs_restart)
         return rc;
-    log_notice("Sentinel is started again, since its certificates or Redis's use of TLS changed");
+    log_notice("Restarting Sentinel because its certificates or the TLS mode of Redis changed");
     wait_for_restart_slot(server);
     /* The files may have changed again during the wait. */
     rc = check_tls(server, redis, &needs_restart);
@@ -302,7 +301,7 @@ static enum ocf_exit sentinel_monitor(const struct ocf_context *context, const v
     if (state == PROC_GONE)
         stop_feed(&server); /* Pacemaker may not call stop after this. */
     if (state != PROC_ALIVE)
-        return server_report_absence(context, state, &server.process, "Sentinel, pid",
+        return server_report_absence(context, state, &server.process, "Sentinel, PID",
                                      server.log_path);
     if (context->is_probe && !*server.self.id)
         return OCF_SUCCESS;
@@ -340,7 +339,7 @@ static enum ocf_exit sentinel_stop(const struct ocf_context *context, const void
     stop_feed(&server);
     if (server_recorded(context, &server.process) != PROC_UNKNOWN)
         return sentinel_terminate(&server, &server.process);
-    return server_report_absence(context, PROC_UNKNOWN, &server.process, "Sentinel, pid",
+    return server_report_absence(context, PROC_UNKNOWN, &server.process, "Sentinel, PID",
                                  server.log_path);
 }
 
@@ -358,15 +357,15 @@ static const struct ocf_action sentinel_actions[] = {
 
 static const struct ocf_agent sentinel_agent = {
     .name = "sentinel",
-    .shortdesc = "Redis Sentinel beside Pacemaker",
+    .shortdesc = "Manages Redis Sentinel for service discovery",
     .longdesc =
-        "Manages a Redis (or Valkey) Sentinel, as an anonymous clone with one on every "
-        "node. It watches the primary of an ocf:redis-ha:redis resource, and is told "
-        "when Pacemaker has promoted another server. A Sentinel that runs already is ended, "
-        "and this one started in its place. Clients may ask and subscribe. Commands that "
-        "change something are for root of this node. Its state is published as the node attributes "
-        "<resource>-status, "
-        "<resource>-master and <resource>-sentinels.",
+        "Manages a Redis or Valkey Sentinel as an anonymous clone with one instance per node. "
+        "Sentinel monitors the primary of an ocf:redis-ha:redis resource and lets clients discover "
+        "it. It never performs a failover itself: the helper daemon sentinel-feed notifies it "
+        "whenever the cluster promotes a server. A Sentinel that is already running on the same "
+        "port is stopped and replaced. Clients may query and subscribe; commands that change "
+        "Sentinel's state are reserved for root on the local node. The agent publishes the node "
+        "attributes <resource>-status, <resource>-master and <resource>-sentinels.",
     .params = sentinel_param_table,
     .params_size = sizeof(struct sentinel_params),
     .actions = sentinel_actions,

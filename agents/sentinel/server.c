@@ -162,13 +162,13 @@ static enum ocf_exit report_failed_launch(const struct sentinel_server *server, 
     const char *last = run_last_line(&(struct run_result){.output = output}); /* Splits the text. */
 
     if (rc == -ESRCH && position)
-        return ocf_fail(OCF_ERR_ARGS, "Sentinel ended at once: %s: %s (log: %s)", position, last,
-                        server->log_path);
+        return ocf_fail(OCF_ERR_ARGS, "Sentinel exited during startup: %s: %s (log: %s)", position,
+                        last, server->log_path);
     if (rc == -ESRCH)
-        return ocf_fail(OCF_ERR_GENERIC, "Sentinel ended at once: %s (log: %s)", last,
+        return ocf_fail(OCF_ERR_GENERIC, "Sentinel exited during startup: %s (log: %s)", last,
                         server->log_path);
     (void)proc_terminate(&server->process, SIGTERM, KILL_MS / 2, deadline_in(KILL_MS));
-    return ocf_fail(OCF_ERR_GENERIC, "Sentinel was started, but gave no answer in time");
+    return ocf_fail(OCF_ERR_GENERIC, "Sentinel does not respond after startup");
 }
 
 enum ocf_exit sentinel_launch(struct sentinel_server *server, struct redis_client **client)
@@ -187,11 +187,10 @@ enum ocf_exit sentinel_launch(struct sentinel_server *server, struct redis_clien
     if (rc == -ESRCH) /* It exited before it could be identified. */
         return report_failed_launch(server, log_offset, rc);
     if (rc)
-        return ocf_fail(OCF_ERR_GENERIC, "%s could not be started: %s", server->binary,
-                        strerror(-rc));
+        return ocf_fail(OCF_ERR_GENERIC, "Could not start %s: %s", server->binary, strerror(-rc));
     rc = server_record(server->context, &server->process);
     if (rc)
-        log_warning("the process could not be recorded: %s", strerror(-rc));
+        log_warning("Could not record Sentinel's PID: %s", strerror(-rc));
     rc = wait_until_ready(server, client);
     if (rc == 0)
         return OCF_SUCCESS;
@@ -204,7 +203,7 @@ enum ocf_exit sentinel_terminate(const struct sentinel_server *server, const str
     int rc = proc_terminate(id, SIGTERM, TERM_MS, server->context->deadline);
 
     if (rc)
-        return ocf_fail(OCF_ERR_GENERIC, "Sentinel, pid %d, could not be ended: %s", (int)id->pid,
+        return ocf_fail(OCF_ERR_GENERIC, "Could not stop Sentinel (PID %d): %s", (int)id->pid,
                         proc_terminate_error(rc));
     server_forget(server->context);
     return OCF_SUCCESS;

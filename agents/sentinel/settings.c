@@ -39,7 +39,7 @@ static int send_command(struct redis_client *client, const struct strlist *comma
         redis_command(client, deadline_in(COMMAND_MS), NULL, (const char *const *)command->item);
 
     if (rc)
-        *problem = xasprintf("%s %s was answered: %s", command->item[0], command->item[1],
+        *problem = xasprintf("%s %s failed: %s", command->item[0], command->item[1],
                              rc == -EREMOTEIO ? redis_client_error_text(client) : strerror(-rc));
     return rc;
 }

@@ -73,9 +73,8 @@ static enum ocf_exit stop_process(const struct sentinel_server *server, const st
     const char *const stop[] = {"systemctl", "stop", unit, NULL};
     cleanup_run struct run_result result = {0};
 
-    log_notice("the Sentinel that runs, pid %d%s%s, is ended, and this resource's started in its "
-               "place",
-               (int)id->pid, unit ? ", of " : "", unit ? unit : "");
+    log_notice("Stopping the running Sentinel (PID %d%s%s) to start this resource's instance",
+               (int)id->pid, unit ? ", unit " : "", unit ? unit : "");
     if (unit)
         (void)run_program(stop, server->context->deadline, &result);
     return sentinel_terminate(server, id);
@@ -92,9 +91,8 @@ static bool is_replaceable(const struct sentinel_server *server, const struct pr
 static enum ocf_exit report_query_failure(int port, const char *problem)
 {
     return ocf_fail(OCF_ERR_GENERIC,
-                    "port %d is taken, and cannot be asked what Sentinel there watches: %s; "
-                    "end that program, "
-                    "or give its sentinel_password in auth_file",
+                    "port %d is in use by a Sentinel that cannot be queried; stop it, or set its "
+                    "sentinel_password in auth_file: %s",
                     port, problem);
 }
 
@@ -114,7 +112,7 @@ enum ocf_exit sentinel_stop_foreign(const struct sentinel_server *server,
         return report_query_failure(port, strerror(-rc));
     if (!is_replaceable(server, &id))
         return ocf_fail(OCF_ERR_GENERIC,
-                        "port %d is taken by pid %d (%s), which is no Sentinel of this resource; "
+                        "port %d is in use by PID %d (%s), which is not this resource's Sentinel; "
                         "expected a free port",
                         port, (int)id.pid, id.exe);
     is_ours = id.pid == server->process.pid;
@@ -125,8 +123,8 @@ enum ocf_exit sentinel_stop_foreign(const struct sentinel_server *server,
         return report_query_failure(port, problem ? problem : strerror(-rc));
     if (!rc && *names)
         return ocf_fail(OCF_ERR_ARGS,
-                        "the Sentinel that runs at port %d also watches %s; expected `sentinel "
-                        "monitor` lines for that in the file of parameter config",
+                        "The Sentinel on port %d also monitors %s; expected matching `sentinel "
+                        "monitor` lines in the config file",
                         port, names);
     return stop_process(server, &id);
 }

@@ -10,7 +10,7 @@ import pytest
 
 import ocf
 
-NOT_RUN = "does not run"
+NOT_RUN = "is not running"
 
 
 @pytest.fixture
@@ -97,7 +97,7 @@ def test_frozen_worker(proxy, until):
     proxy.agent.must("start")
     master, worker = proxy.agent.recorded_pid(), proxy.worker
     os.kill(worker, signal.SIGSTOP)
-    assert "no answer in time" in proxy.agent.must("monitor", ocf.ERR_GENERIC, timeout_ms=3000).reason
+    assert "timed out" in proxy.agent.must("monitor", ocf.ERR_GENERIC, timeout_ms=3000).reason
     stop = proxy.agent.begin("stop", drain_timeout=60, timeout_ms=120000)
     until(lambda: stop.poll() is not None, "the stop finishes before drain_timeout", 50)
     assert proxy.agent.finish(stop, "stop").code == ocf.SUCCESS

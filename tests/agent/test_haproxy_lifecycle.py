@@ -77,7 +77,7 @@ def test_stop_drains(proxy, echo, until):
         until(proxy.refuses, "new connections are refused")
         assert talks(client, b"still connected") and stop.poll() is None
     result = proxy.agent.finish(stop, "stop")
-    assert result.code == ocf.SUCCESS and "ended now" not in result.log
+    assert result.code == ocf.SUCCESS and "terminating it" not in result.log
 
 
 def test_stop_drains_old_workers_too(proxy, echo, until):

@@ -64,7 +64,7 @@ def test_port_conflict_with_another_haproxy(proxy, spawn, folder, until, bind):
     process = spawn("haproxy", "-db", "-f", other)
     until(lambda: not proxy.refuses(), "the other HAProxy is listening")
     reason = proxy.agent.must("start", ocf.ERR_GENERIC).reason
-    assert f"port {proxy.port} " in reason and f"(/usr/sbin/haproxy); end it: kill {process.pid}" in reason
+    assert f"port {proxy.port} " in reason and f"(/usr/sbin/haproxy); stop it with: kill {process.pid}" in reason
     assert proxy.agent.recorded_pid() is None and process.poll() is None
     proxy.agent.must("monitor", ocf.NOT_RUNNING)
 

@@ -105,7 +105,7 @@ def test_deep_monitor_reports_a_changed_configuration(proxy):
     proxy.write("# a new line\n")
     proxy.agent.must("monitor", reload_token="1")
     reason = proxy.agent.must("monitor", ocf.DEGRADED, level=10, reload_token="1").reason
-    assert str(proxy.file) in reason and "not what runs" in reason and "reload_token" in reason
+    assert str(proxy.file) in reason and "changed on disk" in reason and "reload_token" in reason
     proxy.agent.must("reload-agent", reload_token="2")
     proxy.agent.must("monitor", level=10, reload_token="2")
 

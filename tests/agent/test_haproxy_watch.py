@@ -58,7 +58,7 @@ def test_restarts_haproxy_at_most_three_times_a_minute(proxy, watch, until):
     watch.kill(proxy.agent.recorded_pid())
     watch.kill(proxy.worker)
     watch.kill(proxy.worker, signal.SIGSTOP)
-    assert watch.has_logged("hangs") and not watch.has_logged("3 times")
+    assert watch.has_logged("is hung") and not watch.has_logged("3 times")
     os.kill(proxy.agent.recorded_pid(), signal.SIGKILL)
     assert watch.process.wait(60) == 0 and watch.has_logged("3 times within a minute") and watch.has_logged("Pacemaker")
     until(proxy.refuses, "HAProxy stays down")
@@ -96,7 +96,7 @@ def test_busy_stats_socket_is_not_treated_as_a_hang(proxy, watch):
         for _ in range(20):
             connections.enter_context(socket.socket(socket.AF_UNIX)).connect(str(proxy.socket))
         proxy.agent.must("monitor", level=10, interval=5000, reload_token="1")
-    assert not watch.has_logged("hangs")
+    assert not watch.has_logged("is hung")
 
 
 def test_two_resources_on_a_node(proxy, watch, agent, folder, port, until):
@@ -147,6 +147,6 @@ def test_shutdown_during_a_restart(proxy, watch, until):
     proxy.write(*(f"backend b{number}\n    server one 127.0.0.1:1\n" for number in range(20000)))
     watch = watch()
     os.kill(proxy.agent.recorded_pid(), signal.SIGTERM)
-    until(lambda: watch.has_logged("without being stopped") and is_haproxy_running(proxy), "haproxy-watch restarts HAProxy")
+    until(lambda: watch.has_logged("exited unexpectedly") and is_haproxy_running(proxy), "haproxy-watch restarts HAProxy")
     watch.process.terminate()
     finish(proxy, watch, proxy.agent.begin("stop"))

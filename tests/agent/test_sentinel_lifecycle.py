@@ -111,7 +111,7 @@ def test_frozen(sentinel, until):
     pid = sentinel.agent.recorded_pid()
     freeze(until, pid)
     reason = sentinel.agent.must("monitor", ocf.ERR_GENERIC, timeout_ms=5000).reason
-    assert str(pid) in reason and str(sentinel.port) in reason and "no answer" in reason
+    assert str(pid) in reason and str(sentinel.port) in reason and "does not respond" in reason
     sentinel.agent.must("stop", timeout_ms=10000)
     assert not ocf.is_alive(pid)
 

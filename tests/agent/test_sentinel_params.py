@@ -67,6 +67,6 @@ def test_port_of_another_program(sentinel, spawn, folder, until):
     spawn("redis-server", "--port", sentinel.port, "--dir", folder, "--save", "")
     until(lambda: answers(sentinel.port), "Redis responds")
     sentinel.agent.must("monitor", ocf.NOT_RUNNING, interval=0)
-    assert f"port {sentinel.port} is taken" in sentinel.agent.must("start", ocf.ERR_GENERIC).reason
+    assert f"port {sentinel.port} is in use" in sentinel.agent.must("start", ocf.ERR_GENERIC).reason
     sentinel.agent.must("stop")
     assert answers(sentinel.port)

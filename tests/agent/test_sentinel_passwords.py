@@ -36,7 +36,7 @@ def test_a_changed_auth_file_is_read_by_the_next_monitor(sentinel, node, folder,
     change_password(server, "old", "new")
     until(lambda: "s_down" in sentinel.master()["flags"], "Redis rejects Sentinel")
     reason = sentinel.agent.must("monitor", ocf.DEGRADED, interval=5000).reason
-    assert f"compare {auth} with the other nodes'" in reason
+    assert f"Check that {auth} is the same on all nodes" in reason
     auth.write_text("password new\n")
     sentinel.agent.must("monitor", interval=5000)
     until(lambda: is_authenticated(sentinel), "Sentinel is authenticated again")

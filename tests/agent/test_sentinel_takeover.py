@@ -99,7 +99,7 @@ def test_running_sentinel_is_replaced(sentinel, spawn, folder, until):
     sentinel.agent.must("monitor", ocf.NOT_RUNNING, interval=0)
     sentinel.agent.must("stop")
     assert process.poll() is None, "the agent stopped a Sentinel that it did not start"
-    assert f"pid {process.pid}, is ended" in sentinel.agent.must("start").log
+    assert f"Stopping the running Sentinel (PID {process.pid})" in sentinel.agent.must("start").log
     assert process.wait(60) == 0 and sentinel.master()["failover-timeout"] == NEVER
     sentinel.agent.must("monitor")
 
@@ -108,7 +108,7 @@ def test_sentinel_with_additional_primaries_is_not_replaced(sentinel, spawn, fol
     process = start_manually(sentinel, spawn, folder, until, "sentinel monitor mymaster 127.0.0.1 7 2\n"
                       "sentinel monitor shop 127.0.0.1 7 2\nsentinel monitor cache 127.0.0.1 7 2\n")
     reason = sentinel.agent.must("start", ocf.ERR_ARGS).reason
-    assert "also watches" in reason and "shop" in reason and "cache" in reason and "mymaster" not in reason
+    assert "also monitors" in reason and "shop" in reason and "cache" in reason and "mymaster" not in reason
     assert process.poll() is None
     sentinel.agent.must("start", config=folder / "by-hand.conf")
     assert process.wait(60) == 0 and sentinel.watched() == {"mymaster", "shop", "cache"}

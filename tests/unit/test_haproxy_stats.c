@@ -56,7 +56,7 @@ static const struct sample samples[] = {
          "backend or "
          "listen section"},
     {OPEN "0,,FRONTEND,STOP,,,old,,,\n2,,a,UP,,INI,redis,,,\n3,,sock,OPEN,,,front,,,\n",
-     .service_problem = "1 of 2 listeners take no connections"},
+     .service_problem = "1 of 2 listeners do not accept connections"},
 };
 
 static void service_problems_are_detected(void **state)
