@@ -384,7 +384,7 @@ bench: all
 	/usr/bin/python3 '$(srcdir)/tests/bench/bench' --install-dir '$(abs_builddir)/bench-root' \
 	  --out '$(abs_builddir)/bench-results' $(BENCH)
 clean-local:
-	rm -rf bench-root
+	rm -rf bench-root site
 .PHONY: bench
 
 # Agents of a distcheck go below its own folder, not into the system.
@@ -396,6 +396,7 @@ folders = lib/base lib/process lib/loop lib/ocf lib/corosync lib/pacemaker lib/r
 	agents/common agents/common/redis agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/watch agents/sentinel agents/haproxy \
 	agents/cli agents/cli/support agents/cli/text agents/cli/verbs
 EXTRA_DIST = $(unit_headers) $(folders:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
+	.github mkdocs.yml \
 	tests/agent tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/demo tests/documents.py tests/former tests/fuzz tests/lab tests/observer tests/on-debian tests/certificates.py tests/ports.py tests/probe tests/sim tests/valkey.py tests/waits.py
 dist-hook:
 	find '$(distdir)' -depth \( -name __pycache__ -o -name .pytest_cache -o -name .deps -o -name .dirstamp \
@@ -411,9 +412,15 @@ deb: distdir
 	mv deb/redis-ha-agents_*.deb . && rm -rf deb
 .PHONY: deb
 
-dist_doc_DATA = README.md NEWS.md SECURITY.md COPYING
+# The documentation site.
+docs:
+	PYTHONDONTWRITEBYTECODE=1 mkdocs build --strict --config-file '$(srcdir)/mkdocs.yml' \
+	  --site-dir '$(abs_builddir)/site'
+.PHONY: docs
+
+dist_doc_DATA = README.md NEWS.md SECURITY.md CONTRIBUTING.md COPYING
 install-data-local:
-	(cd '$(srcdir)' && find docs crm-examples -type f ! -path '*/__pycache__/*') | while read -r file; do \
+	(cd '$(srcdir)' && find docs crm-examples -type f ! -name '*.py' ! -path '*/__pycache__/*') | while read -r file; do \
 	  folder='$(DESTDIR)$(docdir)'/$${file%/*}; install='$(INSTALL_DATA)'; \
 	  if test -x '$(srcdir)'/"$$file"; then install='$(INSTALL_SCRIPT)'; fi; \
 	  $(MKDIR_P) "$$folder" && $$install '$(srcdir)'/"$$file" "$$folder" || exit 1; \

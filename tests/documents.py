@@ -17,7 +17,7 @@ PATHS = ("./", "../", "tests/")
 
 def paths():
     """The documents, below the top."""
-    patterns = ("README.md", "docs/**/*.md", "crm-examples/**/*.md", "tests/lab/*.md")
+    patterns = ("README.md", "CONTRIBUTING.md", "docs/**/*.md", "crm-examples/**/*.md", "tests/lab/*.md")
     return sorted(path.relative_to(TOP) for pattern in patterns for path in TOP.glob(pattern))
 
 

@@ -434,7 +434,7 @@ static bool look_certificate(struct check *check, const struct facts_node *node)
     if (until_s < check->facts->now_s + CERTIFICATE_S)
         check_add(check, node, CHECK_WARNING, NULL,
                   "The certificate %sends on %.10s. Nobody can connect after that. "
-                  "Replace it: docs/advanced/tls.md",
+                  "Replace it: docs/how-to/tls.md",
                   *file ? text_format("%s ", shell_quoted(file)) : "", format_utc(until_s));
     return true;
 }

@@ -13,7 +13,7 @@
 #define FACTS_NODES_MAX     REDIS_NODES_MAX
 #define FACTS_ENDPOINTS_MAX 16
 #define FACTS_WHY_SIZE      160
-#define FACTS_WAY_HERE      "docs/advanced/heartbeat.md moves it to these agents while clients write."
+#define FACTS_WAY_HERE      "docs/how-to/migrate-from-heartbeat.md moves it to these agents while clients write."
 
 /* Why one of those who were asked tells nothing. */
 enum facts_source {

@@ -1,5 +1,5 @@
 # Alerts for Prometheus: name this file in rule_files, as prometheus.yml beside it does. Each cluster has a job of its own.
-# An alert says what `redis-ha` says: docs/operations.md.
+# An alert says what `redis-ha` says: docs/how-to/monitoring.md.
 groups:
   - name: redis-ha
     rules:
@@ -63,7 +63,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.resource }}: a certificate ends in {{ $value | humanizeDuration }}.'
-          description: 'Replace it: docs/advanced/tls.md'
+          description: 'Replace it: docs/how-to/tls.md'
       - alert: RedisBackupIsOld
         expr: time() - max by (job, resource) (redis_ha_last_backup_time_seconds) > 2 * 86400
         labels:

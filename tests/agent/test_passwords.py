@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The example's files with passwords of all kinds, written as its README tells; docs/advanced/passwords.md is followed on real
+"""The example's files with passwords of all kinds, written as its README tells; docs/how-to/passwords.md is followed on real
 nodes by tests/cluster."""
 
 import shutil
@@ -22,7 +22,7 @@ def example(request, folder):
     shutil.copytree(EXAMPLE / "three-nodes", folder, dirs_exist_ok=True)
     auth = folder / "auth"
     auth.write_text(auth.read_text().replace("change-me", request.param))
-    for command in documents.commands("crm-examples/three-nodes/README.md", "What to change"):
+    for command in documents.commands("crm-examples/three-nodes/README.md", "Adapt the files"):
         subprocess.run(command, shell=True, cwd=folder, check=True)
     return folder, request.param
 

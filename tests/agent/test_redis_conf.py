@@ -14,7 +14,7 @@ from documents import TOP
 from valkey import SERVER
 
 FIRST = 128  # bytes of a reason that Pacemaker shows
-USERS = re.findall(r"^user \S+ on .*$", (TOP / "docs/advanced/users.md").read_text(), re.M)
+USERS = re.findall(r"^user \S+ on .*$", (TOP / "docs/how-to/acl-users.md").read_text(), re.M)
 RIGHTS = [(line, right) for line in USERS[:2] for right in re.findall(r" ([~+]\S+)", line)
           if right != "+sync"]  # for redis-ha backup alone
 

@@ -32,7 +32,7 @@ class Readme(Clustered):
     seed_class = ReadmeSeed
 
     def deploy(self):
-        (command,) = commands("README.md", "4. On one node, Redis.")
+        (command,) = commands("docs/tutorial.md", "4. Configure Redis")
         made = follow(self.lab, command)
         self.example.password = made.password
         self.example.password_file.write_text(f"{made.password}\n")

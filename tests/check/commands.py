@@ -30,9 +30,9 @@ BY_HAND = {
 }
 BLOCKS_BY_HAND = {
     ("README.md", "redis-ha-agents"): "`quickstart test --all` has it",
-    ("docs/dev/building.md", "A million hostile answers"): "make check has a sample",
-    ("docs/dev/bench.md", "Take your own"): "takes an hour",
-    ("docs/dev/building.md", "A campaign of the simulation"): "takes as long as one wants; make check has a sample",
+    ("docs/dev/building.md", "Fuzzing"): "make check has a sample",
+    ("docs/dev/bench.md", "Run the benchmarks"): "takes an hour",
+    ("docs/dev/building.md", "Simulation campaigns"): "takes as long as one wants; make check has a sample",
 }
 
 
@@ -74,8 +74,8 @@ def packages():
     lists = {name: set(words.split())
              for name, words in re.findall(r"^(\w+_packages)=\(([^)]*)\)", script, re.M)}
     for document, heading, name in (
-            ("README.md", "1. On each node, the cluster and the servers.", "cluster_packages"),
-            ("docs/dev/building.md", "What it needs", "build_packages")):
+            ("docs/tutorial.md", "1. Install the cluster stack and Redis", "cluster_packages"),
+            ("docs/dev/building.md", "Dependencies", "build_packages")):
         wanted = {word for command in documents.commands(document, heading)
                   if command.startswith("apt-get install ") for word in command.split()[2:] if word[0] != "-"}
         for package in sorted((wanted - lists["test_packages"]) ^ lists[name]):

@@ -144,5 +144,13 @@ def bench():
                     "FAILED ", "ERROR ")
 
 
+def mkdocs():
+    """Builds the documentation site. In strict mode, a broken link or navigation entry is an error."""
+    need("mkdocs", "mkdocs mkdocs-material")
+    with tempfile.TemporaryDirectory(prefix="redis-ha-check-") as site:
+        return findings(*output("mkdocs", "build", "--strict", "--site-dir", site,
+                                env={**os.environ, "PYTHONDONTWRITEBYTECODE": "1"}), "WARNING", "ERROR")
+
+
 CHECKS = {check.__name__.replace("_", "-"): check
-          for check in (clang_format, cppcheck, clang_tidy, shellcheck, py_compile, pyflakes, bench)}
+          for check in (clang_format, cppcheck, clang_tidy, shellcheck, py_compile, pyflakes, bench, mkdocs)}

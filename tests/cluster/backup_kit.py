@@ -161,7 +161,7 @@ def assert_round_trip(cluster):
 
 
 def deploy_readme_cluster(lab):
-    (command,) = commands("crm-examples/README.md", "An address that always leads to the primary")
+    (command,) = commands("docs/how-to/setup.md", "With HAProxy")
     for node in lab.nodes:
         node.run(f"mkdir -p {DATA}; mount -t tmpfs -o size=64m,mode=750,uid=$(id -u {SERVER}),"
                  f"gid=$(id -g {SERVER}) tmpfs {DATA}")

@@ -34,7 +34,6 @@ from waits import PATIENCE  # noqa: E402
 # An upgrade from Debian 12 needs one.
 collect_ignore = [] if 'VERSION_ID="12"' in Path("/etc/os-release").read_text() else ["test_upgrade.py"]
 
-EARLY = "43ba989"  # of which NEWS.md says what else changes
 FORMER = "5a65aad"  # the release before this one: a commit or tag. tests/former has what it writes
 
 TOLD = pytest.StashKey()
@@ -46,7 +45,6 @@ def pytest_addoption(parser):
     parser.addoption("--install-dir", default=os.environ.get("RHA_INSTALL_DIR", TESTS.parent / "build/root"),
                      help="what `make install DESTDIR=` wrote (default: $RHA_INSTALL_DIR, else build/root)")
     parser.addoption("--package", type=Path, help="of this suite, built before (default: built in a fresh clone)")
-    parser.addoption("--early-package", type=Path, help="of a build before the first release (default: built of that commit)")
     parser.addoption("--former-package", type=Path, help="of the release before this one (default: built of that commit)")
     parser.addoption("--next-package", type=Path, help="of a build that says more than this one (default: built in a copy)")
     parser.addoption("--events", type=int, default=3, help="how many a soak has (default: 3)")
@@ -92,7 +90,7 @@ def package(pytestconfig):
     if given := pytestconfig.getoption("--package"):
         yield given.resolve()
         return
-    build, _ = commands("README.md", "2. On each node, these agents.")
+    build, _ = commands("docs/tutorial.md", "2. Install the agents")
     with builds.copy() as clone:
         subprocess.run(build, shell=True, cwd=clone, check=True, timeout=1800,
                        env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck"})  # other tiers run the unit tests
@@ -103,12 +101,6 @@ def package(pytestconfig):
 def built_of(commit, folder):
     subprocess.run(f"git archive {commit} | tar --extract --directory {folder}", shell=True, cwd=TESTS.parent, check=True)
     return build(folder)
-
-
-@pytest.fixture(scope="session")
-def early_package(pytestconfig, tmp_path_factory):
-    """Of a build from before the first release."""
-    return pytestconfig.getoption("--early-package") or built_of(EARLY, tmp_path_factory.mktemp("early"))
 
 
 @pytest.fixture

@@ -67,7 +67,7 @@ class Example:
         self.change_password(subprocess.check_output(documents.written(GUIDE, "openssl rand -base64 24").split(),
                                                      text=True).strip())
         if SERVER == "valkey":
-            self._run("Valkey instead of Redis")
+            self._run("Use Valkey instead of Redis")
         for name in FENCING:
             (self.folder / name).write_text(with_fencing(self.text(name), name))
 
@@ -82,7 +82,7 @@ class Example:
             path.touch(mode=0o600)
             path.write_text(text)
         self.password = new
-        self._run("What to change")
+        self._run("Adapt the files")
 
     def redis_conf(self, node):
         """redis.conf of that node."""
@@ -105,7 +105,7 @@ class Example:
         """Files on every node, then the cluster's configuration by `pcs` or `crmsh` from n1."""
         for node in self.lab.nodes:
             self.install(node)
-        commands = {"pcs": documents.commands(GUIDE, "Deploying"),
+        commands = {"pcs": documents.commands(GUIDE, "Deploy"),
                     "crmsh": [documents.written(GUIDE, "crm configure load update cluster.crm")]}
         first = self.lab.node("n1")
         for name in FENCING:

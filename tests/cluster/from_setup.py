@@ -12,13 +12,13 @@ from cluster.follow import follow
 from cluster.seed import Seed
 from documents import commands
 
-WITH_HAPROXY, WITHOUT_HAPROXY = "An address that always leads to the primary", "Without HAProxy"
+WITH_HAPROXY, WITHOUT_HAPROXY = "With HAProxy", "Without HAProxy"
 
 
 @contextmanager
 def cluster_from_setup(config, name, title=WITH_HAPROXY):
-    """Runs the command under that title of crm-examples/README.md, and yields the healthy cluster."""
-    (command,) = commands("crm-examples/README.md", title)
+    """Runs the command under that title of docs/how-to/setup.md, and yields the healthy cluster."""
+    (command,) = commands("docs/how-to/setup.md", title)
     with new_lab(config, name) as lab, tempfile.TemporaryDirectory(prefix=f"redis-ha-{name}-") as directory:
         made = follow(lab, command)
         password_file = Path(directory) / "password"

@@ -45,7 +45,7 @@ def build(folder):
 
 def install(node, package, command=None):
     """As README has it."""
-    command = command or commands("README.md", "2. On each node, these agents.")[1]
+    command = command or commands("docs/tutorial.md", "2. Install the agents")[1]
     shutil.copy(package, f"/proc/{node.pid}/root/tmp")
     node.run(f"cd /tmp && {command} && rm {package.name}", timeout=120)
 

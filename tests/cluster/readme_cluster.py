@@ -17,7 +17,7 @@ STOP_TIMEOUT = "pcs resource update redis op stop timeout={}"
 
 class ReadmeCluster:
     def __init__(self, lab):
-        [setup] = commands("README.md", "4. On one node, Redis.")
+        [setup] = commands("docs/tutorial.md", "4. Configure Redis")
         made = follow(lab, setup)
         self.lab, self.node, self.wait = lab, lab.node, lab.wait
         self.address, self.password = made.address, made.password

@@ -321,7 +321,7 @@ class Seed:
 
     def forget_probes(self):
         """For a reload that is to be none but that. Each node tells Pacemaker of its probes again when it comes back."""
-        self.lab.nodes_on()[0].run("\n".join(commands("docs/advanced/haproxy.md", "Reload")), check=False)
+        self.lab.nodes_on()[0].run("\n".join(commands("docs/how-to/haproxy.md", "Reload the configuration")), check=False)
 
     @contextmanager
     def maintenance(self):
@@ -360,7 +360,7 @@ class Seed:
         """Another token each time; returns once HAProxy on these nodes (all) runs the configuration on their disk."""
         names = nodes or [node.name for node in self.lab.nodes]
         self.forget_probes()
-        self.lab.node("n1").run(written("docs/advanced/haproxy.md", RELOAD).replace("=2", f"={token}"), timeout=90)
+        self.lab.node("n1").run(written("docs/how-to/haproxy.md", RELOAD).replace("=2", f"={token}"), timeout=90)
         self.wait(lambda: all(self.node(name).read(RELOADED).strip() == token for name in names), 90,
                   f"{', '.join(names)}: HAProxy is reloaded")
 

@@ -2,7 +2,7 @@
 """Whoever leads is followed where it is now: a node that was added later, a server with another port, one with another
 address.
 
-        n1 --- n2 --- n3 - - - n4, added as docs/operations.md says
+        n1 --- n2 --- n3 - - - n4, added as docs/how-to/nodes.md says
 """
 
 import json
@@ -23,14 +23,14 @@ class Grown:
         self.lab, self.n1 = lab, lab.node("n1")
         everywhere(lab, as_debian_leaves_it)
         everywhere(lab, step_1)
-        for command in commands("README.md", "3. On one node, the cluster."):
+        for command in commands("docs/tutorial.md", "3. Create the cluster"):
             type_in(self.n1, command)
         lab.wait_online(["n1", "n2", "n3"])
-        self.password = follow(lab, commands("README.md", "4. On one node, Redis.")[0]).password
+        self.password = follow(lab, commands("docs/tutorial.md", "4. Configure Redis")[0]).password
         self.wait_followed(2)
         n4 = lab.node("n4")
         *copies, listen, server, reload, auth, add = (command.replace("192.0.2.14", n4.address)
-                                                      for command in commands("docs/operations.md", "Add a node"))
+                                                      for command in commands("docs/how-to/nodes.md", "Add a node"))
         n4.run("rm -r /etc/redis-ha /etc/redis/redis.conf /etc/haproxy/haproxy.cfg")  # follow() gave it all
         for copy in copies:
             by_ssh(lab, "n1", copy)

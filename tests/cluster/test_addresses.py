@@ -31,7 +31,7 @@ def deploy(cluster, tool):
         text, count = re.subn(r"192\.0\.2\.3", mine, (FOLDER / name).read_text())
         assert count > 0
         first.write(f"{COPY}/{name}", text)
-    by = {"pcs": commands(GUIDE, "Deploying"),
+    by = {"pcs": commands(GUIDE, "Deploy"),
           "crmsh": [written(GUIDE, "crm configure load update addresses.crm")]}
     for command in by[tool]:
         first.run(f"cd {COPY} && {command}", timeout=LONGEST)

@@ -16,7 +16,7 @@ from documents import commands, shown
 
 from .test_operator import words
 
-OPERATIONS, BACKUP = "docs/operations.md", "Make a backup"
+GUIDE, BACKUP = "docs/how-to/backup.md", "Create a backup"
 FOLDER = "/var/backups/redis"
 CONF = "/etc/redis/redis.conf"
 LONG = 1800  # s: with much data, on a busy machine
@@ -41,14 +41,14 @@ def files(cluster, name):
 
 
 def test_a_backup_is_made_while_clients_write(cluster, observed, back_up):
-    [command] = commands(OPERATIONS, BACKUP)
+    [command] = commands(GUIDE, BACKUP)
     cluster.wait_healthy()
     servers = cluster.server_processes()
     cluster.served("SET", "kept", "in the backup")
     cluster.wait_replicated()
     for name in ("n1", "n2"):
         said = cluster.node(name).output(command, timeout=120)
-        assert set(words(without_paths(shown(OPERATIONS, BACKUP)[0]))) <= set(words(said)), said
+        assert set(words(without_paths(shown(GUIDE, BACKUP)[0]))) <= set(words(said)), said
     [made] = files(cluster, "n2")
     assert made in said and re.fullmatch(r".+-redis-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ-\d+keys-\w{8}[.]rdb", made)
     assert cluster.node("n2").output(["stat", "-c", "%a %U", f"{FOLDER}/{made}"]) == "600 root"
@@ -99,7 +99,7 @@ def test_a_backup_that_fails_deletes_nothing(cluster, back_up):
 
 
 def restore(cluster, name, path, timeout=LONG, **how):
-    [command] = commands(OPERATIONS, "Go back to a backup")
+    [command] = commands(GUIDE, "Restore a backup")
     command = re.sub(r"/var/backups/\S+", path, command)
     return cluster.node(name).run(command, input="restore\n", timeout=timeout, check=False, **how)
 
@@ -186,7 +186,7 @@ def test_a_restore_is_named_while_it_lasts(cluster, backup):
         cluster.wait(lambda: "redis-ha is at work on n1." in cluster.node("n2").run(["redis-ha"], check=False).stdout, 60,
                      "n2 says who restores", every=0)
         assert done.result().returncode == 0
-    documented = without_paths(shown(OPERATIONS, "Go back to a backup")[0])
+    documented = without_paths(shown(GUIDE, "Restore a backup")[0])
     assert set(words(documented)) - set(words(done.result().stdout)) == {"restore"}, "only the typed answer is missing"
     told = cluster.node("n2").output("redis-ha history").splitlines()[1]
     assert "an operator chose the data" in told

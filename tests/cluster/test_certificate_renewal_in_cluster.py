@@ -14,14 +14,14 @@ from cluster.test_tls import FILES, FOLDER, MAKE, NODES, Encrypted
 
 @pytest.fixture(scope="module")
 def encrypted(pytestconfig):
-    """This is the cluster of `redis-ha setup --address`, converted as docs/advanced/tls.md says."""
+    """This is the cluster of `redis-ha setup --address`, converted as docs/how-to/tls.md says."""
     with cluster_from_setup(pytestconfig, "renewal") as plain:
         cluster = Encrypted(plain.lab, plain.example)
         cluster.writes_port, cluster.clones = plain.writes_port, plain.clones
-        cluster.typed(["n1"], "1. Certificates, on one node.", which=MAKE)
+        cluster.typed(["n1"], "1. Create the certificates", which=MAKE)
         cluster.share_certificates()
         cluster.pcs("resource", "disable", "redis-clone", "--wait")
-        cluster.typed(NODES, "3. The files, on each node.")
+        cluster.typed(NODES, "3. Update the configuration files")
         cluster.pcs("resource", "enable", "redis-clone")
         cluster.reload_haproxy("tls")
         cluster.wait_healthy()

@@ -56,7 +56,7 @@ FAULTS = (
 class Checker:
     """Asks as the document says."""
 
-    (command,) = commands("docs/operations.md", "What would fail next time?")
+    (command,) = commands("docs/how-to/status.md", "Find latent problems")
 
     def __init__(self, lab):
         self.lab = lab

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""docs/advanced/heartbeat.md, command by command: a cluster of `ocf:heartbeat:redis` gets these agents, and the old one
+"""docs/how-to/migrate-from-heartbeat.md, command by command: a cluster of `ocf:heartbeat:redis` gets these agents, and the old one
 back, while clients write.
 
      client: writers all the time
@@ -19,7 +19,7 @@ from cluster.field import HAPROXY_CFG, HAPROXY_REDIS
 from documents import commands, written
 from observer import Observer
 
-GUIDE = "docs/advanced/heartbeat.md"
+GUIDE = "docs/how-to/migrate-from-heartbeat.md"
 PASSWORD = "of-the-field"
 ENV = {"REDISCLI_AUTH": PASSWORD}
 ADDRESS = "pcs resource create floating-ip ocf:heartbeat:IPaddr2 ip={address} cidr_netmask=24\n"
@@ -69,7 +69,7 @@ def servers(lab):
 
 def typed(node, title, mine, part=slice(None)):
     """`mine`: the values that a user writes in the place of the page's."""
-    lines = ["set -e", *commands(GUIDE, "Your names"), mine, *commands(GUIDE, title)[part]]
+    lines = ["set -e", *commands(GUIDE, "Set the variables"), mine, *commands(GUIDE, title)[part]]
     return node.run("\n".join(lines), timeout=120, env=ENV).stdout
 
 
@@ -104,13 +104,13 @@ def there(lab, observer, mine=""):
     assert refused.returncode == 1 and GUIDE in refused.stderr and not refused.stdout, refused
     assert GUIDE in said(n1)
     assert "type=redis" in n1.output(written(GUIDE, "pcs resource config"))
-    typed(n1, "2. Hold Pacemaker", mine)
-    typed(n1, "3. Replace the resource.", mine)
+    typed(n1, "2. Enter maintenance mode", mine)
+    typed(n1, "3. Replace the resource", mine)
     lab.wait(lambda: all(words in said(n1) for words in ("Clients can write", "maintenance mode")), 30, "redis-ha knows the servers")
-    typed(n1, "4. Let Pacemaker go", mine)
+    typed(n1, "4. Leave maintenance mode", mine)
     lab.wait(lambda: n1.run("redis-ha", check=False).returncode == 0 and linked(lab) == 2, 60, "all is well")
     assert primary(lab) == old and servers(lab) == before
-    for command in commands(GUIDE, "5. Look."):
+    for command in commands(GUIDE, "5. Verify the result"):
         answer = n1.run(command, check=False).stdout
         assert "0 errors" in answer or command == "redis-ha", answer
     n1.run("redis-ha switchover")
@@ -120,12 +120,12 @@ def there(lab, observer, mine=""):
 def back(lab, mine=""):
     """Steps 6 to 9."""
     n1, new = lab.node("n1"), primary(lab)
-    typed(n1, "6. Hold Pacemaker", mine)
+    typed(n1, "6. Enter maintenance mode again", mine)
     for node in lab.nodes:
-        typed(node, "7. End the companion", mine)
-    typed(n1, "8. The old configuration", mine)
+        typed(node, "7. Stop redis-watch", mine)
+    typed(n1, "8. Restore the old configuration", mine)
     lab.wait(lambda: shown(lab, "heartbeat:redis", f"Promoted {new} (unmanaged)"), 60, "the old agent has found them")
-    typed(n1, "9. Let Pacemaker go", mine)
+    typed(n1, "9. Resume with the old agent", mine)
     lab.wait(lambda: shown(lab, f"Promoted: [ {new} ]") and linked(lab) == 2, 60, "the old agent manages them")
 
 
@@ -175,8 +175,8 @@ def test_another_redis_conf_is_carried_over(field, tmp_path):
         there(field, observer, mine)
         before = servers(field)
         for node in field.nodes:
-            typed(node, "If a server has restarted", mine, slice(1))
-        typed(field.node("n1"), "If a server has restarted", mine, slice(1, None))
+            typed(node, "Prepare servers that were restarted", mine, slice(1))
+        typed(field.node("n1"), "Prepare servers that were restarted", mine, slice(1, None))
         for node, former in zip(field.nodes, before):
             assert node.output("pidof redis-server") != former
             assert node.output("redis-cli CONFIG GET dir", env=ENV).split() == ["dir", folder]

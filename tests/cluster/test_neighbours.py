@@ -186,7 +186,7 @@ def led_by(lab):
 def test_redis_joins_a_cluster_that_serves_others(pytestconfig, tmp_path, guide):
     """Their services stay where they are, without a restart, and all that they have set stays as it is."""
     on_each, on_one, complaints = GUIDES[guide]
-    (readme,), (look, check, switchover) = (commands("README.md", title) for title in ("4. On one node, Redis.", "5. Look."))
+    (readme,), (look, check, switchover) = (commands("docs/tutorial.md", title) for title in ("4. Configure Redis", "6. Check the cluster and switch over"))
     with new_lab(pytestconfig, "neighbours") as lab:
         first = lab.node("n1")
         address = first.address.removesuffix("1") + "50"
@@ -229,7 +229,7 @@ def test_redis_joins_a_cluster_that_serves_others(pytestconfig, tmp_path, guide)
 
 def test_a_second_redis_runs_where_nothing_runs_untold(pytestconfig):
     """By Db2's defaults. One node only votes, for the second Redis, and runs the first as before."""
-    (readme,), (command,) = commands("README.md", "4. On one node, Redis."), commands("docs/operations.md", "A second Redis on the same nodes")
+    (readme,), (command,) = commands("docs/tutorial.md", "4. Configure Redis"), commands("docs/how-to/setup.md", "Add a second Redis instance")
     with new_lab(pytestconfig, "untold") as lab:
         first = lab.node("n1")
         first.run(f"set -e; cd /tmp{DB2}".replace("{theirs}", first.address.removesuffix("1") + "50"), timeout=180)

@@ -18,7 +18,7 @@ from documents import commands
 from .follow import by_ssh
 
 NODES = ("n1", "n2", "n3")
-PASSWORDS, NEW_AUTH = "docs/advanced/passwords.md", "/etc/redis-ha/auth.new"
+PASSWORDS, NEW_AUTH = "docs/how-to/passwords.md", "/etc/redis-ha/auth.new"
 ANY_TEXT = r"Ab/cd+ef==  &$HOME 'it' `id` \x41 %[x] #" + ' "so'
 
 
@@ -96,22 +96,22 @@ def test_a_move_does_not_wait_for_a_pacemaker_that_does_something_else_first(clu
 
 def typed(cluster, names, title, which=slice(None)):
     """What stands below that title, typed on those nodes; what they said."""
-    lines = "\n".join(["set -eu", *commands(PASSWORDS, "What the commands need"), *commands(PASSWORDS, title)[which]])
+    lines = "\n".join(["set -eu", *commands(PASSWORDS, "Prepare the shell"), *commands(PASSWORDS, title)[which]])
     return "".join(cluster.node(name).run(lines, timeout=300).stdout for name in names)
 
 
 def give_new_password(cluster):
-    """Steps 1 to 5 of docs/advanced/passwords.md; the new one counts beside the old."""
-    typed(cluster, ["n1"], "1. A new password", which=slice(2))
+    """Steps 1 to 5 of docs/how-to/passwords.md; the new one counts beside the old."""
+    typed(cluster, ["n1"], "1. Generate a new password", which=slice(2))
     auth = re.sub("(?m)^password .*", lambda _: f"password {ANY_TEXT}", cluster.node("n1").read(NEW_AUTH))
     cluster.node("n1").write(NEW_AUTH, auth, 0o600)
-    by_ssh(cluster.lab, "n1", commands(PASSWORDS, "1. A new password")[-1])
-    assert typed(cluster, ["n1"], "2. Every server takes both").split() == ["OK"] * 6
+    by_ssh(cluster.lab, "n1", commands(PASSWORDS, "1. Generate a new password")[-1])
+    assert typed(cluster, ["n1"], "2. Add it to every server").split() == ["OK"] * 6
     rewritten = f"user default on #{hashlib.sha256(cluster.example.password.encode()).hexdigest()} ~* &* +@all"
     for name in NODES:  # as after a CONFIG REWRITE: what `requirepass` says counts no more
         cluster.node(name).run(f"echo '{rewritten}' >>/etc/redis/redis.conf")
-    typed(cluster, NODES, "3. The files")
-    typed(cluster, ["n1"], "4. HAProxy")
+    typed(cluster, NODES, "3. Update the files")
+    typed(cluster, ["n1"], "4. Reload HAProxy")
 
 
 def test_the_password_changes_under_writers_and_servers_that_start_later_are_followed(cluster, observed):
@@ -122,7 +122,7 @@ def test_the_password_changes_under_writers_and_servers_that_start_later_are_fol
     verdict = observed.finish()  # it reads back by the old one
     assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
     cluster.example.change_password(ANY_TEXT)
-    assert typed(cluster, ["n1"], "6. The old one counts no more").split() == ["OK"] * 3
+    assert typed(cluster, ["n1"], "6. Remove the old password").split() == ["OK"] * 3
     assert cluster.wait_healthy() == primary
     redis = {key: pids for key, pids in before.items() if key[1] != "haproxy"}
     assert redis.items() <= cluster.server_processes().items(), "no server was started again"

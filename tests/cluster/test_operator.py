@@ -24,7 +24,7 @@ from .test_soak import KINDS
 CODES = {"OK": 0, "DEGRADED": 1, "DOWN": 2, "UNKNOWN": 3}
 COMPLETE = 'source /usr/share/bash-completion/completions/redis-ha; COMP_WORDS=({words} ""); COMP_CWORD={count}; ' \
            '_redis_ha; echo "${{COMPREPLY[*]}}"'
-OPERATIONS, TROUBLESHOOTING = "docs/operations.md", "docs/troubleshooting.md"
+STATUS, TROUBLESHOOTING = "docs/how-to/status.md", "docs/troubleshooting.md"
 # What differs from one time to the next.
 FIGURES = ((r"([A-Z][a-z]{2} +\d+ )?\b(?<!\.)\d\d:\d\d(:\d\d)?\b", "TIME"), (r"\bn\d\b", "NODE"), (r"\d([\d.:]|,\d)*( ([kMG]?B|s|min|h)\b)?", "#"),
            (r"# key\b", "# keys"))
@@ -91,7 +91,7 @@ def is_written(cluster):
 
 def switch_off_all(cluster):
     """One after the other; the last ones need to be told that the quorum may go."""
-    [stop] = commands(OPERATIONS, "Switch all nodes off")
+    [stop] = commands("docs/how-to/reboot.md", "Shut down the whole cluster")
     cluster.through_floating("SET", "kept", "while all are off")
     for name, force in (("n1", ""), ("n2", " --force"), ("n3", " --force")):
         cluster.node(name).run(stop + force, timeout=120)
@@ -105,17 +105,17 @@ def switch_off_all(cluster):
 
 def test_the_commands_of_every_day(cluster, operator):
     cluster.move_primary_to("n2")
-    cluster.node("n1").run("\n".join(commands(OPERATIONS, "Switchover: another node is to lead")))
+    cluster.node("n1").run("\n".join(commands("docs/how-to/switchover.md", "Switch to another node")))
     cluster.wait_promoted_elsewhere("n2")
-    said = operator.wait("n1", "Can clients write?", "Primary: n3.", "3 Sentinels agree on n3", document=OPERATIONS)
-    assert cluster.node("n1").output(commands(OPERATIONS, "Can clients write?")[0]).startswith("OK ")
+    said = operator.wait("n1", "Show the current status", "Primary: n3.", "3 Sentinels agree on n3", document=STATUS)
+    assert cluster.node("n1").output(commands(STATUS, "Show the current status")[0]).startswith("OK ")
     assert operator.ask("n3", user="hacluster").splitlines()[0] == said.splitlines()[0]
     assert operator.run("n3", "switchover", user="hacluster").returncode == 1
     assert cluster.promoted() == "n3"
     assert cluster.node("n1").output(["bash", "-c", COMPLETE.format(words="redis-ha switchover", count=2)]) == "n1 n2 n3"
     assert cluster.node("n1").output(["bash", "-c", COMPLETE.format(words="redis-ha setup --r", count=2)]) == "--readers"
 
-    copy, enable, plugin = commands(OPERATIONS, "Monitoring")
+    copy, enable, plugin = commands("docs/how-to/monitoring.md", "Export the status")
     cluster.node("n2").run(copy)
     timer = enable.removeprefix("systemctl enable --now ")  # the lab's nodes have no timers
     assert cluster.node("n2").run(["systemd-analyze", "verify", timer]).stderr == ""
@@ -129,7 +129,7 @@ def test_the_commands_of_every_day(cluster, operator):
     cluster.node("n2").run("touch -d '1 hour ago' /var/lib/prometheus/node-exporter/*.prom")
     assert cluster.node("n2").run(as_nobody, check=False).returncode == 3
 
-    assert commands(OPERATIONS, "Reboot a node") == ["systemctl reboot"]
+    assert commands("docs/how-to/reboot.md", "Reboot a node") == ["systemctl reboot"]
     cluster.node("n3").run("systemctl stop pacemaker corosync", timeout=120)  # which systemd does then
     cluster.node("n3").power_off()
     assert cluster.wait_promoted_elsewhere("n3")
@@ -143,8 +143,8 @@ def test_a_failover_and_a_hang(cluster, operator):
     old = cluster.wait_healthy()
     cluster.kill_redis(old)
     primary = cluster.wait_promoted_elsewhere(old)
-    operator.wait(old, "A failover happened", f"Primary: {primary}.", f"{old} -> {primary}: writes were off")
-    listed = cluster.node("n1").output(commands(TROUBLESHOOTING, "A failover happened")[0])
+    operator.wait(old, "A failover occurred", f"Primary: {primary}.", f"{old} -> {primary}: writes were off")
+    listed = cluster.node("n1").output(commands(TROUBLESHOOTING, "A failover occurred")[0])
     assert f"{old} -> {primary}" in listed.splitlines()[1], listed
     last = json.loads(operator.run(old, "history", "--json").stdout)["promotions"][0]
     assert (last["from"], last["to"], last["why"]) == (old, primary, "crashed")
@@ -154,7 +154,7 @@ def test_a_failover_and_a_hang(cluster, operator):
     cluster.settle()
     watch = cluster.processes(primary, "redis-watch")
     cluster.kill_redis(primary, "STOP")
-    operator.wait(primary, "The primary gives no answer")
+    operator.wait(primary, "The primary does not respond")
     cluster.wait_promoted_elsewhere(primary)
     assert cluster.processes(primary, "redis-watch") == watch, "the monitor, which has 10 s as well, took it for dead"
     assert cluster.failures_but_crashes() == []
@@ -166,7 +166,7 @@ def test_nobody_is_promoted_in_maintenance(cluster, operator):
     old = cluster.wait_healthy()
     with cluster.maintenance():
         cluster.kill_redis(old)
-        operator.wait(old, "Nobody takes writes, and Pacemaker promotes nobody")
+        operator.wait(old, "No primary: Pacemaker does not promote")
 
 
 def test_a_colleague_has_left_something(cluster, operator):
@@ -176,7 +176,7 @@ def test_a_colleague_has_left_something(cluster, operator):
     good = cluster.node(one).read("/etc/haproxy/haproxy.cfg")
     cluster.node(one).write("/etc/haproxy/haproxy.cfg", good.replace("maxconn 4096", "maxcon 4096"), 0o600)
     cluster.pcs("resource", "update", "haproxy", "reload_token=mistaken")
-    operator.wait(one, "A part needs a look")
+    operator.wait(one, "A component needs attention")
     cluster.node(one).write("/etc/haproxy/haproxy.cfg", good, 0o600)
     cluster.pcs("resource", "update", "haproxy", "reload_token=")
     cluster.wait(lambda: operator.ask(one).startswith("OK"), 60, "all is well again")
@@ -196,7 +196,7 @@ def test_a_lost_primary_is_fenced_before_another_leads(cluster, operator):
     old = cluster.wait_healthy()
     other = cluster.replicas()[0]
     cluster.node(old).power_off()
-    operator.wait(other, "Nobody takes writes, and a node is being fenced")
+    operator.wait(other, "No primary: a node is being fenced")
     cluster.wait_promoted_elsewhere(old, deadline=60)
     cluster.lab.wait_online(["n1", "n2", "n3"])
     old = cluster.wait_healthy()
@@ -215,9 +215,9 @@ def test_a_replica_or_a_sentinel_is_astray(cluster, operator):
     primary = cluster.wait_healthy()
     lost, linked = cluster.replicas()
     cluster.node(lost).drop(cluster.redis_port)
-    operator.wait(linked, "A replica does not follow", f"Primary: {primary}.", f"> {lost} ",
+    operator.wait(linked, "A replica is not replicating", f"Primary: {primary}.", f"> {lost} ",
                   f"no link to {primary} at {cluster.host_of(primary)}", f"Nobody but {linked} can take over")
-    operator.wait(lost, "A replica does not follow", f"Primary: {primary}.")
+    operator.wait(lost, "A replica is not replicating", f"Primary: {primary}.")
     refused = operator.run(linked, "switchover", lost)
     assert refused.returncode == 1 and f"redis-ha switchover {linked}" in refused.stderr, refused
     state = operator.json(linked)
@@ -229,7 +229,7 @@ def test_a_replica_or_a_sentinel_is_astray(cluster, operator):
 
     cluster.signal(lost, "redis-sentinel", "STOP")
     assert operator.run(lost, "switchover", linked).returncode == 0
-    operator.wait(linked, "A Sentinel names the wrong primary")
+    operator.wait(linked, "A Sentinel reports the wrong primary")
 
 
 def test_nodes_that_are_no_use_to_ask(unfenced, operator):
@@ -237,8 +237,8 @@ def test_nodes_that_are_no_use_to_ask(unfenced, operator):
     old = cluster.wait_healthy()
     cluster.node(old).cut()
     other = cluster.wait_promoted_elsewhere(old)
-    operator.wait(old, "A node is off, or cut off", f"{old} is cut off since", block=1)
-    operator.wait(other, "A node is off, or cut off", f"Primary: {other}.", f"> {old} OFFLINE")
+    operator.wait(old, "A node is offline or partitioned", f"{old} is cut off since", block=1)
+    operator.wait(other, "A node is offline or partitioned", f"Primary: {other}.", f"> {old} OFFLINE")
     cluster.lab.heal()
     cluster.wait_healthy()
 
@@ -253,7 +253,7 @@ def test_nodes_that_are_no_use_to_ask(unfenced, operator):
 
     cluster.wait_healthy()
     cluster.pcs("resource", "disable", "redis-clone", "--wait=60")
-    operator.wait("n1", "Redis is switched off on all nodes")
+    operator.wait("n1", "Redis is disabled")
     cluster.pcs("resource", "enable", "redis-clone")
 
 
@@ -268,7 +268,7 @@ def test_all_were_off_and_one_is_missing(unfenced, operator):
         cluster.node(name).power_off()
     for name in ("n2", "n3"):
         cluster.node(name).power_on()
-    operator.wait("n3", "Nobody takes writes, and all wait for a node", "All wait for n1.", "> n1 OFFLINE", "Start n1.")
+    operator.wait("n3", "No primary: waiting for a node", "All wait for n1.", "> n1 OFFLINE", "Start n1.")
     assert operator.json("n2")["writes_off_since"]
     cluster.node("n1").power_on()
     cluster.lab.wait_online()

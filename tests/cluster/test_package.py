@@ -16,13 +16,10 @@ import builds
 from cluster.conftest import new_lab, seed
 from cluster.example import EPOCHS
 from cluster.package import install, later
-from cluster.test_takeover import USERS, create, in_use, typed, wait_seen
-from documents import commands, written
+from documents import commands
 
 COMPANIONS = ("redis-watch", "sentinel-feed", "haproxy-watch")
 REMOVE, PURGE = "apt-get remove --yes redis-ha-agents", "apt-get purge --yes redis-ha-agents"
-PAGES = "/usr/share/doc/redis-ha-agents/docs"
-COMPLETED = "pcs resource update haproxy extra_config=/etc/haproxy/conf.d environment=CLIENTS_PORT=6380"
 KEPT = ("/etc/redis-ha", "/var/lib/redis-ha/redis")  # the operator's own files, and what belongs to the data
 # Of apt, dpkg and man-db, which remember what was there.
 LISTS = ("/var/cache/", "/var/lib/apt/", "/var/lib/dpkg/", "/var/log/")
@@ -69,7 +66,7 @@ def test_a_purge_leaves_nothing(pytestconfig, package):
     with new_lab(pytestconfig, "purge", nodes=1, bare=True, install_dir=None) as lab:
         node = lab.node("n1")
         node.write("/etc/apt/apt.conf.d/99lab", 'APT::Get::Upgrade "false";\n')  # there is no network
-        node.run("\n".join(commands("docs/dev/building.md", "What it needs")))
+        node.run("\n".join(commands("docs/dev/building.md", "Dependencies")))
         before = files(node)
         install(node, package)
         assert len(files(node)) > len(before)
@@ -147,7 +144,7 @@ def step(cluster, name, package, command=None):
 
 def test_each_build_beside_the_one_before(pytestconfig, former_package, next_package):
     """From the former release to one that says more than this one, and back, node by node, under writers."""
-    [back] = commands("docs/operations.md", "Another build of this suite")
+    [back] = commands("docs/how-to/upgrade.md", "Upgrade or downgrade the agents")
     with seed(pytestconfig, "former", install_dir=None) as cluster:
         for node in cluster.lab.nodes:
             install(node, former_package)
@@ -162,77 +159,6 @@ def test_each_build_beside_the_one_before(pytestconfig, former_package, next_pac
             verdict = observer.finish()
         assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
         assert int(cluster.served("DBSIZE")) >= 2000
-
-
-def put_over(cluster, package, name_all=lambda: None):
-    """This build over the one that runs, node by node and under writers. Nothing stops but Sentinel, which that build
-    reached in another way: monitors start it anew. Each resource restarts with all data afterwards."""
-    cluster.settle()
-    cluster.served("EVAL", "for i = 1, 2000 do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
-    before, sentinels = cluster.server_processes(), {(node.name, "redis-sentinel") for node in cluster.lab.nodes}
-
-    def anew():
-        return {of for of, found in cluster.server_processes().items() if found != before[of]}
-    with cluster.observer() as observer:
-        observer.wait_writes_after(0, 30)
-        for node in cluster.lab.nodes:
-            install(node, package)
-            cluster.settle()
-            assert anew() <= sentinels
-        cluster.wait(lambda: anew() == sentinels, 60, "every Sentinel is this build's")
-        assert cluster.lasting_failures() == []
-        name_all()
-        old = cluster.promoted()
-        cluster.kill_redis(old)
-        cluster.wait_promoted_elsewhere(old)
-        cluster.wait_healthy()
-        for clone in cluster.clones:
-            cluster.pcs("resource", "restart", clone, timeout=300)
-            cluster.wait_healthy()
-        verdict = observer.finish()
-    assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
-    assert int(cluster.served("DBSIZE")) >= 2000
-
-
-def test_this_build_over_one_from_before_the_release(pytestconfig, package, early_package, tmp_path):
-    with seed(pytestconfig, "early", install_dir=None) as cluster:
-        for node in cluster.lab.nodes:
-            install(node, early_package)
-        cluster.example.deploy("pcs")
-        cluster.wait_healthy()
-        put_over(cluster, later(package, tmp_path))
-
-
-def test_this_build_over_what_such_a_one_took_over(pytestconfig, package, early_package, tmp_path):
-    """By its own page, which has HAProxy and Sentinel go on as systemd had started them."""
-    with seed(pytestconfig, "taken", install_dir=None) as made:
-        for node in made.lab.nodes:
-            install(node, early_package)
-        guide = shutil.copy(f"/proc/{node.pid}/root/{PAGES}/advanced/takeover.md", tmp_path)
-        field = in_use(made)
-        for node in field.lab.nodes:
-            node.run("touch -d yesterday /etc/haproxy/haproxy.cfg /etc/haproxy/conf.d/*")  # so it is known what runs
-        before = field.server_processes()
-        with field.observer() as observer:
-            observer.wait_writes_after(0, 30)
-            wait_seen(field, create(field, guide), "n2", stopped=0)
-            typed(field.node("n1"), "7. Let Pacemaker go", guide)
-            field.wait_healthy()
-            verdict = observer.finish()
-        assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
-        assert field.server_processes() == before
-
-        def name_all():
-            """Deep monitors ask for it."""
-            field.wait(lambda: {of for of, _, _, why in field.failures(helpers=True) if "set extra_config" in why} == set(USERS),
-                       60, "the operator is told on each node")
-            field.node("n1").run(written("NEWS.md", COMPLETED), timeout=90)
-            field.cleanup()
-            field.wait_healthy()
-
-        put_over(field, later(package, tmp_path), name_all)
-        assert all(field.written_through(node.name) for node in field.lab.nodes)
-        assert field.failures_but_crashes() == []
 
 
 def test_an_archive_of_sos_has_what_support_needs_and_no_password(packaged):

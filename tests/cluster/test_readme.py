@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""README's "A real cluster in ten minutes", command by command, on three nodes as Debian leaves them:
+"""The tutorial, command by command, on three nodes as Debian leaves them:
 a cluster of one and all servers running.
 
      n1                      n2                      n3
@@ -76,7 +76,7 @@ def states(node, verb):
 
 
 def step_1(node):
-    for command in commands("README.md", "1. On each node, the cluster and the servers."):
+    for command in commands("docs/tutorial.md", "1. Install the cluster stack and Redis"):
         type_in(node, command)
     assert states(node, "is-enabled") == {"disabled"}
     assert states(node, "is-active") == {"inactive"}
@@ -89,11 +89,11 @@ def step_2(node, package):
     install(node, package)
     assert "switchover" in type_in(node, written("README.md", "man redis-ha")).stdout
     asked = node.run("redis-ha", check=False)
-    assert (asked.returncode, asked.stdout) == (3, shown("docs/troubleshooting.md", "This machine is in no cluster")[0].replace("n4", node.name))
+    assert (asked.returncode, asked.stdout) == (3, shown("docs/troubleshooting.md", "This machine is not a cluster member")[0].replace("n4", node.name))
 
 
 def step_3(lab):
-    for command in commands("README.md", "3. On one node, the cluster."):
+    for command in commands("docs/tutorial.md", "3. Create the cluster"):
         type_in(lab.node("n1"), command)
     lab.wait_online()
     for node in lab.nodes:
@@ -102,28 +102,28 @@ def step_3(lab):
 
 def step_4(lab):
     """What it prints is done as well."""
-    (command,) = commands("README.md", "4. On one node, Redis.")
+    (command,) = commands("docs/tutorial.md", "4. Configure Redis")
     return follow(lab, command)
 
 
 def primary(lab):
     """As soon as all is well."""
     def look():
-        said = lab.node("n3").run(commands("README.md", "5. Look.")[0]).stdout  # LabError until then
+        said = lab.node("n3").run(commands("docs/tutorial.md", "6. Check the cluster and switch over")[0]).stdout  # LabError until then
         return re.search(r"Primary: (n\d)", said)[1]
     return lab.wait(look, 90, "clients can write, and all is well")
 
 
 def step_5(lab):
     old = primary(lab)
-    _, check, switchover = commands("README.md", "5. Look.")
+    _, check, switchover = commands("docs/tutorial.md", "6. Check the cluster and switch over")
     assert "0 errors" in lab.node("n3").run(check, check=False).stdout
     type_in(lab.node("n3"), switchover)
     assert primary(lab) != old
 
 
 def try_it(lab):
-    standby, unstandby, fence = commands("docs/operations.md", "Try it before you rely on it")
+    standby, unstandby, fence = commands("docs/how-to/fencing.md", "Test standby and fencing")
     # A `pcs node` at the very moment in which a node gets its first lasting attribute is refused by Pacemaker.
     lab.wait(lambda: lab.node("n1").output(["crm_mon", "-1A"]).count("redis-epoch") == 3, 60, "each node has one")
     type_in(lab.node("n3"), standby)
@@ -139,9 +139,9 @@ def try_it(lab):
 
 def replace(lab):
     """n3 is taken out, and comes back as a new node would."""
-    type_in(lab.node("n1"), commands("docs/operations.md", "Take a node out, or replace it")[0])
+    type_in(lab.node("n1"), commands("docs/how-to/nodes.md", "Remove or replace a node")[0])
     lab.wait(lambda: "1 of 1 replicas follows it" in lab.node("n1").output("redis-ha"), 90, "two go on")
-    *_, auth, add = (command.replace("n4", "n3") for command in commands("docs/operations.md", "Add a node"))
+    *_, auth, add = (command.replace("n4", "n3") for command in commands("docs/how-to/nodes.md", "Add a node"))
     lab.node("n1").run(auth, input=f"{PASSWORD}\n", timeout=LONGEST)
     type_in(lab.node("n1"), add)
     lab.wait(lambda: "2 of 2 replicas follow it" in lab.node("n1").output("redis-ha"), 90, "the third is back")

@@ -12,7 +12,7 @@ from documents import commands, shown
 
 from .test_operator import is_as_shown
 
-RESTART = "Restart Redis: a new redis.conf, or a newer Redis"
+RESTART = "Restart all servers"
 CONF = "/etc/redis/redis.conf"
 
 
@@ -27,14 +27,14 @@ def restart(cluster, name, *words, **how):
 
 
 def test_all_servers_are_restarted_while_clients_write(cluster, observed, pytestconfig, tell):
-    [command, _] = commands("docs/operations.md", RESTART)
+    [command, _] = commands("docs/how-to/rolling-restart.md", RESTART)
     assert command == "redis-ha restart"
     before = cluster.configured()
     for number in range(pytestconfig.getoption("--events")):
         primary, servers = cluster.wait_healthy(), run_ids(cluster)
         done = restart(cluster, f"n{number % 3 + 1}")
         assert done.returncode == 0, done
-        assert is_as_shown(done.stdout, shown("docs/operations.md", RESTART)[0]), done.stdout
+        assert is_as_shown(done.stdout, shown("docs/how-to/rolling-restart.md", RESTART)[0]), done.stdout
         assert cluster.wait_healthy() != primary
         assert not set(run_ids(cluster).values()) & set(servers.values())
         tell(re.search("writes were off for .*", done.stdout)[0])

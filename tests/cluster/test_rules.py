@@ -29,7 +29,7 @@ def deploy(cluster, tool, address):
         text = (FOLDER / name).read_text()
         assert text.count(SHIPPED) == 1
         first.write(f"{COPY}/{name}", text.replace(SHIPPED, address))
-    by = {"pcs": commands(GUIDE, "Deploying"),
+    by = {"pcs": commands(GUIDE, "Deploy"),
           "crmsh": [written(GUIDE, "crm configure load update rules.crm")]}
     for command in by[tool]:
         first.run(f"cd {COPY} && {command}", timeout=LONGEST)

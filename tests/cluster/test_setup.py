@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The clusters of crm-examples/README.md, made as `redis-ha setup` says, for pcs and for crmsh.
+"""The clusters of docs/how-to/setup.md, made as `redis-ha setup` says, for pcs and for crmsh.
 
      client: writers all the time
         |
@@ -21,8 +21,8 @@ from cluster.follow import HOME, add, follow, readers_address
 from documents import TOP, commands
 from observer import Observer
 
-GUIDE = "crm-examples/README.md"
-WHOLE, SMALLEST = "An address that always leads to the primary", "Without HAProxy"
+GUIDE = "docs/how-to/setup.md"
+WHOLE, SMALLEST = "With HAProxy", "Without HAProxy"
 
 
 def status(lab):
@@ -31,7 +31,7 @@ def status(lab):
 
 
 @pytest.mark.parametrize("title, nodes, crmsh", [
-    (WHOLE, 2, True), (WHOLE, 3, False), (SMALLEST, 2, False), (SMALLEST, 3, True), ("Sentinel", 3, False), ("Two nodes", 3, False)])
+    (WHOLE, 2, True), (WHOLE, 3, False), (SMALLEST, 2, False), (SMALLEST, 3, True), ("With Sentinel", 3, False), ("Two Redis servers", 3, False)])
 def test_what_setup_prints_takes_writes_and_survives_a_crash(pytestconfig, tmp_path, tell, title, nodes, crmsh):
     (command,) = commands(GUIDE, title)
     with new_lab(pytestconfig, "setup", nodes=nodes) as lab:
@@ -63,7 +63,7 @@ def refuses_folders_of_others(node):
 
 def test_haproxy_and_sentinel_are_added_while_clients_write(pytestconfig, tmp_path):
     """At port 6379 of the address. In the end it has left the primary's node."""
-    (smallest,), (more,) = commands(GUIDE, SMALLEST), commands(GUIDE, "Adding to a cluster that runs")
+    (smallest,), (more,) = commands(GUIDE, SMALLEST), commands(GUIDE, "Add components to a running cluster")
     with new_lab(pytestconfig, "setup") as lab:
         refuses_folders_of_others(lab.node("n1"))
         made = follow(lab, smallest)
@@ -98,7 +98,7 @@ def reads_come_to(lab, password, port=REDIS):
 
 @pytest.mark.parametrize("crmsh", [False, True], ids=["new-by-pcs", "added-by-crmsh"])
 def test_reads_come_to_a_replica_and_else_to_the_primary(pytestconfig, crmsh):
-    (smallest,), (command,) = commands(GUIDE, SMALLEST), commands(GUIDE, "An address for readers")
+    (smallest,), (command,) = commands(GUIDE, SMALLEST), commands(GUIDE, "With a read-only address")
     with new_lab(pytestconfig, "readers") as lab:
         first = lab.node("n1")
 
@@ -154,7 +154,7 @@ def configured(lab):
 @pytest.mark.parametrize("crmsh", [False, True])
 def test_others_in_the_cluster_notice_nothing(pytestconfig, tmp_path, crmsh):
     """Their database stays where its stickiness holds it. Two of them have names that the examples have."""
-    (command,) = commands(GUIDE, "Sentinel")
+    (command,) = commands(GUIDE, "With Sentinel")
     with new_lab(pytestconfig, "guest") as lab:
         lab.node("n1").run(f"set -e{OTHERS}", timeout=180)
         before = configured(lab)
@@ -185,7 +185,7 @@ def test_the_page_shows_the_smallest_example():
 
 
 def test_fence_agents_know_the_parameters_that_the_page_gives_them(tmp_path):
-    text = (TOP / "crm-examples/README.md").read_text()
+    text = (TOP / "docs/how-to/fencing.md").read_text()
     devices = re.findall(r"\| `(fence_\w+ [^`]*)` \|$", text, re.M)
     assert len(devices) > 5
     for device in devices:

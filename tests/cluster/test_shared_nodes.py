@@ -24,7 +24,7 @@ WATCH_LOG = "/run/redis-ha/redis/{}/watch.log"
 @pytest.fixture
 def second(cluster):
     """Another clone, made as docs/operations.md says, and promoted where the first is; the node's name."""
-    (command,) = commands("docs/operations.md", "A second Redis on the same nodes")
+    (command,) = commands("docs/how-to/setup.md", "Add a second Redis instance")
     primary = cluster.wait_healthy()
     cluster.node("n1").run(["mkdir", "-p", HOME])
     add(cluster.lab, command)

@@ -132,7 +132,7 @@ def test_the_documented_restart_keeps_a_dataset_that_is_only_in_memory(readme):
     readme.set_everywhere("save", "")
     readme.write("unsaved", KEYS)
     servers = readme.run_ids()
-    [command] = commands("docs/operations.md", "Another port, folder or way to keep the data")
+    [command] = commands("docs/how-to/rolling-restart.md", "Change the port, data directory or persistence mode")
     readme.shell("n1", command)
     readme.wait_healthy()
     assert not set(readme.run_ids().values()) & set(servers.values())

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""docs/advanced/takeover.md, command by command: an installation in use becomes a cluster, fails over, and becomes
+"""docs/how-to/migrate-from-sentinel.md, command by command: an installation in use becomes a cluster, fails over, and becomes
 stand-alone again, while clients write.
 
      client: writers and pollers all the time
@@ -20,9 +20,9 @@ from documents import commands, written
 from lab import LabError
 from observer import Visits
 
-GUIDE = "docs/advanced/takeover.md"
+GUIDE = "docs/how-to/migrate-from-sentinel.md"
 SCRIPT = "cluster.pcs.sh"
-EXPORT = "What the commands need"
+EXPORT = "Prepare the shell"
 USERS = {"n1": "100", "n2": "150", "n3": "200"}
 GUESTS = 20
 UNDER_WAY = 4  # of them may wait for an answer when the address leaves: they see an error, and the write is done
@@ -76,13 +76,13 @@ def look_until_priorities(field, title, fit):
 def prepare(field, hold_pacemaker, guide=GUIDE):
     """Steps 1 to 5; the cluster of step 2 is there, perhaps in maintenance mode already."""
     n1 = field.node("n1")
-    assert typed(n1, "1. See that all is well", guide).count("OK 3 usable Sentinels") == 3
-    everywhere(field, "3. systemd starts nothing again", guide)
+    assert typed(n1, "1. Verify the current state", guide).count("OK 3 usable Sentinels") == 3
+    everywhere(field, "3. Disable restarts by systemd", guide)
     assert n1.output(["systemctl", "is-active", *SERVICES]).split() == ["active"] * 3
     if hold_pacemaker:
-        typed(n1, "4. Hold Pacemaker", guide)
-    typed(n1, "5. Hold Sentinel", guide)
-    look_until_priorities(field, "5. Hold Sentinel", lambda seen: seen == {"0"})
+        typed(n1, "4. Enter maintenance mode", guide)
+    typed(n1, "5. Disable Sentinel failover", guide)
+    look_until_priorities(field, "5. Disable Sentinel failover", lambda seen: seen == {"0"})
     assert "NOGOODSLAVE" in field.ask_sentinel("n1", "SENTINEL", "FAILOVER", MASTER), "from here on, whoever asks"
 
 
@@ -90,7 +90,7 @@ def create(field, guide=GUIDE):
     """Steps 1 to 6, but for the last look, which is returned."""
     n1 = field.node("n1")
     prepare(field, True, guide)
-    *lines, look = commands(guide, "6. The resources")
+    *lines, look = commands(guide, "6. Create the resources")
     n1.write(f"{COPY}/{SCRIPT}", field.example.text(SCRIPT))
     n1.run("\n".join(["set -eu", f"cd {COPY}", *lines]), timeout=900)
     return look
@@ -103,7 +103,7 @@ def take_over(field):
 
 def replace_haproxy(field):
     """Step 8, with the address where it stands."""
-    end, *lines = commands(GUIDE, "8. HAProxy and the address")
+    end, *lines = commands(GUIDE, "8. Hand over HAProxy and the virtual IP")
     here, second = field.where_floating(), lines.index(end)
     for node in field.lab.nodes:
         if node.name != here:
@@ -136,9 +136,9 @@ def let_go(field, look, primary):
     """The last look of step 6, and steps 7 and 8."""
     n1 = field.node("n1")
     wait_seen(field, look, primary, stopped=2)
-    typed(n1, "7. Let Pacemaker go")
+    typed(n1, "7. Leave maintenance mode")
     replace_haproxy(field)
-    look = "\n".join([*commands(GUIDE, EXPORT), commands(GUIDE, "8. HAProxy and the address")[-1]])
+    look = "\n".join([*commands(GUIDE, EXPORT), commands(GUIDE, "8. Hand over HAProxy and the virtual IP")[-1]])
     field.wait(lambda: n1.run(look).stdout.count("OK 3 usable Sentinels") == 3, 60, "the cluster's Sentinels know each other")
     field.wait_healthy()
     assert field.lasting_failures() == []
@@ -151,23 +151,23 @@ def once_more(field):
     with ThreadPoolExecutor(3) as pool:
         list(pool.map(lambda node: typed(node, "17. Start the cluster"), field.lab.nodes))
     field.lab.wait_online()
-    let_go(field, commands(GUIDE, "6. The resources")[-1], "n1")
+    let_go(field, commands(GUIDE, "6. Create the resources")[-1], "n1")
 
 
 def give_back(field):
     """Steps 9 to 16."""
     n1 = field.node("n1")
-    typed(n1, "9. Hold Pacemaker")
-    everywhere(field, "10. End the companions")
-    everywhere(field, "11. The servers get their values back")
-    look_until_priorities(field, "12. Sentinel knows it", lambda seen: seen <= set(USERS.values()))
+    typed(n1, "9. Enter maintenance mode again")
+    everywhere(field, "10. Stop the helper daemons")
+    everywhere(field, "11. Restore the server settings")
+    look_until_priorities(field, "12. Wait for Sentinel to see the priorities", lambda seen: seen <= set(USERS.values()))
     everywhere(field, "13. Stop the cluster")
-    everywhere(field, "14. Give the services back to systemd")
+    everywhere(field, "14. Return the services to systemd")
     for node in field.lab.nodes:
-        typed(node, "15. Your Sentinels")
-        look = commands(GUIDE, "15. Your Sentinels")[-1]
+        typed(node, "15. Start your own Sentinels")
+        look = commands(GUIDE, "15. Start your own Sentinels")[-1]
         field.wait(lambda node=node: node.output(look).split() == [field.host_of("n3"), "6379"], 30, f"{node.name} names the primary")
-    field.wait(lambda: typed(n1, "16. Look").count("OK 3 usable Sentinels") == 3, 60, "yours know each other again")
+    field.wait(lambda: typed(n1, "16. Verify the standalone installation").count("OK 3 usable Sentinels") == 3, 60, "yours know each other again")
     field.is_clusters = False
 
 

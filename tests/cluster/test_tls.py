@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""docs/advanced/tls.md, command by command: a running cluster turns to TLS, fails over, moves, and gets other certificates.
+"""docs/how-to/tls.md, command by command: a running cluster turns to TLS, fails over, moves, and gets other certificates.
 
      client: writers, and pollers of each server         every connection is TLS, and every client has a certificate
         |
@@ -21,7 +21,7 @@ from documents import commands
 
 from .test_ways import SHUT, says, wait_all_came_through
 
-GUIDE = "docs/advanced/tls.md"
+GUIDE = "docs/how-to/tls.md"
 FOLDER = "/etc/redis-tls"
 FILES = ("ca.crt", "redis.crt", "redis.crt.key")
 MAKE, RENEW = slice(7), slice(3, 7)  # of step 1, which then copies the files
@@ -44,7 +44,7 @@ class Encrypted(Seed):
 
     def share_certificates(self):
         """n1 has made them; the other nodes and the client get them."""
-        by_ssh(self.lab, "n1", commands(GUIDE, "1. Certificates, on one node.")[-1])
+        by_ssh(self.lab, "n1", commands(GUIDE, "1. Create the certificates")[-1])
         for name in FILES:
             (self.certificates / name).write_text(self.node("n1").read(f"{FOLDER}/{name}"))
 
@@ -75,11 +75,11 @@ def encrypted(pytestconfig):
         plain.wait_healthy()
         plain.served("SET", "kept", "from before")
         cluster = Encrypted(plain.lab, plain.example)
-        cluster.typed(["n1"], "1. Certificates, on one node.", which=MAKE)
+        cluster.typed(["n1"], "1. Create the certificates", which=MAKE)
         cluster.share_certificates()
-        cluster.typed(["n1"], "2. If the cluster runs already")
-        cluster.typed(NODES, "3. The files, on each node.")
-        cluster.typed(["n1"], "4. Start again.")
+        cluster.typed(["n1"], "2. Stop Redis and Sentinel")
+        cluster.typed(NODES, "3. Update the configuration files")
+        cluster.typed(["n1"], "4. Start the servers")
         cluster.wait_healthy()
         yield cluster
 
@@ -121,7 +121,7 @@ def test_a_cluster_of_tls_alone_fails_over_moves_and_gets_new_certificates(encry
 
         before = encrypted.server_processes()
         former = encrypted.shown("n2")
-        encrypted.typed(["n1"], "1. Certificates, on one node.", which=RENEW)
+        encrypted.typed(["n1"], "1. Create the certificates", which=RENEW)
         encrypted.node("n2").write(f"{FOLDER}/redis.crt", encrypted.node("n1").read(f"{FOLDER}/redis.crt"))
         encrypted.wait(lambda: "redis.crt.key: key values mismatch" in " ".join(
             encrypted.node("n3").run("redis-ha check", check=False, timeout=60).stdout.split()), 60, "the half of a pair is told")

@@ -16,10 +16,10 @@ SECRET = f"{ROOTS}/secret"
 STATE = f"find {ROOTS} -type f -printf '%p %u %g %m %s %A@ %C@\\n'"
 
 DOCUMENTED = [
-    ("docs/operations.md", "Add a node"),
-    ("docs/advanced/passwords.md", "3. The files"),
-    ("docs/advanced/tls.md", "3. The files, on each node."),
-    ("docs/advanced/heartbeat.md", "If a server has restarted"),
+    ("docs/how-to/nodes.md", "Add a node"),
+    ("docs/how-to/passwords.md", "3. Update the files"),
+    ("docs/how-to/tls.md", "3. Update the configuration files"),
+    ("docs/how-to/migrate-from-heartbeat.md", "Prepare servers that were restarted"),
 ]
 
 

@@ -37,9 +37,9 @@ def old_cluster(pytestconfig):
 
 
 def upgrade(cluster, name, systems):
-    """As docs/operations.md has it."""
+    """As docs/how-to/upgrade.md has it."""
     node = cluster.node(name)
-    node.run("\n".join(commands("docs/operations.md", "From Debian 12 to 13, node by node")), timeout=240)
+    node.run("\n".join(commands("docs/how-to/upgrade.md", "Upgrade from Debian 12 to 13")), timeout=240)
     node.power_off()
     node.upgrade(*systems)
     node.power_on()

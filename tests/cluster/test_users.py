@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Each part of the cluster is a user of Redis with the rights that docs/advanced/users.md gives it, and no others.
+"""Each part of the cluster is a user of Redis with the rights that docs/how-to/acl-users.md gives it, and no others.
 
      clients       default      redis-watch, agent   ha         replicas   copy
      HAProxy's checks  haproxy  Sentinel, its agent  sentinel
@@ -16,10 +16,10 @@ from cluster.example import WATCH_LOG
 from documents import TOP, commands
 
 NODES = ("n1", "n2", "n3")
-DOCUMENT = (TOP / "docs/advanced/users.md").read_text()
+DOCUMENT = (TOP / "docs/how-to/acl-users.md").read_text()
 LINES = re.search(r"^```\n(user .*?)^```$", DOCUMENT, re.M | re.S)[1]
 RIGHTS = {words[1]: words[4:] for words in map(str.split, LINES.splitlines()) if words[0] == "user"}
-AS_HAPROXY = re.search(r"in the place of `(.*?)`, write `(.*?)`", DOCUMENT).groups()
+AS_HAPROXY = re.search(r"replace `(.*?)` with `(.*?)`", DOCUMENT).groups()
 AUTH = "/etc/redis-ha/auth-of-redis"
 
 
@@ -77,7 +77,7 @@ def test_the_permissions_suffice_for_backup_and_restore(users):
 
 def test_root_may_change_sentinel(users):
     primary = users.wait_healthy()
-    [command] = commands("docs/advanced/users.md", "At Sentinel")
+    [command] = commands("docs/how-to/acl-users.md", "Run administrative Sentinel commands")
     for node in users.lab.nodes:
         assert "NOPERM" in users.sentinel(node.name, "REMOVE", "mymaster")
         assert node.output(command) == "1"

@@ -217,7 +217,7 @@ def test_a_failover_succeeds_without_haproxy_watch(readme):
 
 
 def test_stopping_haproxy_watch_in_maintenance_mode_unblocks_all_servers(readme):
-    """The way back to Sentinel in docs/advanced/takeover.md relies on this."""
+    """The way back to Sentinel in docs/how-to/migrate-from-sentinel.md relies on this."""
     name, replica = readme.promoted(), readme.replicas()[0]
     with readme.maintenance():
         readme.signal(name, "haproxy-watch", "TERM")

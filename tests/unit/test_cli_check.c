@@ -148,7 +148,7 @@ static const struct fault faults[] = {
              "                 timedatectl set-ntp true\n"},
     {.told = "certificate-end=1000 /etc/redis/tls/redis.crt\n",
      .said = "n3    WARNING  The certificate /etc/redis/tls/redis.crt ends on 1970-01-01.\n"
-             "               Nobody can connect after that. Replace it: docs/advanced/tls.md\n"},
+             "               Nobody can connect after that. Replace it: docs/how-to/tls.md\n"},
     {.told = "certificate-unfit=TLS: key /etc/redis/tls/redis.crt.key: key values mismatch\n",
      .said = "n3    ERROR    The previous certificates are still in use. Correct the new files\n"
              "               before anything restarts; they are then loaded automatically. n3\n"

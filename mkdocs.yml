@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The documentation site, built by `make docs`. It must work with the MkDocs and Material versions of
+# Debian 12 and 13, and must not load anything from the network.
+site_name: redis-ha-agents
+site_description: High availability for Redis and Valkey on Pacemaker
+site_dir: build/site
+use_directory_urls: false
+
+hooks:
+  - docs/mkdocs_hooks.py
+
+theme:
+  name: material
+  font: false
+  features:
+    - navigation.tabs
+    - navigation.top
+  palette:
+    - media: "(prefers-color-scheme: light)"
+      scheme: default
+      primary: indigo
+      toggle:
+        icon: material/weather-night
+        name: Switch to dark mode
+    - media: "(prefers-color-scheme: dark)"
+      scheme: slate
+      primary: indigo
+      toggle:
+        icon: material/weather-sunny
+        name: Switch to light mode
+
+markdown_extensions:
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - toc:
+      permalink: true
+
+nav:
+  - Home: index.md
+  - Tutorial: tutorial.md
+  - Concepts:
+      - concepts/architecture.md
+      - concepts/failover.md
+      - concepts/pacemaker.md
+      - concepts/guarantees.md
+      - concepts/rpo-rto.md
+      - concepts/split-brain.md
+      - concepts/replication.md
+      - concepts/glossary.md
+  - How-to guides:
+      - Deploy:
+          - how-to/setup.md
+          - how-to/clients.md
+          - how-to/fencing.md
+          - how-to/virtual-ip.md
+          - how-to/sizing.md
+          - how-to/migrate-from-sentinel.md
+          - how-to/migrate-from-heartbeat.md
+      - Operate:
+          - how-to/status.md
+          - how-to/monitoring.md
+          - how-to/switchover.md
+          - how-to/rolling-restart.md
+          - how-to/reboot.md
+          - how-to/maintenance-mode.md
+          - how-to/nodes.md
+          - how-to/upgrade.md
+          - how-to/haproxy.md
+      - Recover:
+          - how-to/backup.md
+          - how-to/flushall.md
+      - Secure:
+          - how-to/tls.md
+          - how-to/passwords.md
+          - how-to/acl-users.md
+  - Troubleshooting: troubleshooting.md
+  - Reference:
+      - reference/cluster-settings.md
+      - reference/node-attributes.md
+      - reference/json.md
+      - reference/metrics.md
+      - reference/exit-codes.md
+      - reference/files.md
+      - Examples:
+          - crm-examples/README.md
+          - crm-examples/three-nodes/README.md
+          - crm-examples/addresses/README.md
+          - crm-examples/rules/README.md
+      - SECURITY.md
+      - NEWS.md
+  - Internals:
+      - dev/architecture.md
+      - dev/protocol.md
+      - dev/bench.md
+      - dev/field.md
+      - dev/building.md
+      - tests/lab/README.md
+      - CONTRIBUTING.md
+  - FAQ: faq.md
