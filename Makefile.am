@@ -217,6 +217,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/verbs/maintenance_lock.c agents/cli/verbs/maintenance_lock.h \
 	agents/cli/support/paths.c \
 	agents/cli/support/progress.c agents/cli/support/progress.h \
+	agents/cli/verbs/replica_lag.c agents/cli/verbs/replica_lag.h \
 	agents/cli/verbs/restart.c \
 	agents/cli/verbs/restore.c agents/cli/verbs/restore.h \
 	agents/cli/verbs/restore_files.c \

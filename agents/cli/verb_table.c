@@ -75,14 +75,19 @@ const struct verb verb_table[] = {
         .needs_local_watch = true,
         .summary = "Move the primary role to a replica without losing writes",
         .description =
-            "Promotes NODE, or else the best replica. The primary pauses writes until the target "
-            "has caught up, so nothing is lost. No constraint is left behind, even if the command "
-            "is interrupted.\n"
-            "The switchover is complete when the new primary accepts writes and has a replica. "
-            "Otherwise the command says what is missing.",
+            "Promotes NODE, or else the most up-to-date replica. Among replicas that are equally "
+            "up to date, the lowest `replica-priority` wins, and one with priority 0 is never "
+            "promoted. The primary pauses writes until the target has caught up, so nothing is "
+            "lost, but replication lag adds to the write downtime. No constraint is left behind, "
+            "even if the command is interrupted.\n"
+            "The switchover is complete when the new primary accepts writes and has a replica. The "
+            "command then lists the state and the replication lag of every replica. Otherwise it "
+            "says what is missing.",
         .options =
             {
-                {"dry-run", NULL, "Only show which node would be promoted."},
+                {"dry-run", NULL,
+                 "Only show which node would be promoted, and the replication lag of each "
+                 "replica."},
                 RESOURCE_OPTION,
             },
         .exit_codes = {"The switchover is complete.", "It was not started; nothing was changed.",

@@ -30,7 +30,7 @@ struct step {
 
 /* ---- Configuration ---- */
 
-int dump_open(struct dump *dump, const char *resource)
+int dump_open_quietly(struct dump *dump, const char *resource)
 {
     int rc;
 
@@ -38,9 +38,18 @@ int dump_open(struct dump *dump, const char *resource)
     dump->context.deadline = deadline_in(OPEN_MS);
     rc = helper_params_read(&dump->context, redis_param_table, &dump->params);
     if (rc)
+        return rc;
+    redis_server_open(&dump->server, &dump->context, &dump->params);
+    return 0;
+}
+
+int dump_open(struct dump *dump, const char *resource)
+{
+    int rc = dump_open_quietly(dump, resource);
+
+    if (rc)
         return cli_refuse("the parameters of %s cannot be read on this node: %s", resource,
                           strerror(-rc));
-    redis_server_open(&dump->server, &dump->context, &dump->params);
     return CLI_DONE;
 }
 

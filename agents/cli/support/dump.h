@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What `backup` and `restore` share: the local Redis configuration, connections to the cluster's
- * servers, and downloading and verifying RDB files.
+ * Direct access to the cluster's servers: the local Redis configuration, connections to any node,
+ * and downloading and verifying RDB files.
  *
  * A function that returns a string returns NULL on success and otherwise the problem. The string
  * need not be freed.
@@ -38,6 +38,8 @@ struct rdb_summary {
  * code of redis-ha, and prints the reason if it is not CLI_DONE. `resource` must outlive `dump`.
  */
 int dump_open(struct dump *dump, const char *resource);
+/* Does the same, but prints nothing. Returns 0 or -errno. */
+int dump_open_quietly(struct dump *dump, const char *resource);
 
 /* Returns the endpoint of a node's server. It points into both arguments. */
 struct redis_endpoint dump_endpoint(const struct dump *dump, const struct report_node *node);

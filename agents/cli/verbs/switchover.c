@@ -1,209 +1,399 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * redis-ha switchover [NODE]: the watches raise that server's score, and Pacemaker moves the role.
- * Nothing is left of it, and nothing has to be undone should this command be interrupted. Without
- * NODE, and for `restart`, find_best() here chooses the replica.
+ * redis-ha switchover [NODE]: a planned change of the primary.
+ *
+ * The command only asks redis-watch to raise the target's promotion score. Pacemaker then demotes
+ * the primary, which pauses writes until the target has caught up, and promotes the target. The
+ * request expires by itself, so there is nothing to undo if the command is interrupted.
+ *
+ * Everything that is printed has been read back from redis-watch or from the servers.
  */
 #include "cli/facts.h"
 #include "cli/support/cli.h"
+#include "cli/verbs/replica_lag.h"
 
 #include <string.h>
 #include <time.h>
 
-#define GIVE_MS   (PROTOCOL_MOVE_MS + 2000) /* for Pacemaker to follow, or to be found not to */
-#define MOVE_MS   60000 /* once writes are paused: a replica may have to catch up */
-#define FOLLOW_MS 10000 /* for a replica to follow the new primary */
-#define COME_MS   10000 /* for the clients' address to follow, or for its new rules to be seen */
+#define DEMOTE_MS       (PROTOCOL_MOVE_MS + 2000) /* The request has expired after this time. */
+#define PROMOTE_MS      60000 /* Once writes are paused, the target may still have to catch up. */
+#define REPLICA_MS      10000 /* The first replica gets this long to connect to the new primary. */
+#define ALL_REPLICAS_MS 2000  /* The others get this much longer before they are listed. */
+#define ENDPOINT_MS     10000 /* The virtual IP must move, or its new constraints take effect. */
 
-static bool is_ready(const struct report_node *node)
+struct switchover {
+    struct report *report;
+    bool is_verbose; /* Prints every step, rather than one line at the end. */
+    /* These are copies, because each query overwrites the report. */
+    const char *from, *to;
+    uint64_t target_since_s; /* This changes if the target's replication link is interrupted. */
+    /* The lag before the switchover, indexed like report->nodes. Valid for connected replicas. */
+    struct replica_lag lags[REDIS_NODES_MAX];
+};
+
+/* ---- Choosing the target ---- */
+
+static bool is_connected_replica(const struct report_node *node)
 {
-    return node->presence == REPORT_PRESENT && node->status == PROTOCOL_STATUS_REPLICA &&
-           !node->hangs && node->priority;
+    if (node->presence != REPORT_PRESENT || node->hangs)
+        return false;
+    return node->status == PROTOCOL_STATUS_REPLICA;
 }
 
-/* As it would be chosen after a crash. NULL: nobody is ready. */
-static const struct report_node *find_best(const struct report *report)
+static bool is_eligible(const struct report_node *node)
+{
+    return is_connected_replica(node) && node->priority != 0;
+}
+
+static const struct replica_lag *lag_of(const struct switchover *run,
+                                        const struct report_node *node)
+{
+    return &run->lags[node - run->report->nodes];
+}
+
+static void measure_lags(struct switchover *run)
+{
+    const struct report *report = run->report;
+    struct lag_meter meter;
+
+    lag_meter_open(&meter, report->resource);
+    for_each_node (node, report) {
+        if (is_connected_replica(node))
+            run->lags[node - report->nodes] = lag_measure(&meter, report, node);
+    }
+    lag_meter_close(&meter);
+}
+
+/* Ranks as a failover does: by the data first, then by replica-priority, and last by name. */
+static bool is_better_target(const struct switchover *run, const struct report_node *a,
+                             const struct report_node *b)
+{
+    int64_t lag_a = lag_rank(lag_of(run, a)), lag_b = lag_rank(lag_of(run, b));
+
+    if (lag_a != lag_b)
+        return lag_a < lag_b;
+    if (a->priority != b->priority)
+        return a->priority < b->priority;
+    return strcmp(a->name, b->name) < 0;
+}
+
+/* Returns the most up-to-date eligible replica, or NULL if none is eligible. */
+static const struct report_node *find_best_target(const struct switchover *run)
 {
     const struct report_node *best = NULL;
 
-    for_each_node (node, report) {
-        if (!is_ready(node))
+    for_each_node (node, run->report) {
+        if (!is_eligible(node))
             continue;
-        if (!best || node->priority < best->priority ||
-            (node->priority == best->priority && strcmp(node->name, best->name) < 0))
+        if (!best || is_better_target(run, node, best))
             best = node;
     }
     return best;
 }
 
-static int refuse_target(const struct report *report, const struct report_node *node)
+static int refuse_target(const struct switchover *run, const struct report_node *node)
 {
-    const struct report_node *best = find_best(report);
+    const struct report_node *best = find_best_target(run);
+    const char *since = "", *alternative = "";
 
-    if (!node->priority)
-        return cli_refuse("%s has `replica-priority 0`, so it never leads.", node->name);
-    return cli_refuse("%s is not linked to %s (since %s), so writes would be lost.%s", node->name,
-                      report->primary, format_time(node->since_s, (uint64_t)time(NULL)),
-                      best ? text_format("\n%s is ready:  redis-ha switchover %s", best->name,
-                                         shell_quoted(best->name))
-                           : "");
+    if (node->presence == REPORT_PRESENT && node->priority == 0)
+        return cli_refuse("%s has `replica-priority 0`, so it is never promoted.", node->name);
+    if (node->since_s)
+        since = text_format(" (since %s)", format_time(node->since_s, (uint64_t)time(NULL)));
+    if (best)
+        alternative =
+            text_format("\nTo promote %s instead (%s), run:\nredis-ha switchover %s", best->name,
+                        lag_describe(lag_of(run, best)), shell_quoted(best->name));
+    return cli_refuse("%s is not replicating from %s%s, so it cannot take over without losing "
+                      "writes.%s",
+                      node->name, run->report->primary, since, alternative);
 }
 
-/* 0: the role can move to *node. */
-static int find_target(const struct report *report, const char *name,
-                       const struct report_node **node)
+/* Selects the node `name`, or the best replica if that is NULL. Returns an exit code. */
+static int choose_target(struct switchover *run, const char *name)
 {
+    const struct report *report = run->report;
+    const struct report_node *target;
+
     if (report->state != REPORT_HAS_PRIMARY || !*report->primary)
-        return cli_refuse("there is no primary to move from. See redis-ha status.");
-    *node = name ? report_find(report, name) : find_best(report);
-    if (!*node)
-        return name ? cli_refuse("%s runs no Redis.", name)
-                    : cli_refuse("no replica is linked to %s.", report->primary);
-    if (str_eq((*node)->name, report->primary)) {
-        printf("%s is the primary already.\n", report->primary);
+        return cli_refuse("there is no primary to switch over from. See redis-ha status.");
+    if (str_eq(name, report->primary)) {
+        printf("%s is already the primary.\n", name);
         return CLI_NOT_DONE;
     }
-    return is_ready(*node) ? CLI_DONE : refuse_target(report, *node);
+    if (name && !report_find(report, name))
+        return cli_refuse("%s does not run Redis.", name);
+
+    measure_lags(run);
+    target = name ? report_find(report, name) : find_best_target(run);
+    if (!target)
+        return cli_refuse("%s has no connected replica that can be promoted. See redis-ha status.",
+                          report->primary);
+    if (!is_eligible(target))
+        return refuse_target(run, target);
+    run->from = text_format("%s", report->primary);
+    run->to = text_format("%s", target->name);
+    run->target_since_s = target->since_s;
+    return CLI_DONE;
 }
 
-/* With the time at which this was seen. */
-static void tell(const char *node, const char *text)
-{
-    struct timespec now;
+/* ---- Output ---- */
 
-    clock_gettime(CLOCK_REALTIME, &now);
-    printf("%s.%03ld  %s %s\n", format_time((uint64_t)now.tv_sec, (uint64_t)now.tv_sec),
-           now.tv_nsec / 1000000, node, text);
+/* Describes a node that is not a connected replica of the primary. */
+static const char *describe_non_replica(const struct report_node *node)
+{
+    if (node->presence == REPORT_OFFLINE)
+        return "offline";
+    if (node->presence == REPORT_SILENT)
+        return "redis-watch is not running or does not respond";
+    if (node->hangs)
+        return "Redis does not respond";
+    if (node->status == PROTOCOL_STATUS_SYNCING)
+        return "full sync in progress";
+    return "not replicating";
+}
+
+static void print_plan(const struct switchover *run)
+{
+    const struct replica_lag *lag = lag_of(run, report_find(run->report, run->to));
+
+    printf("%s is the primary. Switchover target: %s (%s).\n", run->from, run->to,
+           lag_describe(lag));
+    for_each_node (node, run->report) {
+        if (str_eq(node->name, run->from) || str_eq(node->name, run->to))
+            continue;
+        if (is_connected_replica(node))
+            printf("  %s: %s%s\n", node->name, lag_describe(lag_of(run, node)),
+                   node->priority == 0 ? ", replica-priority 0" : "");
+        else
+            printf("  %s: %s\n", node->name, describe_non_replica(node));
+    }
+    if (lag_rank(lag) > 0)
+        printf("Note: writes will be paused while %s receives the data that it lacks.\n", run->to);
     fflush(stdout);
 }
 
-/* ---- what is waited for ---- */
-
-static bool has_paused(const struct report *report, const char *node)
+/* Prints an event with the time at which this command observed it. */
+static void print_event(const struct switchover *run, const char *node, const char *event)
 {
-    return !str_eq(report->primary, node) || !cli_accepts_writes(report);
+    struct timespec now;
+
+    if (!run->is_verbose)
+        return;
+    clock_gettime(CLOCK_REALTIME, &now);
+    printf("%s.%03ld  %s %s\n", format_time((uint64_t)now.tv_sec, (uint64_t)now.tv_sec),
+           now.tv_nsec / 1000000, node, event);
+    fflush(stdout);
 }
 
-static bool is_over(const struct report *report, const char *node)
+static void print_replicas(const struct switchover *run, struct lag_meter *meter)
+{
+    const struct report *report = run->report;
+
+    printf("%s is now the primary.\n", run->to);
+    for_each_node (node, report) {
+        struct replica_lag lag;
+
+        if (str_eq(node->name, run->to))
+            continue;
+        if (!is_connected_replica(node) || !cli_is_replicating(report, node)) {
+            printf("  %s: %s\n", node->name, describe_non_replica(node));
+            continue;
+        }
+        lag = lag_measure(meter, report, node);
+        printf("  %s: %s\n", node->name, lag_describe(&lag));
+    }
+}
+
+/* ---- Conditions for cli_wait() ---- */
+
+static bool has_stopped_writes(const struct report *report, const char *from)
+{
+    return !str_eq(report->primary, from) || !cli_accepts_writes(report);
+}
+
+static bool accepts_writes(const struct report *report, const char *unused)
 {
     return cli_accepts_writes(report);
 }
 
-/* Or there is no server that could. */
-static bool is_followed(const struct report *report, const char *to)
+/* Returns true if no other running server has yet to connect to the primary `to`. */
+static bool has_all_replicas(const struct report *report, const char *to)
 {
-    bool could = false;
+    for_each_node (node, report) {
+        bool is_running = node->presence == REPORT_PRESENT && node->status != PROTOCOL_STATUS_DOWN;
 
+        if (str_eq(node->name, to) || !is_running)
+            continue;
+        if (!cli_is_replicating(report, node))
+            return false;
+    }
+    return true;
+}
+
+/* Returns true if the primary `to` has a replica, or if no other server is running. */
+static bool has_replica_if_possible(const struct report *report, const char *to)
+{
     for_each_node (node, report) {
         if (cli_is_replicating(report, node))
             return true;
-        could |= !str_eq(node->name, to) && node->presence == REPORT_PRESENT &&
-                 node->status != PROTOCOL_STATUS_DOWN;
     }
-    return !could;
+    return has_all_replicas(report, to);
 }
 
-/* It is noted when clients can write again. */
-static bool has_come(const struct report *report, const char *to)
+/* redis-watch records the downtime of a promotion once clients can reach the new primary. */
+static bool is_reachable_for_clients(const struct report *report, const char *to)
 {
-    return facts_last_change(report)->downtime_ms;
+    const struct report_promotion *promotion = facts_last_change(report);
+
+    return str_eq(promotion->to, to) && promotion->downtime_ms != 0;
 }
 
-/* ---- all ---- */
+/* ---- The switchover ---- */
 
-static int finish(struct report *report, const char *from, const char *to, bool in_steps)
+static int fail_other_primary(const struct switchover *run)
 {
-    const char *off;
+    return cli_end(true, "%s is the primary instead of %s. Run the switchover again.",
+                   run->report->primary, run->to);
+}
 
-    if (in_steps)
-        tell(report->primary, "takes writes");
-    if (!str_eq(report->primary, to))
-        return cli_end(true, "%s leads, and not %s. Ask again.", report->primary, to);
-    if (!cli_wait(report, FOLLOW_MS, to, is_followed))
+/* Waits for the replicas and the client endpoints of the new primary. Returns an exit code. */
+static int wait_until_complete(struct switchover *run)
+{
+    struct report *report = run->report;
+
+    if (!str_eq(report->primary, run->to))
+        return fail_other_primary(run);
+    if (!cli_wait(report, REPLICA_MS, run->to, has_replica_if_possible))
         return cli_end(true,
-                       "%s takes writes, and no replica follows it. If %s crashed now, writes "
-                       "would be lost. See redis-ha status.",
-                       to, to);
-    if (!cli_wait(report, COME_MS, to, has_come))
-        return cli_end(true, "%s takes writes, but clients may not reach it. See redis-ha status.",
-                       to);
-    off = format_duration(facts_last_change(report)->downtime_ms);
+                       "%s accepts writes, but no replica is connected to it. If %s failed now, "
+                       "writes would be lost. See redis-ha status.",
+                       run->to, run->to);
+    if (!cli_wait(report, ENDPOINT_MS, run->to, is_reachable_for_clients))
+        return cli_end(true,
+                       "%s was promoted, but clients may not be able to reach it. See redis-ha "
+                       "status.",
+                       run->to);
     if (facts_last_change(report)->lost != 0)
         return cli_end(true,
-                       "%s is the primary, but %s failed before it had handed over. Its last "
-                       "writes may be lost. See redis-ha history.",
-                       to, from);
-    if (in_steps)
-        printf("Done. Writes were off for %s, nothing was lost.\n", off);
-    else
-        printf("%s takes over from %s: writes were off for %s\n", to, from, off);
+                       "%s is the primary, but %s failed before the handover was complete. Its "
+                       "last writes may be lost. See redis-ha history.",
+                       run->to, run->from);
     return CLI_DONE;
 }
 
-/* Explains why the primary has not moved: the target failed, or else Pacemaker did not agree. */
-static int refuse_unmoved(struct report *report, const char *from, const char *to,
-                          uint64_t ready_since_s)
+/* Confirms that the target is still the primary, and lists its replicas. Returns an exit code. */
+static int confirm_and_list_replicas(struct switchover *run)
 {
+    struct report *report = run->report;
     const struct report_node *target;
+    struct lag_meter meter;
+    bool is_primary;
 
-    if (!cli_query_report(report->resource, report))
-        return CLI_NOT_DONE;
-    target = report_find(report, to);
-    if (!target || !is_ready(target) || target->since_s != ready_since_s)
-        return cli_refuse("replication to %s was interrupted, so %s is still the primary.", to,
-                          from);
-    return cli_refuse("Pacemaker keeps the role on %s. A rule may hold it there:\n"
-                      "pcs constraint --full",
-                      from);
+    (void)cli_wait(report, ALL_REPLICAS_MS, run->to, has_all_replicas);
+    target = report_find(report, run->to);
+    is_primary = str_eq(report->primary, run->to) && target;
+
+    lag_meter_open(&meter, report->resource);
+    if (is_primary && lag_meter_contradicts_primary(&meter, target))
+        is_primary = false;
+    if (is_primary)
+        print_replicas(run, &meter);
+    lag_meter_close(&meter);
+    if (!is_primary)
+        return cli_end(true, "%s was promoted, but is no longer the primary. See redis-ha status.",
+                       run->to);
+    return CLI_DONE;
 }
 
-/* Pacemaker demotes the primary, which pauses writes and hands them over. Perhaps it starts that
- * server again too: then the redis-watch here may be gone for a second. */
-static int move(struct report *report, const char *node, bool in_steps)
+static int verify_and_report(struct switchover *run)
 {
-    const char *from = text_format("%s", report->primary), *to = text_format("%s", node);
-    uint64_t ready_since_s = report_find(report, node)->since_s;
-    const char *why = cli_watch_request(report->resource, "move", node);
+    const char *downtime;
+    int rc = wait_until_complete(run);
 
-    if (why)
-        return cli_refuse("%s", why);
-    if (!cli_wait(report, GIVE_MS, from, has_paused))
-        return refuse_unmoved(report, from, to, ready_since_s);
-    if (in_steps)
-        tell(from, "pauses writes");
-    if (!cli_wait(report, MOVE_MS, from, is_over))
-        return cli_query_report(report->resource, report)
-                   ? cli_end(true, "nobody takes writes. See redis-ha status.")
-                   : CLI_FAILED;
-    return finish(report, from, to, in_steps);
+    if (rc)
+        return rc;
+    downtime = format_duration(facts_last_change(run->report)->downtime_ms);
+    if (!run->is_verbose) {
+        printf("%s takes over from %s: write downtime %s\n", run->to, run->from, downtime);
+        return CLI_DONE;
+    }
+    rc = confirm_and_list_replicas(run);
+    if (rc)
+        return rc;
+    printf("Done. Write downtime was %s, and nothing was lost.\n", downtime);
+    return CLI_DONE;
+}
+
+/* Explains why the primary was not demoted: the target failed, or else Pacemaker did not agree. */
+static int refuse_not_demoted(const struct switchover *run)
+{
+    const struct report_node *target;
+    bool stayed_eligible;
+
+    if (!cli_query_report(run->report->resource, run->report))
+        return CLI_NOT_DONE;
+    target = report_find(run->report, run->to);
+    stayed_eligible = target && is_eligible(target) && target->since_s == run->target_since_s;
+    if (!stayed_eligible)
+        return cli_refuse("replication to %s was interrupted, so %s is still the primary.", run->to,
+                          run->from);
+    return cli_refuse("Pacemaker did not move the primary role away from %s. A constraint may "
+                      "prevent it:\npcs constraint --full",
+                      run->from);
+}
+
+/*
+ * Pacemaker may restart the previous primary after demoting it. If that is the local server, the
+ * local redis-watch is gone for a second, which cli_wait() tolerates.
+ */
+static int switch_over(struct switchover *run)
+{
+    struct report *report = run->report;
+    const char *error = cli_watch_request(report->resource, CLI_REQUEST_SWITCHOVER, run->to);
+
+    if (error)
+        return cli_refuse("%s", error);
+    if (!cli_wait(report, DEMOTE_MS, run->from, has_stopped_writes))
+        return refuse_not_demoted(run);
+    print_event(run, run->from, "has stopped accepting writes");
+    if (!cli_wait(report, PROMOTE_MS, NULL, accepts_writes)) {
+        if (!cli_query_report(report->resource, report))
+            return CLI_FAILED;
+        return cli_end(true, "no server accepts writes. See redis-ha status.");
+    }
+    print_event(run, report->primary, "accepts writes");
+    return verify_and_report(run);
 }
 
 int cli_switch_to_best_replica(struct report *report, bool *other_took_over)
 {
-    const struct report_node *node = NULL;
-    const char *target;
-    int rc = find_target(report, NULL, &node);
+    struct switchover run = {.report = report};
+    int rc = choose_target(&run, NULL);
 
     *other_took_over = false;
     if (rc)
         return rc;
-    target = text_format("%s", node->name); /* The next report overwrites `node`. */
-    rc = move(report, target, false);
-    *other_took_over =
-        rc == CLI_FAILED && cli_accepts_writes(report) && !str_eq(report->primary, target);
+    rc = switch_over(&run);
+    if (rc == CLI_FAILED && cli_accepts_writes(report))
+        *other_took_over = !str_eq(report->primary, run.to);
     return rc;
 }
 
-int cli_switchover(const struct cli_args *words)
+int cli_switchover(const struct cli_args *args)
 {
-    const struct report_node *node = NULL;
     struct report report;
-    int rc = cli_query_report(words->resource, &report) ? find_target(&report, words->name, &node)
-                                                        : CLI_NOT_DONE;
+    struct switchover run = {.report = &report, .is_verbose = true};
+    int rc;
 
+    if (!cli_query_report(args->resource, &report))
+        return CLI_NOT_DONE;
+    rc = choose_target(&run, args->name);
     if (rc)
         return rc;
-    printf("%s is the primary. %s follows it and has everything.\n", report.primary, node->name);
-    fflush(stdout);
-    return strlist_lookup(&words->options, "dry-run") ? CLI_DONE : move(&report, node->name, true);
+    print_plan(&run);
+    if (!strlist_lookup(&args->options, "dry-run"))
+        return switch_over(&run);
+    puts("This was a dry run. Nothing was changed.");
+    return CLI_DONE;
 }
