@@ -108,6 +108,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/cli/metrics.c \
 	agents/cli/pacemaker.c \
 	agents/cli/verbs/plan.c agents/cli/verbs/plan.h \
+	agents/cli/verbs/template.c agents/cli/verbs/template.h \
 	agents/cli/print.c \
 	agents/cli/save_fit.c agents/cli/save_fit.h \
 	agents/cli/verdict.c \
@@ -225,6 +226,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/support/scratch.c agents/cli/support/scratch.h \
 	agents/cli/support/startable.c agents/cli/support/startable.h \
 	agents/cli/verbs/setup.c \
+	agents/cli/verbs/setup_survey.c agents/cli/verbs/setup_survey.h \
 	agents/cli/status.c \
 	agents/cli/verbs/switchover.c \
 	agents/cli/support/watch.c \
@@ -234,10 +236,14 @@ agents_sentinel_sentinel_feed_SOURCES = agents/sentinel/feed.c
 agents_watch_redis_watch_SOURCES = agents/watch/watch.c
 
 dist_pkgdata_DATA = lib/ocf/resource-agent.dtd agents/cli/sos/redis_ha.py
-# What `redis-ha setup` fills in.
-pkgdata_DATA = crm-examples/three-nodes/auth crm-examples/three-nodes/haproxy.cfg crm-examples/three-nodes/redis.conf \
-	crm-examples/three-nodes/cluster.crm crm-examples/three-nodes/cluster.pcs.sh crm-examples/smallest/redis.crm crm-examples/smallest/redis.sh \
-	crm-examples/smallest/readers.crm crm-examples/smallest/readers.sh
+# The templates of `redis-ha setup`.
+templatedir = $(pkgdatadir)/templates
+dist_template_DATA = agents/cli/templates/auth.tmpl \
+	agents/cli/templates/cluster.crm.tmpl \
+	agents/cli/templates/cluster.pcs.tmpl \
+	agents/cli/templates/haproxy.cfg.tmpl \
+	agents/cli/templates/install.sh.tmpl \
+	agents/cli/templates/redis.conf.tmpl
 bashcompletiondir = $(datadir)/bash-completion/completions
 dist_bashcompletion_DATA = agents/cli/completion/redis-ha
 pacemakerunitdir = $(prefix)/lib/systemd/system/pacemaker.service.d
@@ -395,7 +401,7 @@ AM_DISTCHECK_CONFIGURE_FLAGS = --with-ocf-root='$$dc_install_base/lib/ocf'
 # does not.
 folders = lib/base lib/process lib/loop lib/ocf lib/corosync lib/pacemaker lib/redis \
 	agents/common agents/common/redis agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/watch agents/sentinel agents/haproxy \
-	agents/cli agents/cli/support agents/cli/text agents/cli/verbs
+	agents/cli agents/cli/support agents/cli/templates agents/cli/text agents/cli/verbs
 EXTRA_DIST = $(unit_headers) $(folders:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
 	.github mkdocs.yml \
 	tests/agent tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/demo tests/documents.py tests/former tests/fuzz tests/lab tests/observer tests/on-debian tests/certificates.py tests/ports.py tests/probe tests/sim tests/valkey.py tests/waits.py

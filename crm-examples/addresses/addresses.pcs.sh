@@ -1,10 +1,11 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# One address a node, beside the cluster of ../three-nodes. Run it as root on one node; README.md tells
-# what it means for clients. Everything is prepared in a copy of the configuration and sent to the
-# cluster in one piece at the end: a line that fails changes nothing.
-# `then` is a word of pcs here, not of the shell.
+# Adds one virtual IP per node to the cluster of ../three-nodes. README.md explains what that means for
+# clients. Run this script as root on one node. It edits a copy of the CIB and pushes that at the end,
+# so the cluster is unchanged if any command fails.
+#
+# In this script, `then` is an argument of pcs and not a shell keyword.
 # shellcheck disable=SC1010
 set -eu
 
@@ -19,14 +20,14 @@ for n in 1 2 3; do
 		ip="192.0.2.3$n" cidr_netmask=24 \
 		op monitor interval=5s timeout=20s
 
-	# It stands only where HAProxy runs, and comes after it.
+	# The virtual IP runs only where HAProxy runs, and starts after it.
 	pcs -f "$cib" constraint colocation add "ip-n$n" with haproxy-clone score=INFINITY
 	pcs -f "$cib" constraint order start haproxy-clone then start "ip-n$n"
 
-	# Away from a node whose HAProxy is down or has no primary in sight, wherever there is a better one.
+	# Prefer a node whose HAProxy is up and can reach the primary.
 	pcs -f "$cib" constraint location "ip-n$n" rule score=1000 haproxy-status eq up
 
-	# Among those that are well, its own node. 200 outweighs the stickiness of 100: it goes home again.
+	# Among healthy nodes, prefer its own. 200 outweighs the stickiness of 100, so the address moves back.
 	pcs -f "$cib" constraint location "ip-n$n" prefers "n$n=200"
 done
 

@@ -1,11 +1,11 @@
-# Run this on one node: sh FILE. Nothing changes before its last line.
+# Run this script on one node: sh FILE. The cluster is not changed until its last line.
 set -eu
 cib=$(mktemp)
 trap 'rm -f "$cib" "$cib.before"' EXIT
 pcs cluster cib "$cib"
 cp "$cib" "$cib.before"
 
-# The address for readers: on a replica that follows the primary, else on the primary.
+# The read-only virtual IP runs on a connected replica, or on the primary if there is none.
 pcs -f "$cib" resource create readers-ip ocf:heartbeat:IPaddr2 ip=192.0.2.20 cidr_netmask=24 \
     meta resource-stickiness=100 migration-threshold=5 failure-timeout=5min
 pcs -f "$cib" constraint location readers-ip rule constraint-id=readers-ip-on-servers score=-INFINITY \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Does what `redis-ha setup` says, step by step, as its reader would."""
+"""Follows the numbered instructions that `redis-ha setup` prints, as an operator would."""
 
 import re
 from dataclasses import dataclass
@@ -8,7 +8,7 @@ from cluster.example import with_fencing
 
 SHOWN, SHOWN_READERS = "192.0.2.10/24", "192.0.2.20/24"  # in the documents
 HOME, SSH = "/tmp/setup", "/tmp/by-ssh"
-NEXT = re.compile(r"^\d\. .*: ((?:sh|crm|rm) .*)$", re.M)  # what the steps tell to type
+NEXT = re.compile(r"^\d\. .*: ((?:sh|crm|rm) .*)$", re.M)  # The command at the end of a step.
 LONGEST = 300.0
 
 

@@ -87,7 +87,7 @@ def test_haproxy_and_sentinel_are_added_while_clients_write(pytestconfig, tmp_pa
             assert observer.finish().lost_acknowledged == []
         assert lab.node("n1").output("pidof redis-server") == before
         again = lab.node("n1").run(f"cd {HOME} && redis-ha setup --haproxy --sentinel", check=False)
-        assert again.returncode == 1 and "has all of this already" in again.stderr
+        assert again.returncode == 1 and "nothing to add" in again.stderr
 
 
 def reads_come_to(lab, password, port=REDIS):
@@ -118,8 +118,8 @@ def test_reads_come_to_a_replica_and_else_to_the_primary(pytestconfig, crmsh):
         lab.wait(lambda: reads_come_to(lab, made.password) == "slave", 60, "reads come to a replica again")
         assert lab.wait(lambda: status(lab)["primary"], 90, "all is well") == primary
         assert "readers-ip" not in first.run("redis-ha check", check=False).stdout
-        assert "has all of this already" in refusal(f"--readers {readers_address(first)}/24")
-        assert "a resource has it" in refusal(f"--readers {made.address}/24")
+        assert "nothing to add" in refusal(f"--readers {readers_address(first)}/24")
+        assert "another resource uses" in refusal(f"--readers {made.address}/24")
         assert "port 6381" in refusal("--haproxy --readers 192.0.2.20/24")
 
 
@@ -174,14 +174,18 @@ def test_others_in_the_cluster_notice_nothing(pytestconfig, tmp_path, crmsh):
         assert before == {part: {name: after[part].get(name) for name in of} for part, of in before.items()}
         assert (after["properties"].keys(), after["defaults"]) == (before["properties"].keys(), before["defaults"])
         again = lab.node("n1").run(f"cd {HOME} && redis-ha setup --haproxy --sentinel", check=False)
-        assert again.returncode == 1 and "has all of this already" in again.stderr
+        assert again.returncode == 1 and "nothing to add" in again.stderr
+
+
+def without_comments(script):
+    return re.sub(r"^#.*\n", "", script, flags=re.M)
 
 
 def test_the_page_shows_the_smallest_example():
     page = (TOP / GUIDE).read_text()
     script = (TOP / "crm-examples/smallest/redis.sh").read_text()
     shown = next(block for block in page.split("```\n") if block.startswith("pcs -f "))
-    assert shown in script
+    assert without_comments(shown) in without_comments(script)
 
 
 def test_fence_agents_know_the_parameters_that_the_page_gives_them(tmp_path):

@@ -1,252 +1,356 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The files of crm-examples/ are what `redis-ha setup` prints for their nodes, to the letter. Where
- * one differs, the text as it is printed now is in the file that the failure names.
+ * Tests the templates of `redis-ha setup`, and the template language. Apart from comments, the
+ * files in crm-examples/ must equal what setup generates for their nodes. If one does not, the
+ * failure names a file that contains the generated text.
  */
 #include "cli/verbs/plan.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
-// cmocka wants setjmp, stdarg and stddef before it
+// cmocka requires setjmp.h, stdarg.h and stddef.h to be included first.
 #include <cmocka.h>
 
-#include "lib/base/util.h"
+#include "cli/text/format.h"
+#include "cli/verbs/template.h"
 #include <string.h>
 
-#define EXAMPLE_MAX 65536
-#define PASSWORD    "change-me"
+#define FILE_MAX 65536
+#define PASSWORD "change-me"
+
+#define assert_contains(text, part) assert_non_null(strstr(text, part))
+#define assert_lacks(text, part)    assert_null(strstr(text, part))
 
 static struct plan plan;
-static char *text;
-static size_t size;
 
-/* Three nodes as in the examples. */
-static int begin(void **state)
+/* Plans a new cluster with the nodes and IDs of the examples. */
+static int set_up(void **state)
 {
-    plan = (struct plan){.nodes.count = 3, .address = "192.0.2.10"};
+    plan = (struct plan){.nodes.count = 3,
+                         .vip = {"192.0.2.10", "24"},
+                         .redis = {"redis", "redis-clone"},
+                         .sentinel = {"sentinel", "sentinel-clone"},
+                         .haproxy = {"haproxy", "haproxy-clone"},
+                         .vip_id = "floating-ip",
+                         .readers_id = "readers-ip"};
     for (int i = 0; i < 3; i++) {
-        snprintf(plan.nodes.node[i].name, sizeof(plan.nodes.node[i].name), "n%d", i + 1);
-        snprintf(plan.nodes.node[i].address, sizeof(plan.nodes.node[i].address), "192.0.2.1%d",
-                 i + 1);
+        struct node *node = &plan.nodes.node[i];
+
+        snprintf(node->name, sizeof(node->name), "n%d", i + 1);
+        snprintf(node->address, sizeof(node->address), "192.0.2.1%d", i + 1);
     }
     return 0;
 }
 
-static int end(void **state)
+static int tear_down(void **state)
 {
-    free(steal_pointer(&text));
+    text_free_all();
     return 0;
 }
 
-static char *read_example(const char *name)
+static const char *read_source(const char *path)
 {
-    const char *source = getenv("srcdir");
-    cleanup_free char *path = xasprintf("%s/crm-examples/%s", source ? source : ".", name);
-    char *example = NULL;
+    const char *top = getenv("srcdir");
+    char *text = NULL;
 
-    return file_read(path, EXAMPLE_MAX, &example) == 0 ? example : xstrdup("");
+    assert_int_equal(file_read(text_format("%s/%s", top ? top : ".", path), FILE_MAX, &text), 0);
+    return text_own(text);
 }
 
-static const char *print(void)
+static const char *without_comments(const char *text)
 {
-    cleanup_free char *whole =
-        read_example(plan.crmsh ? "three-nodes/cluster.crm" : "three-nodes/cluster.pcs.sh");
-    cleanup_free char *smallest =
-        read_example(plan.crmsh ? "smallest/redis.crm" : "smallest/redis.sh");
-    cleanup_free char *readers =
-        read_example(plan.crmsh ? "smallest/readers.crm" : "smallest/readers.sh");
+    const char *result = "";
+
+    while (*text) {
+        int length = (int)strcspn(text, "\n");
+
+        if (length > 0 && text[strspn(text, " \t")] != '#')
+            result = text_format("%s%.*s\n", result, length, text);
+        text += length + (text[length] == '\n');
+    }
+    return result;
+}
+
+static const char *render_with_comments(const char *name, const char *password)
+{
+    const char *template = read_source(text_format("agents/cli/templates/%s.tmpl", name));
+    char *text = NULL;
+    size_t size;
     FILE *out = open_memstream(&text, &size);
 
-    plan_print(&plan, whole, smallest, readers, out);
+    assert_null(plan_render(&plan, template, password, out));
     fclose(out);
-    return text;
+    return text_own(text);
 }
 
-static const char *print_file(const char *example, const char *password)
+static const char *render(const char *name)
 {
-    FILE *out = open_memstream(&text, &size);
-
-    plan_print_file(&plan, example, password, out);
-    fclose(out);
-    return text;
+    return without_comments(render_with_comments(name, PASSWORD));
 }
 
-static void assert_is_example(const char *name)
+static const char *cluster_template(void)
 {
-    cleanup_free char *example = read_example(name);
-    cleanup_free char *path = xasprintf("%s.new", strrchr(name, '/') + 1);
+    return plan.uses_crmsh ? "cluster.crm" : "cluster.pcs";
+}
 
-    if (str_eq(text, example))
+static const char *render_cluster(void)
+{
+    return render(cluster_template());
+}
+
+static void assert_matches_example(const char *template, const char *example)
+{
+    const char *expected = without_comments(read_source(text_format("crm-examples/%s", example)));
+    const char *path = text_format("%s.new", strrchr(example, '/') + 1);
+
+    if (*expected && str_eq(render(template), expected))
         return;
-    (void)file_write_atomic(path, text, 0644);
-    fail_msg("crm-examples/%s is not what redis-ha setup prints: see %s", name, path);
+    (void)file_write_atomic(path, render_with_comments(template, PASSWORD), 0644);
+    fail_msg("crm-examples/%s is not what redis-ha setup generates: see %s", example, path);
 }
 
-static void test_the_smallest_cluster_for_pcs(void **state)
+/* ---- The examples ---- */
+
+static void test_smallest_example_for_pcs(void **state)
 {
-    print();
-    assert_is_example("smallest/redis.sh");
+    assert_matches_example("cluster.pcs", "smallest/redis.sh");
 }
 
-static void test_the_smallest_cluster_for_crmsh(void **state)
+static void test_smallest_example_for_crmsh(void **state)
 {
-    plan.crmsh = true;
-    print();
-    assert_is_example("smallest/redis.crm");
+    assert_matches_example("cluster.crm", "smallest/redis.crm");
 }
 
-static void test_the_whole_for_pcs(void **state)
+static void test_full_example_for_pcs(void **state)
 {
-    plan.haproxy = plan.sentinel = true;
-    print();
-    assert_is_example("three-nodes/cluster.pcs.sh");
+    plan.wants_haproxy = plan.wants_sentinel = true;
+    assert_matches_example("cluster.pcs", "three-nodes/cluster.pcs.sh");
 }
 
-static void test_the_whole_for_crmsh(void **state)
+static void test_full_example_for_crmsh(void **state)
 {
-    plan.haproxy = plan.sentinel = plan.crmsh = true;
-    print();
-    assert_is_example("three-nodes/cluster.crm");
+    plan.wants_haproxy = plan.wants_sentinel = true;
+    assert_matches_example("cluster.crm", "three-nodes/cluster.crm");
 }
 
-static void test_an_address_for_readers_is_added(void **state)
+static void test_read_only_vip_is_added(void **state)
 {
-    strcpy(plan.readers, "192.0.2.20");
-    plan.has.redis = plan.has.address = true;
+    plan.readers = (struct plan_address){"192.0.2.20", "24"};
+    plan.has.redis = plan.has.vip = true;
     assert_true(plan_is_needed(&plan));
-    print();
-    assert_is_example("smallest/readers.sh");
-    end(state);
-    plan.crmsh = true;
-    print();
-    assert_is_example("smallest/readers.crm");
+    assert_matches_example("cluster.pcs", "smallest/readers.sh");
+    assert_matches_example("cluster.crm", "smallest/readers.crm");
     plan.has.readers = true;
     assert_false(plan_is_needed(&plan));
 }
 
-static void test_the_files_of_a_node(void **state)
+static void test_node_files_match_the_examples(void **state)
 {
-    static const char *const names[] = {"three-nodes/auth", "three-nodes/redis.conf",
-                                        "three-nodes/haproxy.cfg"};
-
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        cleanup_free char *example = read_example(names[i]);
-
-        assert_true(*example);
-        print_file(example, PASSWORD);
-        assert_is_example(names[i]);
-        end(state);
-    }
+    assert_matches_example("auth", "three-nodes/auth");
+    assert_matches_example("redis.conf", "three-nodes/redis.conf");
+    assert_matches_example("haproxy.cfg", "three-nodes/haproxy.cfg");
 }
 
-static void test_haproxy_has_the_servers_that_there_are(void **state)
-{
-    cleanup_free char *example = read_example("three-nodes/haproxy.cfg");
+/* ---- Other plans ---- */
 
-    plan.only_votes[2] = true;
-    print_file(example, PASSWORD);
-    assert_non_null(strstr(text, "    server n1 192.0.2.11:6379 check\n"
-                                 "    server n2 192.0.2.12:6379 check\n"));
-    assert_null(strstr(text, "192.0.2.13"));
-    assert_non_null(strstr(text, "nbsrv(reads) lt 2"));
+static void test_haproxy_omits_voters(void **state)
+{
+    const char *text;
+
+    plan.is_voter[2] = true;
+    text = render("haproxy.cfg");
+    assert_contains(text, "    server n1 192.0.2.11:6379 check\n"
+                          "    server n2 192.0.2.12:6379 check\n");
+    assert_lacks(text, "192.0.2.13");
+    assert_contains(text, "nbsrv(reads) lt 2");
 }
 
-static void test_a_password_may_be_any_text(void **state)
+static void test_haproxy_takes_port_6379_of_the_vip_in_a_new_cluster(void **state)
 {
-    assert_string_equal(print_file("requirepass \"change-me\"\n", "a\"b\\c d"),
-                        "requirepass \"a\\\"b\\\\c d\"\n");
-    end(state);
-    assert_string_equal(print_file("password change-me\n", "a\"b\\c d"), "password a\"b\\c d\n");
+    plan.wants_haproxy = plan.is_voter[2] = true;
+    assert_contains(render("haproxy.cfg"), "\n    bind 192.0.2.10:6379 transparent\n");
+    assert_contains(render("redis.conf"),
+                    "bind 127.0.0.1 -::1 -192.0.2.11 -192.0.2.12\nport 6379\n");
+    plan.has.redis = true;
+    assert_lacks(render("haproxy.cfg"), "192.0.2.10");
 }
 
-static void test_valkey_has_its_own_places(void **state)
+static void test_password_may_contain_any_characters(void **state)
 {
-    plan.valkey = true;
-    assert_string_equal(
-        print_file("dir /var/lib/redis\nlogfile /var/log/redis/redis-server.log\n", PASSWORD),
-        "dir /var/lib/valkey\nlogfile /var/log/valkey/valkey-server.log\n");
+    const char *password = "a\"b\\c {{d}}";
+
+    assert_contains(render_with_comments("redis.conf", password),
+                    "\nrequirepass \"a\\\"b\\\\c {{d}}\"\n");
+    assert_contains(render_with_comments("auth", password), "\npassword a\"b\\c {{d}}\n");
 }
 
-static void test_haproxy_is_added_and_the_address_freed_later(void **state)
+static void test_valkey_has_its_own_paths(void **state)
 {
-    plan.haproxy = true;
-    plan.has.redis = plan.has.address = plan.has.follows_primary = true;
+    plan.uses_valkey = true;
+    assert_contains(render("redis.conf"), "\ndir /var/lib/valkey\n");
+    assert_contains(render("redis.conf"), "\nlogfile /var/log/valkey/valkey-server.log\n");
+    assert_contains(render("install.sh"), " /etc/valkey/valkey.conf\n");
+}
+
+static void test_haproxy_is_added_first_and_the_vip_moved_later(void **state)
+{
+    const char *text;
+
+    plan.wants_haproxy = true;
+    plan.has.redis = plan.has.vip = plan.has.vip_on_primary = true;
     assert_true(plan_is_needed(&plan));
-    assert_non_null(strstr(print(), "create haproxy "));
-    assert_null(strstr(text, "create redis "));
-    assert_null(strstr(text, "floating-ip"));
-    end(state);
+    text = render_cluster();
+    assert_contains(text, "create haproxy ");
+    assert_lacks(text, "create redis ");
+    assert_lacks(text, "floating-ip");
+    assert_lacks(render("install.sh"), "redis.conf");
+
     plan.has.haproxy = true;
     assert_true(plan_is_needed(&plan));
-    assert_null(strstr(print(), "create"));
-    assert_non_null(strstr(text, "constraint delete floating-ip-place floating-ip-order\n"));
-    assert_non_null(strstr(text, "add floating-ip with haproxy-clone id=floating-ip-place\n"));
-    plan.has.follows_primary = false;
+    text = render_cluster();
+    assert_lacks(text, "create");
+    assert_contains(text, "constraint delete floating-ip-place floating-ip-order\n");
+    assert_contains(text, "add floating-ip with haproxy-clone id=floating-ip-place\n");
+
+    plan.has.vip_on_primary = false;
     assert_false(plan_is_needed(&plan));
 }
 
-static void test_a_node_that_only_votes(void **state)
+static void test_redis_is_banned_from_voters(void **state)
 {
-    plan.only_votes[2] = true;
-    assert_non_null(strstr(print(), "constraint location redis-clone avoids n3\n"));
-    end(state);
-    plan.crmsh = true;
-    assert_non_null(strstr(print(), "location redis-not-on-n3 redis-clone -inf: n3\n"));
+    plan.is_voter[2] = true;
+    assert_contains(render_cluster(), "constraint location redis-clone avoids n3\n");
+    plan.uses_crmsh = true;
+    assert_contains(render_cluster(), "location redis-not-on-n3 redis-clone -inf: n3\n");
 }
 
-/* What crmsh loads replaces what has the same id. */
-static void test_a_second_redis_leaves_what_the_first_has(void **state)
+/* crmsh replaces any object with the same ID, so no ID of the first resource may appear. */
+static void test_second_redis_does_not_touch_the_first(void **state)
 {
-    strlist_append(&plan.words, " redis-clone", " cache-clone", " redis", " cache", NULL);
-    plan.crmsh = plan.only_votes[2] = plan.has.opt_in = true;
-    assert_non_null(strstr(print(), "\nlocation cache-not-on-n3 cache-clone -inf: n3\n"));
-    assert_non_null(strstr(text, "\nlocation places-of-cache-clone cache-clone rule "));
-    assert_null(strstr(text, "redis-clone"));
-    strlist_clear(&plan.words);
+    const char *text;
+
+    plan.second = "cache";
+    plan.second_port = 6390;
+    plan.redis = (struct plan_ids){"cache", "cache-clone"};
+    plan.uses_crmsh = plan.is_voter[2] = plan.has.opt_in = plan.wants_sentinel = true;
+    text = render_cluster();
+    assert_contains(text, "\nprimitive cache ocf:redis-ha:redis config=/etc/redis/cache.conf ");
+    assert_contains(text, " ocf:redis-ha:sentinel redis=cache port=26390 ");
+    assert_contains(text, "\nlocation cache-not-on-n3 cache-clone -inf: n3\n");
+    assert_contains(text, "\nlocation places-of-cache-clone cache-clone rule ");
+    assert_lacks(text, "redis-clone");
+
+    text = render("redis.conf");
+    assert_contains(text, "\nport 6390\n");
+    assert_contains(text, "\ndir /var/lib/redis-cache\n");
+    assert_contains(text, "\nlogfile /var/log/redis/cache.log\n");
+    assert_contains(render("install.sh"), " /etc/redis/cache.conf\n");
+    assert_lacks(render("install.sh"), "auth");
 }
 
-static void test_a_cluster_has_to_be_told_where_redis_may_run(void **state)
+static void test_opt_in_cluster_gets_location_constraints(void **state)
 {
-    plan.has.opt_in = plan.haproxy = true;
-    assert_non_null(strstr(print(),
-                           " constraint location redis-clone rule id=places-of-redis-clone "
-                           "score=0 '#kind' eq cluster\n"));
-    assert_non_null(strstr(text, " location haproxy-clone rule "));
-    assert_non_null(strstr(text, " location floating-ip rule id=places-of-floating-ip "));
-    assert_null(strstr(text, "sentinel"));
-    end(state);
-    plan.crmsh = true;
-    assert_non_null(strstr(print(), "\nlocation places-of-redis-clone redis-clone rule 0: "
-                                    "#kind eq cluster\n"));
+    const char *text;
+
+    plan.has.opt_in = plan.wants_haproxy = true;
+    text = render_cluster();
+    assert_contains(text, " constraint location redis-clone rule id=places-of-redis-clone "
+                          "score=0 '#kind' eq cluster\n");
+    assert_contains(text, " location haproxy-clone rule ");
+    assert_contains(text, " location floating-ip rule id=places-of-floating-ip ");
+    assert_lacks(text, "sentinel");
+    plan.uses_crmsh = true;
+    assert_contains(render_cluster(),
+                    "\nlocation places-of-redis-clone redis-clone rule 0: #kind eq cluster\n");
 }
 
-static void test_haproxy_has_a_file_of_its_own_beside_others(void **state)
+static void test_haproxy_has_its_own_files_beside_other_services(void **state)
 {
-    plan.has.services = true;
-    assert_string_equal(print_file("/etc/haproxy/haproxy.cfg /run/haproxy/admin.sock\n", PASSWORD),
-                        "/etc/haproxy/redis.cfg /run/haproxy/redis.sock\n");
+    plan.has.other_services = plan.wants_haproxy = true;
+    assert_contains(render("haproxy.cfg"), " /run/haproxy/redis.sock ");
+    assert_contains(render("install.sh"), " haproxy.cfg /etc/haproxy/redis.cfg\n");
+    assert_contains(render_cluster(), ":haproxy config=/etc/haproxy/redis.cfg ");
+    assert_lacks(render_cluster(), "no-quorum-policy");
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+static void test_blocking_defaults_are_overridden(void **state)
+{
+    plan.has.blocking_defaults = true;
+    assert_contains(render_cluster(), " redis-clone meta is-managed=true maintenance=false "
+                                      "target-role=Started interleave=true ");
+}
+
+/* A later run finds these constraints by the ID of the virtual IP. */
+static void test_constraints_are_named_after_a_renamed_vip(void **state)
+{
+    plan.vip_id = "floating-ip-2";
+    assert_contains(render_cluster(), " id=floating-ip-2-place\n");
+    assert_contains(render_cluster(), " id=floating-ip-2-order\n");
+}
+
+/* ---- The template language ---- */
+
+/* Returns the expansion, or the problem. */
+static const char *expand(const char *template)
+{
+    cleanup_strlist struct strlist variables = {0};
+    const char *problem;
+    char *text = NULL;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+
+    template_add(&variables, "node", "n1");
+    template_add(&variables, "nodes", "other");
+    template_add(&variables, "node", "n2");
+    template_add_flag(&variables, "on", true);
+    template_add_flag(&variables, "off", false);
+    problem = template_render(template, &variables, out);
+    fclose(out);
+    text_own(text);
+    return problem ? problem : text;
+}
+
+static void test_template_sections(void **state)
+{
+    assert_string_equal(expand("a{{#node}} {{node}}{{/node}}\n"), "a n1 n2\n");
+    assert_string_equal(expand("{{#on}}\n{{#node}}\n{{node}}\n{{/node}}\n{{/on}}\n"), "n1\nn2\n");
+    assert_string_equal(expand("{{#off}}{{#node}}{{unset}}{{/node}}{{/off}}b"), "b");
+    assert_string_equal(expand("{{^off}}a{{/off}}{{^node}}b{{/node}}"), "a");
+}
+
+static void test_template_errors(void **state)
+{
+    assert_contains(expand("{{unset}}"), "'unset' has no value");
+    assert_contains(expand("{{#on}}"), "'on' has no end");
+    assert_contains(expand("{{#on}}{{/off}}"), "'off' is misplaced");
+    assert_contains(expand("{{on"), "not terminated");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_the_smallest_cluster_for_pcs),
-        TEST(test_the_smallest_cluster_for_crmsh),
-        TEST(test_the_whole_for_pcs),
-        TEST(test_the_whole_for_crmsh),
-        TEST(test_an_address_for_readers_is_added),
-        TEST(test_the_files_of_a_node),
-        TEST(test_haproxy_has_the_servers_that_there_are),
-        TEST(test_a_password_may_be_any_text),
-        TEST(test_valkey_has_its_own_places),
-        TEST(test_haproxy_is_added_and_the_address_freed_later),
-        TEST(test_a_node_that_only_votes),
-        TEST(test_a_second_redis_leaves_what_the_first_has),
-        TEST(test_a_cluster_has_to_be_told_where_redis_may_run),
-        TEST(test_haproxy_has_a_file_of_its_own_beside_others),
+        TEST(test_smallest_example_for_pcs),
+        TEST(test_smallest_example_for_crmsh),
+        TEST(test_full_example_for_pcs),
+        TEST(test_full_example_for_crmsh),
+        TEST(test_read_only_vip_is_added),
+        TEST(test_node_files_match_the_examples),
+        TEST(test_haproxy_omits_voters),
+        TEST(test_haproxy_takes_port_6379_of_the_vip_in_a_new_cluster),
+        TEST(test_password_may_contain_any_characters),
+        TEST(test_valkey_has_its_own_paths),
+        TEST(test_haproxy_is_added_first_and_the_vip_moved_later),
+        TEST(test_redis_is_banned_from_voters),
+        TEST(test_second_redis_does_not_touch_the_first),
+        TEST(test_opt_in_cluster_gets_location_constraints),
+        TEST(test_haproxy_has_its_own_files_beside_other_services),
+        TEST(test_blocking_defaults_are_overridden),
+        TEST(test_constraints_are_named_after_a_renamed_vip),
+        TEST(test_template_sections),
+        TEST(test_template_errors),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

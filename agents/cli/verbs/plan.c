@@ -1,274 +1,193 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Makes what `setup` prints and writes: the files of crm-examples/ for this cluster's nodes, and
- * install.sh. In an example a line of the node n1 stands for all nodes, and those of n2 and n3 are
- * left out. An empty line parts its paragraphs. Each begins with a comment, by which it is known
- * here.
+ * Defines the variables that the templates in cli/templates can use.
  */
 #include "cli/verbs/plan.h"
 
+#include "cli/text/format.h"
+#include "cli/verbs/template.h"
 #include "lib/redis/conf.h"
-#include <string.h>
 
-#define ADDRESS "# The address for clients"
-#define READERS "# The address for readers"
+#define REDIS_PORT           6379
+#define SENTINEL_PORT_OFFSET 20000 /* By convention, 6379 pairs with 26379. */
+
+/* ---- What is missing ---- */
 
 bool plan_adds_haproxy(const struct plan *plan)
 {
-    return plan->haproxy && !plan->has.haproxy;
+    return plan->wants_haproxy && !plan->has.haproxy;
 }
 
 bool plan_adds_readers(const struct plan *plan)
 {
-    return *plan->readers && !plan->has.readers;
+    return plan->readers.ip && !plan->has.readers;
 }
 
-/* HAProxy runs everywhere by now, so the address may leave the primary's node. */
-static bool frees_address(const struct plan *plan)
-{
-    return plan->haproxy && plan->has.haproxy && *plan->address && plan->has.follows_primary;
-}
-
-bool plan_lacks_fencing(const struct plan *plan)
+bool plan_adds_fencing(const struct plan *plan)
 {
     return !plan->has.redis && !plan->has.fencing;
 }
 
+static bool adds_sentinel(const struct plan *plan)
+{
+    return plan->wants_sentinel && !plan->has.sentinel;
+}
+
+static bool adds_vip(const struct plan *plan)
+{
+    return plan->vip.ip && !plan->has.vip;
+}
+
+/* Once an earlier run has added HAProxy to every node, the virtual IP can leave the primary. */
+static bool moves_vip_to_haproxy(const struct plan *plan)
+{
+    if (!plan->wants_haproxy || !plan->has.haproxy)
+        return false;
+    return plan->vip.ip && plan->has.vip_on_primary;
+}
+
+/* Cluster properties affect every resource, so they are set only in an otherwise unused cluster. */
+static bool sets_properties(const struct plan *plan)
+{
+    bool is_shared = plan->has.other_services || plan->has.custom_properties;
+
+    return !plan->has.redis && !is_shared;
+}
+
+/* In a new cluster, HAProxy takes port 6379 of the virtual IP, and Redis that of its own node. */
+static bool shares_port(const struct plan *plan)
+{
+    return plan_adds_haproxy(plan) && plan->vip.ip && !plan->has.redis;
+}
+
 bool plan_is_needed(const struct plan *plan)
 {
-    return !plan->has.redis || (plan->sentinel && !plan->has.sentinel) || plan_adds_haproxy(plan) ||
-           (*plan->address && !plan->has.address) || frees_address(plan) || plan_adds_readers(plan);
+    bool adds_service = !plan->has.redis || adds_sentinel(plan) || plan_adds_haproxy(plan);
+    bool changes_vip = adds_vip(plan) || moves_vip_to_haproxy(plan) || plan_adds_readers(plan);
+
+    return adds_service || changes_vip;
 }
 
-/* ---- an example with other nodes ---- */
+/* ---- Template variables ---- */
 
-/* `words`: behind each the one that takes its place. */
-static void print_line(const char *line, const struct strlist *words, FILE *out)
+static void add_sections(const struct plan *plan, struct strlist *variables)
 {
-    while (*line && *line != '\n') {
-        size_t i = 0;
+    bool moves_vip = moves_vip_to_haproxy(plan);
 
-        while (i < words->count && !str_starts(line, words->item[i]))
-            i += 2;
-        if (i < words->count)
-            fputs(words->item[i + 1], out);
-        else
-            fputc(*line, out);
-        line += i < words->count ? strlen(words->item[i]) : 1;
-    }
-    fputc('\n', out);
+    template_add_flag(variables, "adds_fencing", plan_adds_fencing(plan));
+    template_add_flag(variables, "sets_properties", sets_properties(plan));
+    template_add_flag(variables, "adds_redis", !plan->has.redis);
+    template_add_flag(variables, "adds_sentinel", adds_sentinel(plan));
+    template_add_flag(variables, "adds_haproxy", plan_adds_haproxy(plan));
+    template_add_flag(variables, "adds_readers", plan_adds_readers(plan));
+    template_add_flag(variables, "adds_vip", adds_vip(plan) && !moves_vip);
+    template_add_flag(variables, "moves_vip_to_haproxy", moves_vip);
+    template_add_flag(variables, "uses_haproxy", plan->wants_haproxy);
+    template_add_flag(variables, "shares_port", shares_port(plan));
+    template_add_flag(variables, "is_opt_in", plan->has.opt_in);
+    template_add_flag(variables, "is_second", plan->second);
+    template_add_flag(variables, "installs_auth", !plan->second && !plan->has.redis);
+    template_add_flag(variables, "installs_redis_conf", plan->second || !plan->has.redis);
 }
 
-/* Its fence device, or the server that HAProxy has there. False: the line is of no node. */
-static bool print_for_nodes(const struct plan *plan, const char *line, FILE *out)
+static void add_nodes(const struct plan *plan, struct strlist *variables)
 {
-    static const char server[] = "    server n";
-    bool is_server = str_starts(line, server);
-    const char *fence = memmem(line, strcspn(line, "\n"), "fence-n", strlen("fence-n"));
-    char number = is_server ? line[strlen(server)] : fence ? fence[strlen("fence-n")] : '\0';
-
-    for (size_t i = 0; number == '1' && i < plan->nodes.count; i++) {
-        const struct node *node = &plan->nodes.node[i];
-        cleanup_strlist struct strlist own = {0};
-
-        strlist_append(&own, "n1", is_server ? node->name : shell_quoted(node->name), "192.0.2.11",
-                       node->address, NULL);
-        if (!is_server || !plan->only_votes[i])
-            print_line(line, &own, out);
-    }
-    return number;
-}
-
-static void print_text(const struct plan *plan, const char *text, const struct strlist *words,
-                       FILE *out)
-{
-    for (; *text; text += strcspn(text, "\n") + 1)
-        if (!print_for_nodes(plan, text, out))
-            print_line(text, words, out);
-}
-
-/* Clients come to port 6379 of the address, so Redis listens at its node's own address. */
-static void give_port(const struct plan *plan, struct strlist *words)
-{
-    cleanup_strlist struct strlist own = {0};
-
-    strlist_add(&own, xstrdup("bind 127.0.0.1 -::1"));
-    for (size_t i = 0; i < plan->nodes.count; i++) /* Redis passes over those of other nodes */
-        if (!plan->only_votes[i])
-            strlist_add(&own, xasprintf("-%s", plan->nodes.node[i].address));
-    strlist_add_pair(words, "bind * -::*",
-                     text_own(strlist_join((const char *const *)own.item, " ", " ")));
-    strlist_add_pair(words, "#bind 192.0.2.10:6379", text_format("bind %s:6379", plan->address));
-}
-
-void plan_print_file(const struct plan *plan, const char *example, const char *password, FILE *out)
-{
-    const char *kind = plan->valkey ? "valkey" : "redis";
-    cleanup_strlist struct strlist words = {0};
-    size_t servers = 0;
-
-    for (size_t i = 0; i < plan->nodes.count; i++)
-        servers += !plan->only_votes[i];
-    strlist_add_pair(&words, "\"change-me\"", text_own(redis_conf_quote(password)));
-    strlist_add_pair(&words, "change-me", password);
-    strlist_add_pair(&words, "nbsrv(reads) lt 3", text_format("nbsrv(reads) lt %zu", servers));
-    if (plan_adds_haproxy(plan) && *plan->address && !plan->has.redis)
-        give_port(plan, &words);
-    if (plan->has.services) {
-        strlist_add_pair(&words, "haproxy/haproxy.cfg", "haproxy/redis.cfg");
-        strlist_add_pair(&words, "haproxy/admin.sock", "haproxy/redis.sock");
-    }
-    if (*plan->second) {
-        strlist_add_pair(&words, "port 6379", text_format("port %d", plan->port));
-        strlist_add_pair(&words, "lib/redis", text_format("lib/%s-%s", kind, plan->second));
-        strlist_add_pair(&words, "/redis/redis-server", text_format("/%s/%s", kind, plan->second));
-    }
-    strlist_add_pair(&words, "/redis/redis", text_format("/%s/%s", kind, kind));
-    strlist_add_pair(&words, "lib/redis", text_format("lib/%s", kind));
-    print_text(plan, example, &words, out);
-}
-
-/* ---- the configuration of Pacemaker ---- */
-
-/* What takes the place of a word. */
-static const char *name_here(const struct plan *plan, const char *word)
-{
-    for (size_t i = 0; i < plan->words.count; i += 2)
-        if (str_eq(plan->words.item[i], word))
-            return plan->words.item[i + 1];
-    return word;
-}
-
-static bool is_wanted(const struct plan *plan, const char *paragraph)
-{
-    if (str_starts(paragraph, "# Fencing"))
-        return plan_lacks_fencing(plan);
-    if (str_starts(paragraph, "# Properties"))
-        return !plan->has.redis && !plan->has.others;
-    if (str_starts(paragraph, "# Redis"))
-        return !plan->has.redis;
-    if (str_starts(paragraph, "# Sentinel"))
-        return plan->sentinel && !plan->has.sentinel;
-    if (str_starts(paragraph, "# HAProxy"))
-        return plan_adds_haproxy(plan);
-    if (str_starts(paragraph, ADDRESS))
-        return (*plan->address && !plan->has.address) || frees_address(plan);
-    return true; /* the first, and for pcs the last */
-}
-
-/* Where a cluster has to be told: all nodes, those that come later too, but no remote ones. */
-static void print_places(const struct plan *plan, const char *paragraph, FILE *out)
-{
-    static const char *const names[][2] = {{"# Redis", " redis-clone"},
-                                           {"# Sentinel", " sentinel-clone"},
-                                           {"# HAProxy", " haproxy-clone"},
-                                           {ADDRESS, " floating-ip"},
-                                           {READERS, " readers-ip"}};
-
-    for (size_t i = 0; plan->has.opt_in && i < ARRAY_SIZE(names); i++)
-        if (str_starts(paragraph, names[i][0]))
-            fprintf(out,
-                    plan->crmsh ? "location places-of-%s%s rule 0: #kind eq cluster\n"
-                                : "pcs -f \"$cib\" constraint location%2$s rule id=places-of-%1$s "
-                                  "score=0 '#kind' eq cluster\n",
-                    name_here(plan, names[i][1]) + 1, name_here(plan, names[i][1]));
-}
-
-static void print_voters(const struct plan *plan, FILE *out)
-{
-    const char *clone = name_here(plan, " redis-clone");
+    size_t server_count = 0;
 
     for (size_t i = 0; i < plan->nodes.count; i++) {
-        const char *name = shell_quoted(plan->nodes.node[i].name);
+        const struct node *node = &plan->nodes.node[i];
 
-        if (plan->only_votes[i] && plan->crmsh)
-            fprintf(out, "location%s-not-on-%s%s -inf: %s\n", name_here(plan, " redis"), name,
-                    clone, name);
-        else if (plan->only_votes[i])
-            fprintf(out, "pcs -f \"$cib\" constraint location%s avoids %s\n", clone, name);
-    }
-}
-
-/* It is there already. What is loaded into crmsh replaces what has the same id. */
-static void print_freed_address(const struct plan *plan, const char *paragraph, FILE *out)
-{
-    const char *place =
-        strstr(paragraph, plan->crmsh ? "colocation " : "pcs -f \"$cib\" constraint");
-
-    fputs("# The address leaves the primary's node: clients use ports 6380 and 6381.\n", out);
-    if (!plan->crmsh)
-        print_text(plan, "pcs -f \"$cib\" constraint delete floating-ip-place floating-ip-order\n",
-                   &plan->words, out);
-    print_text(plan, place ? place : "", &plan->words, out);
-}
-
-static void print_readers(const struct plan *plan, const char *example, FILE *out)
-{
-    const char *from = strstr(example, READERS);
-    const char *paragraph = from ? text_own(str_paragraph(&from)) : "";
-
-    fputc('\n', out);
-    print_text(plan, paragraph, &plan->words, out);
-    print_places(plan, paragraph, out);
-}
-
-void plan_print(const struct plan *plan, const char *whole, const char *smallest,
-                const char *readers, FILE *out)
-{
-    const char *follows = strstr(smallest, ADDRESS), *gap = "";
-    const char *paragraph;
-
-    while ((paragraph = text_own(str_paragraph(&whole)))) {
-        if (str_starts(paragraph, ADDRESS) && plan_adds_readers(plan))
-            print_readers(plan, readers, out);
-        if (!is_wanted(plan, paragraph))
-            continue;
-        if (str_starts(paragraph, ADDRESS) && !plan->haproxy && follows)
-            paragraph = text_own(str_paragraph(&follows));
-        fputs(gap, out);
-        gap = "\n";
-        if (str_starts(paragraph, ADDRESS) && frees_address(plan)) {
-            print_freed_address(plan, paragraph, out);
+        template_add(variables, "node", shell_quoted(node->name));
+        if (plan->is_voter[i]) {
+            template_add(variables, "voter", shell_quoted(node->name));
             continue;
         }
-        print_text(plan, paragraph, &plan->words, out);
-        print_places(plan, paragraph, out);
-        if (str_starts(paragraph, "# Redis"))
-            print_voters(plan, out);
+        template_add(variables, "server_address", node->address);
+        template_add(variables, "backend_server", text_format("%s %s", node->name, node->address));
+        server_count++;
     }
+    template_add(variables, "server_count", text_format("%zu", server_count));
 }
 
-/*
- * `install` sets the mode and the group by path, and copies into a directory that a link leads to.
- * Neither is safe in a directory of Redis's user. A rename follows no link.
- */
-static const char install_config[] =
-    "\n"
-    "# Redis's user can create links in the target directory. So the file is prepared in /etc and\n"
-    "# then renamed, which replaces a link instead of following it.\n"
-    "new=$(mktemp /etc/redis-ha.XXXXXX)\n"
-    "trap 'rm -f \"$new\"' EXIT\n"
-    "install -g %s -m 640 redis.conf \"$new\"\n"
-    "mv -b -T -Z \"$new\" /etc/%s/%s.conf\n";
-
-void plan_print_install(const struct plan *plan, FILE *out)
+static void add_ids(struct strlist *variables, const char *name, const struct plan_ids *ids)
 {
-    const char *name = plan->valkey ? "valkey" : "redis";
+    template_add(variables, name, ids->primitive);
+    template_add(variables, text_format("%s_clone", name), ids->clone);
+}
 
-    fputs("# Run this on each node, as root. A file that it replaces is kept, with a ~ behind its "
-          "name.\n"
-          "set -eu\n"
-          "cd \"$(dirname \"$0\")\"\n",
-          out);
-    if (plan_adds_haproxy(plan))
-        fprintf(out, "install -b -m 644 haproxy.cfg /etc/haproxy/%s.cfg\n",
-                plan->has.services ? "redis" : "haproxy");
-    if (*plan->second) {
-        fprintf(out, "install -d -o %s -g %s -m 750 /var/lib/%s-%s\n", name, name, name,
-                plan->second);
-        fprintf(out, install_config, name, name, plan->second);
-    } else if (!plan->has.redis) {
-        fputs("install -D -m 600 auth /etc/redis-ha/auth\n", out);
-        fprintf(out, install_config, name, name, name);
+static void add_virtual_ip(struct strlist *variables, const char *name, const char *id,
+                           const struct plan_address *address)
+{
+    const char *netmask = "";
+
+    if (!address->ip)
+        return;
+    if (address->prefix_length)
+        netmask = text_format(" cidr_netmask=%s", address->prefix_length);
+    template_add(variables, name, id);
+    template_add(variables, text_format("%s_address", name), address->ip);
+    template_add(variables, text_format("%s_parameters", name),
+                 text_format("ip=%s%s", address->ip, netmask));
+}
+
+/* The first Redis uses the distribution's paths and port. A second one needs its own. */
+static void add_instance(const struct plan *plan, struct strlist *variables)
+{
+    const char *server = plan->uses_valkey ? "valkey" : "redis", *second = plan->second;
+    int sentinel_port = SENTINEL_PORT_OFFSET + plan->second_port % SENTINEL_PORT_OFFSET;
+
+    template_add(variables, "server", server);
+    if (!second) {
+        template_add(variables, "port", text_format("%d", REDIS_PORT));
+        template_add(variables, "config_name", server);
+        template_add(variables, "data_name", server);
+        template_add(variables, "log_name", text_format("%s-server", server));
+        template_add(variables, "redis_parameters", "");
+        template_add(variables, "sentinel_parameters", "");
+        return;
     }
+    template_add(variables, "port", text_format("%d", plan->second_port));
+    template_add(variables, "config_name", second);
+    template_add(variables, "data_name", text_format("%s-%s", server, second));
+    template_add(variables, "log_name", second);
+    template_add(variables, "redis_parameters",
+                 text_format(" config=/etc/%s/%s.conf", server, second));
+    template_add(variables, "sentinel_parameters",
+                 text_format(" redis=%s port=%d", second, sentinel_port));
+}
+
+/* These keep our resources from clashing with what else the cluster runs. */
+static void add_coexistence(const struct plan *plan, struct strlist *variables)
+{
+    static const char overrides[] = " is-managed=true maintenance=false target-role=Started";
+    bool is_shared = plan->has.other_services;
+
+    template_add(variables, "haproxy_config_name", is_shared ? "redis" : "haproxy");
+    template_add(variables, "haproxy_socket_name", is_shared ? "redis" : "admin");
+    template_add(variables, "haproxy_parameters",
+                 is_shared ? " config=/etc/haproxy/redis.cfg" : "");
+    template_add(variables, "meta_overrides", plan->has.blocking_defaults ? overrides : "");
+}
+
+const char *plan_render(const struct plan *plan, const char *template, const char *password,
+                        FILE *out)
+{
+    cleanup_strlist struct strlist variables = {0};
+
+    add_sections(plan, &variables);
+    add_nodes(plan, &variables);
+    add_ids(&variables, "redis", &plan->redis);
+    add_ids(&variables, "sentinel", &plan->sentinel);
+    add_ids(&variables, "haproxy", &plan->haproxy);
+    add_virtual_ip(&variables, "vip", plan->vip_id, &plan->vip);
+    add_virtual_ip(&variables, "readers", plan->readers_id, &plan->readers);
+    add_instance(plan, &variables);
+    add_coexistence(plan, &variables);
+    if (password) {
+        cleanup_secret char *quoted = redis_conf_quote(password);
+
+        template_add(&variables, "password", password);
+        template_add(&variables, "quoted_password", quoted);
+    }
+    return template_render(template, &variables, out);
 }

@@ -1,56 +1,69 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A cluster as `redis-ha setup` plans it. Its configuration of Pacemaker and the files of its nodes
- * are the examples of crm-examples/, with other nodes and names in them, and without what is there
- * already.
+ * The plan of `redis-ha setup`: what the operator has requested, and what the cluster already has.
+ * These functions are pure. They decide what is missing, and fill in the templates accordingly.
  */
 #ifndef RHA_CLI_VERBS_PLAN_H
 #define RHA_CLI_VERBS_PLAN_H
 
-#include "cli/facts.h"
 #include "lib/corosync/nodes.h"
+#include <stdio.h>
 
-#define PLAN_DEVICE "DEVICE" /* stands where the operator has to name a fence device */
+/* The templates contain this where the operator must specify a fence device. */
+#define PLAN_DEVICE "DEVICE"
 
-struct plan {
-    struct nodes nodes;         /* with numbers as addresses */
-    bool only_votes[NODES_MAX]; /* the node runs no Redis */
-    char address[64];           /* for clients, without its length; "": none */
-    char readers[64];           /* the same for those who only read */
-    bool haproxy, sentinel;
-    bool crmsh;
-    bool valkey;     /* instead of Redis */
-    char second[64]; /* the name of another Redis beside the one that is there; "": that one */
-    int port;        /* of it */
-    /* What Pacemaker has already. */
-    struct {
-        bool redis, sentinel, haproxy, address, readers;
-        bool follows_primary; /* the address */
-        bool fencing;         /* or somebody has decided against it */
-        bool others;          /* services, or properties that somebody has chosen */
-        bool services;        /* of others: haproxy.cfg may be theirs, so ours is redis.cfg */
-        bool opt_in;          /* nothing runs where no constraint allows it */
-    } has;
-    /* What stands in the examples' configuration of Pacemaker, and behind each what stands here. */
-    struct strlist words;
+struct plan_address {
+    const char *ip;            /* NULL if this virtual IP was not requested. */
+    const char *prefix_length; /* NULL if IPaddr2 is to determine it. */
 };
 
-/* Whether HAProxy is wanted, and not there. */
+/* The IDs that a resource has, or will have, in the CIB. */
+struct plan_ids {
+    const char *primitive, *clone;
+};
+
+/* The plan does not own its strings. */
+struct plan {
+    struct nodes nodes;       /* Their addresses are numeric. */
+    bool is_voter[NODES_MAX]; /* The node provides a quorum vote, but does not run Redis. */
+
+    struct plan_address vip;     /* The virtual IP for clients. */
+    struct plan_address readers; /* The read-only virtual IP. */
+    bool wants_haproxy, wants_sentinel;
+    bool uses_crmsh;    /* The output is for crmsh instead of pcs. */
+    bool uses_valkey;   /* The nodes have Valkey instead of Redis. */
+    const char *second; /* The name of an additional Redis resource, or NULL for the first one. */
+    int second_port;
+
+    struct plan_ids redis, sentinel, haproxy;
+    const char *vip_id, *readers_id;
+
+    /* What the CIB already contains. */
+    struct {
+        bool redis, sentinel, haproxy, vip, readers;
+        bool vip_on_primary;    /* The virtual IP is colocated with the primary. */
+        bool fencing;           /* Fencing is configured, or was deliberately disabled. */
+        bool custom_properties; /* A cluster property that setup would set already has a value. */
+        bool other_services;    /* These may own haproxy.cfg, so our file is called redis.cfg. */
+        bool opt_in;            /* A resource runs only where a constraint allows it. */
+        bool blocking_defaults; /* Resource defaults keep new resources stopped or unmanaged. */
+    } has;
+};
+
+/* Returns true if HAProxy was requested and does not exist yet. */
 bool plan_adds_haproxy(const struct plan *plan);
-/* The same of the readers' address. */
+/* Returns true if a read-only virtual IP was requested and does not exist yet. */
 bool plan_adds_readers(const struct plan *plan);
-/* Whether the operator has to name fence devices. */
-bool plan_lacks_fencing(const struct plan *plan);
-/* Whether Pacemaker lacks anything of it. */
+/* Returns true if the output contains fence devices that the operator must fill in. */
+bool plan_adds_fencing(const struct plan *plan);
+/* Returns true if the cluster lacks anything that was requested. */
 bool plan_is_needed(const struct plan *plan);
 
-/* For pcs or for crmsh, as the examples are: `whole` has HAProxy and Sentinel, in `smallest`
- * the address follows the primary, and `readers` has theirs. */
-void plan_print(const struct plan *plan, const char *whole, const char *smallest,
-                const char *readers, FILE *out);
-/* The example of a file, with this plan's nodes and that password in it. */
-void plan_print_file(const struct plan *plan, const char *example, const char *password, FILE *out);
-/* The script that puts the files where they belong; for Redis that is there, only HAProxy's. */
-void plan_print_install(const struct plan *plan, FILE *out);
+/*
+ * Prints a template of cli/templates, filled in for this plan. `password` may be NULL if the
+ * template does not contain it. Returns NULL or the problem, as template_render() does.
+ */
+const char *plan_render(const struct plan *plan, const char *template, const char *password,
+                        FILE *out);
 
 #endif

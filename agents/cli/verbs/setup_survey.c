@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The CIB is queried with XPath. An expression that contains %s is a printf format.
+ */
+#include "cli/verbs/setup_survey.h"
+
+#include "cli/facts.h"
+#include "cli/support/cli.h"
+#include "lib/pacemaker/cib.h"
+#include <string.h>
+
+#define PACEMAKER_MS 10000
+
+#define CONFIGURATION "/all/configuration"
+#define PROPERTY      CONFIGURATION "/crm_config//nvpair"
+
+/* A resource of one of our agents. The argument is the agent's name. */
+#define OUR_RESOURCE CONFIGURATION "//primitive[@provider='redis-ha' and @type='%s']"
+
+/* A colocation with such a resource, or with the clone or group that contains it. */
+#define OUR_COLOCATION "//rsc_colocation[@with-rsc = " OUR_RESOURCE "/ancestor-or-self::*/@id]"
+
+/* The ID of a virtual IP that is colocated with a resource of either of two agents. */
+#define OUR_VIP_ID                                                                                 \
+    CONFIGURATION "//primitive[starts-with(@type, 'IPaddr')]"                                      \
+                  "[ancestor-or-self::*/@id = (" OUR_COLOCATION " | " OUR_COLOCATION ")/@rsc]/@id"
+
+/* These two recognize constraints by the IDs that the templates give them. */
+#define VIP_COLOCATION OUR_COLOCATION "[@id = concat(@rsc, '-place')]"
+#define READERS_VIP_ID "//rsc_location[@id = concat(@rsc, '-on-servers')]/@rsc"
+
+/* A resource that manages the IP address in the argument. */
+#define RESOURCE_WITH_IP                                                                           \
+    CONFIGURATION "//primitive[instance_attributes/nvpair[@name='ip' and @value='%s']]"
+
+/* Any of these three settles the question of fencing. A watchdog needs no fence device. */
+#define FENCE_DEVICE CONFIGURATION "//primitive[@class='stonith']"
+#define FENCING_DISABLED                                                                           \
+    PROPERTY "[@name='stonith-enabled' or @name='fencing-enabled']" CIB_IS_FALSE
+#define WATCHDOG_FENCING PROPERTY "[contains(@name, '-watchdog-timeout') and @value!='0']"
+
+#define OPT_IN_CLUSTER PROPERTY "[@name='symmetric-cluster']" CIB_IS_FALSE
+
+/* A property that setup would set, and for which an administrator has already chosen a value. */
+#define CUSTOM_PROPERTY                                                                            \
+    PROPERTY                                                                                       \
+        "[@name='no-quorum-policy' or @name='start-failure-is-fatal' or @name='transition-delay']"
+
+/* A default that keeps a resource from running unless it is overridden. Db2's db2cm sets these. */
+#define BLOCKING_DEFAULT                                                                           \
+    CONFIGURATION "/rsc_defaults//nvpair[@name='is-managed' or @name='maintenance' or "            \
+                  "@name='target-role']"
+
+/* Any resource other than fence devices, our agents and our virtual IPs. */
+#define OTHER_SERVICE                                                                              \
+    CONFIGURATION "//primitive[@class!='stonith' and not(@provider='redis-ha')]"                   \
+                  "[not(@id = (" OUR_VIP_ID " | " READERS_VIP_ID "))]"
+
+/* Returns `preferred`, with a number appended if that ID or the ID of its clone is in use. */
+static const char *unused_id(const struct cluster_status *cib, const char *preferred)
+{
+    const char *id = preferred;
+    int number = 2;
+
+    while (cluster_status_has(cib, CONFIGURATION "//*[@id='%s' or @id='%s-clone']", id, id))
+        id = text_format("%s-%d", preferred, number++);
+    return id;
+}
+
+static struct plan_ids new_ids(const char *primitive)
+{
+    return (struct plan_ids){primitive, text_format("%s-clone", primitive)};
+}
+
+/*
+ * Looks for a resource of `agent` that also matches the XPath `predicate`, which may be "". Sets
+ * *ids to its IDs and returns true, or sets *ids to unused ones and returns false.
+ */
+static bool find_resource(const struct cluster_status *cib, const char *agent,
+                          const char *predicate, struct plan_ids *ids)
+{
+    const char *id = text_own(cluster_status_text(cib, OUR_RESOURCE "%s/@id", agent, predicate));
+
+    if (!id) {
+        *ids = new_ids(unused_id(cib, agent));
+        return false;
+    }
+    *ids = (struct plan_ids){id, text_format("%s", pacemaker_clone(cib, id))};
+    return true;
+}
+
+static void survey_settings(struct plan *plan, const struct cluster_status *cib)
+{
+    plan->has.fencing =
+        cluster_status_has(cib, FENCE_DEVICE " | " FENCING_DISABLED " | " WATCHDOG_FENCING);
+    plan->has.opt_in = cluster_status_has(cib, OPT_IN_CLUSTER);
+    plan->has.other_services = cluster_status_has(cib, OTHER_SERVICE, "redis", "haproxy");
+    plan->has.custom_properties = cluster_status_has(cib, CUSTOM_PROPERTY);
+    plan->has.blocking_defaults = cluster_status_has(cib, BLOCKING_DEFAULT);
+}
+
+static void survey_first_redis(struct plan *plan, const struct cluster_status *cib)
+{
+    const char *vip_id = text_own(cluster_status_text(cib, OUR_VIP_ID, "redis", "haproxy"));
+
+    plan->has.sentinel = find_resource(cib, "sentinel", "", &plan->sentinel);
+    plan->has.vip = vip_id != NULL;
+    plan->has.vip_on_primary = cluster_status_has(cib, VIP_COLOCATION, "redis");
+    plan->vip_id = vip_id ? vip_id : unused_id(cib, "floating-ip");
+}
+
+/* A second Redis has its own Sentinel and virtual IP, whatever the first one has. */
+static void survey_second_redis(struct plan *plan, const struct cluster_status *cib)
+{
+    const char *monitors_it =
+        text_format("[.//nvpair[@name='redis' and @value='%s']]", plan->second);
+
+    plan->has.redis = cluster_status_has(cib, OUR_RESOURCE "[@id='%s']", "redis", plan->second);
+    plan->redis = new_ids(plan->second);
+    plan->has.sentinel = find_resource(cib, "sentinel", monitors_it, &plan->sentinel);
+    plan->vip_id = text_format("%s-ip", plan->second);
+}
+
+static int survey_readers(struct plan *plan, const struct cluster_status *cib)
+{
+    const char *ip = plan->readers.ip;
+    const char *id = plan->second ? text_format("%s-readers-ip", plan->second) : "readers-ip";
+
+    plan->readers_id = unused_id(cib, id);
+    plan->has.readers = cluster_status_has(cib, RESOURCE_WITH_IP "[@id = " READERS_VIP_ID "]", ip);
+    if (!plan->has.readers && cluster_status_has(cib, RESOURCE_WITH_IP, ip))
+        return cli_refuse("--readers: another resource uses %s; expected an unused address.", ip);
+    return CLI_DONE;
+}
+
+int setup_survey_cluster(struct plan *plan)
+{
+    cleanup_cluster_status struct cluster_status *cib = NULL;
+    int rc = cluster_status_query(deadline_in(PACEMAKER_MS), &cib);
+
+    if (rc)
+        return cli_refuse("Pacemaker's configuration cannot be read: %s", strerror(-rc));
+    plan->has.redis = find_resource(cib, "redis", "", &plan->redis);
+    plan->has.haproxy = find_resource(cib, "haproxy", "", &plan->haproxy);
+    if (!plan->has.redis && cluster_status_has(cib, PACEMAKER_HEARTBEAT))
+        return cli_refuse("this cluster runs Redis with ocf:heartbeat:redis. " FACTS_WAY_HERE);
+    if (!plan->has.redis && plan->second)
+        return cli_refuse("--second: the cluster has no Redis resource yet. Omit this option.");
+
+    survey_settings(plan, cib);
+    if (plan->second)
+        survey_second_redis(plan, cib);
+    else
+        survey_first_redis(plan, cib);
+    return plan->readers.ip ? survey_readers(plan, cib) : CLI_DONE;
+}

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Finds out for `redis-ha setup` what the cluster already contains.
+ */
+#ifndef RHA_CLI_VERBS_SETUP_SURVEY_H
+#define RHA_CLI_VERBS_SETUP_SURVEY_H
+
+#include "cli/verbs/plan.h"
+
+/*
+ * Reads the CIB, and fills in plan->has and the IDs of all resources. An existing resource keeps
+ * its ID, and a new one gets an unused ID. plan->second and plan->readers must be set already.
+ * Returns an exit code, and prints the reason if it is not CLI_DONE.
+ */
+int setup_survey_cluster(struct plan *plan);
+
+#endif
