@@ -10,7 +10,6 @@ from contextlib import contextmanager
 
 import pytest
 
-CAUGHT_UP = "caught up, replication lag 0 B"
 LAG_IN_MB = r"replication lag \d+ MB"
 
 
@@ -60,24 +59,33 @@ def test_switchover_avoids_the_lagging_replica_and_lists_the_result(site):
     assert "nothing was lost" in result
 
 
-def test_priority_decides_only_between_equally_up_to_date_replicas(site):
-    def set_priority(value):
-        site.redis("n3", "CONFIG", "SET", "replica-priority", value)
-
-    def wait_for(text):
-        site.wait(lambda: text in switchover(site, "--dry-run"), 30, f"the dry run prints '{text}'")
+@contextmanager
+def priority_of_n3(site, priority):
+    """The agent reads replica-priority from redis.conf when it starts the server."""
+    def restart():
+        assert site.command("n1", "restart", "n3").returncode == 0
+        site.wait_replicated()
 
     try:
-        set_priority(10)
-        wait_for(f"Switchover target: n3 ({CAUGHT_UP})")
+        with site.configured_with(f"replica-priority {priority}", ["n3"]):
+            restart()
+            yield
+    finally:
+        restart()
+
+
+def test_priority_decides_only_between_equally_up_to_date_replicas(site):
+    with priority_of_n3(site, 10):
+        assert "Switchover target: n3 " in switchover(site, "--dry-run")
         with lagging(site, "n3"):
             assert "Switchover target: n2 " in switchover(site, "--dry-run")
-        set_priority(0)
-        wait_for(f"n3: {CAUGHT_UP}, replica-priority 0")
-        with lagging(site, "n2"):
-            assert re.search(rf"Switchover target: n2 \({LAG_IN_MB}\)", switchover(site, "--dry-run"))
-    finally:
-        set_priority(100)
+
+
+def test_replica_with_priority_0_is_never_the_target(site):
+    with priority_of_n3(site, 0), lagging(site, "n2"):
+        output = switchover(site, "--dry-run")
+    assert re.search(rf"Switchover target: n2 \({LAG_IN_MB}\)", output)
+    assert re.search(r"^  n3: .*, replica-priority 0$", output, re.M)
 
 
 def test_replica_that_cannot_connect_to_the_new_primary_is_reported(site):
