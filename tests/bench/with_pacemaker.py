@@ -69,12 +69,13 @@ class Clustered(System):
             self.seed.pcs("property", "set", "maintenance-mode=false")
 
 
-def replace_section(script, title, text):
-    """The part of the example's script from the line `# TITLE: ...` to the next empty one."""
-    changed, count = re.subn(rf"^# {title}: (?:.+\n)+", lambda match: text, script, flags=re.M)
-    if count != 1:
-        raise ValueError(f"{SCRIPT}: expected one section `# {title}: ...`")
-    return changed
+def replace_section(script, agent, text):
+    """Replaces the paragraph of the example's script that creates the resource of one of our agents."""
+    creates = re.compile(rf"^pcs .* resource create \S+ ocf:redis-ha:{agent}\b", re.M)
+    sections = [section for section in script.split("\n\n") if creates.search(section)]
+    if len(sections) != 1:
+        raise ValueError(f"{SCRIPT}: expected one resource of ocf:redis-ha:{agent}")
+    return replace(script, f"{sections[0]}\n", text)
 
 
 def replace(script, old, new):
@@ -135,8 +136,8 @@ class Heartbeat(Clustered):
     move = "move-with-constraint"
 
     def edit(self, script):
-        script = replace_section(script, "Redis", HEARTBEAT_REDIS.format(threshold=self.threshold))
-        return replace_section(script, "Sentinel", "")
+        script = replace_section(script, "redis", HEARTBEAT_REDIS.format(threshold=self.threshold))
+        return replace_section(script, "sentinel", "")
 
 
 class MovingSeed(HeartbeatSeed):
