@@ -43,8 +43,8 @@
 
 /* A property that setup would set, and for which an administrator has already chosen a value. */
 #define CUSTOM_PROPERTY                                                                            \
-    PROPERTY                                                                                       \
-        "[@name='no-quorum-policy' or @name='start-failure-is-fatal' or @name='transition-delay']"
+    CONFIGURATION "/crm_config//nvpair[@name='no-quorum-policy' or "                               \
+                  "@name='start-failure-is-fatal' or @name='transition-delay']"
 
 /* A default that keeps a resource from running unless it is overridden. Db2's db2cm sets these. */
 #define BLOCKING_DEFAULT                                                                           \
