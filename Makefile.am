@@ -403,7 +403,7 @@ folders = lib/base lib/process lib/loop lib/ocf lib/corosync lib/pacemaker lib/r
 	agents/common agents/common/redis agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/watch agents/sentinel agents/haproxy \
 	agents/cli agents/cli/support agents/cli/templates agents/cli/text agents/cli/verbs
 EXTRA_DIST = $(unit_headers) $(folders:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
-	.github mkdocs.yml \
+	.github mkdocs.yml tests/site \
 	tests/agent tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/demo tests/documents.py tests/former tests/fuzz tests/lab tests/observer tests/on-debian tests/certificates.py tests/ports.py tests/probe tests/sim tests/valkey.py tests/waits.py
 dist-hook:
 	find '$(distdir)' -depth \( -name __pycache__ -o -name .pytest_cache -o -name .deps -o -name .dirstamp \
@@ -423,7 +423,16 @@ deb: distdir
 docs:
 	PYTHONDONTWRITEBYTECODE=1 mkdocs build --strict --config-file '$(srcdir)/mkdocs.yml' \
 	  --site-dir '$(abs_builddir)/site'
-.PHONY: docs
+
+# The reference pages that are generated from tables in the code. They are committed, so that the forge
+# and the package have them.
+reference_dir = $(srcdir)/docs/reference
+update-reference: $(ocf_PROGRAMS) $(sbin_PROGRAMS)
+	for agent in redis sentinel haproxy; do \
+	  agents/$$agent/$$agent markdown >'$(reference_dir)'/$$agent-agent.md || exit 1; \
+	done
+	agents/cli/redis-ha help --markdown >'$(reference_dir)/commands.md'
+.PHONY: docs update-reference
 
 dist_doc_DATA = README.md NEWS.md SECURITY.md CONTRIBUTING.md COPYING
 install-data-local:

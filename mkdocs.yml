@@ -75,6 +75,11 @@ nav:
           - how-to/acl-users.md
   - Troubleshooting: troubleshooting.md
   - Reference:
+      - reference/commands.md
+      - Resource agents:
+          - reference/redis-agent.md
+          - reference/haproxy-agent.md
+          - reference/sentinel-agent.md
       - reference/cluster-settings.md
       - reference/node-attributes.md
       - reference/json.md

@@ -62,7 +62,8 @@ def as_documented():
     with copy() as top:
         root = top / "installed"
         added = [documents.written(GUIDE, command) for command in (
-            "make check TESTS=tests/unit/test_param", "make install DESTDIR=DIR", "tests/check/run --list")]
+            "make check TESTS=tests/unit/test_param", "make install DESTDIR=DIR", "tests/check/run --list",
+            "make docs", "make update-reference")]
         found = shell(top, "gcc", *commands, *added, DESTDIR=str(root))
         if not found and not files_below(root):
             return ["make install: nothing is installed"]

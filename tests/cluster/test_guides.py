@@ -4,7 +4,6 @@
 All tests share the cluster that the tutorial creates, and leave it healthy.
 """
 
-import json
 import re
 
 import pytest
@@ -133,7 +132,8 @@ def test_maintenance_mode_allows_writes_until_the_cluster_is_stopped(site):
     primary = site.wait_healthy()
     servers = site.run_ids()
     run(site, *commands(MAINTENANCE, "Enter maintenance mode"))
-    site.wait(lambda: "maintenance" in json.dumps(site.status()), 60, "redis-ha reports maintenance mode")
+    site.wait(lambda: "maintenance" in site.shell("n1", "redis-ha", check=False).stdout.lower(),
+              60, "redis-ha reports maintenance mode", every=0.5)
     assert accepts_writes(site, primary)
 
     run(site, "pcs cluster stop --force", node=primary)

@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Builds the documentation site and tests it in headless Chromium."""
+
+import functools
+import os
+import re
+import shutil
+import subprocess
+import threading
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import urlsplit
+
+import pytest
+from selenium import webdriver
+from selenium.webdriver.chrome.service import Service
+from selenium.webdriver.common.by import By
+from selenium.webdriver.support.wait import WebDriverWait
+
+from documents import TOP
+
+DEADLINE_S = 120
+
+FIRST_RESULTS = {
+    "split-brain": "concepts/split-brain.html",
+    "network partition": "concepts/split-brain.html",
+    "replication lag": "concepts/replication.html",
+    "full sync": "concepts/replication.html",
+    "rolling restart": "how-to/rolling-restart.html",
+    "downtime": "concepts/rpo-rto.html",
+    "RPO": "concepts/rpo-rto.html",
+    "STONITH": "how-to/fencing.html",
+    "virtual IP": "how-to/virtual-ip.html",
+}
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("site")
+    subprocess.run(["mkdocs", "build", "--strict", "--site-dir", directory], cwd=TOP, check=True,
+                   env={**os.environ, "PYTHONDONTWRITEBYTECODE": "1"}, timeout=DEADLINE_S)
+    return directory
+
+
+@pytest.fixture(scope="module")
+def base_url(site):
+    handler = functools.partial(SimpleHTTPRequestHandler, directory=site)
+    with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}/"
+        server.shutdown()
+
+
+@pytest.fixture(scope="module")
+def browser():
+    options = webdriver.ChromeOptions()
+    # Chromium's sandbox does not work for root. The resolver rule keeps the browser off the network.
+    for argument in ("--headless", "--no-sandbox", "--disable-dev-shm-usage", "--window-size=1400,1000",
+                     "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"):
+        options.add_argument(argument)
+    with webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options) as driver:
+        driver.set_page_load_timeout(DEADLINE_S)
+        yield driver
+
+
+@pytest.mark.parametrize("query, page", FIRST_RESULTS.items())
+def test_search_finds_the_right_page_first(browser, base_url, query, page):
+    # Passing the query in the URL avoids the intermediate results that typing would produce.
+    browser.get(f"{base_url}index.html?q={query}")
+    link = WebDriverWait(browser, DEADLINE_S).until(
+        lambda _: browser.find_element(By.CSS_SELECTOR, ".md-search-result__link"))
+    assert urlsplit(link.get_attribute("href")).path == f"/{page}"
+
+
+@pytest.mark.parametrize("page", ["index.html", "concepts/architecture.html", "concepts/failover.html"])
+def test_diagrams_load_and_nothing_comes_from_the_network(browser, base_url, page):
+    browser.get(base_url + page)
+    widths = [image.get_property("naturalWidth") for image in browser.find_elements(By.CSS_SELECTOR, "article img")]
+    assert widths and all(widths)
+    requests = browser.execute_script("return performance.getEntriesByType('resource').map(entry => entry.name)")
+    assert [url for url in requests if not url.startswith(base_url)] == []
+
+
+def test_links_to_sections_resolve(site):
+    """MkDocs 1.4 verifies the file of a link, but not its anchor."""
+    pages = {path: path.read_text() for path in site.rglob("*.html") if path.name != "404.html"}
+    broken = []
+    for path, html in pages.items():
+        for file, anchor in re.findall(r'href="([^":#]*)#([^"]+)"', html):
+            target = (path.parent / file).resolve() if file else path
+            if f'id="{anchor}"' not in pages[target]:
+                broken.append(f"{path.relative_to(site)}: {file}#{anchor}")
+    assert broken == []
