@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Deadlines on CLOCK_MONOTONIC, which neither jumps when the time of day is set nor differs between
- * the processes of one boot.
+ * Deadlines use CLOCK_MONOTONIC, which does not jump when the system time is set and is the same
+ * for all processes until the next reboot.
  */
 #include "lib/base/clock.h"
 
@@ -18,11 +18,11 @@ int64_t clock_ms(void)
 
 struct deadline deadline_in(int64_t ms)
 {
-    int64_t at;
+    int64_t at_ms;
 
-    if (__builtin_add_overflow(clock_ms(), ms, &at))
-        at = ms < 0 ? INT64_MIN : INT64_MAX;
-    return (struct deadline){.at_ms = at};
+    if (__builtin_add_overflow(clock_ms(), ms, &at_ms))
+        at_ms = ms < 0 ? INT64_MIN : INT64_MAX;
+    return (struct deadline){.at_ms = at_ms};
 }
 
 struct deadline deadline_min(struct deadline a, struct deadline b)
@@ -30,29 +30,31 @@ struct deadline deadline_min(struct deadline a, struct deadline b)
     return a.at_ms <= b.at_ms ? a : b;
 }
 
-int64_t deadline_left_ms(struct deadline d)
+int64_t deadline_left_ms(struct deadline deadline)
 {
     int64_t now = clock_ms();
 
-    return d.at_ms > now ? d.at_ms - now : 0;
+    return deadline.at_ms > now ? deadline.at_ms - now : 0;
 }
 
-bool deadline_passed(struct deadline d)
+bool deadline_passed(struct deadline deadline)
 {
-    return deadline_left_ms(d) == 0;
+    return deadline_left_ms(deadline) == 0;
 }
 
-bool deadline_sleep(struct deadline d, int64_t ms)
+bool deadline_sleep(struct deadline deadline, int64_t ms)
 {
-    struct deadline end = deadline_min(d, deadline_in(ms));
+    struct deadline end = deadline_min(deadline, deadline_in(ms));
     struct timespec until = {
         .tv_sec = end.at_ms / 1000,
         .tv_nsec = end.at_ms % 1000 * 1000000,
     };
 
-    /* An absolute time, so that a signal in between does not make the pause longer. */
+    /*
+     * The wake-up time is absolute, so that an interruption by a signal does not extend the sleep.
+     */
     if (!deadline_passed(end))
         while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &until, NULL) == EINTR)
             ;
-    return !deadline_passed(d);
+    return !deadline_passed(deadline);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Deadlines on the monotonic clock. Every wait in this suite takes one, so that an action ends
- * within the time that Pacemaker gave it.
+ * Deadlines on the monotonic clock. Every wait in this project takes a deadline, so that an action
+ * finishes within the timeout that Pacemaker set for it.
  */
 #ifndef RHA_LIB_BASE_CLOCK_H
 #define RHA_LIB_BASE_CLOCK_H
@@ -9,20 +9,27 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Monotonic milliseconds. Comparable between processes of one boot, not between boots. */
+/*
+ * Returns the monotonic time in milliseconds. Values can be compared between processes, but not
+ * across a reboot.
+ */
 int64_t clock_ms(void);
 
 struct deadline {
     int64_t at_ms;
 };
 
+/* Returns the deadline that is `ms` milliseconds from now. */
 struct deadline deadline_in(int64_t ms);
-/* The earlier of both. */
+/* Returns the earlier of two deadlines. */
 struct deadline deadline_min(struct deadline a, struct deadline b);
-/* Never negative. */
-int64_t deadline_left_ms(struct deadline d);
-bool deadline_passed(struct deadline d);
-/* Sleeps `ms` or until the deadline, whichever is first; false once the deadline has passed. */
-bool deadline_sleep(struct deadline d, int64_t ms);
+/* Returns the remaining time in milliseconds, or 0 if the deadline has passed. */
+int64_t deadline_left_ms(struct deadline deadline);
+bool deadline_passed(struct deadline deadline);
+/*
+ * Sleeps for `ms` milliseconds, but not past the deadline. Returns false if the deadline has
+ * passed.
+ */
+bool deadline_sleep(struct deadline deadline, int64_t ms);
 
 #endif

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A file that holds its text twice, so that a write that is cut off leaves one copy whole. Each
- * copy has a head, its text, and empty lines up to its full size, so that people can read the file.
- * All blocks exist from the first write on: later ones change neither the file's length nor its
- * place, which is what a disk takes long for.
+ * The file contains two copies, so an interrupted write leaves one of them intact. Each copy
+ * consists of a header, the text, and newlines as padding, which keeps the file human-readable. The
+ * first write allocates all blocks. Later writes change neither the size nor the location of the
+ * file, which avoids slow metadata updates.
  */
 #include "lib/base/dual_file.h"
 
@@ -13,70 +13,73 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define HEAD      "copy "
-#define HEAD_SIZE 43 /* the word, 20 digits, 16 digits, what parts them */
-#define COPY_SIZE 8192
-#define FILE_SIZE (2 * COPY_SIZE)
+#define HEADER_PREFIX "copy "
+#define HEADER_SIZE   43 /* HEADER_PREFIX, 20 digits, a space, 16 digits and a newline. */
+#define COPY_SIZE     8192
+#define FILE_SIZE     (2 * COPY_SIZE)
 
-/* FNV-1a. */
-static uint64_t checksum(uint64_t number, const char *copy)
+/* Computes the FNV-1a hash of a copy's body, seeded with its sequence number. */
+static uint64_t checksum(uint64_t sequence, const char *copy)
 {
-    uint64_t sum = UINT64_C(14695981039346656037) ^ number;
+    uint64_t sum = UINT64_C(14695981039346656037) ^ sequence;
 
-    for (size_t i = HEAD_SIZE; i < COPY_SIZE; i++)
+    for (size_t i = HEADER_SIZE; i < COPY_SIZE; i++)
         sum = (sum ^ (unsigned char)copy[i]) * UINT64_C(1099511628211);
     return sum;
 }
 
-/* `copy` gets COPY_SIZE bytes, without a NUL at their end. */
-static void put_copy(char *copy, uint64_t number, const char *text)
+/* Formats one copy into a buffer of COPY_SIZE bytes. The result is not NUL-terminated. */
+static void format_copy(char *copy, uint64_t sequence, const char *text)
 {
-    char head[HEAD_SIZE + 1];
+    char header[HEADER_SIZE + 1];
 
     memset(copy, '\n', COPY_SIZE);
     for (size_t i = 0; text[i]; i++)
-        copy[HEAD_SIZE + i] = text[i];
-    snprintf(head, sizeof(head), HEAD "%020" PRIu64 " %016" PRIx64 "\n", number,
-             checksum(number, copy));
-    memcpy(copy, head, HEAD_SIZE);
+        copy[HEADER_SIZE + i] = text[i];
+    snprintf(header, sizeof(header), HEADER_PREFIX "%020" PRIu64 " %016" PRIx64 "\n", sequence,
+             checksum(sequence, copy));
+    memcpy(copy, header, HEADER_SIZE);
 }
 
-/* Its number; 0: it is not whole. */
-static uint64_t number_of(const char *copy)
+/* Returns the sequence number of a copy, or 0 if the copy is corrupt. */
+static uint64_t read_sequence(const char *copy)
 {
-    uint64_t number, sum;
+    uint64_t sequence, sum;
 
-    if (sscanf(copy, HEAD "%20" SCNu64 " %16" SCNx64 "\n", &number, &sum) != 2 ||
-        sum != checksum(number, copy))
+    if (sscanf(copy, HEADER_PREFIX "%20" SCNu64 " %16" SCNx64 "\n", &sequence, &sum) != 2 ||
+        sum != checksum(sequence, copy))
         return 0;
-    return number;
+    return sequence;
 }
 
-/* Where the newest whole copy begins, and its number; 0: neither is whole. */
-static size_t find_newest(const char *copies, uint64_t *number)
+/* Returns the offset of the newest intact copy. *sequence is 0 if both copies are corrupt. */
+static size_t find_newest(const char *copies, uint64_t *sequence)
 {
-    uint64_t first = number_of(copies), second = number_of(copies + COPY_SIZE);
+    uint64_t first = read_sequence(copies), second = read_sequence(copies + COPY_SIZE);
 
-    *number = first > second ? first : second;
+    *sequence = first > second ? first : second;
     return first >= second ? 0 : COPY_SIZE;
 }
 
-/* 0; -ENOENT: there is none, or it has another text; -errno. */
+/*
+ * Reads both copies. Returns 0, -ENOENT if the file is missing or not in the dual format, or
+ * another negative errno value.
+ */
 static int read_copies(const char *path, char **copies)
 {
     int rc = file_read(path, FILE_SIZE, copies);
 
-    if (!rc && (strlen(*copies) != FILE_SIZE || !str_starts(*copies, HEAD)))
+    if (!rc && (strlen(*copies) != FILE_SIZE || !str_starts(*copies, HEADER_PREFIX)))
         rc = -ENOENT;
     return rc;
 }
 
-static int write_both(const char *path, const char *text, mode_t mode)
+static int create_file(const char *path, const char *text, mode_t mode)
 {
     cleanup_free char *copies = xcalloc(1, FILE_SIZE + 1);
 
-    put_copy(copies, 1, text);
-    put_copy(copies + COPY_SIZE, 2, text);
+    format_copy(copies, 1, text);
+    format_copy(copies + COPY_SIZE, 2, text);
     return file_write_atomic(path, copies, mode);
 }
 
@@ -84,20 +87,20 @@ int dual_file_write(const char *path, const char *text, mode_t mode)
 {
     cleanup_free char *copies = NULL;
     cleanup_close int fd = -1;
-    uint64_t number;
+    uint64_t sequence;
     ssize_t written;
-    size_t place;
+    size_t offset;
 
     if (strlen(text) > DUAL_FILE_TEXT_MAX)
         return -EFBIG;
     if (read_copies(path, &copies))
-        return write_both(path, text, mode);
-    place = COPY_SIZE - find_newest(copies, &number);
-    put_copy(copies, number + 1, text);
+        return create_file(path, text, mode);
+    offset = COPY_SIZE - find_newest(copies, &sequence);
+    format_copy(copies, sequence + 1, text);
     fd = open(path, O_WRONLY | O_CLOEXEC);
     if (fd < 0)
         return -errno;
-    written = pwrite(fd, copies, COPY_SIZE, (off_t)place);
+    written = pwrite(fd, copies, COPY_SIZE, (off_t)offset);
     if (written != COPY_SIZE)
         return written < 0 ? -errno : -EIO;
     return fdatasync(fd) ? -errno : 0;
@@ -107,8 +110,8 @@ int dual_file_read(const char *path, char **text)
 {
     cleanup_free char *copies = NULL;
     int rc = read_copies(path, &copies);
-    uint64_t number;
-    size_t place;
+    uint64_t sequence;
+    size_t offset;
 
     if (rc == -ENOENT && copies) {
         *text = steal_pointer(&copies);
@@ -116,9 +119,9 @@ int dual_file_read(const char *path, char **text)
     }
     if (rc)
         return rc;
-    place = find_newest(copies, &number);
-    if (!number)
+    offset = find_newest(copies, &sequence);
+    if (!sequence)
         return -EBADMSG;
-    *text = strndup(copies + place + HEAD_SIZE, COPY_SIZE - HEAD_SIZE);
+    *text = strndup(copies + offset + HEADER_SIZE, COPY_SIZE - HEADER_SIZE);
     return *text ? 0 : -ENOMEM;
 }

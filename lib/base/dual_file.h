@@ -1,20 +1,26 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A short text on disk that is replaced in a single sync, and without any free space: its file
- * holds two copies, and the older one is written over. A copy that was being written when the power
- * failed is passed over, so a reader gets the new text or the one before.
+ * Stores a short string crash-safely. An update needs a single sync and no free disk space, because
+ * the file contains two copies and the older one is overwritten in place. A copy that was torn by a
+ * power failure is ignored, so a reader gets either the new or the previous contents.
  */
 #ifndef RHA_LIB_BASE_DUAL_FILE_H
 #define RHA_LIB_BASE_DUAL_FILE_H
 
 #include <sys/types.h>
 
-#define DUAL_FILE_TEXT_MAX 8000 /* bytes */
+#define DUAL_FILE_TEXT_MAX 8000 /* In bytes. */
 
-/* One writer at a time. The first write makes the file. 0; -EFBIG: the text is too long; -errno. */
+/*
+ * Stores `text`, creating the file if necessary. Concurrent writers are not supported. Returns 0 on
+ * success, -EFBIG if the text exceeds DUAL_FILE_TEXT_MAX, or another negative errno value.
+ */
 int dual_file_write(const char *path, const char *text, mode_t mode);
-/* A file with any other text is read as it is. Caller frees *text. 0; -EBADMSG: neither copy is
- * whole; -EFBIG; -errno. */
+/*
+ * Reads the newest intact copy into *text, which the caller frees. A file that is not in the dual
+ * format is returned verbatim. Returns 0 on success, -EBADMSG if both copies are corrupt, -EFBIG if
+ * the file is too large, or another negative errno value.
+ */
 int dual_file_read(const char *path, char **text);
 
 #endif

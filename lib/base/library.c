@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Loads a shared library on first use, by dlopen(3). POSIX has a pointer to a function in the size
- * of one to data.
+ * Loads shared libraries with dlopen(3). POSIX guarantees that function pointers and data pointers
+ * have the same size.
  */
 #include "lib/base/library.h"
 
@@ -12,16 +12,18 @@
 static bool load(const struct library *library)
 {
     void *handle = dlopen(library->file, RTLD_NOW);
-    char *to = library->functions;
+    char *pointers = library->functions;
 
-    for (size_t i = 0; handle && library->names[i]; i++) {
-        void *found = dlsym(handle, library->names[i]);
+    if (!handle)
+        return false;
+    for (size_t i = 0; library->names[i]; i++) {
+        void *symbol = dlsym(handle, library->names[i]);
 
-        if (!found)
+        if (!symbol)
             return false;
-        memcpy(to + i * sizeof(found), &found, sizeof(found));
+        memcpy(pointers + i * sizeof(symbol), &symbol, sizeof(symbol));
     }
-    return handle;
+    return true;
 }
 
 bool library_load(struct library *library)
@@ -30,7 +32,9 @@ bool library_load(struct library *library)
     bool is_loaded;
 
     pthread_mutex_lock(&lock);
-    is_loaded = library->is_loaded = library->is_loaded || load(library);
+    if (!library->is_loaded)
+        library->is_loaded = load(library);
+    is_loaded = library->is_loaded;
     pthread_mutex_unlock(&lock);
     return is_loaded;
 }

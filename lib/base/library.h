@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Libraries that few runs of a program need. Each one that is linked costs every start of an agent
- * up to 1.5 ms, and an agent is started for every action. So these are loaded when they are needed.
+ * Loads rarely needed shared libraries on first use. An agent is started for every action, and each
+ * linked library adds up to 1.5 ms to every start. Usage:
  *
  *     #define FUNCTIONS(USE) USE(SSL_new) USE(SSL_free)
  *     static struct {
@@ -16,9 +16,9 @@
 #include <stdbool.h>
 
 struct library {
-    const char *file;         /* as dlopen(3) takes it */
-    const char *const *names; /* of functions; the last is NULL */
-    void *functions;          /* their pointers, in the same order */
+    const char *file;         /* File name for dlopen(3). */
+    const char *const *names; /* NULL-terminated list of function names. */
+    void *functions;          /* Receives the function pointers, in the same order. */
     bool is_loaded;
 };
 
@@ -26,7 +26,10 @@ struct library {
 #define LIBRARY_NAME(function)   #function,
 #define LIBRARY_NAMES(functions) ((const char *const[]){functions(LIBRARY_NAME) NULL})
 
-/* Any thread may be the first to need it. false: it is not installed, or lacks a function. */
+/*
+ * Loads the library unless it is loaded already. This function is thread-safe. Returns false if the
+ * library is not installed or lacks one of the functions.
+ */
 bool library_load(struct library *library);
 
 #endif

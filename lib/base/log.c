@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The log, to stderr and syslog. Each line is one write, which no other thread or process can part.
- * A companion's log file is gone after a reboot, so syslog gets its lines from LOG_NOTICE on.
+ * Each line is emitted with a single write, so lines from different threads or processes never
+ * interleave. A helper daemon's log file does not survive a reboot, so its messages of priority
+ * LOG_NOTICE and above also go to syslog.
  */
-#define SYSLOG_NAMES /* for the table of facilities */
+#define SYSLOG_NAMES /* This makes <syslog.h> define facilitynames. */
 #include "lib/base/log.h"
 
 #include <string.h>
@@ -15,11 +16,14 @@
 
 static struct {
     char name[128];
-    bool debug, resident;
-    int facility; /* of syslog; -1: none */
+    bool debug, is_daemon;
+    int facility; /* Syslog facility, or -1 if syslog is not used. */
 } state = {.name = "redis-ha", .facility = -1};
 
-/* Pacemaker passes its cluster's choice on under these names: a facility, or "none". */
+/*
+ * Returns the syslog facility that Pacemaker passes in the environment, or -1 if it is "none" or
+ * unset.
+ */
 static int find_facility(void)
 {
     const char *name = getenv("HA_logfacility");
@@ -42,34 +46,58 @@ void log_open(const char *name, bool debug)
 void log_open_resident(const char *name)
 {
     snprintf(state.name, sizeof(state.name), "%s", name);
-    state.resident = true;
+    state.is_daemon = true;
     state.facility = LOG_DAEMON;
 }
 
-/* A line is lost if nobody takes it at once: syslog(3) would wait for a journal that hangs. */
+/*
+ * Sends a message to syslog, or drops it if that would block. syslog(3) is not used because it
+ * blocks while the journal hangs.
+ */
 static void syslog_write(int priority, const char *text)
 {
-    struct sockaddr_un to = {.sun_family = AF_UNIX};
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
     cleanup_free char *line =
         xasprintf("<%d>%s[%d]: %s", state.facility | priority, state.name, (int)getpid(), text);
     cleanup_close int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
-    snprintf(to.sun_path, sizeof(to.sun_path), "%s", _PATH_LOG);
+    snprintf(address.sun_path, sizeof(address.sun_path), "%s", _PATH_LOG);
     if (fd >= 0)
-        (void)sendto(fd, line, strlen(line), MSG_NOSIGNAL, (struct sockaddr *)&to, sizeof(to));
+        (void)sendto(fd, line, strlen(line), MSG_NOSIGNAL, (struct sockaddr *)&address,
+                     sizeof(address));
 }
 
-void log_write(int priority, const char *format, ...)
+static void stderr_write(int priority, const char *text)
 {
     static const char *const names[] = {
         [LOG_ERR] = "error", [LOG_WARNING] = "warning", [LOG_NOTICE] = "notice",
         [LOG_INFO] = "info", [LOG_DEBUG] = "debug",
     };
-    char text[LINE_MAX_LENGTH], line[LINE_MAX_LENGTH + 160], stamp[32] = "";
-    struct timespec now;
-    struct tm parts;
-    va_list args;
+    char line[LINE_MAX_LENGTH + 160];
     int length;
+
+    if (state.is_daemon) {
+        char timestamp[32] = "";
+        struct timespec now;
+        struct tm local;
+
+        clock_gettime(CLOCK_REALTIME, &now);
+        if (localtime_r(&now.tv_sec, &local))
+            strftime(timestamp, sizeof(timestamp), "%b %d %T", &local);
+        length = snprintf(line, sizeof(line), "%s.%03ld %s: %s\n", timestamp, now.tv_nsec / 1000000,
+                          names[priority], text);
+    } else {
+        length = snprintf(line, sizeof(line), "%s: %s: %s\n", state.name, names[priority], text);
+    }
+    if (write(STDERR_FILENO, line, (size_t)length) < 0)
+        return; /* There is nowhere to report this failure. */
+}
+
+void log_write(int priority, const char *format, ...)
+{
+    bool is_for_syslog = !state.is_daemon || priority <= LOG_NOTICE;
+    char text[LINE_MAX_LENGTH];
+    va_list args;
 
     if (priority > (state.debug ? LOG_DEBUG : LOG_INFO))
         return;
@@ -77,15 +105,7 @@ void log_write(int priority, const char *format, ...)
     vsnprintf(text, sizeof(text), format, args);
     va_end(args);
     str_one_line(text);
-    clock_gettime(CLOCK_REALTIME, &now);
-    if (state.resident && localtime_r(&now.tv_sec, &parts))
-        strftime(stamp, sizeof(stamp), "%b %d %T", &parts);
-    length = state.resident
-                 ? snprintf(line, sizeof(line), "%s.%03ld %s: %s\n", stamp, now.tv_nsec / 1000000,
-                            names[priority], text)
-                 : snprintf(line, sizeof(line), "%s: %s: %s\n", state.name, names[priority], text);
-    if (state.facility >= 0 && (!state.resident || priority <= LOG_NOTICE))
+    if (state.facility >= 0 && is_for_syslog)
         syslog_write(priority, text);
-    if (write(STDERR_FILENO, line, (size_t)length) < 0)
-        return; /* a full disk: there is nobody to tell */
+    stderr_write(priority, text);
 }

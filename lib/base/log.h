@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The log: standard error, which Pacemaker's executor puts into its own log, and syslog if the
- * cluster asks for it (HA_logfacility). lib/ logs at debug only; agents and companions log what an
- * operator needs. Secrets are never passed here.
+ * Logs to standard error, which Pacemaker's executor copies into its own log, and also to syslog if
+ * the cluster sets HA_logfacility. Code in lib/ logs at debug level; agents and helper daemons log
+ * what an operator needs to know. Never pass a secret to these functions.
  */
 #ifndef RHA_LIB_BASE_LOG_H
 #define RHA_LIB_BASE_LOG_H
@@ -11,9 +11,9 @@
 #include <stdbool.h>
 #include <syslog.h>
 
-/* `name` stands before each line. `debug`: debug lines are shown as well. */
+/* Sets the prefix of each line, and whether debug messages are logged. */
 void log_open(const char *name, bool debug);
-/* For a resident program, whose standard error is its log file: each line begins with the time. */
+/* Sets up logging for a daemon whose standard error is its log file. Each line gets a timestamp. */
 void log_open_resident(const char *name);
 void log_write(int priority, const char *format, ...) PRINTF(2, 3);
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Opening files with a user's rights, the age of files, and no core
- * dumps. Linux has ids for files alone (setfsuid(2)), and keeps them for each thread. The C library
- * would change the groups of all threads, so the kernel is asked by itself.
+ * Linux keeps separate per-thread IDs for file system access (setfsuid(2)). Supplementary groups
+ * are set with the raw system call, because the C library's wrapper would change them for all
+ * threads.
  */
 #include "lib/base/privileges.h"
 
@@ -18,10 +18,10 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
-#define NOBODY   65534
-#define FILE_MAX 1024
+#define NOBODY_ID     65534
+#define FILE_SIZE_MAX 1024
 
-#ifdef SYS_setgroups32 /* the other one has groups of 16 bits there */
+#ifdef SYS_setgroups32 /* On these architectures SYS_setgroups takes 16-bit IDs. */
 #define SET_GROUPS SYS_setgroups32
 #else
 #define SET_GROUPS SYS_setgroups
@@ -30,14 +30,14 @@
 struct privileges privileges_of_user(const char *user)
 {
     const struct passwd *pw = getpwnam(user);
-    struct privileges privileges = {.uid = NOBODY, .gid = NOBODY};
+    struct privileges privileges = {.uid = NOBODY_ID, .gid = NOBODY_ID};
     int count = PRIVILEGES_MAX_GROUPS;
 
     if (!pw)
         return privileges;
     privileges.uid = pw->pw_uid;
     privileges.gid = pw->pw_gid;
-    if (getgrouplist(user, pw->pw_gid, privileges.groups, &count) < 0) /* he has more */
+    if (getgrouplist(user, pw->pw_gid, privileges.groups, &count) < 0) /* The list was truncated. */
         count = PRIVILEGES_MAX_GROUPS;
     privileges.count = (size_t)count;
     return privileges;
@@ -48,9 +48,9 @@ int privileges_save(const char *path, const struct privileges *privileges)
     cleanup_free char *text = xasprintf("%u %u", privileges->uid, privileges->gid);
 
     for (size_t i = 0; i < privileges->count; i++) {
-        cleanup_free char *before = text;
+        cleanup_free char *previous = text;
 
-        text = xasprintf("%s %u", before, privileges->groups[i]);
+        text = xasprintf("%s %u", previous, privileges->groups[i]);
     }
     return file_write_atomic(path, text, 0600);
 }
@@ -58,54 +58,64 @@ int privileges_save(const char *path, const struct privileges *privileges)
 int privileges_load(const char *path, struct privileges *privileges)
 {
     cleanup_free char *text = NULL;
-    int rc = file_read(path, FILE_MAX, &text), length = 0;
+    int rc = file_read(path, FILE_SIZE_MAX, &text), length = 0;
 
-    *privileges = (struct privileges){.uid = NOBODY, .gid = NOBODY};
+    *privileges = (struct privileges){.uid = NOBODY_ID, .gid = NOBODY_ID};
     if (rc)
         return rc;
     if (sscanf(text, "%u %u%n", &privileges->uid, &privileges->gid, &length) != 2)
         return -EINVAL;
-    for (const char *at = text + length;
-         privileges->count < PRIVILEGES_MAX_GROUPS &&
-         sscanf(at, "%u%n", &privileges->groups[privileges->count], &length) == 1;
-         at += length)
+    for (const char *cursor = text + length; privileges->count < PRIVILEGES_MAX_GROUPS;
+         cursor += length) {
+        if (sscanf(cursor, "%u%n", &privileges->groups[privileges->count], &length) != 1)
+            break;
         privileges->count++;
+    }
     return 0;
 }
 
+/* setfsuid() and setfsgid() return the previous ID, and an invalid argument changes nothing. */
+static uid_t current_fsuid(void)
+{
+    return (uid_t)setfsuid((uid_t)-1);
+}
+
+static gid_t current_fsgid(void)
+{
+    return (gid_t)setfsgid((gid_t)-1);
+}
+
+/* Aborts on failure, because it is not safe to continue with a mix of two users' privileges. */
 static void apply(const struct privileges *privileges)
 {
-    bool failed = syscall(SET_GROUPS, privileges->count, privileges->groups) < 0;
-
+    if (syscall(SET_GROUPS, privileges->count, privileges->groups) < 0)
+        abort();
     setfsgid(privileges->gid);
     setfsuid(privileges->uid);
-    /* They return the ids of before, whether or not these have changed. */
-    if (failed || (gid_t)setfsgid((gid_t)-1) != privileges->gid ||
-        (uid_t)setfsuid((uid_t)-1) != privileges->uid)
-        abort(); /* nothing works as it should with half of somebody's rights */
+    if (current_fsgid() != privileges->gid || current_fsuid() != privileges->uid)
+        abort();
 }
 
 struct privileges privileges_assume(const struct privileges *privileges)
 {
-    struct privileges before = {.uid = (uid_t)setfsuid((uid_t)-1),
-                                .gid = (gid_t)setfsgid((gid_t)-1)};
-    int count = getgroups(PRIVILEGES_MAX_GROUPS, before.groups);
+    struct privileges previous = {.uid = current_fsuid(), .gid = current_fsgid()};
+    int count = getgroups(PRIVILEGES_MAX_GROUPS, previous.groups);
 
-    before.count = count > 0 ? (size_t)count : 0;
+    previous.count = count > 0 ? (size_t)count : 0;
     if (privileges)
         privileges_restore(privileges);
-    return before;
+    return previous;
 }
 
-void privileges_restore(const struct privileges *before)
+void privileges_restore(const struct privileges *previous)
 {
-    if (geteuid() == 0 && (uid_t)setfsuid((uid_t)-1) != before->uid)
-        apply(before);
+    if (geteuid() == 0 && current_fsuid() != previous->uid)
+        apply(previous);
 }
 
 int64_t files_youngest_ms(const char *const *paths, size_t count, const struct privileges *user)
 {
-    cleanup_privileges struct privileges before = privileges_assume(user);
+    cleanup_privileges struct privileges previous = privileges_assume(user);
     int64_t youngest_ms = INT64_MAX;
 
     for (size_t i = 0; i < count; i++)
@@ -132,7 +142,9 @@ bool path_is_root_controlled(const char *path)
     return true;
 }
 
-/* 1 also tells the kernel to start no program that would take the core (core(5)). */
+/*
+ * A limit of 1 also keeps the kernel from piping the core dump to a handler program; see core(5).
+ */
 void disable_core_dumps(void)
 {
     struct rlimit limit;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The rights by which a thread of root opens files. A file that a user can write may be a link to
- * one that he cannot read. With his rights the kernel refuses it, whatever the path.
+ * Lets a thread that runs as root access files with another user's privileges. A file that a user
+ * can write could be replaced by a link to a file that the user must not read. With that user's
+ * privileges, the kernel denies such an access regardless of the path.
  */
 #ifndef RHA_LIB_BASE_PRIVILEGES_H
 #define RHA_LIB_BASE_PRIVILEGES_H
@@ -16,25 +17,34 @@
 struct privileges {
     uid_t uid;
     gid_t gid;
-    size_t count; /* of groups */
+    size_t count; /* Number of supplementary groups. */
     gid_t groups[PRIVILEGES_MAX_GROUPS];
 };
 
-/* Those of nobody if there is no such user. May ask a directory service, so a recurring monitor
- * must not call it. */
+/*
+ * Returns the privileges of a user, or those of "nobody" if the user does not exist. This may query
+ * a directory service, so a recurring monitor must not call it.
+ */
 struct privileges privileges_of_user(const char *user);
 
-/* Keeps them in a file. Both: 0 or -errno. Loading: -EINVAL: the file is not understood. */
+/*
+ * These functions save privileges to a file and load them again. They return 0 or a negative errno
+ * value, which is -EINVAL if the file is malformed.
+ */
 int privileges_save(const char *path, const struct privileges *privileges);
 int privileges_load(const char *path, struct privileges *privileges);
 
 /*
- * `cleanup_privileges struct rights before = privileges_assume(&theirs);`: from here to the end of
- * the scope this thread opens files, and connects to unix sockets, with those rights. What it makes
- * belongs to that user. NULL changes nothing, and neither does a process that is not root's.
+ * Makes the calling thread open files and connect to Unix sockets with the given privileges. New
+ * files are owned by that user. Returns the previous privileges, which are restored at the end of
+ * the scope:
+ *
+ *     cleanup_privileges struct privileges previous = privileges_assume(&user);
+ *
+ * The call has no effect if `privileges` is NULL or the process does not run as root.
  */
 struct privileges privileges_assume(const struct privileges *privileges);
-void privileges_restore(const struct privileges *before);
+void privileges_restore(const struct privileges *previous);
 #define cleanup_privileges __attribute__((cleanup(privileges_restore), unused))
 
 /*
@@ -49,8 +59,10 @@ int64_t files_youngest_ms(const char *const *paths, size_t count, const struct p
  */
 bool path_is_root_controlled(const char *path);
 
-/* Passwords are in our memory and in that of servers: neither this process nor what it starts
- * leaves a core file. */
+/*
+ * Disables core dumps for this process and its children, because agents and servers keep passwords
+ * in memory.
+ */
 void disable_core_dumps(void);
 
 #endif

@@ -1,143 +1,162 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Lists of words, their quoting as in a shell, and environments. In double quotes a backslash is
- * itself, unless it stands before a character that is special there.
+ * String lists, shell quoting and environments.
  */
 #include "lib/base/strlist.h"
 
 #include "lib/base/util.h"
 #include <string.h>
 
-#define BLANKS " \t\r\v\f"
+#define WHITESPACE " \t\r\v\f"
 
-void strlist_add(struct strlist *words, char *word)
+void strlist_add(struct strlist *list, char *string)
 {
-    words->item = reallocarray(words->item, words->count + 2, sizeof(*words->item));
-    if (!words->item)
+    list->item = reallocarray(list->item, list->count + 2, sizeof(*list->item));
+    if (!list->item)
         abort();
-    words->item[words->count++] = word;
-    words->item[words->count] = NULL;
+    list->item[list->count++] = string;
+    list->item[list->count] = NULL;
 }
 
-void strlist_append(struct strlist *words, const char *word, ...)
+void strlist_append(struct strlist *list, const char *string, ...)
 {
-    va_list more;
+    va_list args;
 
-    va_start(more, word);
-    for (; word; word = va_arg(more, const char *))
-        strlist_add(words, xstrdup(word));
-    va_end(more);
+    va_start(args, string);
+    for (; string; string = va_arg(args, const char *))
+        strlist_add(list, xstrdup(string));
+    va_end(args);
 }
 
-void strlist_add_pair(struct strlist *words, const char *first, const char *second)
+void strlist_add_pair(struct strlist *list, const char *first, const char *second)
 {
     if (second)
-        strlist_append(words, first, second, NULL);
+        strlist_append(list, first, second, NULL);
 }
 
-void strlist_clear(struct strlist *words)
+void strlist_clear(struct strlist *list)
 {
-    for (size_t i = 0; i < words->count; i++)
-        free(words->item[i]);
-    free(words->item);
-    *words = (struct strlist){0};
+    for (size_t i = 0; i < list->count; i++)
+        free(list->item[i]);
+    free(list->item);
+    *list = (struct strlist){0};
 }
 
-bool strlist_contains(const struct strlist *words, const char *word)
+bool strlist_contains(const struct strlist *list, const char *string)
 {
-    for (size_t i = 0; i < words->count; i++)
-        if (str_eq(words->item[i], word))
+    for (size_t i = 0; i < list->count; i++)
+        if (str_eq(list->item[i], string))
             return true;
     return false;
 }
 
-char *strlist_join(const char *const *word, const char *gap, const char *last)
+char *strlist_join(const char *const *items, const char *separator, const char *last_separator)
 {
-    char *text = xstrdup(word && *word ? *word : "");
+    char *text;
 
-    while (word && *word && *++word) {
-        cleanup_free char *before = text;
+    if (!items || !items[0])
+        return xstrdup("");
+    text = xstrdup(items[0]);
+    for (size_t i = 1; items[i]; i++) {
+        cleanup_free char *prefix = text;
 
-        text = xasprintf("%s%s%s", before, word[1] ? gap : last, *word);
+        text = xasprintf("%s%s%s", prefix, items[i + 1] ? separator : last_separator, items[i]);
     }
     return text;
 }
 
-/* ---- quotes ---- */
+/* ---- Shell quoting ---- */
 
-/* Whether the backslash at `at` only says that the next character is not special. */
-static bool is_escape(const char *at, char quote)
+/*
+ * Returns true if `cursor` points to a backslash that escapes the next character. Within double
+ * quotes only a few characters can be escaped, and within single quotes none.
+ */
+static bool is_escape(const char *cursor, char quote)
 {
-    return *at == '\\' && at[1] && quote != '\'' && (!quote || strchr("\"\\$`\n", at[1]));
+    if (cursor[0] != '\\' || cursor[1] == '\0')
+        return false;
+    if (quote == '"')
+        return strchr("\"\\$`\n", cursor[1]) != NULL;
+    return quote != '\'';
 }
 
-/* Up to a character of `ends` that is not quoted. Blanks at the end count only in quotes. */
-static char *take(const char **at, const char *ends)
+/* Reads and unquotes a token, up to the first unquoted delimiter. The caller frees the result. */
+static char *read_token(const char **cursor, const char *delimiters)
 {
-    char *taken = xcalloc(strlen(*at) + 1, 1), *out = taken, *end = taken;
+    char *token = xcalloc(strlen(*cursor) + 1, 1);
+    char *out = token;
     char quote = '\0';
+    const char *c;
 
-    for (; **at && (quote || !strchr(ends, **at)); (*at)++) {
-        bool escaped = is_escape(*at, quote);
+    for (c = *cursor; *c; c++) {
+        bool is_quote_mark = *c == '"' || *c == '\'';
 
-        *at += escaped;
-        if (escaped && **at == '\n')
-            continue; /* the line goes on */
-        if (!escaped && (quote ? **at == quote : **at == '"' || **at == '\'')) {
-            quote = quote ? '\0' : **at;
-            end = out;
-            continue;
+        if (!quote && strchr(delimiters, *c))
+            break;
+        if (is_escape(c, quote)) {
+            c++;
+            if (*c != '\n') /* An escaped newline only continues the line. */
+                *out++ = *c;
+        } else if (*c == quote) {
+            quote = '\0';
+        } else if (!quote && is_quote_mark) {
+            quote = *c;
+        } else {
+            *out++ = *c;
         }
-        *out++ = **at;
-        end = escaped || quote || !strchr(BLANKS, **at) ? out : end;
     }
-    *end = '\0';
-    return taken;
+    *cursor = c;
+    return token;
 }
 
-char *shell_next_word(const char **at, bool comments)
+char *shell_next_word(const char **cursor, bool comments)
 {
-    const char *ends = comments ? BLANKS "\n#" : BLANKS "\n";
+    const char *delimiters = comments ? WHITESPACE "\n#" : WHITESPACE "\n";
 
-    *at += strspn(*at, BLANKS "\n");
-    return **at && !(comments && **at == '#') ? take(at, ends) : NULL;
+    *cursor += strspn(*cursor, WHITESPACE "\n");
+    if (**cursor == '\0')
+        return NULL;
+    if (comments && **cursor == '#')
+        return NULL;
+    return read_token(cursor, delimiters);
 }
 
-void strlist_split(const char *text, struct strlist *words)
+void strlist_split(const char *text, struct strlist *list)
 {
-    char *word;
+    char *string;
 
-    while ((word = shell_next_word(&text, false)))
-        strlist_add(words, word);
+    while ((string = shell_next_word(&text, false)))
+        strlist_add(list, string);
 }
 
-char *shell_quote(const char *word)
+char *shell_quote(const char *string)
 {
-    size_t plain = strspn(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-                                "%+,-./:=@_");
-    char *quoted, *to;
+    size_t safe_length =
+        strspn(string, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+                       "%+,-./:=@_");
+    char *quoted, *out;
 
-    if (*word && !word[plain])
-        return xstrdup(word);
-    quoted = to = xcalloc(4 * strlen(word) + 3, 1);
-    *to++ = '\'';
-    for (; *word; word++) {
-        if (*word == '\'')
-            to = stpcpy(to, "'\\'");
-        *to++ = *word;
+    if (*string && !string[safe_length])
+        return xstrdup(string);
+    quoted = out = xcalloc(4 * strlen(string) + 3, 1);
+    *out++ = '\'';
+    for (; *string; string++) {
+        if (*string == '\'')
+            out = stpcpy(out, "'\\'");
+        *out++ = *string;
     }
-    *to = '\'';
+    *out = '\'';
     return quoted;
 }
 
-/* ---- environments ---- */
+/* ---- Environments ---- */
 
 static char **find_variable(const struct strlist *environment, const char *name, size_t length)
 {
     for (size_t i = 0; i < environment->count; i++) {
-        const char *word = environment->item[i];
+        const char *string = environment->item[i];
 
-        if (strncmp(word, name, length) == 0 && word[length] == '=')
+        if (strncmp(string, name, length) == 0 && string[length] == '=')
             return &environment->item[i];
     }
     return NULL;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Lists of texts: the words of a line, a command line, an environment. Words are quoted as in a
- * shell, which is also how HAProxy and systemd have them.
+ * Growable string lists, used for command lines, environments and Redis replies. Splitting and
+ * quoting follow the shell's rules, which HAProxy and systemd use as well.
  */
 #ifndef RHA_LIB_BASE_STRLIST_H
 #define RHA_LIB_BASE_STRLIST_H
@@ -11,33 +11,42 @@
 
 struct strlist {
     size_t count;
-    char **item; /* with a NULL behind the last one; NULL: nothing was added yet */
+    char **item; /* NULL-terminated array, or NULL while the list is empty. */
 };
 
-void strlist_add(struct strlist *words, char *word); /* takes the word over */
-/* Adds copies of words up to a NULL. */
-void strlist_append(struct strlist *words, const char *word, ...) __attribute__((sentinel));
-/* Adds copies of both, such as an option and its value; nothing where the second is NULL. */
-void strlist_add_pair(struct strlist *words, const char *first, const char *second);
-void strlist_clear(struct strlist *words);
+/* Appends a string and takes ownership of it. */
+void strlist_add(struct strlist *list, char *string);
+/* Appends copies of the arguments, which must end with NULL. */
+void strlist_append(struct strlist *list, const char *string, ...) __attribute__((sentinel));
+/* Appends copies of two strings, such as an option and its value, unless `second` is NULL. */
+void strlist_add_pair(struct strlist *list, const char *first, const char *second);
+void strlist_clear(struct strlist *list);
 #define cleanup_strlist __attribute__((cleanup(strlist_clear)))
-bool strlist_contains(const struct strlist *words, const char *word);
+bool strlist_contains(const struct strlist *list, const char *string);
 
-/* One text of words that NULL ends, with `gap` between them, and `last` before the last one: "a, b
- * or c". `word` may be NULL. Caller frees. */
-char *strlist_join(const char *const *word, const char *gap, const char *last);
+/*
+ * Joins a NULL-terminated array, which may itself be NULL. `last_separator` precedes the last item,
+ * as in "a, b or c". The caller frees the result.
+ */
+char *strlist_join(const char *const *items, const char *separator, const char *last_separator);
 
-/* The next word, and *at is behind it. A `#` begins a comment if `comments`. NULL: none is left.
- * Caller frees. */
-char *shell_next_word(const char **at, bool comments);
-void strlist_split(const char *text, struct strlist *words);
+/*
+ * Returns the next shell token, unquoted, and advances *cursor past it. If `comments` is true, `#`
+ * starts a comment. Returns NULL if there are no more tokens. The caller frees the result.
+ */
+char *shell_next_word(const char **cursor, bool comments);
+/* Splits `text` into shell tokens and appends them to the list. */
+void strlist_split(const char *text, struct strlist *list);
 
-/* The word as it has to be in a command that is to be pasted into a shell. Caller frees. */
-char *shell_quote(const char *word);
+/*
+ * Quotes a string, if necessary, so that it can be pasted into a shell. The caller frees the
+ * result.
+ */
+char *shell_quote(const char *string);
 
-/* An environment has NAME=VALUE in each word. */
-const char *strlist_lookup(const struct strlist *environment, const char *name); /* NULL: not set */
-/* Sets a variable; takes over the text. */
+/* Returns the value of a variable in a list of NAME=VALUE strings, or NULL if it is not set. */
+const char *strlist_lookup(const struct strlist *environment, const char *name);
+/* Adds or replaces a NAME=VALUE string, and takes ownership of it. */
 void strlist_assign(struct strlist *environment, char *assignment);
 
 #endif

@@ -60,27 +60,29 @@ static int walk_follow_link(struct walk *walk, int link, const char *after)
     return walk_continue_at(walk, xasprintf("%s/%s", target, after));
 }
 
-static int open_component(int directory, const char *name, bool creates)
+static int open_component(int directory, const char *name, bool create)
 {
     /* O_DIRECTORY triggers an automount. */
     int fd = openat(directory, name, O_PATH | O_NOFOLLOW | O_DIRECTORY | O_CLOEXEC);
 
     if (fd < 0 && errno == ENOTDIR)
         return openat(directory, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-    if (fd >= 0 || errno != ENOENT || !creates)
+    if (fd >= 0 || errno != ENOENT)
         return fd;
+    if (!create)
+        return -1;
     if (mkdirat(directory, name, 0700) < 0 && errno != EEXIST)
         return -1;
     return openat(directory, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 }
 
-static int walk_step(struct walk *walk, bool creates)
+static int walk_step(struct walk *walk, bool create)
 {
     const char *begin = walk->rest + strspn(walk->rest, "/");
     size_t length = strcspn(begin, "/");
     const char *after = begin + length + strspn(begin + length, "/");
     cleanup_free char *name = length ? xasprintf("%.*s", (int)length, begin) : xstrdup(".");
-    cleanup_close int fd = open_component(walk->fd, name, creates);
+    cleanup_close int fd = open_component(walk->fd, name, create);
     struct stat parent, status;
 
     if (fd < 0 || fstat(fd, &status) < 0 || fstat(walk->fd, &parent) < 0)
@@ -100,12 +102,16 @@ static int walk_step(struct walk *walk, bool creates)
 }
 
 /* Stops at the end of the path, or before the first symbolic link of another user. */
-static int walk_path(struct walk *walk, const char *path, bool creates)
+static int walk_path(struct walk *walk, const char *path, bool create)
 {
-    int rc = *path ? walk_continue_at(walk, xstrdup(path)) : -ENOENT;
+    int rc;
+
+    if (!*path)
+        return -ENOENT;
+    rc = walk_continue_at(walk, xstrdup(path));
 
     while (!rc && *walk->rest && !walk->is_blocked)
-        rc = walk_step(walk, creates);
+        rc = walk_step(walk, create);
     return rc;
 }
 
@@ -128,7 +134,7 @@ static int open_as(uid_t user, int directory, const char *path, int flags)
     const struct passwd *account = is_trusted(user) ? NULL : getpwuid(user);
     cleanup_free char *name = xstrdup(account ? account->pw_name : "nobody");
     struct privileges privileges = privileges_of_user(name);
-    cleanup_privileges struct privileges before =
+    cleanup_privileges struct privileges previous =
         privileges_assume(is_trusted(user) ? NULL : &privileges);
     int fd = openat(directory, path, flags);
 
@@ -163,6 +169,9 @@ int untrusted_open_file(const char *path)
     }
     if (fstat(walk.fd, &status) < 0)
         return -errno;
-    /* A backup of root's in another user's directory has one link, and only root can read it. */
+    /*
+     * A file with a single link cannot be a planted hard link, so it is opened as root. A backup
+     * that root wrote into another user's directory is readable in no other way.
+     */
     return reopen_as(status.st_nlink == 1 ? 0 : walk.parent_user, walk.fd);
 }

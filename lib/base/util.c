@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Small things that every file needs: memory, texts, numbers, whole files, and descriptors under a
- * deadline.
+ * General utilities: allocation, strings, numbers, files, and socket I/O with deadlines.
  */
 #include "lib/base/util.h"
 
@@ -70,21 +69,29 @@ void secret_free(char *text)
 
 bool str_eq(const char *a, const char *b)
 {
-    return a == b || (a && b && strcmp(a, b) == 0);
+    if (!a || !b)
+        return a == b;
+    return strcmp(a, b) == 0;
 }
 
 bool str_starts(const char *text, const char *prefix)
 {
-    return text && prefix && strncmp(text, prefix, strlen(prefix)) == 0;
+    if (!text || !prefix)
+        return false;
+    return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
 void str_one_line(char *text)
 {
-    unsigned char before = 0;
+    unsigned char previous = 0;
 
-    for (unsigned char *c = (unsigned char *)text; *c; before = *c++)
-        if (*c < ' ' || *c == 0x7f || (before == 0xc2 && *c < 0xa0)) /* U+0080 to U+009F */
+    for (unsigned char *c = (unsigned char *)text; *c; previous = *c++) {
+        bool is_ascii_control = *c < ' ' || *c == 0x7f;
+        bool is_c1_control = previous == 0xc2 && *c < 0xa0; /* U+0080 to U+009F in UTF-8. */
+
+        if (is_ascii_control || is_c1_control)
             *c = ' ';
+    }
 }
 
 char *str_paragraph(const char **text)
@@ -92,17 +99,21 @@ char *str_paragraph(const char **text)
     const char *begin = *text, *end = strstr(begin, "\n\n");
 
     *text = end ? end + 2 : "";
-    return *begin ? xasprintf("%.*s", end ? (int)(end + 1 - begin) : -1, begin) : NULL;
+    if (!*begin)
+        return NULL;
+    if (!end)
+        return xstrdup(begin);
+    return xasprintf("%.*s", (int)(end + 1 - begin), begin);
 }
 
-int random_hex(char *word, size_t size)
+int random_hex(char *buffer, size_t size)
 {
     unsigned char byte;
 
-    for (size_t i = strlen(word); i + 1 < size; i += 2) {
+    for (size_t i = strlen(buffer); i + 1 < size; i += 2) {
         if (getrandom(&byte, 1, 0) != 1)
             return -errno;
-        snprintf(word + i, 3, "%02x", byte);
+        snprintf(buffer + i, 3, "%02x", byte);
     }
     return 0;
 }
@@ -117,7 +128,8 @@ int parse_int64(const char *text, int64_t min, int64_t max, int64_t *value)
         return -EINVAL;
     if (*digits == '-')
         digits++;
-    if (!isdigit((unsigned char)*digits)) /* strtoll would skip blanks and take a plus sign */
+    /* strtoll() would accept leading whitespace and a plus sign. */
+    if (!isdigit((unsigned char)*digits))
         return -EINVAL;
     errno = 0;
     number = strtoll(text, &end, 10);
@@ -129,9 +141,11 @@ int parse_int64(const char *text, int64_t min, int64_t max, int64_t *value)
     return 0;
 }
 
-/* Files of /proc say that their size is 0, so it is read until the end. Of others no part is left
- * behind in memory that was too small: they may have passwords. `deadline` NULL: of a file, which
- * keeps nobody waiting. */
+/*
+ * Reads until end of file, because files in /proc report a size of 0. The first buffer is large
+ * enough for `expected` bytes, so that realloc() leaves no partial copy of a password file in
+ * memory. `deadline` is NULL for regular files, which never block.
+ */
 static int fd_read_all(int fd, size_t expected, size_t limit, const struct deadline *deadline,
                        char **text)
 {
@@ -146,11 +160,11 @@ static int fd_read_all(int fd, size_t expected, size_t limit, const struct deadl
             return rc;
         if (length + 1 >= size) {
             size = size ? size * 2 : expected + 4096;
-            char *more = realloc(buffer, size);
+            char *larger = realloc(buffer, size);
 
-            if (!more)
+            if (!larger)
                 abort();
-            buffer = more;
+            buffer = larger;
         }
         n = read(fd, buffer + length, size - 1 - length);
         if (n < 0 && errno != EINTR && errno != EAGAIN)
@@ -158,7 +172,8 @@ static int fd_read_all(int fd, size_t expected, size_t limit, const struct deadl
         length += n > 0 ? (size_t)n : 0;
         if (length > limit)
             return -EFBIG;
-        if (n && deadline && deadline_passed(*deadline)) /* also where bytes come without end */
+        /* A peer that sends data continuously must not defeat the deadline. */
+        if (n && deadline && deadline_passed(*deadline))
             return -ETIMEDOUT;
     } while (n);
     buffer[length] = '\0';
@@ -168,7 +183,7 @@ static int fd_read_all(int fd, size_t expected, size_t limit, const struct deadl
 
 int file_read(const char *path, size_t limit, char **text)
 {
-    /* Not blocking: opening a FIFO would otherwise wait for a writer for ever. */
+    /* Without O_NONBLOCK, opening a FIFO would block until it has a writer. */
     cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     struct stat st;
 
@@ -185,68 +200,84 @@ int file_read(const char *path, size_t limit, char **text)
     return fd_read_all(fd, (size_t)st.st_size, limit, NULL, text);
 }
 
-/* A new name lasts over a power failure once its folder is synced too. */
-static int dir_sync_of(const char *path)
+/* Syncs the directory that contains `path`, which makes a rename durable. */
+static int sync_parent_directory(const char *path)
 {
     cleanup_free char *copy = xstrdup(path);
     cleanup_close int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-    return fd < 0 || fsync(fd) ? -errno : 0;
+    if (fd < 0 || fsync(fd) < 0)
+        return -errno;
+    return 0;
+}
+
+static int write_and_sync(int fd, const char *text, mode_t mode)
+{
+    size_t length = strlen(text);
+    ssize_t written = write(fd, text, length);
+
+    if (written < 0)
+        return -errno;
+    if ((size_t)written != length)
+        return -ENOSPC;
+    if (fchmod(fd, mode) < 0 || fsync(fd) < 0)
+        return -errno;
+    return 0;
 }
 
 static int file_replace(const char *path, const char *text, mode_t mode)
 {
-    cleanup_free char *aside = xasprintf("%s.XXXXXX", path);
-    cleanup_close int fd = mkostemp(aside, O_CLOEXEC);
-    ssize_t length = (ssize_t)strlen(text), written;
-    int rc = 0;
+    cleanup_free char *temporary = xasprintf("%s.XXXXXX", path);
+    cleanup_close int fd = mkostemp(temporary, O_CLOEXEC);
+    int rc;
 
     if (fd < 0)
         return -errno;
-    written = write(fd, text, (size_t)length);
-    if (written != length)
-        rc = written < 0 ? -errno : -ENOSPC;
-    if (!rc && (fchmod(fd, mode) || fsync(fd) || rename(aside, path)))
+    rc = write_and_sync(fd, text, mode);
+    if (!rc && rename(temporary, path) < 0)
         rc = -errno;
     if (rc)
-        unlink(aside);
+        unlink(temporary);
     return rc;
 }
 
 int file_write_atomic(const char *path, const char *text, mode_t mode)
 {
-    sigset_t all, before;
+    sigset_t all, previous;
     int rc;
 
-    /* A signal that ends us between the file's creation and its renaming would leave it lying
-     * about. */
+    /* Signals are blocked so that a fatal one cannot leave the temporary file behind. */
     sigfillset(&all);
-    sigprocmask(SIG_BLOCK, &all, &before);
+    sigprocmask(SIG_BLOCK, &all, &previous);
     rc = file_replace(path, text, mode);
-    sigprocmask(SIG_SETMASK, &before, NULL);
-    return rc ? rc : dir_sync_of(path);
+    sigprocmask(SIG_SETMASK, &previous, NULL);
+    if (rc)
+        return rc;
+    return sync_parent_directory(path);
 }
 
 int file_remove(const char *path)
 {
-    return unlink(path) && errno != ENOENT ? -errno : 0;
+    if (unlink(path) < 0 && errno != ENOENT)
+        return -errno;
+    return 0;
 }
 
 int dir_make(const char *path, mode_t mode)
 {
     cleanup_free char *copy = xstrdup(path);
-    bool is_made = mkdir(path, mode) == 0;
+    bool created = mkdir(path, mode) == 0;
     struct stat st;
 
-    if (!is_made && errno == ENOENT) {
+    if (!created && errno == ENOENT) {
         int rc = dir_make(dirname(copy), mode);
 
         if (rc)
             return rc;
-        is_made = mkdir(path, mode) == 0;
+        created = mkdir(path, mode) == 0;
     }
-    if (is_made)
-        return chmod(path, mode) ? -errno : 0; /* whatever the umask */
+    if (created)
+        return chmod(path, mode) ? -errno : 0; /* This overrides the umask. */
     if (errno != EEXIST || stat(path, &st))
         return -errno;
     return S_ISDIR(st.st_mode) ? 0 : -ENOTDIR;
@@ -258,27 +289,30 @@ int64_t file_age_ms(const char *path)
     struct stat st;
 
     (void)clock_gettime(CLOCK_REALTIME, &now);
-    return stat(path, &st) ? INT64_MAX
-                           : (now.tv_sec - st.st_ctim.tv_sec) * 1000 +
-                                 (now.tv_nsec - st.st_ctim.tv_nsec) / 1000000;
+    if (stat(path, &st) < 0)
+        return INT64_MAX;
+    return (now.tv_sec - st.st_ctim.tv_sec) * 1000 + (now.tv_nsec - st.st_ctim.tv_nsec) / 1000000;
 }
 
 bool file_is_same(const char *a, const char *b)
 {
-    struct stat one, two;
+    struct stat st_a, st_b;
 
-    return stat(a, &one) == 0 && stat(b, &two) == 0 && one.st_dev == two.st_dev &&
-           one.st_ino == two.st_ino;
+    if (stat(a, &st_a) < 0 || stat(b, &st_b) < 0)
+        return false;
+    return st_a.st_dev == st_b.st_dev && st_a.st_ino == st_b.st_ino;
 }
 
 bool file_is_program(const char *path)
 {
     struct stat st;
 
-    return path && stat(path, &st) == 0 && S_ISREG(st.st_mode) && access(path, X_OK) == 0;
+    if (!path || stat(path, &st) < 0)
+        return false;
+    return S_ISREG(st.st_mode) && access(path, X_OK) == 0;
 }
 
-/* After a signal, poll() is called again with the time that is left then. */
+/* If a signal interrupts poll(), it is restarted with the remaining time. */
 int fd_wait(int fd, short events, struct deadline deadline)
 {
     for (;;) {
@@ -294,16 +328,16 @@ int fd_wait(int fd, short events, struct deadline deadline)
     }
 }
 
-int fd_request(int fd, const char *line, size_t limit, struct deadline deadline, char **answer)
+int fd_request(int fd, const char *line, size_t limit, struct deadline deadline, char **reply)
 {
     int rc;
 
     if (send(fd, line, strlen(line), MSG_NOSIGNAL) < 0)
         return errno == EPIPE ? -ECONNRESET : -errno;
-    rc = fd_read_all(fd, 0, limit, &deadline, answer);
-    if (rc || **answer)
+    rc = fd_read_all(fd, 0, limit, &deadline, reply);
+    if (rc || **reply)
         return rc;
-    free(steal_pointer(answer));
+    free(steal_pointer(reply));
     return -ECONNRESET;
 }
 
@@ -331,27 +365,47 @@ int fd_unix_connect(const char *path)
     return rc;
 }
 
-/* IPv6 where there is no IPv4, as Redis does for its clients. */
-int fd_tcp_connect(const char *host, int port, bool lookup)
+/* Like Redis's own clients, this prefers IPv4 and falls back to IPv6. */
+static struct addrinfo *resolve_tcp_address(const char *host, int port, bool resolve)
 {
-    struct addrinfo hints = {.ai_flags = lookup ? 0 : AI_NUMERICHOST, .ai_family = AF_INET};
-    struct addrinfo *found = NULL;
-    int fd, rc = 0, yes = 1;
+    struct addrinfo hints = {
+        .ai_flags = resolve ? 0 : AI_NUMERICHOST, .ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
+    struct addrinfo *address = NULL;
     char service[16];
 
     snprintf(service, sizeof(service), "%d", port);
-    hints.ai_socktype = SOCK_STREAM;
-    if (getaddrinfo(host, service, &hints, &found)) {
-        hints.ai_family = AF_INET6;
-        if (getaddrinfo(host, service, &hints, &found))
-            return lookup ? -EHOSTUNREACH : -EINVAL;
-    }
-    fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0 || setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes)) ||
-        (connect(fd, found->ai_addr, found->ai_addrlen) && errno != EINPROGRESS))
-        rc = -errno;
-    freeaddrinfo(found);
-    if (rc)
+    if (getaddrinfo(host, service, &hints, &address) == 0)
+        return address;
+    hints.ai_family = AF_INET6;
+    if (getaddrinfo(host, service, &hints, &address) == 0)
+        return address;
+    return NULL;
+}
+
+static int start_connecting(int fd, const struct addrinfo *address)
+{
+    int enabled = 1;
+
+    if (setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &enabled, sizeof(enabled)) < 0)
+        return -errno;
+    if (connect(fd, address->ai_addr, address->ai_addrlen) < 0 && errno != EINPROGRESS)
+        return -errno;
+    return 0;
+}
+
+int fd_tcp_connect(const char *host, int port, bool resolve)
+{
+    struct addrinfo *address = resolve_tcp_address(host, port, resolve);
+    int fd, rc;
+
+    if (!address)
+        return resolve ? -EHOSTUNREACH : -EINVAL;
+    fd = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    rc = fd < 0 ? -errno : start_connecting(fd, address);
+    freeaddrinfo(address);
+    if (rc) {
         cleanup_closep(&fd);
-    return rc ? rc : fd;
+        return rc;
+    }
+    return fd;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Small things that every file needs: clean-up attributes, memory, texts, numbers, whole files, and
- * descriptors under a deadline.
+ * General utilities: cleanup attributes, allocation, strings, numbers, files, and socket I/O with
+ * deadlines.
  */
 #ifndef RHA_LIB_BASE_UTIL_H
 #define RHA_LIB_BASE_UTIL_H
@@ -15,6 +15,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+
+struct sockaddr_un;
 
 #define ARRAY_SIZE(a)     (sizeof(a) / sizeof((a)[0]))
 #define PRINTF(fmt, args) __attribute__((format(printf, fmt, args)))
@@ -42,13 +44,13 @@ static inline void cleanup_closedirp(DIR **dir)
         closedir(*dir);
 }
 
-/* The variable's value is released when it leaves its scope. Return one with steal_pointer(). */
+/* These attributes release a variable's resource when it goes out of scope. */
 #define cleanup_free     __attribute__((cleanup(cleanup_freep)))
 #define cleanup_close    __attribute__((cleanup(cleanup_closep)))
 #define cleanup_fclose   __attribute__((cleanup(cleanup_fclosep)))
 #define cleanup_closedir __attribute__((cleanup(cleanup_closedirp)))
 
-/* Hands over what *p owns: *p is NULL afterwards. */
+/* Returns *p and sets it to NULL, which transfers ownership out of a cleanup variable. */
 #define steal_pointer(p)                                                                           \
     ({                                                                                             \
         __typeof__(*(p)) stolen_ = *(p);                                                           \
@@ -56,13 +58,16 @@ static inline void cleanup_closedirp(DIR **dir)
         stolen_;                                                                                   \
     })
 
-/* Memory is small and fixed here, so running out of it ends the program (abort), never NULL. */
+/*
+ * These functions abort if memory runs out, which is acceptable because our memory use is small and
+ * bounded.
+ */
 void *xcalloc(size_t count, size_t size);
-char *xstrdup(const char *text); /* of NULL: NULL */
+char *xstrdup(const char *text); /* Returns NULL if `text` is NULL. */
 char *xasprintf(const char *format, ...) PRINTF(1, 2);
 char *xvasprintf(const char *format, va_list args) PRINTF(1, 0);
 
-/* Wipes a text that may have a password before its memory is given back. NULL-safe. */
+/* Wipes and frees a string that may contain a password. NULL is ignored. */
 void secret_free(char *text);
 static inline void secret_freep(char **text)
 {
@@ -70,65 +75,96 @@ static inline void secret_freep(char **text)
 }
 #define cleanup_secret __attribute__((cleanup(secret_freep)))
 
-/* NULL-safe. */
+/* The next three predicates accept NULL. Two NULL pointers are equal. */
 bool str_eq(const char *a, const char *b);
 static inline bool str_is_empty(const char *text)
 {
     return !text || !*text;
 }
 bool str_starts(const char *text, const char *prefix);
-/* A line of words that others chose: what would end it, or command a terminal, becomes a blank. */
+/* Sanitizes untrusted text for output by replacing control characters with spaces, in place. */
 void str_one_line(char *text);
-/* The text up to an empty line. Moves *text behind that. Caller frees. NULL: the text has ended. */
+/*
+ * Returns the text up to the next empty line and advances *text past that line. Returns NULL at the
+ * end of the text. The caller frees the result.
+ */
 char *str_paragraph(const char **text);
 
-/* Adds random digits of base 16 until `word` fills its `size`, which is odd. 0 or -errno. */
-int random_hex(char *word, size_t size);
+/*
+ * Appends random hexadecimal digits to the string in `buffer` until it is full. `size` must be odd.
+ * Returns 0 or a negative errno value.
+ */
+int random_hex(char *buffer, size_t size);
 
-/* Whole text is one decimal number in [min, max]: 0, else -EINVAL (no number) or -ERANGE. */
+/*
+ * Parses a string that consists of one decimal integer. Returns 0 on success, -EINVAL if it is not
+ * a number, or -ERANGE if the number is outside [min, max].
+ */
 int parse_int64(const char *text, int64_t min, int64_t max, int64_t *value);
 
-/* Reads the whole file, at most `limit` bytes, and adds a NUL. Caller frees *text. 0; -EFBIG: the
- * file is larger; -errno. */
+/*
+ * Reads a regular file into a NUL-terminated string, which the caller frees. Returns 0 on success,
+ * -EFBIG if the file is larger than `limit` bytes, or another negative errno value.
+ */
 int file_read(const char *path, size_t limit, char **text);
-/* Replaces the file at once: a reader sees the old text or the new one, also after a power failure.
- * 0 or -errno. */
+/*
+ * Replaces a file atomically: a reader sees either the old or the new contents, even after a power
+ * failure. Returns 0 or a negative errno value.
+ */
 int file_write_atomic(const char *path, const char *text, mode_t mode);
-/* Removes a file; its absence is success. 0 or -errno. */
+/* Removes a file if it exists. Returns 0 or a negative errno value. */
 int file_remove(const char *path);
-/* Makes a folder and its parents with that mode. Leaves existing folders as they are. 0 or
- * -errno. */
+/*
+ * Creates a directory and any missing parents with the given mode. Existing directories are not
+ * changed. Returns 0 or a negative errno value.
+ */
 int dir_make(const char *path, mode_t mode);
-/* Since it was written or renamed, by the day's clock. INT64_MAX: it is not there. */
+/*
+ * Returns the wall-clock milliseconds since a file was last written or renamed, or INT64_MAX if it
+ * does not exist.
+ */
 int64_t file_age_ms(const char *path);
-/* True: both paths lead to one file or folder, as links and mounts let them. */
+/*
+ * Returns true if both paths refer to the same file or directory, for example through a link or
+ * mount.
+ */
 bool file_is_same(const char *a, const char *b);
-/* True: a regular file that this user may execute. `path` may be NULL. */
+/*
+ * Returns true if `path`, which may be NULL, is a regular file that the current user may execute.
+ */
 bool file_is_program(const char *path);
 
 /*
- * Waits until `fd` is ready for `events` (POLLIN, POLLOUT), is at its end or has an error. Looks
- * once even if the deadline has passed. 0; -ETIMEDOUT; -errno.
+ * Waits until `fd` is ready for `events` (POLLIN, POLLOUT), has been closed by the peer, or has an
+ * error. The descriptor is polled once even if the deadline has passed. Returns 0, -ETIMEDOUT, or
+ * another negative errno value.
  */
 int fd_wait(int fd, short events, struct deadline deadline);
 
 /*
- * Sends a line to a server at the other end of a unix socket, which has room for it, and reads
- * until that closes, `limit` bytes at most. Caller frees *answer. 0; -ECONNRESET: it said nothing;
- * -ETIMEDOUT; -EFBIG; -errno.
+ * Sends a request line, which must fit into the socket buffer, and reads the reply until the server
+ * closes the connection. The caller frees *reply. Returns 0 on success, -ECONNRESET if the reply is
+ * empty, -EFBIG if it exceeds `limit` bytes, -ETIMEDOUT, or another negative errno value.
  */
-int fd_request(int fd, const char *line, size_t limit, struct deadline deadline, char **answer);
+int fd_request(int fd, const char *line, size_t limit, struct deadline deadline, char **reply);
 
-/* Makes a stream socket that does not block, and fills `address` for connect() or bind(). Returns
- * the descriptor, which the caller closes; -ENAMETOOLONG; -errno. */
-struct sockaddr_un;
+/*
+ * Creates a non-blocking Unix stream socket and fills in `address` for connect() or bind(). Returns
+ * a descriptor that the caller closes, -ENAMETOOLONG, or another negative errno value.
+ */
+
 int fd_unix(const char *path, struct sockaddr_un *address);
-/* Connects to the unix socket `path`. Returns the descriptor, which does not block and which the
- * caller closes; -errno. */
+/*
+ * Connects to a Unix socket. Returns a non-blocking descriptor that the caller closes, or a
+ * negative errno value.
+ */
 int fd_unix_connect(const char *path);
-/* Begins to connect: the descriptor can be written once that has ended, and SO_ERROR says how. The
- * same by TCP. -EHOSTUNREACH: a host that cannot be looked up; -EINVAL: no address, without
- * `lookup`; -errno. */
-int fd_tcp_connect(const char *host, int port, bool lookup);
+/*
+ * Starts a non-blocking TCP connection. The socket becomes writable when the attempt has finished,
+ * and SO_ERROR then gives the result. `host` may be a name only if `resolve` is true. Returns a
+ * descriptor that the caller closes, -EHOSTUNREACH if the name cannot be resolved, -EINVAL if a
+ * numeric address was required, or another negative errno value.
+ */
+int fd_tcp_connect(const char *host, int port, bool resolve);
 
 #endif
