@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The manual page of an agent in roff (man(7) macros), from its tables.
+ * Generates an agent's man page, using the man(7) macros, from its parameter and action tables.
  */
 #include "lib/ocf/ocf.h"
 
@@ -27,9 +27,11 @@ static const struct {
     {OCF_DEGRADED_PROMOTED, "The same in the promoted role."},
 };
 
-/* Hyphens become minus signs, which can be searched for and copied; what roff would take for a
- * request or an escape is kept from it. */
-static void line_print(FILE *out, const char *line)
+/*
+ * Prints a line with roff requests and escapes neutralized. Hyphens become minus signs, so that
+ * they can be searched for and copied.
+ */
+static void print_escaped(FILE *out, const char *line)
 {
     static const char *const escapes[] = {['\\'] = "\\e",  ['-'] = "\\-",   ['\''] = "\\(aq",
                                           ['`'] = "\\(ga", ['^'] = "\\(ha", ['~'] = "\\(ti"};
@@ -46,66 +48,69 @@ static void line_print(FILE *out, const char *line)
     }
 }
 
-/* Text as filled paragraphs; an empty line begins a new one with `macro`. Lines that begin with a
- * blank are to be copied: they stay as they are. */
-static void roff_text_print(FILE *out, const char *text, const char *macro)
+/*
+ * Prints text as filled paragraphs. An empty line starts a new paragraph with `macro`. Lines that
+ * start with a space are examples, and are printed without filling.
+ */
+static void print_paragraphs(FILE *out, const char *text, const char *macro)
 {
     cleanup_free char *copy = xstrdup(text);
     char *rest = copy, *line;
 
     while ((line = strsep(&rest, "\n"))) {
-        bool is_copied = *line == ' ';
+        bool is_verbatim = *line == ' ';
 
         if (!*line && rest)
             fprintf(out, "%s\n", macro);
         if (!*line)
             continue;
-        fputs(is_copied ? ".nf\n" : "", out);
-        line_print(out, line + strspn(line, " "));
-        fputs(is_copied ? "\n.fi\n" : "\n", out);
+        fputs(is_verbatim ? ".nf\n" : "", out);
+        print_escaped(out, line + strspn(line, " "));
+        fputs(is_verbatim ? "\n.fi\n" : "\n", out);
     }
 }
 
-static void heading_print(FILE *out, const struct ocf_agent *agent)
+static void print_heading(FILE *out, const struct ocf_agent *agent)
 {
     fputs(".TH OCF_REDIS\\-HA_", out);
     for (const char *c = agent->name; *c; c++)
         fputc(toupper((unsigned char)*c), out);
     fprintf(out, " 7 \"\" \"redis\\-ha\\-agents %s\" \"OCF resource agents\"\n", PACKAGE_VERSION);
     fprintf(out, ".SH NAME\nocf_redis\\-ha_%s \\- ", agent->name);
-    line_print(out, agent->shortdesc);
+    print_escaped(out, agent->shortdesc);
     fputs("\n", out);
 }
 
-static void param_facts_print(FILE *out, const struct param *param)
+static void print_param_properties(FILE *out, const struct param *param)
 {
-    const char *shown = param->default_shown ? param->default_shown : param->default_text;
+    const char *value = param->default_shown ? param->default_shown : param->default_text;
     cleanup_free char *expected = param_expected(param);
-    cleanup_free char *facts = xasprintf(
-        "(%s: %s; default: %s%s%s%s)", param_ocf_type(param), expected, shown ? shown : "none",
-        param->unique_group ? "; unique in group " : "",
-        param->unique_group ? param->unique_group : "", param->reloadable ? "; reloadable" : "");
+    cleanup_free char *group =
+        param->unique_group ? xasprintf("; unique in group %s", param->unique_group) : xstrdup("");
+    cleanup_free char *properties =
+        xasprintf("(%s: %s; default: %s%s%s)", param_ocf_type(param), expected,
+                  value ? value : "none", group, param->reloadable ? "; reloadable" : "");
 
-    roff_text_print(out, facts, ".IP");
+    print_paragraphs(out, properties, ".IP");
 }
 
-static void params_print(FILE *out, const struct ocf_agent *agent)
+static void print_params(FILE *out, const struct ocf_agent *agent)
 {
     fputs(".SH PARAMETERS\n", out);
     for (const struct param *param = agent->params; param->name; param++) {
         fprintf(out, ".TP\n.B %s\n", param->name);
-        roff_text_print(out, param->longdesc, ".IP");
+        print_paragraphs(out, param->longdesc, ".IP");
         fputs(".IP\n", out);
-        param_facts_print(out, param);
+        print_param_properties(out, param);
     }
 }
 
-static void actions_print(FILE *out, const struct ocf_agent *agent)
+static void print_actions(FILE *out, const struct ocf_agent *agent)
 {
     fputs(".SH ACTIONS\n", out);
     for (const struct ocf_action *action = agent->actions; action->name; action++) {
         fputs(".TP\n.B ", out);
-        line_print(out, action->name);
+        print_escaped(out, action->name);
         fprintf(out, "\nTimeout: at least %d s", action->timeout_s);
         if (action->interval_s)
             fprintf(out, "; interval: %d s", action->interval_s);
@@ -118,23 +123,23 @@ static void actions_print(FILE *out, const struct ocf_agent *agent)
     fputs(".TP\n.B meta\\-data\n.TQ\n.B usage\nTimeout: at least 5 s.\n", out);
 }
 
-static void exit_status_print(FILE *out)
+static void print_exit_status(FILE *out)
 {
     fputs(".SH EXIT STATUS\n", out);
     for (size_t i = 0; i < ARRAY_SIZE(exit_codes); i++) {
         fprintf(out, ".TP\n.B %d\n", (int)exit_codes[i].code);
-        roff_text_print(out, exit_codes[i].meaning, ".IP");
+        print_paragraphs(out, exit_codes[i].meaning, ".IP");
     }
 }
 
 void ocf_print_man(const struct ocf_agent *agent, FILE *out)
 {
-    heading_print(out, agent);
+    print_heading(out, agent);
     fprintf(out, ".SH SYNOPSIS\n.B %s\nACTION\n.SH DESCRIPTION\n", agent->name);
-    roff_text_print(out, agent->longdesc, ".PP");
-    params_print(out, agent);
-    actions_print(out, agent);
-    exit_status_print(out);
+    print_paragraphs(out, agent->longdesc, ".PP");
+    print_params(out, agent);
+    print_actions(out, agent);
+    print_exit_status(out);
     fputs(".SH SEE ALSO\n"
           ".BR redis\\-ha (8),\n"
           ".BR pcs (8),\n"

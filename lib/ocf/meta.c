@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Meta-data of an agent as XML, from its tables: OCF 1.1 (ra-api.rng of ClusterLabs' OCF-spec).
- * ocf-tester wants a DTD, and has that of 2009, so resource-agent.dtd is ours. What a DTD says must
- * not stand in the document itself: Pacemaker 3 logs errors for it.
+ * Generates an agent's meta-data according to OCF 1.1 (ra-api.rng in ClusterLabs' OCF-spec).
+ *
+ * ocf-tester validates against a DTD, but ships one from 2009, so we install our own
+ * resource-agent.dtd. Its declarations cannot be inlined, because Pacemaker 3 logs errors for them.
  */
 #include "lib/ocf/ocf.h"
 
@@ -16,7 +17,7 @@ const struct ocf_action *ocf_action_find(const struct ocf_agent *agent, const ch
     return NULL;
 }
 
-static void xml_text_print(FILE *out, const char *text)
+static void print_escaped(FILE *out, const char *text)
 {
     static const char *const entities[] = {
         ['&'] = "&amp;", ['<'] = "&lt;", ['>'] = "&gt;", ['"'] = "&quot;"};
@@ -31,25 +32,26 @@ static void xml_text_print(FILE *out, const char *text)
     }
 }
 
-static void attribute_print(FILE *out, const char *name, const char *value)
+static void print_attribute(FILE *out, const char *name, const char *value)
 {
     fprintf(out, " %s=\"", name);
-    xml_text_print(out, value);
+    print_escaped(out, value);
     fputc('"', out);
 }
 
-static void element_print(FILE *out, const char *indent, const char *name, const char *text)
+static void print_element(FILE *out, const char *indent, const char *name, const char *text)
 {
     fprintf(out, "%s<%s lang=\"en\">", indent, name);
-    xml_text_print(out, text);
+    print_escaped(out, text);
     fprintf(out, "</%s>\n", name);
 }
 
 /*
- * OCF 1.0's `unique` speaks of one parameter, and crmsh warns of each by itself: it is true only of
- * the one member of a group.
+ * Returns true if the parameter is the only member of its unique group. OCF 1.0's `unique` applies
+ * to a single parameter, and crmsh warns about each duplicate value separately, so it must not be
+ * set for the members of a larger group.
  */
-static bool param_is_unique_alone(const struct param *table, const struct param *param)
+static bool is_sole_member_of_group(const struct param *table, const struct param *param)
 {
     if (!param->unique_group)
         return false;
@@ -59,52 +61,55 @@ static bool param_is_unique_alone(const struct param *table, const struct param 
     return true;
 }
 
-/* A default in words stands here: tools take `default` for a value that could be set. */
-static void param_longdesc_print(FILE *out, const struct param *param)
+/*
+ * A computed default is described in the text, because tools treat the `default` attribute as a
+ * value that can be set.
+ */
+static void print_param_longdesc(FILE *out, const struct param *param)
 {
-    const char *words = param->default_shown;
-    bool is_plain = param->type == PARAM_STRING || param->type == PARAM_PATH ||
-                    param->type == PARAM_BOOLEAN; /* `type` says all */
+    bool is_numeric =
+        param->type != PARAM_STRING && param->type != PARAM_PATH && param->type != PARAM_BOOLEAN;
     cleanup_free char *expected = param_expected(param);
-    cleanup_free char *text = xasprintf(
-        "%s%s%s%s%s%s%s", param->longdesc, is_plain ? "" : "\nExpected: ", is_plain ? "" : expected,
-        is_plain ? "" : ".", words ? "\nDefault: " : "", words ? words : "", words ? "." : "");
+    cleanup_free char *range = is_numeric ? xasprintf("\nExpected: %s.", expected) : xstrdup("");
+    cleanup_free char *computed_default =
+        param->default_shown ? xasprintf("\nDefault: %s.", param->default_shown) : xstrdup("");
+    cleanup_free char *text = xasprintf("%s%s%s", param->longdesc, range, computed_default);
 
-    element_print(out, "      ", "longdesc", text);
+    print_element(out, "      ", "longdesc", text);
 }
 
-static void param_print(FILE *out, const struct param *table, const struct param *param)
+static void print_param(FILE *out, const struct param *table, const struct param *param)
 {
     const char *value = param->default_text ? param->default_text : param->default_usual;
 
     fputs("    <parameter", out);
-    attribute_print(out, "name", param->name);
+    print_attribute(out, "name", param->name);
     if (param->unique_group)
-        attribute_print(out, "unique-group", param->unique_group);
-    attribute_print(out, "unique", param_is_unique_alone(table, param) ? "1" : "0");
-    attribute_print(out, "required", "0");
-    attribute_print(out, "reloadable", param->reloadable ? "1" : "0");
+        print_attribute(out, "unique-group", param->unique_group);
+    print_attribute(out, "unique", is_sole_member_of_group(table, param) ? "1" : "0");
+    print_attribute(out, "required", "0");
+    print_attribute(out, "reloadable", param->reloadable ? "1" : "0");
     fputs(">\n", out);
-    param_longdesc_print(out, param);
-    element_print(out, "      ", "shortdesc", param->shortdesc);
+    print_param_longdesc(out, param);
+    print_element(out, "      ", "shortdesc", param->shortdesc);
     fputs("      <content", out);
-    attribute_print(out, "type", param_ocf_type(param));
+    print_attribute(out, "type", param_ocf_type(param));
     if (value)
-        attribute_print(out, "default", value);
+        print_attribute(out, "default", value);
     fputs("/>\n    </parameter>\n", out);
 }
 
-static void xml_action_print(FILE *out, const struct ocf_action *action)
+static void print_action(FILE *out, const struct ocf_action *action)
 {
     fputs("    <action", out);
-    attribute_print(out, "name", action->name);
+    print_attribute(out, "name", action->name);
     fprintf(out, " timeout=\"%ds\"", action->timeout_s);
     if (action->interval_s)
         fprintf(out, " interval=\"%ds\"", action->interval_s);
     if (action->depth)
         fprintf(out, " depth=\"%d\"", action->depth);
     if (action->role)
-        attribute_print(out, "role", action->role);
+        print_attribute(out, "role", action->role);
     fputs("/>\n", out);
 }
 
@@ -114,19 +119,21 @@ void ocf_print_metadata(const struct ocf_agent *agent, FILE *out)
           "<!DOCTYPE resource-agent SYSTEM \"" RHA_DATA_DIR "/resource-agent.dtd\">\n"
           "<resource-agent",
           out);
-    attribute_print(out, "name", agent->name);
-    attribute_print(out, "version", PACKAGE_VERSION);
+    print_attribute(out, "name", agent->name);
+    print_attribute(out, "version", PACKAGE_VERSION);
     fputs(">\n  <version>1.1</version>\n", out);
-    element_print(out, "  ", "longdesc", agent->longdesc);
-    element_print(out, "  ", "shortdesc", agent->shortdesc);
+    print_element(out, "  ", "longdesc", agent->longdesc);
+    print_element(out, "  ", "shortdesc", agent->shortdesc);
     fputs("  <parameters>\n", out);
     for (const struct param *param = agent->params; param->name; param++)
-        param_print(out, agent->params, param);
+        print_param(out, agent->params, param);
     fputs("  </parameters>\n  <actions>\n", out);
     for (const struct ocf_action *action = agent->actions; action->name; action++)
-        xml_action_print(out, action);
-    /* usage is left out: pcs writes what it finds here into the CIB, as an operation of each
-     * resource. */
+        print_action(out, action);
+    /*
+     * The usage action is not advertised, because pcs adds every advertised action to the CIB as an
+     * operation of the resource.
+     */
     fputs("    <action name=\"meta-data\" timeout=\"5s\"/>\n"
           "  </actions>\n</resource-agent>\n",
           out);

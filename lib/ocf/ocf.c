@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The skeleton of an OCF resource agent: from argv and environment to one action, and from there to
- * one exit code and one exit reason.
+ * Dispatches an OCF action: reads the arguments and the environment, validates the parameters, runs
+ * the action, and reports its exit code and exit reason.
  */
 #include "lib/ocf/ocf.h"
 
@@ -18,7 +18,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define NOTE_MAX 512
+#define STATE_FILE_MAX 512
 
 static const char *run_root = RHA_RUN_DIR;
 static const char *state_root = RHA_STATE_DIR;
@@ -30,19 +30,19 @@ static const char *env(const char *name)
     return str_is_empty(value) ? NULL : value;
 }
 
-static int64_t env_number(const char *name, int64_t min, int64_t max, int64_t missing)
+static int64_t env_number(const char *name, int64_t min, int64_t max, int64_t fallback)
 {
     const char *text = env(name);
     int64_t value;
 
     if (!text)
-        return missing;
+        return fallback;
     if (parse_int64(text, min, max, &value) == 0)
         return value;
     log_warning("%s: \"%s\" is not a number in range, and not used; expected %" PRId64
                 " to %" PRId64,
                 name, text, min, max);
-    return missing;
+    return fallback;
 }
 
 static bool env_bool(const char *name)
@@ -74,7 +74,7 @@ enum ocf_exit ocf_fail(enum ocf_exit code, const char *format, ...)
     va_start(args, format);
     text = xvasprintf(format, args);
     va_end(args);
-    /* Pacemaker takes what follows the last prefix, up to the end of its line (128 bytes of it). */
+    /* Pacemaker uses the rest of the line after the last prefix, truncated to 128 bytes. */
     str_one_line(text);
     if (captured_reason) {
         free(*captured_reason);
@@ -110,7 +110,7 @@ enum ocf_exit ocf_fault(int error)
     }
 }
 
-static void usage_print(const struct ocf_agent *agent, FILE *out)
+static void print_usage(const struct ocf_agent *agent, FILE *out)
 {
     fprintf(out, "usage: %s {", agent->name);
     for (const struct ocf_action *action = agent->actions; action->name; action++)
@@ -121,19 +121,21 @@ static void usage_print(const struct ocf_agent *agent, FILE *out)
                  "name from OCF_RESOURCE_INSTANCE. `meta-data` lists the parameters.\n");
 }
 
-static enum ocf_exit print(const struct ocf_agent *agent,
-                           void (*what)(const struct ocf_agent *, FILE *))
+static enum ocf_exit print_document(const struct ocf_agent *agent,
+                                    void (*generate)(const struct ocf_agent *, FILE *))
 {
-    what(agent, stdout);
+    generate(agent, stdout);
     if (fflush(stdout) || ferror(stdout))
         return ocf_fail(OCF_ERR_GENERIC, "standard output cannot be written: %s", strerror(errno));
     return OCF_SUCCESS;
 }
 
-/* A folder is named after the instance. */
-static enum ocf_exit instance_check(const char *instance)
+/* The instance name becomes a directory name, so it must be a single path component. */
+static enum ocf_exit validate_instance(const char *instance)
 {
-    if (!*instance || strchr(instance, '/') || str_eq(instance, ".") || str_eq(instance, ".."))
+    bool is_dot_entry = str_eq(instance, ".") || str_eq(instance, "..");
+
+    if (!*instance || strchr(instance, '/') || is_dot_entry)
         return ocf_fail(OCF_ERR_ARGS,
                         "OCF_RESOURCE_INSTANCE: \"%s\" is not a resource's name; expected one "
                         "without /",
@@ -141,7 +143,10 @@ static enum ocf_exit instance_check(const char *instance)
     return OCF_SUCCESS;
 }
 
-/* The time that is kept for answering: a tenth, 200 ms to 2 s, but never more than half. */
+/*
+ * Returns the time reserved for reporting the result: a tenth of the timeout, clamped to between
+ * 200 ms and 2 s, and never more than half of the timeout.
+ */
 static int64_t margin_ms(int64_t timeout_ms)
 {
     int64_t margin = MAX(200, MIN(timeout_ms / 10, 2000));
@@ -149,7 +154,7 @@ static int64_t margin_ms(int64_t timeout_ms)
     return MIN(margin, timeout_ms / 2);
 }
 
-static void context_read(struct ocf_context *context, const struct ocf_agent *agent,
+static void read_context(struct ocf_context *context, const struct ocf_agent *agent,
                          const char *action)
 {
     int64_t timeout = env_number("OCF_RESKEY_CRM_meta_timeout", 1, INT64_MAX, OCF_TIMEOUT_S * 1000);
@@ -160,10 +165,10 @@ static void context_read(struct ocf_context *context, const struct ocf_agent *ag
     context->action = action;
     context->node = env("OCF_RESKEY_CRM_meta_on_node");
     context->in_cluster = context->node != NULL;
-    /* Pacemaker knows a member of corosync's cluster by a number, any other node by its name. */
+    /* The ID of a corosync member is a number, whereas the ID of any other node is its name. */
     context->is_remote = id && parse_int64(id, 0, UINT32_MAX, &number) < 0;
     context->is_clone = env("OCF_RESKEY_CRM_meta_clone") != NULL;
-    /* Pacemaker (2.1.5 looked at) tells a promotable clone by how many may be promoted. */
+    /* Pacemaker (checked with 2.1.5) marks a promotable clone by passing its promoted-max. */
     context->is_promotable = env_bool("OCF_RESKEY_CRM_meta_promotable") ||
                              env("OCF_RESKEY_CRM_meta_promoted_max") ||
                              env("OCF_RESKEY_CRM_meta_master_max");
@@ -171,52 +176,64 @@ static void context_read(struct ocf_context *context, const struct ocf_agent *ag
     context->interval_ms = env_number("OCF_RESKEY_CRM_meta_interval", 0, INT64_MAX, 0);
     context->is_probe = str_eq(action, "monitor") && context->interval_ms == 0;
     context->for_unpromoted = str_eq(env("OCF_RESKEY_CRM_meta_role"), "Unpromoted") ||
-                              str_eq(env("OCF_RESKEY_CRM_meta_role"), "Slave"); /* as of old */
+                              /* The legacy role name. */
+                              str_eq(env("OCF_RESKEY_CRM_meta_role"), "Slave");
     context->check_level = (int)env_number("OCF_CHECK_LEVEL", 0, INT_MAX, 0);
     context->deadline = deadline_in(timeout - margin_ms(timeout));
 }
 
-/* validate-all changes nothing: an administrator may run it as any user, and pcs runs it for an
- * instance "test". */
-static enum ocf_exit directories_make(const struct ocf_context *context)
+/*
+ * Creates the runtime and state directories, except for validate-all. That action must not change
+ * anything, because any user may run it and pcs runs it for a dummy instance named "test".
+ */
+static enum ocf_exit create_directories(const struct ocf_context *context)
 {
     const char *const paths[] = {context->run_dir, context->state_dir};
 
-    for (size_t i = 0; i < ARRAY_SIZE(paths) && !str_eq(context->action, "validate-all"); i++) {
+    if (str_eq(context->action, "validate-all"))
+        return OCF_SUCCESS;
+    for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
         int rc = dir_make(paths[i], 0700);
+        bool is_denied = rc == -EACCES || rc == -EPERM;
 
         if (rc)
-            return ocf_fail(rc == -EACCES || rc == -EPERM ? OCF_ERR_PERM : OCF_ERR_GENERIC,
+            return ocf_fail(is_denied ? OCF_ERR_PERM : OCF_ERR_GENERIC,
                             "%s cannot be made: %s; agents run as root", paths[i], strerror(-rc));
     }
     return OCF_SUCCESS;
 }
 
-static enum ocf_exit action_prepare(const struct ocf_context *context, bool must_be_valid,
+static enum ocf_exit prepare_action(const struct ocf_context *context, bool must_be_valid,
                                     const char *problem)
 {
     enum ocf_exit code;
 
-    /* A reloadable value may go bad while servers run on all nodes: OCF_ERR_CONFIGURED would end
-     * them all. */
+    /*
+     * A reloadable value can become invalid while servers are running. OCF_ERR_CONFIGURED would
+     * then stop them on every node.
+     */
     if (problem && must_be_valid)
         return ocf_fail(context->params_name_server ? OCF_ERR_ARGS : OCF_ERR_CONFIGURED, "%s",
                         problem);
     if (problem)
         log_warning("%s goes on although %s", context->action, problem);
-    code = directories_make(context);
-    /* stop and probes go on without the folders: a full or read-only disk must not end in fencing.
+    code = create_directories(context);
+    /*
+     * Stops and probes continue without the directories, so that a full or read-only disk does not
+     * lead to fencing.
      */
     return must_be_valid ? code : OCF_SUCCESS;
 }
 
 /*
- * Pacemaker gives a bad reloadable value to reload-agent, and then to each monitor. If one of them
- * failed, Pacemaker would end the server, which could not be started with that value
- * (Pacemaker 2.1.5 does so for OCF_DEGRADED from reload-agent too). So the reload succeeds and
- * changes nothing (action_run), and the monitor of a healthy server tells why.
+ * Turns the successful result of a monitor into a degraded one that reports an invalid parameter.
+ *
+ * Pacemaker passes an invalid reloadable value to reload-agent and then to every monitor. If one of
+ * them failed, Pacemaker would stop the server, which could not be started again with that value.
+ * Pacemaker 2.1.5 does so even if reload-agent returns OCF_DEGRADED. Therefore the reload succeeds
+ * without changing anything (see run_action()), and the monitor reports the problem.
  */
-static enum ocf_exit monitor_judge(const char *problem, enum ocf_exit code)
+static enum ocf_exit report_degraded(const char *problem, enum ocf_exit code)
 {
     if (code == OCF_SUCCESS)
         return ocf_fail(OCF_DEGRADED, "%s", problem);
@@ -226,21 +243,21 @@ static enum ocf_exit monitor_judge(const char *problem, enum ocf_exit code)
 }
 
 /*
- * `crm_resource --force-...`, and a call by hand, run an action of the cluster's resource without
- * the cluster's variables. So each action of the cluster leaves a note of them, and an action
- * without them reads it. A boot empties /run, and Pacemaker probes every resource after that. *node
- * is freed by the caller, after the action.
+ * `crm_resource --force-...` and manual runs invoke an action on a cluster resource without the
+ * cluster's variables. Every action that Pacemaker runs therefore saves them in a state file, and
+ * other actions restore them from it. A reboot empties /run, but Pacemaker probes every resource
+ * afterwards. The caller frees *node after the action.
  */
-static void cluster_find(struct ocf_context *context, char **node)
+static void sync_cluster_context(struct ocf_context *context, char **node)
 {
     cleanup_free char *path = xasprintf("%s/cluster", context->run_dir);
-    cleanup_free char *noted = NULL;
-    cleanup_free char *now = NULL;
+    cleanup_free char *saved = NULL;
+    cleanup_free char *current = NULL;
     int is_clone, is_promotable;
 
-    (void)file_read(path, NOTE_MAX, &noted);
+    (void)file_read(path, STATE_FILE_MAX, &saved);
     if (!context->in_cluster) {
-        if (!noted || sscanf(noted, "%d %d %ms", &is_clone, &is_promotable, node) != 3)
+        if (!saved || sscanf(saved, "%d %d %ms", &is_clone, &is_promotable, node) != 3)
             return;
         context->node = *node;
         context->in_cluster = context->is_forced = true;
@@ -248,12 +265,12 @@ static void cluster_find(struct ocf_context *context, char **node)
         context->is_promotable = is_promotable;
         return;
     }
-    now = xasprintf("%d %d %s\n", context->is_clone, context->is_promotable, context->node);
-    if (!str_eq(now, noted))
-        (void)file_write_atomic(path, now, 0600);
+    current = xasprintf("%d %d %s\n", context->is_clone, context->is_promotable, context->node);
+    if (!str_eq(current, saved))
+        (void)file_write_atomic(path, current, 0600);
 }
 
-static enum ocf_exit action_run(const struct ocf_agent *agent, const struct ocf_action *action,
+static enum ocf_exit run_action(const struct ocf_agent *agent, const struct ocf_action *action,
                                 struct ocf_context *context)
 {
     cleanup_free char *run_dir = xasprintf("%s/%s/%s", run_root, agent->name, context->instance);
@@ -262,6 +279,7 @@ static enum ocf_exit action_run(const struct ocf_agent *agent, const struct ocf_
     cleanup_free void *params = xcalloc(1, agent->params_size);
     cleanup_free char *problem = NULL;
     cleanup_free char *node = NULL;
+    bool is_recurring_monitor = str_eq(context->action, "monitor") && !context->is_probe;
     enum ocf_exit code;
     int rc;
 
@@ -272,19 +290,19 @@ static enum ocf_exit action_run(const struct ocf_agent *agent, const struct ocf_
     context->params_name_server = rc != -EINVAL;
     if (problem && str_eq(context->action, "reload-agent"))
         return ocf_fail(OCF_SUCCESS, "not reloaded, what runs goes on as before: %s", problem);
-    code = action_prepare(context, action->needs_valid_params && !context->is_probe, problem);
-    cluster_find(context, &node);
+    code = prepare_action(context, action->needs_valid_params && !context->is_probe, problem);
+    sync_cluster_context(context, &node);
     if (!code)
         code = action->run(context, params);
-    return problem && str_eq(context->action, "monitor") && !context->is_probe
-               ? monitor_judge(problem, code)
-               : code;
+    if (problem && is_recurring_monitor)
+        return report_degraded(problem, code);
+    return code;
 }
 
-static enum ocf_exit action_start(const struct ocf_agent *agent, const struct ocf_action *action)
+static enum ocf_exit dispatch_action(const struct ocf_agent *agent, const struct ocf_action *action)
 {
-    const char *given = getenv("OCF_RESOURCE_INSTANCE"); /* NULL: by hand */
-    const char *name = given ? given : agent->name;
+    const char *variable = getenv("OCF_RESOURCE_INSTANCE"); /* Unset in a manual run. */
+    const char *name = variable ? variable : agent->name;
     /* Pacemaker names an instance of an anonymous clone "redis:0". */
     cleanup_free char *instance = xasprintf("%.*s", (int)strcspn(name, ":"), name);
     cleanup_free char *tag = xasprintf("%s(%s)", agent->name, instance);
@@ -292,9 +310,11 @@ static enum ocf_exit action_start(const struct ocf_agent *agent, const struct oc
     enum ocf_exit code;
 
     log_open(tag, env_bool("HA_debug"));
-    context_read(&context, agent, action->name);
-    code = instance_check(instance);
-    return code ? code : action_run(agent, action, &context);
+    read_context(&context, agent, action->name);
+    code = validate_instance(instance);
+    if (code)
+        return code;
+    return run_action(agent, action, &context);
 }
 
 int ocf_main(const struct ocf_agent *agent, int argc, char **argv)
@@ -305,23 +325,24 @@ int ocf_main(const struct ocf_agent *agent, int argc, char **argv)
     log_open(agent->name, false);
     signal(SIGPIPE, SIG_IGN);
     disable_core_dumps();
-    signal(SIGCHLD, SIG_DFL); /* ignored by a parent, it would take our children's exit codes */
+    /* If SIGCHLD were inherited as ignored, the exit codes of child processes would be lost. */
+    signal(SIGCHLD, SIG_DFL);
     if (!name) {
-        usage_print(agent, stderr);
+        print_usage(agent, stderr);
         return OCF_ERR_ARGS;
     }
-    /* These read no environment, so that anybody can run them anywhere. */
+    /* These actions do not depend on the environment, so any user can run them anywhere. */
     if (str_eq(name, "meta-data"))
-        return print(agent, ocf_print_metadata);
+        return print_document(agent, ocf_print_metadata);
     if (str_eq(name, "usage"))
-        return print(agent, usage_print);
+        return print_document(agent, print_usage);
     if (str_eq(name, "man"))
-        return print(agent, ocf_print_man);
+        return print_document(agent, ocf_print_man);
     if (str_eq(name, "markdown"))
-        return print(agent, ocf_print_markdown);
+        return print_document(agent, ocf_print_markdown);
     if (!action) {
-        usage_print(agent, stderr);
+        print_usage(agent, stderr);
         return OCF_ERR_UNIMPLEMENTED;
     }
-    return action_start(agent, action);
+    return dispatch_action(agent, action);
 }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The skeleton of an OCF resource agent: the environment that Pacemaker gives an action, the table
- * of actions, exit codes and the one exit reason. Sources: OCF Resource Agent API 1.1, and what
- * Pacemaker adds to it (OCF_RESKEY_CRM_meta_*). An agent's main is
- * `return ocf_main(&agent, argc, argv);`.
+ * The framework for an OCF resource agent: the environment that Pacemaker passes to an action, the
+ * action table, exit codes and the exit reason. It follows the OCF Resource Agent API 1.1 and
+ * Pacemaker's extensions (OCF_RESKEY_CRM_meta_*). An agent's main() only calls ocf_main().
  */
 #ifndef RHA_LIB_OCF_OCF_H
 #define RHA_LIB_OCF_OCF_H
@@ -14,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Exit codes: OCF 1.1, and Pacemaker's two degraded ones (crm/common/results.h). */
+/* The exit codes of OCF 1.1, plus Pacemaker's two degraded codes (crm/common/results.h). */
 enum ocf_exit {
     OCF_SUCCESS = 0,
     OCF_ERR_GENERIC = 1,
@@ -30,49 +29,64 @@ enum ocf_exit {
     OCF_DEGRADED_PROMOTED = 191,
 };
 
-#define OCF_TIMEOUT_S 20 /* of an action for which nobody set one: by Pacemaker and ocf-tester */
+#define OCF_TIMEOUT_S 20 /* Default action timeout of Pacemaker and ocf-tester. */
 
-/* The lowest OCF_CHECK_LEVEL at which a monitor looks deeper. What that adds is up to the agent. */
+/*
+ * The lowest OCF_CHECK_LEVEL that selects a deep monitor. Each agent defines the additional checks.
+ */
 #define OCF_CHECK_LEVEL_DEEP 10
 
-/* What the environment tells an action. Strings live as long as the action. */
+/*
+ * The context of an action, taken from the environment. The strings are valid until the action
+ * returns.
+ */
 struct ocf_context {
-    const char *agent;    /* "redis" */
-    const char *action;   /* "monitor" */
-    const char *instance; /* OCF_RESOURCE_INSTANCE without its clone number: "redis" of "redis:0";
-                           * the agent's name where it is not given (by hand) */
-    const char *node;     /* OCF_RESKEY_CRM_meta_on_node; NULL: no cluster (by hand, ocf-tester) */
-    bool in_cluster;      /* node is known */
-    bool is_remote;       /* a Pacemaker Remote node or a bundle: no corosync runs there */
-    bool is_forced;       /* the cluster's resource, but Pacemaker did not ask for this action */
-    bool is_clone;        /* OCF_RESKEY_CRM_meta_clone is given */
-    bool is_promotable;   /* of a promotable clone: meta promotable, promoted_max or master_max */
-    bool is_probe;        /* a monitor with interval 0 or none */
-    int64_t interval_ms;  /* of a recurring monitor, else 0 */
-    bool for_unpromoted;  /* a monitor of the role Unpromoted alone (OCF_RESKEY_CRM_meta_role) */
-    int check_level;      /* OCF_CHECK_LEVEL, else 0 */
-    bool params_valid;    /* false: the action goes on with defaults for bad values */
-    bool params_name_server;  /* the parameters that say which server it is are good */
-    struct deadline deadline; /* the action's timeout less a margin for answering */
-    const char *run_dir;      /* /run/redis-ha/<agent>/<instance>: made by ocf_main, 0700 root */
-    const char
-        *state_dir; /* /var/lib/redis-ha/<agent>/<instance>: the same, but survives a reboot */
+    const char *agent;  /* Agent name, such as "redis". */
+    const char *action; /* Action name, such as "monitor". */
+    /*
+     * OCF_RESOURCE_INSTANCE without the clone number ("redis" for "redis:0"), or the agent name if
+     * the variable is unset, as in a manual run.
+     */
+    const char *instance;
+    /* OCF_RESKEY_CRM_meta_on_node, or NULL outside a cluster (manual run, ocf-tester). */
+    const char *node;
+    bool in_cluster; /* `node` is set. */
+    bool is_remote;  /* Pacemaker Remote node or bundle, where corosync does not run. */
+    /* The resource belongs to a cluster, but Pacemaker did not request this action. */
+    bool is_forced;
+    bool is_clone;            /* OCF_RESKEY_CRM_meta_clone is set. */
+    bool is_promotable;       /* Meta attribute promotable, promoted_max or master_max is set. */
+    bool is_probe;            /* Monitor with no interval or an interval of 0. */
+    int64_t interval_ms;      /* Interval of a recurring monitor, otherwise 0. */
+    bool for_unpromoted;      /* Monitor for the Unpromoted role only (OCF_RESKEY_CRM_meta_role). */
+    int check_level;          /* OCF_CHECK_LEVEL, or 0 if unset. */
+    bool params_valid;        /* If false, invalid values were replaced by their defaults. */
+    bool params_name_server;  /* All parameters that identify the server are valid. */
+    struct deadline deadline; /* Action timeout minus a margin for reporting the result. */
+    /* /run/redis-ha/<agent>/<instance>, created by ocf_main() with mode 0700. */
+    const char *run_dir;
+    /* /var/lib/redis-ha/<agent>/<instance>, which is like `run_dir` but survives a reboot. */
+    const char *state_dir;
 };
 
 struct ocf_action {
-    const char *name; /* matched whole */
+    const char *name;
     enum ocf_exit (*run)(const struct ocf_context *context, const void *params);
     /*
-     * What bad parameters do. The first problem is the exit reason.
-     *   true: the action fails before `run`, with OCF_ERR_CONFIGURED, or with OCF_ERR_ARGS if all
-     *     bad ones are reloadable
-     *   false, and always for probes: `run` gets the defaults of bad parameters; run_dir and
-     *     state_dir may be missing
-     * A running server goes on in any case: reload-agent refuses and succeeds without `run`, and a
-     * recurring monitor ends with OCF_DEGRADED or OCF_DEGRADED_PROMOTED instead of success.
+     * Selects how invalid parameters are handled. The first error becomes the exit reason.
+     *
+     * If true, the action fails without calling `run`. The exit code is OCF_ERR_ARGS if all invalid
+     * parameters are reloadable, and OCF_ERR_CONFIGURED otherwise.
+     *
+     * If false, and for every probe, `run` gets the defaults in place of invalid values, and
+     * run_dir and state_dir may not exist.
+     *
+     * A running server is never stopped because of an invalid value: reload-agent succeeds without
+     * calling `run`, and a recurring monitor returns OCF_DEGRADED or OCF_DEGRADED_PROMOTED instead
+     * of success.
      */
     bool needs_valid_params;
-    /* Advertised in meta-data. 0 or NULL: left out; but OCF wants a timeout of each action. */
+    /* These are advertised in the meta-data unless they are 0 or NULL. OCF requires the timeout. */
     int timeout_s, interval_s, depth;
     const char *role;
 };
@@ -81,22 +95,26 @@ struct ocf_agent {
     const char *name;
     const char *shortdesc, *longdesc;
     const struct param *params;
-    size_t params_size; /* of the agent's struct of values */
-    /* Ends with a name of NULL. The same name may come several times (monitors): `run` of the first
-     * counts. meta-data, usage and the hidden `man` (the man page in roff) are ocf_main's own. */
+    size_t params_size; /* Size of the struct that receives the parameter values. */
+    /*
+     * The table ends with a NULL name. A name such as "monitor" may occur more than once, in which
+     * case the first entry's `run` is used. ocf_main() itself implements meta-data, usage, and the
+     * hidden actions man and markdown.
+     */
     const struct ocf_action *actions;
 };
 
 /*
- * Runs one action and returns the process's exit code. `meta-data`, `usage` and `man` need neither
- * environment nor root. Ignores SIGPIPE from then on.
+ * Runs the action named in argv[1] and returns the exit code for the process. The actions
+ * meta-data, usage, man and markdown need neither an environment nor root. SIGPIPE is ignored from
+ * this call on.
  */
 int ocf_main(const struct ocf_agent *agent, int argc, char **argv);
 
 /*
- * Tells the exit reason, the one line that `crm_mon` shows for a failure, and logs it as an error.
- * The text says what, where, the value seen and what to do. The last call counts. Returns `code`,
- * so that an action can end with it.
+ * Sets the exit reason, which is the line that crm_mon shows for a failure, and logs it as an
+ * error. The text should state what failed, where, the offending value and the remedy. Pacemaker
+ * uses the last reason that was set. Returns `code`, for use in a return statement.
  */
 enum ocf_exit ocf_fail(enum ocf_exit code, const char *format, ...) PRINTF(2, 3);
 /*
@@ -106,21 +124,23 @@ enum ocf_exit ocf_fail(enum ocf_exit code, const char *format, ...) PRINTF(2, 3)
 void ocf_capture_reasons(char **reason);
 
 /*
- * Whose fault an error (-errno) of a file, a program or a look-up is. OCF_ERR_INSTALLED: it is not
- * on this node. OCF_ERR_ARGS: it is wrong on this node until somebody changes it. OCF_ERR_GENERIC:
- * the answer did not come, so another attempt may succeed: a slow disk, DNS, too many files.
+ * Maps a negative errno value from a file access, program or name lookup to an exit code:
+ *   - OCF_ERR_INSTALLED if something is missing on this node;
+ *   - OCF_ERR_ARGS if something on this node is wrong until an operator fixes it;
+ *   - OCF_ERR_GENERIC if a retry may succeed (slow disk, DNS failure, too many open files).
  */
 enum ocf_exit ocf_fault(int error);
 
-/* Meta-data XML of the agent to `out` (lib/ocf/meta.c): OCF 1.1, with a prologue that the DTD of
- * ocf-tester accepts. */
+/*
+ * Prints the agent's OCF 1.1 meta-data, with a prologue that ocf-tester's DTD validation accepts.
+ */
 void ocf_print_metadata(const struct ocf_agent *agent, FILE *out);
-/* ocf_redis-ha_NAME(7) in roff to `out` (lib/ocf/man.c). */
+/* Prints the man page ocf_redis-ha_NAME(7) in roff. */
 void ocf_print_man(const struct ocf_agent *agent, FILE *out);
 /* Prints the agent's reference page in Markdown, with prose wrapped at 100 columns. */
 void ocf_print_markdown(const struct ocf_agent *agent, FILE *out);
 
-/* The first row of that name; NULL: the agent has no such action. */
+/* Returns the first action with this name, or NULL if there is none. */
 const struct ocf_action *ocf_action_find(const struct ocf_agent *agent, const char *name);
 
 #endif

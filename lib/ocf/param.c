@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Parameters of an agent, all from one table: how each type is parsed, what is expected of it, and
- * the line that says what is wrong with a value.
+ * Parses and validates agent parameters, and describes invalid values.
  */
 #include "lib/ocf/param.h"
 
@@ -11,20 +10,23 @@
 #include <string.h>
 #include <strings.h>
 
-/* Longer values are cut in messages: Pacemaker shows 128 bytes of an exit reason. */
-#define SHOWN_MAX 48
+/*
+ * Longer values are truncated in messages, because Pacemaker shows only 128 bytes of an exit
+ * reason.
+ */
+#define DISPLAY_MAX 48
 
-/* What is expected; of a number, what it counts, and what may stand behind it. */
+/* The description of each type and, for numeric types, the accepted unit suffixes. */
 static const struct type {
-    const char *what, *units; /* units NULL: it is no number */
+    const char *description, *units; /* `units` is NULL for types that are not numeric. */
     struct unit {
         const char *name;
         int64_t factor;
-    } unit[6]; /* the last has no name */
+    } unit[6]; /* Terminated by an entry without a name. */
 } types[] = {
-    [PARAM_STRING] = {.what = "text without control characters"},
-    [PARAM_PATH] = {.what = "a path that begins with /"},
-    [PARAM_BOOLEAN] = {.what = "true or false"},
+    [PARAM_STRING] = {.description = "text without control characters"},
+    [PARAM_PATH] = {.description = "a path that begins with /"},
+    [PARAM_BOOLEAN] = {.description = "true or false"},
     [PARAM_INTEGER] = {"", "", {{"", 1}}},
     [PARAM_MS] = {" milliseconds",
                   ", or with a unit: ms, s, m, h",
@@ -37,16 +39,16 @@ static const struct type {
                      {{"", 1}, {"k", 1 << 10}, {"m", 1 << 20}, {"g", 1 << 30}}},
 };
 
-/* The words of Pacemaker's crm_str_to_boolean() (lib/common/strings.c). */
+/* The spellings are those of crm_str_to_boolean() in Pacemaker's lib/common/strings.c. */
 int parse_bool(const char *text, bool *value)
 {
-    static const char *const words[][2] = {
+    static const char *const spellings[][2] = {
         {"false", "true"}, {"no", "yes"}, {"off", "on"}, {"n", "y"}, {"0", "1"},
     };
 
-    for (size_t i = 0; text && i < ARRAY_SIZE(words); i++) {
+    for (size_t i = 0; text && i < ARRAY_SIZE(spellings); i++) {
         for (int truth = 0; truth < 2; truth++) {
-            if (strcasecmp(text, words[i][truth]) == 0) {
+            if (strcasecmp(text, spellings[i][truth]) == 0) {
                 *value = truth;
                 return 0;
             }
@@ -55,8 +57,8 @@ int parse_bool(const char *text, bool *value)
     return -EINVAL;
 }
 
-/* A number and its unit, nothing before, between or after: 0 or -errno. */
-static int number_set(const char *text, const struct param *param, int64_t *field)
+/* Parses a number with an optional unit suffix and no whitespace. Returns 0, -EINVAL or -ERANGE. */
+static int parse_number(const char *text, const struct param *param, int64_t *field)
 {
     const struct unit *unit = types[param->type].unit;
     size_t digits = strspn(text, "-0123456789");
@@ -70,18 +72,19 @@ static int number_set(const char *text, const struct param *param, int64_t *fiel
         unit++;
     if (!unit->name)
         return -EINVAL;
-    if (__builtin_mul_overflow(count, unit->factor, &total) || total < param->min ||
-        total > param->max)
+    if (__builtin_mul_overflow(count, unit->factor, &total))
+        return -ERANGE;
+    if (total < param->min || total > param->max)
         return -ERANGE;
     *field = total;
     return 0;
 }
 
-static int text_set(const char *text, bool is_path, void *field)
+static int parse_string(const char *text, bool is_path, void *field)
 {
     if (is_path && *text != '/')
         return -EINVAL;
-    /* A line break in a value would be a second line in a file that we write for a server. */
+    /* A newline in a value could inject a line into a configuration file that we generate. */
     for (const char *c = text; *c; c++)
         if (iscntrl((unsigned char)*c))
             return -EINVAL;
@@ -89,16 +92,16 @@ static int text_set(const char *text, bool is_path, void *field)
     return 0;
 }
 
-/* 0 or -errno. The field is touched on success only. */
-static int param_set(const struct param *param, const char *text, void *values)
+/* Stores one value. Returns 0, or a negative errno value without changing the field. */
+static int parse_value(const struct param *param, const char *text, void *values)
 {
     void *field = (char *)values + param->offset;
 
     if (types[param->type].units)
-        return number_set(text, param, field);
+        return parse_number(text, param, field);
     if (param->type == PARAM_BOOLEAN)
         return parse_bool(text, field);
-    return text_set(text, param->type == PARAM_PATH, field);
+    return parse_string(text, param->type == PARAM_PATH, field);
 }
 
 char *param_expected(const struct param *param)
@@ -106,39 +109,41 @@ char *param_expected(const struct param *param)
     const struct type *type = &types[param->type];
 
     if (!type->units)
-        return xstrdup(type->what);
+        return xstrdup(type->description);
     if (param->max == INT64_MAX)
-        return xasprintf("%" PRId64 "%s or more%s", param->min, type->what, type->units);
-    return xasprintf("%" PRId64 " to %" PRId64 "%s%s", param->min, param->max, type->what,
+        return xasprintf("%" PRId64 "%s or more%s", param->min, type->description, type->units);
+    return xasprintf("%" PRId64 " to %" PRId64 "%s%s", param->min, param->max, type->description,
                      type->units);
 }
 
-/* One line, whatever is in it: control characters become '?', a long value is cut at a whole
- * character of UTF-8. */
-static char *value_shown(const char *text)
+/*
+ * Prepares a value for a one-line message. Control characters become '?', and a long value is
+ * truncated at a UTF-8 character boundary. The caller frees the result.
+ */
+static char *format_for_display(const char *text)
 {
-    size_t length = strnlen(text, SHOWN_MAX + 1);
-    bool cut = length > SHOWN_MAX;
-    char *shown;
+    size_t length = strnlen(text, DISPLAY_MAX + 1);
+    bool is_truncated = length > DISPLAY_MAX;
+    char *display;
 
-    if (cut) {
-        length = SHOWN_MAX;
+    if (is_truncated) {
+        length = DISPLAY_MAX;
         while (length > 0 && ((unsigned char)text[length] & 0xc0) == 0x80)
             length--;
     }
-    shown = xasprintf("%.*s%s", (int)length, text, cut ? "..." : "");
-    for (char *c = shown; *c; c++)
+    display = xasprintf("%.*s%s", (int)length, text, is_truncated ? "..." : "");
+    for (char *c = display; *c; c++)
         if (iscntrl((unsigned char)*c))
             *c = '?';
-    return shown;
+    return display;
 }
 
-static char *param_problem(const struct param *param, const char *text)
+static char *describe_invalid_value(const struct param *param, const char *text)
 {
-    cleanup_free char *shown = value_shown(text);
+    cleanup_free char *display = format_for_display(text);
     cleanup_free char *expected = param_expected(param);
 
-    return xasprintf("%s: \"%s\" is not valid; expected %s", param->name, shown, expected);
+    return xasprintf("%s: \"%s\" is not valid; expected %s", param->name, display, expected);
 }
 
 int params_parse(const struct param *table, void *values, param_source *source, void *data,
@@ -151,12 +156,15 @@ int params_parse(const struct param *table, void *values, param_source *source, 
         const char *text = source(param->name, data);
 
         if (param->default_text)
-            param_set(param, param->default_text, values);
-        if (str_is_empty(text) || !param_set(param, text, values))
+            parse_value(param, param->default_text, values);
+        if (str_is_empty(text) || !parse_value(param, text, values))
             continue;
         if (!*problem)
-            *problem = param_problem(param, text);
-        rc = rc == -EINVAL || !param->reloadable ? -EINVAL : -ESTALE;
+            *problem = describe_invalid_value(param, text);
+        if (!param->reloadable)
+            rc = -EINVAL;
+        else if (rc == 0)
+            rc = -ESTALE;
     }
     return rc;
 }
@@ -174,10 +182,12 @@ char *param_text(const struct param *param, const void *values)
     return xstrdup(text ? text : "");
 }
 
-/* A time or a size may have a unit: "2s" is no integer. */
+/* Durations and sizes are advertised as strings, because a value such as "2s" is not an integer. */
 const char *param_ocf_type(const struct param *param)
 {
-    return param->type == PARAM_INTEGER   ? "integer"
-           : param->type == PARAM_BOOLEAN ? "boolean"
-                                          : "string";
+    if (param->type == PARAM_INTEGER)
+        return "integer";
+    if (param->type == PARAM_BOOLEAN)
+        return "boolean";
+    return "string";
 }

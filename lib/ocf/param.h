@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Parameters of an agent. One table per agent is the only source of each parameter's name, type,
- * default, range, validation, meta-data and man page; its values land in a struct of the agent.
+ * Agent parameters. Each agent has one table that defines the name, type, default, range and
+ * documentation of every parameter. Parsed values are stored in a struct that the agent defines.
  */
 #ifndef RHA_LIB_OCF_PARAM_H
 #define RHA_LIB_OCF_PARAM_H
@@ -11,54 +11,64 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* The comments give the C type of the field and the accepted syntax. */
 enum param_type {
-    PARAM_STRING, /* field: const char *, NULL where neither value nor default is given; one line */
-    PARAM_PATH,   /* field: const char *; a value must begin with '/' */
-    PARAM_INTEGER, /* field: int64_t, in [min, max] */
-    PARAM_BOOLEAN, /* field: bool */
-    PARAM_MS, /* field: int64_t milliseconds, in [min, max]; "2000", "2000ms", "2s", "1m", "1h" */
-    PARAM_SECONDS, /* field: int64_t seconds, in [min, max]; "10", "10s", "1m", "1h" */
-    PARAM_BYTES,   /* field: int64_t bytes, in [min, max]; "1048576", "1k", "1m", "1g" (1024s) */
+    PARAM_STRING,  /* const char *: one line, or NULL if there is no value and no default. */
+    PARAM_PATH,    /* const char *: an absolute path. */
+    PARAM_INTEGER, /* int64_t: a decimal number. */
+    PARAM_BOOLEAN, /* bool: see parse_bool(). */
+    PARAM_MS,      /* int64_t, in milliseconds: "2000", "2000ms", "2s", "1m", "1h". */
+    PARAM_SECONDS, /* int64_t, in seconds: "10", "10s", "1m", "1h". */
+    PARAM_BYTES,   /* int64_t, in bytes: "1048576", "1k", "1m", "1g" (powers of 1024). */
 };
 
 /* A table ends with an entry whose name is NULL. */
 struct param {
     const char *name;
     enum param_type type;
-    size_t offset;             /* of the field in the agent's struct */
-    const char *default_text;  /* parsed like a value; NULL: no fixed default */
-    const char *default_shown; /* told in words where the default is worked out at run time */
-    const char *default_usual; /* what that mostly comes to, for tools; NULL: not told */
-    int64_t min, max;          /* of numbers, in the field's unit */
-    const char *unique_group;  /* NULL: none */
+    size_t offset;             /* Offset of the field in the agent's struct. */
+    const char *default_text;  /* Fixed default, parsed like a value, or NULL. */
+    const char *default_shown; /* Description of a default that is computed at run time. */
+    const char *default_usual; /* Typical value of such a default, for tools, or NULL. */
+    int64_t min, max;          /* Inclusive range of a number, in the unit of the field. */
+    const char *unique_group;  /* OCF unique-group, or NULL. */
     bool reloadable;
     const char *shortdesc;
     const char *longdesc;
 };
 
-/* Looks up a value by its parameter's name; NULL: it is not given. */
+/* Returns the value of the named parameter, or NULL if it is not set. */
 typedef const char *param_source(const char *name, void *data);
 
 /*
- * Fills *values, which the caller has zeroed, from `source`. Texts are the source's own, not
- * copied. A value that is absent, empty or bad becomes the default. *problem is about the first bad
- * one, and the caller's: `port: "abc" is not valid; expected 1 to 65535`. 0; -EINVAL: some value is
- * bad; -ESTALE: but only of reloadable parameters. Those may change while the server runs, so they
- * do not say which server it is.
+ * Parses all parameters from `source` into *values, which the caller must have zeroed. Strings are
+ * not copied. A missing, empty or invalid value is replaced by the default.
+ *
+ * Returns 0 if all values are valid. Returns -ESTALE if only reloadable parameters are invalid;
+ * these may change while the server runs, so they do not identify it. Otherwise returns -EINVAL. On
+ * failure *problem describes the first invalid value, and the caller frees it.
  */
 int params_parse(const struct param *table, void *values, param_source *source, void *data,
                  char **problem);
 
-/* yes/no, true/false, on/off, 1/0, in any case, as Pacemaker reads them: 0 or -EINVAL. */
+/*
+ * Parses a boolean as Pacemaker does: yes/no, y/n, true/false, on/off or 1/0, ignoring case.
+ * Returns 0 or -EINVAL.
+ */
 int parse_bool(const char *text, bool *value);
 
-/* The value in *values as text; "" for a string or path that is not given. Caller frees. */
+/*
+ * Formats the parameter's value in *values. An unset string or path yields "". The caller frees the
+ * result.
+ */
 char *param_text(const struct param *param, const void *values);
 
-/* What a value has to be, in words: "1 to 65535". For messages, meta-data, man page. Caller frees.
+/*
+ * Describes the allowed values, such as "1 to 65535", for messages and documentation. The caller
+ * frees the result.
  */
 char *param_expected(const struct param *param);
-/* "string", "integer", "boolean": the type that OCF meta-data knows. */
+/* Returns the content type for OCF meta-data: "string", "integer" or "boolean". */
 const char *param_ocf_type(const struct param *param);
 
 #endif
