@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Children on their way to exec. Everything here that runs in the child uses system calls only.
+ * The functions that run in the child, between fork and exec, use only system calls.
  */
 #include "lib/process/child.h"
 
@@ -19,7 +19,10 @@ int child_pipe(int fds[2])
 {
     int fd;
 
-    /* We may have been started without the standard ones, which child_prepare lays anew. */
+    /*
+     * If standard descriptors are closed, fill them first. Otherwise the pipe could get one of
+     * their numbers, and child_prepare() would overwrite it.
+     */
     do
         fd = open("/dev/null", O_RDWR);
     while (fd >= 0 && fd <= STDERR_FILENO);
@@ -27,10 +30,13 @@ int child_pipe(int fds[2])
     return pipe2(fds, O_CLOEXEC) ? -errno : 0;
 }
 
-void child_send_status(int fd, struct child_status news)
+void child_send_status(int fd, struct child_status status)
 {
-    /* Whole or not at all (less than PIPE_BUF); with the parent gone there is nobody to tell. */
-    ssize_t n = write(fd, &news, sizeof(news));
+    /*
+     * The write is atomic because it is smaller than PIPE_BUF. It fails only if the parent has
+     * exited.
+     */
+    ssize_t n = write(fd, &status, sizeof(status));
 
     (void)n;
 }
@@ -41,7 +47,7 @@ void child_fail(int fd, int error)
     _exit(127);
 }
 
-static void signals_reset(void)
+static void reset_signals(void)
 {
     sigset_t none;
 
@@ -52,22 +58,38 @@ static void signals_reset(void)
     sigprocmask(SIG_SETMASK, &none, NULL);
 }
 
-void child_prepare(int output, int news)
+static int redirect_descriptors(int output)
 {
-    int null = open("/dev/null", O_RDONLY), out = fcntl(output, F_DUPFD, STDERR_FILENO + 1);
+    int null = open("/dev/null", O_RDONLY);
+    int copy = fcntl(output, F_DUPFD, STDERR_FILENO + 1);
 
-    if (null < 0 || out < 0 || dup2(null, STDIN_FILENO) < 0 || dup2(out, STDOUT_FILENO) < 0 ||
-        dup2(out, STDERR_FILENO) < 0 || close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC))
-        child_fail(news, errno);
-    signals_reset();
+    if (null < 0 || copy < 0)
+        return -errno;
+    if (dup2(null, STDIN_FILENO) < 0)
+        return -errno;
+    if (dup2(copy, STDOUT_FILENO) < 0 || dup2(copy, STDERR_FILENO) < 0)
+        return -errno;
+    return close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC) ? -errno : 0;
 }
 
-/* For good, whatever the program runs: nobody gains rights by a program's mode or file
- * capabilities. A container that may not take them away has fewer itself. */
-void child_keep_capabilities(uint64_t text_own)
+void child_prepare(int output, int status_fd)
+{
+    int rc = redirect_descriptors(output);
+
+    if (rc)
+        child_fail(status_fd, -rc);
+    reset_signals();
+}
+
+/*
+ * The restriction is inherited, and neither set-user-ID bits nor file capabilities can lift it.
+ * Errors are ignored, because a container that forbids dropping capabilities has already reduced
+ * them.
+ */
+void child_keep_capabilities(uint64_t mask)
 {
     for (int i = 0; prctl(PR_CAPBSET_READ, i, 0, 0, 0) >= 0; i++)
-        if (!(text_own >> i & 1))
+        if (!(mask >> i & 1))
             (void)prctl(PR_CAPBSET_DROP, i, 0, 0, 0);
     (void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
 }
@@ -76,31 +98,36 @@ int child_become_user(const struct privileges *user)
 {
     child_keep_capabilities(0);
     umask(077);
-    if (setgroups(user->count, user->groups) || setresgid(user->gid, user->gid, user->gid) ||
-        setresuid(user->uid, user->uid, user->uid))
+    if (setgroups(user->count, user->groups))
+        return -errno;
+    if (setresgid(user->gid, user->gid, user->gid))
+        return -errno;
+    if (setresuid(user->uid, user->uid, user->uid))
         return -errno;
     return 0;
 }
 
-int child_read_status(int fd, struct deadline deadline, struct child_status *news)
+int child_read_status(int fd, struct deadline deadline, struct child_status *status)
 {
-    *news = (struct child_status){0};
+    *status = (struct child_status){0};
     for (;;) {
-        struct child_status item;
+        struct child_status message;
         int rc = fd_wait(fd, POLLIN, deadline);
         ssize_t n;
 
         if (rc)
             return rc;
-        n = read(fd, &item, sizeof(item));
+        n = read(fd, &message, sizeof(message));
         if (n < 0 && errno == EINTR)
             continue;
         if (n < 0)
             return -errno;
-        if (n != sizeof(item))
+        if (n != sizeof(message))
             return 0;
-        news->pid = item.pid ? item.pid : news->pid;
-        news->error = item.error ? item.error : news->error;
+        if (message.pid)
+            status->pid = message.pid;
+        if (message.error)
+            status->error = message.error;
     }
 }
 
@@ -118,7 +145,7 @@ int pidfd_kill(int pidfd, int signal)
 
 int pidfd_copy_fd(int pidfd, int fd)
 {
-    long taken = syscall(SYS_pidfd_getfd, pidfd, fd, 0);
+    long copy = syscall(SYS_pidfd_getfd, pidfd, fd, 0);
 
-    return taken < 0 ? -errno : (int)taken;
+    return copy < 0 ? -errno : (int)copy;
 }

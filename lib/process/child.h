@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What run and start have in common: a child that becomes a program, or tells why it could not. And
- * handles of processes (pidfd), for which glibc has functions since 2.36 only.
+ * Code shared by run.c and start.c to prepare a child process for exec and to report failures to
+ * the parent. It also wraps the pidfd system calls, which glibc provides only since 2.36.
  */
 #ifndef RHA_LIB_PROCESS_CHILD_H
 #define RHA_LIB_PROCESS_CHILD_H
@@ -10,36 +10,49 @@
 #include "lib/base/privileges.h"
 #include <sys/types.h>
 
-/* What a child writes into its pipe. The pipe closes by itself when the child becomes the program.
+/*
+ * A message from a child to its parent. The status pipe closes automatically on a successful exec.
  */
 struct child_status {
-    pid_t pid; /* of the process that will be the program; 0: not told */
-    int error; /* why that process could not become the program; 0: not told */
+    pid_t pid; /* The process that will run the program, or 0 if not reported. */
+    int error; /* The errno value of a failure before exec, or 0. */
 };
 
-/* Makes the pipe; both ends close on exec. 0 or -errno. */
+/* Creates the status pipe, with close-on-exec set. Returns 0 or a negative errno value. */
 int child_pipe(int fds[2]);
-/* In the child. child_fail also ends it. */
-void child_send_status(int fd, struct child_status news);
+/* These functions send a status to the parent. child_fail() then exits. */
+void child_send_status(int fd, struct child_status status);
 _Noreturn void child_fail(int fd, int error);
 /*
- * In the child: signals as a fresh process has them, standard input from /dev/null, standard output
- * and error to `output`, every other descriptor closed on exec. Else it ends by child_fail.
+ * Prepares the child for exec. It resets all signals, connects standard input to /dev/null and
+ * standard output and error to `output`, and marks all other descriptors close-on-exec. On failure
+ * it calls child_fail().
  */
-void child_prepare(int output, int news);
-/* In the child: permanently drops all capabilities except those whose bit is set in `kept`. */
-void child_keep_capabilities(uint64_t text_own);
-/* In the child: permanently becomes that user, with umask 077. Returns 0 or -errno. */
+void child_prepare(int output, int status_fd);
+/* Permanently drops all of the child's capabilities except those whose bit is set in `mask`. */
+void child_keep_capabilities(uint64_t mask);
+/* Permanently switches the child to `user`, with umask 077. Returns 0 or a negative errno value. */
 int child_become_user(const struct privileges *user);
-/* In the parent: gathers news until the pipe closes. 0; -ETIMEDOUT; -errno. */
-int child_read_status(int fd, struct deadline deadline, struct child_status *news);
+/*
+ * Collects the child's messages until the pipe closes. Returns 0, -ETIMEDOUT, or another negative
+ * errno value.
+ */
+int child_read_status(int fd, struct deadline deadline, struct child_status *status);
 
-/* Returns a descriptor that is readable once the process has ended, the caller's; -ESRCH; -ENOSYS:
- * under valgrind. */
+/*
+ * Returns a pidfd, which becomes readable when the process exits and which the caller closes.
+ * Returns -ESRCH if there is no such process, or -ENOSYS under valgrind.
+ */
 int pidfd_of(pid_t pid);
-/* 0; -ENOSYS: the signal has to be sent by pid; -errno. */
+/*
+ * Sends a signal. Returns 0, -ENOSYS if kill() must be used instead, or another negative errno
+ * value.
+ */
 int pidfd_kill(int pidfd, int signal);
-/* Returns a copy of that process's descriptor `fd`, the caller's; -EPERM; -errno. */
+/*
+ * Duplicates descriptor `fd` of another process. Returns a descriptor that the caller closes,
+ * -EPERM, or another negative errno value.
+ */
 int pidfd_copy_fd(int pidfd, int fd);
 
 #endif

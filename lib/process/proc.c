@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Who a process is, how much it works, and its end. Facts come from /proc (proc(5)). Signals go
- * through a pidfd, so that none reaches a later process with the same pid.
+ * Identifies, inspects and terminates processes, using /proc (see proc(5)). Signals are sent
+ * through a pidfd, so that they cannot hit a later process with the same PID.
  */
 #include "lib/process/proc.h"
 
@@ -15,16 +15,16 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#define POLL_MS       10   /* how often to look where there is no pidfd */
-#define ENDING_MS     1000 /* for the last threads of a process that was killed */
-#define ENDING_PAUSE  1
-#define KILL_LEAST_MS 300 /* from a KILL to the end */
-#define STAT_MAX      4096
-#define STATUS_MAX    65536
-#define ID_MAX        (PATH_MAX + 64)
-#define DELETED       " (deleted)"            /* in /proc/PID/exe, d_path() */
-#define FLAG_EXITING  0x4                     /* PF_EXITING of the kernel's linux/sched.h */
-#define KILLED        (1ULL << (SIGKILL - 1)) /* in a mask of signals */
+#define POLL_MS             10   /* Polling interval if pidfds are unavailable. */
+#define THREAD_EXIT_MS      1000 /* Time for the remaining threads of a killed process to exit. */
+#define THREAD_EXIT_POLL_MS 1
+#define KILL_WAIT_MIN_MS    300 /* Minimum wait after SIGKILL. */
+#define STAT_MAX            4096
+#define STATUS_MAX          65536
+#define ID_MAX              (PATH_MAX + 64)
+#define DELETED_SUFFIX      " (deleted)" /* Suffix that the kernel's d_path() adds to /proc/PID/exe. */
+#define FLAG_EXITING        0x4          /* PF_EXITING in the kernel's linux/sched.h. */
+#define SIGKILL_MASK        (1ULL << (SIGKILL - 1)) /* The bit for SIGKILL in a signal mask. */
 
 struct stat_line {
     char state;
@@ -33,9 +33,11 @@ struct stat_line {
     uint64_t start_ticks;
 };
 
-/* The second field is the program's name in brackets, with any characters in it: so what counts
- * comes after the last bracket. */
-static int stat_read(pid_t pid, struct stat_line *line)
+/*
+ * Parses /proc/PID/stat. The second field is the command name in parentheses, which may contain any
+ * character, so parsing starts at the last closing parenthesis.
+ */
+static int read_stat(pid_t pid, struct stat_line *line)
 {
     cleanup_free char *text = NULL;
     const char *fields;
@@ -57,32 +59,37 @@ static int stat_read(pid_t pid, struct stat_line *line)
 }
 
 /*
- * A killed process is a zombie as soon as its first thread has ended, but its sockets stay open
- * until the last thread has: up to 23 ms on a busy machine, longer if it has much memory. Until
- * then its port takes connections that nobody answers, and no other server can listen there. So a
- * process is gone with its last thread, which is waited for until the deadline.
+ * Works like read_stat(), but treats a zombie as alive while it still has other threads, and waits
+ * for them until the deadline.
+ *
+ * A killed process becomes a zombie when its main thread exits, but its sockets stay open until the
+ * last thread has exited. That takes up to 23 ms on a busy machine, and longer with a lot of
+ * memory. Meanwhile its port accepts connections without responding, and no other server can bind
+ * to it.
  */
-static int stat_read_ended(pid_t pid, struct deadline deadline, struct stat_line *line)
+static int read_stat_after_threads_exit(pid_t pid, struct deadline deadline, struct stat_line *line)
 {
-    int rc = 0;
-
     do {
+        int rc;
+
         line->threads = 0;
-        rc = stat_read(pid, line);
-    } while (rc == -ESRCH && line->threads > 1 && deadline_sleep(deadline, ENDING_PAUSE));
-    return rc == -ESRCH && line->threads > 1 ? 0 : rc;
+        rc = read_stat(pid, line);
+        if (rc != -ESRCH || line->threads <= 1)
+            return rc;
+    } while (deadline_sleep(deadline, THREAD_EXIT_POLL_MS));
+    return 0;
 }
 
-/* The kernel notes that the file was replaced or removed. */
-static void exe_trim(char *exe)
+/* Removes the suffix with which the kernel marks an executable that was replaced or deleted. */
+static void strip_deleted_suffix(char *exe)
 {
-    size_t length = strlen(exe), note = strlen(DELETED);
+    size_t length = strlen(exe), suffix_length = strlen(DELETED_SUFFIX);
 
-    if (length > note && str_eq(exe + length - note, DELETED))
-        exe[length - note] = '\0';
+    if (length > suffix_length && str_eq(exe + length - suffix_length, DELETED_SUFFIX))
+        exe[length - suffix_length] = '\0';
 }
 
-static void exe_read(pid_t pid, char exe[PATH_MAX])
+static void read_exe(pid_t pid, char exe[PATH_MAX])
 {
     char path[64];
     ssize_t n;
@@ -90,7 +97,7 @@ static void exe_read(pid_t pid, char exe[PATH_MAX])
     snprintf(path, sizeof(path), "/proc/%d/exe", pid);
     n = readlink(path, exe, PATH_MAX - 1);
     exe[n > 0 ? n : 0] = '\0';
-    exe_trim(exe);
+    strip_deleted_suffix(exe);
 }
 
 static int identify(pid_t pid, struct deadline deadline, struct proc_id *id)
@@ -99,9 +106,12 @@ static int identify(pid_t pid, struct deadline deadline, struct proc_id *id)
     int rc;
 
     *id = (struct proc_id){0};
-    exe_read(pid, id->exe);
-    /* Afterwards: one that is ending has no program any more. There is no process 0. */
-    rc = stat_read_ended(pid, deadline, &line);
+    read_exe(pid, id->exe);
+    /*
+     * The state is read second, because an exiting process loses its executable link. PID 0 is
+     * reported as gone.
+     */
+    rc = read_stat_after_threads_exit(pid, deadline, &line);
     if (rc)
         return rc;
     id->pid = pid;
@@ -111,7 +121,7 @@ static int identify(pid_t pid, struct deadline deadline, struct proc_id *id)
 
 int proc_identify(pid_t pid, struct proc_id *id)
 {
-    return identify(pid, deadline_in(ENDING_MS), id);
+    return identify(pid, deadline_in(THREAD_EXIT_MS), id);
 }
 
 uint64_t proc_age_ms(const struct proc_id *id)
@@ -124,7 +134,10 @@ uint64_t proc_age_ms(const struct proc_id *id)
     return now_ms > started_ms ? now_ms - started_ms : 0;
 }
 
-/* 0: that process lives; -ESRCH: gone; -errno: could not find out. */
+/*
+ * Returns 0 if the process is alive, -ESRCH if it is gone, or another negative errno value if that
+ * is unknown.
+ */
 static int proc_probe(const struct proc_id *id, struct deadline deadline)
 {
     struct proc_id now;
@@ -134,15 +147,17 @@ static int proc_probe(const struct proc_id *id, struct deadline deadline)
         return rc;
     if (now.start_ticks != id->start_ticks)
         return -ESRCH;
-    /* Unreadable on either side proves nothing: pid and start time decide then. */
-    if (!str_is_empty(now.exe) && !str_is_empty(id->exe) && !str_eq(now.exe, id->exe))
-        return -ESRCH;
-    return 0;
+    /* If either path could not be read, the PID and start time alone decide. */
+    if (str_is_empty(now.exe) || str_is_empty(id->exe))
+        return 0;
+    return str_eq(now.exe, id->exe) ? 0 : -ESRCH;
 }
 
-/* A thread whose SIGKILL has come runs no code of its own any more, whatever the kernel has it wait
- * for. */
-static void status_read(pid_t tid, bool *killed, bool *dumps_core)
+/*
+ * Reads whether a thread has SIGKILL pending or is dumping core. In both cases it will never run
+ * its own code again, even if it is blocked in the kernel.
+ */
+static void read_kill_status(pid_t tid, bool *killed, bool *dumps_core)
 {
     cleanup_free char *text = NULL;
     const char *pending;
@@ -153,22 +168,22 @@ static void status_read(pid_t tid, bool *killed, bool *dumps_core)
     if (file_read(path, STATUS_MAX, &text) < 0)
         return;
     pending = strstr(text, "\nSigPnd:\t");
-    *killed = pending && strtoull(strchr(pending, '\t'), NULL, 16) & KILLED;
+    *killed = pending && strtoull(strchr(pending, '\t'), NULL, 16) & SIGKILL_MASK;
     *dumps_core = strstr(text, "\nCoreDumping:\t1\n");
 }
 
-/* The signal and the core dump come before the exit, so they are looked for first. */
+/* A pending signal and a core dump precede the exit, so they must be checked first. */
 bool proc_is_dying(const struct proc_id *id)
 {
     struct stat_line line = {0};
     bool killed, dumps_core;
     int rc;
 
-    status_read(id->pid, &killed, &dumps_core);
-    rc = stat_read(id->pid, &line);
+    read_kill_status(id->pid, &killed, &dumps_core);
+    rc = read_stat(id->pid, &line);
     if (line.start_ticks != id->start_ticks)
         return false;
-    if (rc) /* a zombie, whose other threads may still hold its memory */
+    if (rc) /* The other threads of a zombie may still hold its memory. */
         return line.threads > 1;
     return killed || dumps_core || line.flags & FLAG_EXITING;
 }
@@ -178,8 +193,8 @@ static bool thread_is_stuck(pid_t tid)
     struct stat_line line;
     bool killed, dumps_core;
 
-    status_read(tid, &killed, &dumps_core);
-    return killed && stat_read(tid, &line) == 0 && !(line.flags & FLAG_EXITING);
+    read_kill_status(tid, &killed, &dumps_core);
+    return killed && read_stat(tid, &line) == 0 && !(line.flags & FLAG_EXITING);
 }
 
 bool proc_is_stuck(const struct proc_id *id)
@@ -189,9 +204,11 @@ bool proc_is_stuck(const struct proc_id *id)
     char path[64];
 
     snprintf(path, sizeof(path), "/proc/%d/task", id->pid);
-    threads = proc_is_dying(id) ? opendir(path) : NULL;
+    if (!proc_is_dying(id))
+        return false;
+    threads = opendir(path);
     while (threads && (entry = readdir(threads)))
-        if (thread_is_stuck((pid_t)strtol(entry->d_name, NULL, 10))) /* 0: no thread */
+        if (thread_is_stuck((pid_t)strtol(entry->d_name, NULL, 10))) /* "." and ".." yield 0. */
             return true;
     return false;
 }
@@ -199,19 +216,20 @@ bool proc_is_stuck(const struct proc_id *id)
 uint64_t proc_work_ns(const struct proc_id *id)
 {
     cleanup_free char *text = NULL;
-    uint64_t ran, waited;
+    uint64_t running_ns, runnable_ns;
     char path[64];
 
     snprintf(path, sizeof(path), "/proc/%d/schedstat", id->pid);
-    return file_read(path, STAT_MAX, &text) == 0 &&
-                   sscanf(text, "%" SCNu64 " %" SCNu64, &ran, &waited) == 2
-               ? ran + waited
-               : 0;
+    if (file_read(path, STAT_MAX, &text) < 0)
+        return 0;
+    if (sscanf(text, "%" SCNu64 " %" SCNu64, &running_ns, &runnable_ns) != 2)
+        return 0;
+    return running_ns + runnable_ns;
 }
 
 enum proc_state proc_check(const struct proc_id *id)
 {
-    int rc = proc_probe(id, deadline_in(ENDING_MS));
+    int rc = proc_probe(id, deadline_in(THREAD_EXIT_MS));
 
     if (rc == 0)
         return PROC_ALIVE;
@@ -228,7 +246,10 @@ bool proc_runs_binary(const struct proc_id *id, const char *binary)
     return str_eq(id->exe, resolved ? resolved : binary);
 }
 
-/* The folder belongs to whose rights the process has (proc(5)), also where its files are root's. */
+/*
+ * /proc/PID is owned by the effective user of the process, even when the files in it are owned by
+ * root; see proc(5).
+ */
 bool proc_is_owned_by(const struct proc_id *id, uid_t user)
 {
     struct stat st;
@@ -246,15 +267,21 @@ bool proc_has_cwd(const struct proc_id *id, const char *directory)
     return file_is_same(path, directory);
 }
 
-size_t proc_children(pid_t pid, pid_t *children, size_t most)
+size_t proc_children(pid_t pid, pid_t *children, size_t capacity)
 {
     cleanup_free char *path = xasprintf("/proc/%d/task/%d/children", (int)pid, (int)pid);
     cleanup_free char *text = NULL;
     size_t count = 0;
 
-    (void)file_read(path, 65536, &text);
-    for (char *rest = text; rest && count < most && (pid = (pid_t)strtol(rest, &rest, 10));)
-        children[count++] = pid;
+    if (file_read(path, STATUS_MAX, &text) < 0)
+        return 0;
+    for (char *rest = text; count < capacity; count++) {
+        pid_t child = (pid_t)strtol(rest, &rest, 10);
+
+        if (child == 0)
+            break;
+        children[count] = child;
+    }
     return count;
 }
 
@@ -268,32 +295,34 @@ int proc_save(const char *path, const struct proc_id *id)
 int proc_load(const char *path, struct proc_id *id)
 {
     cleanup_free char *text = NULL;
-    int read_to = 0, rc;
+    int offset = 0, rc;
     size_t length;
 
     *id = (struct proc_id){0};
     rc = file_read(path, ID_MAX, &text);
     if (rc)
         return rc;
-    /* "%n" is the place of the path, which may hold blanks. */
-    if (!isdigit((unsigned char)text[0]) ||
-        sscanf(text, "%d %" SCNu64 "%n", &id->pid, &id->start_ticks, &read_to) != 2 ||
-        id->pid <= 0 || text[read_to] != ' ')
+    if (!isdigit((unsigned char)text[0]))
         return -EINVAL;
-    length = strcspn(text + read_to + 1, "\n");
-    if (length >= PATH_MAX || text[read_to + 1 + length] != '\n')
+    /* The path may contain spaces, so only its position is scanned. */
+    if (sscanf(text, "%d %" SCNu64 "%n", &id->pid, &id->start_ticks, &offset) != 2)
         return -EINVAL;
-    memcpy(id->exe, text + read_to + 1, length);
-    exe_trim(id->exe); /* a build of before has left it there */
+    if (id->pid <= 0 || text[offset] != ' ')
+        return -EINVAL;
+    length = strcspn(text + offset + 1, "\n");
+    if (length >= PATH_MAX || text[offset + 1 + length] != '\n')
+        return -EINVAL;
+    memcpy(id->exe, text + offset + 1, length);
+    strip_deleted_suffix(id->exe); /* Earlier builds saved the suffix. */
     return 0;
 }
 
-static int wait_for_end(const struct proc_id *id, struct deadline deadline)
+static int wait_for_exit(const struct proc_id *id, struct deadline deadline)
 {
     cleanup_close int pidfd = pidfd_of(id->pid);
     int rc;
 
-    /* After the handle was opened: it may be that of a later process with the same pid. */
+    /* The identity is checked after opening the pidfd, which might refer to a reused PID. */
     do
         rc = proc_probe(id, deadline);
     while (!rc && pidfd < 0 && deadline_sleep(deadline, POLL_MS));
@@ -304,18 +333,17 @@ static int wait_for_end(const struct proc_id *id, struct deadline deadline)
 
 int proc_wait_gone(const struct proc_id *id, struct deadline deadline)
 {
-    struct deadline turn;
-    bool stuck;
-    int rc;
-
     do {
-        stuck = proc_is_stuck(id);
-        turn = deadline_in(PROC_STUCK_MS);
-        rc = wait_for_end(id, deadline_min(deadline, turn));
-        if (rc == -ETIMEDOUT && stuck && deadline_passed(turn) && proc_is_stuck(id))
-            rc = -EBUSY;
-    } while (rc == -ETIMEDOUT && !deadline_passed(deadline));
-    return rc;
+        bool was_stuck = proc_is_stuck(id);
+        struct deadline period = deadline_in(PROC_STUCK_MS);
+        int rc = wait_for_exit(id, deadline_min(deadline, period));
+
+        if (rc != -ETIMEDOUT)
+            return rc;
+        if (was_stuck && deadline_passed(period) && proc_is_stuck(id))
+            return -EBUSY;
+    } while (!deadline_passed(deadline));
+    return -ETIMEDOUT;
 }
 
 int proc_signal(const struct proc_id *id, int signal)
@@ -325,14 +353,14 @@ int proc_signal(const struct proc_id *id, int signal)
 
     if (rc)
         return rc;
-    /* valgrind or a seccomp filter may know only one of the two calls. */
+    /* valgrind or a seccomp filter may support pidfd_open but not pidfd_send_signal. */
     rc = pidfd < 0 ? -ENOSYS : pidfd_kill(pidfd, signal);
     if (rc != -ENOSYS)
         return rc;
     return kill(id->pid, signal) ? -errno : 0;
 }
 
-/* A signal and some time to end, as proc_wait_gone(). */
+/* Sends `signal` unless it is 0, and then returns the result of proc_wait_gone(). */
 static int signal_and_wait(const struct proc_id *id, int signal, struct deadline deadline)
 {
     int rc = signal ? proc_signal(id, signal) : 0;
@@ -342,18 +370,22 @@ static int signal_and_wait(const struct proc_id *id, int signal, struct deadline
     return proc_wait_gone(id, deadline);
 }
 
-int proc_terminate(const struct proc_id *id, int first, int64_t grace_ms, struct deadline deadline)
+int proc_terminate(const struct proc_id *id, int signal, int64_t grace_ms, struct deadline deadline)
 {
-    int rc = signal_and_wait(id, first, deadline_min(deadline, deadline_in(grace_ms)));
+    int rc = signal_and_wait(id, signal, deadline_min(deadline, deadline_in(grace_ms)));
 
     if (rc != -ETIMEDOUT)
         return rc;
-    /* Also past the deadline: a server that is killed late is better than one that runs on.
+    /*
+     * SIGKILL is sent even after the deadline, because killing a server late is better than leaving
+     * it running.
      */
-    if (deadline_left_ms(deadline) < KILL_LEAST_MS)
-        deadline = deadline_in(KILL_LEAST_MS);
+    if (deadline_left_ms(deadline) < KILL_WAIT_MIN_MS)
+        deadline = deadline_in(KILL_WAIT_MIN_MS);
     rc = signal_and_wait(id, SIGKILL, deadline);
-    return rc == -ETIMEDOUT && proc_is_dying(id) && !proc_is_stuck(id) ? 0 : rc;
+    if (rc != -ETIMEDOUT)
+        return rc;
+    return proc_is_dying(id) && !proc_is_stuck(id) ? 0 : -ETIMEDOUT;
 }
 
 const char *proc_terminate_error(int rc)
@@ -366,23 +398,22 @@ int proc_kill(const struct proc_id *id, struct deadline deadline)
     int rc = proc_signal(id, SIGKILL);
 
     while (rc == 0 && !proc_is_dying(id) && proc_check(id) != PROC_GONE) {
-        if (!deadline_sleep(deadline, ENDING_PAUSE))
+        if (!deadline_sleep(deadline, THREAD_EXIT_POLL_MS))
             rc = -ETIMEDOUT;
     }
     return rc == -ESRCH ? 0 : rc;
 }
 
-/* Each word in the file ends with a NUL. */
-int proc_arguments(pid_t pid, struct strlist *words)
+int proc_arguments(pid_t pid, struct strlist *arguments)
 {
     cleanup_free char *path = xasprintf("/proc/%d/cmdline", (int)pid);
     cleanup_fclose FILE *file = fopen(path, "re");
-    cleanup_free char *word = NULL;
+    cleanup_free char *argument = NULL;
     size_t size = 0;
 
     if (!file)
         return -errno;
-    while (getdelim(&word, &size, '\0', file) > 0)
-        strlist_add(words, xstrdup(word));
+    while (getdelim(&argument, &size, '\0', file) > 0)
+        strlist_add(arguments, xstrdup(argument));
     return ferror(file) ? -EIO : 0;
 }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Server processes: started as a daemon, recognised again, stopped for sure. Pids are used again,
- * and a pid file can outlive its process. So a process is known by its pid, its start time and its
- * executable together. A zombie counts as gone, and so does a process that runs another program
- * now.
+ * Starts daemons, identifies them later, and stops them reliably.
+ *
+ * PIDs are reused, and a PID file can outlive its process, so a process is identified by its PID,
+ * start time and executable together. A zombie counts as gone, and so does a process that has
+ * executed a different program.
  */
 #ifndef RHA_LIB_PROCESS_PROC_H
 #define RHA_LIB_PROCESS_PROC_H
@@ -17,99 +18,129 @@
 
 struct proc_id {
     pid_t pid;
-    uint64_t start_ticks; /* /proc/PID/stat field 22: clock ticks since boot */
-    char exe[PATH_MAX];   /* the program's path at its start; "" where it could not be read */
+    uint64_t start_ticks; /* Clock ticks since boot (field 22 of /proc/PID/stat). */
+    char exe[PATH_MAX];   /* Path of the executable, or "" if it could not be read. */
 };
 
 enum proc_state {
     PROC_ALIVE,
     PROC_GONE,
-    PROC_UNKNOWN, /* could not find out: treat the process as neither alive nor gone */
+    PROC_UNKNOWN, /* The check failed, so the process may be alive or gone. */
 };
 
-/* Reads the identity of a running process: 0, -ESRCH (gone or a zombie), -errno. */
+/*
+ * Reads the identity of a running process. Returns 0, -ESRCH if it is gone or a zombie, or another
+ * negative errno value.
+ */
 int proc_identify(pid_t pid, struct proc_id *id);
 enum proc_state proc_check(const struct proc_id *id);
 /*
- * True: the process runs no code any more, though it is not gone. It was killed, and the kernel
- * writes its core dump, gives back its memory, which takes 34 ms a GB, or still waits for a disk.
- * It closes the process's sockets only after that, so its port is taken meanwhile, and who connects
- * there gets no answer. proc_check() says PROC_ALIVE then, or waits up to a second.
+ * Returns true if the process was killed and no longer runs its own code, but still exists. The
+ * kernel may be writing its core dump, releasing its memory (34 ms per GB), or waiting for a disk.
+ * Its sockets are closed only afterwards, so its port stays in use and clients get no response. In
+ * this state proc_check() returns PROC_ALIVE, possibly after waiting for up to a second.
  */
 bool proc_is_dying(const struct proc_id *id);
 /*
- * True: the process was killed and has not begun to exit. If that lasts for PROC_STUCK_MS, it waits
- * for a disk that hangs, or its cgroup is frozen.
+ * Returns true if the process was killed but has not begun to exit. If this lasts for
+ * PROC_STUCK_MS, it is blocked on a hung disk or its cgroup is frozen.
  */
 bool proc_is_stuck(const struct proc_id *id);
 #define PROC_STUCK_MS 2000
-/* How long its first thread has run, or waited for a processor, in nanoseconds; 0: not known. */
+/*
+ * Returns the nanoseconds that the main thread has spent running or waiting for a CPU, or 0 if
+ * unknown.
+ */
 uint64_t proc_work_ns(const struct proc_id *id);
-/* Milliseconds since the process was started, as exact as a clock tick (10 ms). */
+/* Returns the age of the process in milliseconds, with the resolution of a clock tick (10 ms). */
 uint64_t proc_age_ms(const struct proc_id *id);
-/* True: the process runs this program, or the one that an upgrade replaced at that path. Symbolic
- * links are resolved. */
+/*
+ * Returns true if the process runs `binary`, or an older version that an upgrade has replaced at
+ * the same path. Symbolic links are resolved.
+ */
 bool proc_runs_binary(const struct proc_id *id, const char *binary);
 
-/* True: the process runs with the rights of root or of that user. */
+/* Returns true if the process runs as root or as `user`. */
 bool proc_is_owned_by(const struct proc_id *id, uid_t user);
 
-/* True: that folder is its working directory. */
+/* Returns true if `directory` is the working directory of the process. */
 bool proc_has_cwd(const struct proc_id *id, const char *directory);
 
-/* The children of its first thread, oldest first: how many there are, `most` at most. 0 also if
- * they could not be found out. */
-size_t proc_children(pid_t pid, pid_t *children, size_t most);
+/*
+ * Stores up to `capacity` children of the main thread, oldest first. Returns their number, which is
+ * also 0 if they cannot be determined.
+ */
+size_t proc_children(pid_t pid, pid_t *children, size_t capacity);
 
-/* Keeps a process in a file, "PID TICKS EXE\n", for the next action. Both: 0 or -errno. Loading:
- * -ENOENT: there is no file; -EINVAL: the file is not understood. */
+/*
+ * These functions persist a process identity between actions, in the format "PID TICKS EXE" with a
+ * newline. They return 0 or a negative errno value. proc_load() returns -ENOENT if the file does
+ * not exist and -EINVAL if it is malformed.
+ */
 int proc_save(const char *path, const struct proc_id *id);
 int proc_load(const char *path, struct proc_id *id);
 
 struct proc_spec {
-    const char *const *argv; /* argv[0] is the program's path */
-    /* Runs as this user, with its groups, and can never get more rights; what it writes is its own
-     * (umask 077). NULL: as we are. */
+    const char *const *argv; /* argv[0] is the path of the program. */
+    /*
+     * The user to run as, or NULL for the current one. The process gets that user's groups and
+     * umask 077, and can never gain privileges.
+     */
     const char *user;
-    uint64_t capabilities; /* that it keeps of root's, a bit each (capabilities(7)); 0: all */
-    const char *dir;       /* working directory; NULL: "/" */
-    const char *log_path;  /* standard output and error are appended here; NULL: /dev/null */
-    uint64_t nofile;       /* RLIMIT_NOFILE to set, as far as allowed; 0: left alone */
-    /* All of it; NULL: ours without the cluster's variables (OCF_*, HA_*, PCMK_*) and those of
-     * systemd's supervision. */
+    uint64_t capabilities; /* Bit mask of root's capabilities to keep, or 0 to keep all. */
+    const char *dir;       /* Working directory, or NULL for "/". */
+    const char *log_path;  /* File to append standard output and error to, or NULL for /dev/null. */
+    uint64_t nofile;       /* RLIMIT_NOFILE, as far as permitted, or 0 to inherit it. */
+    /*
+     * The complete environment. If NULL, ours is used without the variables of the cluster (OCF_*,
+     * HA_*, PCMK_*) and of systemd's service supervision.
+     */
     const struct strlist *environment;
 };
 
 /*
- * Starts a server, and returns as soon as its program runs. The server has a session of its own,
- * and the caller is not its parent. It gets no descriptor of ours, /dev/null as standard input,
- * and signals as in a fresh process. 0; -EPERM: only root may start a program as another user;
- * -ENOENT: no such program or user; -ESRCH: the program ended at once (its log says why); -errno of
- * whatever else failed.
+ * Starts a daemon and returns once its exec has succeeded. The daemon has its own session and is
+ * not a child of the caller. It inherits no descriptors, reads standard input from /dev/null, and
+ * has default signal handling.
+ *
+ * Returns 0 on success, -EPERM if a caller other than root asks for another user, -ENOENT if the
+ * program or user does not exist, -ESRCH if the program exited immediately (see its log), or
+ * another negative errno value.
  */
 int proc_start(const struct proc_spec *spec, struct proc_id *id);
-/* Runs another program in this process, with no signal blocked. The pid stays the same. Returns
- * only if that fails: -errno. */
+/*
+ * Unblocks all signals and replaces this process with another program, keeping the PID. Returns
+ * only on failure, with a negative errno value.
+ */
 int proc_exec(const char *path, char *const *argv);
 
-/* Waits for the end of a process. 0: it is gone; -EBUSY: it is stuck, which is not waited for;
- * -ETIMEDOUT; -errno. */
+/*
+ * Waits for a process to exit. Returns 0 once it is gone, -EBUSY if it is stuck (see
+ * proc_is_stuck()), -ETIMEDOUT, or another negative errno value.
+ */
 int proc_wait_gone(const struct proc_id *id, struct deadline deadline);
-/* Sends a signal to that process, and never to a later one with its pid. 0; -ESRCH: it is gone;
- * -errno. */
+/*
+ * Sends a signal to the process, and never to a later one with the same PID. Returns 0, -ESRCH if
+ * it is gone, or another negative errno value.
+ */
 int proc_signal(const struct proc_id *id, int signal);
 /*
- * Ends a process: sends the signal `first` (0: none), waits `grace_ms`, then kills the process and
- * waits until the deadline, but at least 300 ms. 0: it is gone, or exiting when the deadline
- * passed; -EBUSY: it is stuck; -ETIMEDOUT; -errno.
+ * Terminates a process. It sends `signal` unless that is 0, waits for `grace_ms`, then sends
+ * SIGKILL and waits until the deadline, but for at least 300 ms. Returns 0 if the process is gone
+ * or is exiting at the deadline, -EBUSY if it is stuck, -ETIMEDOUT, or another negative errno
+ * value.
  */
-int proc_terminate(const struct proc_id *id, int first, int64_t grace_ms, struct deadline deadline);
-/* What proc_terminate() returned, in words for an exit reason. */
+int proc_terminate(const struct proc_id *id, int signal, int64_t grace_ms,
+                   struct deadline deadline);
+/* Describes an error from proc_terminate() for an exit reason. The string is static. */
 const char *proc_terminate_error(int rc);
-/* Kills a process, and returns as soon as it is dying or gone: 0; -ETIMEDOUT; -errno. */
+/*
+ * Sends SIGKILL and waits until the process is dying or gone. Returns 0, -ETIMEDOUT, or another
+ * negative errno value.
+ */
 int proc_kill(const struct proc_id *id, struct deadline deadline);
 
-/* The words that a process was started with. Adds to *words; 0 or -errno. */
-int proc_arguments(pid_t pid, struct strlist *words);
+/* Appends the command line of a process to *arguments. Returns 0 or a negative errno value. */
+int proc_arguments(pid_t pid, struct strlist *arguments);
 
 #endif

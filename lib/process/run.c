@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Runs a program to its end. Its output goes into memory that has a descriptor, so that nobody has
- * to read while it runs. It has a process group of its own, so that what it started can be killed
- * with it, and dies with this process, so that an agent that Pacemaker kills leaves nothing.
+ * The program's output goes to a memfd, so it does not have to be read while the program runs. The
+ * program gets its own process group, so that its children can be killed with it. It also dies with
+ * this process, so that an agent that Pacemaker kills leaves nothing running.
  */
 #include "lib/process/run.h"
 
@@ -17,8 +17,9 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
-#define REAP_MS 1000 /* for a killed process to be gone; longer only in uninterruptible sleep */
-#define ASK_MS  100
+#define REAP_MS 1000 /* Time for a killed process to exit, unless it is in uninterruptible sleep.  \
+                      */
+#define CANCEL_POLL_MS 100
 
 /* A new session keeps the program from typing into the terminal of the user who started us. */
 static int drop_privileges(const struct privileges *user)
@@ -28,88 +29,102 @@ static int drop_privileges(const struct privileges *user)
     return child_become_user(user);
 }
 
-static _Noreturn void run_child(const struct run_options *how, const char *const *argv, int output,
-                                int news, pid_t parent)
+static _Noreturn void run_child(const struct run_options *options, const char *const *argv,
+                                int output, int status_fd, pid_t parent)
 {
-    int rc = how->user ? drop_privileges(how->user) : 0;
+    int rc = options->user ? drop_privileges(options->user) : 0;
 
     if (rc)
-        child_fail(news, -rc);
+        child_fail(status_fd, -rc);
     setpgid(0, 0);
     prctl(PR_SET_PDEATHSIG, SIGKILL); /* A change of user would reset this. */
-    if (getppid() != parent)          /* the parent died before prctl() */
+    if (getppid() != parent)          /* The parent died before prctl(). */
         _exit(127);
-    child_prepare(output, news);
-    if (how->input && dup2(how->input, STDIN_FILENO) < 0)
-        child_fail(news, errno);
-    execvpe(argv[0], (char *const *)argv, how->environment ? how->environment->item : environ);
-    child_fail(news, errno);
+    child_prepare(output, status_fd);
+    if (options->input && dup2(options->input, STDIN_FILENO) < 0)
+        child_fail(status_fd, errno);
+    execvpe(argv[0], (char *const *)argv,
+            options->environment ? options->environment->item : environ);
+    child_fail(status_fd, errno);
 }
 
-/* Waits for the end of the program, not of its output: a daemon that it started may keep that open.
- * It becomes a zombie, which is gone for proc_wait_gone(), and has its number until it is reaped.
+/*
+ * Waits for the program to exit rather than for its output to close, because a daemon that it
+ * started may keep that open. The program stays a zombie until it is reaped, so its PID cannot be
+ * reused, and proc_wait_gone() treats it as gone.
  */
-static int wait_for_end(pid_t pid, const struct run_options *how)
+static int wait_for_exit(pid_t pid, const struct run_options *options)
 {
-    struct deadline deadline = how->deadline;
+    struct deadline deadline = options->deadline;
     struct proc_id id;
     int rc = proc_identify(pid, &id);
 
     if (rc)
         return rc == -ESRCH ? 0 : rc;
-    id.exe[0] = '\0'; /* it may go on as another program */
-    if (!how->should_continue)
+    id.exe[0] = '\0'; /* The process may execute another program. */
+    if (!options->should_continue)
         return proc_wait_gone(&id, deadline);
     do {
-        rc = proc_wait_gone(&id, deadline_min(deadline, deadline_in(ASK_MS)));
-    } while (rc == -ETIMEDOUT && !deadline_passed(deadline) && how->should_continue(how->data));
+        rc = proc_wait_gone(&id, deadline_min(deadline, deadline_in(CANCEL_POLL_MS)));
+    } while (rc == -ETIMEDOUT && !deadline_passed(deadline) &&
+             options->should_continue(options->data));
     return rc;
 }
 
-static int wait_for_program(pid_t pid, int news_fd, const struct run_options *how,
+static int wait_for_program(pid_t pid, int status_fd, const struct run_options *options,
                             struct run_result *result)
 {
-    struct child_status news;
-    int rc = child_read_status(news_fd, how->deadline, &news), status = 0;
+    struct child_status child;
+    int rc = child_read_status(status_fd, options->deadline, &child), status = 0;
 
     if (!rc)
-        rc = wait_for_end(pid, how);
+        rc = wait_for_exit(pid, options);
     if (rc) {
         kill(-pid, SIGKILL);
-        kill(pid, SIGKILL); /* not yet in its group */
-        (void)wait_for_end(pid, &(struct run_options){.deadline = deadline_in(REAP_MS)});
+        kill(pid, SIGKILL); /* The child may not have created its process group yet. */
+        (void)wait_for_exit(pid, &(struct run_options){.deadline = deadline_in(REAP_MS)});
     }
     if (waitpid(pid, &status, rc ? WNOHANG : 0) == pid)
         result->exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-    return rc ? rc : -news.error;
+    return rc ? rc : -child.error;
 }
 
-int run_program_as(const struct run_options *how, const char *const *argv,
+/* Fixes the size of the output file, so that a program that never stops writing gets an error. */
+static int limit_output(int fd)
+{
+    if (ftruncate(fd, RUN_OUTPUT_MAX) < 0)
+        return -errno;
+    return fcntl(fd, F_ADD_SEALS, F_SEAL_GROW) < 0 ? -errno : 0;
+}
+
+int run_program_as(const struct run_options *options, const char *const *argv,
                    struct run_result *result)
 {
     cleanup_close int output = memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING);
     pid_t parent = getpid(), pid;
-    int news[2] = {-1, -1}, rc;
+    int status_pipe[2] = {-1, -1}, rc;
 
     *result = (struct run_result){0};
-    /* Who writes more than there is room for gets an error: it may write for ever. */
-    rc = output < 0 || ftruncate(output, RUN_OUTPUT_MAX) || fcntl(output, F_ADD_SEALS, F_SEAL_GROW)
-             ? -errno
-             : child_pipe(news);
+    if (output < 0)
+        return -errno;
+    rc = limit_output(output);
+    if (rc)
+        return rc;
+    rc = child_pipe(status_pipe);
     if (rc)
         return rc;
     pid = fork();
     if (pid == 0)
-        run_child(how, argv, output, news[1], parent);
+        run_child(options, argv, output, status_pipe[1], parent);
     rc = pid < 0 ? -errno : 0;
-    close(news[1]);
+    close(status_pipe[1]);
     if (!rc) {
-        rc = wait_for_program(pid, news[0], how, result);
+        rc = wait_for_program(pid, status_pipe[0], options, result);
         result->output = xcalloc(1, RUN_OUTPUT_MAX + 1);
         if (pread(output, result->output, RUN_OUTPUT_MAX, 0) < 0)
             *result->output = '\0';
     }
-    close(news[0]);
+    close(status_pipe[0]);
     return rc;
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Runs a program without a shell, under a deadline, and gives its output back.
+ * Runs a program without a shell, under a deadline, and captures its output.
  */
 #ifndef RHA_LIB_PROCESS_RUN_H
 #define RHA_LIB_PROCESS_RUN_H
@@ -12,32 +12,38 @@
 #define RUN_OUTPUT_MAX (1024 * 1024)
 
 struct run_options {
-    const struct strlist *environment; /* NULL: ours */
+    const struct strlist *environment; /* NULL to inherit ours. */
     struct deadline deadline;
-    bool (*should_continue)(
-        void *data); /* asked ten times a second, false ends the program; NULL */
+    /* If set, this is called ten times a second. Returning false kills the program. */
+    bool (*should_continue)(void *data);
     void *data;
     /* If set, the program runs as this user, in the root directory and without a terminal. */
     const struct privileges *user;
-    int input; /* The descriptor for standard input, which stays the caller's; 0: /dev/null. */
+    int input; /* Descriptor for standard input, which is not closed, or 0 for /dev/null. */
 };
 
 struct run_result {
-    int exit_code; /* of the program; 128 + signal if one ended it */
-    char *output;  /* standard output and error together, the first MiB; freed by run_clear */
+    int exit_code; /* Exit code, or 128 plus the number of the fatal signal. */
+    char *output;  /* The first MiB of standard output and error, freed by run_clear(). */
 };
 
 /*
- * argv[0] is a path, or a name that is looked up in PATH. Standard input is /dev/null. The program
- * and what it started are killed if the deadline passes; the program also if this process ends.
- * 0: the program ended, with whatever exit code; -ETIMEDOUT; -errno: it could not be run.
- * The caller clears *result in any case: after -ETIMEDOUT it has the output up to then.
+ * Runs a program with standard input from /dev/null. argv[0] is a path or a name to search for in
+ * PATH. At the deadline the program's whole process group is killed. The program is also killed if
+ * this process exits.
+ *
+ * Returns 0 if the program exited, regardless of its exit code, -ETIMEDOUT, or another negative
+ * errno value if it could not be run. The caller must always clear *result, which contains the
+ * partial output after a timeout.
  */
 int run_program(const char *const *argv, struct deadline deadline, struct run_result *result);
-/* The same in another way. */
-int run_program_as(const struct run_options *how, const char *const *argv,
+/* Works like run_program(), with additional options. */
+int run_program_as(const struct run_options *options, const char *const *argv,
                    struct run_result *result);
-/* Of the output, which is in pieces afterwards: most programs say there why they failed. */
+/*
+ * Returns the last line of the output, where most programs explain a failure. This modifies
+ * result->output and returns a pointer into it.
+ */
 const char *run_last_line(struct run_result *result);
 void run_clear(struct run_result *result);
 #define cleanup_run __attribute__((cleanup(run_clear)))

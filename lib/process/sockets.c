@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Who listens where, resetting another process's connections, and whether an address is on this
- * node and has a carrier. The kernel's tables name a socket by its inode, and so does /proc/PID/fd:
- * that joins a port to a process. Formats: proc(5), /proc/net/tcp and /proc/net/unix.
+ * Inspects local sockets and addresses, and resets other processes' connections. Both /proc/net and
+ * /proc/PID/fd identify a socket by its inode, which links a port to a process. The formats are
+ * described in proc(5).
  */
 #include "lib/process/sockets.h"
 
@@ -18,33 +18,33 @@
 #include <net/if.h>
 #include <string.h>
 
-#define TCP_LISTEN  0x0a
-#define UNIX_ACCEPT 0x10000 /* __SO_ACCEPTCON */
-#define AT_ONCE     14600   /* bytes that TCP sends without waiting for an answer (RFC 6928) */
+#define TCP_LISTEN     0x0a
+#define UNIX_ACCEPT    0x10000 /* __SO_ACCEPTCON */
+#define INITIAL_WINDOW 14600   /* Bytes in TCP's initial congestion window (RFC 6928). */
 
-/* --- the kernel's tables --- */
+/* ---- Socket tables in /proc/net ---- */
 
 static const char *const tcp_tables[] = {"/proc/net/tcp", "/proc/net/tcp6"};
 
 enum line {
-    LINE_LISTENER, /* of a socket that takes connections */
+    LINE_LISTENER, /* A listening socket. */
     LINE_OTHER,
-    LINE_LAST, /* no more of them come: those of TCP are the first in their table */
+    LINE_LAST, /* No more listeners follow, because the TCP tables list them first. */
 };
 
 typedef enum line line_parser(const char *line, struct listener *listener);
 
-static enum line tcp_parse(const char *line, struct listener *listener)
+static enum line parse_tcp_line(const char *line, struct listener *listener)
 {
     char address[33];
     unsigned port, state;
-    uint32_t word[4] = {
-        0}; /* the kernel prints 32 bits of an address as a number of this machine */
+    /* The kernel prints an address as 32-bit numbers in host byte order. */
+    uint32_t word[4] = {0};
     int words;
 
     if (sscanf(line, " %*d: %32[0-9A-F]:%x %*s %x %*s %*s %*s %u %*s %" SCNu64, address, &port,
                &state, &listener->uid, &listener->inode) != 5)
-        return LINE_OTHER; /* the heading */
+        return LINE_OTHER; /* The header line. */
     if (state != TCP_LISTEN)
         return LINE_LAST;
     words = sscanf(address, "%8" SCNx32 "%8" SCNx32 "%8" SCNx32 "%8" SCNx32, &word[0], &word[1],
@@ -54,20 +54,20 @@ static enum line tcp_parse(const char *line, struct listener *listener)
     return LINE_LISTENER;
 }
 
-static enum line unix_parse(const char *line, struct listener *listener)
+static enum line parse_unix_line(const char *line, struct listener *listener)
 {
     unsigned flags;
     int path = 0;
 
-    if (sscanf(line, "%*s %*s %*s %x %*s %*s %" SCNu64 " %n", &flags, &listener->inode, &path) !=
-            2 ||
-        path == 0 || !(flags & UNIX_ACCEPT))
+    if (sscanf(line, "%*s %*s %*s %x %*s %*s %" SCNu64 " %n", &flags, &listener->inode, &path) != 2)
+        return LINE_OTHER;
+    if (path == 0 || !(flags & UNIX_ACCEPT))
         return LINE_OTHER;
     snprintf(listener->address, sizeof(listener->address), "%s", line + path);
     return LINE_LISTENER;
 }
 
-static int table_read(const char *path, line_parser *parse, struct listeners *listeners)
+static int read_table(const char *path, line_parser *parse, struct listeners *listeners)
 {
     cleanup_fclose FILE *file = fopen(path, "re");
     cleanup_free char *line = NULL;
@@ -75,7 +75,7 @@ static int table_read(const char *path, line_parser *parse, struct listeners *li
     size_t size = 0;
 
     if (!file)
-        return errno == ENOENT ? 0 : -errno; /* a kernel without IPv6 */
+        return errno == ENOENT ? 0 : -errno; /* The kernel may lack IPv6. */
     while (kind != LINE_LAST && getline(&line, &size, file) >= 0) {
         struct listener found = {0};
 
@@ -97,18 +97,24 @@ int listeners_read(struct listeners *listeners)
     int rc;
 
     *listeners = (struct listeners){0};
-    rc = table_read(tcp_tables[0], tcp_parse, listeners);
-    return rc ? rc : table_read(tcp_tables[1], tcp_parse, listeners);
+    rc = read_table(tcp_tables[0], parse_tcp_line, listeners);
+    if (rc)
+        return rc;
+    return read_table(tcp_tables[1], parse_tcp_line, listeners);
 }
 
-/* "0: 0100007F:18EB 0100007F:C350 01 TX:RX": its TX if the local port is that one, else 0. What was
- * sent at once counts as delivered: the other side may take 40 ms to acknowledge it. */
-static int64_t unsent_parse(const char *line, int port)
+/*
+ * Returns the send queue (TX) from a line such as "0: 0100007F:18EB 0100007F:C350 01 TX:RX", or 0
+ * if the local port differs. Data within the initial window counts as delivered, because the peer
+ * may delay its acknowledgement by 40 ms.
+ */
+static int64_t parse_unsent(const char *line, int port)
 {
     unsigned local, unsent;
 
-    if (sscanf(line, " %*d: %*[0-9A-F]:%x %*s %*x %x:", &local, &unsent) != 2 ||
-        local != (unsigned)port || unsent <= AT_ONCE)
+    if (sscanf(line, " %*d: %*[0-9A-F]:%x %*s %*x %x:", &local, &unsent) != 2)
+        return 0;
+    if (local != (unsigned)port || unsent <= INITIAL_WINDOW)
         return 0;
     return unsent;
 }
@@ -125,7 +131,7 @@ int64_t port_unsent(int port)
         if (!file && errno != ENOENT)
             return -errno;
         while (file && getline(&line, &size, file) >= 0)
-            sum += unsent_parse(line, port);
+            sum += parse_unsent(line, port);
     }
     return sum;
 }
@@ -136,8 +142,11 @@ void listeners_clear(struct listeners *listeners)
     *listeners = (struct listeners){0};
 }
 
-/* How well a listener fits an address, as the kernel chooses among several; 0: not at all. */
-static int fit(const struct listener *listener, const char *host)
+/*
+ * Scores how specifically a listener matches an address. The kernel picks the highest score, and 0
+ * means no match.
+ */
+static int match_score(const struct listener *listener, const char *host)
 {
     if (str_eq(listener->address, host))
         return 3;
@@ -146,33 +155,45 @@ static int fit(const struct listener *listener, const char *host)
     return str_eq(listener->address, "::");
 }
 
-/* 0; -ENOENT: nobody listens there; -errno. */
-static int listeners_find(const char *unix_path, const char *host, int port,
+/* An empty address matches every listener on the port. */
+static bool matches_tcp(const struct listener *listener, const char *address, int port)
+{
+    if (listener->port != port)
+        return false;
+    return !*address || match_score(listener, address) > 0;
+}
+
+/*
+ * Lists the sockets that listen at an endpoint. Returns 0, -ENOENT if there are none, or another
+ * negative errno value.
+ */
+static int find_listeners(const char *unix_path, const char *host, int port,
                           struct listeners *listeners)
 {
-    char address[INET6_ADDRSTRLEN] = ""; /* as the kernel's tables are read here */
+    char address[INET6_ADDRSTRLEN] = ""; /* Canonical form, as in struct listener. */
     struct in6_addr number;
     size_t count = 0;
     int rc, family = host && strchr(host, ':') ? AF_INET6 : AF_INET;
 
     if (host && inet_pton(family, host, &number) == 1)
         inet_ntop(family, &number, address, sizeof(address));
-    rc =
-        unix_path ? table_read("/proc/net/unix", unix_parse, listeners) : listeners_read(listeners);
+    rc = unix_path ? read_table("/proc/net/unix", parse_unix_line, listeners)
+                   : listeners_read(listeners);
     for (size_t i = 0; i < listeners->count; i++) {
         const struct listener *listener = &listeners->listener[i];
 
-        if (unix_path ? str_eq(listener->address, unix_path)
-                      : listener->port == port && (!*address || fit(listener, address)))
+        if (unix_path ? str_eq(listener->address, unix_path) : matches_tcp(listener, address, port))
             listeners->listener[count++] = *listener;
     }
     listeners->count = count;
-    return rc ? rc : count > 0 ? 0 : -ENOENT;
+    if (rc)
+        return rc;
+    return count > 0 ? 0 : -ENOENT;
 }
 
-/* --- whose sockets they are --- */
+/* ---- Socket owners ---- */
 
-static bool is_one_of(const struct listeners *listeners, uint64_t inode)
+static bool contains_inode(const struct listeners *listeners, uint64_t inode)
 {
     for (size_t i = 0; i < listeners->count; i++)
         if (listeners->listener[i].inode == inode)
@@ -180,9 +201,11 @@ static bool is_one_of(const struct listeners *listeners, uint64_t inode)
     return false;
 }
 
-/* Of the socket that a descriptor in /proc/PID/fd is. UINT64_MAX: it is none. The kernel shows 0
- * for a listener that is being closed. */
-static uint64_t inode_of(DIR *directory, const struct dirent *entry)
+/*
+ * Returns the socket inode for an entry of /proc/PID/fd, or UINT64_MAX if it is not a socket. 0
+ * cannot serve for that, because the kernel reports it for a listener that is being closed.
+ */
+static uint64_t socket_inode(DIR *directory, const struct dirent *entry)
 {
     char link[64];
     ssize_t n = readlinkat(dirfd(directory), entry->d_name, link, sizeof(link) - 1);
@@ -201,7 +224,7 @@ int listeners_check(const struct listeners *listeners, pid_t pid)
     if (!dir)
         return -errno;
     while ((entry = readdir(dir)))
-        if (is_one_of(listeners, inode_of(dir, entry)))
+        if (contains_inode(listeners, socket_inode(dir, entry)))
             return 0;
     return -ENOENT;
 }
@@ -211,21 +234,21 @@ void listeners_keep(struct listeners *listeners, pid_t pid)
     cleanup_free char *directory = xasprintf("/proc/%d/fd", (int)pid);
     const struct dirent *entry;
     cleanup_closedir DIR *dir = opendir(directory);
-    size_t text_own = 0;
+    size_t kept = 0;
 
-    while (dir && text_own < listeners->count && (entry = readdir(dir))) {
-        uint64_t inode = inode_of(dir, entry);
+    while (dir && kept < listeners->count && (entry = readdir(dir))) {
+        uint64_t inode = socket_inode(dir, entry);
 
-        for (size_t i = text_own; i < listeners->count; i++) {
-            struct listener one = listeners->listener[i];
+        for (size_t i = kept; i < listeners->count; i++) {
+            struct listener candidate = listeners->listener[i];
 
-            if (one.inode != inode)
+            if (candidate.inode != inode)
                 continue;
-            listeners->listener[i] = listeners->listener[text_own];
-            listeners->listener[text_own++] = one;
+            listeners->listener[i] = listeners->listener[kept];
+            listeners->listener[kept++] = candidate;
         }
     }
-    listeners->count = text_own;
+    listeners->count = kept;
 }
 
 int listeners_owner(const struct listeners *listeners, const char *binary, struct proc_id *id)
@@ -239,7 +262,8 @@ int listeners_owner(const struct listeners *listeners, const char *binary, struc
     if (!proc)
         return -errno;
     while (!runs_binary && (entry = readdir(proc))) {
-        pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10); /* 0: no process */
+        /* 0 for entries that are not processes. */
+        pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
 
         if (pid == 0 || listeners_check(listeners, pid) || proc_identify(pid, &found))
             continue;
@@ -254,21 +278,25 @@ int listeners_owner(const struct listeners *listeners, const char *binary, struc
 int listener_check(const char *unix_path, const char *host, int port, pid_t pid)
 {
     cleanup_listeners struct listeners listeners = {0};
-    int rc = listeners_find(unix_path, host, port, &listeners);
+    int rc = find_listeners(unix_path, host, port, &listeners);
 
-    return rc ? rc : listeners_check(&listeners, pid);
+    if (rc)
+        return rc;
+    return listeners_check(&listeners, pid);
 }
 
 int listener_owner(const char *unix_path, const char *host, int port, const char *binary,
                    struct proc_id *id)
 {
     cleanup_listeners struct listeners listeners = {0};
-    int rc = listeners_find(unix_path, host, port, &listeners);
+    int rc = find_listeners(unix_path, host, port, &listeners);
 
-    return rc ? rc : listeners_owner(&listeners, binary, id);
+    if (rc)
+        return rc;
+    return listeners_owner(&listeners, binary, id);
 }
 
-/* --- connections --- */
+/* ---- Connections ---- */
 
 union address {
     struct sockaddr any;
@@ -278,9 +306,11 @@ union address {
 
 typedef int (*name_fn)(int fd, struct sockaddr *address, socklen_t *size);
 
-/* One end of a connection, as getpeername() or getsockname() has it: 0 or -errno. *port is 0 for a
- * unix socket. */
-static int end_of(int fd, name_fn name, char host[INET6_ADDRSTRLEN], int *port)
+/*
+ * Gets one address of a socket, using getpeername() or getsockname(). *port is 0 for a Unix socket.
+ * Returns 0 or a negative errno value.
+ */
+static int get_address(int fd, name_fn name, char host[INET6_ADDRSTRLEN], int *port)
 {
     union address address = {0};
     socklen_t size = sizeof(address);
@@ -291,73 +321,103 @@ static int end_of(int fd, name_fn name, char host[INET6_ADDRSTRLEN], int *port)
         inet_ntop(AF_INET, &address.v4.sin_addr, host, INET6_ADDRSTRLEN);
     else if (address.any.sa_family == AF_INET6)
         inet_ntop(AF_INET6, &address.v6.sin6_addr, host, INET6_ADDRSTRLEN);
-    *port = address.any.sa_family == AF_UNIX ? 0 : ntohs(address.v4.sin_port); /* as in v6 */
+    /* sin6_port has the same offset. */
+    *port = address.any.sa_family == AF_UNIX ? 0 : ntohs(address.v4.sin_port);
     return 0;
 }
 
 /*
- * The kernel looks that one listener up as it would for a connection (sock_diag(7)). For its table
- * it goes through all sockets, which takes a tenth of a monitor's time. False: it finds none, or
- * cannot be asked.
+ * Finds the owner of a listener through sock_diag(7), which uses the same lookup as an incoming
+ * connection. Reading /proc/net/tcp instead walks all sockets, which takes a tenth of a monitor's
+ * run time. Returns false if there is no such listener or the query fails.
  */
-static bool look_up_user(const char *host, int port, uid_t *uid)
+static bool query_sock_diag(const char *host, int port, uid_t *uid)
 {
     struct {
-        struct nlmsghdr head;
+        struct nlmsghdr header;
         struct inet_diag_req_v2 body;
-    } question = {
-        .head = {.nlmsg_len = sizeof(question),
-                 .nlmsg_type = SOCK_DIAG_BY_FAMILY,
-                 .nlmsg_flags = NLM_F_REQUEST},
+    } request = {
+        .header = {.nlmsg_len = sizeof(request),
+                   .nlmsg_type = SOCK_DIAG_BY_FAMILY,
+                   .nlmsg_flags = NLM_F_REQUEST},
         .body = {.sdiag_family = strchr(host, ':') ? AF_INET6 : AF_INET,
                  .sdiag_protocol = IPPROTO_TCP,
                  .id = {.idiag_sport = htons((uint16_t)port),
                         .idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}}},
     };
     struct {
-        struct nlmsghdr head;
+        struct nlmsghdr header;
         struct inet_diag_msg body;
-    } answer;
+    } reply;
     cleanup_close int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
 
-    /* The answer is there when send() returns. */
-    if (fd < 0 || inet_pton(question.body.sdiag_family, host, question.body.id.idiag_src) != 1 ||
-        send(fd, &question, sizeof(question), 0) < 0 ||
-        recv(fd, &answer, sizeof(answer), MSG_DONTWAIT) != sizeof(answer) ||
-        answer.head.nlmsg_type != SOCK_DIAG_BY_FAMILY)
+    if (fd < 0)
         return false;
-    *uid = answer.body.idiag_uid;
+    if (inet_pton(request.body.sdiag_family, host, request.body.id.idiag_src) != 1)
+        return false;
+    if (send(fd, &request, sizeof(request), 0) < 0)
+        return false;
+    /* The kernel queues the reply before send() returns. */
+    if (recv(fd, &reply, sizeof(reply), MSG_DONTWAIT) != sizeof(reply))
+        return false;
+    if (reply.header.nlmsg_type != SOCK_DIAG_BY_FAMILY)
+        return false;
+    *uid = reply.body.idiag_uid;
     return true;
+}
+
+/* Finds the owner of a listener in /proc/net. For IPv4, the kernel prefers an IPv4 listener. */
+static int find_owner_in_tables(const char *host, int port, uid_t *uid)
+{
+    cleanup_listeners struct listeners listeners = {0};
+    int best = 0;
+
+    for (size_t table = strchr(host, ':') ? 1 : 0; table < ARRAY_SIZE(tcp_tables); table++) {
+        int rc = read_table(tcp_tables[table], parse_tcp_line, &listeners);
+
+        if (rc)
+            return rc;
+        for (size_t i = 0; i < listeners.count; i++) {
+            const struct listener *listener = &listeners.listener[i];
+            int score = listener->port == port ? match_score(listener, host) : 0;
+
+            if (score > best) {
+                best = score;
+                *uid = listener->uid;
+            }
+        }
+        if (best > 0)
+            return 0;
+    }
+    return -ENOENT;
+}
+
+static int get_unix_peer_user(int fd, uid_t *uid)
+{
+    struct ucred peer;
+    socklen_t size = sizeof(peer);
+
+    *uid = 0;
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) < 0)
+        return -errno;
+    *uid = peer.uid;
+    return 0;
 }
 
 int listener_user(int fd, uid_t *uid)
 {
-    cleanup_listeners struct listeners listeners = {0};
     char host[INET6_ADDRSTRLEN] = "";
-    int port = 0, best = 0, rc = end_of(fd, getpeername, host, &port);
-    socklen_t size = sizeof(struct ucred);
-    struct ucred owner;
+    int port = 0;
+    int rc = get_address(fd, getpeername, host, &port);
 
-    if (!rc && !port) {
-        rc = getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &owner, &size) < 0 ? -errno : 0;
-        *uid = rc ? 0 : owner.uid;
+    if (rc)
         return rc;
-    }
-    if (!rc && look_up_user(host, port, uid))
+    if (port == 0)
+        return get_unix_peer_user(fd, uid);
+    if (query_sock_diag(host, port, uid))
         return 0;
-    /* A kernel may lack inet_diag, or the listener be bound to a device. For an address of IPv4 the
-     * kernel prefers a listener of IPv4. */
-    for (size_t table = strchr(host, ':') ? 1 : 0; !rc && !best && table < 2; table++) {
-        rc = table_read(tcp_tables[table], tcp_parse, &listeners);
-        for (size_t i = 0; i < listeners.count; i++) {
-            const struct listener *listener = &listeners.listener[i];
-            int fits = listener->port == port ? fit(listener, host) : 0;
-
-            *uid = fits > best ? listener->uid : *uid;
-            best = fits > best ? fits : best;
-        }
-    }
-    return rc ? rc : best ? 0 : -ENOENT;
+    /* The kernel may lack inet_diag, or the listener may be bound to a device. */
+    return find_owner_in_tables(host, port, uid);
 }
 
 static bool is_connected_to(int fd, const char *peer)
@@ -366,46 +426,50 @@ static bool is_connected_to(int fd, const char *peer)
     cleanup_free char *found = NULL;
     int port = 0;
 
-    if (end_of(fd, getpeername, host, &port) || !port)
+    if (get_address(fd, getpeername, host, &port) || !port)
         return false;
     found = xasprintf("%s:%d", host, port);
     return str_eq(found, peer);
 }
 
-/* connect(2): an address of no family dissolves the connection. */
-static int dissolve(int fd)
+/* Connecting to an AF_UNSPEC address resets the connection; see connect(2). */
+static int disconnect(int fd)
 {
-    const struct sockaddr nobody = {.sa_family = AF_UNSPEC};
+    const struct sockaddr unspecified = {.sa_family = AF_UNSPEC};
 
-    return connect(fd, &nobody, sizeof(nobody)) ? -errno : 0;
+    return connect(fd, &unspecified, sizeof(unspecified)) ? -errno : 0;
 }
 
 int connection_reset(pid_t pid, int fd, const char *peer)
 {
-    cleanup_close int process = pidfd_of(pid), ours = -1;
+    cleanup_close int process = pidfd_of(pid), copy = -1;
 
     if (process < 0)
         return process;
-    ours = pidfd_copy_fd(process, fd);
-    if (ours < 0)
-        return ours;
-    if (!is_connected_to(ours, peer))
+    copy = pidfd_copy_fd(process, fd);
+    if (copy < 0)
+        return copy;
+    if (!is_connected_to(copy, peer))
         return -ESTALE;
-    return dissolve(ours);
+    return disconnect(copy);
 }
 
-/* A listener has no other end. */
-static bool is_connected_by(int fd, const char *address)
+/*
+ * Returns true if `fd` is a TCP connection with this local address. A listener has no peer, so it
+ * does not match.
+ */
+static bool is_connected_from(int fd, const char *address)
 {
     char host[INET6_ADDRSTRLEN];
     int port = 0;
 
-    if (end_of(fd, getpeername, host, &port) || end_of(fd, getsockname, host, &port) || !port)
+    if (get_address(fd, getpeername, host, &port) || get_address(fd, getsockname, host, &port) ||
+        !port)
         return false;
     return str_eq(str_starts(host, "::ffff:") ? host + strlen("::ffff:") : host, address);
 }
 
-size_t connections_take(pid_t pid, const char *address, int *taken, size_t most)
+size_t connections_take(pid_t pid, const char *address, int *fds, size_t capacity)
 {
     cleanup_free char *directory = xasprintf("/proc/%d/fd", (int)pid);
     cleanup_close int process = pidfd_of(pid);
@@ -416,11 +480,13 @@ size_t connections_take(pid_t pid, const char *address, int *taken, size_t most)
     while (dir && (entry = readdir(dir))) {
         int fd = pidfd_copy_fd(process, (int)strtol(entry->d_name, NULL, 10));
 
-        if (fd >= 0 && !is_connected_by(fd, address))
+        if (fd < 0)
+            continue;
+        if (!is_connected_from(fd, address))
             close(fd);
-        else if (fd >= 0 && count < most)
-            taken[count++] = fd;
-        else if (fd >= 0)
+        else if (count < capacity)
+            fds[count++] = fd;
+        else
             connection_abort(fd);
     }
     return count;
@@ -428,34 +494,41 @@ size_t connections_take(pid_t pid, const char *address, int *taken, size_t most)
 
 void connection_abort(int fd)
 {
-    int yes = 1, no = 0;
+    int enabled = 1, disabled = 0;
 
-    /* Else the kernel sends nothing from an address that it does not have. The other process has
-     * that socket too, and must not keep the right. */
-    (void)setsockopt(fd, SOL_IP, IP_TRANSPARENT, &yes, sizeof(yes));
-    (void)dissolve(fd);
-    (void)setsockopt(fd, SOL_IP, IP_TRANSPARENT, &no, sizeof(no));
+    /*
+     * Without IP_TRANSPARENT, the kernel does not send from an address that is no longer local. The
+     * option is cleared again because the other process shares the socket and must not keep this
+     * privilege.
+     */
+    (void)setsockopt(fd, SOL_IP, IP_TRANSPARENT, &enabled, sizeof(enabled));
+    (void)disconnect(fd);
+    (void)setsockopt(fd, SOL_IP, IP_TRANSPARENT, &disabled, sizeof(disabled));
     close(fd);
 }
 
-/* Whether the interface has that address, or with `by_mask` one of the same network. */
-static bool interface_has(const struct ifaddrs *one, int family, const uint8_t *address,
-                          bool by_mask)
+/*
+ * Returns true if the interface has this address or, with `by_subnet`, an address in the same
+ * subnet.
+ */
+static bool interface_has(const struct ifaddrs *interface, int family, const uint8_t *address,
+                          bool by_subnet)
 {
-    size_t at = family == AF_INET6 ? offsetof(struct sockaddr_in6, sin6_addr)
-                                   : offsetof(struct sockaddr_in, sin_addr);
-    const uint8_t *own = (const uint8_t *)one->ifa_addr, *mask = (const uint8_t *)one->ifa_netmask;
+    size_t offset = family == AF_INET6 ? offsetof(struct sockaddr_in6, sin6_addr)
+                                       : offsetof(struct sockaddr_in, sin_addr);
+    const uint8_t *assigned = (const uint8_t *)interface->ifa_addr,
+                  *mask = (const uint8_t *)interface->ifa_netmask;
 
-    if (!own || !mask || one->ifa_addr->sa_family != family)
+    if (!assigned || !mask || interface->ifa_addr->sa_family != family)
         return false;
     for (size_t i = 0; i < (family == AF_INET6 ? 16 : 4); i++)
-        if ((own[at + i] ^ address[i]) & (by_mask ? mask[at + i] : 0xff))
+        if ((assigned[offset + i] ^ address[i]) & (by_subnet ? mask[offset + i] : 0xff))
             return false;
     return true;
 }
 
-/* What any such interface has, IFF_... ; -1: there is none. */
-static int flags_at(const char *address, bool by_mask)
+/* Returns the union of the IFF_* flags of all matching interfaces, or -1 if none matches. */
+static int interface_flags(const char *address, bool by_subnet)
 {
     uint8_t wanted[sizeof(struct in6_addr)];
     int family = strchr(address, ':') ? AF_INET6 : AF_INET, flags = -1;
@@ -463,21 +536,21 @@ static int flags_at(const char *address, bool by_mask)
 
     if (inet_pton(family, address, wanted) != 1 || getifaddrs(&all) < 0)
         return flags;
-    for (const struct ifaddrs *one = all; one; one = one->ifa_next)
-        if (interface_has(one, family, wanted, by_mask))
-            flags = (flags < 0 ? 0 : flags) | (int)one->ifa_flags;
+    for (const struct ifaddrs *interface = all; interface; interface = interface->ifa_next)
+        if (interface_has(interface, family, wanted, by_subnet))
+            flags = (flags < 0 ? 0 : flags) | (int)interface->ifa_flags;
     freeifaddrs(all);
     return flags;
 }
 
 bool address_is_local(const char *address)
 {
-    return flags_at(address, false) >= 0;
+    return interface_flags(address, false) >= 0;
 }
 
 bool address_is_unplugged(const char *address)
 {
-    int flags = flags_at(address, true);
+    int flags = interface_flags(address, true);
 
     return flags >= 0 && !(flags & IFF_RUNNING);
 }
@@ -486,8 +559,8 @@ bool port_is_open(const char *address, int port)
 {
     cleanup_close int fd = fd_tcp_connect(address, port, false);
     socklen_t size = sizeof(int);
-    int refused = 1;
+    int error = 1;
 
-    /* Loopback has refused by the time that connect() returns, but says so afterwards. */
-    return fd >= 0 && getsockopt(fd, SOL_SOCKET, SO_ERROR, &refused, &size) == 0 && !refused;
+    /* A loopback connection is refused before connect() returns, but only SO_ERROR reports it. */
+    return fd >= 0 && getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 && !error;
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Who listens at a TCP port or a unix socket on this machine, as the kernel tells it (/proc/net and
- * /proc/PID/fd). To find an owner, all processes are looked at: too much work for each monitor.
+ * Finds the processes that listen on local TCP ports and Unix sockets, using /proc/net and
+ * /proc/PID/fd. Finding an owner scans all processes, which is too expensive for a recurring
+ * monitor.
  */
 #ifndef RHA_LIB_PROCESS_SOCKETS_H
 #define RHA_LIB_PROCESS_SOCKETS_H
@@ -11,76 +12,90 @@
 #include <stdint.h>
 #include <sys/un.h>
 
-/* A socket that takes connections. */
+/* A listening socket. */
 struct listener {
     uint64_t inode;
-    unsigned uid;                                                  /* of who opened it; TCP */
-    int port;                                                      /* 0: a unix socket */
-    char address[sizeof(((struct sockaddr_un *)0)->sun_path) + 1]; /* "0.0.0.0", "::1", a path */
+    unsigned uid; /* Owner of a TCP socket. */
+    int port;     /* TCP port, or 0 for a Unix socket. */
+    /* Numeric address or socket path. */
+    char address[sizeof(((struct sockaddr_un *)0)->sun_path) + 1];
 };
 
 struct listeners {
     size_t count;
-    struct listener *listener; /* owned by this struct */
+    struct listener *listener; /* Freed by listeners_clear(). */
 };
 
 /*
- * Bytes that the sockets at this local TCP port have not delivered yet, those of a process that has
- * ended included; or -errno. What little is on its way counts as delivered.
+ * Returns the bytes that are still queued for sending on all sockets with this local TCP port,
+ * including those of exited processes, or a negative errno value. A small amount that is in flight
+ * counts as delivered.
  */
 int64_t port_unsent(int port);
 
-/* Whether this machine has the address, given as a number, now. */
+/* Returns true if the numeric address is currently assigned to a local interface. */
 bool address_is_local(const char *address);
-/* There are interfaces in its network, and each has lost its carrier or was switched off. */
+/*
+ * Returns true if there are interfaces in the address's subnet, and all of them are down or have no
+ * carrier.
+ */
 bool address_is_unplugged(const char *address);
-/* Somebody takes connections there, which must be an address of this machine: known at once. */
+/* Returns true if a local address accepts connections on `port`. This does not block. */
 bool port_is_open(const char *address, int port);
 
-/* Every TCP socket that takes connections, IPv4 and IPv6. 0 or -errno; listeners_clear in any case.
+/*
+ * Lists all listening TCP sockets, IPv4 and IPv6. Returns 0 or a negative errno value. The caller
+ * must always call listeners_clear().
  */
 int listeners_read(struct listeners *listeners);
 void listeners_clear(struct listeners *listeners);
 #define cleanup_listeners __attribute__((cleanup(listeners_clear)))
 
-/* Whether the process has one of these sockets open: 0; -ENOENT: no; -errno: could not find out. */
+/*
+ * Returns 0 if the process has one of these sockets open, -ENOENT if it does not, or another
+ * negative errno value if that is unknown.
+ */
 int listeners_check(const struct listeners *listeners, pid_t pid);
-/* Leaves only those that the process has open: none if that could not be found out. */
+/* Removes the sockets that the process does not have open, or all of them if that is unknown. */
 void listeners_keep(struct listeners *listeners, pid_t pid);
 /*
- * Finds a process that has one of these sockets open; if there are several, one that runs `binary`
- * (may be NULL). 0; -ESRCH: no such process can be seen; -errno.
+ * Finds a process that has one of these sockets open, preferring one that runs `binary` (which may
+ * be NULL). Returns 0, -ESRCH if no such process is visible, or another negative errno value.
  */
 int listeners_owner(const struct listeners *listeners, const char *binary, struct proc_id *id);
 
 /*
- * The same for who listens at the unix socket `unix_path`, or, where that is NULL, at the TCP port:
- * where a connection to the address `host` would come to, or, if that is NULL or a name, at any.
- * Also -ENOENT: nobody listens there.
+ * These work like listeners_check() and listeners_owner() for a single endpoint: `unix_path`, or
+ * the TCP port if that is NULL. A numeric `host` selects the sockets that could accept a connection
+ * to it, while NULL or a name selects all. They also return -ENOENT if nothing listens there.
  */
 int listener_check(const char *unix_path, const char *host, int port, pid_t pid);
 int listener_owner(const char *unix_path, const char *host, int port, const char *binary,
                    struct proc_id *id);
 
-/* Whose process listens where `fd`, a connected socket, leads to: 0; -ENOENT: none on this machine;
- * -errno. */
+/*
+ * Finds the owner of the listening socket that `fd` is connected to. Returns 0, -ENOENT if it is
+ * not on this machine, or another negative errno value.
+ */
 int listener_user(int fd, uid_t *uid);
 
 /*
- * Resets the TCP connection that another process has open as its descriptor `fd`: both ends see
- * that at once. `peer` is the other end, ADDRESS:PORT. 0; -ESTALE: that descriptor is another
- * connection's; -EPERM; -errno.
+ * Resets the TCP connection that another process has open as `fd`, so that both sides notice
+ * immediately. `peer` is the expected remote ADDRESS:PORT. Returns 0, -ESTALE if the descriptor
+ * refers to a different connection, -EPERM, or another negative errno value.
  */
 int connection_reset(pid_t pid, int fd, const char *peer);
 
 /*
- * Takes copies of all TCP connections that a process has by this local address, `most` of them: the
- * others are ended. They last until their copies are closed too, even if the process ends. Returns
- * how many; 0 also if they could not be found out.
+ * Duplicates the descriptors of a process's TCP connections that use this local address. Up to
+ * `capacity` are stored in `fds`, and the remaining connections are reset. A duplicate keeps its
+ * connection open even if the process exits. Returns the number stored, which is also 0 on failure.
  */
-size_t connections_take(pid_t pid, const char *address, int *taken, size_t most);
-/* Resets such a connection, and closes `fd`. The other end hears of it even if the local address
- * has left this machine. */
+size_t connections_take(pid_t pid, const char *address, int *fds, size_t capacity);
+/*
+ * Resets a connection from connections_take() and closes `fd`. The peer is notified even if the
+ * local address has been removed from this machine.
+ */
 void connection_abort(int fd);
 
 #endif

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Starts a server or a companion, with its user, environment, capabilities and limit of open files.
- * The user, its groups and the log are looked up before the fork, so that there are only system
- * calls between fork and exec.
+ * Starts a server or helper daemon with its user, environment, capabilities and open file limit.
+ * The user and its groups are resolved and the log is opened before the fork, so that only system
+ * calls are needed between fork and exec.
  */
 #include "lib/process/proc.h"
 
@@ -15,9 +15,9 @@
 #include <sys/resource.h>
 #include <sys/wait.h>
 
-#define EXEC_MS 10000 /* from fork to exec; longer only where the program's file system hangs */
+#define EXEC_MS 10000 /* Time from fork to exec, exceeded only if a file system hangs. */
 
-struct plan {
+struct launch {
     const struct proc_spec *spec;
     bool switch_user;
     struct privileges user;
@@ -26,11 +26,12 @@ struct plan {
 };
 
 /*
- * Variables that a server must not get: the agent's parameters (OCF_*, which may name secrets), the
- * settings of the cluster's daemons, and those of systemd's supervision: a server with `supervised
- * auto` would report itself to systemd as Pacemaker.
+ * Returns true for variables that a server must not inherit: the agent's parameters (OCF_*), which
+ * may refer to secrets, the settings of the cluster daemons, and those of systemd's service
+ * supervision. With the latter, a server with `supervised auto` would notify systemd on behalf of
+ * Pacemaker.
  */
-static bool variable_is_private(const char *variable)
+static bool is_private_variable(const char *variable)
 {
     static const char *const prefixes[] = {
         "OCF_", "HA_", "PCMK_", "CRM_", "NOTIFY_SOCKET=", "LISTEN_", "WATCHDOG_", "UPSTART_JOB=",
@@ -42,135 +43,144 @@ static bool variable_is_private(const char *variable)
     return false;
 }
 
-/* 0; -ENOENT: no such user; -EPERM. */
-static int plan_user(const char *name, struct plan *plan)
+/*
+ * Resolves the user to run as. Returns 0, -ENOENT if it does not exist, -EPERM if we are not root,
+ * or another negative errno value.
+ */
+static int resolve_user(const char *name, struct launch *launch)
 {
     const struct passwd *user;
 
+    if (!name)
+        return 0;
     errno = 0;
-    user = name ? getpwnam(name) : NULL;
-    if (name && !user)
+    user = getpwnam(name);
+    if (!user)
         return errno && errno != ESRCH ? -errno : -ENOENT;
-    if (!name || user->pw_uid == geteuid())
+    if (user->pw_uid == geteuid())
         return 0;
     if (geteuid() != 0)
         return -EPERM;
-    plan->user = privileges_of_user(name);
-    plan->switch_user = true;
+    launch->user = privileges_of_user(name);
+    launch->switch_user = true;
     return 0;
 }
 
-static void nofile_raise(uint64_t wanted)
+static void raise_nofile_limit(uint64_t wanted)
 {
-    struct rlimit limit, more = {.rlim_cur = wanted};
+    struct rlimit limit, raised = {.rlim_cur = wanted};
 
     if (wanted == 0 || getrlimit(RLIMIT_NOFILE, &limit))
         return;
-    more.rlim_max = wanted > limit.rlim_max ? wanted : limit.rlim_max;
-    if (setrlimit(RLIMIT_NOFILE, &more) == 0) /* root may, up to fs.nr_open */
+    raised.rlim_max = wanted > limit.rlim_max ? wanted : limit.rlim_max;
+    if (setrlimit(RLIMIT_NOFILE, &raised) ==
+        0) /* root may raise the hard limit up to fs.nr_open. */
         return;
     limit.rlim_cur = limit.rlim_max;
     setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-static int user_become(const struct plan *plan)
+static int drop_privileges(const struct launch *launch)
 {
-    if (plan->switch_user)
-        return child_become_user(&plan->user);
-    if (plan->spec->capabilities)
-        child_keep_capabilities(plan->spec->capabilities);
+    if (launch->switch_user)
+        return child_become_user(&launch->user);
+    if (launch->spec->capabilities)
+        child_keep_capabilities(launch->spec->capabilities);
     return 0;
 }
 
-/* The grandchild. */
-static _Noreturn void server_become(const struct plan *plan, int news)
+/* Runs in the grandchild, which becomes the daemon. */
+static _Noreturn void exec_daemon(const struct launch *launch, int status_fd)
 {
-    const char *const *argv = plan->spec->argv;
+    const char *const *argv = launch->spec->argv;
     int rc;
 
-    nofile_raise(plan->spec->nofile);
-    rc = user_become(plan);
-    if (rc == 0 && chdir(plan->spec->dir ? plan->spec->dir : "/"))
+    raise_nofile_limit(launch->spec->nofile);
+    rc = drop_privileges(launch);
+    if (rc == 0 && chdir(launch->spec->dir ? launch->spec->dir : "/"))
         rc = -errno;
     if (rc)
-        child_fail(news, -rc);
-    child_prepare(plan->output, news);
+        child_fail(status_fd, -rc);
+    child_prepare(launch->output, status_fd);
     execve(argv[0], (char *const *)argv,
-           plan->spec->environment ? plan->spec->environment->item : plan->environment.item);
-    child_fail(news, errno);
+           launch->spec->environment ? launch->spec->environment->item : launch->environment.item);
+    child_fail(status_fd, errno);
 }
 
-/* The child. It ends at once, so that the server's parent is PID 1. */
-static _Noreturn void server_detach(const struct plan *plan, int news)
+/*
+ * Runs in the intermediate child, which exits immediately so that the daemon is reparented to PID
+ * 1.
+ */
+static _Noreturn void detach(const struct launch *launch, int status_fd)
 {
     pid_t pid;
 
     if (setsid() < 0)
-        child_fail(news, errno);
+        child_fail(status_fd, errno);
     pid = fork();
     if (pid < 0)
-        child_fail(news, errno);
+        child_fail(status_fd, errno);
     if (pid == 0)
-        server_become(plan, news);
-    child_send_status(news, (struct child_status){.pid = pid});
+        exec_daemon(launch, status_fd);
+    child_send_status(status_fd, (struct child_status){.pid = pid});
     _exit(0);
 }
 
-static int server_hear(int news_fd, struct proc_id *id)
+static int wait_for_exec(int status_fd, struct proc_id *id)
 {
-    struct child_status news;
-    int rc = child_read_status(news_fd, deadline_in(EXEC_MS), &news);
-    int found = proc_identify(news.pid, id);
+    struct child_status status;
+    int rc = child_read_status(status_fd, deadline_in(EXEC_MS), &status);
+    int identify_rc = proc_identify(status.pid, id);
 
-    if (rc && found == 0)
-        proc_signal(id, SIGKILL); /* the server's process hangs before exec */
+    if (rc && identify_rc == 0)
+        proc_signal(id, SIGKILL); /* The process is stuck before exec. */
     if (rc == 0)
-        rc = news.error ? -news.error : found;
+        rc = status.error ? -status.error : identify_rc;
     if (rc)
         *id = (struct proc_id){0};
     return rc;
 }
 
-static int plan_carry_out(const struct plan *plan, struct proc_id *id)
+static int spawn(const struct launch *launch, struct proc_id *id)
 {
-    int news[2];
-    int rc = child_pipe(news);
+    int status_pipe[2];
+    int rc = child_pipe(status_pipe);
     pid_t child;
 
     if (rc)
         return rc;
     child = fork();
     if (child == 0)
-        server_detach(plan, news[1]);
+        detach(launch, status_pipe[1]);
     rc = child < 0 ? -errno : 0;
-    close(news[1]);
+    close(status_pipe[1]);
     if (rc == 0) {
-        rc = server_hear(news[0], id);
+        rc = wait_for_exec(status_pipe[0], id);
         while (waitpid(child, NULL, 0) < 0 && errno == EINTR)
             ;
     }
-    close(news[0]);
+    close(status_pipe[0]);
     return rc;
 }
 
 int proc_start(const struct proc_spec *spec, struct proc_id *id)
 {
-    struct plan plan = {.spec = spec};
-    int rc = plan_user(spec->user, &plan);
+    struct launch launch = {.spec = spec};
+    int rc = resolve_user(spec->user, &launch);
 
     *id = (struct proc_id){0};
     if (rc)
         return rc;
-    plan.output = open(spec->log_path ? spec->log_path : "/dev/null",
-                       O_WRONLY | O_CLOEXEC | O_NOCTTY | O_APPEND | O_CREAT | O_NOFOLLOW, 0600);
-    if (plan.output < 0)
+    launch.output = open(spec->log_path ? spec->log_path : "/dev/null",
+                         O_WRONLY | O_CLOEXEC | O_NOCTTY | O_APPEND | O_CREAT | O_NOFOLLOW, 0600);
+    if (launch.output < 0)
         return -errno;
     for (char **variable = environ; variable && *variable; variable++)
-        if (!variable_is_private(*variable))
-            strlist_add(&plan.environment, xstrdup(*variable));
-    rc = plan_carry_out(&plan, id);
-    strlist_clear(&plan.environment);
-    close(plan.output);
+        if (!is_private_variable(*variable))
+            strlist_add(&launch.environment, xstrdup(*variable));
+    rc = spawn(&launch, id);
+    strlist_clear(&launch.environment);
+    close(launch.output);
     return rc;
 }
 
