@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * epoll(7). Timers are descriptors too (timerfd). Signals are let in only while it waits.
+ * The loop is built on epoll(7), with a timerfd for each timer. Signals are unblocked only while it
+ * waits for events.
  */
 #include "lib/loop/loop.h"
 
@@ -10,16 +11,16 @@
 #include <sys/epoll.h>
 #include <sys/timerfd.h>
 
-#define READY_MAX       32
+#define EVENTS_MAX      32
 #define DESCRIPTORS_MAX 1024
-#define NS_IN_MS        1000000ULL
-#define NS_IN_S         1000000000ULL
+#define NS_PER_MS       1000000ULL
+#define NS_PER_S        1000000000ULL
 
 struct loop {
     int epoll;
     bool stopped;
-    uint64_t round;                            /* of what was ready at the same time */
-    struct loop_watch *watch[DESCRIPTORS_MAX]; /* by descriptor */
+    uint64_t iteration;                        /* Number of the current batch of events. */
+    struct loop_watch *watch[DESCRIPTORS_MAX]; /* Indexed by descriptor. */
 };
 
 struct loop_timer {
@@ -27,18 +28,22 @@ struct loop_timer {
     struct loop_watch *watch;
     loop_fn fn;
     void *data;
-    bool runs;
+    bool is_running;
 };
 
 struct loop_watch {
     struct loop *loop;
-    uint64_t made; /* in that round: what was ready then was an earlier descriptor of this number */
+    /*
+     * The iteration that created the watch. Events from that batch belong to an earlier descriptor
+     * with the same number.
+     */
+    uint64_t created_in;
     int fd;
     loop_fn fn;
     void *data;
 };
 
-static volatile sig_atomic_t signal_number; /* by which the program ends; 0 */
+static volatile sig_atomic_t signal_number; /* The signal that stops the loop, or 0. */
 
 struct loop *loop_new(void)
 {
@@ -50,24 +55,26 @@ struct loop *loop_new(void)
     return loop;
 }
 
-/* What is ready may free another's watch, and make a new one. */
+/* A callback may free or replace a watch that has an event later in the same batch. */
 int loop_run(struct loop *loop)
 {
-    struct epoll_event ready[READY_MAX];
+    struct epoll_event ready[EVENTS_MAX];
     sigset_t none, mask;
 
     sigemptyset(&none);
     while (!loop->stopped && !signal_number) {
-        int count = epoll_pwait(loop->epoll, ready, READY_MAX, -1, &none);
+        int count = epoll_pwait(loop->epoll, ready, EVENTS_MAX, -1, &none);
 
-        loop->round++;
+        loop->iteration++;
         for (int i = 0; i < count && !loop->stopped; i++) {
             const struct loop_watch *watch = loop->watch[ready[i].data.fd];
 
-            if (watch && watch->made != loop->round)
+            if (watch && watch->created_in != loop->iteration)
                 watch->fn(watch->data);
         }
-        /* epoll_pwait lets no signal in where something is ready at once. */
+        /*
+         * epoll_pwait() delivers no signal if an event is already pending, so unblock them briefly.
+         */
         pthread_sigmask(SIG_SETMASK, &none, &mask);
         pthread_sigmask(SIG_SETMASK, &mask, NULL);
     }
@@ -80,7 +87,7 @@ void loop_stop(struct loop *loop)
     loop->stopped = true;
 }
 
-/* --- descriptors --- */
+/* ---- Descriptors ---- */
 
 int loop_watch_new(struct loop *loop, int fd, short events, loop_fn fn, void *data,
                    struct loop_watch **watch)
@@ -93,8 +100,8 @@ int loop_watch_new(struct loop *loop, int fd, short events, loop_fn fn, void *da
     if (epoll_ctl(loop->epoll, EPOLL_CTL_ADD, fd, &event) < 0)
         return -errno;
     *watch = loop->watch[fd] = xcalloc(1, sizeof(**watch));
-    **watch =
-        (struct loop_watch){.loop = loop, .made = loop->round, .fd = fd, .fn = fn, .data = data};
+    **watch = (struct loop_watch){
+        .loop = loop, .created_in = loop->iteration, .fd = fd, .fn = fn, .data = data};
     return 0;
 }
 
@@ -114,17 +121,17 @@ void loop_watch_free(struct loop_watch *watch)
     free(watch);
 }
 
-/* --- timers --- */
+/* ---- Timers ---- */
 
-static void timer_ready(void *data)
+static void on_timer_expired(void *data)
 {
     struct loop_timer *timer = data;
     uint64_t count;
 
-    if (read(timer->fd, &count, sizeof(count)) != sizeof(count) || !timer->runs)
-        return; /* it was set anew after it had ended */
-    timer->runs = false;
-    timer->fn(timer->data); /* may free the timer */
+    if (read(timer->fd, &count, sizeof(count)) != sizeof(count) || !timer->is_running)
+        return; /* The timer was restarted or stopped after it had expired. */
+    timer->is_running = false;
+    timer->fn(timer->data); /* The callback may free the timer. */
 }
 
 struct loop_timer *loop_timer_new(struct loop *loop, loop_fn fn, void *data)
@@ -134,36 +141,36 @@ struct loop_timer *loop_timer_new(struct loop *loop, loop_fn fn, void *data)
     *timer = (struct loop_timer){.fn = fn, .data = data};
     timer->fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
     if (timer->fd < 0 ||
-        loop_watch_new(loop, timer->fd, POLLIN, timer_ready, timer, &timer->watch) < 0)
+        loop_watch_new(loop, timer->fd, POLLIN, on_timer_expired, timer, &timer->watch) < 0)
         abort();
     return timer;
 }
 
-/* 0 stops it. */
+/* Arms the timer, or disarms it if `ns` is 0. */
 static void timer_set(const struct loop_timer *timer, uint64_t ns)
 {
     struct itimerspec set = {
-        .it_value = {.tv_sec = (time_t)(ns / NS_IN_S), .tv_nsec = (long)(ns % NS_IN_S)}};
+        .it_value = {.tv_sec = (time_t)(ns / NS_PER_S), .tv_nsec = (long)(ns % NS_PER_S)}};
 
-    (void)timerfd_settime(timer->fd, 0, &set, NULL); /* fails for no valid time */
+    (void)timerfd_settime(timer->fd, 0, &set, NULL); /* This cannot fail for a valid time. */
 }
 
 void loop_timer_start(struct loop_timer *timer, int64_t ms)
 {
-    timer_set(timer, ms > 0 ? (uint64_t)ms * NS_IN_MS : 1);
-    timer->runs = true;
+    timer_set(timer, ms > 0 ? (uint64_t)ms * NS_PER_MS : 1);
+    timer->is_running = true;
 }
 
 void loop_timer_stop(struct loop_timer *timer)
 {
-    if (timer->runs)
+    if (timer->is_running)
         timer_set(timer, 0);
-    timer->runs = false;
+    timer->is_running = false;
 }
 
 bool loop_timer_is_running(const struct loop_timer *timer)
 {
-    return timer->runs;
+    return timer->is_running;
 }
 
 void loop_timer_free(struct loop_timer *timer)
@@ -173,9 +180,9 @@ void loop_timer_free(struct loop_timer *timer)
     free(timer);
 }
 
-/* --- signals --- */
+/* ---- Signals ---- */
 
-static void signal_came(int number)
+static void handle_signal(int number)
 {
     signal_number = number;
 }
@@ -188,6 +195,6 @@ void loop_stop_on_signals(void)
     sigaddset(&set, SIGTERM);
     sigaddset(&set, SIGINT);
     pthread_sigmask(SIG_BLOCK, &set, NULL);
-    signal(SIGTERM, signal_came);
-    signal(SIGINT, signal_came);
+    signal(SIGTERM, handle_signal);
+    signal(SIGINT, handle_signal);
 }

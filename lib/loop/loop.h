@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The event loop of the companions: timers, descriptors and signals. One thread runs a loop and
- * everything on it, and no other thread may call any function here. An object may be freed in its
- * own callback. What lasts as long as the program is never freed: its end does that.
+ * The event loop of the helper daemons: timers, descriptors and signals.
  *
- * Without memory or file descriptors the program aborts.
+ * A single thread runs a loop and all of its callbacks, and no other thread may call these
+ * functions. An object may be freed in its own callback. Objects that live until the process exits
+ * have no destructor. The process aborts if it runs out of memory or file descriptors.
  */
 #ifndef RHA_LIB_LOOP_LOOP_H
 #define RHA_LIB_LOOP_LOOP_H
@@ -19,123 +19,148 @@ struct loop_timer;
 struct loop_watch;
 
 struct loop *loop_new(void);
-/* SIGTERM and SIGINT end any loop. Else they are blocked from here on, in this thread and in those
- * that it begins: so call this before there is another thread. */
+/*
+ * Makes SIGTERM and SIGINT stop the loop. Outside of the loop's wait they are blocked, also in
+ * threads created later, so this must be called before any thread is created.
+ */
 void loop_stop_on_signals(void);
-/* Runs until loop_stop, which may also have been called before. The number of the signal that ended
- * it, else 0. */
+/*
+ * Runs the loop until loop_stop() is called, which may already have happened. Returns the number of
+ * the signal that stopped it, or 0.
+ */
 int loop_run(struct loop *loop);
 void loop_stop(struct loop *loop);
 
 typedef void (*loop_fn)(void *data);
 
 struct loop_timer *loop_timer_new(struct loop *loop, loop_fn fn, void *data);
-/* Sets the timer to one call in `ms` milliseconds, instead of what it was set to before. Less than
- * 0 is 0. */
+/*
+ * Arms the timer to fire once after `ms` milliseconds, replacing any earlier setting. A negative
+ * value counts as 0.
+ */
 void loop_timer_start(struct loop_timer *timer, int64_t ms);
 void loop_timer_stop(struct loop_timer *timer);
 bool loop_timer_is_running(const struct loop_timer *timer);
 void loop_timer_free(struct loop_timer *timer);
 
 /*
- * Calls `fn` again and again as long as the descriptor is ready: for `events` of poll(2), or since
- * the other side has ended. The descriptor stays the caller's, who frees the watch before closing
- * it: else a later descriptor of the same number is taken for it. 0; -EEXIST: the descriptor has a
- * watch already, which serves reading and writing; -errno.
+ * Calls `fn` repeatedly while the descriptor is ready for `events` (see poll(2)) or has been closed
+ * by the peer. The caller still owns the descriptor and must free the watch before closing it, or a
+ * reused descriptor number would be mistaken for it. A single watch serves both reading and
+ * writing. Returns 0, -EEXIST if the descriptor is already watched, or another negative errno
+ * value.
  */
 int loop_watch_new(struct loop *loop, int fd, short events, loop_fn fn, void *data,
                    struct loop_watch **watch);
-/* Changes what is waited for. `events` 0: errors and the other side's end only. */
+/* Changes the events to wait for. With 0, only errors and hang-ups are reported. */
 int loop_watch_events(struct loop_watch *watch, short events);
-void loop_watch_free(struct loop_watch *watch); /* NULL-safe */
+void loop_watch_free(struct loop_watch *watch); /* NULL is ignored. */
 
 /* ---- worker.c ---- */
 
 /*
- * Calls that may block (connecting to a daemon that is stopped, running a program). A worker makes
- * them on a thread, one at a time, and tells the result on the loop. A call that hangs cannot be
- * ended from outside: the worker stays busy until it comes back.
+ * A worker runs blocking calls, such as connecting to a stopped daemon or running a program. It
+ * runs one at a time on a thread, and reports the result on the loop. A call cannot be cancelled,
+ * so the worker stays busy until it returns.
  */
 struct worker;
 
-/* On the thread, which uses nothing that the loop changes meanwhile. 0 or -errno. */
+/*
+ * Runs on the thread, and must not use data that the loop may change. Returns 0 or a negative errno
+ * value.
+ */
 typedef int (*worker_run_fn)(void *data);
-/* On the loop. */
+/* Runs on the loop and receives the result of the call. */
 typedef void (*worker_done_fn)(void *data, int rc);
 
-/* For as long as the program runs. */
+/* The worker lives until the process exits. */
 struct worker *worker_new(struct loop *loop, void *data);
-/* 0: `done` will be called, with -EAGAIN if no thread is to be had; -EBUSY: another call has not
- * come back. */
+/*
+ * Starts a call. Returns -EBUSY if another call is still running. Otherwise returns 0 and calls
+ * `done` later, with -EAGAIN if no thread could be created.
+ */
 int worker_start(struct worker *worker, worker_run_fn run, worker_done_fn done);
 bool worker_busy(const struct worker *worker);
 
-/* ---- callers.c ---- */
+/* ---- request_server.c ---- */
 
 /*
- * The socket at which agents ask a companion: one line each way, one request a connection.
- * Whoever may enter the socket's folder may ask.
+ * A request server is the Unix socket on which a helper daemon serves agents. Each connection
+ * carries one request line and its reply. Access is controlled by the permissions of the socket's
+ * directory.
  */
-#define REQUEST_LINE_SIZE 512 /* bytes of a line, its newline and end included */
+#define REQUEST_LINE_SIZE 512 /* Maximum size of a line, including its newline and NUL. */
 
 struct request_server;
 struct request;
 
 /*
- * Called on the loop with what a caller said. `line` has no newline and lives as long as the call.
- * The caller waits until request_reply, now or later. If it goes away meanwhile, request_find does
- * not find it any more.
+ * Handles a request on the loop. `line` has no newline and is valid only during the call. The
+ * client waits for request_reply(), which may be called later. If the client disconnects first, the
+ * request is freed and request_find() no longer returns it.
  */
-typedef void (*request_fn)(void *data, struct request *caller, const char *line);
-
-/* Listens at `path`, where an earlier socket is replaced, as long as the program runs. 0 or -errno.
- */
-int request_server_open(struct loop *loop, const char *path, request_fn fn, void *data,
-                        struct request_server **callers);
-
-/* Answers, and ends the connection. `text` has no newline at its end. It is one line, or more for a
- * caller that reads up to the end of the connection. */
-void request_reply(struct request *caller, const char *text);
-/* Gives a caller a number of your choice, not 0, by which it is found again. */
-void request_set_tag(struct request *caller, unsigned mark);
-/* The first caller with that mark; NULL: there is none. */
-struct request *request_find(const struct request_server *callers, unsigned mark);
-
-/* ---- seat.c ---- */
+typedef void (*request_fn)(void *data, struct request *request, const char *line);
 
 /*
- * A lasting connection to a daemon of the cluster. It is made on a thread, since connecting hangs
- * with the daemon, watched on the loop, and made again whenever it is lost. The bus, the quorum and
- * the attribute manager have a seat each.
+ * Listens at `path` until the process exits, replacing any existing socket. Returns 0 or a negative
+ * errno value.
+ */
+int request_server_open(struct loop *loop, const char *path, request_fn fn, void *data,
+                        struct request_server **server);
+
+/*
+ * Sends `text` and a newline, closes the connection, and frees the request. The text may have
+ * several lines if the client reads until end of file.
+ */
+void request_reply(struct request *request, const char *text);
+/* Tags a request with a non-zero number for request_find(). */
+void request_set_tag(struct request *request, unsigned tag);
+/* Returns the oldest pending request with this tag, or NULL. */
+struct request *request_find(const struct request_server *server, unsigned tag);
+
+/* ---- reconnector.c ---- */
+
+/*
+ * A reconnector maintains a connection to a cluster daemon. It connects on a thread, because
+ * connecting blocks while the daemon hangs. It then watches the connection on the loop, and
+ * reconnects whenever it is lost. The CPG group, the quorum service and the attribute manager each
+ * use one.
  */
 struct reconnector;
 
-/* The connection itself is the owner's. Either the thread or the loop uses it, never both. */
+/* The owner holds the connection itself. The thread and the loop never use it at the same time. */
 struct reconnector_ops {
-    /* On the thread: the descriptor, or -errno. */
+    /* Connects, on the thread. Returns the descriptor to watch, or a negative errno value. */
     int (*open)(void *owner);
-    /* On the thread: closes what `open` has left, also where it failed. */
+    /* Cleans up after `open`, on the thread, even if that failed. */
     void (*close)(void *owner);
-    /* On the loop: reads a little of what is there. 0; less than 0: the connection is lost. */
+    /*
+     * Processes some pending input, on the loop. Returns 0, or a negative errno value if the
+     * connection is lost.
+     */
     int (*read)(void *owner);
-    /* On the loop: the connection stands. May be NULL. */
+    /* Reports on the loop that the connection is established. This may be NULL. */
     void (*up)(void *owner);
-    /* On the loop: there is no connection, and attempts go on. Called once until the next `up`,
-     * also if the first attempt fails. -ETIMEDOUT: the daemon does not answer; otherwise why. */
+    /*
+     * Reports on the loop that the connection was lost or the first attempt failed. It is called
+     * once per outage, while attempts continue. `rc` is -ETIMEDOUT if the daemon does not respond.
+     */
     void (*down)(void *owner, int rc);
 };
 
-/* Begins to connect. `owner` lives as long as the program. Nothing is called before this returns.
+/*
+ * Starts connecting. `owner` must live until the process exits. No callback runs on the loop before
+ * this function returns.
  */
-struct reconnector *reconnector_new(struct loop *loop, const struct reconnector_ops *kind,
+struct reconnector *reconnector_new(struct loop *loop, const struct reconnector_ops *ops,
                                     void *owner);
-/* The loop may use the connection now, for what cannot block. */
+/* Returns true if the loop may currently use the connection for non-blocking calls. */
 bool reconnector_is_open(const struct reconnector *reconnector);
 
 /*
- * Uses an open connection for what may block: `call` on the thread, then `done` on the loop. 0 from
- * `call`; less than 0: the connection is lost, and `down` comes after `done`. `down` comes also if
- * there is no result for long, and `up` if there is one after all.
+ * Runs a blocking operation on an open connection: `call` on the thread, then `done` on the loop.
+ * If `call` returns a negative errno value, the connection counts as lost and `down` follows
+ * `done`. If the call takes too long, `down` is called meanwhile, and `up` once it succeeds.
  */
 void reconnector_call(struct reconnector *reconnector, int (*call)(void *owner),
                       void (*done)(void *owner, int rc));

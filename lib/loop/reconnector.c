@@ -1,117 +1,117 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A lasting connection to a daemon, which a thread opens again when it is lost. While the thread
- * has the connection, the loop does not watch its descriptor.
+ * Maintains a connection to a daemon, and reopens it on a thread when it is lost. The loop does not
+ * watch the descriptor while the thread uses the connection.
  */
 
 #include "lib/base/util.h"
 #include "lib/loop/loop.h"
 #include <errno.h>
 
-#define LATE_MS  2000 /* then `down` is told that the daemon does not answer */
-#define RETRY_MS 250  /* from a failure to the next attempt */
+#define TIMEOUT_MS 2000 /* After this long, the daemon is reported as unresponsive. */
+#define RETRY_MS   250  /* Delay between connection attempts. */
 
 struct reconnector {
     struct loop *loop;
-    const struct reconnector_ops *kind;
+    const struct reconnector_ops *ops;
     void *owner;
     struct worker *worker;
-    struct loop_timer *retry, *late;
+    struct loop_timer *retry, *timeout;
     int fd;
-    struct loop_watch *watch; /* NULL: there is no connection, or the thread has it */
-    bool told_down;
-    int (*run)(void *owner);           /* of the call that the thread makes */
-    void (*done)(void *owner, int rc); /* NULL: it makes none, or connects */
+    struct loop_watch *watch; /* NULL while disconnected or while the thread uses the connection. */
+    bool reported_down;
+    int (*call)(void *owner);          /* The operation passed to reconnector_call(). */
+    void (*done)(void *owner, int rc); /* NULL unless such an operation is in progress. */
 };
 
-static void tell_down(struct reconnector *reconnector, int rc)
+static void report_down(struct reconnector *reconnector, int rc)
 {
-    if (!reconnector->told_down)
-        reconnector->kind->down(reconnector->owner, rc);
-    reconnector->told_down = true;
+    if (!reconnector->reported_down)
+        reconnector->ops->down(reconnector->owner, rc);
+    reconnector->reported_down = true;
 }
 
-static void is_late(void *data)
+static void on_timeout(void *data)
 {
-    tell_down(data, -ETIMEDOUT);
+    report_down(data, -ETIMEDOUT);
 }
 
-/* The thread closes it before it connects again. */
-static void lose(struct reconnector *reconnector, int rc)
+/* Handles a lost connection. The thread closes it before the next attempt. */
+static void handle_disconnect(struct reconnector *reconnector, int rc)
 {
     loop_watch_free(steal_pointer(&reconnector->watch));
-    tell_down(reconnector, rc);
+    report_down(reconnector, rc);
     loop_timer_start(reconnector->retry, RETRY_MS);
 }
 
-static void ready(void *data)
+static void on_readable(void *data)
 {
     struct reconnector *reconnector = data;
-    struct pollfd now = {.fd = reconnector->fd, .events = POLLIN};
-    int rc = reconnector->kind->read(reconnector->owner);
+    struct pollfd entry = {.fd = reconnector->fd, .events = POLLIN};
+    int rc = reconnector->ops->read(reconnector->owner);
 
-    if (rc == 0 && poll(&now, 1, 0) == 1 && !(now.revents & POLLIN))
-        rc = -ENOTCONN; /* the other side's end, all read */
+    if (rc == 0 && poll(&entry, 1, 0) == 1 && !(entry.revents & POLLIN))
+        rc = -ENOTCONN; /* The peer has closed the connection, and all input has been read. */
     if (rc)
-        lose(reconnector, rc);
+        handle_disconnect(reconnector, rc);
 }
 
-/* ---- on the thread, and what came of it ---- */
+/* ---- Work on the thread ---- */
 
-static int run(void *data)
+static int run_job(void *data)
 {
     struct reconnector *reconnector = data;
 
     if (reconnector->done)
-        return reconnector->run(reconnector->owner);
-    reconnector->kind->close(reconnector->owner);
-    reconnector->fd = reconnector->kind->open(reconnector->owner);
+        return reconnector->call(reconnector->owner);
+    reconnector->ops->close(reconnector->owner);
+    reconnector->fd = reconnector->ops->open(reconnector->owner);
     if (reconnector->fd >= 0)
         return 0;
-    reconnector->kind->close(reconnector->owner);
+    reconnector->ops->close(reconnector->owner);
     return reconnector->fd;
 }
 
-static void run_done(void *data, int rc)
+static void on_job_done(void *data, int rc)
 {
     struct reconnector *reconnector = data;
     void (*done)(void *owner, int rc) = steal_pointer(&reconnector->done);
 
-    loop_timer_stop(reconnector->late);
+    loop_timer_stop(reconnector->timeout);
     if (!rc)
-        rc = loop_watch_new(reconnector->loop, reconnector->fd, POLLIN, ready, reconnector,
+        rc = loop_watch_new(reconnector->loop, reconnector->fd, POLLIN, on_readable, reconnector,
                             &reconnector->watch);
     if (done)
-        done(reconnector->owner, rc); /* may call again */
+        done(reconnector->owner, rc); /* The callback may start another call. */
     if (rc) {
-        lose(reconnector, rc);
-    } else if (!done || reconnector->told_down) {
-        reconnector->told_down = false;
-        if (reconnector->kind->up)
-            reconnector->kind->up(reconnector->owner);
+        handle_disconnect(reconnector, rc);
+    } else if (!done || reconnector->reported_down) {
+        reconnector->reported_down = false;
+        if (reconnector->ops->up)
+            reconnector->ops->up(reconnector->owner);
     }
 }
 
-static void start(void *data)
+static void start_job(void *data)
 {
     struct reconnector *reconnector = data;
 
-    loop_timer_start(reconnector->late, LATE_MS);
-    (void)worker_start(reconnector->worker, run, run_done); /* it is free: the seat was open */
+    loop_timer_start(reconnector->timeout, TIMEOUT_MS);
+    (void)worker_start(reconnector->worker, run_job, on_job_done); /* The worker is idle here. */
 }
 
-/* ---- for the owner ---- */
+/* ---- Public functions ---- */
 
-struct reconnector *reconnector_new(struct loop *loop, const struct reconnector_ops *kind,
+struct reconnector *reconnector_new(struct loop *loop, const struct reconnector_ops *ops,
                                     void *owner)
 {
     struct reconnector *reconnector = xcalloc(1, sizeof(*reconnector));
 
-    *reconnector = (struct reconnector){.loop = loop, .kind = kind, .owner = owner};
-    reconnector->retry = loop_timer_new(loop, start, reconnector);
-    reconnector->late = loop_timer_new(loop, is_late, reconnector);
+    *reconnector = (struct reconnector){.loop = loop, .ops = ops, .owner = owner};
+    reconnector->retry = loop_timer_new(loop, start_job, reconnector);
+    reconnector->timeout = loop_timer_new(loop, on_timeout, reconnector);
     reconnector->worker = worker_new(loop, reconnector);
-    start(reconnector);
+    start_job(reconnector);
     return reconnector;
 }
 
@@ -124,7 +124,7 @@ void reconnector_call(struct reconnector *reconnector, int (*call)(void *owner),
                       void (*done)(void *owner, int rc))
 {
     loop_watch_free(steal_pointer(&reconnector->watch));
-    reconnector->run = call;
+    reconnector->call = call;
     reconnector->done = done;
-    start(reconnector);
+    start_job(reconnector);
 }

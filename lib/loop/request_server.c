@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A companion's unix socket, at which others ask by a line. A line fits a socket's buffer, so no
- * answer waits. A caller who does not read until the buffer is full is disconnected. Callers are
- * few: one above the limit takes the place of the oldest that has asked nothing yet. If all have
- * asked, it is turned away and asks again.
+ * Serves one-line requests on a helper daemon's Unix socket.
+ *
+ * A reply fits into the socket buffer, so sending never blocks, and a client whose buffer is full
+ * is disconnected. The number of connections is limited. At the limit, a new connection evicts the
+ * oldest one that has not sent a request yet. If there is none, the new connection is closed and
+ * its client must retry.
  */
 #include "lib/loop/loop.h"
 
@@ -14,14 +16,14 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#define CALLERS_MAX 8
+#define CONNECTIONS_MAX 8
 
 struct request {
-    struct request_server *callers;
+    struct request_server *server;
     struct loop_watch *input;
     int fd;
-    bool waits; /* its line was taken */
-    unsigned mark;
+    bool is_dispatched; /* The request was passed to the handler. */
+    unsigned tag;
     size_t length;
     char line[REQUEST_LINE_SIZE];
 };
@@ -31,91 +33,108 @@ struct request_server {
     int fd;
     request_fn fn;
     void *data;
-    /* The oldest first, and NULL. One too many has a place until it is turned away. */
-    struct request *caller[CALLERS_MAX + 2];
+    /* Oldest first, and NULL-terminated. */
+    struct request *requests[CONNECTIONS_MAX + 1];
 };
 
-static void caller_end(struct request *caller)
+static void request_close(struct request *request)
 {
-    struct request **place = caller->callers->caller;
+    struct request **slot = request->server->requests;
 
-    while (*place != caller)
-        place++;
-    for (; *place; place++)
-        place[0] = place[1];
-    loop_watch_free(caller->input);
-    close(caller->fd);
-    free(caller);
+    while (*slot != request)
+        slot++;
+    for (; *slot; slot++)
+        slot[0] = slot[1];
+    loop_watch_free(request->input);
+    close(request->fd);
+    free(request);
 }
 
-void request_reply(struct request *caller, const char *text)
+void request_reply(struct request *request, const char *text)
 {
     cleanup_free char *lines = xasprintf("%s\n", text);
     ssize_t length = (ssize_t)strlen(lines);
 
-    if (send(caller->fd, lines, (size_t)length, MSG_NOSIGNAL | MSG_DONTWAIT) != length)
+    if (send(request->fd, lines, (size_t)length, MSG_NOSIGNAL | MSG_DONTWAIT) != length)
         log_debug("a caller went away before its answer: %s", strerror(errno));
-    caller_end(caller);
+    request_close(request);
 }
 
-void request_set_tag(struct request *caller, unsigned mark)
+void request_set_tag(struct request *request, unsigned tag)
 {
-    caller->mark = mark;
+    request->tag = tag;
 }
 
-struct request *request_find(const struct request_server *callers, unsigned mark)
+struct request *request_find(const struct request_server *server, unsigned tag)
 {
-    struct request *const *caller = callers->caller;
+    struct request *const *request = server->requests;
 
-    while (*caller && (*caller)->mark != mark)
-        caller++;
-    return *caller;
+    while (*request && (*request)->tag != tag)
+        request++;
+    return *request;
 }
 
-static void caller_read(void *data)
+static void on_readable(void *data)
 {
-    struct request *caller = data;
-    size_t space = sizeof(caller->line) - 1 - caller->length;
-    ssize_t got = recv(caller->fd, caller->line + caller->length, space, MSG_DONTWAIT);
+    struct request *request = data;
+    size_t space = sizeof(request->line) - 1 - request->length;
+    ssize_t received = recv(request->fd, request->line + request->length, space, MSG_DONTWAIT);
     char *end;
 
-    if (got < 0 && (errno == EAGAIN || errno == EINTR))
+    if (received < 0 && (errno == EAGAIN || errno == EINTR))
         return;
-    if (got <= 0 || caller->waits) {
-        caller_end(caller);
+    if (received <= 0 || request->is_dispatched) {
+        request_close(request);
         return;
     }
-    caller->length += (size_t)got;
-    caller->line[caller->length] = '\0';
-    end = strchr(caller->line, '\n');
+    request->length += (size_t)received;
+    request->line[request->length] = '\0';
+    end = strchr(request->line, '\n');
     if (end) {
         *end = '\0';
-        caller->waits = true;
-        caller->callers->fn(caller->callers->data, caller, caller->line);
-    } else if (caller->length == sizeof(caller->line) - 1) {
-        caller_end(caller);
+        request->is_dispatched = true;
+        request->server->fn(request->server->data, request, request->line);
+    } else if (request->length == sizeof(request->line) - 1) {
+        request_close(request);
     }
 }
 
-static void accept_caller(void *data)
+static bool is_full(const struct request_server *server)
 {
-    struct request_server *callers = data;
-    struct request *caller, **place = callers->caller;
-    int fd = accept4(callers->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    return server->requests[CONNECTIONS_MAX - 1] != NULL;
+}
+
+/* Closes the oldest connection that has not sent a request yet, if there is one. */
+static void evict_idle_connection(struct request_server *server)
+{
+    for (struct request **slot = server->requests; *slot; slot++) {
+        if (!(*slot)->is_dispatched) {
+            request_close(*slot);
+            return;
+        }
+    }
+}
+
+static void accept_connection(void *data)
+{
+    struct request_server *server = data;
+    struct request *request, **slot = server->requests;
+    int fd = accept4(server->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
     if (fd < 0)
         return;
-    while (callers->caller[CALLERS_MAX - 1] && *place && (*place)->waits)
-        place++;
-    if (callers->caller[CALLERS_MAX - 1] && *place)
-        caller_end(*place);
-    while (*place)
-        place++;
-    caller = *place = xcalloc(1, sizeof(*caller));
-    *caller = (struct request){.callers = callers, .fd = fd};
-    if (place == &callers->caller[CALLERS_MAX] ||
-        loop_watch_new(callers->loop, fd, POLLIN, caller_read, caller, &caller->input))
-        caller_end(caller);
+    if (is_full(server))
+        evict_idle_connection(server);
+    if (is_full(server)) {
+        close(fd);
+        return;
+    }
+    while (*slot)
+        slot++;
+    request = *slot = xcalloc(1, sizeof(*request));
+    *request = (struct request){.server = server, .fd = fd};
+    if (loop_watch_new(server->loop, fd, POLLIN, on_readable, request, &request->input))
+        request_close(request);
 }
 
 static int listen_at(const char *path)
@@ -126,7 +145,8 @@ static int listen_at(const char *path)
     if (fd < 0)
         return fd;
     (void)file_remove(path);
-    if (bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0 && listen(fd, CALLERS_MAX) == 0)
+    if (bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0 &&
+        listen(fd, CONNECTIONS_MAX) == 0)
         return fd;
     int rc = -errno;
     close(fd);
@@ -134,14 +154,14 @@ static int listen_at(const char *path)
 }
 
 int request_server_open(struct loop *loop, const char *path, request_fn fn, void *data,
-                        struct request_server **callers)
+                        struct request_server **server)
 {
     int fd = listen_at(path);
     struct loop_watch *input;
 
     if (fd < 0)
         return fd;
-    *callers = xcalloc(1, sizeof(**callers));
-    **callers = (struct request_server){.loop = loop, .fd = fd, .fn = fn, .data = data};
-    return loop_watch_new(loop, fd, POLLIN, accept_caller, *callers, &input);
+    *server = xcalloc(1, sizeof(**server));
+    **server = (struct request_server){.loop = loop, .fd = fd, .fn = fn, .data = data};
+    return loop_watch_new(loop, fd, POLLIN, accept_connection, *server, &input);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A detached thread for each call. `rc` is the thread's until that has written to `event`.
+ * Each call runs on its own detached thread. The thread owns `rc` until it has signalled the
+ * eventfd.
  */
 #include "lib/loop/loop.h"
 
@@ -11,7 +12,7 @@
 
 struct worker {
     void *data;
-    int event; /* readable: the call is over */
+    int event; /* Becomes readable when the call has finished. */
     bool is_busy;
     worker_run_fn run;
     worker_done_fn done;
@@ -24,11 +25,11 @@ static void *run_call(void *data)
 
     pthread_detach(pthread_self());
     worker->rc = worker->run(worker->data);
-    (void)eventfd_write(worker->event, 1); /* a counter of 64 bits is never full */
+    (void)eventfd_write(worker->event, 1); /* The 64-bit counter cannot overflow. */
     return NULL;
 }
 
-static void call_is_over(void *data)
+static void on_call_finished(void *data)
 {
     struct worker *worker = data;
     eventfd_t count;
@@ -36,7 +37,7 @@ static void call_is_over(void *data)
     if (eventfd_read(worker->event, &count) < 0)
         return;
     worker->is_busy = false;
-    worker->done(worker->data, worker->rc); /* may start another */
+    worker->done(worker->data, worker->rc); /* The callback may start another call. */
 }
 
 struct worker *worker_new(struct loop *loop, void *data)
@@ -46,7 +47,7 @@ struct worker *worker_new(struct loop *loop, void *data)
 
     worker->data = data;
     worker->event = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-    if (loop_watch_new(loop, worker->event, POLLIN, call_is_over, worker, &watch) < 0)
+    if (loop_watch_new(loop, worker->event, POLLIN, on_call_finished, worker, &watch) < 0)
         abort();
     return worker;
 }
