@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A seat in a group of corosync (CPG): messages to all members, oneself included, which all of them
- * get in the same order, with the changes of membership in that same stream.
+ * Membership in a corosync closed process group (CPG). Messages go to all members, including the
+ * sender. All members receive messages and membership changes in the same order.
  */
 #ifndef RHA_LIB_COROSYNC_CPG_GROUP_H
 #define RHA_LIB_COROSYNC_CPG_GROUP_H
@@ -9,45 +9,61 @@
 #include "lib/loop/loop.h"
 
 #define CPG_GROUP_MESSAGE_MAX 8192
-#define CPG_GROUP_WINDOW      64 /* own messages under way before cpg_group_send says -EAGAIN */
+#define CPG_GROUP_WINDOW      64 /* Limit on our own messages in flight. */
 
 struct cpg_group;
 
-struct cpg_group_member { /* a process that joined the group */
-    uint32_t node;        /* corosync's node id */
+struct cpg_group_member { /* A process that has joined the group. */
+    uint32_t node;        /* Corosync node ID. */
     uint32_t pid;
 };
 
-/* On the loop, in the order of the bus. Pointers live as long as the call. Each may be NULL. */
+/*
+ * These run on the loop, in delivery order, and each may be NULL. Pointer arguments are valid only
+ * during the call.
+ */
 struct cpg_group_events {
-    /* Connected; what comes now is of a new stream. `self`: as we are known in it. */
+    /*
+     * The connection is established and a new stream of events begins. `self` is our identity in
+     * it.
+     */
     void (*up)(void *data, struct cpg_group_member self);
     /*
-     * No bus: corosync is gone (-ENOTCONN), does not let us in (-EACCES), does not answer
-     * (-ETIMEDOUT). What was sent and has not come back may or may not have reached the others.
-     * It goes on trying, then tells `up`.
+     * The connection is unavailable: corosync is not running (-ENOTCONN), denies access (-EACCES),
+     * or does not respond (-ETIMEDOUT). Messages that have not been delivered back to us may or may
+     * not have reached the other members. Connection attempts continue until `up` is called.
      */
     void (*down)(void *data, int rc);
-    /* The ring, at first (after `members`, as corosync has it) and at each change, with all nodes
-     * in it, in the group or not. It says nothing of quorum, which names the ring alike. */
+    /*
+     * Reports the ring and all of its nodes, whether or not they are in the group. It is called
+     * after the initial `members` and on every change. It implies nothing about quorum, but the
+     * quorum service uses the same ring numbers.
+     */
     void (*ring)(void *data, uint64_t ring, const uint32_t *nodes, size_t count);
-    /* Who is in the group now, a node for each process. We are in it from the first call after `up`
-     * that names us. Of who left, the node may be gone or the process only: `ring` tells. */
+    /*
+     * Reports the current members, with one node ID per process. We are a member from the first
+     * call after `up` that lists us. When a member leaves, `ring` shows whether its node left too.
+     */
     void (*members)(void *data, const uint32_t *nodes, size_t count);
     void (*message)(void *data, struct cpg_group_member from, const void *bytes, size_t length);
 };
 
-/* Takes a seat in the group `name`, and takes it again whenever corosync was gone, as long as the
- * program runs. Nothing is called before this returns. */
+/*
+ * Joins the group `name`, and rejoins it whenever corosync restarts, until the process exits. No
+ * callback runs before this function returns.
+ */
 struct cpg_group *cpg_group_open(struct loop *loop, const char *name,
                                  const struct cpg_group_events *events, void *data);
 /*
- * Never blocks. 0: it will come back by `message`, unless `down` comes first. -ENOTCONN: no bus.
- * -EMSGSIZE. -EAGAIN: not taken: CPG_GROUP_WINDOW messages of ours have not come back, or corosync
- * is busy with a change of the ring; try again later, in an order of your own.
+ * Queues a message without blocking. Returns:
+ *   - 0 if it will be delivered back through `message`, unless `down` is called first;
+ *   - -ENOTCONN if there is no connection;
+ *   - -EMSGSIZE if it exceeds CPG_GROUP_MESSAGE_MAX;
+ *   - -EAGAIN if CPG_GROUP_WINDOW messages are in flight or corosync is busy with a ring change.
+ *     The caller must retry later, and is responsible for the order of retries.
  *
- * Taken is not sent: while the ring changes, or with a corosync that is stopped, messages wait, and
- * go out late; what must not be believed late carries the time at which it was sent.
+ * A queued message can be delayed by a ring change or a stopped corosync. A message that must not
+ * be trusted when it is late has to carry its send time.
  */
 int cpg_group_send(struct cpg_group *group, const void *bytes, size_t length);
 

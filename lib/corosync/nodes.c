@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * corosync's node list from cmap (cmap_keys(7)): it numbers the nodes from 0, and each has a
- * `ring0_addr`. Also: totem's timers, which links are up, DNS look-ups.
+ * Reads the node list, totem timers and link states from cmap (see cmap_keys(7)). Entries of the
+ * node list are numbered from 0, and each has a `ring0_addr`.
  */
 #include "lib/corosync/nodes.h"
 
@@ -14,8 +14,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define LIST      "nodelist.node"
-#define LINKS_MAX 8 /* of knet, to a node */
+#define NODE_LIST "nodelist.node"
+#define LINKS_MAX 8 /* Maximum number of knet links per node. */
 
 #define FUNCTIONS(USE)                                                                             \
     USE(cmap_finalize)                                                                             \
@@ -33,16 +33,20 @@ static struct library library = {
     .functions = &corosync,
 };
 
-/* -ENOTCONN: there is no corosync, or it does not run. */
-static int map_open(cmap_map_t map, cmap_handle_t *handle)
+/* Opens a map. Returns -ENOTCONN if corosync is not installed or not running. */
+static int open_map(cmap_map_t map, cmap_handle_t *handle)
 {
-    return library_load(&library) ? corosync_error(corosync.cmap_initialize_map(handle, map))
-                                  : -ENOTCONN;
+    if (!library_load(&library))
+        return -ENOTCONN;
+    return corosync_error(corosync.cmap_initialize_map(handle, map));
 }
 
-/* As LIST.NUMBER.FIELD. 0; -ENOENT: there is no such key; -errno. */
-static int text_read(cmap_handle_t handle, const char *list, uint32_t number, const char *field,
-                     char text[256])
+/*
+ * Reads the key <list>.<number>.<field>. Returns 0, -ENOENT if it does not exist, or another
+ * negative errno value.
+ */
+static int read_string(cmap_handle_t handle, const char *list, uint32_t number, const char *field,
+                       char text[256])
 {
     char key[CMAP_KEYNAME_MAXLEN + 1];
     cleanup_free char *found = NULL;
@@ -100,46 +104,56 @@ bool address_is_name_of(const char *address, const char *node)
     return strncmp(address, node, length) == 0 && (!address[length] || address[length] == '.');
 }
 
-/* As Pacemaker does: an address that is a name names the node too. -ENOENT: the list has no such
- * place. */
-static int node_read(cmap_handle_t handle, uint32_t place, struct node *node)
+/*
+ * Reads one entry of the node list, or returns -ENOENT past its end. As in Pacemaker, a node
+ * without a name is named after its address.
+ */
+static int read_node(cmap_handle_t handle, uint32_t position, struct node *node)
 {
     char key[CMAP_KEYNAME_MAXLEN + 1], links[256], number[sizeof(node->address)];
-    int rc = text_read(handle, LIST, place, "ring0_addr", node->address);
+    int rc = read_string(handle, NODE_LIST, position, "ring0_addr", node->address);
 
     if (rc)
         return rc;
-    if (text_read(handle, LIST, place, "name", node->name)) {
+    if (read_string(handle, NODE_LIST, position, "name", node->name)) {
         snprintf(node->name, sizeof(node->name), "%s", node->address);
         node->is_unnamed = address_is_number(node->address);
     }
-    snprintf(key, sizeof(key), LIST ".%u.nodeid", place);
+    snprintf(key, sizeof(key), NODE_LIST ".%u.nodeid", position);
     (void)corosync.cmap_get_uint32(handle, key, &node->id);
-    snprintf(key, sizeof(key), LIST ".%u.quorum_votes", place);
+    snprintf(key, sizeof(key), NODE_LIST ".%u.quorum_votes", position);
     if (corosync.cmap_get_uint32(handle, key, &node->configured_votes) != CS_OK)
         node->configured_votes = 1;
-    /* corosync looked the name up when it started, and knows the number also while DNS is away. */
-    if (text_read(handle, "runtime.members", node->id, "ip", links) == 0 &&
+    /*
+     * corosync resolved the name at startup, so it knows the address even while DNS is unavailable.
+     */
+    if (read_string(handle, "runtime.members", node->id, "ip", links) == 0 &&
         sscanf(links, "r(0) ip(%255[^)])", number) == 1 && address_is_number(number))
         snprintf(node->address, sizeof(node->address), "%s", number);
     return 0;
 }
 
-/* Finds this node by its id, or by its place if the list has no ids or votequorum does not run. */
-static size_t local_find(cmap_handle_t handle, const struct nodes *nodes)
+/*
+ * Finds the local node by its ID, or by its position if the list has no IDs or votequorum is not
+ * running.
+ */
+static size_t find_local_node(cmap_handle_t handle, const struct nodes *nodes)
 {
-    uint32_t id = 0, place = UINT32_MAX;
+    uint32_t id = 0, position = UINT32_MAX;
 
     (void)corosync.cmap_get_uint32(handle, "runtime.votequorum.this_node_id", &id);
     for (size_t i = 0; id && i < nodes->count; i++)
         if (nodes->node[i].id == id)
             return i;
-    (void)corosync.cmap_get_uint32(handle, "nodelist.local_node_pos", &place);
-    return place < nodes->count ? place : SIZE_MAX;
+    (void)corosync.cmap_get_uint32(handle, "nodelist.local_node_pos", &position);
+    return position < nodes->count ? position : SIZE_MAX;
 }
 
-/* votequorum(5), corosync.conf(5). Times are those in force, with what token_coefficient adds. */
-static void settings_read(cmap_handle_t handle, struct nodes *nodes)
+/*
+ * Reads the quorum provider and the effective timeouts, which include token_coefficient. See
+ * votequorum(5) and corosync.conf(5).
+ */
+static void read_settings(cmap_handle_t handle, struct nodes *nodes)
 {
     cleanup_free char *provider = NULL;
     uint32_t token = 0, consensus = 0;
@@ -152,38 +166,48 @@ static void settings_read(cmap_handle_t handle, struct nodes *nodes)
     nodes->has_votequorum = str_eq(provider, "corosync_votequorum");
 }
 
+static int read_node_list(cmap_handle_t handle, struct nodes *nodes)
+{
+    for (;;) {
+        struct node node = {0};
+        int rc = read_node(handle, (uint32_t)nodes->count, &node);
+
+        if (rc)
+            return rc == -ENOENT ? 0 : rc;
+        if (nodes->count == NODES_MAX)
+            return -E2BIG;
+        nodes->node[nodes->count++] = node;
+    }
+}
+
 int nodes_read(struct nodes *nodes)
 {
-    struct node node = {0};
     cmap_handle_t handle;
-    int rc = map_open(CMAP_MAP_ICMAP, &handle);
+    int rc = open_map(CMAP_MAP_ICMAP, &handle);
 
     *nodes = (struct nodes){.local = SIZE_MAX};
     if (rc)
         return rc;
-    while (!(rc = node_read(handle, (uint32_t)nodes->count, &node)) && nodes->count < NODES_MAX) {
-        nodes->node[nodes->count++] = node;
-        node = (struct node){0};
-    }
-    if (rc == -ENOENT) {
-        nodes->local = local_find(handle, nodes);
-        settings_read(handle, nodes);
+    rc = read_node_list(handle, nodes);
+    if (!rc) {
+        nodes->local = find_local_node(handle, nodes);
+        read_settings(handle, nodes);
     }
     corosync.cmap_finalize(handle);
-    return rc == -ENOENT ? 0 : rc ? rc : -E2BIG;
+    return rc;
 }
 
 int nodes_read_cluster_identity(char **name, char **identity)
 {
     cmap_handle_t handle;
-    int rc = map_open(CMAP_MAP_ICMAP, &handle);
+    int rc = open_map(CMAP_MAP_ICMAP, &handle);
 
     *name = *identity = NULL;
     if (rc)
         return rc;
     (void)corosync.cmap_get_string(handle, "totem.cluster_name", name);
     if (corosync.cmap_get_string(handle, "totem.cluster_uuid", identity) != CS_OK)
-        rc = corosync_error(corosync.cmap_get_string(handle, LIST ".0.ring0_addr", identity));
+        rc = corosync_error(corosync.cmap_get_string(handle, NODE_LIST ".0.ring0_addr", identity));
     corosync.cmap_finalize(handle);
     return rc;
 }
@@ -199,34 +223,42 @@ const struct node *nodes_find(const struct nodes *nodes, const char *name)
     return NULL;
 }
 
-/* 0; 1: there is such a link; -errno. */
-static int link_read(cmap_handle_t handle, uint32_t node, int link, bool *reached)
+/*
+ * Sets *reachable if the link is up. Returns 1 if the link exists, 0 if not, or a negative errno
+ * value.
+ */
+static int read_link(cmap_handle_t handle, uint32_t node, int link, bool *reachable)
 {
     char key[CMAP_KEYNAME_MAXLEN + 1];
-    uint64_t is_up = 0; /* its width differs between versions */
+    uint64_t is_up = 0; /* The width of this value differs between corosync versions. */
     size_t size = sizeof(is_up);
     cmap_value_types_t type;
     cs_error_t error;
 
     snprintf(key, sizeof(key), "stats.knet.node%u.link%d.connected", node, link);
     error = corosync.cmap_get(handle, key, &is_up, &size, &type);
-    *reached = *reached || is_up;
-    return error == CS_ERR_NOT_EXIST ? 0 : error == CS_OK ? 1 : corosync_error(error);
+    if (is_up)
+        *reachable = true;
+    if (error == CS_ERR_NOT_EXIST)
+        return 0;
+    return error == CS_OK ? 1 : corosync_error(error);
 }
 
-int nodes_connected(const struct nodes *nodes, bool reached[NODES_MAX])
+int nodes_connected(const struct nodes *nodes, bool reachable[NODES_MAX])
 {
     cmap_handle_t handle;
-    int links = 0, rc = map_open(CMAP_MAP_STATS, &handle);
+    int links = 0, rc = open_map(CMAP_MAP_STATS, &handle);
 
     if (rc)
         return rc;
-    memset(reached, 0, nodes->count * sizeof(*reached));
+    memset(reachable, 0, nodes->count * sizeof(*reachable));
     for (size_t i = 0; rc >= 0 && i < nodes->count * LINKS_MAX; i++) {
-        rc = link_read(handle, nodes->node[i / LINKS_MAX].id, (int)(i % LINKS_MAX),
-                       &reached[i / LINKS_MAX]);
+        rc = read_link(handle, nodes->node[i / LINKS_MAX].id, (int)(i % LINKS_MAX),
+                       &reachable[i / LINKS_MAX]);
         links += rc > 0;
     }
     corosync.cmap_finalize(handle);
-    return rc < 0 ? rc : links ? 0 : -ENOTSUP;
+    if (rc < 0)
+        return rc;
+    return links > 0 ? 0 : -ENOTSUP;
 }

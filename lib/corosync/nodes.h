@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The cluster's nodes and their addresses, from corosync's cmap (nodelist.node.N.*). Reading hangs
- * with the local corosync: only for actions that may wait, never for a recurring monitor.
+ * The cluster's nodes and their addresses, from corosync's cmap (nodelist.node.N.*). Reading blocks
+ * while the local corosync hangs, so a recurring monitor must never do it.
  */
 #ifndef RHA_LIB_COROSYNC_NODES_H
 #define RHA_LIB_COROSYNC_NODES_H
@@ -10,43 +10,55 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define NODES_MAX 128 /* as many as fit into one of corosync's groups */
+#define NODES_MAX 128 /* The maximum size of a CPG group. */
 
 struct node {
     uint32_t id;
-    char name[256];    /* nodelist's name; ring0_addr where it has none */
-    char address[256]; /* the number that corosync uses on link 0; ring0_addr until it has met it */
-    bool is_unnamed;   /* the list has no name, and `name` is a number: see cib_name_nodes() */
-    uint32_t configured_votes; /* quorum_votes of the node list; votes.h has the value in force */
+    char name[256]; /* Name from the node list, or ring0_addr if there is none. */
+    /* Numeric address that corosync uses on link 0, or ring0_addr until it has seen the node. */
+    char address[256];
+    bool is_unnamed; /* `name` is only a numeric address; see cib_name_nodes(). */
+    /* quorum_votes from the node list. See votes.h for the effective value. */
+    uint32_t configured_votes;
 };
 
 struct nodes {
     size_t count;
     struct node node[NODES_MAX];
-    size_t local;            /* index of this node; SIZE_MAX: not known */
-    uint32_t ring_change_ms; /* totem's token + consensus as in force; 0: not known */
-    uint32_t token_ms;       /* the token of that */
-    bool has_votequorum;     /* It is the quorum provider, so votes_read() can ask it. */
+    size_t local;            /* Index of the local node, or SIZE_MAX if unknown. */
+    uint32_t ring_change_ms; /* Effective token plus consensus timeout, or 0 if unknown. */
+    uint32_t token_ms;       /* Effective token timeout. */
+    bool has_votequorum;     /* votequorum is the quorum provider, so votes_read() works. */
 };
 
-/* 0; -ENOTCONN: no corosync here (no cluster, or a remote node); -EAGAIN: corosync is busy; -errno.
+/*
+ * Reads the node list. Returns 0, -ENOTCONN if corosync does not run here (no cluster, or a remote
+ * node), -EAGAIN if it is busy, or another negative errno value.
  */
 int nodes_read(struct nodes *nodes);
-/* Whether it is one of IPv4 or IPv6, and no name. */
+/* Returns true for a numeric IPv4 or IPv6 address. */
 bool address_is_number(const char *address);
-/* Whether it is that node's name, with or without a domain. */
+/* Returns true if `address` is the node's name, with or without a domain. */
 bool address_is_name_of(const char *address, const char *node);
-/* Replaces an address that is a name by its number. 0; -EAGAIN: the name cannot be looked up now,
- * and stays. Asks DNS. */
-int address_resolve(char *address, size_t size);
-void nodes_resolve(struct nodes *nodes); /* all of them */
-/* Whether one of them has a number in the place of its name. */
-bool nodes_lack_names(const struct nodes *nodes);
-/* Which of them knet, corosync's transport, reaches at this moment, on one link at least. A cut
- * shows after 0.2 to 0.6 s, long before the ring changes. 0; -ENOTSUP: another transport; -errno.
+/*
+ * Replaces a host name with its numeric address, which may query DNS. Returns 0, or -EAGAIN with
+ * the name unchanged if it cannot be resolved now.
  */
-int nodes_connected(const struct nodes *nodes, bool reached[NODES_MAX]);
-/* By its name, or by its address, which was its name as long as Pacemaker had none. */
+int address_resolve(char *address, size_t size);
+/* Calls address_resolve() for every node. */
+void nodes_resolve(struct nodes *nodes);
+/* Returns true if any node has only a numeric address in place of a name. */
+bool nodes_lack_names(const struct nodes *nodes);
+/*
+ * Determines which nodes the knet transport currently reaches on at least one link. A network
+ * partition shows here after 0.2 to 0.6 s, long before the ring changes. Returns 0, -ENOTSUP with
+ * any other transport, or another negative errno value.
+ */
+int nodes_connected(const struct nodes *nodes, bool reachable[NODES_MAX]);
+/*
+ * Finds a node by name, or else by address, which served as its name until Pacemaker knew one.
+ * Returns NULL if there is no match.
+ */
 const struct node *nodes_find(const struct nodes *nodes, const char *name);
 /*
  * Reads the cluster's name, which is NULL if none is set, and a text that distinguishes clusters of

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What corosync's libraries say, in our words.
+ * Converts corosync's ring IDs and error codes.
  */
 #ifndef RHA_LIB_COROSYNC_PRIVATE_H
 #define RHA_LIB_COROSYNC_PRIVATE_H
@@ -10,9 +10,10 @@
 #include <stdint.h>
 
 /*
- * A ring is one membership of corosync's nodes, from one change to the next. Two halves of a cut
- * can have the same sequence number, but never the same representative too. Exact while `seq` is
- * below 2^32: corosync adds 4 a change, so for longer than hardware lasts.
+ * Combines a ring ID into one number. A ring is the membership between two configuration changes.
+ * Both sides of a network partition can have the same sequence number, but never the same
+ * representative as well. The result is unique while `seq` is below 2^32. corosync adds 4 per
+ * change, so that outlasts the hardware.
  */
 static inline uint64_t ring_number(uint32_t representative, uint64_t seq)
 {
@@ -39,7 +40,7 @@ static inline int corosync_error(cs_error_t error)
     case CS_ERR_LIBRARY:
     case CS_ERR_BAD_HANDLE:
         return -ENOTCONN;
-    default: /* its list grows; what is not above is a fault that nobody here can act on */
+    default: /* The caller cannot act on any other error, including those added later. */
         return -EIO;
     }
 }

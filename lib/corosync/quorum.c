@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * libquorum on a seat. Its model 1 (corosync 3.1) names the whole ring in each callback.
+ * Wraps libquorum in a reconnector. Model 1 of its API (corosync 3.1) passes the full ring ID to
+ * each callback.
  */
 #include "lib/corosync/quorum.h"
 
@@ -12,63 +13,66 @@ struct quorum {
     quorum_handle_t handle;
     struct quorum_events events;
     void *data;
-    struct quorum_view view; /* as told last */
-    uint64_t listed;         /* the ring whose nodes were told last */
-    size_t joined;           /* how many of them came from other rings, since a change was told */
-    bool told;               /* of that ring */
+    struct quorum_view view; /* From the last quorum callback. */
+    uint64_t listed_ring;    /* The ring of the last node list callback. */
+    size_t joined; /* Nodes that joined from other rings since the last reported change. */
+    bool reported; /* A change was reported for `listed_ring`. */
 };
 
-/* Of one ring the quorum and the nodes are told by a callback each, in either order. */
-static void tell_change(struct quorum *quorum)
+/*
+ * Reports a change once both the quorum callback and the node list callback have arrived for a
+ * ring. They can come in either order.
+ */
+static void report_change(struct quorum *quorum)
 {
-    if (!quorum->view.ring || quorum->view.ring != quorum->listed)
+    if (!quorum->view.ring || quorum->view.ring != quorum->listed_ring)
         return;
     quorum->view.along = quorum->view.count - quorum->joined;
-    quorum->told = true;
+    quorum->reported = true;
     quorum->events.change(quorum->data, &quorum->view);
 }
 
-static struct quorum *owner_of(quorum_handle_t handle)
+static struct quorum *quorum_from_handle(quorum_handle_t handle)
 {
     const void *context = NULL;
 
     return quorum_context_get(handle, &context) == CS_OK ? (struct quorum *)context : NULL;
 }
 
-static void told_quorum(quorum_handle_t handle, uint32_t quorate, struct quorum_ring_id ring,
-                        uint32_t count, const uint32_t *nodes)
+static void on_quorum(quorum_handle_t handle, uint32_t quorate, struct quorum_ring_id ring,
+                      uint32_t count, const uint32_t *nodes)
 {
-    struct quorum *quorum = owner_of(handle);
+    struct quorum *quorum = quorum_from_handle(handle);
 
     quorum->view = (struct quorum_view){
         .quorate = quorate != 0, .ring = ring_number(ring.nodeid, ring.seq), .count = count};
-    tell_change(quorum);
+    report_change(quorum);
 }
 
-static void told_nodes(quorum_handle_t handle, struct quorum_ring_id ring, uint32_t count,
-                       const uint32_t *nodes, uint32_t joined_count, const uint32_t *joined,
-                       uint32_t left_count, const uint32_t *left)
+static void on_node_list(quorum_handle_t handle, struct quorum_ring_id ring, uint32_t count,
+                         const uint32_t *nodes, uint32_t joined_count, const uint32_t *joined,
+                         uint32_t left_count, const uint32_t *left)
 {
-    struct quorum *quorum = owner_of(handle);
-    uint64_t listed = ring_number(ring.nodeid, ring.seq);
-    bool is_news = listed != quorum->listed;
+    struct quorum *quorum = quorum_from_handle(handle);
+    uint64_t listed_ring = ring_number(ring.nodeid, ring.seq);
+    bool is_new_ring = listed_ring != quorum->listed_ring;
 
-    quorum->listed = listed;
-    /* A sync that was broken off told of newcomers whom the next one takes for granted. */
-    if (quorum->told || joined_count > quorum->joined)
+    quorum->listed_ring = listed_ring;
+    /* An interrupted sync may have listed joining nodes that the next one does not list again. */
+    if (quorum->reported || joined_count > quorum->joined)
         quorum->joined = joined_count;
-    quorum->told = false;
-    if (is_news)
-        tell_change(quorum);
+    quorum->reported = false;
+    if (is_new_ring)
+        report_change(quorum);
 }
 
-/* ---- the seat ---- */
+/* ---- Connection handling ---- */
 
 static int begin_session(void *owner)
 {
     quorum_model_v1_data_t model = {
-        .quorum_notify_fn = told_quorum,
-        .nodelist_notify_fn = told_nodes,
+        .quorum_notify_fn = on_quorum,
+        .nodelist_notify_fn = on_node_list,
     };
     struct quorum *quorum = owner;
     uint32_t type = QUORUM_FREE;
@@ -89,10 +93,10 @@ static void end_session(void *owner)
 {
     const struct quorum *quorum = owner;
 
-    (void)quorum_finalize(quorum->handle); /* which knows whether it is one */
+    (void)quorum_finalize(quorum->handle); /* An invalid handle is harmless here. */
 }
 
-static int read_one(void *owner)
+static int dispatch_one(void *owner)
 {
     const struct quorum *quorum = owner;
     cs_error_t error = quorum_dispatch(quorum->handle, CS_DISPATCH_ONE_NONBLOCKING);
@@ -109,11 +113,11 @@ static void quorum_down(void *owner, int rc)
 
 void quorum_open(struct loop *loop, const struct quorum_events *events, void *data)
 {
-    static const struct reconnector_ops kind = {
-        .open = begin_session, .close = end_session, .read = read_one, .down = quorum_down};
+    static const struct reconnector_ops ops = {
+        .open = begin_session, .close = end_session, .read = dispatch_one, .down = quorum_down};
     struct quorum *quorum = xcalloc(1, sizeof(*quorum));
 
     quorum->events = *events;
     quorum->data = data;
-    (void)reconnector_new(loop, &kind, quorum);
+    (void)reconnector_new(loop, &ops, quorum);
 }

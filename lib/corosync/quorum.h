@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Whether the ring that this node is in is quorate, as corosync tells by callback.
+ * Notifications from corosync about whether the local node's ring is quorate.
  */
 #ifndef RHA_LIB_COROSYNC_QUORUM_H
 #define RHA_LIB_COROSYNC_QUORUM_H
@@ -10,36 +10,38 @@
 #include <stdint.h>
 
 /*
- * What corosync said last, of this ring and of no other. It says so late: a node that is cut off
- * hears of it when token and consensus have run out. A node whose corosync was stopped for a while
- * may never hear that the others had a quorate ring without it. So to be quorate is a necessary
- * condition, and never a sufficient one.
+ * The most recent quorum state, which applies to this ring only. It can be stale: a partitioned
+ * node is notified only after the token and consensus timeouts. A node whose corosync was suspended
+ * may never learn that the others formed a quorate ring without it. Being quorate is therefore a
+ * necessary condition, never a sufficient one.
  */
 struct quorum_view {
     bool quorate;
-    uint64_t ring; /* as the bus names it, so that what both say can be put together */
-    size_t count;  /* members of the ring */
+    uint64_t ring; /* The same number that the CPG group reports for this ring. */
+    size_t count;  /* Number of nodes in the ring. */
     /*
-     * How many members, this node too, came here straight from the ring in which this node was. A
-     * member that was in another one in between does not count.
+     * The number of members, including this node, that came directly from this node's previous
+     * ring. A member that was in another ring in between is not counted.
      */
     size_t along;
 };
 
-/* On the loop. */
+/* These run on the loop. */
 struct quorum_events {
-    /* At first, and at each change of the ring or of being quorate. `view` lives as long as the
-     * call. */
+    /*
+     * Reports the initial state and every change of ring or quorum. `view` is valid only during the
+     * call.
+     */
     void (*change)(void *data, const struct quorum_view *view);
     /*
-     * Could not find out, and what was told before may be wrong now. -ENOTCONN: corosync is gone;
-     * -ETIMEDOUT: it does not answer; -ENOTSUP: it has no quorum provider, so nothing is ever
-     * quorate. Attempts go on until there is a `change` to tell.
+     * Reports that the state is unknown, so the last view may be wrong. `rc` is -ENOTCONN if
+     * corosync is not running, -ETIMEDOUT if it does not respond, or -ENOTSUP if it has no quorum
+     * provider and is therefore never quorate. Attempts continue until `change` is called.
      */
     void (*unknown)(void *data, int rc);
 };
 
-/* As long as the program runs. Nothing is called before this returns. */
+/* Tracks the quorum until the process exits. No callback runs before this function returns. */
 void quorum_open(struct loop *loop, const struct quorum_events *events, void *data);
 
 #endif

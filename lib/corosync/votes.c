@@ -14,7 +14,7 @@
 /* With this node id, votequorum_getinfo() describes the local node. */
 #define LOCAL_NODE 0
 
-static int read_figures(votequorum_handle_t handle, struct votes *votes)
+static int read_settings(votequorum_handle_t handle, struct votes *votes)
 {
     struct votequorum_info info;
     int rc = corosync_error(votequorum_getinfo(handle, LOCAL_NODE, &info));
@@ -33,7 +33,7 @@ static int read_figures(votequorum_handle_t handle, struct votes *votes)
     return 0;
 }
 
-/* votequorum knows only the nodes that it has met. For the others the node list applies. */
+/* votequorum knows only the nodes that it has seen. For the others, the node list applies. */
 static int read_node(votequorum_handle_t handle, const struct node *node, uint32_t *votes)
 {
     struct votequorum_info info;
@@ -54,29 +54,28 @@ int votes_read(const struct nodes *nodes, struct votes *votes)
     rc = corosync_error(votequorum_initialize(&handle, NULL));
     if (rc)
         return rc;
-    rc = read_figures(handle, votes);
+    rc = read_settings(handle, votes);
     for (size_t i = 0; !rc && i < nodes->count; i++)
         rc = read_node(handle, &nodes->node[i], &votes->node[i]);
     (void)votequorum_finalize(handle);
     return rc;
 }
 
-static int most_first(const void *left, const void *right)
+static int compare_descending(const void *left, const void *right)
 {
     uint32_t a = *(const uint32_t *)left, b = *(const uint32_t *)right;
 
     return (a < b) - (a > b);
 }
 
-/* Returns how many nodes it takes, at least, to collect that many votes together with the device.
- */
+/* Returns the fewest nodes that reach `needed` votes together with the quorum device. */
 static uint32_t nodes_needed(const struct votes *votes, uint32_t needed)
 {
     uint32_t sorted[NODES_MAX], count = 0;
     uint64_t sum = votes->device;
 
     memcpy(sorted, votes->node, votes->count * sizeof(*sorted));
-    qsort(sorted, votes->count, sizeof(*sorted), most_first);
+    qsort(sorted, votes->count, sizeof(*sorted), compare_descending);
     while (count < votes->count && (count == 0 || sum < needed))
         sum += sorted[count++];
     return count;
