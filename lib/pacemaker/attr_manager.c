@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A companion's node attributes, and word that Pacemaker's controller is back. No public function
- * of Pacemaker sets an attribute, so the request is written here, as attrd_updater 2.1 and 3.0
- * write it, and sent by crm_ipc. crm_ipc_send spins while the daemon does not read and waits for
- * its answer, so it runs on the seat's thread, with all that changed meanwhile in one go.
+ * Writes a helper daemon's node attributes, and detects restarts of Pacemaker's controller.
  *
- * That request format is private to Pacemaker. Whenever the connection cannot be made, or a request
- * fails or is refused, a worker thread runs attrd_updater instead. It takes about 20 ms a value.
+ * Pacemaker has no public function that sets an attribute, so the request is built here in the
+ * format of attrd_updater 2.1 and 3.0. crm_ipc_send() spins while attrd does not read, and then
+ * waits for the reply. It therefore runs on the reconnector's thread, with all pending changes in
+ * one batch.
+ *
+ * The request format is private to Pacemaker. If the connection cannot be made, or a request fails
+ * or is refused, a worker thread runs attrd_updater instead, which takes about 20 ms per value.
  */
 #include "config.h"
 
@@ -20,36 +22,39 @@
 #include <errno.h>
 #include <libxml/parser.h>
 #include <string.h>
-/* From 3.0.0 on crm_ipc_connect is declared here only, and no other header includes it. */
+/* Since 3.0.0, crm_ipc_connect() is declared only in this header, which no other one includes. */
 #ifdef __has_include
 #if __has_include(<crm/common/ipc_client_compat.h>)
 #include <crm/common/ipc_client_compat.h>
 #endif
 #endif
 
-#define ANSWER_MS 2000 /* for one request; crm_ipc counts whole seconds, so up to 3 s */
+#define REPLY_TIMEOUT_MS 2000 /* Per request. crm_ipc counts whole seconds, so it may take 3 s. */
 
-#define TOOL_MS       3000  /* for one run of attrd_updater */
-#define TOOL_RETRY_MS 1000  /* after attrd_updater has failed too */
+#define TOOL_MS       3000  /* Timeout for one run of attrd_updater. */
+#define TOOL_RETRY_MS 1000  /* Delay after attrd_updater has failed too. */
 #define REWRITE_MS    10000 /* Without a connection, a restart of attrd goes unnoticed. */
 #define IPC_RETRY_MS  60000 /* How long attrd_updater is used after a request has failed. */
 
-/* crm_exit_t in an answer: taken in; CRM_EX_INDETERMINATE: taken in, not yet seen by all. */
-#define ANSWER_OK       "0"
-#define ANSWER_TAKEN_IN "112"
+/*
+ * Successful crm_exit_t values in a reply. CRM_EX_INDETERMINATE means that the value was accepted
+ * but has not reached all nodes yet.
+ */
+#define STATUS_OK            "0"
+#define STATUS_INDETERMINATE "112"
 
 void pacemaker_prepare(void)
 {
     static char name[] = PACEMAKER_CLIENT;
 
-    xmlInitParser(); /* libxml2 is safe with threads after this, called in the first one */
+    xmlInitParser(); /* libxml2 is thread-safe once the main thread has called this. */
     if (!crm_system_name)
         crm_system_name = name;
 }
 
-/* ---- connections ---- */
+/* ---- Connections ---- */
 
-/* The first thing in the owner of a seat. */
+/* This must be the first member of any struct that owns a reconnector. */
 struct daemon {
     const char *name;
     crm_ipc_t *ipc;
@@ -81,7 +86,7 @@ static void close_daemon(void *owner)
     crm_ipc_destroy(ipc);
 }
 
-/* What comes unasked is dropped; what counts is that the connection ends. */
+/* Discards unsolicited messages. Reading only serves to detect a closed connection. */
 static int read_daemon(void *owner)
 {
     crm_ipc_t *ipc = ((const struct daemon *)owner)->ipc;
@@ -91,49 +96,50 @@ static int read_daemon(void *owner)
     return crm_ipc_connected(ipc) ? 0 : -ENOTCONN;
 }
 
-/* ---- the controller ---- */
+/* ---- The controller ---- */
 
 struct controller {
     struct daemon daemon;
-    void (*back)(void *data);
+    void (*on_restart)(void *data);
     void *data;
-    bool was_gone;
+    bool was_down;
 };
 
 static void controller_up(void *owner)
 {
     const struct controller *controller = owner;
 
-    if (controller->was_gone)
-        controller->back(controller->data);
+    if (controller->was_down)
+        controller->on_restart(controller->data);
 }
 
 static void controller_down(void *owner, int rc)
 {
-    ((struct controller *)owner)->was_gone = true;
+    ((struct controller *)owner)->was_down = true;
 }
 
-void controller_open(struct loop *loop, void (*back)(void *data), void *data)
+void controller_open(struct loop *loop, void (*on_restart)(void *data), void *data)
 {
-    static const struct reconnector_ops kind = {.open = open_daemon,
-                                                .close = close_daemon,
-                                                .read = read_daemon,
-                                                .up = controller_up,
-                                                .down = controller_down};
+    static const struct reconnector_ops ops = {.open = open_daemon,
+                                               .close = close_daemon,
+                                               .read = read_daemon,
+                                               .up = controller_up,
+                                               .down = controller_down};
     struct controller *controller = xcalloc(1, sizeof(*controller));
 
     pacemaker_prepare();
-    *controller = (struct controller){.daemon.name = "crmd", .back = back, .data = data};
-    (void)reconnector_new(loop, &kind, controller);
+    *controller =
+        (struct controller){.daemon.name = "crmd", .on_restart = on_restart, .data = data};
+    (void)reconnector_new(loop, &ops, controller);
 }
 
-/* ---- attributes ---- */
+/* ---- Attributes ---- */
 
 struct attribute {
     char *name, *value;
-    unsigned gather_ms;
-    bool is_due; /* `value` is to be written */
-    bool told;   /* that it was */
+    unsigned dampening_ms;
+    bool is_pending; /* `value` still has to be written. */
+    bool reported;   /* The `written` event was delivered for this value. */
     struct attribute *next;
 };
 
@@ -141,7 +147,7 @@ struct attribute {
 struct update {
     struct attribute *original;
     char *name, *value;
-    unsigned gather_ms;
+    unsigned dampening_ms;
     int rc;
 };
 
@@ -153,23 +159,25 @@ struct attr_manager {
     struct attr_manager_events events;
     void *data;
     struct attribute *attributes;
-    bool repeat; /* wanted */
+    bool needs_refresh; /* A refresh of the CIB is pending. */
     bool is_writing;
-    bool is_unreachable;        /* The connection has failed, and is not back yet. */
-    struct deadline avoids_ipc; /* until then, because a request has failed */
+    bool is_unreachable;         /* The connection has failed, and is not back yet. */
+    struct deadline ipc_backoff; /* After a failed request, IPC is not used until this time. */
     bool tool_has_failed;
 
-    /* These belong to the thread while it writes. Only one batch is under way at a time, so an
-     * older value can never overtake a newer one. */
+    /*
+     * The thread owns these fields while it writes. Only one batch is in progress at a time, so an
+     * older value can never overtake a newer one.
+     */
     struct update *updates;
     size_t update_count;
-    bool repeats;
+    bool batch_has_refresh;
 };
 
-/* `attribute` NULL: it is about none. */
-static xmlDoc *write_request(const char *task, const struct update *attribute)
+/* Builds a request. `attribute` is NULL for a task that does not concern a single attribute. */
+static xmlDoc *build_request(const char *task, const struct update *attribute)
 {
-    cleanup_free char *gather = attribute ? xasprintf("%ums", attribute->gather_ms) : NULL;
+    cleanup_free char *dampening = attribute ? xasprintf("%ums", attribute->dampening_ms) : NULL;
     xmlDoc *document = xmlNewDoc((const xmlChar *)"1.0");
     xmlNode *root = xmlNewDocNode(document, NULL, (const xmlChar *)"request", NULL);
     const char *const fields[][2] = {
@@ -177,8 +185,8 @@ static xmlDoc *write_request(const char *task, const struct update *attribute)
         {"src", PACEMAKER_CLIENT},
         {"task", task},
         {"attr_name", attribute ? attribute->name : NULL},
-        {"attr_value", attribute ? attribute->value : NULL}, /* none: remove it */
-        {"attr_dampening", gather},
+        {"attr_value", attribute ? attribute->value : NULL}, /* Omitting the value deletes it. */
+        {"attr_dampening", dampening},
         {"attr_is_remote", "0"},
         {"attr_is_private", "0"},
     };
@@ -191,11 +199,11 @@ static xmlDoc *write_request(const char *task, const struct update *attribute)
     return document;
 }
 
-static bool is_refusal(xmlNode *answer)
+static bool is_refusal(xmlNode *reply)
 {
-    xmlChar *status = answer ? xmlGetProp(answer, (const xmlChar *)"status") : NULL;
-    bool is_ok = !status || str_eq((const char *)status, ANSWER_OK) ||
-                 str_eq((const char *)status, ANSWER_TAKEN_IN);
+    xmlChar *status = reply ? xmlGetProp(reply, (const xmlChar *)"status") : NULL;
+    bool is_ok = !status || str_eq((const char *)status, STATUS_OK) ||
+                 str_eq((const char *)status, STATUS_INDETERMINATE);
 
     xmlFree(status);
     return !is_ok;
@@ -203,21 +211,23 @@ static bool is_refusal(xmlNode *answer)
 
 /* Sends an update, or a refresh if `update` is NULL. Returns 0, -EIO if it was refused, or another
  * negative errno value. */
-static int ask_manager(const struct attr_manager *manager, const struct update *update)
+static int send_request(const struct attr_manager *manager, const struct update *update)
 {
-    xmlDoc *request = write_request(update ? "update-both" : "refresh", update);
-    xmlNode *answer = NULL;
+    xmlDoc *request = build_request(update ? "update-both" : "refresh", update);
+    xmlNode *reply = NULL;
     int rc = crm_ipc_send(manager->daemon.ipc, xmlDocGetRootElement(request),
-                          crm_ipc_client_response, ANSWER_MS, &answer);
+                          crm_ipc_client_response, REPLY_TIMEOUT_MS, &reply);
 
-    if (rc >= 0)
-        rc = !rc ? -ETIMEDOUT : is_refusal(answer) ? -EIO : 0;
-    xmlFreeDoc(answer ? answer->doc : NULL);
+    if (rc == 0)
+        rc = -ETIMEDOUT;
+    else if (rc > 0)
+        rc = is_refusal(reply) ? -EIO : 0;
+    xmlFreeDoc(reply ? reply->doc : NULL);
     xmlFreeDoc(request);
     return rc;
 }
 
-/* Does the same as ask_manager() by running attrd_updater. Returns as run_tool(). */
+/* Works like send_request(), but runs attrd_updater. Returns the result of run_tool(). */
 static int run_updater(const struct attr_manager *manager, const struct update *update)
 {
     cleanup_strlist struct strlist argv = {0};
@@ -228,15 +238,17 @@ static int run_updater(const struct attr_manager *manager, const struct update *
         strlist_add(&argv, xasprintf("--name=%s", update->name));
         strlist_add(&argv, update->value ? xasprintf("--update-both=%s", update->value)
                                          : xstrdup("--delete"));
-        strlist_add(&argv, xasprintf("--delay=%ums", update->gather_ms));
+        strlist_add(&argv, xasprintf("--delay=%ums", update->dampening_ms));
     } else {
         strlist_append(&argv, "--refresh", NULL);
     }
     return run_tool((const char *const *)argv.item, deadline_in(TOOL_MS), &output);
 }
 
-/* Writes the batch. It goes on after attrd_updater has refused a value, and stops at any other
- * error, which it returns. */
+/*
+ * Writes the batch. A value that attrd_updater refuses is skipped. Any other error stops the batch
+ * and is returned.
+ */
 static int write_batch(const struct attr_manager *manager,
                        int (*send)(const struct attr_manager *, const struct update *))
 {
@@ -249,14 +261,14 @@ static int write_batch(const struct attr_manager *manager,
         if (update->rc && update->rc != -EREMOTEIO)
             return update->rc;
     }
-    if (manager->repeats)
+    if (manager->batch_has_refresh)
         rc = send(manager, NULL);
     return rc == -EREMOTEIO ? 0 : rc;
 }
 
 static int ipc_run(void *manager)
 {
-    return write_batch(manager, ask_manager);
+    return write_batch(manager, send_request);
 }
 
 static int tool_run(void *manager)
@@ -264,55 +276,58 @@ static int tool_run(void *manager)
     return write_batch(manager, run_updater);
 }
 
-/* Moves everything that is due into a batch. Returns false if there is nothing to write. */
+/* Moves all pending changes into a batch. Returns false if there is nothing to write. */
 static bool begin_batch(struct attr_manager *manager)
 {
     size_t count = 0;
 
-    for (const struct attribute *a = manager->attributes; a; a = a->next)
-        count += a->is_due;
-    if (!count && !manager->repeat)
+    for (const struct attribute *attribute = manager->attributes; attribute;
+         attribute = attribute->next)
+        count += attribute->is_pending;
+    if (!count && !manager->needs_refresh)
         return false;
     manager->updates = xcalloc(count + 1, sizeof(*manager->updates));
     manager->update_count = 0;
-    for (struct attribute *a = manager->attributes; a; a = a->next) {
-        if (!a->is_due)
+    for (struct attribute *attribute = manager->attributes; attribute;
+         attribute = attribute->next) {
+        if (!attribute->is_pending)
             continue;
-        manager->updates[manager->update_count++] = (struct update){.original = a,
-                                                                    .name = a->name,
-                                                                    .value = xstrdup(a->value),
-                                                                    .gather_ms = a->gather_ms,
-                                                                    .rc = -ECANCELED};
-        a->is_due = false;
+        manager->updates[manager->update_count++] =
+            (struct update){.original = attribute,
+                            .name = attribute->name,
+                            .value = xstrdup(attribute->value),
+                            .dampening_ms = attribute->dampening_ms,
+                            .rc = -ECANCELED};
+        attribute->is_pending = false;
     }
-    manager->repeats = manager->repeat;
-    manager->repeat = false;
+    manager->batch_has_refresh = manager->needs_refresh;
+    manager->needs_refresh = false;
     manager->is_writing = true;
     return true;
 }
 
-/* Reports what was written or refused, and makes the rest due again. */
+/* Reports the values that were written or refused, and marks the rest as pending again. */
 static void end_batch(struct attr_manager *manager, int rc)
 {
     for (size_t i = 0; i < manager->update_count; i++) {
         struct update *update = &manager->updates[i];
-        struct attribute *a = update->original;
+        struct attribute *attribute = update->original;
 
         if (update->rc && update->rc != -EREMOTEIO)
-            a->is_due = true;
-        if (!a->is_due && !a->told) {
-            a->told = true;
-            manager->events.written(manager->data, a->name, a->value, update->rc);
+            attribute->is_pending = true;
+        if (!attribute->is_pending && !attribute->reported) {
+            attribute->reported = true;
+            manager->events.written(manager->data, attribute->name, attribute->value, update->rc);
         }
         free(update->value);
     }
     free(steal_pointer(&manager->updates));
-    if (rc && manager->repeats)
-        manager->repeat = true;
+    if (rc && manager->batch_has_refresh)
+        manager->needs_refresh = true;
     manager->is_writing = false;
 }
 
-static void write_wanted(struct attr_manager *manager);
+static void write_pending(struct attr_manager *manager);
 
 static void ipc_done(void *owner, int rc)
 {
@@ -320,8 +335,8 @@ static void ipc_done(void *owner, int rc)
 
     end_batch(manager, rc);
     if (rc)
-        manager->avoids_ipc = deadline_in(IPC_RETRY_MS);
-    write_wanted(manager);
+        manager->ipc_backoff = deadline_in(IPC_RETRY_MS);
+    write_pending(manager);
 }
 
 static void tool_done(void *owner, int rc)
@@ -335,20 +350,20 @@ static void tool_done(void *owner, int rc)
     end_batch(manager, rc);
     if (rc || !loop_timer_is_running(manager->rewrite))
         loop_timer_start(manager->rewrite, rc ? TOOL_RETRY_MS : REWRITE_MS);
-    write_wanted(manager);
+    write_pending(manager);
 }
 
-static void write_wanted(struct attr_manager *manager)
+static void write_pending(struct attr_manager *manager)
 {
-    bool avoids_ipc = !deadline_passed(manager->avoids_ipc);
-    bool tool_rests = manager->tool_has_failed && loop_timer_is_running(manager->rewrite);
+    bool avoids_ipc = !deadline_passed(manager->ipc_backoff);
+    bool is_tool_in_backoff = manager->tool_has_failed && loop_timer_is_running(manager->rewrite);
 
     if (manager->is_writing)
         return;
     if (reconnector_is_open(manager->reconnector) && !avoids_ipc) {
         if (begin_batch(manager))
             reconnector_call(manager->reconnector, ipc_run, ipc_done);
-    } else if ((manager->is_unreachable || avoids_ipc) && !tool_rests) {
+    } else if ((manager->is_unreachable || avoids_ipc) && !is_tool_in_backoff) {
         if (begin_batch(manager))
             (void)worker_start(manager->tool, tool_run, tool_done);
     }
@@ -359,19 +374,19 @@ static void rewrite_all(void *owner)
 {
     struct attr_manager *manager = owner;
 
-    for (struct attribute *a = manager->attributes; a; a = a->next)
-        a->is_due = true;
-    write_wanted(manager);
+    for (struct attribute *attribute = manager->attributes; attribute; attribute = attribute->next)
+        attribute->is_pending = true;
+    write_pending(manager);
 }
 
 /* If no connection can be made, the one that reports a restart of the controller may be missing
  * too. The CIB is therefore refreshed as well; see controller_open(). */
-static void rewrite_is_due(void *owner)
+static void on_rewrite_timer(void *owner)
 {
     struct attr_manager *manager = owner;
 
     if (manager->is_unreachable)
-        manager->repeat = true;
+        manager->needs_refresh = true;
     rewrite_all(manager);
 }
 
@@ -380,8 +395,8 @@ static void manager_up(void *owner)
     struct attr_manager *manager = owner;
 
     manager->is_unreachable = manager->tool_has_failed = false;
-    for (struct attribute *a = manager->attributes; a; a = a->next)
-        a->told = false;
+    for (struct attribute *attribute = manager->attributes; attribute; attribute = attribute->next)
+        attribute->reported = false;
     rewrite_all(manager);
 }
 
@@ -397,23 +412,23 @@ static void manager_down(void *owner, int rc)
 struct attr_manager *attr_manager_open(struct loop *loop, const struct attr_manager_events *events,
                                        void *data)
 {
-    static const struct reconnector_ops kind = {.open = open_daemon,
-                                                .close = close_daemon,
-                                                .read = read_daemon,
-                                                .up = manager_up,
-                                                .down = manager_down};
+    static const struct reconnector_ops ops = {.open = open_daemon,
+                                               .close = close_daemon,
+                                               .read = read_daemon,
+                                               .up = manager_up,
+                                               .down = manager_down};
     struct attr_manager *manager = xcalloc(1, sizeof(*manager));
 
     pacemaker_prepare();
     *manager = (struct attr_manager){.daemon.name = "attrd", .events = *events, .data = data};
     manager->tool = worker_new(loop, manager);
-    manager->rewrite = loop_timer_new(loop, rewrite_is_due, manager);
-    manager->reconnector = reconnector_new(loop, &kind, manager);
+    manager->rewrite = loop_timer_new(loop, on_rewrite_timer, manager);
+    manager->reconnector = reconnector_new(loop, &ops, manager);
     return manager;
 }
 
 void attr_manager_set(struct attr_manager *manager, const char *name, const char *value,
-                      unsigned gather_ms)
+                      unsigned dampening_ms)
 {
     struct attribute *attribute = manager->attributes;
 
@@ -428,14 +443,14 @@ void attr_manager_set(struct attr_manager *manager, const char *name, const char
     }
     free(attribute->value);
     attribute->value = xstrdup(value);
-    attribute->gather_ms = gather_ms;
-    attribute->is_due = true;
-    attribute->told = false;
-    write_wanted(manager);
+    attribute->dampening_ms = dampening_ms;
+    attribute->is_pending = true;
+    attribute->reported = false;
+    write_pending(manager);
 }
 
 void attr_manager_repeat(struct attr_manager *manager)
 {
-    manager->repeat = true;
+    manager->needs_refresh = true;
     rewrite_all(manager);
 }

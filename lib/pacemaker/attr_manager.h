@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Transient node attributes of this node for companions: over an open connection to Pacemaker's
- * attribute manager, in a fraction of what a program costs. It holds what is wanted, writes what
- * changed, and after a restart of the attribute manager writes all of it again. Where that
- * connection does not work, it runs attrd_updater on a thread instead.
+ * Lets a helper daemon maintain the local node's transient attributes. It uses a persistent
+ * connection to Pacemaker's attribute manager (attrd), which is much cheaper than running a
+ * program. It stores the desired values, writes those that change, and rewrites all of them after
+ * attrd restarts. If the connection does not work, it runs attrd_updater on a thread instead.
  *
- * Works for root and group haclient only, and not on a Pacemaker Remote node's own.
+ * This requires root or the haclient group, and does not work on a Pacemaker Remote node.
  */
 #ifndef RHA_LIB_PACEMAKER_ATTR_MANAGER_H
 #define RHA_LIB_PACEMAKER_ATTR_MANAGER_H
@@ -14,7 +14,7 @@
 
 struct attr_manager;
 
-/* On the loop. */
+/* These run on the loop. */
 struct attr_manager_events {
     /*
      * Reports once that the connection does not work: -ETIMEDOUT if attrd does not respond, -EIO if
@@ -22,40 +22,44 @@ struct attr_manager_events {
      */
     void (*down)(void *data, int rc);
     /*
-     * 0: the attribute manager took this value in. The others see it a moment later, the scheduler
-     * after that. -EREMOTEIO: attrd_updater refused it too. A value that was replaced in the
-     * meantime is not reported.
+     * Reports the result of a write. `rc` is 0 if attrd accepted the value; other nodes and then
+     * the scheduler see it shortly afterwards. It is -EREMOTEIO if attrd_updater was refused too. A
+     * value that has been replaced in the meantime is not reported.
      */
     void (*written)(void *data, const char *name, const char *value, int rc);
 };
 
-/* Begins to connect, and goes on as long as the program runs. Nothing is called before this
- * returns. */
+/*
+ * Starts connecting. The manager lives until the process exits. No callback runs before this
+ * function returns.
+ */
 struct attr_manager *attr_manager_open(struct loop *loop, const struct attr_manager_events *events,
                                        void *data);
 /*
- * From now on the attribute has this value; NULL: it does not exist. Written as soon as there is a
- * connection, and only if it differs from what was wanted before. Never blocks. `value` has neither
- * "++" nor "+=", which the attribute manager would take for a sum.
+ * Sets the desired value of an attribute, or deletes it if `value` is NULL. This never blocks. A
+ * changed value is written as soon as possible. It must not contain "++" or "+=", which attrd
+ * treats as an increment.
  *
- * The attribute manager waits for `gather_ms` after a change of the attribute on whatever node
- * before it writes them into the CIB, all at once ("dampening"): what several nodes set for one
- * reason then makes Pacemaker reckon once, not once for each. Whoever asks the attribute manager
- * has the value at once.
+ * After a change on any node, attrd waits for `dampening_ms` and then writes the values of all
+ * nodes to the CIB at once. Related changes on several nodes thus cause a single scheduler run. A
+ * direct query to attrd returns the new value immediately.
  */
 void attr_manager_set(struct attr_manager *manager, const char *name, const char *value,
-                      unsigned gather_ms);
+                      unsigned dampening_ms);
 /*
- * Writes everything that is wanted once more, and has the attribute manager write all that it knows
- * into the CIB. To be called some time after a node came (back) into the ring: seen with Pacemaker
- * 2.1.5, the controller of a node that was cut off has the CIB delete the attributes of all the
- * others, by a request that it made while alone and that is carried out everywhere after the heal;
- * the attribute manager takes them for written, and the same value set again changes nothing.
+ * Rewrites all desired values, and makes attrd write all of its attributes to the CIB.
+ *
+ * Call this some time after a node has joined or rejoined the ring. With Pacemaker 2.1.5, the
+ * controller of a partitioned node requests the deletion of all other nodes' attributes, and the
+ * CIB executes that request everywhere once the partition heals. attrd still considers the
+ * attributes written, so setting the same value again has no effect.
  */
 void attr_manager_repeat(struct attr_manager *manager);
 
-/* Calls `back` on the loop when this node's controller takes connections again. With its end the
- * other nodes have deleted this node's attributes from the CIB. */
-void controller_open(struct loop *loop, void (*back)(void *data), void *data);
+/*
+ * Calls `on_restart` on the loop whenever the local controller accepts connections again. When it
+ * exited, the other nodes deleted this node's attributes from the CIB.
+ */
+void controller_open(struct loop *loop, void (*on_restart)(void *data), void *data);
 
 #endif

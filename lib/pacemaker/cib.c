@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Asks the CIB for maintenance, node names, resources and their floating addresses. cibadmin writes
- * each element that it finds with its attributes, in one tag. attrd_updater and crm_attribute write
- * node attributes.
+ * Queries the CIB with cibadmin, and writes node attributes with attrd_updater and crm_attribute.
+ * cibadmin prints each element's attributes within a single tag, so no XML parser is needed.
  */
 #include "lib/pacemaker/cib.h"
 
@@ -14,14 +13,14 @@
 #include <sys/stat.h>
 #include <time.h>
 
-/* ---- the tools: exit codes of crm/common/results.h ---- */
+/* ---- Running the tools, whose exit codes are defined in crm/common/results.h ---- */
 
 enum tool_exit {
     TOOL_OK = 0,
-    TOOL_NOHOST = 68,      /* no such node (3.0; 2.1 says TOOL_NOSUCH) */
-    TOOL_CONFIG = 78,      /* attrd_updater: the attribute has no value on that node */
-    TOOL_DISCONNECT = 102, /* the daemon is not there */
-    TOOL_NOSUCH = 105,     /* no such attribute, or element */
+    TOOL_NOHOST = 68,      /* No such node (3.0). Version 2.1 returns TOOL_NOSUCH. */
+    TOOL_CONFIG = 78,      /* attrd_updater found no value on that node. */
+    TOOL_DISCONNECT = 102, /* The daemon is not running. */
+    TOOL_NOSUCH = 105,     /* No such attribute or element. */
     TOOL_TIMEOUT = 124,
 };
 
@@ -56,7 +55,9 @@ int run_tool(const char *const *argv, struct deadline deadline, char **output)
 
 /* ---- cibadmin ---- */
 
-/* *xml: the elements that are found, "" without any, NULL after an error. Caller frees. */
+/*
+ * Runs an XPath query. *xml, which the caller frees, is "" if nothing matches and NULL on failure.
+ */
 static int query(const char *xpath, struct deadline deadline, char **xml)
 {
     const char *const argv[] = {"cibadmin", "--query", "--xpath", xpath, NULL};
@@ -68,24 +69,26 @@ static int query(const char *xpath, struct deadline deadline, char **xml)
     return 0;
 }
 
-/* The value of an attribute within the tag that begins there. NULL: it has none. Caller frees. */
+/*
+ * Returns the value of an attribute in the tag that starts at `tag`, or NULL. The caller frees it.
+ */
 static char *tag_value(const char *tag, const char *name)
 {
-    cleanup_free char *whole = strndup(tag, strcspn(tag, ">"));
-    cleanup_free char *begin = xasprintf(" %s=\"", name);
-    const char *found = strstr(whole, begin);
+    cleanup_free char *tag_text = strndup(tag, strcspn(tag, ">"));
+    cleanup_free char *prefix = xasprintf(" %s=\"", name);
+    const char *found = strstr(tag_text, prefix);
 
-    return found ? strndup(found + strlen(begin), strcspn(found + strlen(begin), "\"")) : NULL;
+    return found ? strndup(found + strlen(prefix), strcspn(found + strlen(prefix), "\"")) : NULL;
 }
 
 int cib_values(const char *xpath, const char *element, const char *attribute,
                struct deadline deadline, struct strlist *values)
 {
-    cleanup_free char *begin = xasprintf("<%s ", element);
+    cleanup_free char *prefix = xasprintf("<%s ", element);
     cleanup_free char *xml = NULL;
     int rc = query(xpath, deadline, &xml);
 
-    for (const char *tag = xml; tag && (tag = strstr(tag, begin)); tag++) {
+    for (const char *tag = xml; tag && (tag = strstr(tag, prefix)); tag++) {
         char *value = tag_value(tag, attribute);
 
         if (value)
@@ -94,16 +97,18 @@ int cib_values(const char *xpath, const char *element, const char *attribute,
     return rc;
 }
 
-/* ---- maintenance ---- */
+/* ---- Maintenance mode ---- */
 
 #define IS_MAINTENANCE "//nvpair[@name='maintenance']" CIB_IS_TRUE
 #define IS_UNMANAGED   "//nvpair[@name='is-managed']" CIB_IS_FALSE
 
-/* The resource itself, its group and its clone, not what else is in them. */
-#define ITSELF "//resources//*[descendant-or-self::primitive[@id='%s']]/meta_attributes"
+/*
+ * Selects the meta attributes of the resource, its group and its clone, but not of other members.
+ */
+#define OWN_META "//resources//*[descendant-or-self::primitive[@id='%s']]/meta_attributes"
 
-/* Which counts where that has no value of its own. */
-#define DEFAULT(name) "//rsc_defaults[not(" ITSELF "/nvpair[@name='" name "'])]"
+/* Selects the resource defaults unless the resource overrides the attribute. */
+#define DEFAULT(name) "//rsc_defaults[not(" OWN_META "/nvpair[@name='" name "'])]"
 
 int cib_is_managed(const char *node, const char *resource, struct deadline deadline, bool *managed)
 {
@@ -111,18 +116,20 @@ int cib_is_managed(const char *node, const char *resource, struct deadline deadl
         xasprintf("//crm_config//nvpair[@name='maintenance-mode']" CIB_IS_TRUE
                   " | " DEFAULT("maintenance") IS_MAINTENANCE " | " DEFAULT("is-managed")
                       IS_UNMANAGED " | //nodes/node[@uname='%s']" IS_MAINTENANCE
-                                   " | " ITSELF IS_MAINTENANCE " | " ITSELF IS_UNMANAGED,
+                                   " | " OWN_META IS_MAINTENANCE " | " OWN_META IS_UNMANAGED,
                   resource, resource, node, resource, resource);
     cleanup_strlist struct strlist found = {0};
-    int rc = strchr(node, '\'') || strchr(resource, '\'')
-                 ? -EINVAL
-                 : cib_values(path, "nvpair", "value", deadline, &found);
+    int rc;
 
+    *managed = false;
+    if (strchr(node, '\'') || strchr(resource, '\''))
+        return -EINVAL;
+    rc = cib_values(path, "nvpair", "value", deadline, &found);
     *managed = !rc && !found.count;
     return rc;
 }
 
-/* ---- nodes: <node id="1" uname="n1"/>, the id being corosync's ---- */
+/* ---- Node names: <node id="1" uname="n1"/>, where id is the corosync node ID ---- */
 
 void cib_names_read(const char *xml, struct nodes *nodes)
 {
@@ -131,7 +138,8 @@ void cib_names_read(const char *xml, struct nodes *nodes)
         cleanup_free char *name = tag_value(xml, "uname");
         int64_t number;
 
-        if (!name || parse_int64(id, 1, UINT32_MAX, &number)) /* a remote node */
+        /* Remote nodes have non-numeric IDs. */
+        if (!name || parse_int64(id, 1, UINT32_MAX, &number))
             continue;
         for (struct node *node = nodes->node; node < nodes->node + nodes->count; node++) {
             if (!node->is_unnamed || node->id != number || strlen(name) >= sizeof(node->name))
@@ -152,17 +160,24 @@ int cib_name_nodes(struct nodes *nodes, struct deadline deadline)
     return rc;
 }
 
-/* ---- addresses ---- */
+/* ---- Virtual IPs ---- */
 
-/* The resource itself, its group and its clone: a constraint names any of them. */
-#define ITS_IDS "//resources//primitive[@id='%s']/ancestor-or-self::*/@id"
-/* What a colocation places with it, or it with; `%s`: a condition on its role there. */
-#define NOT_APART        "[not(starts-with(@score, '-'))]"
-#define TOGETHER         "//rsc_colocation" NOT_APART
-#define TIED(one, other) TOGETHER "[@" one " = " ITS_IDS "]%s/@" other
+/*
+ * Selects the IDs of the resource, its group and its clone, since a constraint may name any of
+ * them.
+ */
+#define OWN_IDS "//resources//primitive[@id='%s']/ancestor-or-self::*/@id"
+/*
+ * These select the resources colocated with it in either direction. `%s` is a predicate on its
+ * role.
+ */
+#define NOT_NEGATIVE          "[not(starts-with(@score, '-'))]"
+#define COLOCATION            "//rsc_colocation" NOT_NEGATIVE
+#define COLOCATED(one, other) COLOCATION "[@" one " = " OWN_IDS "]%s/@" other
 #define IN_SET                                                                                     \
-    TOGETHER "[resource_set" NOT_APART "[resource_ref/@id = " ITS_IDS "]%s]//resource_ref/@id"
-#define TIES           TIED("with-rsc", "rsc") " | " TIED("rsc", "with-rsc") " | " IN_SET
+    COLOCATION "[resource_set" NOT_NEGATIVE "[resource_ref/@id = " OWN_IDS "]%s]//resource_ref/"   \
+                                                                           "@id"
+#define COLOCATED_IDS  COLOCATED("with-rsc", "rsc") " | " COLOCATED("rsc", "with-rsc") " | " IN_SET
 #define PROMOTED(role) (to_primary ? "[@" role "='Promoted' or @" role "='Master']" : "")
 
 /* The meta attribute may be set on the resource or on its group. */
@@ -176,7 +191,8 @@ char *cib_endpoints_xpath(const char *resource, bool to_primary)
 {
     return xasprintf("//resources//primitive[not(@provider='redis-ha')]"
                      "[not(" ENDPOINT_META CIB_IS_FALSE ")]"
-                     "[ancestor-or-self::*/@id = (" TIES ") or parent::group[primitive[@id='%s']]]",
+                     "[ancestor-or-self::*/@id = (" COLOCATED_IDS
+                     ") or parent::group[primitive[@id='%s']]]",
                      resource, PROMOTED("with-rsc-role"), resource, PROMOTED("rsc-role"), resource,
                      PROMOTED("role"), resource);
 }
@@ -187,8 +203,9 @@ int cib_addresses_of(const char *resource, bool to_primary, struct deadline dead
     cleanup_free char *endpoints = cib_endpoints_xpath(resource, to_primary);
     cleanup_free char *path = xasprintf("%s/instance_attributes/nvpair[@name = 'ip']", endpoints);
 
-    return strchr(resource, '\'') ? -EINVAL
-                                  : cib_values(path, "nvpair", "value", deadline, addresses);
+    if (strchr(resource, '\''))
+        return -EINVAL;
+    return cib_values(path, "nvpair", "value", deadline, addresses);
 }
 
 int cib_declared_addresses_of(const char *resource, struct deadline deadline,
@@ -204,17 +221,17 @@ int cib_declared_addresses_of(const char *resource, struct deadline deadline,
     return cib_values(path, "nvpair", "value", deadline, addresses);
 }
 
-/* ---- resources ---- */
+/* ---- Resources ---- */
 
-#define RESOURCES_MS 2000 /* an action has more to do */
+#define RESOURCE_QUERY_MS 2000 /* This leaves time for the rest of the action. */
 
 int cib_resources_of(const char *agent, struct deadline deadline, struct strlist *ids)
 {
     cleanup_free char *path =
         xasprintf("//resources//primitive[@provider='redis-ha' and @type='%s']", agent);
 
-    return cib_values(path, "primitive", "id", deadline_min(deadline, deadline_in(RESOURCES_MS)),
-                      ids);
+    return cib_values(path, "primitive", "id",
+                      deadline_min(deadline, deadline_in(RESOURCE_QUERY_MS)), ids);
 }
 
 int cib_primary_of(const char *resource, struct deadline deadline, char **node)
@@ -238,22 +255,27 @@ int cib_primary_of(const char *resource, struct deadline deadline, char **node)
     return rc;
 }
 
-/* Pacemaker writes it whenever the configuration changes, but never again once that has failed. */
-#define ON_DISK  "/var/lib/pacemaker/cib/cib.xml"
-#define TRUST_MS 600000
+/*
+ * Pacemaker rewrites this file on every configuration change, but stops doing so after a write has
+ * failed. The stamp therefore also changes periodically.
+ */
+#define CIB_FILE        "/var/lib/pacemaker/cib/cib.xml"
+#define STAMP_PERIOD_MS 600000
 
 int64_t cib_change_stamp(void)
 {
     struct stat file = {0};
 
-    (void)stat(ON_DISK, &file);
-    return file.st_mtim.tv_sec * 1000000000 + file.st_mtim.tv_nsec + clock_ms() / TRUST_MS;
+    (void)stat(CIB_FILE, &file);
+    return file.st_mtim.tv_sec * 1000000000 + file.st_mtim.tv_nsec + clock_ms() / STAMP_PERIOD_MS;
 }
 
-/* ---- node attributes ---- */
+/* ---- Node attributes ---- */
 
-/* Values go as --option=VALUE: one that begins with '-' is then no option. attrd looks for the
- * signs of a sum at a place of its own (attrd_expand_value): none of our values has them anywhere.
+/*
+ * The value is passed as --option=VALUE, so that a leading '-' is not taken for an option. attrd
+ * recognizes an increment only at a certain position (attrd_expand_value()), but none of our values
+ * contains one anywhere.
  */
 int attr_set(const char *name, const char *value, struct deadline deadline)
 {
@@ -261,9 +283,11 @@ int attr_set(const char *name, const char *value, struct deadline deadline)
     cleanup_free char *update = value ? xasprintf("--update=%s", value) : xstrdup("--delete");
     const char *const argv[] = {"attrd_updater", name_option, update, "--delay=0", NULL};
     cleanup_free char *output = NULL;
-    int rc =
-        strstr(update, "++") || strstr(update, "+=") ? -EINVAL : run_tool(argv, deadline, &output);
+    int rc;
 
+    if (strstr(update, "++") || strstr(update, "+="))
+        return -EINVAL;
+    rc = run_tool(argv, deadline, &output);
     return !value && rc == -ENODATA ? 0 : rc;
 }
 
@@ -296,7 +320,9 @@ int attr_set_permanent(const char *node, const char *name, const char *value,
     return run_tool(argv, deadline, &output);
 }
 
-/* The configuration comes first in the CIB. */
+/*
+ * A permanent attribute takes precedence because the configuration precedes the status in the CIB.
+ */
 int attr_get(const char *node, const char *name, struct deadline deadline, char **value)
 {
     cleanup_free char *path =
@@ -308,12 +334,12 @@ int attr_get(const char *node, const char *name, struct deadline deadline, char 
     return rc;
 }
 
-int attr_count_others(const char *node, const char *name, const char *idle,
+int attr_count_others(const char *node, const char *name, const char *ignored_value,
                       struct deadline deadline, size_t *count)
 {
     cleanup_free char *path = xasprintf("//node_state[@uname!='%s']//nvpair[@name='%s' and "
                                         "@value!='' and @value!='%s']",
-                                        node, name, idle);
+                                        node, name, ignored_value);
     cleanup_strlist struct strlist values = {0};
     int rc = cib_values(path, "nvpair", "value", deadline, &values);
 

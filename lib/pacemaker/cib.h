@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What the CIB has, and node attributes. Each call runs one of Pacemaker's tools, which takes some
- * 20 ms: not for a monitor that runs each second.
+ * Queries the CIB and manages node attributes. Each call runs one of Pacemaker's tools, which takes
+ * about 20 ms, so a monitor that runs every second should not use them.
+ *
+ * Unless noted otherwise, functions return 0 on success, -ENOTCONN if no cluster is running here,
+ * -EREMOTEIO if the tool refused the request, -ETIMEDOUT, or another negative errno value.
  */
 #ifndef RHA_LIB_PACEMAKER_CIB_H
 #define RHA_LIB_PACEMAKER_CIB_H
@@ -10,37 +13,39 @@
 #include "lib/base/strlist.h"
 #include "lib/corosync/nodes.h"
 
-/* Of an nvpair: its value is a boolean as Pacemaker reads them, in any case. */
+/*
+ * XPath predicates that match an nvpair by its boolean value, in any spelling that Pacemaker
+ * accepts.
+ */
 #define CIB_IS_TRUE  CIB_IS_ONE_OF(" true on yes y 1 ")
 #define CIB_IS_FALSE CIB_IS_ONE_OF(" false off no n 0 ")
-#define CIB_IS_ONE_OF(words)                                                                       \
-    "[contains('" words "', concat(' ', translate(@value, 'AEFLNORSTUY', 'aeflnorstuy'), ' '))]"
+#define CIB_IS_ONE_OF(values)                                                                      \
+    "[contains('" values "', concat(' ', translate(@value, 'AEFLNORSTUY', 'aeflnorstuy'), ' '))]"
 
-/* All of them: 0; -ENOTCONN: no cluster here; -ETIMEDOUT; -EREMOTEIO: refused; -errno. */
-
-/* Adds to *values an attribute of each element of that name that the path finds. */
+/* Appends to *values the given attribute of every `element` in the result of an XPath query. */
 int cib_values(const char *xpath, const char *element, const char *attribute,
                struct deadline deadline, struct strlist *values);
 /*
- * Whether Pacemaker looks after a resource now. false: the cluster, the node or the resource, or
- * what it is part of, is in maintenance mode or not managed. It would remember a failure that it is
- * told of then, and recover the resource when the operator is done, whatever he did meanwhile.
- * Rules are not looked at: what is set by one counts as set. -EINVAL: a name with a quote.
+ * Determines whether Pacemaker currently manages a resource. *managed is false if the cluster, the
+ * node, the resource, or its group or clone is unmanaged or in maintenance mode. Pacemaker would
+ * record a failure reported in that state, and recover the resource after the maintenance,
+ * regardless of what the operator did meanwhile. Rules are not evaluated, so a value under a rule
+ * counts as set. Returns -EINVAL if a name contains a quote.
  */
 int cib_is_managed(const char *node, const char *resource, struct deadline deadline, bool *managed);
 /*
- * Gives names to the nodes that corosync's list has by their numbers alone. Pacemaker calls such a
- * node by its host name, which only the CIB tells the others. A node that was never in the cluster
- * keeps its number. Asks nothing where no name is missing.
+ * Fills in the names of nodes that corosync's list has only as numeric addresses. Pacemaker names
+ * such a node after its host name, which other nodes can learn only from the CIB. A node that has
+ * never joined keeps its address. No tool runs if all nodes have names.
  */
 int cib_name_nodes(struct nodes *nodes, struct deadline deadline);
 /*
- * The resources that lead clients to this one, whatever their type: what a colocation, a set of one
- * or a group places with it. `to_primary`: with its promoted instance. Caller frees the XPath,
- * which finds their `primitive` elements.
+ * Returns an XPath expression for the `primitive` elements of a resource's client endpoints. These
+ * are resources of any type that a colocation, a colocation set or a group places with it, or with
+ * its promoted instance if `to_primary` is true. The caller frees the result.
  */
 char *cib_endpoints_xpath(const char *resource, bool to_primary);
-/* The floating addresses among them: their parameter `ip`. Adds to *addresses. */
+/* Appends the virtual IPs among those endpoints, taken from their `ip` parameter, to *addresses. */
 int cib_addresses_of(const char *resource, bool to_primary, struct deadline deadline,
                      struct strlist *addresses);
 /*
@@ -54,7 +59,7 @@ int cib_addresses_of(const char *resource, bool to_primary, struct deadline dead
  */
 int cib_declared_addresses_of(const char *resource, struct deadline deadline,
                               struct strlist *addresses);
-/* Adds to *ids those of all resources of ocf:redis-ha:AGENT. Waits for two seconds at most. */
+/* Appends the IDs of all ocf:redis-ha:<agent> resources to *ids. Waits for at most two seconds. */
 int cib_resources_of(const char *agent, struct deadline deadline, struct strlist *ids);
 
 /*
@@ -64,18 +69,23 @@ int cib_resources_of(const char *agent, struct deadline deadline, struct strlist
  */
 int cib_primary_of(const char *resource, struct deadline deadline, char **node);
 
-/* Another number after each change of the configuration, and every ten minutes. Runs no tool. */
+/*
+ * Returns a number that changes with every configuration change, and at least every ten minutes.
+ * This runs no tool.
+ */
 int64_t cib_change_stamp(void);
 
-/* Pure: names from what cibadmin says. */
+/* Fills in missing node names from cibadmin's output. This does no I/O. */
 void cib_names_read(const char *xml, struct nodes *nodes);
 
-/* ---- node attributes ---- */
+/* ---- Node attributes ---- */
 
 #define ATTR_MINUS_INFINITY "-INFINITY"
 
-/* Sets a transient attribute of this node; NULL removes it. -EINVAL: a value that attrd would take
- * for a sum, since it has "++" or "+=". */
+/*
+ * Sets a transient attribute of the local node, or deletes it if `value` is NULL. Returns -EINVAL
+ * if the value contains "++" or "+=", which attrd treats as an increment.
+ */
 int attr_set(const char *name, const char *value, struct deadline deadline);
 /*
  * Adds one to the fail count of a resource on this node and updates the time of its last failure,
@@ -83,13 +93,22 @@ int attr_set(const char *name, const char *value, struct deadline deadline);
  * migration-threshold, expire with failure-timeout, and are removed by a cleanup.
  */
 int attr_add_failure(const char *resource, int64_t interval_ms, struct deadline deadline);
-/* Sets a permanent one of any node, in the configuration, so Pacemaker calculates anew. */
+/*
+ * Sets a permanent attribute of any node. This changes the configuration, which triggers a
+ * scheduler run.
+ */
 int attr_set_permanent(const char *node, const char *name, const char *value,
                        struct deadline deadline);
-/* A node's permanent attribute, else its transient one. *value NULL: not set. Caller frees. */
+/*
+ * Reads a node's permanent attribute, or else its transient one. *value is NULL if neither is set.
+ * The caller frees it.
+ */
 int attr_get(const char *node, const char *name, struct deadline deadline, char **value);
-/* On how many nodes but `node` a transient attribute has a value, `idle` left out. */
-int attr_count_others(const char *node, const char *name, const char *idle,
+/*
+ * Counts the nodes other than `node` on which a transient attribute has a value other than
+ * `ignored_value`.
+ */
+int attr_count_others(const char *node, const char *name, const char *ignored_value,
                       struct deadline deadline, size_t *count);
 
 #endif

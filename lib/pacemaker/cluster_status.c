@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What crm_mon and cibadmin print, for redis-ha to search by XPath. Both tools run one after the
- * other: each takes some 20 ms, and gives no answer while Pacemaker hangs.
+ * Runs crm_mon and then cibadmin, and combines their output for XPath searches. Each tool takes
+ * about 20 ms, and blocks while Pacemaker hangs.
  */
 #include "lib/pacemaker/cluster_status.h"
 
@@ -11,7 +11,7 @@
 #include <libxml/xpath.h>
 #include <string.h>
 
-int cluster_status_query(struct deadline deadline, struct cluster_status **monitor)
+int cluster_status_query(struct deadline deadline, struct cluster_status **cluster)
 {
     static const char sections[] =
         "--include=none,summary,options,nodes,resources,attributes,failures,fencing,operations";
@@ -20,18 +20,20 @@ int cluster_status_query(struct deadline deadline, struct cluster_status **monit
                                          NULL};
     static const char *const configuration[] = {"cibadmin", "--query", "--scope", "configuration",
                                                 NULL};
-    cleanup_free char *first = NULL;
-    cleanup_free char *second = NULL;
-    int rc = run_tool(status, deadline, &first);
+    cleanup_free char *status_xml = NULL;
+    cleanup_free char *configuration_xml = NULL;
+    int rc = run_tool(status, deadline, &status_xml);
 
     if (!rc)
-        rc = run_tool(configuration, deadline, &second);
+        rc = run_tool(configuration, deadline, &configuration_xml);
     if (rc == -EREMOTEIO || rc == -ENODATA)
         return -ENOTCONN;
-    return rc ? rc : cluster_status_parse(first, second, monitor);
+    if (rc)
+        return rc;
+    return cluster_status_parse(status_xml, configuration_xml, cluster);
 }
 
-/* Without the declaration, which can only stand at the beginning of a document. */
+/* Skips the XML declaration, which is allowed only at the start of a document. */
 static const char *skip_declaration(const char *xml)
 {
     const char *end = str_starts(xml, "<?xml") ? strstr(xml, "?>") : NULL;
@@ -39,9 +41,9 @@ static const char *skip_declaration(const char *xml)
     return end ? end + 2 : xml;
 }
 
-/* A monitor is the document itself. */
+/* struct cluster_status is an opaque alias for the XML document. */
 int cluster_status_parse(const char *status, const char *configuration,
-                         struct cluster_status **monitor)
+                         struct cluster_status **cluster)
 {
     cleanup_free char *text =
         xasprintf("<all>%s%s</all>", skip_declaration(status), skip_declaration(configuration));
@@ -52,28 +54,27 @@ int cluster_status_parse(const char *status, const char *configuration,
         xmlFreeDoc(document);
         return -EBADMSG;
     }
-    *monitor = (struct cluster_status *)document;
+    *cluster = (struct cluster_status *)document;
     return 0;
 }
 
-void cluster_status_free(struct cluster_status **monitor)
+void cluster_status_free(struct cluster_status **cluster)
 {
-    xmlFreeDoc((xmlDoc *)*monitor);
+    xmlFreeDoc((xmlDoc *)*cluster);
 }
 
-/* The five entities that XML has without a document type. crm_mon escapes the reasons of failures
- * twice. In place. */
+/* Decodes the five predefined XML entities in place, because crm_mon escapes exit reasons twice. */
 static void decode_entities(char *text)
 {
     static const char *const entities[][2] = {
         {"&lt;", "<"}, {"&gt;", ">"}, {"&quot;", "\""}, {"&apos;", "'"}, {"&amp;", "&"}};
 
     for (size_t i = 0; i < ARRAY_SIZE(entities); i++)
-        for (char *at = text; (at = strstr(at, entities[i][0])); at++) {
-            const char *rest = at + strlen(entities[i][0]);
+        for (char *cursor = text; (cursor = strstr(cursor, entities[i][0])); cursor++) {
+            const char *rest = cursor + strlen(entities[i][0]);
 
-            *at = *entities[i][1];
-            memmove(at + 1, rest, strlen(rest) + 1);
+            *cursor = *entities[i][1];
+            memmove(cursor + 1, rest, strlen(rest) + 1);
         }
 }
 
@@ -101,9 +102,9 @@ static void add_text(xmlNode *node, void *data)
     xmlFree(text);
 }
 
-int cluster_status_find(const struct cluster_status *monitor, struct strlist *texts, char *path)
+int cluster_status_find(const struct cluster_status *cluster, struct strlist *values, char *path)
 {
-    int count = xml_find((xmlDoc *)monitor, path, texts ? add_text : NULL, texts);
+    int count = xml_find((xmlDoc *)cluster, path, values ? add_text : NULL, values);
 
     free(path);
     return count;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Pacemaker's view of the cluster and its configuration, for programs that live for a moment. It is
- * what crm_mon and cibadmin print, put together and asked by XPath:
+ * The cluster's status and configuration, for short-lived programs. The output of crm_mon and
+ * cibadmin is combined into one document, which is searched with XPath:
  *
  *     /all/pacemaker-result/...   crm_mon: nodes, resources, node_attributes, failures
- *     /all/configuration/...      the CIB's part of that name
+ *     /all/configuration/...      the configuration section of the CIB
  */
 #ifndef RHA_LIB_PACEMAKER_CLUSTER_STATUS_H
 #define RHA_LIB_PACEMAKER_CLUSTER_STATUS_H
@@ -14,51 +14,66 @@
 
 struct cluster_status;
 
-/* 0; -ENOTCONN: Pacemaker does not run here, or this user may not ask it; -ETIMEDOUT; -errno. */
-int cluster_status_query(struct deadline deadline, struct cluster_status **monitor);
-/* The same from what the two tools have printed. 0; -EBADMSG: that is no XML. */
+/*
+ * Queries Pacemaker. Returns 0, -ENOTCONN if it is not running here or denies access to this user,
+ * -ETIMEDOUT, or another negative errno value. The caller frees *cluster.
+ */
+int cluster_status_query(struct deadline deadline, struct cluster_status **cluster);
+/*
+ * Builds the document from the output of both tools. Returns 0, or -EBADMSG if that is not valid
+ * XML.
+ */
 int cluster_status_parse(const char *status, const char *configuration,
-                         struct cluster_status **monitor);
-void cluster_status_free(struct cluster_status **monitor); /* NULL-safe */
+                         struct cluster_status **cluster);
+void cluster_status_free(struct cluster_status **cluster); /* *cluster may be NULL. */
 #define cleanup_cluster_status __attribute__((cleanup(cluster_status_free)))
 
-/* Adds every attribute that the path leads to, in the order of the document, to `texts`, which may
- * be NULL. Takes the path over. Returns how many there are. */
-int cluster_status_find(const struct cluster_status *monitor, struct strlist *texts, char *path);
-/* Whether the path leads to anything. */
-#define cluster_status_has(monitor, ...)                                                           \
-    (cluster_status_find(monitor, NULL, xasprintf(__VA_ARGS__)) > 0)
-/* Every attribute that it leads to. The caller clears them. */
-#define cluster_status_all(monitor, ...)                                                           \
+/*
+ * Appends the values that an XPath expression selects to `values`, which may be NULL, in document
+ * order. Takes ownership of `path`. Returns the number of matches.
+ */
+int cluster_status_find(const struct cluster_status *cluster, struct strlist *values, char *path);
+/* Returns true if the printf-style XPath expression matches anything. */
+#define cluster_status_has(cluster, ...)                                                           \
+    (cluster_status_find(cluster, NULL, xasprintf(__VA_ARGS__)) > 0)
+/* Returns all matching values as a list, which the caller clears. */
+#define cluster_status_all(cluster, ...)                                                           \
     ({                                                                                             \
-        struct strlist texts_ = {0};                                                               \
-        (void)cluster_status_find(monitor, &texts_, xasprintf(__VA_ARGS__));                       \
-        texts_;                                                                                    \
+        struct strlist values_ = {0};                                                              \
+        (void)cluster_status_find(cluster, &values_, xasprintf(__VA_ARGS__));                      \
+        values_;                                                                                   \
     })
-/* The first of them; NULL: none. Caller frees. */
-#define cluster_status_text(monitor, ...)                                                          \
+/* Returns the first matching value, or NULL. The caller frees it. */
+#define cluster_status_text(cluster, ...)                                                          \
     ({                                                                                             \
-        cleanup_strlist struct strlist all_ = cluster_status_all(monitor, __VA_ARGS__);            \
+        cleanup_strlist struct strlist all_ = cluster_status_all(cluster, __VA_ARGS__);            \
         all_.count ? xstrdup(*all_.item) : NULL;                                                   \
     })
 
-/* ---- which constraints keep a resource from running, or from being promoted ---- */
+/* ---- Finding the constraints that keep a resource from running or being promoted ---- */
 
 struct simulate_goal {
-    const char *resource; /* without its clone number */
-    const char *node;     /* it is to run there; NULL: it is to be promoted, or at least to run */
-    const char *lost;     /* as if the promoted server, on that node, had just died; NULL */
-    bool promotes; /* It is to be promoted on `node`, as the only candidate and after a cleanup. */
-    bool keeps_ties; /* what ties it to Redis or HAProxy is never blamed */
+    const char *resource; /* Resource ID without a clone number. */
+    /*
+     * The node on which it should run. If NULL, it should be promoted, or at least run, on any
+     * node.
+     */
+    const char *node;
+    const char *lost; /* If set, the primary on this node is assumed to have just failed. */
+    bool promotes; /* It should be promoted on `node`, as the only candidate and after a cleanup. */
+    bool keeps_ties; /* Constraints that link it to Redis or HAProxy are never reported. */
 };
 
 /*
- * Asks its scheduler some ten times, which takes a tenth of a second each.
- * `comes`: Pacemaker will have it run there, or anywhere, by itself. *ids gets the fewest
- * constraints without which the wish would come true, or nearer; none: they are not why. 0;
- * -ENOTCONN: Pacemaker does not run here, or this user may not ask; -ETIMEDOUT; -errno.
+ * Finds the constraints that prevent a goal. This runs the scheduler about ten times, at 0.1 s
+ * each.
+ *
+ * *will_run is set if Pacemaker will run the resource, on the requested node if any, without
+ * changes. *ids receives a minimal set of constraints whose removal would achieve the goal or get
+ * closer to it. It stays empty if constraints are not the cause. Returns 0, -ENOTCONN if Pacemaker
+ * is not running here or denies access, -ETIMEDOUT, or another negative errno value.
  */
-int simulate_find_constraints(const struct simulate_goal *wish, struct deadline deadline,
-                              bool *comes, struct strlist *ids);
+int simulate_find_constraints(const struct simulate_goal *goal, struct deadline deadline,
+                              bool *will_run, struct strlist *ids);
 
 #endif

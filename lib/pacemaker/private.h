@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Pacemaker's tools by argv are for programs that live for a moment: linking its libraries costs
- * every start of an agent 5 ms. Companions link them.
+ * Declarations shared within lib/pacemaker. Short-lived programs run Pacemaker's tools, because
+ * linking its libraries adds 5 ms to every start of an agent. Helper daemons link the libraries.
  */
 #ifndef RHA_LIB_PACEMAKER_PRIVATE_H
 #define RHA_LIB_PACEMAKER_PRIVATE_H
@@ -10,9 +10,10 @@
 #include <libxml/tree.h>
 
 /*
- * *output, what the tool printed, is the caller's; NULL on failure. -ENODATA: there is no such
- * node, attribute or element; -ENOTCONN: no cluster here, or none of its tools; -EREMOTEIO: it
- * refused; -ETIMEDOUT; -errno.
+ * Runs a Pacemaker tool. *output, which the caller frees, is NULL on failure. Returns 0, -ENODATA
+ * if the node, attribute or element does not exist, -ENOTCONN if the cluster is not running or the
+ * tool is not installed, -EREMOTEIO if the tool refused, -ETIMEDOUT, or another negative errno
+ * value.
  */
 int run_tool(const char *const *argv, struct deadline deadline, char **output);
 
@@ -20,23 +21,27 @@ int run_tool(const char *const *argv, struct deadline deadline, char **output);
  * many there are. */
 int xml_find(xmlDoc *document, const char *path, void (*visit)(xmlNode *node, void *data),
              void *data);
-void xml_set_value(xmlNode *nvpair, void *value); /* for xml_find() */
+/* Sets the value of an nvpair. This is a visitor for xml_find(). */
+void xml_set_value(xmlNode *nvpair, void *value);
 
 /*
- * What the scheduler makes of a CIB, as crm_simulate prints it in XML, after all that it wants is
- * done. `folder` is the caller's alone, and gets files of a moment. The caller frees the plan.
- * Unless `graph` is NULL, it receives the transition graph, which the caller frees after success.
- * 0; as run_tool(); -EBADMSG.
+ * Runs crm_simulate on a CIB. *plan receives the cluster status after all scheduled actions, and
+ * the caller frees it. Unless `graph` is NULL, it receives the transition graph, which the caller
+ * frees after success. `directory` must be private to the caller, and is used for temporary files.
+ * Returns 0, an error of run_tool(), or -EBADMSG if the output is malformed.
  */
 int simulate(const char *directory, const char *cib, struct deadline deadline,
              struct cluster_status **plan, xmlDoc **graph);
-/* A resource there; `%s` is its id without a clone number, twice. And that it is promoted. */
+/* These select a resource, or its promoted instance, in a plan. They take the resource ID twice. */
 #define SIMULATED          "//revised_cluster_status//resource[@id='%s' or starts-with(@id, '%s:')]"
 #define SIMULATED_PROMOTED SIMULATED "[@role='Promoted' or @role='Master']"
-char *simulate_text(xmlDoc *cib); /* caller frees */
+/* Serializes a CIB for simulate(). The caller frees the result. */
+char *simulate_text(xmlDoc *cib);
 
-#define PACEMAKER_CLIENT "redis-ha" /* as Pacemaker's logs name us */
-/* In the main thread, before any call of its libraries. May be repeated. */
+#define PACEMAKER_CLIENT "redis-ha" /* Our client name in Pacemaker's logs. */
+/*
+ * The main thread must call this before using Pacemaker's libraries. Repeated calls are harmless.
+ */
 void pacemaker_prepare(void);
 
 #endif

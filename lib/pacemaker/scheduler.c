@@ -13,46 +13,50 @@
 #include <crm/cib.h>
 #include <string.h>
 
-#define LOOK_MS      1000 /* between two looks at the version; quiet is what two have found alike */
-#define SIMULATE_MS  10000
-#define REST         5 /* times as long as it took: a large CIB that changes often is never quiet */
-#define VERSION_SIZE 64
+#define POLL_MS     1000 /* The CIB is quiet if two consecutive polls find the same version. */
+#define SIMULATE_MS 10000
+/*
+ * After a simulation, polling pauses for this multiple of its duration. That limits the load from a
+ * large CIB that changes often.
+ */
+#define BACKOFF_FACTOR 5
+#define VERSION_SIZE   64
 
-#define NO_ANSWER "Pacemaker's scheduler could not be asked"
+#define SCHEDULER_UNAVAILABLE "Pacemaker's scheduler could not be asked"
 
 struct scheduler {
-    struct scheduler_query question;
+    struct scheduler_query query;
     struct scheduler_events events;
     void *data;
     struct worker *worker;
-    struct loop_timer *look;
+    struct loop_timer *poll_timer;
     enum scheduler_topic prepared_topic;
-    bool promotion_is_asked, failure_is_asked;
-    uint64_t number; /* of the last question about a promotion */
+    bool promotion_pending, failure_pending;
+    uint64_t number; /* The number of the last promotion query. */
 
     /* The remaining fields belong to the thread while a job runs. */
-    cib_t *cib; /* NULL: not connected */
+    cib_t *cib; /* NULL while disconnected. */
     struct {
         enum scheduler_topic topic;
-        bool is_question;           /* Somebody waits for the answer. */
-        char version[VERSION_SIZE]; /* of the CIB; "" if it could not be read */
-        int64_t took_ms;            /* to work out the answer; 0 if it was still valid */
+        bool is_query;              /* A caller is waiting for the result. */
+        char version[VERSION_SIZE]; /* CIB version, or "" if it could not be read. */
+        int64_t duration_ms; /* Computation time, or 0 if the cached result was still valid. */
     } job;
     struct {
-        char version[VERSION_SIZE]; /* of the CIB for which the answer is valid */
-        char *input;                /* of the last successful simulation, or NULL */
+        char version[VERSION_SIZE]; /* The CIB version for which the result is valid. */
+        char *input;                /* Input of the last successful simulation, or NULL. */
         char *obstacle;             /* NULL if early promotion is allowed */
         bool is_barred;
     } promotion;
     struct {
         char version[VERSION_SIZE];
-        char *input;       /* the configuration from which rules.monitors follows, or NULL */
-        char *constraints; /* those from which rules.role_is_urgent follows, or NULL */
+        char *input;       /* The configuration behind rules.monitors, or NULL. */
+        char *constraints; /* The constraints behind rules.role_is_urgent, or NULL. */
         struct failure_rules rules;
     } failure;
 };
 
-/* --- on the thread --- */
+/* ---- Functions that run on the worker thread ---- */
 
 static void disconnect(struct scheduler *scheduler)
 {
@@ -64,23 +68,30 @@ static void disconnect(struct scheduler *scheduler)
     cib_delete(cib);
 }
 
-/* The CIB, or with `options` cib_no_children its head alone. NULL: it cannot be had. The caller
- * frees its document. */
+/*
+ * Reads the CIB, or only its root element if `options` is cib_no_children. Returns NULL on failure.
+ * The caller frees the element's document.
+ */
 static xmlNode *read_cib(struct scheduler *scheduler, int options)
 {
-    bool is_new = !scheduler->cib;
-    cib_t *cib = is_new ? cib_new() : scheduler->cib;
     xmlNode *root = NULL;
 
-    scheduler->cib = cib;
-    if (cib && (!is_new || cib->cmds->signon(cib, PACEMAKER_CLIENT, cib_query) == pcmk_ok))
-        (void)cib->cmds->query(cib, NULL, &root, cib_sync_call | options);
+    if (!scheduler->cib) {
+        scheduler->cib = cib_new();
+        if (!scheduler->cib)
+            return NULL;
+        if (scheduler->cib->cmds->signon(scheduler->cib, PACEMAKER_CLIENT, cib_query) != pcmk_ok) {
+            disconnect(scheduler);
+            return NULL;
+        }
+    }
+    (void)scheduler->cib->cmds->query(scheduler->cib, NULL, &root, cib_sync_call | options);
     if (!root)
         disconnect(scheduler);
     return root;
 }
 
-/* "" without a CIB. */
+/* Formats the version of a CIB, or "" if `root` is NULL. */
 static void get_version(xmlNode *root, char version[VERSION_SIZE])
 {
     static const char *const names[] = {"admin_epoch", "epoch", "num_updates"};
@@ -96,24 +107,28 @@ static void get_version(xmlNode *root, char version[VERSION_SIZE])
     }
 }
 
-/* The scores as they will be. false: this node's instance has none. */
+/*
+ * Sets the promotion scores to their values after a failover to this node. Returns false if the
+ * local instance has no score.
+ */
 static bool move_scores(const struct scheduler *scheduler, xmlDoc *document)
 {
-    cleanup_free char *promoted =
-        xasprintf("//node_state//nvpair[@name='master-%s'][@value='%s' or @value='%s']",
-                  scheduler->question.resource, scheduler->question.best_score,
-                  scheduler->question.yielding_score);
+    cleanup_free char *promoted = xasprintf(
+        "//node_state//nvpair[@name='master-%s'][@value='%s' or @value='%s']",
+        scheduler->query.resource, scheduler->query.best_score, scheduler->query.yielding_score);
     cleanup_free char *own = xasprintf("//node_state[@uname='%s']//nvpair[@name='master-%s']",
-                                       scheduler->question.node, scheduler->question.resource);
+                                       scheduler->query.node, scheduler->query.resource);
 
     xml_find(document, promoted, xml_set_value, "-INFINITY");
-    return xml_find(document, own, xml_set_value, (void *)scheduler->question.best_score) > 0;
+    return xml_find(document, own, xml_set_value, (void *)scheduler->query.best_score) > 0;
 }
 
-/* The CIB as it will be after the loss. The number of its updates is left out: in those very
- * milliseconds the scores change, to what they are here. NULL: this node's instance has no score.
- * Caller frees. */
-static char *write_question(const struct scheduler *scheduler, xmlDoc *document)
+/*
+ * Returns the CIB as it will be after the primary has failed, or NULL if the local instance has no
+ * score. num_updates is zeroed, so that the cached result stays valid when the real scores change
+ * to these values during a failover. The caller frees the result.
+ */
+static char *build_failover_cib(const struct scheduler *scheduler, xmlDoc *document)
 {
     if (!move_scores(scheduler, document))
         return NULL;
@@ -156,7 +171,7 @@ static void cache_monitors(struct scheduler *scheduler, const struct promoted_mo
 
 static bool is_barred(const struct scheduler *scheduler, const struct cluster_status *plan)
 {
-    const char *id = scheduler->question.resource, *node = scheduler->question.node;
+    const char *id = scheduler->query.resource, *node = scheduler->query.node;
 
     return !cluster_status_has(plan, SIMULATED_PROMOTED, id, id) &&
            cluster_status_has(plan,
@@ -169,7 +184,7 @@ static bool is_barred(const struct scheduler *scheduler, const struct cluster_st
 static char *find_obstacle(struct scheduler *scheduler, xmlDoc *cib,
                            const struct cluster_status *plan, xmlDoc *graph)
 {
-    const char *id = scheduler->question.resource, *node = scheduler->question.node;
+    const char *id = scheduler->query.resource, *node = scheduler->query.node;
     struct promoted_monitors monitors = transition_promoted_monitors(graph, id);
     cleanup_free char *settings = operation_settings(cib);
     char *obstacle;
@@ -191,7 +206,7 @@ static char *find_obstacle(struct scheduler *scheduler, xmlDoc *cib,
 
 static void update_promotion(struct scheduler *scheduler, xmlDoc *cib)
 {
-    cleanup_free char *input = write_question(scheduler, cib);
+    cleanup_free char *input = build_failover_cib(scheduler, cib);
     cleanup_cluster_status struct cluster_status *plan = NULL;
     xmlDoc *graph = NULL;
 
@@ -201,8 +216,8 @@ static void update_promotion(struct scheduler *scheduler, xmlDoc *cib)
     free(scheduler->promotion.obstacle);
     scheduler->promotion.is_barred = false;
     if (!input ||
-        simulate(scheduler->question.directory, input, deadline_in(SIMULATE_MS), &plan, &graph)) {
-        scheduler->promotion.obstacle = xstrdup(NO_ANSWER);
+        simulate(scheduler->query.directory, input, deadline_in(SIMULATE_MS), &plan, &graph)) {
+        scheduler->promotion.obstacle = xstrdup(SCHEDULER_UNAVAILABLE);
         return;
     }
     scheduler->promotion.obstacle = find_obstacle(scheduler, cib, plan, graph);
@@ -217,12 +232,12 @@ static void update_promotion(struct scheduler *scheduler, xmlDoc *cib)
  */
 static bool is_role_urgent(const struct scheduler *scheduler, xmlDoc *cib)
 {
-    const struct scheduler_query *question = &scheduler->question;
+    const struct scheduler_query *query = &scheduler->query;
     cleanup_free char *own = xasprintf("//node_state[@uname='%s']//nvpair[@name='master-%s']",
-                                       question->node, question->resource);
+                                       query->node, query->resource);
     cleanup_free char *others = xasprintf(
         "//node_state//nvpair[@name='master-%s'][@value!='-INFINITY'][@value!='-1000000']",
-        question->resource);
+        query->resource);
     cleanup_free char *input = NULL;
     cleanup_cluster_status struct cluster_status *plan = NULL;
     xmlDoc *copy, *graph = NULL;
@@ -232,13 +247,13 @@ static bool is_role_urgent(const struct scheduler *scheduler, xmlDoc *cib)
     if (xml_find(cib, "//date_expression", NULL, NULL))
         return true;
     copy = xmlCopyDoc(cib, 1);
-    xml_find(copy, others, xml_set_value, (void *)question->best_score);
+    xml_find(copy, others, xml_set_value, (void *)query->best_score);
     xml_find(copy, own, xml_set_value, "-INFINITY");
     input = simulate_text(copy);
     xmlFreeDoc(copy);
-    if (simulate(question->directory, input, deadline_in(SIMULATE_MS), &plan, &graph))
+    if (simulate(query->directory, input, deadline_in(SIMULATE_MS), &plan, &graph))
         return true;
-    is_urgent = !transition_only_moves_role(graph, question->resource);
+    is_urgent = !transition_only_moves_role(graph, query->resource);
     xmlFreeDoc(graph);
     return is_urgent;
 }
@@ -248,7 +263,7 @@ static void update_urgency(struct scheduler *scheduler, xmlDoc *cib)
 {
     cleanup_free char *constraints = select_xml(cib, "/cib/configuration/constraints");
 
-    if (scheduler->job.is_question && str_eq(constraints, scheduler->failure.constraints))
+    if (scheduler->job.is_query && str_eq(constraints, scheduler->failure.constraints))
         return;
     scheduler->failure.rules.role_is_urgent = is_role_urgent(scheduler, cib);
     free(scheduler->failure.constraints);
@@ -267,7 +282,7 @@ static void remove_node(xmlNode *node, void *data)
  */
 static void update_failure(struct scheduler *scheduler, xmlDoc *cib)
 {
-    const char *id = scheduler->question.resource;
+    const char *id = scheduler->query.resource;
     cleanup_free char *settings = operation_settings(cib);
     cleanup_free char *removed =
         xasprintf("//lrm_resource[@id='%s']/lrm_rsc_op[@interval!='0'] | "
@@ -283,7 +298,7 @@ static void update_failure(struct scheduler *scheduler, xmlDoc *cib)
         return;
     xml_find(cib, removed, remove_node, NULL);
     input = simulate_text(cib);
-    if (simulate(scheduler->question.directory, input, deadline_in(SIMULATE_MS), &plan, &graph))
+    if (simulate(scheduler->query.directory, input, deadline_in(SIMULATE_MS), &plan, &graph))
         return;
     monitors = transition_promoted_monitors(graph, id);
     cache_monitors(scheduler, &monitors, settings);
@@ -294,54 +309,55 @@ static int job_run(void *data)
 {
     struct scheduler *scheduler = data;
     bool is_promotion = scheduler->job.topic == SCHEDULER_PROMOTION;
-    char *answered = is_promotion ? scheduler->promotion.version : scheduler->failure.version;
+    char *cached_version = is_promotion ? scheduler->promotion.version : scheduler->failure.version;
     char *version = scheduler->job.version;
     cleanup_free char *previous = xstrdup(version);
     xmlNode *root = read_cib(scheduler, cib_no_children);
-    int64_t began_ms;
+    int64_t start_ms;
 
-    scheduler->job.took_ms = 0;
+    scheduler->job.duration_ms = 0;
     get_version(root, version);
     xmlFreeDoc(root ? root->doc : NULL);
-    if (str_eq(version, answered))
+    if (str_eq(version, cached_version))
         return 0;
-    if (!scheduler->job.is_question && !str_eq(version, previous))
+    if (!scheduler->job.is_query && !str_eq(version, previous))
         return 0; /* The CIB is not quiet yet. */
     root = read_cib(scheduler, 0);
     get_version(root, version);
     if (!root)
         return 0;
-    began_ms = clock_ms();
+    start_ms = clock_ms();
     if (is_promotion)
         update_promotion(scheduler, root->doc);
     else
         update_failure(scheduler, root->doc);
-    scheduler->job.took_ms = clock_ms() - began_ms + 1;
-    memcpy(answered, version, VERSION_SIZE);
+    scheduler->job.duration_ms = clock_ms() - start_ms + 1;
+    memcpy(cached_version, version, VERSION_SIZE);
     xmlFreeDoc(root->doc);
     return 0;
 }
 
-/* --- on the loop --- */
+/* ---- Functions that run on the event loop ---- */
 
-static void start_next_job(struct scheduler *scheduler, enum scheduler_topic otherwise);
+static void start_next_job(struct scheduler *scheduler, enum scheduler_topic idle_topic);
 
-static void answer_promotion(struct scheduler *scheduler, int rc)
+static void report_promotion(struct scheduler *scheduler, int rc)
 {
     const char *version = scheduler->job.version;
     bool is_valid = !rc && *version && str_eq(version, scheduler->promotion.version);
     /* The callback may start a job, which frees the original. */
-    cleanup_free char *obstacle = xstrdup(is_valid ? scheduler->promotion.obstacle : NO_ANSWER);
+    cleanup_free char *obstacle =
+        xstrdup(is_valid ? scheduler->promotion.obstacle : SCHEDULER_UNAVAILABLE);
 
-    scheduler->promotion_is_asked = false;
+    scheduler->promotion_pending = false;
     scheduler->events.promotion(scheduler->data, scheduler->number, obstacle);
 }
 
-static void answer_failure(struct scheduler *scheduler)
+static void report_failure(struct scheduler *scheduler)
 {
     struct failure_rules rules = scheduler->failure.rules;
 
-    scheduler->failure_is_asked = false;
+    scheduler->failure_pending = false;
     scheduler->events.failure(scheduler->data, &rules);
 }
 
@@ -349,75 +365,78 @@ static void job_done(void *data, int rc)
 {
     struct scheduler *scheduler = data;
     bool is_promotion = scheduler->job.topic == SCHEDULER_PROMOTION;
-    int64_t took_ms = scheduler->job.took_ms;
+    int64_t duration_ms = scheduler->job.duration_ms;
 
-    if (took_ms && loop_timer_is_running(scheduler->look))
-        loop_timer_start(scheduler->look, LOOK_MS + REST * took_ms);
-    if (scheduler->job.is_question && is_promotion)
-        answer_promotion(scheduler, rc);
-    else if (scheduler->job.is_question)
-        answer_failure(scheduler);
-    else if (is_promotion && took_ms && !scheduler->promotion_is_asked)
+    if (duration_ms && loop_timer_is_running(scheduler->poll_timer))
+        loop_timer_start(scheduler->poll_timer, POLL_MS + BACKOFF_FACTOR * duration_ms);
+    if (scheduler->job.is_query && is_promotion)
+        report_promotion(scheduler, rc);
+    else if (scheduler->job.is_query)
+        report_failure(scheduler);
+    else if (is_promotion && duration_ms && !scheduler->promotion_pending)
         scheduler->events.prepared(scheduler->data, scheduler->promotion.is_barred);
     start_next_job(scheduler, SCHEDULER_NOTHING);
 }
 
-/* Answers an open question if there is one, and else prepares the answer about `otherwise`. */
-static void start_next_job(struct scheduler *scheduler, enum scheduler_topic otherwise)
+/*
+ * Starts a job for a pending query if there is one, and otherwise prepares the result for
+ * `idle_topic`.
+ */
+static void start_next_job(struct scheduler *scheduler, enum scheduler_topic idle_topic)
 {
-    enum scheduler_topic topic = otherwise;
+    enum scheduler_topic topic = idle_topic;
 
-    if (scheduler->promotion_is_asked)
+    if (scheduler->promotion_pending)
         topic = SCHEDULER_PROMOTION;
-    else if (scheduler->failure_is_asked)
+    else if (scheduler->failure_pending)
         topic = SCHEDULER_FAILURE;
     if (topic == SCHEDULER_NOTHING || worker_busy(scheduler->worker))
         return;
     scheduler->job.topic = topic;
-    scheduler->job.is_question = scheduler->promotion_is_asked || scheduler->failure_is_asked;
+    scheduler->job.is_query = scheduler->promotion_pending || scheduler->failure_pending;
     (void)worker_start(scheduler->worker, job_run, job_done);
 }
 
-static void look(void *data)
+static void on_poll_timer(void *data)
 {
     struct scheduler *scheduler = data;
 
     start_next_job(scheduler, scheduler->prepared_topic);
-    loop_timer_start(scheduler->look, LOOK_MS);
+    loop_timer_start(scheduler->poll_timer, POLL_MS);
 }
 
 void scheduler_prepare(struct scheduler *scheduler, enum scheduler_topic topic)
 {
     scheduler->prepared_topic = topic;
     if (topic == SCHEDULER_NOTHING)
-        loop_timer_stop(scheduler->look);
-    else if (!loop_timer_is_running(scheduler->look))
-        loop_timer_start(scheduler->look, LOOK_MS);
+        loop_timer_stop(scheduler->poll_timer);
+    else if (!loop_timer_is_running(scheduler->poll_timer))
+        loop_timer_start(scheduler->poll_timer, POLL_MS);
 }
 
 void scheduler_query_promotion(struct scheduler *scheduler, uint64_t number)
 {
-    scheduler->promotion_is_asked = true;
+    scheduler->promotion_pending = true;
     scheduler->number = number;
     start_next_job(scheduler, SCHEDULER_NOTHING);
 }
 
 void scheduler_query_failure(struct scheduler *scheduler)
 {
-    scheduler->failure_is_asked = true;
+    scheduler->failure_pending = true;
     start_next_job(scheduler, SCHEDULER_NOTHING);
 }
 
-struct scheduler *scheduler_open(struct loop *loop, const struct scheduler_query *question,
+struct scheduler *scheduler_open(struct loop *loop, const struct scheduler_query *query,
                                  const struct scheduler_events *events, void *data)
 {
     struct scheduler *scheduler = xcalloc(1, sizeof(*scheduler));
 
     pacemaker_prepare();
-    scheduler->question = *question;
+    scheduler->query = *query;
     scheduler->events = *events;
     scheduler->data = data;
-    scheduler->look = loop_timer_new(loop, look, scheduler);
+    scheduler->poll_timer = loop_timer_new(loop, on_poll_timer, scheduler);
     scheduler->worker = worker_new(loop, scheduler);
     return scheduler;
 }

@@ -16,10 +16,10 @@ struct scheduler;
 
 /* The strings must remain valid as long as the program runs. */
 struct scheduler_query {
-    const char *node, *resource; /* the instance's node; the resource without its clone number */
-    const char *best_score;      /* of the promoted instance, and of whoever is to be promoted */
-    const char *yielding_score;  /* of the promoted instance while it gives way to another */
-    const char *directory;       /* a directory that only root can read, for copies of the CIB */
+    const char *node, *resource; /* The local node, and the resource ID without a clone number. */
+    const char *best_score;      /* Promotion score of the primary and of its successor. */
+    const char *yielding_score;  /* Promotion score of a primary that is stepping down. */
+    const char *directory;       /* A directory that only root can read, for copies of the CIB. */
 };
 
 enum scheduler_topic {
@@ -34,12 +34,13 @@ enum on_fail {
     ON_FAIL_DEMOTE,
     ON_FAIL_RESTART, /* This is also Pacemaker's default. */
     ON_FAIL_IGNORE,
-    ON_FAIL_OTHER, /* block, stop, fence, standby, or a value that we do not know */
+    ON_FAIL_OTHER, /* Any other value, such as block, stop, fence or standby. */
 };
 
 struct promoted_monitors {
-    int64_t interval_ms;  /* of the most frequent monitor, which normally detects a crash */
-    enum on_fail on_fail; /* of that monitor */
+    /* Interval of the most frequent monitor, which normally detects a crash. */
+    int64_t interval_ms;
+    enum on_fail on_fail; /* The on-fail setting of that monitor. */
     bool any_other;       /* At least one of the monitors has neither demote nor restart. */
 };
 
@@ -58,19 +59,18 @@ struct scheduler_events {
     /* Follows each prepared answer about a promotion. `is_barred` means that Pacemaker manages the
      * local instance and would promote none, although this one has the best score. */
     void (*prepared)(void *data, bool is_barred);
-    /* Answers scheduler_query_failure(). If the CIB cannot be read, these are the last known rules.
-     */
+    /* Answers scheduler_query_failure(), with the last known rules if the CIB cannot be read. */
     void (*failure)(void *data, const struct failure_rules *rules);
 };
 
 /* The result lives as long as the program. No event is delivered before this function returns. */
-struct scheduler *scheduler_open(struct loop *loop, const struct scheduler_query *question,
+struct scheduler *scheduler_open(struct loop *loop, const struct scheduler_query *query,
                                  const struct scheduler_events *events, void *data);
 /* Selects the answer that is kept ready. Initially there is none. */
 void scheduler_prepare(struct scheduler *scheduler, enum scheduler_topic topic);
-/* Exactly one answer arrives, with this number, unless the question is asked again before that. */
+/* Requests one `promotion` event with this number. A newer query replaces a pending one. */
 void scheduler_query_promotion(struct scheduler *scheduler, uint64_t number);
-/* Exactly one answer arrives, even if the question is asked again before that. */
+/* Requests one `failure` event. Queries that are pending at the same time share one event. */
 void scheduler_query_failure(struct scheduler *scheduler);
 
 #endif

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What Pacemaker's scheduler would make of a CIB, and which constraints are in the way.
+ * Runs Pacemaker's scheduler on a CIB, and finds the constraints that block a goal.
  *
- * The smallest set of constraints is wanted without which the scheduler does what it should. One
- * after the other is found by halves: the last one that is too much when those before it are there.
+ * The search looks for a minimal set of constraints whose removal achieves the goal. It finds them
+ * one at a time by bisection: the shortest prefix of the constraint list that blocks the goal ends
+ * with a culprit.
  */
 #include "lib/pacemaker/cluster_status.h"
 
@@ -13,16 +14,16 @@
 #include <libxml/parser.h>
 #include <string.h>
 
-#define RULES_MAX   256
-#define CONSTRAINTS "/cib/configuration/constraints/"
-#define OUR_IDS     "//resources//primitive[@provider='redis-ha']/ancestor-or-self::*/@id"
-#define NO_TIES     "*[self::rsc_location or not(descendant-or-self::*/@* = " OUR_IDS ")]"
-#define DIRECTORY   "/tmp/redis-ha-XXXXXX"
+#define CONSTRAINTS_MAX       256
+#define CONSTRAINTS           "/cib/configuration/constraints/"
+#define OUR_IDS               "//resources//primitive[@provider='redis-ha']/ancestor-or-self::*/@id"
+#define UNRELATED_CONSTRAINTS "*[self::rsc_location or not(descendant-or-self::*/@* = " OUR_IDS ")]"
+#define TEMP_DIRECTORY        "/tmp/redis-ha-XXXXXX"
 
-/* ---- the scheduler ---- */
+/* ---- Running the scheduler ---- */
 
-/* A crm_simulate that was killed leaves its own copy of the CIB. */
-static void remove_copies(const char *directory)
+/* Removes the shadow CIBs that a killed crm_simulate leaves behind. */
+static void remove_shadow_files(const char *directory)
 {
     cleanup_free char *pattern = xasprintf("%s/shadow.*", directory);
     glob_t found = {0};
@@ -45,11 +46,12 @@ int simulate(const char *directory, const char *cib, struct deadline deadline,
     cleanup_free char *input = xasprintf("%s/cib.xml", directory);
     cleanup_free char *output = xasprintf("%s/plan.xml", directory);
     cleanup_free char *graph_file = xasprintf("%s/graph.xml", directory);
-    cleanup_free char *to = xasprintf("--output-to=%s", output);
-    cleanup_free char *copies = xasprintf("CIB_shadow_dir=%s", directory);
+    cleanup_free char *output_option = xasprintf("--output-to=%s", output);
+    cleanup_free char *shadow_variable = xasprintf("CIB_shadow_dir=%s", directory);
     const char *const argv[] = {
-        "env", copies,         "crm_simulate", "--simulate", "--xml-file", input, "--output-as=xml",
-        to,    "--save-graph", graph_file,     NULL};
+        "env", shadow_variable,   "crm_simulate", "--simulate",   "--xml-file",
+        input, "--output-as=xml", output_option,  "--save-graph", graph_file,
+        NULL};
     cleanup_free char *printed = NULL;
     int rc = file_write_atomic(input, cib, 0600);
 
@@ -61,7 +63,7 @@ int simulate(const char *directory, const char *cib, struct deadline deadline,
     unlink(input);
     unlink(output);
     unlink(graph_file);
-    remove_copies(directory);
+    remove_shadow_files(directory);
     if (rc)
         return rc;
     return *plan && (!graph || *graph) ? 0 : -EBADMSG;
@@ -84,39 +86,39 @@ void xml_set_value(xmlNode *nvpair, void *value)
     xmlSetProp(nvpair, (const xmlChar *)"value", value);
 }
 
-/* ---- constraints ---- */
+/* ---- Finding blocking constraints ---- */
 
 struct search {
-    const struct simulate_goal *wish;
+    const struct simulate_goal *goal;
     const char *directory;
     struct deadline deadline;
     xmlDoc *cib;
-    xmlNode *parent; /* of the constraints */
+    xmlNode *parent; /* The <constraints> element. */
     size_t count;
-    xmlNode *rule[RULES_MAX];
-    bool culprit[RULES_MAX];
-    bool comes; /* with all of them: it runs, at least */
-    int rc;     /* of the first question that had no answer */
+    xmlNode *constraints[CONSTRAINTS_MAX];
+    bool is_culprit[CONSTRAINTS_MAX];
+    bool will_run; /* The resource runs with all constraints in place. */
+    int rc;        /* The first error. */
 };
 
-static void add_rule(xmlNode *rule, void *data)
+static void add_constraint(xmlNode *constraint, void *data)
 {
     struct search *search = data;
 
-    search->parent = rule->parent;
-    if (search->count < RULES_MAX)
-        search->rule[search->count++] = rule;
+    search->parent = constraint->parent;
+    if (search->count < CONSTRAINTS_MAX)
+        search->constraints[search->count++] = constraint;
     else
         search->rc = -E2BIG;
 }
 
-/* As the watches will set them. */
-static void lose_primary(const struct search *search)
+/* Sets the promotion scores as redis-watch would after the primary has failed. */
+static void simulate_primary_failure(const struct search *search)
 {
-    const struct simulate_goal *wish = search->wish;
+    const struct simulate_goal *goal = search->goal;
     cleanup_free char *score =
-        xasprintf("//nvpair[@name='master-%s'][@value!='-INFINITY']", wish->resource);
-    cleanup_free char *lost = xasprintf("//node_state[@uname='%s']%s", wish->lost, score);
+        xasprintf("//nvpair[@name='master-%s'][@value!='-INFINITY']", goal->resource);
+    cleanup_free char *lost = xasprintf("//node_state[@uname='%s']%s", goal->lost, score);
 
     xml_find(search->cib, score, xml_set_value, "1000");
     xml_find(search->cib, lost, xml_set_value, "-INFINITY");
@@ -134,10 +136,10 @@ static void add_promotion_score(xmlNode *attributes, void *name)
 /* Enables the resource, clears its fail counts, and gives only the wanted node a score. */
 static void make_only_candidate(const struct search *search)
 {
-    const char *id = search->wish->resource;
+    const char *id = search->goal->resource;
     cleanup_free char *name = xasprintf("master-%s", id);
     cleanup_free char *scores = xasprintf("//nvpair[@name='%s']", name);
-    cleanup_free char *node = xasprintf("//node_state[@uname='%s']", search->wish->node);
+    cleanup_free char *node = xasprintf("//node_state[@uname='%s']", search->goal->node);
     cleanup_free char *own = xasprintf("%s%s", node, scores);
     cleanup_free char *unscored = xasprintf(
         "%s/transient_attributes/instance_attributes[not(nvpair/@name='%s')]", node, name);
@@ -152,12 +154,12 @@ static void make_only_candidate(const struct search *search)
     xml_find(search->cib, disabled, xml_set_value, "Started");
 }
 
-/* How near the wish the scheduler comes: 0 is farthest. */
-static int find_reach(const struct search *search, const struct cluster_status *plan)
+/* Scores how close a plan comes to the goal, from 0 (not running) upwards. */
+static int score_plan(const struct search *search, const struct cluster_status *plan)
 {
-    const char *id = search->wish->resource, *node = search->wish->node;
+    const char *id = search->goal->resource, *node = search->goal->node;
 
-    if (search->wish->promotes)
+    if (search->goal->promotes)
         return cluster_status_has(plan, SIMULATED "[@active='true']/node[@name='%s']", id, id,
                                   node) +
                cluster_status_has(plan, SIMULATED_PROMOTED "/node[@name='%s']", id, id, node);
@@ -168,63 +170,65 @@ static int find_reach(const struct search *search, const struct cluster_status *
            cluster_status_has(plan, SIMULATED_PROMOTED "[@active='true']", id, id);
 }
 
-/* With the first `kept` constraints, but for the culprits. */
-static int try_with(struct search *search, size_t text_own)
+/*
+ * Simulates the first `count` constraints, except for known culprits, and returns the plan's score.
+ */
+static int score_prefix(struct search *search, size_t count)
 {
     cleanup_cluster_status struct cluster_status *plan = NULL;
     cleanup_free char *text = NULL;
 
     for (size_t i = 0; i < search->count; i++) {
-        xmlUnlinkNode(search->rule[i]);
-        if (i < text_own && !search->culprit[i])
-            xmlAddChild(search->parent, search->rule[i]);
+        xmlUnlinkNode(search->constraints[i]);
+        if (i < count && !search->is_culprit[i])
+            xmlAddChild(search->parent, search->constraints[i]);
     }
     text = simulate_text(search->cib);
     if (!search->rc)
         search->rc = simulate(search->directory, text, search->deadline, &plan, NULL);
-    return plan ? find_reach(search, plan) : 0;
+    return plan ? score_plan(search, plan) : 0;
 }
 
 static void find_culprits(struct search *search)
 {
-    int now = try_with(search, search->count), best = try_with(search, 0);
+    int current = score_prefix(search, search->count), best = score_prefix(search, 0);
 
-    search->comes = now;
-    for (; !search->rc && now < best; now = try_with(search, search->count)) {
+    search->will_run = current;
+    for (; !search->rc && current < best; current = score_prefix(search, search->count)) {
         size_t good = 0, bad = search->count;
 
         while (bad > good + 1) {
             size_t middle = (good + bad) / 2;
 
-            if (try_with(search, middle) < best)
+            if (score_prefix(search, middle) < best)
                 bad = middle;
             else
                 good = middle;
         }
-        search->culprit[good] = true;
+        search->is_culprit[good] = true;
     }
 }
 
-static void take_culprits(const struct search *search, struct strlist *ids)
+static void collect_culprits(const struct search *search, struct strlist *ids)
 {
     for (size_t i = 0; i < search->count; i++) {
-        xmlChar *id = xmlGetProp(search->rule[i], (const xmlChar *)"id");
+        xmlChar *id = xmlGetProp(search->constraints[i], (const xmlChar *)"id");
 
-        if (search->culprit[i] && !search->rc)
+        if (search->is_culprit[i] && !search->rc)
             strlist_add(ids, xstrdup(id ? (const char *)id : ""));
         xmlFree(id);
-        xmlUnlinkNode(search->rule[i]);
-        xmlFreeNode(search->rule[i]);
+        xmlUnlinkNode(search->constraints[i]);
+        xmlFreeNode(search->constraints[i]);
     }
 }
 
-int simulate_find_constraints(const struct simulate_goal *wish, struct deadline deadline,
-                              bool *comes, struct strlist *ids)
+int simulate_find_constraints(const struct simulate_goal *goal, struct deadline deadline,
+                              bool *will_run, struct strlist *ids)
 {
     static const char *const query[] = {"cibadmin", "--query", NULL};
-    struct search search = {.wish = wish, .deadline = deadline};
+    struct search search = {.goal = goal, .deadline = deadline};
     cleanup_free char *text = NULL;
-    char directory[] = DIRECTORY;
+    char directory[] = TEMP_DIRECTORY;
     int rc = run_tool(query, deadline, &text);
 
     if (rc)
@@ -236,16 +240,16 @@ int simulate_find_constraints(const struct simulate_goal *wish, struct deadline 
     search.directory = mkdtemp(directory);
     if (!search.directory)
         search.rc = -errno;
-    xml_find(search.cib, wish->keeps_ties ? CONSTRAINTS NO_TIES : CONSTRAINTS "*", add_rule,
-             &search);
-    if (wish->lost)
-        lose_primary(&search);
-    if (wish->promotes)
+    xml_find(search.cib, goal->keeps_ties ? CONSTRAINTS UNRELATED_CONSTRAINTS : CONSTRAINTS "*",
+             add_constraint, &search);
+    if (goal->lost)
+        simulate_primary_failure(&search);
+    if (goal->promotes)
         make_only_candidate(&search);
     if (!search.rc)
         find_culprits(&search);
-    *comes = search.comes && !search.rc;
-    take_culprits(&search, ids);
+    *will_run = search.will_run && !search.rc;
+    collect_culprits(&search, ids);
     xmlFreeDoc(search.cib);
     (void)rmdir(directory);
     return search.rc;

@@ -71,10 +71,11 @@ struct promoted_monitors transition_promoted_monitors(xmlDoc *graph, const char 
     return monitors;
 }
 
-/* ---- ordering ---- */
+/* ---- Ordering ---- */
 
 struct walk {
-    struct strlist ids; /* of the promotion and of the actions found to precede it, each once */
+    /* IDs of the promotion and the actions that precede it, without duplicates. */
+    struct strlist ids;
     char *obstacle;
 };
 
