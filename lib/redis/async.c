@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A client on the loop. The owner may free the connection in each call that he gets. So it is
- * marked then, and freed by the function that the loop called.
+ * The owner may free the connection in any callback. In that case it is only marked, and the event
+ * handler frees it before returning to the loop.
  */
 #include "lib/redis/async.h"
 
@@ -10,70 +10,70 @@
 #include "lib/redis/wire.h"
 #include <errno.h>
 
-/* A command that has no answer yet. */
-struct ask {
-    struct ask *next;
-    redis_reply_fn fn; /* NULL: was called, or was never given */
+/* A command that awaits its reply. */
+struct pending_command {
+    struct pending_command *next;
+    redis_reply_fn fn; /* NULL if there is no callback or it was already called. */
     void *data;
-    int64_t until_ms;
+    int64_t deadline_ms;
 };
 
 struct redis_async {
     struct redis_wire wire;
-    struct privileges user; /* the server's, if the endpoint names it */
+    struct privileges user; /* The server's user, if the endpoint specifies one. */
     bool has_password;
     struct redis_async_events events;
     void *data;
     struct loop_watch *watch;
-    short watched;            /* the events that `watch` waits for */
-    struct loop_timer *timer; /* to the earliest deadline of a command */
-    struct ask *first, **last;
+    short watched_events;     /* The events that `watch` waits for. */
+    struct loop_timer *timer; /* Fires at the earliest deadline of a command. */
+    struct pending_command *first, **last;
     size_t pending;
-    int refused; /* what is known before the loop could tell it; 0 */
+    int connect_error; /* An immediate connection error that is yet to be reported, or 0. */
     bool is_up, is_down;
-    bool is_called; /* by the loop: it is freed at the end of that call */
+    bool in_handler; /* An event handler is running, so freeing is deferred. */
     bool is_freed;
 };
 
-/* ---- answers ---- */
+/* ---- Replies ---- */
 
-static struct ask *take_first(struct redis_async *connection)
+static struct pending_command *dequeue(struct redis_async *connection)
 {
-    struct ask *ask = connection->first;
+    struct pending_command *command = connection->first;
 
-    connection->first = ask->next;
+    connection->first = command->next;
     if (!connection->first)
         connection->last = &connection->first;
     connection->pending--;
-    return ask;
+    return command;
 }
 
-static void tell_answer(struct ask *ask, int rc, const struct strlist *reply)
+static void complete_command(struct pending_command *command, int rc, const struct strlist *reply)
 {
     static const struct strlist none;
-    redis_reply_fn fn = ask->fn;
+    redis_reply_fn fn = command->fn;
 
-    ask->fn = NULL;
+    command->fn = NULL;
     if (fn)
-        fn(ask->data, &(struct redis_reply){.rc = rc,
-                                            .text = reply ? reply->item[0] : NULL,
-                                            .words = reply ? reply : &none});
+        fn(command->data, &(struct redis_reply){.rc = rc,
+                                                .text = reply ? reply->item[0] : NULL,
+                                                .words = reply ? reply : &none});
 }
 
-/* ---- the end ---- */
+/* ---- Closing ---- */
 
 static void destroy(struct redis_async *connection)
 {
     while (connection->first)
-        free(take_first(connection));
+        free(dequeue(connection));
     loop_watch_free(connection->watch);
     loop_timer_free(connection->timer);
     redis_wire_close(&connection->wire);
     free(connection);
 }
 
-/* Tells it once, after the answers of all commands. */
-static void end(struct redis_async *connection, int rc, const char *text)
+/* Fails all pending commands and then reports `down`, at most once. */
+static void disconnect(struct redis_async *connection, int rc, const char *text)
 {
     if (connection->is_down || connection->is_freed)
         return;
@@ -81,38 +81,42 @@ static void end(struct redis_async *connection, int rc, const char *text)
     loop_watch_free(steal_pointer(&connection->watch));
     loop_timer_stop(connection->timer);
     while (connection->first && !connection->is_freed) {
-        struct ask *ask = take_first(connection);
+        struct pending_command *command = dequeue(connection);
 
-        tell_answer(ask, -ECONNRESET, NULL);
-        free(ask);
+        complete_command(command, -ECONNRESET, NULL);
+        free(command);
     }
     if (!connection->is_freed)
         connection->events.down(connection->data, rc, text);
 }
 
-/* ---- what the loop calls ---- */
+/* ---- Event handlers ---- */
 
-/* An answer leaves the timer as it is: mostly another command sets it anew before it ends. */
+/*
+ * Arms the timer for the earliest deadline. This is not done after each reply, because the next
+ * command usually rearms the timer before it fires.
+ */
 static void set_timer(struct redis_async *connection)
 {
-    int64_t until_ms = INT64_MAX;
+    int64_t deadline_ms = INT64_MAX;
 
-    for (const struct ask *ask = connection->first; ask; ask = ask->next)
-        if (ask->fn && ask->until_ms < until_ms)
-            until_ms = ask->until_ms;
-    if (until_ms == INT64_MAX)
+    for (const struct pending_command *command = connection->first; command;
+         command = command->next)
+        if (command->fn && command->deadline_ms < deadline_ms)
+            deadline_ms = command->deadline_ms;
+    if (deadline_ms == INT64_MAX)
         loop_timer_stop(connection->timer);
     else
-        loop_timer_start(connection->timer, until_ms - clock_ms());
+        loop_timer_start(connection->timer, deadline_ms - clock_ms());
 }
 
 static void set_events(struct redis_async *connection)
 {
     short events = redis_wire_events(&connection->wire);
 
-    if (connection->watch && connection->watched != events)
+    if (connection->watch && connection->watched_events != events)
         loop_watch_events(connection->watch, events);
-    connection->watched = events;
+    connection->watched_events = events;
 }
 
 static bool is_open(const struct redis_async *connection)
@@ -120,9 +124,9 @@ static bool is_open(const struct redis_async *connection)
     return !connection->is_down && !connection->is_freed;
 }
 
-static void leave(struct redis_async *connection)
+static void finish_handler(struct redis_async *connection)
 {
-    connection->is_called = false;
+    connection->in_handler = false;
     if (connection->is_freed)
         destroy(connection);
     else if (connection->is_down)
@@ -131,83 +135,86 @@ static void leave(struct redis_async *connection)
         set_events(connection);
 }
 
-static void socket_ready(void *data)
+static void on_socket_ready(void *data)
 {
     struct redis_async *connection = data;
     int rc = redis_wire_pump(&connection->wire);
 
-    connection->is_called = true;
+    connection->in_handler = true;
     while (!rc && is_open(connection)) {
         cleanup_strlist struct strlist reply = {0};
-        struct ask *ask;
+        struct pending_command *command;
 
         rc = redis_wire_reply(&connection->wire, &reply);
         if (!reply.count)
             break;
-        ask = connection->first ? take_first(connection) : NULL;
-        if (ask)
-            tell_answer(ask, rc, &reply);
-        rc = ask ? 0 : -EPROTO; /* it answers what was not asked */
-        free(ask);
+        command = connection->first ? dequeue(connection) : NULL;
+        if (command)
+            complete_command(command, rc, &reply);
+        rc = command ? 0 : -EPROTO; /* The server sent an unsolicited reply. */
+        free(command);
     }
     if (rc)
-        end(connection, rc, redis_wire_problem(&connection->wire, rc));
-    leave(connection);
+        disconnect(connection, rc, redis_wire_problem(&connection->wire, rc));
+    finish_handler(connection);
 }
 
-static struct ask *find_overdue(const struct redis_async *connection)
+static struct pending_command *find_overdue(const struct redis_async *connection)
 {
-    struct ask *ask = connection->first;
+    struct pending_command *command = connection->first;
 
-    while (ask && !(ask->fn && clock_ms() >= ask->until_ms))
-        ask = ask->next;
-    return ask;
+    for (; command; command = command->next)
+        if (command->fn && clock_ms() >= command->deadline_ms)
+            return command;
+    return NULL;
 }
 
-/* A command keeps its place after its deadline: the order of answers tells whose they are. */
-static void deadline_passes(void *data)
+/* A command stays in the queue after it times out, because replies are matched by their order. */
+static void on_timeout(void *data)
 {
     struct redis_async *connection = data;
-    struct ask *ask;
+    struct pending_command *command;
 
-    connection->is_called = true;
-    while (is_open(connection) && (ask = find_overdue(connection)))
-        tell_answer(ask, connection->refused ? connection->refused : -ETIMEDOUT, NULL);
+    connection->in_handler = true;
+    while (is_open(connection) && (command = find_overdue(connection)))
+        complete_command(command,
+                         connection->connect_error ? connection->connect_error : -ETIMEDOUT, NULL);
     if (is_open(connection))
         set_timer(connection);
-    leave(connection);
+    finish_handler(connection);
 }
 
-/* ---- commands ---- */
+/* ---- Commands ---- */
 
-static void add_ask(struct redis_async *connection, int64_t deadline_ms, redis_reply_fn fn,
+static void enqueue(struct redis_async *connection, int64_t timeout_ms, redis_reply_fn fn,
                     void *data)
 {
-    struct ask *ask = xcalloc(1, sizeof(*ask));
+    struct pending_command *command = xcalloc(1, sizeof(*command));
 
-    *ask = (struct ask){.fn = fn, .data = data, .until_ms = clock_ms() + deadline_ms};
-    *connection->last = ask;
-    connection->last = &ask->next;
+    *command =
+        (struct pending_command){.fn = fn, .data = data, .deadline_ms = clock_ms() + timeout_ms};
+    *connection->last = command;
+    connection->last = &command->next;
     connection->pending++;
     set_timer(connection);
     set_events(connection);
 }
 
-int redis_async_command(struct redis_async *connection, int64_t deadline_ms, redis_reply_fn fn,
-                        void *data, const char *const *words)
+int redis_async_command(struct redis_async *connection, int64_t timeout_ms, redis_reply_fn fn,
+                        void *data, const char *const *argv)
 {
     if (!connection->is_up || !is_open(connection))
         return -ENOTCONN;
     if (connection->pending >= REDIS_ASYNC_PENDING_MAX)
         return -EBUSY;
-    redis_wire_queue(&connection->wire, words);
-    add_ask(connection, deadline_ms, fn, data);
+    redis_wire_queue(&connection->wire, argv);
+    enqueue(connection, timeout_ms, fn, data);
     return 0;
 }
 
-/* ---- opening ---- */
+/* ---- Opening ---- */
 
-static void greeting_answered(void *data, const struct redis_reply *greeting)
+static void on_greeting(void *data, const struct redis_reply *greeting)
 {
     struct redis_async *connection = data;
     const char *text = greeting->text;
@@ -217,44 +224,44 @@ static void greeting_answered(void *data, const struct redis_reply *greeting)
         rc = redis_wire_check_greeting(connection->has_password, text);
     if (rc) {
         if (!text)
-            text = connection->refused ? redis_wire_problem(&connection->wire, rc) : "";
-        end(connection, rc, text);
+            text = connection->connect_error ? redis_wire_problem(&connection->wire, rc) : "";
+        disconnect(connection, rc, text);
         return;
     }
     connection->is_up = true;
     if (connection->events.up)
         connection->events.up(connection->data);
     else
-        end(connection, 0, "");
+        disconnect(connection, 0, "");
 }
 
-int redis_async_open(struct loop *loop, const struct redis_endpoint *endpoint, int64_t deadline_ms,
+int redis_async_open(struct loop *loop, const struct redis_endpoint *endpoint, int64_t timeout_ms,
                      const struct redis_async_events *events, void *data,
                      struct redis_async **connection)
 {
-    struct redis_async *made = xcalloc(1, sizeof(*made));
+    struct redis_async *created = xcalloc(1, sizeof(*created));
     struct redis_endpoint server = *endpoint;
     int rc;
 
-    *made = (struct redis_async){.events = *events, .data = data, .last = &made->first};
-    made->has_password = endpoint->password;
+    *created = (struct redis_async){.events = *events, .data = data, .last = &created->first};
+    created->has_password = endpoint->password;
     if (endpoint->user) {
-        made->user = *endpoint->user;
-        server.user = &made->user;
+        created->user = *endpoint->user;
+        server.user = &created->user;
     }
     *connection = NULL;
-    rc = made->refused = redis_wire_open(&made->wire, &server, false);
-    made->timer = loop_timer_new(loop, deadline_passes, made);
+    rc = created->connect_error = redis_wire_open(&created->wire, &server, false);
+    created->timer = loop_timer_new(loop, on_timeout, created);
     if (!rc)
-        rc = loop_watch_new(loop, made->wire.fd, 0, socket_ready, made, &made->watch);
+        rc = loop_watch_new(loop, created->wire.fd, 0, on_socket_ready, created, &created->watch);
     else if (rc != -EINVAL && rc != -ENAMETOOLONG)
-        rc = 0; /* told by `down` */
+        rc = 0; /* The error is reported through `down`. */
     if (rc) {
-        destroy(made);
+        destroy(created);
         return rc;
     }
-    add_ask(made, made->refused ? 0 : deadline_ms, greeting_answered, made);
-    *connection = made;
+    enqueue(created, created->connect_error ? 0 : timeout_ms, on_greeting, created);
+    *connection = created;
     return 0;
 }
 
@@ -263,7 +270,7 @@ void redis_async_free(struct redis_async *connection)
     if (!connection)
         return;
     connection->is_freed = true;
-    if (!connection->is_called)
+    if (!connection->in_handler)
         destroy(connection);
 }
 

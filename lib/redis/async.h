@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A connection to a Redis or a Sentinel on the loop: commands and their answers with deadlines. A
- * server that hangs does not delay the loop.
+ * An asynchronous Redis and Sentinel client for the event loop. Every command has a timeout, and a
+ * hung server never delays the loop.
  */
 #ifndef RHA_LIB_REDIS_ASYNC_H
 #define RHA_LIB_REDIS_ASYNC_H
@@ -9,64 +9,70 @@
 #include "lib/loop/loop.h"
 #include "lib/redis/client.h"
 
-#define REDIS_ASYNC_PENDING_MAX 256 /* commands that have no answer yet */
+#define REDIS_ASYNC_PENDING_MAX 256 /* Limit on commands that await a reply. */
 
 struct redis_async;
 
-/* Each may ask, or free the connection. */
+/* Both callbacks may send commands or free the connection. */
 struct redis_async_events {
-    /* Connected, and the password was accepted, or the server is loading or busy. NULL: that is all
-     * that was to be known, so `down` comes now, with 0. */
+    /*
+     * Called when the server has accepted the credentials, or has reported that it is loading or
+     * busy. If this is NULL, the connection is only a probe, and `down` is called with 0 instead.
+     */
     void (*up)(void *data);
     /*
-     * The connection has ended: called once, after the answers of all commands. It can only be
-     * freed now. Before `up`: -ECONNREFUSED, -ENOENT and the like: nobody is there; -ETIMEDOUT: not
-     * up by the deadline; -EACCES: password refused or wanted; -EUSERS: maxclients; -EKEYREJECTED,
-     * -ENOKEY, -ENOTSUP: TLS, as redis_client_open has them. At any time:
-     * -ECONNRESET: the server closed the connection or is gone; -EPROTO: what answers is not a
-     * Redis. `text` says more, or is ""; it has no secret, and lives as long as the call.
+     * Called once when the connection has closed, after the callbacks of all pending commands. The
+     * connection can then only be freed. `text` gives details or is "". It contains no secret and
+     * is valid only during the call.
+     *
+     * Before `up`, `rc` is one of the errors of redis_client_open(). At any time it can be
+     * -ECONNRESET if the server closed the connection, or -EPROTO if the peer is not a Redis
+     * server.
      */
     void (*down)(void *data, int rc, const char *text);
 };
 
 /*
- * Begins to connect. The endpoint need not outlive the call. Nothing is called before this returns;
- * also a refusal that is known at once is told by `down`. 0; -EINVAL: `host` is a name, and to look
- * it up would block; -errno. On failure *connection is NULL.
+ * Starts connecting. `endpoint` need not outlive the call. No callback runs before this function
+ * returns, and even an immediate refusal is reported through `down`. Returns 0, -EINVAL if the host
+ * is a name, since resolving it would block, or another negative errno value. On failure
+ * *connection is NULL.
  */
-int redis_async_open(struct loop *loop, const struct redis_endpoint *endpoint, int64_t deadline_ms,
+int redis_async_open(struct loop *loop, const struct redis_endpoint *endpoint, int64_t timeout_ms,
                      const struct redis_async_events *events, void *data,
                      struct redis_async **connection);
-/* Closes the connection. Nothing is called any more, not even for commands without an answer.
- * NULL-safe. */
+/*
+ * Closes and frees the connection. No more callbacks run, not even for pending commands. NULL is
+ * ignored.
+ */
 void redis_async_free(struct redis_async *connection);
 
-/* When the certificate ends that the server has shown: seconds since 1970. 0: the connection is
- * plain. */
+/* Returns the expiry of the server's certificate as a Unix time, or 0 without TLS. */
 uint64_t redis_async_certificate_expiry(const struct redis_async *connection);
 
-struct redis_reply { /* lives as long as the call */
+/* The result of a command. It is valid only during the callback. */
+struct redis_reply {
     /*
-     * 0; -EREMOTEIO: an error reply; -ETIMEDOUT: no answer by the deadline, and a
-     * later one is dropped; -ECONNRESET: the connection ended. After the last two nobody knows
-     * whether the command was carried out.
+     * 0 on success, -EREMOTEIO for an error reply, -ETIMEDOUT if there was no reply in time (a late
+     * one is discarded), or -ECONNRESET if the connection closed. In the last two cases it is
+     * unknown whether the command was executed.
      */
     int rc;
-    const char *text; /* the first word; NULL for nil, an empty list, and without a reply */
-    const struct strlist *words; /* of the reply, as redis_command has it; never NULL */
+    const char *text; /* The first element, or NULL for nil, an empty array or no reply. */
+    const struct strlist *words; /* All elements, as for redis_command(). This is never NULL. */
 };
-/* On the loop, exactly once a command. May ask, may free the connection. */
-typedef void (*redis_reply_fn)(void *data, const struct redis_reply *answer);
+/* Called on the loop exactly once per command. It may send commands or free the connection. */
+typedef void (*redis_reply_fn)(void *data, const struct redis_reply *reply);
 
 /*
- * Sends one command, whose last word has a NULL behind it. Commands are answered in their order,
- * also after a deadline that passed. `fn` may be NULL. 0; -ENOTCONN: not up; -EBUSY:
- * REDIS_ASYNC_PENDING_MAX commands have no answer.
+ * Sends a command, given as a NULL-terminated array. Replies are matched to commands in order, even
+ * after a timeout. `fn` may be NULL. Returns 0, -ENOTCONN if the connection is not up, or -EBUSY if
+ * REDIS_ASYNC_PENDING_MAX commands are pending.
  */
-int redis_async_command(struct redis_async *connection, int64_t deadline_ms, redis_reply_fn fn,
-                        void *data, const char *const *words);
-/* The same with words as arguments. */
-#define redis_async_command_args(connection, deadline_ms, fn, data, ...)                           \
-    redis_async_command(connection, deadline_ms, fn, data, (const char *const[]){__VA_ARGS__, NULL})
+int redis_async_command(struct redis_async *connection, int64_t timeout_ms, redis_reply_fn fn,
+                        void *data, const char *const *argv);
+/* Works like redis_async_command(), with the command as variable arguments. */
+#define redis_async_command_args(connection, timeout_ms, fn, data, ...)                            \
+    redis_async_command(connection, timeout_ms, fn, data, (const char *const[]){__VA_ARGS__, NULL})
 
 #endif

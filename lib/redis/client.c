@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A client that waits for each answer. Each wait ends with the deadline of the call, also where a
- * server sends a byte at a time.
+ * The blocking client. The deadline applies to a call as a whole, even if the server sends one byte
+ * at a time.
  */
 #include "lib/redis/client.h"
 
 #include "lib/redis/wire.h"
 #include <errno.h>
 
-#define UNIX_WAIT_MS 5 /* between attempts while the socket's backlog is full */
+#define BACKLOG_RETRY_MS 5 /* Retry interval while the socket's backlog is full. */
 
 struct redis_client {
     struct redis_wire wire;
-    bool broken;      /* takes no more commands: the reply to an earlier one may still come */
-    char *error_text; /* NULL: the last reply was none */
+    bool broken;      /* No more commands are allowed, because an earlier reply may still arrive. */
+    char *error_text; /* NULL if the last reply was not an error. */
 };
 
-/* ---- asking ---- */
+/* ---- Commands ---- */
 
 const char *redis_field(const struct strlist *reply, const char *field)
 {
@@ -36,23 +36,33 @@ const char *redis_client_error_text(const struct redis_client *client)
     return client && client->error_text ? client->error_text : "";
 }
 
-/* Once the deadline has passed it reads once more, and no longer: bytes may come without end. */
+/*
+ * Waits for one reply. After the deadline it reads only once more, because data might keep arriving
+ * forever.
+ */
+static int wait_for_reply(struct redis_wire *wire, struct deadline deadline, struct strlist *reply)
+{
+    for (;;) {
+        bool is_last_read = deadline_passed(deadline);
+        int rc = fd_wait(wire->fd, redis_wire_events(wire), deadline);
+
+        if (rc)
+            return rc;
+        rc = redis_wire_pump(wire);
+        if (rc)
+            return rc;
+        rc = redis_wire_reply(wire, reply);
+        if (rc || reply->count)
+            return rc;
+        if (is_last_read)
+            return -ETIMEDOUT;
+    }
+}
+
 static int receive(struct redis_client *client, struct deadline deadline, struct strlist *reply)
 {
-    struct redis_wire *wire = &client->wire;
-    int rc;
+    int rc = wait_for_reply(&client->wire, deadline, reply);
 
-    do {
-        bool late = deadline_passed(deadline);
-
-        rc = fd_wait(wire->fd, redis_wire_events(wire), deadline);
-        if (!rc)
-            rc = redis_wire_pump(wire);
-        if (!rc)
-            rc = redis_wire_reply(wire, reply);
-        if (!rc && !reply->count && late)
-            rc = -ETIMEDOUT;
-    } while (!rc && !reply->count);
     client->broken = rc && !reply->count;
     if (rc && reply->count)
         client->error_text = steal_pointer(&reply->item[0]);
@@ -60,20 +70,20 @@ static int receive(struct redis_client *client, struct deadline deadline, struct
 }
 
 int redis_command(struct redis_client *client, struct deadline deadline, struct strlist *reply,
-                  const char *const *words)
+                  const char *const *argv)
 {
-    cleanup_strlist struct strlist unread = {0};
+    cleanup_strlist struct strlist discarded = {0};
 
     if (!client)
         return -ENOTCONN;
     free(steal_pointer(&client->error_text));
     if (client->broken)
         return -ECONNRESET;
-    redis_wire_queue(&client->wire, words);
-    return receive(client, deadline, reply ? reply : &unread);
+    redis_wire_queue(&client->wire, argv);
+    return receive(client, deadline, reply ? reply : &discarded);
 }
 
-/* ---- opening ---- */
+/* ---- Opening and closing ---- */
 
 static int client_open(struct redis_client *client, const struct redis_endpoint *endpoint,
                        struct deadline deadline)
@@ -83,13 +93,21 @@ static int client_open(struct redis_client *client, const struct redis_endpoint 
 
     while ((rc = redis_wire_open(&client->wire, endpoint, true)) == -EAGAIN) {
         redis_wire_close(&client->wire);
-        if (!deadline_sleep(deadline, UNIX_WAIT_MS))
+        if (!deadline_sleep(deadline, BACKLOG_RETRY_MS))
             return -ETIMEDOUT;
     }
     if (!rc)
         rc = receive(client, deadline, &reply);
-    return rc == -EREMOTEIO ? redis_wire_check_greeting(endpoint->password, client->error_text)
-                            : rc;
+    if (rc == -EREMOTEIO)
+        return redis_wire_check_greeting(endpoint->password, client->error_text);
+    return rc;
+}
+
+static char *format_endpoint(const struct redis_endpoint *endpoint)
+{
+    if (endpoint->unix_path)
+        return xstrdup(endpoint->unix_path);
+    return xasprintf("%s:%d", endpoint->host ? endpoint->host : "?", endpoint->port);
 }
 
 int redis_client_open(const struct redis_endpoint *endpoint, struct deadline deadline,
@@ -102,12 +120,9 @@ int redis_client_open(const struct redis_endpoint *endpoint, struct deadline dea
     *client = rc ? NULL : opened;
     if (!rc)
         return 0;
-    cleanup_free char *where =
-        endpoint->unix_path
-            ? xstrdup(endpoint->unix_path)
-            : xasprintf("%s:%d", endpoint->host ? endpoint->host : "?", endpoint->port);
+    cleanup_free char *address = format_endpoint(endpoint);
     *problem =
-        xasprintf("%s: %s", where,
+        xasprintf("%s: %s", address,
                   opened->error_text ? opened->error_text : redis_wire_problem(&opened->wire, rc));
     redis_client_close(&opened);
     return rc;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A client of Redis and Sentinel that waits for each answer, with a deadline on each call. SIGPIPE
- * must be ignored, as ocf_main does.
+ * A blocking Redis and Sentinel client with a deadline on every call. SIGPIPE must be ignored,
+ * which ocf_main() does.
  */
 #ifndef RHA_LIB_REDIS_CLIENT_H
 #define RHA_LIB_REDIS_CLIENT_H
@@ -13,63 +13,71 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* How a client speaks TLS. Each may be NULL. */
+/* The TLS settings of a client. Each field may be NULL. */
 struct redis_tls_files {
-    char *ca_file, *ca_dir; /* who may sign a server's certificate; neither: the system's CAs */
-    char *cert_file, *key_file, *key_password;    /* the client's own certificate */
-    const struct privileges *ca_user, *cert_user; /* whose rights open them; NULL: ours */
+    char *ca_file, *ca_dir; /* Trusted CAs. If both are NULL, the system's CAs are used. */
+    char *cert_file, *key_file, *key_password; /* The client certificate. */
+    /* The users that open these files, or NULL for the current one. */
+    const struct privileges *ca_user, *cert_user;
 };
 
 struct redis_endpoint {
-    const char *host;                  /* address; unused where unix_path is given */
-    int port;                          /* 0: the server has no TCP port */
-    const char *unix_path;             /* NULL: TCP */
-    const char *username;              /* NULL: AUTH with the password alone */
-    const char *password;              /* NULL: no AUTH */
-    const struct redis_tls_files *tls; /* NULL: plain */
-    /* Nothing is sent unless the server is on this machine, and runs as this user or as root. NULL:
-     * it may be anybody's. */
+    const char *host;                  /* Ignored if `unix_path` is set. */
+    int port;                          /* 0 if the server has no TCP port. */
+    const char *unix_path;             /* NULL to use TCP. */
+    const char *username;              /* NULL to send only the password with AUTH. */
+    const char *password;              /* NULL to skip AUTH. */
+    const struct redis_tls_files *tls; /* NULL to connect without TLS. */
+    /*
+     * If this is set, nothing is sent unless the server is local and runs as this user or as root.
+     */
     const struct privileges *user;
 };
 
 struct redis_client;
 
 /*
- * Connects, and sends AUTH if the endpoint has a password, else PING.
- *   0: the server answers, if only that it is loading or busy, or needs no password
- *   -ECONNREFUSED, -ENOENT and the like: nobody is there
- *   -ETIMEDOUT: no answer by the deadline
- *   -EACCES: the server refuses us (password refused or wanted, protected mode)
- *   -EPERM: another user's process listens there
- *   -EUSERS: the server has no connection left (maxclients)
- *   -EPROTO: what answers is not a Redis
- *   -EKEYREJECTED: TLS: one side does not accept the other's certificate
- *   -ENOTSUP: TLS is wanted, and OpenSSL is not installed
- *   -ENOKEY: TLS: the files of `tls` cannot be used
- *   -EINVAL: an endpoint without address
- * On failure *client is NULL, and *problem says where and what, without the password (caller
- * frees).
+ * Connects and sends AUTH, or PING if the endpoint has no password. Returns:
+ *   - 0 if the server responds, even if it is loading or busy or needs no password;
+ *   - -ECONNREFUSED, -ENOENT or a similar error if nothing is listening;
+ *   - -ETIMEDOUT if there is no response by the deadline;
+ *   - -EACCES if the password is wrong or missing, or the server is in protected mode;
+ *   - -EPERM if the listening process belongs to another user;
+ *   - -EUSERS if the server has reached maxclients;
+ *   - -EPROTO if the peer is not a Redis server;
+ *   - -EKEYREJECTED if either side rejects the other's TLS certificate;
+ *   - -ENOTSUP if TLS is required but OpenSSL is not installed;
+ *   - -ENOKEY if the TLS files cannot be used;
+ *   - -EINVAL if the endpoint has no address.
+ *
+ * On failure *client is NULL, and *problem gives the address and the cause, but never the password.
+ * The caller frees it.
  */
 int redis_client_open(const struct redis_endpoint *endpoint, struct deadline deadline,
                       struct redis_client **client, char **problem);
-void redis_client_close(struct redis_client **client); /* which is NULL then */
+void redis_client_close(struct redis_client **client); /* Sets *client to NULL. */
 #define cleanup_redis_client __attribute__((cleanup(redis_client_close)))
-/* True: redis_client_open failed with `rc`, and yet a server was there and answered. */
+/* Returns true if this error from redis_client_open() proves that a server is running. */
 bool redis_client_was_refused(int rc);
 
 enum redis_error {
     REDIS_ERROR_NONE,
-    REDIS_ERROR_LOADING, /* alive */
-    REDIS_ERROR_BUSY,    /* alive, in a long script */
-    REDIS_ERROR_NOAUTH,  /* alive: NOAUTH, WRONGPASS, NOPERM, DENIED */
+    REDIS_ERROR_LOADING, /* The server is alive and loading its dataset. */
+    REDIS_ERROR_BUSY,    /* The server is alive and running a long script. */
+    REDIS_ERROR_NOAUTH,  /* The server is alive: NOAUTH, WRONGPASS, NOPERM or DENIED. */
     REDIS_ERROR_OTHER,
 };
 
-/* The error reply to the last command, and its text without the words that were sent. "": the last
- * command had no error reply. Owned by the client; NULL-safe. */
+/*
+ * These return the class and the text of the last command's error reply, without any echoed
+ * arguments. The text is "" if there was no error reply, and is owned by the client. `client` may
+ * be NULL.
+ */
 enum redis_error redis_client_error(const struct redis_client *client);
 const char *redis_client_error_text(const struct redis_client *client);
-/* The server will never take that command of this user: an ACL forbids it, or it has no such name.
+/*
+ * Returns true if retrying cannot help, because an ACL forbids the command or the command is
+ * unknown.
  */
 static inline bool redis_error_is_permanent(const char *text)
 {
@@ -77,17 +85,18 @@ static inline bool redis_error_is_permanent(const char *text)
 }
 
 /*
- * Sends one command, whose last word has a NULL behind it, and waits for its reply. It is put
- * into *reply, which is empty, or NULL: a list is flattened, depth first; nil and an empty list are
- * a word NULL. 0; -EREMOTEIO: an error reply; -ETIMEDOUT, -ECONNRESET, -EPROTO: the connection is
- * of no more use, and *reply is empty; -ENOTCONN: `client` is NULL.
+ * Sends a command, given as a NULL-terminated array, and waits for the reply. `reply` must be empty
+ * or NULL. Arrays are flattened depth first, and nil or an empty array yields one NULL element.
+ *
+ * Returns 0 on success, -EREMOTEIO for an error reply, or -ENOTCONN if `client` is NULL. After
+ * -ETIMEDOUT, -ECONNRESET or -EPROTO, *reply is empty and the connection is unusable.
  */
 int redis_command(struct redis_client *client, struct deadline deadline, struct strlist *reply,
-                  const char *const *words);
-/* The same with words as arguments: redis_command_args(c, d, &reply, "CONFIG", "GET", "dir"). */
+                  const char *const *argv);
+/* Takes the command as arguments: redis_command_args(c, d, &reply, "CONFIG", "GET", "dir"). */
 #define redis_command_args(client, deadline, reply, ...)                                           \
     redis_command(client, deadline, reply, (const char *const[]){__VA_ARGS__, NULL})
-/* The word after `field` in a reply of field/value pairs; NULL where it is not there. */
+/* Returns the value of `field` in a reply of field/value pairs, or NULL if it is absent. */
 const char *redis_field(const struct strlist *reply, const char *field);
 
 #endif

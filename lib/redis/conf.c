@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * redis.conf as the server reads it (config.c, loadServerConfig): lines trimmed, '#' comments only
- * at a line's beginning, words by sdssplitargs, `include` with a glob on the spot. Problems name
- * the file and the line and never the text, which may be a password. Also: whether `bind` covers an
- * address, and the default user's password.
+ * Parses redis.conf like loadServerConfig() in Redis's config.c: lines are trimmed, '#' starts a
+ * comment only at the beginning of a line, arguments are split by sdssplitargs(), and `include` is
+ * expanded in place. Error messages name the file and line number but never the contents, which may
+ * include a password.
  */
 #include "lib/redis/conf.h"
 
@@ -20,35 +20,35 @@
 #include <sys/stat.h>
 
 #define INCLUDE_DEPTH 16
-/* Of all files together: includes multiply. */
-#define FILES_MAX    1000
-#define NAMES_MAX    100000 /* names that are looked at for an include's pattern */
-#define SETTINGS_MAX 10000
-#define WORDS_MAX    4000 /* of one line */
-#define TEXT_MAX     (16 * 1024 * 1024)
+/* Limits for all files together, because nested includes multiply. */
+#define FILES_MAX        1000
+#define GLOB_ENTRIES_MAX 100000 /* Directory entries examined for one include pattern. */
+#define SETTINGS_MAX     10000
+#define TOKENS_MAX       4000 /* Per line. */
+#define TEXT_MAX         (16 * 1024 * 1024)
 
-/* --- the settings that were read --- */
+/* ---- Looking up settings ---- */
 
 struct setting {
-    char *key; /* as key_canonical makes it */
-    sds *words;
-    int count; /* of words, the key among them */
+    char *key; /* Normalized by canonical_key(). */
+    sds *tokens;
+    int count; /* Number of tokens, including the key. */
 };
 
 struct redis_conf {
-    void *settings; /* each as its last line has it: a tree (tsearch(3)) */
+    void *settings; /* The last line for each key, in a tsearch(3) tree. */
     size_t count;
-    struct strlist watched; /* by a Sentinel */
-    struct strlist modules; /* The paths of all `loadmodule` lines. */
-    char *directory;        /* that the server works in, and where a relative path begins */
+    struct strlist monitored; /* The names of all `sentinel monitor` lines. */
+    struct strlist modules;   /* The paths of all `loadmodule` lines. */
+    char *directory; /* The server's working directory, which is the base of relative paths. */
 };
 
 /*
- * The name under which a key is stored: lower case, "replica" for "slave" (since 5.0), "masterauth"
- * and "masteruser" for Valkey's "primaryauth" and "primaryuser". No two settings differ in these
- * words alone.
+ * Normalizes a key. It is converted to lower case, "slave" becomes "replica" (as since Redis 5.0),
+ * and Valkey's "primaryauth" and "primaryuser" become "masterauth" and "masteruser". No two
+ * distinct settings differ only in these terms. The caller frees the result.
  */
-static char *key_canonical(const char *name)
+static char *canonical_key(const char *name)
 {
     cleanup_free char *lower = xstrdup(name);
     const char *slave;
@@ -68,19 +68,19 @@ static int compare_keys(const void *a, const void *b)
     return strcmp(((const struct setting *)a)->key, ((const struct setting *)b)->key);
 }
 
-/* Any of them may be a password. */
-static void words_free(sds *words, int count)
+/* Wipes and frees tokens, since any of them may be a password. */
+static void free_tokens(sds *tokens, int count)
 {
     for (int i = 0; i < count; i++)
-        explicit_bzero(words[i], sdslen(words[i]));
-    sdsfreesplitres(words, count);
+        explicit_bzero(tokens[i], sdslen(tokens[i]));
+    sdsfreesplitres(tokens, count);
 }
 
 static void setting_free(void *data)
 {
     struct setting *setting = data;
 
-    words_free(setting->words, setting->count);
+    free_tokens(setting->tokens, setting->count);
     free(setting->key);
     free(setting);
 }
@@ -90,7 +90,7 @@ void redis_conf_free(struct redis_conf **conf)
     if (!*conf)
         return;
     tdestroy((*conf)->settings, setting_free);
-    strlist_clear(&(*conf)->watched);
+    strlist_clear(&(*conf)->monitored);
     strlist_clear(&(*conf)->modules);
     free((*conf)->directory);
     free(steal_pointer(conf));
@@ -98,20 +98,22 @@ void redis_conf_free(struct redis_conf **conf)
 
 const char *redis_conf_argument(const struct redis_conf *conf, const char *key, size_t index)
 {
-    cleanup_free char *canonical = key_canonical(key);
+    cleanup_free char *canonical = canonical_key(key);
     struct setting *const *found =
         conf ? tfind(&(struct setting){.key = canonical}, &conf->settings, compare_keys) : NULL;
 
-    if (found && index + 1 < (size_t)(*found)->count)
-        return (*found)->words[index + 1];
-    return found && !index ? "" : NULL;
+    if (!found)
+        return NULL;
+    if (index + 1 < (size_t)(*found)->count)
+        return (*found)->tokens[index + 1];
+    return index == 0 ? "" : NULL;
 }
 
 const struct strlist *redis_conf_monitored_names(const struct redis_conf *conf)
 {
     static const struct strlist none;
 
-    return conf ? &conf->watched : &none;
+    return conf ? &conf->monitored : &none;
 }
 
 const struct strlist *redis_conf_modules(const struct redis_conf *conf)
@@ -134,20 +136,23 @@ int redis_conf_number(const struct redis_conf *conf, const char *key, int min, i
     return parse_int64(redis_conf_value(conf, key), min, max, &value) == 0 ? (int)value : fallback;
 }
 
-bool redis_conf_equals(const struct redis_conf *conf, const char *key, const char *word)
+bool redis_conf_equals(const struct redis_conf *conf, const char *key, const char *token)
 {
     const char *value = redis_conf_value(conf, key);
 
-    return value && strcasecmp(value, word) == 0;
+    return value && strcasecmp(value, token) == 0;
 }
 
 bool redis_conf_is_persistent(const struct redis_conf *conf)
 {
-    return redis_conf_equals(conf, "appendonly", "yes") || !redis_conf_argument(conf, "save", 0) ||
-           redis_conf_value(conf, "save");
+    bool has_default_save_points = !redis_conf_argument(conf, "save", 0);
+
+    if (redis_conf_equals(conf, "appendonly", "yes"))
+        return true;
+    return has_default_save_points || redis_conf_value(conf, "save");
 }
 
-static char *path_in(const char *directory, const char *path)
+static char *resolve_path(const char *directory, const char *path)
 {
     if (path[0] == '/')
         return xstrdup(path);
@@ -163,107 +168,131 @@ char *redis_conf_path(const struct redis_conf *conf, const char *key)
 {
     const char *name = redis_conf_value(conf, key);
 
-    return name ? path_in(conf->directory, name) : NULL;
+    return name ? resolve_path(conf->directory, name) : NULL;
 }
 
-/* --- reading --- */
+/* ---- Parsing ---- */
 
 /* A file that is being read. */
 struct source {
     const char *path;
     int line;
     int depth;
-    bool is_acl; /* the aclfile */
+    bool is_acl; /* The file is the aclfile. */
 };
 
 struct reader {
     struct redis_conf *conf;
     char *problem;
-    size_t files, text; /* how many, and their bytes */
-    const char *wanted; /* the line that redis_conf_file_of() looks for; NULL: none */
+    size_t files, text; /* Number of files and bytes read so far. */
+    const char *wanted; /* The line that redis_conf_file_of() searches for, or NULL. */
     int wanted_number;
-    char *found_in; /* the first file that has it there */
+    char *found_in; /* The first file that has this line at that number. */
 };
 
 static int read_file(struct reader *reader, const char *path, const struct source *parent,
                      bool is_acl);
 
-static int reader_fail(struct reader *reader, int rc, const struct source *source, const char *what)
+static bool token_is(const char *token, const char *keyword)
 {
-    reader->problem = source->line > 0 ? xasprintf("%s:%d: %s", source->path, source->line, what)
-                                       : xasprintf("%s: %s", source->path, what);
+    return strcasecmp(token, keyword) == 0;
+}
+
+static bool is_non_default_user(const sds *tokens, int count)
+{
+    return count > 1 && token_is(tokens[0], "user") && !str_eq(tokens[1], "default");
+}
+
+static int reader_fail(struct reader *reader, int rc, const struct source *source,
+                       const char *message)
+{
+    reader->problem = source->line > 0 ? xasprintf("%s:%d: %s", source->path, source->line, message)
+                                       : xasprintf("%s: %s", source->path, message);
     return rc;
 }
 
-/* The problem names the line that includes the file, if there is one. */
+static const char *describe_file_error(int rc)
+{
+    switch (-rc) {
+    case EFBIG:
+        return "more than 16 MiB in all files";
+    case EISDIR:
+        return "is a folder; expected a file";
+    case EINVAL:
+        return "is no regular file; expected one";
+    default:
+        return strerror(-rc);
+    }
+}
+
+/* Records that a file cannot be read, along with the line that includes it, if there is one. */
 static int reader_fail_file(struct reader *reader, int rc, const char *path,
                             const struct source *parent)
 {
-    const char *why = rc == -EFBIG    ? "more than 16 MiB in all files"
-                      : rc == -EISDIR ? "is a folder; expected a file"
-                      : rc == -EINVAL ? "is no regular file; expected one"
-                                      : strerror(-rc);
-    cleanup_free char *what = xasprintf("%s: %s", path, why);
+    cleanup_free char *message = xasprintf("%s: %s", path, describe_file_error(rc));
 
     if (parent)
-        return reader_fail(reader, rc, parent, what);
-    reader->problem = steal_pointer(&what);
+        return reader_fail(reader, rc, parent, message);
+    reader->problem = steal_pointer(&message);
     return rc;
 }
 
-/* Takes over `words`, the key and what follows it. Of the users only `default` is kept:
- * an aclfile may have many. Sentinel's keys are of two words. */
-static int reader_add(struct reader *reader, const struct source *source, sds *words, int count)
+/*
+ * Stores a setting and takes ownership of `tokens`. Only the `default` user is kept, because an
+ * aclfile may define many. Sentinel's keys consist of two tokens.
+ */
+static int reader_add(struct reader *reader, const struct source *source, sds *tokens, int count)
 {
     struct redis_conf *conf = reader->conf;
-    struct setting *setting, **place;
+    struct setting *setting, **slot;
 
-    if (!count ||
-        (strcasecmp(words[0], "user") == 0 && count > 1 && !str_eq(words[1], "default"))) {
-        words_free(words, count);
+    if (!count || is_non_default_user(tokens, count)) {
+        free_tokens(tokens, count);
         return 0;
     }
-    if (conf->count == SETTINGS_MAX || count > WORDS_MAX) {
-        words_free(words, count);
+    if (conf->count == SETTINGS_MAX || count > TOKENS_MAX) {
+        free_tokens(tokens, count);
         return reader_fail(reader, -EFBIG, source,
                            "more than 10000 settings in all files, or 4000 words in this one");
     }
-    if (count > 2 && strcasecmp(words[0], "sentinel") == 0) {
-        words[0] = sdscatfmt(words[0], " %s", words[1]);
-        if (strcasecmp(words[1], "monitor") == 0)
-            strlist_add(&conf->watched, xstrdup(words[2]));
+    if (count > 2 && token_is(tokens[0], "sentinel")) {
+        tokens[0] = sdscatfmt(tokens[0], " %s", tokens[1]);
+        if (token_is(tokens[1], "monitor"))
+            strlist_add(&conf->monitored, xstrdup(tokens[2]));
     }
-    if (count > 1 && strcasecmp(words[0], "loadmodule") == 0)
-        strlist_add(&conf->modules, xstrdup(words[1]));
+    if (count > 1 && token_is(tokens[0], "loadmodule"))
+        strlist_add(&conf->modules, xstrdup(tokens[1]));
     setting = xcalloc(1, sizeof(*setting));
-    *setting = (struct setting){.key = key_canonical(words[0]), .words = words, .count = count};
-    place = tsearch(setting, &conf->settings, compare_keys);
-    if (!place)
+    *setting = (struct setting){.key = canonical_key(tokens[0]), .tokens = tokens, .count = count};
+    slot = tsearch(setting, &conf->settings, compare_keys);
+    if (!slot)
         abort();
-    if (*place == setting)
+    if (*slot == setting)
         conf->count++;
     else
-        setting_free(*place);
-    *place = setting;
+        setting_free(*slot);
+    *slot = setting;
     return 0;
 }
 
-/* A folder's name as part of a pattern: its own wildcards mean themselves. */
+/*
+ * Escapes the wildcards in a directory name for use in a glob pattern. The caller frees the result.
+ */
 static char *glob_escape(const char *text)
 {
     char *escaped = xcalloc(2 * strlen(text) + 1, 1);
-    char *to = escaped;
+    char *out = escaped;
 
     for (; *text; text++) {
         if (strchr("*?[\\", *text))
-            *to++ = '\\';
-        *to++ = *text;
+            *out++ = '\\';
+        *out++ = *text;
     }
     return escaped;
 }
 
-/* glob() tells its functions nothing but the folder. */
-static __thread int names_left;
+/* This limit is thread-local because glob() passes no context to its callbacks. */
+static __thread int glob_entries_left;
 
 static void *directory_open(const char *path)
 {
@@ -272,7 +301,7 @@ static void *directory_open(const char *path)
 
 static struct dirent *directory_read(void *directory)
 {
-    return names_left-- > 0 ? readdir(directory) : NULL;
+    return glob_entries_left-- > 0 ? readdir(directory) : NULL;
 }
 
 static void directory_close(void *directory)
@@ -280,12 +309,14 @@ static void directory_close(void *directory)
     closedir(directory);
 }
 
-/* A pattern that matches nothing is no error, as in Redis 7: conf.d may be empty. Folders, which
- * glob() marks by a slash, are left out. */
+/*
+ * As in Redis 7, a pattern that matches nothing is not an error, so conf.d may be empty.
+ * Directories, which glob() marks with a slash, are skipped.
+ */
 static int include_glob(struct reader *reader, const char *pattern, const struct source *source)
 {
     cleanup_free char *directory = glob_escape(reader->conf->directory);
-    cleanup_free char *whole = path_in(directory, pattern);
+    cleanup_free char *full_pattern = resolve_path(directory, pattern);
     glob_t found = {
         .gl_opendir = directory_open,
         .gl_readdir = directory_read,
@@ -295,10 +326,10 @@ static int include_glob(struct reader *reader, const char *pattern, const struct
     };
     int rc = 0;
 
-    names_left = NAMES_MAX;
-    if (glob(whole, GLOB_ALTDIRFUNC | GLOB_MARK, NULL, &found) == GLOB_NOSPACE)
+    glob_entries_left = GLOB_ENTRIES_MAX;
+    if (glob(full_pattern, GLOB_ALTDIRFUNC | GLOB_MARK, NULL, &found) == GLOB_NOSPACE)
         abort();
-    if (names_left < 0)
+    if (glob_entries_left < 0)
         rc = reader_fail(reader, -EFBIG, source,
                          "the include's pattern leads through more than 100000 names");
     for (size_t i = 0; rc == 0 && i < found.gl_pathc; i++) {
@@ -317,77 +348,87 @@ static int include(struct reader *reader, const char *name, const struct source 
 
     if (strpbrk(name, "*?["))
         return include_glob(reader, name, source);
-    path = path_in(reader->conf->directory, name);
+    path = resolve_path(reader->conf->directory, name);
     return read_file(reader, path, source, false);
 }
 
-/* The server enters the folder at once (setConfigDirOption), so later names begin there. It does
- * not start if the path is too long for the kernel. */
-static void directory_change(struct redis_conf *conf, const char *dir)
+/*
+ * The server changes its directory immediately (setConfigDirOption()), so later relative paths
+ * start there. A path beyond PATH_MAX is not extended further, since the server would not start
+ * anyway.
+ */
+static void change_directory(struct redis_conf *conf, const char *dir)
 {
-    cleanup_free char *before = conf->directory;
+    cleanup_free char *previous = conf->directory;
 
-    conf->directory = strlen(before) < PATH_MAX ? path_in(before, dir) : steal_pointer(&before);
+    conf->directory =
+        strlen(previous) < PATH_MAX ? resolve_path(previous, dir) : steal_pointer(&previous);
 }
 
-/* The words of `bind` may be in one pair of quotes (MULTI_ARG_CONFIG). */
-static sds *split_quoted_list(sds *words, int *count)
+/*
+ * Splits the arguments of `bind` if they share one pair of quotes, which Redis allows
+ * (MULTI_ARG_CONFIG).
+ */
+static sds *split_quoted_list(sds *tokens, int *count)
 {
     cleanup_free char *line = NULL;
     sds *split;
     int split_count;
 
-    if (*count != 2 || strcasecmp(words[0], "bind") != 0 || !strpbrk(words[1], " \t"))
-        return words;
-    line = xasprintf("%s %s", words[0], words[1]);
+    if (*count != 2 || !token_is(tokens[0], "bind") || !strpbrk(tokens[1], " \t"))
+        return tokens;
+    line = xasprintf("%s %s", tokens[0], tokens[1]);
     split = sdssplitargs(line, &split_count);
     if (!split)
-        return words;
-    words_free(words, *count);
+        return tokens;
+    free_tokens(tokens, *count);
     *count = split_count;
     return split;
 }
 
-/* An aclfile has users alone, and no quotes: words end at blanks (ACLLoadFromFile). */
+/*
+ * Parses one line. An aclfile contains only `user` lines, which are split at spaces without quoting
+ * (ACLLoadFromFile()).
+ */
 static int read_line(struct reader *reader, const char *line, const struct source *source)
 {
     int count = 0, rc;
-    sds *words = source->is_acl ? sdssplitlen(line, (int)strlen(line), " ", 1, &count)
-                                : sdssplitargs(line, &count);
+    sds *tokens = source->is_acl ? sdssplitlen(line, (int)strlen(line), " ", 1, &count)
+                                 : sdssplitargs(line, &count);
 
     if (source->line == reader->wanted_number && str_eq(line, reader->wanted) && !reader->found_in)
         reader->found_in = xstrdup(source->path);
-    if (!words)
+    if (!tokens)
         return reader_fail(reader, -EINVAL, source, "unbalanced quotes");
-    if (source->is_acl && (count < 2 || !str_eq(words[0], "user"))) {
-        words_free(words, count);
+    if (source->is_acl && (count < 2 || !str_eq(tokens[0], "user"))) {
+        free_tokens(tokens, count);
         return reader_fail(reader, -EINVAL, source, "expected \"user NAME ...\"");
     }
-    words = split_quoted_list(words, &count);
-    if (count == 2 && strcasecmp(words[0], "include") == 0) {
-        rc = include(reader, words[1], source);
-        words_free(words, count);
+    tokens = split_quoted_list(tokens, &count);
+    if (count == 2 && token_is(tokens[0], "include")) {
+        rc = include(reader, tokens[1], source);
+        free_tokens(tokens, count);
         return rc;
     }
-    if (count == 2 && strcasecmp(words[0], "dir") == 0)
-        directory_change(reader->conf, words[1]);
-    return reader_add(reader, source, words, count);
+    if (count == 2 && token_is(tokens[0], "dir"))
+        change_directory(reader->conf, tokens[1]);
+    return reader_add(reader, source, tokens, count);
 }
 
-/* Cuts off the blanks at the end, and returns what follows those at the beginning. */
-static char *line_trim(char *line)
+/* Trims whitespace from both ends of a line, in place. */
+static char *trim_line(char *line)
 {
-    static const char blanks[] = " \t\r\n";
+    static const char whitespace[] = " \t\r\n";
     size_t length;
 
-    line += strspn(line, blanks);
+    line += strspn(line, whitespace);
     length = strlen(line);
-    while (length > 0 && strchr(blanks, line[length - 1]))
+    while (length > 0 && strchr(whitespace, line[length - 1]))
         line[--length] = '\0';
     return line;
 }
 
-/* The text may have passwords, so it is wiped. */
+/* Parses one file. Its contents are wiped afterwards, because they may include passwords. */
 static int read_file(struct reader *reader, const char *path, const struct source *parent,
                      bool is_acl)
 {
@@ -410,7 +451,7 @@ static int read_file(struct reader *reader, const char *path, const struct sourc
     reader->text += length;
     while (rc == 0 && (line = strsep(&rest, "\n"))) {
         source.line++;
-        line = line_trim(line);
+        line = trim_line(line);
         if (line[0] != '\0' && line[0] != '#')
             rc = read_line(reader, line, &source);
     }
@@ -420,15 +461,19 @@ static int read_file(struct reader *reader, const char *path, const struct sourc
 
 static int read_all(struct reader *reader, const char *path, const struct privileges *privileges)
 {
-    cleanup_privileges struct privileges before = privileges_assume(privileges);
+    cleanup_privileges struct privileges previous = privileges_assume(privileges);
     cleanup_free char *aclfile = NULL;
     int rc;
 
     reader->conf = xcalloc(1, sizeof(*reader->conf));
-    reader->conf->directory = xstrdup("/"); /* where proc_start puts a server */
+    reader->conf->directory = xstrdup("/"); /* The default working directory of proc_start(). */
     rc = read_file(reader, path, NULL, false);
-    aclfile = rc ? NULL : redis_conf_path(reader->conf, "aclfile");
-    return aclfile ? read_file(reader, aclfile, &(struct source){.path = path}, true) : rc;
+    if (rc)
+        return rc;
+    aclfile = redis_conf_path(reader->conf, "aclfile");
+    if (!aclfile)
+        return 0;
+    return read_file(reader, aclfile, &(struct source){.path = path}, true);
 }
 
 int redis_conf_read(const char *path, const struct privileges *privileges, struct redis_conf **conf,
@@ -455,7 +500,7 @@ char *redis_conf_file_of(const char *path, const struct privileges *privileges, 
     return reader.found_in ? reader.found_in : xstrdup(path);
 }
 
-/* --- addresses --- */
+/* ---- Bind addresses ---- */
 
 static void freeaddrinfop(struct addrinfo **list)
 {
@@ -464,8 +509,8 @@ static void freeaddrinfop(struct addrinfo **list)
 }
 #define cleanup_addrinfo __attribute__((cleanup(freeaddrinfop)))
 
-/* Names are looked up, as the server does at its start. NULL: there is no such address. */
-static struct addrinfo *addresses_of(const char *host)
+/* Resolves a host, as the server does at startup. Returns NULL on failure. */
+static struct addrinfo *resolve_host(const char *host)
 {
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
     struct addrinfo *list = NULL;
@@ -473,57 +518,65 @@ static struct addrinfo *addresses_of(const char *host)
     return getaddrinfo(host, NULL, &hints, &list) == 0 ? list : NULL;
 }
 
-/* An address of nothing but zeros is every one of its family. Redis's IPv6 sockets take no IPv4
- * (anet.c). */
+/*
+ * The all-zero address covers its whole family. Redis's IPv6 sockets do not accept IPv4 (anet.c).
+ */
 static bool covers(const struct addrinfo *bound, const struct addrinfo *address)
 {
-    const struct sockaddr_storage all = {.ss_family = bound->ai_addr->sa_family};
+    const struct sockaddr_storage wildcard = {.ss_family = bound->ai_addr->sa_family};
 
-    return bound->ai_family == address->ai_family &&
-           (memcmp(bound->ai_addr, address->ai_addr, bound->ai_addrlen) == 0 ||
-            memcmp(bound->ai_addr, &all, bound->ai_addrlen) == 0);
+    if (bound->ai_family != address->ai_family)
+        return false;
+    return memcmp(bound->ai_addr, address->ai_addr, bound->ai_addrlen) == 0 ||
+           memcmp(bound->ai_addr, &wildcard, bound->ai_addrlen) == 0;
 }
 
-static enum redis_bind bind_covers(const char *word, const struct addrinfo *address)
+static enum redis_bind bind_covers(const char *token, const struct addrinfo *address)
 {
-    cleanup_addrinfo struct addrinfo *own = NULL;
+    cleanup_addrinfo struct addrinfo *resolved = NULL;
 
-    word += word[0] == '-'; /* "no error if that address is not there" */
-    own = addresses_of(str_eq(word, "*") ? "0.0.0.0" : str_eq(word, "::*") ? "::" : word);
-    for (const struct addrinfo *bound = own; bound && address; bound = bound->ai_next)
+    if (token[0] == '-') /* This prefix marks an address as optional. */
+        token++;
+    if (str_eq(token, "*"))
+        token = "0.0.0.0";
+    else if (str_eq(token, "::*"))
+        token = "::";
+    resolved = resolve_host(token);
+    for (const struct addrinfo *bound = resolved; bound && address; bound = bound->ai_next)
         if (covers(bound, address))
             return REDIS_BIND_COVERED;
-    return own ? REDIS_BIND_MISSING : REDIS_BIND_UNKNOWN;
+    return resolved ? REDIS_BIND_MISSING : REDIS_BIND_UNKNOWN;
 }
 
 enum redis_bind redis_conf_bind(const struct redis_conf *conf, const char *address)
 {
     cleanup_addrinfo struct addrinfo *number = NULL;
-    enum redis_bind result = REDIS_BIND_MISSING, one;
-    const char *word = redis_conf_argument(conf, "bind", 0);
+    enum redis_bind result = REDIS_BIND_MISSING, coverage;
+    const char *token = redis_conf_argument(conf, "bind", 0);
 
-    if (!word)
+    if (!token)
         return REDIS_BIND_COVERED;
-    number = addresses_of(address);
-    for (size_t i = 0; (word = redis_conf_argument(conf, "bind", i)); i++) {
-        one = *word ? bind_covers(word, number) : REDIS_BIND_MISSING;
-        if (one == REDIS_BIND_COVERED)
-            return one;
-        result = one == REDIS_BIND_UNKNOWN ? one : result;
+    number = resolve_host(address);
+    for (size_t i = 0; (token = redis_conf_argument(conf, "bind", i)); i++) {
+        coverage = *token ? bind_covers(token, number) : REDIS_BIND_MISSING;
+        if (coverage == REDIS_BIND_COVERED)
+            return coverage;
+        if (coverage == REDIS_BIND_UNKNOWN)
+            result = coverage;
     }
     return result;
 }
 
 bool redis_conf_bind_lists(const struct redis_conf *conf, const char *address)
 {
-    cleanup_addrinfo struct addrinfo *number = addresses_of(address);
-    cleanup_addrinfo struct addrinfo *any = addresses_of(strchr(address, ':') ? "::" : "0.0.0.0");
-    const char *word;
+    cleanup_addrinfo struct addrinfo *number = resolve_host(address);
+    cleanup_addrinfo struct addrinfo *any = resolve_host(strchr(address, ':') ? "::" : "0.0.0.0");
+    const char *token;
 
-    for (size_t i = 0; (word = redis_conf_argument(conf, "bind", i)); i++) {
-        if (!*word || bind_covers(word, number) != REDIS_BIND_COVERED)
+    for (size_t i = 0; (token = redis_conf_argument(conf, "bind", i)); i++) {
+        if (!*token || bind_covers(token, number) != REDIS_BIND_COVERED)
             continue;
-        if (bind_covers(word, any) != REDIS_BIND_COVERED) /* Only a wildcard covers `any`. */
+        if (bind_covers(token, any) != REDIS_BIND_COVERED) /* Only a wildcard covers `any`. */
             return true;
     }
     return false;
@@ -531,66 +584,72 @@ bool redis_conf_bind_lists(const struct redis_conf *conf, const char *address)
 
 char *redis_conf_bind_text(const struct redis_conf *conf)
 {
-    cleanup_strlist struct strlist words = {0};
-    const char *word;
+    cleanup_strlist struct strlist tokens = {0};
+    const char *token;
 
-    for (size_t i = 0; (word = redis_conf_argument(conf, "bind", i)); i++)
-        strlist_add(&words, xstrdup(word));
-    return strlist_join((const char *const *)words.item, " ", " ");
+    for (size_t i = 0; (token = redis_conf_argument(conf, "bind", i)); i++)
+        strlist_add(&tokens, xstrdup(token));
+    return strlist_join((const char *const *)tokens.item, " ", " ");
 }
 
-char *redis_conf_quote(const char *word)
+char *redis_conf_quote(const char *token)
 {
-    sds quoted = sdscatrepr(sdsempty(), word, strlen(word));
+    sds quoted = sdscatrepr(sdsempty(), token, strlen(token));
     char *copy = xstrdup(quoted);
 
     sdsfree(quoted);
     return copy;
 }
 
-/* --- users: whoever names none is `default` (acl.c, ACLSetUser) --- */
+/* ---- The default user; see ACLSetUser() in Redis's acl.c ---- */
 
-struct login {
-    bool is_there; /* a line `user default` */
-    bool is_open;  /* by any password */
+struct default_user {
+    bool is_defined;      /* There is a `user default` line. */
+    bool is_passwordless; /* Any password is accepted. */
     bool has_hash;
-    const char *password; /* in clear; NULL */
+    const char *password; /* The cleartext password, or NULL. */
 };
 
-static struct login read_default(const struct redis_conf *conf)
+static struct default_user parse_default_user(const struct redis_conf *conf)
 {
-    struct login login = {.is_there = redis_conf_argument(conf, "user", 0)};
+    struct default_user default_user = {.is_defined = redis_conf_argument(conf, "user", 0)};
     const char *rule;
 
     for (size_t i = 1; (rule = redis_conf_argument(conf, "user", i)); i++) {
-        bool opens = strcasecmp(rule, "nopass") == 0;
-
-        if (opens || strcasecmp(rule, "resetpass") == 0 || strcasecmp(rule, "reset") == 0)
-            login = (struct login){.is_there = true, .is_open = opens};
-        else if (*rule == '>')
-            login.password = rule + 1;
-        else if (*rule == '<' && str_eq(rule + 1, login.password))
-            login.password = NULL;
-        login.has_hash = login.has_hash || *rule == '#';
-        login.is_open = login.is_open && *rule != '>' && *rule != '#';
+        if (token_is(rule, "nopass")) {
+            default_user = (struct default_user){.is_defined = true, .is_passwordless = true};
+        } else if (token_is(rule, "resetpass") || token_is(rule, "reset")) {
+            default_user = (struct default_user){.is_defined = true};
+        } else if (*rule == '>') {
+            default_user.password = rule + 1;
+            default_user.is_passwordless = false;
+        } else if (*rule == '#') {
+            default_user.has_hash = true;
+            default_user.is_passwordless = false;
+        } else if (*rule == '<' && str_eq(rule + 1, default_user.password)) {
+            default_user.password = NULL;
+        }
     }
-    return login;
+    return default_user;
 }
 
-/* A line `user default` or an aclfile makes the server forget `requirepass`. CONFIG REWRITE writes
- * both: the line has the hash of that password then. */
+/*
+ * A `user default` line or an aclfile overrides `requirepass`. CONFIG REWRITE writes both lines,
+ * however, and the `user` line then has the hash of that same password.
+ */
 const char *redis_conf_default_password(const struct redis_conf *conf)
 {
-    struct login login = read_default(conf);
+    struct default_user default_user = parse_default_user(conf);
 
-    if (login.is_there && (login.password || !login.has_hash))
-        return login.password;
+    if (default_user.is_defined && (default_user.password || !default_user.has_hash))
+        return default_user.password;
     return redis_conf_value(conf, "aclfile") ? NULL : redis_conf_value(conf, "requirepass");
 }
 
 bool redis_conf_is_passwordless(const struct redis_conf *conf)
 {
-    struct login login = read_default(conf);
+    struct default_user default_user = parse_default_user(conf);
 
-    return login.is_there ? login.is_open : !redis_conf_default_password(conf);
+    return default_user.is_defined ? default_user.is_passwordless
+                                   : !redis_conf_default_password(conf);
 }

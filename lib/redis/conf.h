@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Reads redis.conf and sentinel.conf as the servers do: quotes and escapes (hiredis's sdssplitargs,
- * the code that Redis itself uses), `include` with globs, keys in any case, later lines over
- * earlier ones. Never writes one.
+ * Parses redis.conf and sentinel.conf as the servers do. Quotes and escapes are handled by
+ * hiredis's sdssplitargs(), which Redis itself uses. `include` supports globs, keys are
+ * case-insensitive, and later lines override earlier ones. This module never writes a file.
  */
 #ifndef RHA_LIB_REDIS_CONF_H
 #define RHA_LIB_REDIS_CONF_H
@@ -16,75 +16,89 @@
 struct redis_conf;
 
 /*
- * Reads the file, what it includes (at most 16 deep, 1000 files, 16 MiB), and its `aclfile`, with
- * the rights of the user that the server runs as (NULL: as we are). As in the server, a
- * relative name begins at the folder of the last `dir` line. Before that it begins at "/", where
- * proc_start starts a server. 0; -ENOENT, -EACCES, -EISDIR and the like; -ELOOP: includes in a
- * circle, or too deep; -EINVAL: unbalanced quotes, or no regular file. On failure *problem names
- * the file, the line and what is wrong, but never the line's text (caller frees).
+ * Reads a file, its includes (up to 16 levels, 1000 files and 16 MiB), and its `aclfile`. Files are
+ * opened with the privileges of the server's user, or with ours if `privileges` is NULL. As in the
+ * server, a relative path starts at the last `dir`. Before the first `dir` it starts at "/", where
+ * proc_start() starts a server.
+ *
+ * Returns 0, -ELOOP if includes are circular or too deep, -EINVAL for unbalanced quotes or a file
+ * that is not regular, or another negative errno value. On failure *problem names the file, the
+ * line number and the cause, but never the contents of the line. The caller frees it.
  */
 int redis_conf_read(const char *path, const struct privileges *privileges, struct redis_conf **conf,
                     char **problem);
-void redis_conf_free(struct redis_conf **conf); /* which is NULL then */
+void redis_conf_free(struct redis_conf **conf); /* Sets *conf to NULL. */
 #define cleanup_redis_conf __attribute__((cleanup(redis_conf_free)))
 
 /*
- * The file in which line `number` reads so: `path`, or one that it includes. The server tells its
- * errors by number and text, whatever file the line is in. `path` where none has it. `rights`: as
- * for redis_conf_read. Caller frees.
+ * Returns the file, either `path` or one of its includes, that has `line` at line `number`. The
+ * server reports errors by line number and text without naming the file. The result is `path` if no
+ * file matches, and the caller frees it. `privileges` is as for redis_conf_read().
  */
 char *redis_conf_file_of(const char *path, const struct privileges *privileges, int number,
                          const char *line);
 
 /*
- * The first word of the key's last line; NULL: the key is not set, or set to nothing (""), which
- * is the same to the server. Owned by `conf`. Case does not matter in keys. Old and new names are
- * one key: `slaveof` and `replicaof`, `masterauth` and `primaryauth`, and the like. `conf` may be
- * NULL here, and has no key then.
+ * Returns the first argument of the last line with this key. Returns NULL if the key is unset or
+ * set to "", which is the same to the server, or if `conf` is NULL. `conf` owns the result. Keys
+ * are case-insensitive, and aliases such as `slaveof` and `replicaof`, or `masterauth` and
+ * `primaryauth`, are the same key.
  */
 const char *redis_conf_value(const struct redis_conf *conf, const char *key);
-/* That value as a number; `fallback` if it is not set or not within [min, max], and for a `conf` of
- * NULL. */
+/*
+ * Returns the value as a number, or `fallback` if it is unset or outside [min, max], or if `conf`
+ * is NULL.
+ */
 int redis_conf_number(const struct redis_conf *conf, const char *key, int min, int max,
                       int fallback);
-/* The data outlive the server: an append only file, or saves, which are the default. */
+/* Returns true if AOF or RDB persistence is enabled. RDB snapshots are enabled by default. */
 bool redis_conf_is_persistent(const struct redis_conf *conf);
-/* `dir`, or where an agent starts a server: the last of several may begin in the one before. */
+/*
+ * Returns the server's working directory after all `dir` lines, each of which may be relative to
+ * the previous one. Without any, it is the directory in which an agent starts the server.
+ */
 const char *redis_conf_data_dir(const struct redis_conf *conf);
-/* The value as the path of a file that the server opens. NULL: it is not set. Caller frees. */
+/* Returns the value as an absolute path, or NULL if it is unset. The caller frees the result. */
 char *redis_conf_path(const struct redis_conf *conf, const char *key);
-/* The value is that word, such as "yes", in any case. */
-bool redis_conf_equals(const struct redis_conf *conf, const char *key, const char *word);
-/* Word `index` (0 is the first) of the key's last line; NULL past the end, and for a `conf` of
- * NULL. A key alone has the word "". */
+/* Returns true if the value equals `expected`, such as "yes", ignoring case. */
+bool redis_conf_equals(const struct redis_conf *conf, const char *key, const char *expected);
+/*
+ * Returns argument `index`, counted from 0, of the last line with this key. Returns NULL if there
+ * is no such argument or `conf` is NULL. A key without arguments yields "" at index 0.
+ */
 const char *redis_conf_argument(const struct redis_conf *conf, const char *key, size_t index);
 
-/* The names in the lines `sentinel monitor`. Owned by `conf`, which may be NULL. Other keys of
- * Sentinel have two words, of which the second is word 0, too. */
+/*
+ * Returns the names from all `sentinel monitor` lines. `conf` owns them, and may be NULL. Other
+ * Sentinel directives are looked up by a two-part key, whose second part is also argument 0.
+ */
 const struct strlist *redis_conf_monitored_names(const struct redis_conf *conf);
 
 /* Returns the paths of all `loadmodule` lines as they are written. `conf` owns them. */
 const struct strlist *redis_conf_modules(const struct redis_conf *conf);
 
-/* Whether the server listens at an address of this node, by its last `bind` line. */
+/* Whether the last `bind` line makes the server listen on a given local address. */
 enum redis_bind {
-    REDIS_BIND_COVERED, /* that address, or all of its family (*, 0.0.0.0; ::*, ::), or no line */
-    REDIS_BIND_MISSING, /* other addresses only */
-    REDIS_BIND_UNKNOWN, /* others, and names that cannot be looked up now */
+    /* It matches the address or a wildcard for its family, or there is no `bind`. */
+    REDIS_BIND_COVERED,
+    REDIS_BIND_MISSING, /* It lists only other addresses. */
+    REDIS_BIND_UNKNOWN, /* It has no match, but lists names that cannot be resolved now. */
 };
 enum redis_bind redis_conf_bind(const struct redis_conf *conf, const char *address);
 /* Returns true if `bind` names this address explicitly, and not only through a wildcard. */
 bool redis_conf_bind_lists(const struct redis_conf *conf, const char *address);
-/* The `bind` line's words, joined by blanks, for a message; "" without one. Caller frees. */
+/*
+ * Returns the arguments of `bind` joined by spaces, or "" if it is unset. The caller frees the
+ * result.
+ */
 char *redis_conf_bind_text(const struct redis_conf *conf);
 
-/* A word as a line of redis.conf wants it: in double quotes, special characters escaped. Caller
- * frees. */
-char *redis_conf_quote(const char *word);
+/* Quotes and escapes a string for use in redis.conf. The caller frees the result. */
+char *redis_conf_quote(const char *text);
 
-/* The password of whoever names no user; NULL: none, or none in clear. */
+/* Returns the default user's password, or NULL if there is none or only its hash is known. */
 const char *redis_conf_default_password(const struct redis_conf *conf);
-/* Whoever names no user needs no password. */
+/* Returns true if the default user needs no password. */
 bool redis_conf_is_passwordless(const struct redis_conf *conf);
 
 #endif

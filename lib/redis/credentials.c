@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Reads an auth_file. It is opened once and checked by its descriptor, so that what was checked is
- * what is read; values are wiped before their memory is given back.
+ * The auth_file is opened once and checked through its descriptor, so that it cannot be swapped
+ * between the check and the read. Values are wiped before their memory is freed.
  */
 #include "lib/redis/credentials.h"
 
@@ -57,30 +57,33 @@ static int check_owner(int fd, const char *path, char **problem)
     return -EPERM;
 }
 
-/* 0; -EINVAL: the key is unknown, or has no value. */
-static int take_line(const char *line, struct credentials *out)
+/* Parses one line. Returns 0, or -EINVAL if the key is unknown or has no value. */
+static int parse_line(const char *line, struct credentials *out)
 {
-    size_t blanks = strspn(line, " \t"), length = strcspn(line + blanks, " \t\r\n"), end;
-    const char *key = line + blanks, *value = key + length;
+    size_t indent = strspn(line, " \t"), key_length = strcspn(line + indent, " \t\r\n"),
+           value_length;
+    const char *key = line + indent, *value = key + key_length;
 
     value += strspn(value, " \t");
-    end = strcspn(value, "\r\n");
-    if (!length || *key == '#')
+    value_length = strcspn(value, "\r\n");
+    if (!key_length || *key == '#')
         return 0;
+    if (value_length == 0)
+        return -EINVAL;
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
-        if (strlen(keys[i].key) == length && !strncmp(keys[i].key, key, length) && end) {
+        if (strlen(keys[i].key) == key_length && !strncmp(keys[i].key, key, key_length)) {
             secret_free(*credentials_field(out, i));
-            *credentials_field(out, i) = strndup(value, end);
+            *credentials_field(out, i) = strndup(value, value_length);
             return *credentials_field(out, i) ? 0 : -ENOMEM;
         }
     }
     return -EINVAL;
 }
 
-static int take_lines(const char *text, const char *path, struct credentials *out, char **problem)
+static int parse_lines(const char *text, const char *path, struct credentials *out, char **problem)
 {
     for (int number = 1; *text; number++) {
-        if (take_line(text, out)) {
+        if (parse_line(text, out)) {
             *problem = xasprintf("auth_file: %s line %d is not understood; expected one of "
                                  "username, password, replication_username, replication_password, "
                                  "sentinel_username, sentinel_password and its value",
@@ -95,9 +98,12 @@ static int take_lines(const char *text, const char *path, struct credentials *ou
 
 int credentials_read(const char *path, struct credentials *out, char **problem)
 {
-    /* A link of Redis's user could otherwise get its server the password of another resource. */
+    /*
+     * Otherwise the Redis user could plant a link that gives its server another resource's
+     * password.
+     */
     cleanup_close int fd = untrusted_open_file(path);
-    cleanup_free char *opened = xasprintf("/proc/self/fd/%d", fd);
+    cleanup_free char *fd_path = xasprintf("/proc/self/fd/%d", fd);
     cleanup_secret char *text = NULL;
     int rc = fd < 0 ? fd : 0;
 
@@ -110,9 +116,9 @@ int credentials_read(const char *path, struct credentials *out, char **problem)
     if (!rc)
         rc = check_owner(fd, path, problem);
     if (!rc)
-        rc = file_read(opened, TEXT_MAX, &text);
+        rc = file_read(fd_path, TEXT_MAX, &text);
     if (!rc)
-        rc = take_lines(text, path, out, problem);
+        rc = parse_lines(text, path, out, problem);
     if (rc && !*problem)
         *problem = xasprintf("auth_file: cannot read %s: %s", path, strerror(-rc));
     if (rc)

@@ -1,27 +1,29 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The auth_file parameter: passwords that the CIB must not hold. Lines `KEY VALUE`, the value to
- * the end of the line; blank lines and lines that begin with '#' are passed over.
+ * Reads the file named by the auth_file parameter, which keeps passwords out of the CIB. Each line
+ * has the form `KEY VALUE`, and the value extends to the end of the line. Blank lines and lines
+ * that start with '#' are ignored.
  */
 #ifndef RHA_LIB_REDIS_CREDENTIALS_H
 #define RHA_LIB_REDIS_CREDENTIALS_H
 
-struct credentials { /* NULL: not given */
+struct credentials { /* Fields that are not set are NULL. */
     char *username, *password;
     char *replication_username, *replication_password;
     char *sentinel_username, *sentinel_password;
 };
 
 /*
- * 0; -ENOENT and the like; -EPERM: others than root may read or write the file; -EINVAL: a line is
- * not understood. On failure *out is empty, and *problem names the file and the line but never a
- * value (caller frees). *out is freed by credentials_clear.
+ * Reads an auth_file into *out, which the caller frees with credentials_clear(). Returns 0, -EPERM
+ * if users other than root can access the file, -EINVAL if it is malformed, or another negative
+ * errno value. On failure *out is empty, and *problem names the file and line but never a value.
+ * The caller frees *problem.
  */
 int credentials_read(const char *path, struct credentials *out, char **problem);
 void credentials_clear(struct credentials *credentials);
 
-/* Takes what the auth_file does not say from the server's redis.conf. `conf` may be NULL. */
 struct redis_conf;
+/* Fills in credentials that the auth_file omits from redis.conf. `conf` may be NULL. */
 void credentials_complete(struct credentials *credentials, const struct redis_conf *conf);
 
 #endif

@@ -10,17 +10,17 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define SILENCE_MS  30000
-#define POLL_MS     200
-#define MARK_SIZE   40
-#define HEADER_SIZE 512
-#define BUFFER_SIZE 65536
+#define IDLE_TIMEOUT_MS 30000
+#define POLL_MS         200
+#define MARK_SIZE       40
+#define HEADER_SIZE     512
+#define BUFFER_SIZE     65536
 
 struct download {
     struct redis_wire wire;
     struct redis_snapshot *snapshot;
     struct deadline deadline;
-    char *refusal; /* The last error reply; NULL if the last reply was not an error. */
+    char *refusal; /* The last reply if it was an error, otherwise NULL. */
 };
 
 /* Waits for a short time. Returns 0 if the socket is ready, -EAGAIN if not, or another -errno. */
@@ -40,7 +40,7 @@ static int wait_for_socket(struct download *download, struct deadline deadline)
 /* Returns 0 for any reply. An error reply is stored in download->refusal. */
 static int receive_reply(struct download *download)
 {
-    struct deadline deadline = deadline_in(SILENCE_MS);
+    struct deadline deadline = deadline_in(IDLE_TIMEOUT_MS);
     cleanup_strlist struct strlist reply = {0};
 
     free(steal_pointer(&download->refusal));
@@ -90,7 +90,7 @@ static int handshake(struct download *download, const struct redis_endpoint *end
 /* Returns the number of bytes, which is at least 1, or -errno. */
 static ssize_t receive_bytes(struct download *download, char *bytes, size_t size)
 {
-    struct deadline deadline = deadline_in(SILENCE_MS);
+    struct deadline deadline = deadline_in(IDLE_TIMEOUT_MS);
 
     for (;;) {
         /* TLS may have buffered bytes, so the socket is polled only after an empty read. */
@@ -163,22 +163,22 @@ static int receive_sized(struct download *download)
 static int receive_until_mark(struct download *download, const char *mark)
 {
     char buffer[BUFFER_SIZE] = {0};
-    size_t held = 0;
+    size_t buffered = 0;
 
-    while (held < MARK_SIZE || memcmp(buffer, mark, MARK_SIZE) != 0) {
-        ssize_t count = receive_bytes(download, buffer + held, sizeof(buffer) - held);
+    while (buffered < MARK_SIZE || memcmp(buffer, mark, MARK_SIZE) != 0) {
+        ssize_t count = receive_bytes(download, buffer + buffered, sizeof(buffer) - buffered);
         int rc;
 
         if (count < 0)
             return (int)count;
-        held += (size_t)count;
-        if (held <= MARK_SIZE)
+        buffered += (size_t)count;
+        if (buffered <= MARK_SIZE)
             continue;
-        rc = store(download->snapshot, buffer, held - MARK_SIZE);
+        rc = store(download->snapshot, buffer, buffered - MARK_SIZE);
         if (rc)
             return rc;
-        memmove(buffer, buffer + held - MARK_SIZE, MARK_SIZE);
-        held = MARK_SIZE;
+        memmove(buffer, buffer + buffered - MARK_SIZE, MARK_SIZE);
+        buffered = MARK_SIZE;
     }
     return 0;
 }

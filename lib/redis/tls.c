@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * TLS by OpenSSL: the handshake, and when a certificate expires. A
- * server's certificate must be signed by one of the CAs. The name in it is not looked at: Redis's
- * replicas and redis-cli do not either.
+ * Implements TLS with OpenSSL, which is loaded on first use. A server's certificate must be signed
+ * by a trusted CA. Its host name is not verified, just as Redis replicas and redis-cli do not
+ * verify it.
  */
 #include "lib/redis/tls.h"
 
@@ -14,7 +14,7 @@
 #include <string.h>
 #include <time.h>
 
-/* ---- OpenSSL's functions ---- */
+/* ---- OpenSSL functions ---- */
 
 #define LIBSSL_FUNCTIONS(USE)                                                                      \
     USE(ASN1_TIME_diff)                                                                            \
@@ -70,28 +70,31 @@ static struct library library = {
     .functions = &ssl,
 };
 
-/* ---- certificates ---- */
+/* ---- Certificates ---- */
 
 struct redis_tls {
     SSL_CTX *context;
     SSL *session;
-    bool heard; /* the server has answered by TLS, so it accepts us */
+    bool is_accepted; /* The server has sent application data, so it has accepted us. */
     bool is_shut_down;
     char *problem;
 };
 
-static int tls_fail(struct redis_tls *tls, int rc, const char *what, const char *file)
+static int tls_fail(struct redis_tls *tls, int rc, const char *subject, const char *file)
 {
-    const char *why = ssl.ERR_reason_error_string(ssl.ERR_peek_error());
+    const char *reason = ssl.ERR_reason_error_string(ssl.ERR_peek_error());
 
     free(tls->problem);
-    tls->problem = xasprintf("TLS: %s%s%s: %s", what, file ? " " : "", file ? file : "",
-                             why ? why : "refused by OpenSSL");
+    tls->problem = xasprintf("TLS: %s%s%s: %s", subject, file ? " " : "", file ? file : "",
+                             reason ? reason : "refused by OpenSSL");
     return rc;
 }
 
-/* For a key that is encrypted. Without a function of ours OpenSSL would ask at the terminal. */
-static int give_password(char *buffer, int size, int writes, void *password)
+/*
+ * Supplies the passphrase of an encrypted key. Without this callback, OpenSSL would prompt on the
+ * terminal.
+ */
+static int password_callback(char *buffer, int size, int rwflag, void *password)
 {
     size_t length = password ? strlen(password) : 0;
 
@@ -107,16 +110,17 @@ static int load_authorities(struct redis_tls *tls, const struct redis_tls_files 
     cleanup_free char *copy = NULL;
     cleanup_close int fd = -1;
 
-    if (!file && !directory)
-        return ssl.SSL_CTX_set_default_verify_paths(tls->context) == 1
-                   ? 0
-                   : tls_fail(tls, -ENOKEY, "the system's CA certificates", NULL);
+    if (!file && !directory) {
+        if (ssl.SSL_CTX_set_default_verify_paths(tls->context) != 1)
+            return tls_fail(tls, -ENOKEY, "the system's CA certificates", NULL);
+        return 0;
+    }
     fd = redis_tls_copy(files->ca_user, file, directory, &copy, &tls->problem);
     if (fd < 0)
         return -ENOKEY;
-    return ssl.SSL_CTX_load_verify_locations(tls->context, copy, NULL) == 1
-               ? 0
-               : tls_fail(tls, -ENOKEY, "CA certificates", file ? file : directory);
+    if (ssl.SSL_CTX_load_verify_locations(tls->context, copy, NULL) != 1)
+        return tls_fail(tls, -ENOKEY, "CA certificates", file ? file : directory);
+    return 0;
 }
 
 static int load_certificate(struct redis_tls *tls, const struct redis_tls_files *files)
@@ -134,19 +138,19 @@ static int load_certificate(struct redis_tls *tls, const struct redis_tls_files 
     key_fd = redis_tls_copy(files->cert_user, files->key_file, NULL, &key, &tls->problem);
     if (key_fd < 0)
         return -ENOKEY;
-    ssl.SSL_CTX_set_default_passwd_cb(tls->context, give_password);
+    ssl.SSL_CTX_set_default_passwd_cb(tls->context, password_callback);
     ssl.SSL_CTX_set_default_passwd_cb_userdata(tls->context, files->key_password);
     if (ssl.SSL_CTX_use_PrivateKey_file(tls->context, key, SSL_FILETYPE_PEM) != 1)
         return tls_fail(tls, -ENOKEY, "key", files->key_file);
     return 0;
 }
 
-int redis_tls_new(const struct redis_tls_files *files, struct redis_tls **made)
+int redis_tls_new(const struct redis_tls_files *files, struct redis_tls **result)
 {
     struct redis_tls *tls = xcalloc(1, sizeof(*tls));
     int rc;
 
-    *made = tls;
+    *result = tls;
     if (!library_load(&library)) {
         tls->problem = xstrdup("TLS: OpenSSL is not installed: apt-get install openssl");
         return -ENOTSUP;
@@ -157,10 +161,12 @@ int redis_tls_new(const struct redis_tls_files *files, struct redis_tls **made)
         return tls_fail(tls, -ENOKEY, "OpenSSL", NULL);
     ssl.SSL_CTX_set_verify(tls->context, SSL_VERIFY_PEER, NULL);
     rc = load_authorities(tls, files);
-    return rc ? rc : load_certificate(tls, files);
+    if (rc)
+        return rc;
+    return load_certificate(tls, files);
 }
 
-/* --- the connection --- */
+/* ---- Sessions ---- */
 
 int redis_tls_begin(struct redis_tls *tls, int fd)
 {
@@ -184,9 +190,11 @@ void redis_tls_free(struct redis_tls *tls)
     free(tls);
 }
 
-/* --- both ways --- */
+/* ---- Sending and receiving ---- */
 
-/* The handshake failed: an alert is the server's word against our certificate. */
+/*
+ * Classifies a failed handshake. An alert from the server means that it rejected our certificate.
+ */
 static int handshake_failed(struct redis_tls *tls)
 {
     long verified = ssl.SSL_get_verify_result(tls->session);
@@ -201,21 +209,23 @@ static int handshake_failed(struct redis_tls *tls)
     return -EKEYREJECTED;
 }
 
-/* A server that wants another certificate of us may have closed the connection before its alert was
- * read. */
+/*
+ * Classifies a lost connection. A server that rejects our certificate may close the connection
+ * before we have read its alert.
+ */
 static int connection_lost(struct redis_tls *tls, int rc)
 {
-    if (tls->heard || (rc != -ECONNRESET && rc != -EPIPE))
+    if (tls->is_accepted || (rc != -ECONNRESET && rc != -EPIPE))
         return rc;
     free(tls->problem);
     tls->problem = xstrdup("TLS: the server ended the handshake; does it accept our certificate?");
     return -EKEYREJECTED;
 }
 
-/* Why SSL_read or SSL_write did nothing: 0 if it has to wait, else -errno. */
+/* Interprets a failed OpenSSL call. Returns 0 if it must be retried, or a negative errno value. */
 static int call_failed(struct redis_tls *tls, int result, bool *wants_write)
 {
-    int saved = errno;
+    int saved_errno = errno;
 
     switch (ssl.SSL_get_error(tls->session, result)) {
     case SSL_ERROR_WANT_READ:
@@ -224,17 +234,17 @@ static int call_failed(struct redis_tls *tls, int result, bool *wants_write)
         *wants_write = true;
         return 0;
     case SSL_ERROR_SYSCALL:
-        return connection_lost(tls, saved > 0 ? -saved : -ECONNRESET);
+        return connection_lost(tls, saved_errno > 0 ? -saved_errno : -ECONNRESET);
     case SSL_ERROR_SSL:
         if (ERR_GET_REASON(ssl.ERR_peek_error()) == SSL_R_UNEXPECTED_EOF_WHILE_READING)
             return connection_lost(tls, -ECONNRESET);
         return handshake_failed(tls);
-    default: /* SSL_ERROR_ZERO_RETURN: closed */
+    default: /* SSL_ERROR_ZERO_RETURN means that the peer closed the session. */
         return connection_lost(tls, -ECONNRESET);
     }
 }
 
-/* OpenSSL tells errors of this thread, so there must be none left of another connection. */
+/* OpenSSL's error queue is per thread, so errors left by other connections are cleared first. */
 ssize_t redis_tls_send(struct redis_tls *tls, const char *bytes, size_t length, bool *wants_write)
 {
     int sent;
@@ -247,16 +257,17 @@ ssize_t redis_tls_send(struct redis_tls *tls, const char *bytes, size_t length, 
 
 ssize_t redis_tls_receive(struct redis_tls *tls, char *bytes, size_t size, bool *wants_write)
 {
-    int got;
+    int received;
 
     ssl.ERR_clear_error();
     errno = 0;
-    got = ssl.SSL_read(tls->session, bytes, (int)size);
-    tls->heard = tls->heard || got > 0;
-    return got > 0 ? got : call_failed(tls, got, wants_write);
+    received = ssl.SSL_read(tls->session, bytes, (int)size);
+    if (received > 0)
+        tls->is_accepted = true;
+    return received > 0 ? received : call_failed(tls, received, wants_write);
 }
 
-/* ---- test handshakes ---- */
+/* ---- Test handshakes ---- */
 
 static int tolerate_unknown_ca(int is_valid, X509_STORE_CTX *store)
 {
@@ -301,16 +312,16 @@ int redis_tls_handshake(struct redis_tls *tls, bool *wants_write)
 int redis_tls_shutdown(struct redis_tls *tls, bool *wants_write)
 {
     char ignored[256];
-    ssize_t got;
+    ssize_t received;
 
     /* If the server has closed the connection already, its alert can still be read. */
     if (!tls->is_shut_down)
         (void)ssl.SSL_shutdown(tls->session);
     tls->is_shut_down = true;
-    tls->heard = true;
-    got = redis_tls_receive(tls, ignored, sizeof(ignored), wants_write);
-    if (got == 0 || got == -EKEYREJECTED)
-        return (int)got;
+    tls->is_accepted = true;
+    received = redis_tls_receive(tls, ignored, sizeof(ignored), wants_write);
+    if (received == 0 || received == -EKEYREJECTED)
+        return (int)received;
     return 1;
 }
 
@@ -338,29 +349,29 @@ void redis_tls_peer_fingerprint(const struct redis_tls *tls,
                                 char fingerprint[REDIS_TLS_FINGERPRINT_SIZE])
 {
     X509 *certificate = ssl.SSL_get1_peer_certificate(tls->session);
-    unsigned char snapshot[EVP_MAX_MD_SIZE];
+    unsigned char hash[EVP_MAX_MD_SIZE];
     unsigned length = 0;
 
     *fingerprint = '\0';
     if (!certificate)
         return;
-    if (ssl.X509_digest(certificate, ssl.EVP_sha1(), snapshot, &length) == 1)
+    if (ssl.X509_digest(certificate, ssl.EVP_sha1(), hash, &length) == 1)
         for (size_t i = 0; i < length && 2 * i + 2 < REDIS_TLS_FINGERPRINT_SIZE; i++)
-            snprintf(fingerprint + 2 * i, 3, "%02X", snapshot[i]);
+            snprintf(fingerprint + 2 * i, 3, "%02X", hash[i]);
     ssl.X509_free(certificate);
 }
 
-/* ---- the state of a connection ---- */
+/* ---- Session state ---- */
 
 uint64_t redis_tls_certificate_expiry(const struct redis_tls *tls)
 {
-    X509 *shown = tls ? ssl.SSL_get1_peer_certificate(tls->session) : NULL;
+    X509 *certificate = tls ? ssl.SSL_get1_peer_certificate(tls->session) : NULL;
     int days = 0, seconds = 0;
 
-    if (!shown)
+    if (!certificate)
         return 0;
-    (void)ssl.ASN1_TIME_diff(&days, &seconds, NULL, ssl.X509_get0_notAfter(shown));
-    ssl.X509_free(shown);
+    (void)ssl.ASN1_TIME_diff(&days, &seconds, NULL, ssl.X509_get0_notAfter(certificate));
+    ssl.X509_free(certificate);
     return (uint64_t)(time(NULL) + (time_t)days * 86400 + seconds);
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * TLS on a socket that does not block, whatever hiredis has of it.
+ * TLS for non-blocking sockets, independent of the TLS support in hiredis.
  */
 #ifndef RHA_LIB_REDIS_TLS_H
 #define RHA_LIB_REDIS_TLS_H
@@ -10,30 +10,40 @@
 
 struct redis_tls;
 
-/* Reads the certificates. 0; -ENOTSUP: OpenSSL is not installed; -ENOKEY: see redis_tls_problem.
- * *tls is set in any case, and freed by the caller. */
+/*
+ * Creates a TLS context and loads the certificates. Returns 0, -ENOTSUP if OpenSSL is not
+ * installed, or -ENOKEY if a file is unusable (see redis_tls_problem()). *tls is always set, and
+ * the caller frees it.
+ */
 int redis_tls_new(const struct redis_tls_files *files, struct redis_tls **tls);
-/* `fd` is connected to the server, and stays the caller's. 0 or -errno. */
+/*
+ * Starts a client session on a connected socket, which the caller still owns. Returns 0 or a
+ * negative errno value.
+ */
 int redis_tls_begin(struct redis_tls *tls, int fd);
-/* NULL-safe. */
+/* NULL is ignored. */
 void redis_tls_free(struct redis_tls *tls);
 
 /*
- * How many bytes went or came, at most 16 KiB. 0: nothing can be done before the server has
- * written, or, if *wants_write is true then, takes more; -EKEYREJECTED: one side does not accept
- * the other's certificate; -EPROTO: what answers speaks no TLS; -ECONNRESET: the server has closed
- * the connection; -errno. What was not sent has to be sent first next time.
+ * These functions transfer up to 16 KiB and return the number of bytes. They return 0 if the socket
+ * must first become readable, or writable if *wants_write was set. Data that was not sent must be
+ * sent first in the next call.
+ *
+ * Errors are -EKEYREJECTED if either side rejects the other's certificate, -EPROTO if the peer does
+ * not speak TLS, -ECONNRESET if it closed the connection, or another negative errno value.
  */
 ssize_t redis_tls_send(struct redis_tls *tls, const char *bytes, size_t length, bool *wants_write);
 ssize_t redis_tls_receive(struct redis_tls *tls, char *bytes, size_t size, bool *wants_write);
 
-/* When the certificate ends that the server has shown: seconds since 1970. 0: none yet. NULL-safe.
+/*
+ * Returns the expiry of the peer's certificate as a Unix time, or 0 if there is none yet or `tls`
+ * is NULL.
  */
 uint64_t redis_tls_certificate_expiry(const struct redis_tls *tls);
-/* What went wrong, "" where nothing did. NULL-safe. */
+/* Describes the last error. Returns "" if there was none or `tls` is NULL. */
 const char *redis_tls_problem(const struct redis_tls *tls);
 
-/* ---- building blocks for the test handshakes of tls_check.h ---- */
+/* ---- Building blocks for the test handshakes in tls_check.h ---- */
 
 enum redis_tls_side {
     REDIS_TLS_SERVER,
@@ -61,22 +71,30 @@ void redis_tls_peer_issuers(const struct redis_tls *tls, struct strlist *issuers
 void redis_tls_peer_fingerprint(const struct redis_tls *tls,
                                 char fingerprint[REDIS_TLS_FINGERPRINT_SIZE]);
 
-/* ---- what redis.conf says of it, for a client of that server ---- */
+/* ---- Client settings derived from redis.conf ---- */
 
-/* The files that the server itself uses as a client, as a replica does, unless others are given:
- * each may be NULL. `is_shown_to_clients`: with its certificate as a server. `conf` may be NULL,
- * too; `user` is who can write it, and has to outlive `files`. Freed by redis_tls_files_clear. */
+/*
+ * Determines the TLS files for a client of the server that `conf` describes. By default these are
+ * the files that the server itself uses as a client, for example for replication. With
+ * `use_server_certificate`, its server certificate is used instead. `ca_file`, `cert_file` and
+ * `key_file` override the defaults unless they are NULL.
+ *
+ * `conf` may be NULL. `user` is the user who can write the configuration, and must outlive *files.
+ * The caller frees *files with redis_tls_files_clear().
+ */
 void redis_tls_files_find(const struct redis_conf *conf, const struct privileges *user,
                           const char *ca_file, const char *cert_file, const char *key_file,
-                          bool is_shown_to_clients, struct redis_tls_files *files);
+                          bool use_server_certificate, struct redis_tls_files *files);
 void redis_tls_files_clear(struct redis_tls_files *files);
 
 /*
- * OpenSSL and redis-cli open files by themselves, and would wait for ever at a FIFO. So they get a
- * copy in memory: of the file, and of the CA certificates in the folder. Either may be NULL.
- * Returns the copy's descriptor, the caller's. *copy is its path, for this process and those that
- * it starts, until the descriptor is closed. -errno: *problem says why. The caller frees both
- * texts.
+ * Copies a file, and the CA certificates in a directory, into an in-memory file. Either may be
+ * NULL. OpenSSL and redis-cli get such a copy because they open files themselves and would block
+ * forever on a FIFO.
+ *
+ * Returns a descriptor that the caller closes. Until then, this process and its children can open
+ * the path *copy. On failure, returns a negative errno value and sets *problem. The caller frees
+ * both strings.
  */
 int redis_tls_copy(const struct privileges *user, const char *file, const char *directory,
                    char **copy, char **problem);

@@ -21,7 +21,7 @@ static void free_tls(struct redis_tls **tls)
 }
 #define cleanup_tls __attribute__((cleanup(free_tls)))
 
-/* ---- a handshake inside this process ---- */
+/* ---- Handshakes inside this process ---- */
 
 static int open_side(const struct redis_tls_files *files, int fd, enum redis_tls_side side,
                      struct redis_tls **tls, char **problem)
@@ -95,7 +95,7 @@ int tls_test_locally(const struct tls_test *test, char **problem)
     return rc;
 }
 
-/* ---- a handshake with a running server ---- */
+/* ---- Handshakes with a running server ---- */
 
 static int connect_to(const char *host, int port, struct deadline deadline)
 {
@@ -150,8 +150,8 @@ int tls_test_server(const struct redis_tls_files *client, const char *host, int 
         rc = complete(redis_tls_shutdown, tls, fd, deadline);
     if (rc && rc != -EKEYREJECTED)
         return rc;
-    if (!redis_tls_certificate_expiry(
-            tls)) /* The server hung up before it had sent a certificate. */
+    /* The server may have closed the connection before sending a certificate. */
+    if (!redis_tls_certificate_expiry(tls))
         return -EPROTO;
     peer->distrust = xstrdup(redis_tls_distrust(tls));
     peer->rejection = rc ? xstrdup(redis_tls_problem(tls)) : NULL;

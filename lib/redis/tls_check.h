@@ -9,10 +9,10 @@
 
 #include "lib/redis/tls.h"
 
-/* Files are left alone for this long after a change: copying several of them takes seconds. */
+/* Files are not used until this long after a change, because copying several takes seconds. */
 #define TLS_SETTLE_MS 10000
 
-/* ---- handshakes ---- */
+/* ---- Handshakes ---- */
 
 struct tls_test {
     const struct redis_tls_files *server, *client;
@@ -49,7 +49,7 @@ void tls_peer_clear(struct tls_peer *peer);
 int tls_test_server(const struct redis_tls_files *client, const char *host, int port,
                     struct deadline deadline, struct tls_peer *peer);
 
-/* ---- the renewal of a Redis server's or Sentinel's certificates ---- */
+/* ---- Certificate renewal for Redis and Sentinel ---- */
 
 struct tls_renewal {
     struct redis_tls_files server, client; /* The files that it uses in each role. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Which TLS files redis.conf names, and copies of them in memory. A server shows
- * `tls-client-cert-file` where it connects to others, and without one its `tls-cert-file` (Redis,
- * tls.c). So does a client that is on its side.
+ * Finds the TLS files that redis.conf names, and copies them into memory. For outgoing connections
+ * a server presents `tls-client-cert-file`, or `tls-cert-file` if that is unset (see tls.c in
+ * Redis). Our clients do the same on its behalf.
  */
 #include "lib/redis/tls.h"
 
@@ -10,23 +10,26 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#define COPY_MAX  (1 << 20) /* bytes: the system's CA certificates are a quarter of it */
-#define NAMES_MAX 10000     /* in a folder */
+#define COPY_MAX    (1 << 20) /* In bytes, about four times the size of the system's CA bundle. */
+#define ENTRIES_MAX 10000     /* Limit on the entries examined in a directory. */
 
-static void find_certificate(const struct redis_conf *conf, bool is_shown_to_clients,
+static void find_certificate(const struct redis_conf *conf, bool use_server_certificate,
                              struct redis_tls_files *files)
 {
-    bool has_own = !is_shown_to_clients && redis_conf_value(conf, "tls-client-cert-file");
+    bool use_client_files =
+        !use_server_certificate && redis_conf_value(conf, "tls-client-cert-file");
 
-    files->cert_file = redis_conf_path(conf, has_own ? "tls-client-cert-file" : "tls-cert-file");
-    files->key_file = redis_conf_path(conf, has_own ? "tls-client-key-file" : "tls-key-file");
-    files->key_password =
-        xstrdup(redis_conf_value(conf, has_own ? "tls-client-key-file-pass" : "tls-key-file-pass"));
+    files->cert_file =
+        redis_conf_path(conf, use_client_files ? "tls-client-cert-file" : "tls-cert-file");
+    files->key_file =
+        redis_conf_path(conf, use_client_files ? "tls-client-key-file" : "tls-key-file");
+    files->key_password = xstrdup(redis_conf_value(
+        conf, use_client_files ? "tls-client-key-file-pass" : "tls-key-file-pass"));
 }
 
 void redis_tls_files_find(const struct redis_conf *conf, const struct privileges *user,
                           const char *ca_file, const char *cert_file, const char *key_file,
-                          bool is_shown_to_clients, struct redis_tls_files *files)
+                          bool use_server_certificate, struct redis_tls_files *files)
 {
     *files = (struct redis_tls_files){.ca_file = xstrdup(ca_file),
                                       .ca_user = ca_file ? NULL : user,
@@ -35,11 +38,11 @@ void redis_tls_files_find(const struct redis_conf *conf, const struct privileges
         files->ca_file = redis_conf_path(conf, "tls-ca-cert-file");
         files->ca_dir = redis_conf_path(conf, "tls-ca-cert-dir");
     }
-    if (cert_file) { /* which may hold the key as well */
+    if (cert_file) { /* The certificate file may also contain the key. */
         files->cert_file = xstrdup(cert_file);
         files->key_file = xstrdup(key_file ? key_file : cert_file);
     } else {
-        find_certificate(conf, is_shown_to_clients, files);
+        find_certificate(conf, use_server_certificate, files);
     }
 }
 
@@ -53,7 +56,7 @@ void redis_tls_files_clear(struct redis_tls_files *files)
     *files = (struct redis_tls_files){0};
 }
 
-/* ---- copies ---- */
+/* ---- In-memory copies ---- */
 
 static int add_file(int copy, const char *path)
 {
@@ -63,17 +66,21 @@ static int add_file(int copy, const char *path)
 
     if (rc)
         return rc;
-    return write(copy, text, strlen(text)) < 0 || write(copy, "\n", 1) < 0 ? -errno : 0;
+    if (write(copy, text, strlen(text)) < 0 || write(copy, "\n", 1) < 0)
+        return -errno;
+    return 0;
 }
 
-/* OpenSSL finds them by their names: the subject's hash and a number. What cannot be read is no CA.
+/*
+ * Appends the files that OpenSSL would use, whose names consist of the subject hash and a number.
+ * Unreadable files are skipped.
  */
 static void add_directory(int copy, const char *path)
 {
     cleanup_closedir DIR *files = opendir(path);
     const struct dirent *entry;
 
-    for (int i = 0; files && i < NAMES_MAX && (entry = readdir(files)); i++) {
+    for (int i = 0; files && i < ENTRIES_MAX && (entry = readdir(files)); i++) {
         cleanup_free char *file = xasprintf("%s/%s", path, entry->d_name);
 
         if (strspn(entry->d_name, "0123456789abcdef") == 8 && entry->d_name[8] == '.')
@@ -84,7 +91,7 @@ static void add_directory(int copy, const char *path)
 int redis_tls_copy(const struct privileges *user, const char *file, const char *directory,
                    char **copy, char **problem)
 {
-    cleanup_privileges struct privileges before = privileges_assume(user);
+    cleanup_privileges struct privileges previous = privileges_assume(user);
     int fd = memfd_create("certificates", MFD_CLOEXEC), rc = fd < 0 ? -errno : 0;
 
     if (!rc && file)

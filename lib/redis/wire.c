@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * One connection: AUTH, the check of who listens, limits of a reply, the kinds of error replies.
- * hiredis formats commands and reads replies. It is given no socket: its own waiting has no
- * deadline as a whole, it has no TLS before 1.0, and it ends the program where a server answers
- * what was not asked.
+ * Handles authentication, the check of the server's owner, reply limits and error classes.
+ *
+ * hiredis only formats commands and parses replies, and never gets the socket. Its own I/O has no
+ * overall deadline, lacks TLS before version 1.0, and aborts the process on an unsolicited reply.
  */
 #include "lib/redis/wire.h"
 
@@ -14,10 +14,10 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define PIECE        16384      /* the most that a record of TLS holds */
-#define ANSWER_MAX   (16 << 20) /* bytes: no answer that we ask for is as long */
-#define ELEMENTS_MAX 65536      /* of an answer */
-#define DEPTH_MAX    7          /* of lists in lists, as hiredis has it before 1.0 */
+#define CHUNK_SIZE     16384      /* The maximum payload of a TLS record. */
+#define REPLY_SIZE_MAX (16 << 20) /* In bytes. No reply that we request is this large. */
+#define ELEMENTS_MAX   65536      /* Per reply. */
+#define DEPTH_MAX      7          /* Maximum nesting of arrays, as in hiredis before 1.0. */
 
 #if HIREDIS_MAJOR < 1
 typedef int element_count;
@@ -25,17 +25,17 @@ typedef int element_count;
 typedef size_t element_count;
 #endif
 
-/* ---- replies ---- */
+/* ---- Replies ---- */
 
-/* Flattens it, depth first. */
-static void take_reply(const redisReply *reply, struct strlist *words)
+/* Appends the elements of a reply, depth first. */
+static void flatten_reply(const redisReply *reply, struct strlist *elements)
 {
     if (reply->type == REDIS_REPLY_INTEGER)
-        strlist_add(words, xasprintf("%lld", reply->integer));
+        strlist_add(elements, xasprintf("%lld", reply->integer));
     else if (reply->type != REDIS_REPLY_ARRAY)
-        strlist_add(words, xstrdup(reply->str));
+        strlist_add(elements, xstrdup(reply->str));
     for (size_t i = 0; reply->type == REDIS_REPLY_ARRAY && i < reply->elements; i++)
-        take_reply(reply->element[i], words);
+        flatten_reply(reply->element[i], elements);
 }
 
 enum redis_error redis_error_of(const char *text)
@@ -55,9 +55,9 @@ enum redis_error redis_error_of(const char *text)
     return text ? REDIS_ERROR_OTHER : REDIS_ERROR_NONE;
 }
 
-/* ---- the greeting ---- */
+/* ---- The greeting ---- */
 
-static void greet(struct redis_wire *wire, const struct redis_endpoint *endpoint)
+static void queue_greeting(struct redis_wire *wire, const struct redis_endpoint *endpoint)
 {
     const char *name = endpoint->username, *password = endpoint->password;
 
@@ -69,7 +69,7 @@ static void greet(struct redis_wire *wire, const struct redis_endpoint *endpoint
         redis_wire_queue(wire, (const char *const[]){"AUTH", name, password, NULL});
 }
 
-/* A server that loads or is busy says so before it looks at a password. */
+/* A server that is loading or busy reports that before it checks the password. */
 int redis_wire_check_greeting(bool has_password, const char *text)
 {
     switch (redis_error_of(text)) {
@@ -77,33 +77,37 @@ int redis_wire_check_greeting(bool has_password, const char *text)
     case REDIS_ERROR_LOADING:
     case REDIS_ERROR_BUSY:
         return 0;
-    case REDIS_ERROR_NOAUTH: /* a user who may not PING is known all the same */
+    case REDIS_ERROR_NOAUTH: /* NOPERM means that the user is authenticated but may not PING. */
         return str_starts(text, "NOPERM ") ? 0 : -EACCES;
     case REDIS_ERROR_OTHER:
         break;
     }
     if (str_starts(text, "ERR max number of clients"))
         return -EUSERS;
-    /* Any other error to PING (MASTERDOWN, MISCONF) says that the server is there. One that has no
-     * password refused nothing. */
+    /*
+     * Any other error in reply to PING, such as MASTERDOWN or MISCONF, shows that the server is up.
+     * A server that has no password configured has not denied access either.
+     */
     return !has_password || strstr(text, "without any password configured") ? 0 : -EACCES;
 }
 
-/* ---- the connection ---- */
+/* ---- The connection ---- */
 
-/* hiredis takes memory for as many elements as a list claims to have, and for lists in lists
- * without end. */
+/*
+ * Limits the size and nesting of arrays. hiredis would allocate as many elements as an array claims
+ * to have, to any depth.
+ */
 static void *create_array(const redisReadTask *task, element_count count)
 {
     struct redis_wire *wire = task->privdata;
     size_t depth = 0;
 
-    for (const redisReadTask *at = task->parent; at; at = at->parent)
+    for (const redisReadTask *parent = task->parent; parent; parent = parent->parent)
         depth++;
     wire->elements = (depth ? wire->elements : 0) + (size_t)count;
-    return depth > DEPTH_MAX || wire->elements > ELEMENTS_MAX
-               ? NULL
-               : wire->create.createArray(task, count);
+    if (depth > DEPTH_MAX || wire->elements > ELEMENTS_MAX)
+        return NULL;
+    return wire->create.createArray(task, count);
 }
 
 static void reader_new(struct redis_wire *wire)
@@ -117,7 +121,7 @@ static void reader_new(struct redis_wire *wire)
     wire->reader->privdata = wire;
 }
 
-static int connect_to(const struct redis_endpoint *endpoint, bool lookup)
+static int connect_to(const struct redis_endpoint *endpoint, bool resolve)
 {
     cleanup_privileges struct privileges before = privileges_assume(endpoint->user);
 
@@ -125,10 +129,10 @@ static int connect_to(const struct redis_endpoint *endpoint, bool lookup)
         return fd_unix_connect(endpoint->unix_path);
     if (str_is_empty(endpoint->host) || endpoint->port <= 0)
         return -EINVAL;
-    return fd_tcp_connect(endpoint->host, endpoint->port, lookup);
+    return fd_tcp_connect(endpoint->host, endpoint->port, resolve);
 }
 
-int redis_wire_open(struct redis_wire *wire, const struct redis_endpoint *endpoint, bool lookup)
+int redis_wire_open(struct redis_wire *wire, const struct redis_endpoint *endpoint, bool resolve)
 {
     int rc;
 
@@ -137,8 +141,8 @@ int redis_wire_open(struct redis_wire *wire, const struct redis_endpoint *endpoi
     rc = endpoint->tls ? redis_tls_new(endpoint->tls, &wire->tls) : 0;
     if (rc)
         return rc;
-    wire->fd = connect_to(endpoint, lookup);
-    greet(wire, endpoint);
+    wire->fd = connect_to(endpoint, resolve);
+    queue_greeting(wire, endpoint);
     return wire->fd < 0 ? wire->fd : 0;
 }
 
@@ -152,15 +156,15 @@ void redis_wire_close(struct redis_wire *wire)
     *wire = (struct redis_wire){.fd = -1};
 }
 
-void redis_wire_queue(struct redis_wire *wire, const char *const *words)
+void redis_wire_queue(struct redis_wire *wire, const char *const *argv)
 {
     char *command = NULL;
     ssize_t length;
     int count = 0;
 
-    while (words[count])
+    while (argv[count])
         count++;
-    length = redisFormatCommandArgv(&command, count, (const char **)words, NULL);
+    length = redisFormatCommandArgv(&command, count, (const char **)argv, NULL);
     wire->out = length < 0 ? NULL : realloc(wire->out, wire->length + (size_t)length);
     if (!wire->out)
         abort();
@@ -175,15 +179,17 @@ short redis_wire_events(const struct redis_wire *wire)
     return (short)(POLLIN | (wire->wants_write ? POLLOUT : 0));
 }
 
-/* Nothing was sent before. */
+/* Completes the connection and verifies the server's owner, before anything is sent. */
 static int check_peer(struct redis_wire *wire)
 {
     int error = 0, rc;
     socklen_t size = sizeof(error);
     uid_t uid = 0;
 
-    if (getsockopt(wire->fd, SOL_SOCKET, SO_ERROR, &error, &size) || error)
-        return error ? -error : -errno;
+    if (getsockopt(wire->fd, SOL_SOCKET, SO_ERROR, &error, &size))
+        return -errno;
+    if (error)
+        return -error;
     rc = wire->user ? listener_user(wire->fd, &uid) : 0;
     if (rc)
         return rc == -ENOENT ? -ECONNRESET : rc;
@@ -193,23 +199,29 @@ static int check_peer(struct redis_wire *wire)
     return wire->tls ? redis_tls_begin(wire->tls, wire->fd) : 0;
 }
 
-/* As redis_tls_send: 0 if it has to wait. */
-static ssize_t moved(ssize_t count)
+/*
+ * Converts the result of send() or recv() to the convention of redis_tls_send(), where 0 means "try
+ * again".
+ */
+static ssize_t io_result(ssize_t count)
 {
     if (count < 0 && (errno == EAGAIN || errno == EINTR))
         return 0;
-    return count ? count < 0 ? -errno : count : -ECONNRESET;
+    if (count < 0)
+        return -errno;
+    return count > 0 ? count : -ECONNRESET;
 }
 
-static ssize_t send_piece(struct redis_wire *wire)
+static ssize_t send_chunk(struct redis_wire *wire)
 {
     const char *from = wire->out + wire->sent;
     size_t left = wire->length - wire->sent;
     ssize_t count;
 
     if (wire->tls)
-        return redis_tls_send(wire->tls, from, left < PIECE ? left : PIECE, &wire->wants_write);
-    count = moved(send(wire->fd, from, left, MSG_NOSIGNAL));
+        return redis_tls_send(wire->tls, from, left < CHUNK_SIZE ? left : CHUNK_SIZE,
+                              &wire->wants_write);
+    count = io_result(send(wire->fd, from, left, MSG_NOSIGNAL));
     wire->wants_write = !count;
     return count;
 }
@@ -219,63 +231,67 @@ static ssize_t send_all(struct redis_wire *wire)
     ssize_t count = 0;
 
     wire->wants_write = false;
-    while (wire->sent < wire->length && (count = send_piece(wire)) > 0)
+    while (wire->sent < wire->length && (count = send_chunk(wire)) > 0)
         wire->sent += (size_t)count;
     if (wire->sent == wire->length)
         wire->sent = wire->length = 0;
     return count;
 }
 
-/* A server that refuses a connection (protected mode, too many clients) says why and closes, maybe
- * before we have written. Then sending fails, and the reason can still be read. */
+/*
+ * A server that refuses a connection (protected mode, maxclients) sends the reason and closes it,
+ * possibly before we have written. Sending then fails, but the reason can still be read.
+ */
 ssize_t redis_wire_transfer(struct redis_wire *wire, char *bytes, size_t size)
 {
     int rc = wire->is_connected ? 0 : check_peer(wire);
-    ssize_t sent, got;
+    ssize_t sent, received;
 
     if (rc)
         return rc;
     sent = send_all(wire);
-    if (wire->tls && wire->length) /* also a handshake goes on by sending */
+    if (wire->tls && wire->length) /* Sending also drives the TLS handshake. */
         return sent;
-    got = wire->tls ? redis_tls_receive(wire->tls, bytes, size, &wire->wants_write)
-                    : moved(recv(wire->fd, bytes, size, 0));
-    return !got && sent < 0 ? sent : got;
+    received = wire->tls ? redis_tls_receive(wire->tls, bytes, size, &wire->wants_write)
+                         : io_result(recv(wire->fd, bytes, size, 0));
+    return !received && sent < 0 ? sent : received;
 }
 
 int redis_wire_pump(struct redis_wire *wire)
 {
-    char piece[PIECE];
-    ssize_t got = redis_wire_transfer(wire, piece, sizeof(piece));
+    char chunk[CHUNK_SIZE];
+    ssize_t received = redis_wire_transfer(wire, chunk, sizeof(chunk));
 
-    if (got <= 0)
-        return (int)got;
-    wire->size += (size_t)got;
-    return redisReaderFeed(wire->reader, piece, (size_t)got) == REDIS_OK ? 0 : -EPROTO;
+    if (received <= 0)
+        return (int)received;
+    wire->size += (size_t)received;
+    return redisReaderFeed(wire->reader, chunk, (size_t)received) == REDIS_OK ? 0 : -EPROTO;
 }
 
-int redis_wire_reply(struct redis_wire *wire, struct strlist *words)
+int redis_wire_reply(struct redis_wire *wire, struct strlist *elements)
 {
     void *found = NULL;
     int rc = redisReaderGetReply(wire->reader, &found);
     const redisReply *reply = found;
-    char *sent;
+    char *echo;
 
-    if (rc != REDIS_OK || (!found && wire->size > ANSWER_MAX))
+    if (rc != REDIS_OK || (!found && wire->size > REPLY_SIZE_MAX))
         return -EPROTO;
     if (!found)
         return 0;
     wire->size = 0;
-    take_reply(reply, words);
-    if (!words->count) /* an empty list */
-        strlist_add(words, NULL);
+    flatten_reply(reply, elements);
+    if (!elements->count) /* The reply is an empty array. */
+        strlist_add(elements, NULL);
     rc = reply->type == REDIS_REPLY_ERROR ? -EREMOTEIO : 0;
     freeReplyObject(found);
-    /* A server repeats the words that it does not know (a renamed AUTH, say): one may be a
-     * password. */
-    sent = rc ? strstr(words->item[0], ", with args beginning with") : NULL;
-    if (sent)
-        *sent = '\0';
+    /*
+     * For an unknown command, such as a renamed AUTH, the server echoes the arguments, which may
+     * include a password.
+     */
+    echo = rc ? strstr(elements->item[0], ", with args beginning with") : NULL;
+    if (echo)
+        *echo = '\0';
     return rc;
 }
 
@@ -292,7 +308,7 @@ const char *redis_wire_problem(const struct redis_wire *wire, int rc)
         return "another user's process answers there";
     case EPROTO:
         return "what answers is not a Redis";
-    default: /* -errno */
+    default:
         return strerror(-rc);
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A connection that never waits: commands go out, replies come in. The client that waits and the
- * one on the loop stand on it.
+ * A non-blocking connection that queues commands and parses replies. Both the blocking and the
+ * asynchronous client are built on it.
  */
 #ifndef RHA_LIB_REDIS_WIRE_H
 #define RHA_LIB_REDIS_WIRE_H
@@ -9,49 +9,57 @@
 #include "lib/redis/client.h"
 #include <hiredis/hiredis.h>
 
-struct redis_wire { /* must stay where it is in memory */
+struct redis_wire { /* The reader points to this struct, so it must not be moved. */
     int fd;
-    struct redis_tls *tls; /* NULL: plain */
+    struct redis_tls *tls; /* NULL without TLS. */
     const struct privileges *user;
     bool is_connected;
-    bool wants_write;    /* something is to be sent as soon as the server takes it */
-    char *out;           /* commands that are not sent yet */
-    size_t length, sent; /* of `out` */
+    bool wants_write;    /* Output is waiting for the socket to become writable. */
+    char *out;           /* Output buffer. */
+    size_t length, sent; /* Bytes in `out`, and how many of them have been sent. */
     redisReader *reader;
     redisReplyObjectFunctions create, guarded;
-    size_t size, elements; /* of the reply that is coming in */
+    size_t size, elements; /* Bytes and elements of the incoming reply so far. */
 };
 
 /*
- * Begins to connect, and to greet: AUTH, or PING where there is no password. The first reply is for
- * redis_wire_check_greeting(). `lookup`: the host may be a name. 0; -EINVAL: no address; -EAGAIN:
- * the unix socket's backlog is full; what redis_client_open tells. Closed by redis_wire_close in
- * any case.
+ * Starts connecting and queues the greeting, which is AUTH, or PING without a password. Pass the
+ * first reply to redis_wire_check_greeting(). The host may be a name only if `resolve` is true.
+ * Returns 0, -EAGAIN if the backlog of the Unix socket is full, or an error of redis_client_open().
+ * The caller must always call redis_wire_close().
  */
-int redis_wire_open(struct redis_wire *wire, const struct redis_endpoint *endpoint, bool lookup);
+int redis_wire_open(struct redis_wire *wire, const struct redis_endpoint *endpoint, bool resolve);
 void redis_wire_close(struct redis_wire *wire);
 
-/* Adds a command to what is to be sent. NULL is behind its last word. */
-void redis_wire_queue(struct redis_wire *wire, const char *const *words);
-/* What to wait for before redis_wire_pump(). */
+/* Queues a command, given as a NULL-terminated array. */
+void redis_wire_queue(struct redis_wire *wire, const char *const *argv);
+/* Returns the poll events to wait for before calling redis_wire_pump(). */
 short redis_wire_events(const struct redis_wire *wire);
-/* Sends all that the server takes, and receives once. 0; -EPERM: another user's process listens
- * there, and nothing was sent; -errno: the connection has ended. */
+/*
+ * Sends as much as possible and receives once. Returns 0, -EPERM without sending anything if the
+ * listening process belongs to another user, or another negative errno value if the connection has
+ * failed.
+ */
 int redis_wire_pump(struct redis_wire *wire);
 /* Works like redis_wire_pump(), but returns the received bytes instead of parsing them. Returns
  * their number, 0 if none have arrived, or -errno. */
 ssize_t redis_wire_transfer(struct redis_wire *wire, char *bytes, size_t size);
-/* Adds the next whole reply to *words: a list flattened, depth first, NULL for nil and an empty
- * list. Nothing is added if none has come. 0; -EREMOTEIO: an error reply, which is the only word;
- * -EPROTO: it is too long, or no reply of Redis. */
-int redis_wire_reply(struct redis_wire *wire, struct strlist *words);
-/* What the end of the connection with `rc` means, in words. */
+/*
+ * Appends the next complete reply, if there is one, to *elements. Arrays are flattened depth first,
+ * and nil or an empty array yields NULL. Returns 0, -EREMOTEIO for an error reply, whose text is
+ * the only element, or -EPROTO if the reply is malformed or too large.
+ */
+int redis_wire_reply(struct redis_wire *wire, struct strlist *elements);
+/* Describes a connection error. The string is valid until the connection is closed. */
 const char *redis_wire_problem(const struct redis_wire *wire, int rc);
 
-/* The class of an error reply; NULL: there was none. */
+/* Classifies an error reply. `text` is NULL if there was none. */
 enum redis_error redis_error_of(const char *text);
-/* What an error reply to the greeting means, or NULL. 0: the connection may be used; -EACCES: the
- * password was refused, or one is wanted; -EUSERS: maxclients. */
+/*
+ * Interprets the error reply to the greeting, which is NULL if there was none. Returns 0 if the
+ * connection is usable, -EACCES if the password is wrong or missing, or -EUSERS if the server has
+ * reached maxclients.
+ */
 int redis_wire_check_greeting(bool has_password, const char *text);
 
 #endif
