@@ -56,7 +56,7 @@ void request_reply(struct request *request, const char *text)
     ssize_t length = (ssize_t)strlen(lines);
 
     if (send(request->fd, lines, (size_t)length, MSG_NOSIGNAL | MSG_DONTWAIT) != length)
-        log_debug("a caller went away before its answer: %s", strerror(errno));
+        log_debug("client disconnected before the reply was sent: %s", strerror(errno));
     request_close(request);
 }
 

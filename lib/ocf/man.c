@@ -13,18 +13,18 @@ static const struct {
     enum ocf_exit code;
     const char *meaning;
 } exit_codes[] = {
-    {OCF_SUCCESS, "The action succeeded; of monitor: running, and in good order."},
-    {OCF_ERR_GENERIC, "The action failed, or an answer is missing. Another attempt may succeed."},
-    {OCF_ERR_ARGS, "Something on this node is wrong, such as a line in a file. Change it."},
-    {OCF_ERR_UNIMPLEMENTED, "There is no such action."},
+    {OCF_SUCCESS, "Success. For monitor, the resource is running and healthy."},
+    {OCF_ERR_GENERIC, "The action failed or timed out. A retry may succeed."},
+    {OCF_ERR_ARGS, "The configuration on this node is invalid, for example a line in a file."},
+    {OCF_ERR_UNIMPLEMENTED, "The action is not implemented."},
     {OCF_ERR_PERM, "Permission was denied."},
-    {OCF_ERR_INSTALLED, "A program or a file is missing on this node."},
-    {OCF_ERR_CONFIGURED, "A parameter is wrong, on every node."},
-    {OCF_NOT_RUNNING, "Cleanly stopped."},
-    {OCF_RUNNING_PROMOTED, "Running in the promoted role."},
-    {OCF_FAILED_PROMOTED, "In the promoted role, and failed."},
-    {OCF_DEGRADED, "Running, but not as it should; no recovery is wanted."},
-    {OCF_DEGRADED_PROMOTED, "The same in the promoted role."},
+    {OCF_ERR_INSTALLED, "A required program or file is missing on this node."},
+    {OCF_ERR_CONFIGURED, "A parameter is invalid. This affects every node."},
+    {OCF_NOT_RUNNING, "The resource is cleanly stopped."},
+    {OCF_RUNNING_PROMOTED, "The resource is running in the promoted role."},
+    {OCF_FAILED_PROMOTED, "The resource has failed in the promoted role."},
+    {OCF_DEGRADED, "The resource is running but degraded. Pacemaker does not recover it."},
+    {OCF_DEGRADED_PROMOTED, "The resource is running in the promoted role but degraded."},
 };
 
 /*

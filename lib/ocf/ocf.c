@@ -39,9 +39,8 @@ static int64_t env_number(const char *name, int64_t min, int64_t max, int64_t fa
         return fallback;
     if (parse_int64(text, min, max, &value) == 0)
         return value;
-    log_warning("%s: \"%s\" is not a number in range, and not used; expected %" PRId64
-                " to %" PRId64,
-                name, text, min, max);
+    log_warning("%s: \"%s\" is not valid and is ignored; expected %" PRId64 " to %" PRId64, name,
+                text, min, max);
     return fallback;
 }
 
@@ -117,8 +116,9 @@ static void print_usage(const struct ocf_agent *agent, FILE *out)
         if (ocf_action_find(agent, action->name) == action)
             fprintf(out, "%s|", action->name);
     fprintf(out, "meta-data|usage}\n"
-                 "An OCF resource agent: parameters are read from OCF_RESKEY_NAME, the resource's\n"
-                 "name from OCF_RESOURCE_INSTANCE. `meta-data` lists the parameters.\n");
+                 "This is an OCF resource agent. It reads each parameter from OCF_RESKEY_<name>\n"
+                 "and the resource name from OCF_RESOURCE_INSTANCE. Run the meta-data action\n"
+                 "to list the parameters.\n");
 }
 
 static enum ocf_exit print_document(const struct ocf_agent *agent,
@@ -126,7 +126,7 @@ static enum ocf_exit print_document(const struct ocf_agent *agent,
 {
     generate(agent, stdout);
     if (fflush(stdout) || ferror(stdout))
-        return ocf_fail(OCF_ERR_GENERIC, "standard output cannot be written: %s", strerror(errno));
+        return ocf_fail(OCF_ERR_GENERIC, "cannot write to standard output: %s", strerror(errno));
     return OCF_SUCCESS;
 }
 
@@ -136,10 +136,10 @@ static enum ocf_exit validate_instance(const char *instance)
     bool is_dot_entry = str_eq(instance, ".") || str_eq(instance, "..");
 
     if (!*instance || strchr(instance, '/') || is_dot_entry)
-        return ocf_fail(OCF_ERR_ARGS,
-                        "OCF_RESOURCE_INSTANCE: \"%s\" is not a resource's name; expected one "
-                        "without /",
-                        instance);
+        return ocf_fail(
+            OCF_ERR_ARGS,
+            "OCF_RESOURCE_INSTANCE: \"%s\" is not a valid resource name; expected a name without /",
+            instance);
     return OCF_SUCCESS;
 }
 
@@ -198,7 +198,8 @@ static enum ocf_exit create_directories(const struct ocf_context *context)
 
         if (rc)
             return ocf_fail(is_denied ? OCF_ERR_PERM : OCF_ERR_GENERIC,
-                            "%s cannot be made: %s; agents run as root", paths[i], strerror(-rc));
+                            "cannot create %s: %s; agents must run as root", paths[i],
+                            strerror(-rc));
     }
     return OCF_SUCCESS;
 }
@@ -216,7 +217,7 @@ static enum ocf_exit prepare_action(const struct ocf_context *context, bool must
         return ocf_fail(context->params_name_server ? OCF_ERR_ARGS : OCF_ERR_CONFIGURED, "%s",
                         problem);
     if (problem)
-        log_warning("%s goes on although %s", context->action, problem);
+        log_warning("%s continues despite an invalid parameter: %s", context->action, problem);
     code = create_directories(context);
     /*
      * Stops and probes continue without the directories, so that a full or read-only disk does not
@@ -289,7 +290,7 @@ static enum ocf_exit run_action(const struct ocf_agent *agent, const struct ocf_
     context->params_valid = !rc;
     context->params_name_server = rc != -EINVAL;
     if (problem && str_eq(context->action, "reload-agent"))
-        return ocf_fail(OCF_SUCCESS, "not reloaded, what runs goes on as before: %s", problem);
+        return ocf_fail(OCF_SUCCESS, "not reloaded, previous settings remain: %s", problem);
     code = prepare_action(context, action->needs_valid_params && !context->is_probe, problem);
     sync_cluster_context(context, &node);
     if (!code)

@@ -25,7 +25,7 @@ static const struct type {
     } unit[6]; /* Terminated by an entry without a name. */
 } types[] = {
     [PARAM_STRING] = {.description = "text without control characters"},
-    [PARAM_PATH] = {.description = "a path that begins with /"},
+    [PARAM_PATH] = {.description = "an absolute path"},
     [PARAM_BOOLEAN] = {.description = "true or false"},
     [PARAM_INTEGER] = {"", "", {{"", 1}}},
     [PARAM_MS] = {" milliseconds",

@@ -344,7 +344,7 @@ static void tool_done(void *owner, int rc)
     struct attr_manager *manager = owner;
 
     if (rc && !manager->tool_has_failed)
-        log_warning("attrd_updater failed too (%s); node attributes are written later",
+        log_warning("attrd_updater also failed (%s); will retry writing node attributes",
                     strerror(-rc));
     manager->tool_has_failed = rc != 0;
     end_batch(manager, rc);

@@ -22,7 +22,7 @@
 #define BACKOFF_FACTOR 5
 #define VERSION_SIZE   64
 
-#define SCHEDULER_UNAVAILABLE "Pacemaker's scheduler could not be asked"
+#define SCHEDULER_UNAVAILABLE "Pacemaker's scheduler could not be queried"
 
 struct scheduler {
     struct scheduler_query query;
@@ -200,7 +200,7 @@ static char *find_obstacle(struct scheduler *scheduler, xmlDoc *cib,
     if (monitors.any_other)
         return xstrdup("on-fail of a Promoted monitor is neither demote nor restart");
     if (xml_find(cib, "//date_expression", NULL, NULL))
-        return xstrdup("the configuration has a rule that depends on the time");
+        return xstrdup("the configuration has a time-based rule");
     return NULL;
 }
 

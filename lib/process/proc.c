@@ -390,7 +390,9 @@ int proc_terminate(const struct proc_id *id, int signal, int64_t grace_ms, struc
 
 const char *proc_terminate_error(int rc)
 {
-    return rc == -EBUSY ? "it was killed and hangs in the kernel; see its disk" : strerror(-rc);
+    if (rc == -EBUSY)
+        return "the process was killed but hangs in the kernel; check its disk";
+    return strerror(-rc);
 }
 
 int proc_kill(const struct proc_id *id, struct deadline deadline)

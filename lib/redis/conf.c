@@ -215,11 +215,11 @@ static const char *describe_file_error(int rc)
 {
     switch (-rc) {
     case EFBIG:
-        return "more than 16 MiB in all files";
+        return "the configuration exceeds 16 MiB in total";
     case EISDIR:
-        return "is a folder; expected a file";
+        return "is a directory; expected a file";
     case EINVAL:
-        return "is no regular file; expected one";
+        return "is not a regular file";
     default:
         return strerror(-rc);
     }
@@ -252,8 +252,9 @@ static int reader_add(struct reader *reader, const struct source *source, sds *t
     }
     if (conf->count == SETTINGS_MAX || count > TOKENS_MAX) {
         free_tokens(tokens, count);
-        return reader_fail(reader, -EFBIG, source,
-                           "more than 10000 settings in all files, or 4000 words in this one");
+        return reader_fail(
+            reader, -EFBIG, source,
+            "more than 10000 settings in total, or more than 4000 arguments on this line");
     }
     if (count > 2 && token_is(tokens[0], "sentinel")) {
         tokens[0] = sdscatfmt(tokens[0], " %s", tokens[1]);
@@ -331,7 +332,7 @@ static int include_glob(struct reader *reader, const char *pattern, const struct
         abort();
     if (glob_entries_left < 0)
         rc = reader_fail(reader, -EFBIG, source,
-                         "the include's pattern leads through more than 100000 names");
+                         "the include pattern scans more than 100000 directory entries");
     for (size_t i = 0; rc == 0 && i < found.gl_pathc; i++) {
         const char *path = found.gl_pathv[i];
 
@@ -440,9 +441,10 @@ static int read_file(struct reader *reader, const char *path, const struct sourc
     int rc;
 
     if (source.depth > INCLUDE_DEPTH)
-        return reader_fail(reader, -ELOOP, parent, "includes in a circle, or more than 16 deep");
+        return reader_fail(reader, -ELOOP, parent,
+                           "includes are circular or nested more than 16 deep");
     if (reader->files++ == FILES_MAX)
-        return reader_fail(reader, -EFBIG, parent, "includes more than 1000 files in all");
+        return reader_fail(reader, -EFBIG, parent, "includes more than 1000 files in total");
     rc = file_read(path, TEXT_MAX - reader->text, &text);
     if (rc)
         return reader_fail_file(reader, rc, path, parent);

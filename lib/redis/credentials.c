@@ -84,9 +84,9 @@ static int parse_lines(const char *text, const char *path, struct credentials *o
 {
     for (int number = 1; *text; number++) {
         if (parse_line(text, out)) {
-            *problem = xasprintf("auth_file: %s line %d is not understood; expected one of "
+            *problem = xasprintf("auth_file: %s line %d is not valid; expected one of "
                                  "username, password, replication_username, replication_password, "
-                                 "sentinel_username, sentinel_password and its value",
+                                 "sentinel_username, sentinel_password, followed by a value",
                                  path, number);
             return -EINVAL;
         }
@@ -110,9 +110,9 @@ int credentials_read(const char *path, struct credentials *out, char **problem)
     memset(out, 0, sizeof(*out));
     *problem = NULL;
     if (rc == -EINVAL)
-        *problem = xasprintf("auth_file: %s is not a regular file; expected a file of root, mode "
-                             "0600",
-                             path);
+        *problem = xasprintf(
+            "auth_file: %s is not a regular file; expected a file owned by root with mode 0600",
+            path);
     if (!rc)
         rc = check_owner(fd, path, problem);
     if (!rc)

@@ -86,7 +86,7 @@ static int tls_fail(struct redis_tls *tls, int rc, const char *subject, const ch
 
     free(tls->problem);
     tls->problem = xasprintf("TLS: %s%s%s: %s", subject, file ? " " : "", file ? file : "",
-                             reason ? reason : "refused by OpenSSL");
+                             reason ? reason : "rejected by OpenSSL");
     return rc;
 }
 
@@ -201,8 +201,8 @@ static int handshake_failed(struct redis_tls *tls)
     bool is_alert = ERR_GET_REASON(ssl.ERR_peek_error()) > SSL_AD_REASON_OFFSET;
 
     if (verified == X509_V_OK || ssl.SSL_get_verify_mode(tls->session) == SSL_VERIFY_NONE)
-        return is_alert ? tls_fail(tls, -EKEYREJECTED, "the server refuses our certificate", NULL)
-                        : tls_fail(tls, -EPROTO, "no handshake", NULL);
+        return is_alert ? tls_fail(tls, -EKEYREJECTED, "the server rejected our certificate", NULL)
+                        : tls_fail(tls, -EPROTO, "handshake failed", NULL);
     free(tls->problem);
     tls->problem =
         xasprintf("TLS: the server's certificate: %s", ssl.X509_verify_cert_error_string(verified));
@@ -218,7 +218,8 @@ static int connection_lost(struct redis_tls *tls, int rc)
     if (tls->is_accepted || (rc != -ECONNRESET && rc != -EPIPE))
         return rc;
     free(tls->problem);
-    tls->problem = xstrdup("TLS: the server ended the handshake; does it accept our certificate?");
+    tls->problem =
+        xstrdup("TLS: the server aborted the handshake; it may have rejected our certificate");
     return -EKEYREJECTED;
 }
 

@@ -100,7 +100,7 @@ int redis_tls_copy(const struct privileges *user, const char *file, const char *
         add_directory(fd, directory);
     if (rc) {
         *problem = xasprintf("TLS: %s: %s", file ? file : directory,
-                             rc == -EINVAL ? "is no file" : strerror(-rc));
+                             rc == -EINVAL ? "is not a regular file" : strerror(-rc));
         cleanup_closep(&fd);
         return rc;
     }

@@ -303,11 +303,11 @@ const char *redis_wire_problem(const struct redis_wire *wire, int rc)
         return text;
     switch (-rc) {
     case ETIMEDOUT:
-        return "no answer in time";
+        return "timed out waiting for a response";
     case EPERM:
-        return "another user's process answers there";
+        return "the listening process belongs to another user";
     case EPROTO:
-        return "what answers is not a Redis";
+        return "the peer does not speak the Redis protocol";
     default:
         return strerror(-rc);
     }

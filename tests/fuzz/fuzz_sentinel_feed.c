@@ -53,7 +53,7 @@ static bool process_next_reply(struct redis_wire *wire)
     int rc = redis_wire_reply(wire, &reply);
 
     if (reply.count)
-        tell_answer(&(struct ask){.fn = on_reply}, rc, &reply);
+        complete_command(&(struct pending_command){.fn = on_reply}, rc, &reply);
     return reply.count;
 }
 

@@ -218,7 +218,7 @@ static void page_tells_parameters_actions_and_codes(void **state)
     assert_in(shown, "default: the distribution's sample.conf; unique in group instance)\n");
     assert_in(shown,
               "Timeout: at least 30 s; interval: 31 s; role: Promoted; OCF_CHECK_LEVEL: 10.\n");
-    assert_in(shown, "\n       190    Running, but not as it should");
+    assert_in(shown, "\n       190    The resource is running but degraded");
 }
 
 static void markdown_lists_parameters_and_actions(void **state)

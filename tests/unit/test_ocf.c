@@ -91,8 +91,7 @@ static void printing_to_a_full_disk_fails(void **state)
         _exit(ocf_main(&sample_agent, 2, argv)); /* exit() would write to it again */
     }
     assert_int_equal(child_wait(pid), OCF_ERR_GENERIC);
-    assert_says(err,
-                "ocf-exit-reason:standard output cannot be written: No space left on device\n");
+    assert_says(err, "ocf-exit-reason:cannot write to standard output: No space left on device\n");
 }
 
 static void nobody_may_validate_but_not_start(void **state)
@@ -101,7 +100,7 @@ static void nobody_may_validate_but_not_start(void **state)
     assert_int_equal(run_as_nobody(ENV("OCF_RESKEY_port=x"), "validate-all"), OCF_ERR_CONFIGURED);
     assert_int_not_equal(run_as_nobody(NULL, "start"), OCF_SUCCESS);
     assert_says(err,
-                "ocf-exit-reason:/proc/no-folder-can-be-made-here/sample/sample cannot be made: ");
+                "ocf-exit-reason:cannot create /proc/no-folder-can-be-made-here/sample/sample: ");
     /* A stop or a probe does what it can. */
     assert_int_equal(run_as_nobody(NULL, "stop"), OCF_SUCCESS);
     assert_int_equal(run_as_nobody(ENV("OCF_RESKEY_CRM_meta_interval=0"), "monitor"), OCF_SUCCESS);
@@ -162,7 +161,7 @@ static void directory_that_cannot_be_made_fails_a_start(void **state)
 
     assert_int_equal(file_write_atomic(in_the_way, "", 0600), 0);
     assert_int_equal(agent_run(NULL, "start"), OCF_ERR_GENERIC);
-    assert_says(err, "/state/sample/sample cannot be made: Not a directory");
+    assert_says(err, "/state/sample/sample: Not a directory");
     assert_string_equal(out, "");
     assert_int_equal(agent_run(NULL, "stop"), OCF_SUCCESS);
     assert_says(out, "action=stop");
@@ -182,7 +181,7 @@ static void bad_parameter_refuses_what_begins_something(void **state)
     assert_false(dir_is_there("run")); /* nothing was changed */
     assert_int_equal(agent_run(bad, "stop"), OCF_SUCCESS);
     assert_says(out, "\nport=6379\n");
-    assert_says(err, "warning: stop goes on although port: \"abc\"");
+    assert_says(err, "warning: stop continues despite an invalid parameter: port: \"abc\"");
     assert_null(strstr(err, "ocf-exit-reason"));
     assert_int_equal(agent_run(probe, "monitor"), OCF_SUCCESS);
     assert_says(out, "\nport=6379\n");
@@ -208,7 +207,7 @@ static void bad_reloadable_parameter_is_this_nodes_trouble_alone(void **state)
 
 static void bad_parameter_ends_nothing_that_runs(void **state)
 {
-    static const char reload[] = "\nocf-exit-reason:not reloaded, what runs goes on as before: "
+    static const char reload[] = "\nocf-exit-reason:not reloaded, previous settings remain: "
                                  "port: \"abc\" is not valid; expected 1 to 65535\n";
     static const char monitor[] =
         "\nocf-exit-reason:port: \"abc\" is not valid; expected 1 to 65535\n";
@@ -275,9 +274,9 @@ static void environment_that_is_no_number_is_told_of(void **state)
                                "monitor"),
                      OCF_SUCCESS);
     assert_says(out, " interval=0 level=0\n");
-    assert_says(err, "OCF_CHECK_LEVEL: \"deep\" is not a number in range");
-    assert_says(err, "OCF_RESKEY_CRM_meta_interval: \"-1\" is not a number in range");
-    assert_says(err, "OCF_RESKEY_CRM_meta_timeout: \"0\" is not a number in range");
+    assert_says(err, "OCF_CHECK_LEVEL: \"deep\" is not valid and is ignored");
+    assert_says(err, "OCF_RESKEY_CRM_meta_interval: \"-1\" is not valid and is ignored");
+    assert_says(err, "OCF_RESKEY_CRM_meta_timeout: \"0\" is not valid and is ignored");
 }
 
 static void promotable_is_read_as_pacemaker_does(void **state)
@@ -314,11 +313,11 @@ static void margin_is_a_tenth_within_bounds(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
         assert_int_equal(margin_ms(cases[i][0]), cases[i][1]);
     assert_int_equal(setenv("OCF_RESKEY_CRM_meta_timeout", "3600000", 1), 0);
-    context_read(&context, &sample_agent, "start");
+    read_context(&context, &sample_agent, "start");
     assert_int_equal(unsetenv("OCF_RESKEY_CRM_meta_timeout"), 0);
     assert_true(deadline_left_ms(context.deadline) <= 3598000);
     assert_true(deadline_left_ms(context.deadline) > 20000); /* the default was not taken */
-    context_read(&context, &sample_agent, "start");
+    read_context(&context, &sample_agent, "start");
     assert_true(deadline_left_ms(context.deadline) <= 18000);
     assert_false(deadline_passed(context.deadline));
 }

@@ -105,8 +105,8 @@ static void bad_values_are_named_and_leave_the_default(void **state)
     static const struct {
         const char *name, *text, *problem;
     } cases[] = {
-        {"config", "etc/x", "config: \"etc/x\" is not valid; expected a path that begins with /"},
-        {"config", "/a\nb", "config: \"/a?b\" is not valid; expected a path that begins with /"},
+        {"config", "etc/x", "config: \"etc/x\" is not valid; expected an absolute path"},
+        {"config", "/a\nb", "config: \"/a?b\" is not valid; expected an absolute path"},
         {"token", "a\nb", "token: \"a?b\" is not valid; expected text without control characters"},
         {"port", "abc", "port: \"abc\" is not valid; expected 1 to 65535"},
         {"port", " 1", "port: \" 1\" is not valid; expected 1 to 65535"},

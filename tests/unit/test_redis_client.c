@@ -161,7 +161,7 @@ static void tcp_is_like_the_socket(void **state)
     redis_client_close(&client);
     server_freeze(pid);
     late = refused(&endpoint, deadline_in(50), -ETIMEDOUT); /* the kernel takes the connection */
-    assert_non_null(strstr(late, "no answer in time"));
+    assert_non_null(strstr(late, "timed out waiting for a response"));
     server_kill(pid);
 }
 
@@ -242,7 +242,7 @@ static void what_is_no_redis_is_told(void **state)
     pid_t pid = unix_say(redis_sock, "HTTP/1.1 400 Bad Request\r\n\r\n", true);
     cleanup_free char *problem = refused(&endpoint, patience(), -EPROTO);
 
-    assert_non_null(strstr(problem, "not a Redis"));
+    assert_non_null(strstr(problem, "does not speak the Redis protocol"));
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 

@@ -206,9 +206,9 @@ static void file_that_cannot_be_read_is_named(void **state)
     int status;
 
     refused(absent, -ENOENT, "@: No such file or directory");
-    refused(scratch_dir, -EISDIR, "@: is a folder; expected a file");
+    refused(scratch_dir, -EISDIR, "@: is a directory; expected a file");
     assert_int_equal(mkfifo(fifo, 0600), 0);
-    refused(fifo, -EINVAL, "@: is no regular file; expected one");
+    refused(fifo, -EINVAL, "@: is not a regular file");
     assert_int_equal(chmod(scratch_dir, 0755), 0);
     assert_int_equal(chmod(locked, 0), 0);
     pid = fork();
@@ -287,7 +287,7 @@ static void circle_of_includes_ends(void **state)
     conf_write("b.conf", back);
     assert_int_equal(redis_conf_read(path, NULL, &conf, &problem), -ELOOP);
     assert_non_null(strstr(problem, ".conf:"));
-    assert_non_null(strstr(problem, ": includes in a circle, or more than 16 deep"));
+    assert_non_null(strstr(problem, ": includes are circular or nested more than 16 deep"));
 }
 
 static void depth_of_includes_is_bounded(void **state)
