@@ -367,7 +367,7 @@ tests_sim_sim_SOURCES = $(protocol_sources) \
 	tests/sim/sim_watch.c
 
 if HAVE_CMOCKA
-check_PROGRAMS = $(unit_tests) $(fuzz_targets) tests/probe/bus_probe tests/sim/sim
+check_PROGRAMS = $(unit_tests) $(fuzz_targets) tests/probe/connection_probe tests/sim/sim
 TESTS = $(unit_tests) tests/fuzz/sample tests/sim/sample tests/sim/workers
 else
 check-local:

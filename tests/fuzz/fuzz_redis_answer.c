@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Any bytes as what a server answers to an agent: lists in lists, and sizes that lie.
+ * Fuzzes the parser for server replies, including nested arrays and false sizes.
  */
 #include "replay.h"
 
 #include "lib/redis/wire.c"
 
-/* The next one; false: there is none, or it is refused. */
-static bool take(struct redis_wire *wire)
+/* Parses the next reply. Returns false if there is none or it is rejected. */
+static bool parse_next_reply(struct redis_wire *wire)
 {
-    cleanup_strlist struct strlist words = {0};
-    int rc = redis_wire_reply(wire, &words);
+    cleanup_strlist struct strlist elements = {0};
+    int rc = redis_wire_reply(wire, &elements);
 
-    if (words.count > ELEMENTS_MAX || (rc == -EREMOTEIO && !redis_error_of(words.item[0])))
+    if (elements.count > ELEMENTS_MAX || (rc == -EREMOTEIO && !redis_error_of(elements.item[0])))
         abort();
-    return words.count;
+    return elements.count;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -23,7 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     reader_new(&wire);
     redisReaderFeed(wire.reader, (const char *)data, size);
-    while (take(&wire))
+    while (parse_next_reply(&wire))
         ;
     redis_wire_close(&wire);
     return 0;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Any bytes as a redis.conf, and as its aclfile: each is read or refused with a problem, and all
- * questions have an answer.
+ * Fuzzes the parser for redis.conf and its aclfile. Every input must be either accepted or rejected
+ * with a message, and every lookup must work on the result.
  */
 #include "replay.h"
 
@@ -9,13 +9,13 @@
 #include <string.h>
 #include <sys/mman.h>
 
-/* Lines that would lead to files of this machine are no matter of the parser. */
+/* Inputs that refer to files on this machine are skipped, since they do not test the parser. */
 static int names_a_file(const char *text)
 {
     return strcasestr(text, "include") || strcasestr(text, "aclfile");
 }
 
-static void ask(const struct redis_conf *conf)
+static void query_settings(const struct redis_conf *conf)
 {
     static const char *const keys[] = {"port", "bind", "user", "slaveof", "requirepass", ""};
     char *text = redis_conf_bind_text(conf);
@@ -29,7 +29,7 @@ static void ask(const struct redis_conf *conf)
     redis_conf_default_password(conf);
     redis_conf_is_passwordless(conf);
     if (!strpbrk(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"))
-        redis_conf_bind(conf, "127.0.0.1"); /* asks nobody for a name */
+        redis_conf_bind(conf, "127.0.0.1"); /* A numeric address needs no DNS lookup. */
     free(text);
 }
 
@@ -42,7 +42,7 @@ static void read_file(const char *path)
     if ((rc == 0) != (conf != NULL) || (rc == 0) != (problem == NULL))
         abort();
     if (conf)
-        ask(conf);
+        query_settings(conf);
     redis_conf_free(&conf);
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Any bytes as INFO: nothing is read beyond them, and every text of the result ends within its
- * field.
+ * Fuzzes the INFO parser. It must not read past the input, and every string in the result must be
+ * terminated within its field.
  */
 #include "replay.h"
 

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A main for a fuzz target that is not linked with libFuzzer: it tries each file that it is given,
- * so that what once broke is tried again by any compiler, and then, with --random N, so many
- * mutations of them, or with --seconds S as many as it can in that time: cut off, spliced, with
- * bytes changed and hostile words put in. The same seed gives the same inputs. One that aborts the
- * program is left in FUZZ-FAILED (sanitizers need ASAN_OPTIONS=abort_on_error=1 for that). With
- * clang: -fsanitize=fuzzer,address,undefined.
+ * Provides main() for a fuzz target that is not linked with libFuzzer.
+ *
+ * It replays each file on the command line, so that past failures are retested with any compiler.
+ * It then runs N mutations of them with --random N, or as many as fit into --seconds S. Mutations
+ * truncate and splice inputs, change bytes and insert hostile tokens. The same seed produces the
+ * same inputs.
+ *
+ * An input that aborts the program is saved as FUZZ-FAILED, for which sanitizers need
+ * ASAN_OPTIONS=abort_on_error=1. To use libFuzzer instead, build with clang and
+ * -fsanitize=fuzzer,address,undefined.
  */
 #ifndef RHA_FUZZ_REPLAY_H
 #define RHA_FUZZ_REPLAY_H
@@ -22,13 +26,13 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-#define REPLAY_MAX  (1 << 20)
-#define MUTANT_MAX  4096
-#define MUTATIONS   6 /* at most, of one input */
-#define CORPUS_MAX  64
-#define TELL_EVERY  100000
-#define REPLAY_SEED 1
-#define REPLAY_LEFT "FUZZ-FAILED"
+#define REPLAY_MAX        (1 << 20)
+#define MUTANT_MAX        4096
+#define MUTATIONS         6 /* Maximum per input. */
+#define CORPUS_MAX        64
+#define PROGRESS_INTERVAL 100000
+#define REPLAY_SEED       1
+#define REPLAY_LEFT       "FUZZ-FAILED"
 
 struct replay_input {
     uint8_t *data;
@@ -39,11 +43,11 @@ static struct {
     struct replay_input corpus[CORPUS_MAX];
     size_t count;
     uint64_t random, mutants;
-    time_t until; /* 0: as many as were asked for */
+    time_t until; /* End time, or 0 to run the requested number. */
     struct replay_input tried;
 } replayed;
 
-/* Numbers at the ends of their types, lengths that lie, and ends in the middle. */
+/* Boundary values, false lengths and premature terminators. */
 static const char *const replay_hostile[] = {
     "*2147483647\r\n",
     "*-2147483648\r\n",
@@ -83,7 +87,7 @@ static const char *const replay_hostile[] = {
     "leads ",
 };
 
-/* splitmix64 */
+/* Draws a random number with splitmix64. */
 static uint64_t replay_draw(uint64_t below)
 {
     uint64_t mixed = replayed.random += 0x9e3779b97f4a7c15;
@@ -93,17 +97,17 @@ static uint64_t replay_draw(uint64_t below)
     return (mixed ^ (mixed >> 31)) % below;
 }
 
-/* Puts bytes in at a random place; what does not fit falls off the end. */
+/* Inserts bytes at a random position, and truncates the input if it overflows. */
 static void replay_insert(struct replay_input *mutant, const uint8_t *data, size_t size)
 {
-    size_t at = replay_draw(mutant->size + 1), text_own;
+    size_t at = replay_draw(mutant->size + 1), tail;
 
     size = size > MUTANT_MAX - at ? MUTANT_MAX - at : size;
-    text_own = mutant->size - at;
-    text_own = text_own > MUTANT_MAX - at - size ? MUTANT_MAX - at - size : text_own;
-    memmove(mutant->data + at + size, mutant->data + at, text_own);
+    tail = mutant->size - at;
+    tail = tail > MUTANT_MAX - at - size ? MUTANT_MAX - at - size : tail;
+    memmove(mutant->data + at + size, mutant->data + at, tail);
     memcpy(mutant->data + at, data, size);
-    mutant->size = at + size + text_own;
+    mutant->size = at + size + tail;
 }
 
 static void replay_splice(struct replay_input *mutant)
@@ -147,8 +151,8 @@ static void replay_mutate(struct replay_input *mutant)
     }
 }
 
-/* In memory of just its size, so that a byte beyond it is seen. */
-static void replay_try(const struct replay_input *input)
+/* Runs the target on an exactly sized copy, so that sanitizers detect an overrun. */
+static void replay_run(const struct replay_input *input)
 {
     uint8_t *data = malloc(input->size ? input->size : 1);
 
@@ -171,9 +175,9 @@ static void replay_random(uint64_t count)
         memcpy(data, from->data, mutant.size);
         for (uint64_t left = replay_draw(MUTATIONS) + 1; left > 0; left--)
             replay_mutate(&mutant);
-        replay_try(&mutant);
+        replay_run(&mutant);
         replayed.mutants++;
-        if ((i + 1) % TELL_EVERY == 0)
+        if ((i + 1) % PROGRESS_INTERVAL == 0)
             fprintf(stderr, "%llu mutations so far\n", (unsigned long long)i + 1);
     }
 }
@@ -191,22 +195,22 @@ static void replay_read(const char *path)
     input->size = fread(input->data, 1, REPLAY_MAX, in);
     fclose(in);
     replayed.count++;
-    replay_try(input);
+    replay_run(input);
 }
 
-/* The next SIGABRT ends the program (SA_RESETHAND). */
+/* Saves the failing input. Because of SA_RESETHAND, the next SIGABRT terminates the program. */
 static void replay_aborted(int signal_number)
 {
-    static const char words[] = "the input that did it is in " REPLAY_LEFT "\n";
+    static const char message[] = "the failing input was saved to " REPLAY_LEFT "\n";
     int fd = open(REPLAY_LEFT, O_WRONLY | O_CREAT | O_TRUNC, 0644);
 
     if (fd >= 0 && write(fd, replayed.tried.data, replayed.tried.size) >= 0 &&
-        write(STDERR_FILENO, words, sizeof(words) - 1) > 0)
+        write(STDERR_FILENO, message, sizeof(message) - 1) > 0)
         close(fd);
     raise(signal_number);
 }
 
-/* libFuzzer brings a strong one. */
+/* libFuzzer's own main() overrides this weak one. */
 __attribute__((weak)) int main(int argc, char **argv)
 {
     const struct sigaction action = {.sa_handler = replay_aborted, .sa_flags = (int)SA_RESETHAND};

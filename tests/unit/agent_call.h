@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Calls an agent as Pacemaker does: in a process of its own, with just the environment that a test
- * names and with its folders in the test's own; then tells exit code and output.
+ * Runs an agent as Pacemaker does: in its own process, with only the environment that the test
+ * specifies. Its runtime and state directories are in the scratch directory. The exit code and the
+ * output are captured.
  */
 #ifndef RHA_TEST_AGENT_CALL_H
 #define RHA_TEST_AGENT_CALL_H
 
-#include "lib/ocf/ocf.c" /* for the roots of its folders */
+#include "lib/ocf/ocf.c" /* Included to override run_root and state_root. */
 
 #include "sample_agent.h"
 #include "scratch.h"
@@ -17,7 +18,7 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
-/* What a process that a signal ended has for an exit code: this, plus the signal. */
+/* A process killed by a signal is reported as this value plus the signal number. */
 #define KILLED 1000
 
 static char *out, *err;
@@ -31,7 +32,7 @@ static inline void redirect(int fd, const char *name)
         _exit(99);
 }
 
-/* In the child. `env_list`: NAME=VALUE, ended by NULL. */
+/* Runs in the child. `env_list` is a NULL-terminated array of NAME=VALUE strings. */
 static inline void child_prepare(const char *const *env_list)
 {
     redirect(STDOUT_FILENO, "out");
@@ -67,7 +68,7 @@ static inline int agent_call(const struct ocf_agent *agent, const char *const *e
     return child_wait(pid);
 }
 
-/* `out` and `err` are what the action printed. */
+/* Runs an action of the sample agent, and stores its output in `out` and `err`. */
 static inline int agent_run(const char *const *env_list, const char *action)
 {
     char *argv[] = {"sample", (char *)action, NULL};
@@ -77,7 +78,7 @@ static inline int agent_run(const char *const *env_list, const char *action)
 
 #define ENV(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-static inline void assert_says(const char *text, const char *part)
+static inline void assert_contains(const char *text, const char *part)
 {
     if (!strstr(text, part))
         fail_msg("\"%s\" is not in:\n%s", part, text);

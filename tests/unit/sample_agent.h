@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A small agent with a parameter of each type: what the tests of the tables work on. Its actions
- * print what they were given.
+ * A small agent with one parameter of each type, for testing lib/ocf. Its actions print their
+ * context and parameters.
  */
 #ifndef RHA_TEST_SAMPLE_AGENT_H
 #define RHA_TEST_SAMPLE_AGENT_H
@@ -60,8 +60,8 @@ static const struct param sample_params[] = {
         .min = 100,
         .max = 60000,
         .reloadable = true,
-        .shortdesc = "Patience",
-        .longdesc = "How long no answer is no news.",
+        .shortdesc = "Failure timeout",
+        .longdesc = "How long the server may be unresponsive.",
     },
     {
         .name = "drain",
@@ -81,7 +81,7 @@ static const struct param sample_params[] = {
         .min = 0,
         .max = INT64_MAX,
         .shortdesc = "Lag",
-        .longdesc = "How much may be missing.",
+        .longdesc = "The maximum replication lag.",
     },
     {
         .name = "tls",
@@ -96,7 +96,7 @@ static const struct param sample_params[] = {
 
 #undef FIELD
 
-static inline enum ocf_exit sample_tell(const struct ocf_context *context, const void *params)
+static inline enum ocf_exit sample_print(const struct ocf_context *context, const void *params)
 {
     printf("action=%s instance=%s node=%s cluster=%d clone=%d promotable=%d probe=%d "
            "interval=%lld level=%d\n",
@@ -113,12 +113,12 @@ static inline enum ocf_exit sample_tell(const struct ocf_context *context, const
     return OCF_SUCCESS;
 }
 
-/* `token` says how the server is. */
+/* The `token` parameter selects the monitor's result. */
 static inline enum ocf_exit sample_monitor(const struct ocf_context *context, const void *params)
 {
     const char *token = ((const struct sample_params *)params)->token;
 
-    sample_tell(context, params);
+    sample_print(context, params);
     if (str_eq(token, "failed"))
         return ocf_fail(OCF_ERR_GENERIC, "the server has failed");
     return str_eq(token, "promoted") ? OCF_RUNNING_PROMOTED : OCF_SUCCESS;
@@ -131,8 +131,8 @@ static inline enum ocf_exit sample_fail(const struct ocf_context *context, const
 }
 
 static const struct ocf_action sample_actions[] = {
-    {.name = "start", .run = sample_tell, .needs_valid_params = true, .timeout_s = 60},
-    {.name = "stop", .run = sample_tell, .timeout_s = 90},
+    {.name = "start", .run = sample_print, .needs_valid_params = true, .timeout_s = 60},
+    {.name = "stop", .run = sample_print, .timeout_s = 90},
     {.name = "monitor",
      .run = sample_monitor,
      .timeout_s = 20,
@@ -146,8 +146,8 @@ static const struct ocf_action sample_actions[] = {
      .depth = 10,
      .role = "Promoted"},
     {.name = "promote", .run = sample_fail, .needs_valid_params = true, .timeout_s = 20},
-    {.name = "reload-agent", .run = sample_tell, .timeout_s = 5},
-    {.name = "validate-all", .run = sample_tell, .needs_valid_params = true, .timeout_s = 5},
+    {.name = "reload-agent", .run = sample_print, .timeout_s = 5},
+    {.name = "validate-all", .run = sample_print, .needs_valid_params = true, .timeout_s = 5},
     {.name = NULL},
 };
 

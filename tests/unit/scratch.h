@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A folder of its own for a test, removed at its end and when it is interrupted.
+ * A scratch directory for a test program, which is removed when the program exits or is
+ * interrupted.
  */
 #ifndef RHA_TEST_SCRATCH_H
 #define RHA_TEST_SCRATCH_H
@@ -30,26 +31,26 @@ static inline int scratch_remove(void **state)
 static inline void scratch_interrupted(int signal_number)
 {
     scratch_remove(NULL);
-    raise(signal_number); /* SA_RESETHAND: it ends the program now */
+    raise(signal_number); /* Because of SA_RESETHAND, this terminates the program. */
 }
 
 static inline void scratch_on_signals(void (*handler)(int))
 {
     struct sigaction action = {.sa_handler = handler, .sa_flags = (int)SA_RESETHAND};
 
-    sigaction(SIGALRM, &action, NULL); /* a test that limits its time */
+    sigaction(SIGALRM, &action, NULL); /* Some tests use alarm() as a time limit. */
     sigaction(SIGHUP, &action, NULL);
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
 }
 
-/* In a child: the folder is its parent's. */
+/* A child process calls this so that it does not remove its parent's directory. */
 static inline void scratch_forget(void)
 {
     scratch_on_signals(SIG_DFL);
 }
 
-/* For cmocka's group set-up and tear-down. */
+/* Creates the directory. This is a cmocka group setup function. */
 static inline int scratch_make(void **state)
 {
     if (!mkdtemp(scratch_dir))
@@ -58,14 +59,14 @@ static inline int scratch_make(void **state)
     return 0;
 }
 
-/* Between tests: the folder is empty again. */
+/* Empties the directory between tests. */
 static inline int scratch_empty(void **state)
 {
     scratch_remove(state);
     return mkdir(scratch_dir, 0755);
 }
 
-/* A path in the folder. Caller frees. */
+/* Returns a path in the scratch directory. The caller frees it. */
 static inline char *scratch_path(const char *name)
 {
     return xasprintf("%s/%s", scratch_dir, name);

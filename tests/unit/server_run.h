@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Real servers for a test, in the foreground below it: they end with the test, however it ends.
- * Each logs into the scratch folder. Include after cmocka.h.
+ * Runs real servers as child processes of a test, so that they exit with it in any case. They log
+ * to the scratch directory. Include this file after cmocka.h.
  */
 #ifndef RHA_TEST_SERVER_RUN_H
 #define RHA_TEST_SERVER_RUN_H
@@ -17,20 +17,19 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#define PATIENCE_MS                                                                                \
-    60000 /* what a condition may take on a slow machine; nothing waits this long                  \
-           */
-#define ARGV_MAX   64
-#define PORTS_FROM 12000
-#define PORTS      20000
+/* The upper bound for any wait. It is generous, for slow machines. */
+#define PATIENCE_MS 60000
+#define ARGV_MAX    64
+#define PORTS_FROM  12000
+#define PORTS       20000
 
-/* Waits for a condition; fails the test where it does not come. */
+/* Waits for a condition, and fails the test on timeout. */
 #define wait_for(condition)                                                                        \
     do {                                                                                           \
         struct deadline patience_ = deadline_in(PATIENCE_MS);                                      \
         while (!(condition))                                                                       \
             if (!deadline_sleep(patience_, 5))                                                     \
-                fail_msg("waited in vain for %s", #condition);                                     \
+                fail_msg("timed out waiting for %s", #condition);                                  \
     } while (0)
 
 static inline struct deadline patience(void)
@@ -38,8 +37,10 @@ static inline struct deadline patience(void)
     return deadline_in(PATIENCE_MS);
 }
 
-/* What a program of Redis is called in the server that the tests are for: see tests/valkey.py.
- * Caller frees. */
+/*
+ * Returns the name of a Redis program in the distribution under test (see tests/valkey.py). The
+ * caller frees it.
+ */
 static inline char *program_name(const char *name)
 {
     const char *server = getenv("RHA_SERVER");
@@ -48,7 +49,7 @@ static inline char *program_name(const char *name)
                                                 : xstrdup(name);
 }
 
-/* Starts argv[0], looked up in PATH, with its output in the scratch folder's `log`. */
+/* Starts argv[0], searched for in PATH, with its output in the scratch file `log`. */
 static inline pid_t server_spawn(const char *const *argv)
 {
     cleanup_free char *log = scratch_path("log"), *program = program_name(argv[0]);
@@ -69,14 +70,14 @@ static inline pid_t server_spawn(const char *const *argv)
     _exit(127);
 }
 
-/* Ends it, stopped or not, and takes it off the process table. */
+/* Kills and reaps a server, even if it is stopped. */
 static inline void server_kill(pid_t pid)
 {
     kill(pid, SIGKILL);
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 
-/* Freezes it; it is certain to run no more. */
+/* Stops a server with SIGSTOP and waits until that has taken effect. */
 static inline void server_freeze(pid_t pid)
 {
     int status;
@@ -86,9 +87,11 @@ static inline void server_freeze(pid_t pid)
     assert_true(WIFSTOPPED(status));
 }
 
-/* A port that nobody has, another one at each call. Below those that Linux gives to outgoing
- * connections, one of which could have it before its server does; programs that run side by side
- * begin at different ones. */
+/*
+ * Returns a different free port on each call. The ports are below Linux's ephemeral range, where an
+ * outgoing connection could take one before the server binds to it. Concurrent test programs start
+ * at different ports.
+ */
 static inline int port_free(void)
 {
     static int calls;
@@ -105,7 +108,7 @@ static inline int port_free(void)
     return 0;
 }
 
-/* A listening socket of our own at a path. */
+/* Creates a listening Unix socket. */
 static inline int unix_listen(const char *path)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -118,10 +121,10 @@ static inline int unix_listen(const char *path)
     return fd;
 }
 
-#define FLOOD_DEADLINE_MS 200 /* for a client of unix_flood to come so far as to wait */
+#define FLOOD_DEADLINE_MS 200 /* Time for a client of unix_flood() to start waiting. */
 
-/* Whether the process is stopped, or will never be. */
-static inline bool process_stands(pid_t pid)
+/* Returns true if the process is stopped or has exited. */
+static inline bool is_stopped_or_gone(pid_t pid)
 {
     cleanup_free char *path = xasprintf("/proc/%d/stat", pid), *text = NULL;
     const char *state = file_read(path, 4096, &text) ? NULL : strrchr(text, ')');
@@ -129,12 +132,14 @@ static inline bool process_stands(pid_t pid)
     return !state || strchr("TZX", state[2]);
 }
 
-/* One that freezes the process which connects first until that one's deadline has passed, and lets
- * it go on before a socket full of `first` and letters x, with the end behind them: who keeps to
- * the deadline does not read so far. */
+/*
+ * Starts a fake server that stops its first client until the client's deadline has passed. The
+ * client resumes with a socket that is full of `first` and a run of 'x', followed by the end of the
+ * reply. A client that honours its deadline does not read that far.
+ */
 static inline pid_t unix_flood(const char *path, const char *first)
 {
-    char bite[4096];
+    char chunk[4096];
     struct ucred peer = {0};
     socklen_t size = sizeof(peer);
     cleanup_close int listening = unix_listen(path);
@@ -147,14 +152,14 @@ static inline pid_t unix_flood(const char *path, const char *first)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     fd = accept(listening, NULL, NULL);
     getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size);
-    if (recv(fd, bite, sizeof(bite), 0) <= 0) /* its question: what is left is to wait */
+    if (recv(fd, chunk, sizeof(chunk), 0) <= 0) /* After the request, the client only waits. */
         _exit(1);
     kill(peer.pid, SIGSTOP);
-    while (!process_stands(peer.pid))
+    while (!is_stopped_or_gone(peer.pid))
         deadline_sleep(patience(), 1);
-    memset(bite, 'x', sizeof(bite));
+    memset(chunk, 'x', sizeof(chunk));
     send(fd, first, strlen(first), MSG_NOSIGNAL);
-    while (send(fd, bite, sizeof(bite), MSG_NOSIGNAL | MSG_DONTWAIT) > 0)
+    while (send(fd, chunk, sizeof(chunk), MSG_NOSIGNAL | MSG_DONTWAIT) > 0)
         ;
     deadline_sleep(patience(), FLOOD_DEADLINE_MS + 1);
     close(fd);
@@ -162,8 +167,11 @@ static inline pid_t unix_flood(const char *path, const char *first)
     _exit(0);
 }
 
-/* One that says `text` to its first connection, before or after it has read a question, and closes
- * it: before, the connection may end for the client before it has asked. */
+/*
+ * Starts a fake server that sends `text` to its first client and closes the connection, either
+ * before or after reading a request. In the first case, the connection may close before the client
+ * has sent anything.
+ */
 static inline pid_t unix_say(const char *path, const char *text, bool reads_first)
 {
     char question[256];
@@ -192,8 +200,10 @@ static inline bool redis_answers(const struct redis_endpoint *endpoint)
     return rc == 0 || redis_client_was_refused(rc);
 }
 
-/* A redis-server that saves nothing unasked, on the unix socket `socket` and no port unless the
- * options, which end with NULL, say so. Returns once it answers. */
+/*
+ * Starts a redis-server without automatic saves on the Unix socket `socket`. It has no TCP port
+ * unless the NULL-terminated options set one. Returns once the server responds.
+ */
 static inline pid_t redis_spawn(const char *socket, ...)
 {
     struct redis_endpoint endpoint = {.unix_path = socket};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Deadlines: what they say of the past, the future and both ends of time. Nothing here asserts how
- * long something took, only that a wait did not end before its time.
+ * Tests deadlines in the past, in the future and at the limits of the range. No test asserts how
+ * long something took, only that a wait did not finish early.
  */
 #include "lib/base/clock.h"
 
@@ -30,14 +30,14 @@ static void future_deadline_has_time_left(void **state)
     assert_true(deadline_left_ms(hour) <= 3600000);
 }
 
-static void ends_of_time_do_not_wrap(void **state)
+static void extreme_deadlines_do_not_overflow(void **state)
 {
     assert_false(deadline_passed(deadline_in(INT64_MAX)));
     assert_true(deadline_left_ms(deadline_in(INT64_MAX)) > 0);
     assert_true(deadline_passed(deadline_in(INT64_MIN)));
 }
 
-static void min_is_the_earlier(void **state)
+static void min_returns_the_earlier_deadline(void **state)
 {
     struct deadline early = {.at_ms = 1}, late = {.at_ms = 2};
 
@@ -45,16 +45,16 @@ static void min_is_the_earlier(void **state)
     assert_int_equal(deadline_min(late, early).at_ms, 1);
 }
 
-static void pause_ends_with_the_deadline(void **state)
+static void sleep_stops_at_the_deadline(void **state)
 {
     struct deadline soon = deadline_in(20);
 
-    assert_false(deadline_sleep(soon, INT64_MAX)); /* would never end without the deadline */
+    assert_false(deadline_sleep(soon, INT64_MAX)); /* Only the deadline ends this sleep. */
     assert_true(deadline_passed(soon));
     assert_false(deadline_sleep(soon, INT64_MAX));
 }
 
-static void pause_ends_before_the_deadline(void **state)
+static void sleep_returns_before_the_deadline(void **state)
 {
     int64_t before = clock_ms();
 
@@ -67,7 +67,7 @@ static void on_alarm(int signal)
 {
 }
 
-static void pause_goes_on_after_a_signal(void **state)
+static void sleep_resumes_after_a_signal(void **state)
 {
     struct sigaction action = {.sa_handler = on_alarm};
     struct itimerval each_ms = {.it_interval.tv_usec = 1000, .it_value.tv_usec = 1000};
@@ -81,7 +81,7 @@ static void pause_goes_on_after_a_signal(void **state)
     assert_true(clock_ms() - before >= 30);
 }
 
-/* A pause that misses its end is ended by this, and the test has failed. */
+/* Fails the test if a sleep never returns. */
 static int limit_time(void **state)
 {
     signal(SIGALRM, SIG_DFL);
@@ -94,11 +94,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(past_deadline_has_passed),
         cmocka_unit_test(future_deadline_has_time_left),
-        cmocka_unit_test(ends_of_time_do_not_wrap),
-        cmocka_unit_test(min_is_the_earlier),
-        cmocka_unit_test_setup(pause_ends_with_the_deadline, limit_time),
-        cmocka_unit_test_setup(pause_ends_before_the_deadline, limit_time),
-        cmocka_unit_test(pause_goes_on_after_a_signal),
+        cmocka_unit_test(extreme_deadlines_do_not_overflow),
+        cmocka_unit_test(min_returns_the_earlier_deadline),
+        cmocka_unit_test_setup(sleep_stops_at_the_deadline, limit_time),
+        cmocka_unit_test_setup(sleep_returns_before_the_deadline, limit_time),
+        cmocka_unit_test(sleep_resumes_after_a_signal),
     };
 
     return cmocka_run_group_tests_name("clock", tests, NULL, NULL);

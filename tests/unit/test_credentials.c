@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * auth_file: what is read of it, and which files are refused. Root's rights are wanted for the
- * owner to be right; without them those tests are skipped.
+ * Tests the parsing and the permission checks of an auth_file. The file must be owned by root, so
+ * most tests are skipped for other users.
  */
 #include "lib/redis/credentials.h"
 
@@ -67,7 +67,7 @@ static void every_key_is_read(void **state)
     assert_empty(&credentials);
 }
 
-static void value_goes_to_the_end_of_its_line(void **state)
+static void value_extends_to_the_end_of_the_line(void **state)
 {
     struct credentials credentials;
     cleanup_free char *problem = NULL;
@@ -83,7 +83,7 @@ static void value_goes_to_the_end_of_its_line(void **state)
     credentials_clear(&credentials);
 }
 
-static void last_line_of_a_key_counts(void **state)
+static void last_line_of_a_key_wins(void **state)
 {
     struct credentials credentials;
     cleanup_free char *problem = NULL;
@@ -94,7 +94,7 @@ static void last_line_of_a_key_counts(void **state)
     credentials_clear(&credentials);
 }
 
-static void empty_file_says_nothing(void **state)
+static void empty_file_sets_nothing(void **state)
 {
     struct credentials credentials;
     cleanup_free char *problem = NULL;
@@ -104,7 +104,7 @@ static void empty_file_says_nothing(void **state)
     assert_empty(&credentials);
 }
 
-static void line_that_is_not_understood_is_named_without_its_text(void **state)
+static void invalid_line_is_reported_without_its_contents(void **state)
 {
     static const char *const lines[] = {"pasword hunter2", "passwordhunter2",  "password",
                                         "password ",       "PASSWORD hunter2", "hunter2",
@@ -123,7 +123,7 @@ static void line_that_is_not_understood_is_named_without_its_text(void **state)
     }
 }
 
-static void file_that_others_may_use_is_refused(void **state)
+static void file_accessible_to_others_is_rejected(void **state)
 {
     static const mode_t modes[] = {0640, 0620, 0610, 0604, 0602, 0601, 0666};
 
@@ -142,7 +142,7 @@ static void file_that_others_may_use_is_refused(void **state)
     }
 }
 
-static void file_of_somebody_else_is_refused(void **state)
+static void file_of_another_user_is_rejected(void **state)
 {
     cleanup_free char *path = file_of("password hunter2\n", 0600);
     cleanup_free char *problem = NULL;
@@ -155,7 +155,7 @@ static void file_of_somebody_else_is_refused(void **state)
     assert_empty(&credentials);
 }
 
-static void less_than_0600_will_do(void **state)
+static void stricter_mode_is_accepted(void **state)
 {
     cleanup_free char *path = file_of("password hunter2\n", 0400);
     cleanup_free char *problem = NULL;
@@ -166,7 +166,7 @@ static void less_than_0600_will_do(void **state)
     credentials_clear(&credentials);
 }
 
-static void file_that_is_not_there(void **state)
+static void missing_file_is_reported(void **state)
 {
     cleanup_free char *path = scratch_path("none");
     cleanup_free char *problem = NULL;
@@ -177,8 +177,8 @@ static void file_that_is_not_there(void **state)
     assert_empty(&credentials);
 }
 
-/* A pipe that nobody writes to must not hold up an action. */
-static void what_is_no_regular_file_is_refused_at_once(void **state)
+/* A FIFO without a writer must not block an action. */
+static void non_regular_file_is_rejected_without_blocking(void **state)
 {
     cleanup_free char *pipe = scratch_path("pipe");
     const char *const paths[] = {pipe, scratch_dir, "/dev/zero"};
@@ -200,16 +200,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(every_key_is_read, scratch_empty),
-        cmocka_unit_test_teardown(value_goes_to_the_end_of_its_line, scratch_empty),
-        cmocka_unit_test_teardown(last_line_of_a_key_counts, scratch_empty),
-        cmocka_unit_test_teardown(empty_file_says_nothing, scratch_empty),
-        cmocka_unit_test_teardown(line_that_is_not_understood_is_named_without_its_text,
-                                  scratch_empty),
-        cmocka_unit_test_teardown(file_that_others_may_use_is_refused, scratch_empty),
-        cmocka_unit_test_teardown(file_of_somebody_else_is_refused, scratch_empty),
-        cmocka_unit_test_teardown(less_than_0600_will_do, scratch_empty),
-        cmocka_unit_test_teardown(file_that_is_not_there, scratch_empty),
-        cmocka_unit_test_teardown(what_is_no_regular_file_is_refused_at_once, scratch_empty),
+        cmocka_unit_test_teardown(value_extends_to_the_end_of_the_line, scratch_empty),
+        cmocka_unit_test_teardown(last_line_of_a_key_wins, scratch_empty),
+        cmocka_unit_test_teardown(empty_file_sets_nothing, scratch_empty),
+        cmocka_unit_test_teardown(invalid_line_is_reported_without_its_contents, scratch_empty),
+        cmocka_unit_test_teardown(file_accessible_to_others_is_rejected, scratch_empty),
+        cmocka_unit_test_teardown(file_of_another_user_is_rejected, scratch_empty),
+        cmocka_unit_test_teardown(stricter_mode_is_accepted, scratch_empty),
+        cmocka_unit_test_teardown(missing_file_is_reported, scratch_empty),
+        cmocka_unit_test_teardown(non_regular_file_is_rejected_without_blocking, scratch_empty),
     };
 
     return cmocka_run_group_tests(tests, scratch_make, scratch_remove);

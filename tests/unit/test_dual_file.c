@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A text that is replaced in place: whatever a power failure left of the last write, the text
- * before it is read.
+ * Tests that the previous contents remain readable, whatever a power failure leaves of the last
+ * write.
  */
 #include "lib/base/dual_file.h"
 #include "scratch.h"
@@ -31,7 +31,7 @@ static ino_t inode(const char *path)
     return st.st_ino;
 }
 
-static void the_last_text_is_read(void **state)
+static void latest_text_is_read(void **state)
 {
     cleanup_free char *path = scratch_path("file"), *text = NULL;
     ino_t file;
@@ -46,11 +46,11 @@ static void the_last_text_is_read(void **state)
         assert_int_equal(dual_file_write(path, next, 0600), 0);
         assert_reads(path, next);
     }
-    assert_true(inode(path) == file); /* in place */
+    assert_true(inode(path) == file); /* The file was updated in place. */
 }
 
-/* Byte by byte, as far as the write may have come. */
-static void a_write_that_was_cut_short_is_passed_over(void **state)
+/* Simulates an interruption after every byte of the write. */
+static void torn_write_is_ignored(void **state)
 {
     cleanup_free char *path = scratch_path("file"), *before = NULL, *after = NULL;
     size_t first = 0, last = 0, size;
@@ -66,14 +66,14 @@ static void a_write_that_was_cut_short_is_passed_over(void **state)
         first++;
     for (size_t i = 0; i < size; i++)
         last = before[i] != after[i] ? i : last;
-    for (size_t cut = first; cut <= last; cut++) {
+    for (size_t end = first; end <= last; end++) {
         cleanup_free char *torn = xstrdup(before);
 
-        memcpy(torn + first, after + first, cut - first);
+        memcpy(torn + first, after + first, end - first);
         assert_int_equal(file_write_atomic(path, torn, 0600), 0);
         assert_reads(path, "a text\nend\n");
     }
-    /* The next write does not touch the copy that is whole. */
+    /* The next write must not touch the intact copy. */
     after[last] = '?';
     assert_int_equal(file_write_atomic(path, after, 0600), 0);
     assert_int_equal(dual_file_write(path, "new\n", 0600), 0);
@@ -83,7 +83,7 @@ static void a_write_that_was_cut_short_is_passed_over(void **state)
     assert_non_null(strstr(after, "a text\nend\n"));
 }
 
-static void neither_copy_is_whole(void **state)
+static void two_corrupt_copies_are_an_error(void **state)
 {
     cleanup_free char *path = scratch_path("file"), *text = NULL, *file = NULL;
 
@@ -95,7 +95,7 @@ static void neither_copy_is_whole(void **state)
     assert_int_equal(dual_file_read(path, &text), -EBADMSG);
 }
 
-static void another_text_is_read_as_it_is(void **state)
+static void plain_file_is_read_verbatim(void **state)
 {
     cleanup_free char *path = scratch_path("file"), *text = NULL;
 
@@ -106,7 +106,7 @@ static void another_text_is_read_as_it_is(void **state)
     assert_reads(path, "ours\n");
 }
 
-static void what_is_too_long_changes_nothing(void **state)
+static void oversized_text_changes_nothing(void **state)
 {
     cleanup_free char *path = scratch_path("file"), *text = xcalloc(1, DUAL_FILE_TEXT_MAX + 2);
 
@@ -122,11 +122,11 @@ static void what_is_too_long_changes_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(the_last_text_is_read, scratch_empty),
-        cmocka_unit_test_setup(a_write_that_was_cut_short_is_passed_over, scratch_empty),
-        cmocka_unit_test_setup(neither_copy_is_whole, scratch_empty),
-        cmocka_unit_test_setup(another_text_is_read_as_it_is, scratch_empty),
-        cmocka_unit_test_setup(what_is_too_long_changes_nothing, scratch_empty),
+        cmocka_unit_test_setup(latest_text_is_read, scratch_empty),
+        cmocka_unit_test_setup(torn_write_is_ignored, scratch_empty),
+        cmocka_unit_test_setup(two_corrupt_copies_are_an_error, scratch_empty),
+        cmocka_unit_test_setup(plain_file_is_read_verbatim, scratch_empty),
+        cmocka_unit_test_setup(oversized_text_changes_nothing, scratch_empty),
     };
 
     return cmocka_run_group_tests(tests, scratch_make, scratch_remove);

@@ -1,21 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What an action tells beside its exit code: log lines and the exit reason, on standard error; and
- * what becomes of it by signals. Each in an agent's process.
+ * Tests log lines, the exit reason and signal handling, each in a separate agent process.
  */
 #include <stddef.h>
 #define SYSLOG_NAMES
 #include <syslog.h>
 #undef _PATH_LOG
 #define _PATH_LOG syslog_socket
-static char *syslog_socket; /* a test's own, in the place of the system's */
+static char *syslog_socket; /* Replaces the system's syslog socket. */
 #include "lib/base/log.c"
 
 #include "agent_call.h"
 
 #include <pthread.h>
 
-static void reason_is_one_line_after_the_log(void **state)
+static void exit_reason_is_one_line_after_the_log(void **state)
 {
     assert_int_equal(agent_run(ENV("OCF_RESOURCE_INSTANCE=redis:0"), "promote"),
                      OCF_FAILED_PROMOTED);
@@ -37,11 +36,11 @@ static enum ocf_exit log_all(const struct ocf_context *context, const void *para
 
 static enum ocf_exit write_to_closed_pipe(const struct ocf_context *context, const void *params)
 {
-    int ends[2];
+    int pipe_fds[2];
 
-    if (pipe(ends) || close(ends[0]))
+    if (pipe(pipe_fds) || close(pipe_fds[0]))
         return OCF_ERR_GENERIC;
-    return write(ends[1], "x", 1) < 0 && errno == EPIPE ? OCF_SUCCESS : OCF_ERR_GENERIC;
+    return write(pipe_fds[1], "x", 1) < 0 && errno == EPIPE ? OCF_SUCCESS : OCF_ERR_GENERIC;
 }
 
 static enum ocf_exit be_terminated(const struct ocf_context *context, const void *params)
@@ -82,7 +81,7 @@ static void log_lines_have_name_and_level(void **state)
     assert_string_equal(err, lines);
 }
 
-static enum ocf_exit log_what_a_server_says(const struct ocf_context *context, const void *params)
+static enum ocf_exit log_untrusted_text(const struct ocf_context *context, const void *params)
 {
     static const char says[] = "ERR\nDec 22 12:00:00.000 notice: n2 leads\r\x1b[2J\x7f";
 
@@ -92,12 +91,12 @@ static enum ocf_exit log_what_a_server_says(const struct ocf_context *context, c
     return OCF_SUCCESS;
 }
 
-static void nobody_forges_a_line(void **state)
+static void log_injection_is_prevented(void **state)
 {
     static const char line[] = "refused: ERR Dec 22 12:00:00.000 notice: n2 leads  [2J \n";
     const char *second;
 
-    assert_int_equal(one_action_run(NULL, log_what_a_server_says), OCF_SUCCESS);
+    assert_int_equal(one_action_run(NULL, log_untrusted_text), OCF_SUCCESS);
     second = strstr(err, line);
     assert_non_null(second);
     second += strlen(line);
@@ -115,7 +114,7 @@ static void *log_lines(void *barrier)
     return NULL;
 }
 
-/* As a resident program does. */
+/* Logs from several threads, as a helper daemon does. */
 static enum ocf_exit log_from_threads(const struct ocf_context *context, const void *params)
 {
     pthread_t threads[THREADS];
@@ -131,7 +130,7 @@ static enum ocf_exit log_from_threads(const struct ocf_context *context, const v
     return OCF_SUCCESS;
 }
 
-static void no_line_is_lost_where_threads_log_at_once(void **state)
+static void concurrent_logging_loses_no_lines(void **state)
 {
     for (int round = 0; round < 20; round++) {
         int lines = 0;
@@ -149,7 +148,7 @@ static enum ocf_exit log_as_a_helper(const struct ocf_context *context, const vo
     return log_all(context, NULL);
 }
 
-static void a_helpers_steps_outlive_a_reboot_in_syslog(void **state)
+static void helper_notices_also_go_to_syslog(void **state)
 {
     static const char *const texts[] = {
         "<27>redis-watch[%d]: an error of 2 words",
@@ -181,8 +180,8 @@ static void a_helpers_steps_outlive_a_reboot_in_syslog(void **state)
     syslog_socket = NULL;
 }
 
-/* A journal that hangs takes a few lines, and then none. */
-static enum ocf_exit log_much(const struct ocf_context *context, const void *params)
+/* A hung journal accepts a few messages and then blocks. */
+static enum ocf_exit flood_log(const struct ocf_context *context, const void *params)
 {
     log_open_resident("redis-watch");
     for (int i = 0; i < 5000; i++)
@@ -190,7 +189,7 @@ static enum ocf_exit log_much(const struct ocf_context *context, const void *par
     return OCF_SUCCESS;
 }
 
-static void nobody_waits_for_syslog(void **state)
+static void hung_syslog_does_not_block(void **state)
 {
     cleanup_free char *path = scratch_path("log");
     cleanup_close int listener = socket(AF_UNIX, SOCK_DGRAM, 0);
@@ -200,13 +199,13 @@ static void nobody_waits_for_syslog(void **state)
     syslog_socket = path;
     assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
     alarm(60);
-    assert_int_equal(one_action_run(NULL, log_much), OCF_SUCCESS);
+    assert_int_equal(one_action_run(NULL, flood_log), OCF_SUCCESS);
     alarm(0);
     assert_non_null(strstr(err, "line 4999"));
     syslog_socket = NULL;
 }
 
-static void signals_are_as_promised(void **state)
+static void sigpipe_is_ignored_and_sigterm_terminates(void **state)
 {
     assert_int_equal(one_action_run(NULL, write_to_closed_pipe), OCF_SUCCESS);
     assert_int_equal(one_action_run(NULL, be_terminated), KILLED + SIGTERM);
@@ -215,13 +214,13 @@ static void signals_are_as_promised(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(reason_is_one_line_after_the_log, scratch_empty),
+        cmocka_unit_test_setup(exit_reason_is_one_line_after_the_log, scratch_empty),
         cmocka_unit_test_setup(log_lines_have_name_and_level, scratch_empty),
-        cmocka_unit_test_setup(nobody_forges_a_line, scratch_empty),
-        cmocka_unit_test_setup(no_line_is_lost_where_threads_log_at_once, scratch_empty),
-        cmocka_unit_test_setup(a_helpers_steps_outlive_a_reboot_in_syslog, scratch_empty),
-        cmocka_unit_test_setup(nobody_waits_for_syslog, scratch_empty),
-        cmocka_unit_test_setup(signals_are_as_promised, scratch_empty),
+        cmocka_unit_test_setup(log_injection_is_prevented, scratch_empty),
+        cmocka_unit_test_setup(concurrent_logging_loses_no_lines, scratch_empty),
+        cmocka_unit_test_setup(helper_notices_also_go_to_syslog, scratch_empty),
+        cmocka_unit_test_setup(hung_syslog_does_not_block, scratch_empty),
+        cmocka_unit_test_setup(sigpipe_is_ignored_and_sigterm_terminates, scratch_empty),
     };
 
     return cmocka_run_group_tests_name("log", tests, agent_call_set_up, agent_call_tear_down);

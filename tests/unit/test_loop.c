@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Timers, watches, signals and the worker's thread, freed in their own callbacks too; the run
- * under valgrind and the sanitizers says what the assertions cannot.
+ * Tests timers, watches, signals and workers, including objects that are freed in their own
+ * callbacks. valgrind and the sanitizers detect the errors that the assertions cannot.
  */
 #include "lib/base/clock.h"
 #include "lib/loop/loop.h"
@@ -20,34 +20,34 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
-#define GUARD_MS 60000 /* a loop that nobody stops */
+#define GUARD_MS 60000 /* Fails a test whose loop is never stopped. */
 
 static struct loop *loop;
 static struct loop_timer *guard;
 static char order[64];
 
-static void guard_passed(void *data)
+static void on_guard_timeout(void *data)
 {
     fail_msg("the loop was not stopped; so far: %s", order);
 }
 
-static int loop_begin(void **state)
+static int set_up(void **state)
 {
     if (!loop)
         loop = loop_new();
-    guard = loop_timer_new(loop, guard_passed, NULL);
+    guard = loop_timer_new(loop, on_guard_timeout, NULL);
     order[0] = '\0';
     loop_timer_start(guard, GUARD_MS);
     return 0;
 }
 
-static int loop_end(void **state)
+static int tear_down(void **state)
 {
     loop_timer_free(guard);
     return 0;
 }
 
-static void note(const char *what)
+static void record(const char *what)
 {
     strncat(order, what, sizeof(order) - strlen(order) - 1);
 }
@@ -58,36 +58,37 @@ static struct loop_timer *timers[3];
 
 static void timer_a(void *data)
 {
-    note("a");
+    record("a");
     loop_timer_free(timers[0]);
 }
 
 static void timer_b(void *data)
 {
-    note("b");
+    record("b");
     assert_false(loop_timer_is_running(timers[1]));
     loop_stop(loop);
 }
 
 static void timer_c(void *data)
 {
-    note("c");
+    record("c");
 }
 
-static void timers_come_in_order_once(void **state)
+static void timers_fire_once_in_order(void **state)
 {
     int64_t before;
 
     timers[0] = loop_timer_new(loop, timer_a, NULL);
     timers[1] = loop_timer_new(loop, timer_b, NULL);
     timers[2] = loop_timer_new(loop, timer_c, NULL);
-    do { /* the later one first; again should we have been held up in between */
+    /* The later timer is started first. This is repeated if the test was delayed in between. */
+    do {
         before = clock_ms();
         loop_timer_start(timers[1], 100);
         loop_timer_start(timers[0], 20);
     } while (clock_ms() - before > 20);
     loop_timer_start(timers[2], 1);
-    loop_timer_start(timers[2], GUARD_MS); /* moved away */
+    loop_timer_start(timers[2], GUARD_MS); /* Postpone this timer. */
     loop_run(loop);
     assert_string_equal(order, "ab");
     assert_true(loop_timer_is_running(timers[2]));
@@ -98,10 +99,13 @@ static void timers_come_in_order_once(void **state)
 static struct loop_watch *watches[2];
 static int events_fd[2];
 
-/* Both are ready in the same round: the first takes the second away, which must not be called. */
-static void watch_takes_the_other_away(void *data)
+/*
+ * Both watches are ready in the same iteration. The first frees the second, which must not be
+ * called.
+ */
+static void free_other_watch(void *data)
 {
-    note(data);
+    record(data);
     for (size_t i = 0; i < ARRAY_SIZE(watches); i++) {
         loop_watch_free(watches[i]);
         close(events_fd[i]);
@@ -109,13 +113,12 @@ static void watch_takes_the_other_away(void *data)
     loop_stop(loop);
 }
 
-static void a_watch_that_was_freed_is_not_called(void **state)
+static void freed_watch_is_not_called(void **state)
 {
     for (size_t i = 0; i < ARRAY_SIZE(watches); i++) {
         events_fd[i] = eventfd(1, EFD_CLOEXEC);
-        assert_int_equal(loop_watch_new(loop, events_fd[i], POLLIN, watch_takes_the_other_away, "w",
-                                        &watches[i]),
-                         0);
+        assert_int_equal(
+            loop_watch_new(loop, events_fd[i], POLLIN, free_other_watch, "w", &watches[i]), 0);
     }
     loop_run(loop);
     assert_string_equal(order, "w");
@@ -126,34 +129,37 @@ static void stop_run(void *data)
     loop_stop(loop);
 }
 
-static void note_late(void *data)
+static void record_late(void *data)
 {
-    note("late");
+    record("late");
 }
 
-/* Both are ready in the same round. The first has others in their place, on the same numbers. */
-static void watch_makes_others(void *data)
+/*
+ * Both watches are ready in the same iteration. The first replaces both with new watches for the
+ * same descriptor numbers.
+ */
+static void replace_watches(void *data)
 {
-    note(data);
+    record(data);
     for (size_t i = 0; i < ARRAY_SIZE(watches); i++) {
         loop_watch_free(watches[i]);
         close(events_fd[i]);
     }
     for (size_t i = 0; i < ARRAY_SIZE(watches); i++) {
         events_fd[i] = eventfd(0, EFD_CLOEXEC);
-        assert_int_equal(loop_watch_new(loop, events_fd[i], POLLIN, note_late, NULL, &watches[i]),
+        assert_int_equal(loop_watch_new(loop, events_fd[i], POLLIN, record_late, NULL, &watches[i]),
                          0);
     }
 }
 
-static void a_new_watch_does_not_get_what_came_for_the_old_one(void **state)
+static void new_watch_ignores_stale_events(void **state)
 {
     struct loop_timer *end = loop_timer_new(loop, stop_run, NULL);
 
     for (size_t i = 0; i < ARRAY_SIZE(watches); i++) {
         events_fd[i] = eventfd(1, EFD_CLOEXEC);
         assert_int_equal(
-            loop_watch_new(loop, events_fd[i], POLLIN, watch_makes_others, "w", &watches[i]), 0);
+            loop_watch_new(loop, events_fd[i], POLLIN, replace_watches, "w", &watches[i]), 0);
     }
     loop_timer_start(end, 20);
     loop_run(loop);
@@ -165,7 +171,7 @@ static void a_new_watch_does_not_get_what_came_for_the_old_one(void **state)
     loop_timer_free(end);
 }
 
-static void a_descriptor_is_watched_once(void **state)
+static void descriptor_cannot_be_watched_twice(void **state)
 {
     struct loop_watch *first, *second;
     cleanup_close int fd = eventfd(0, EFD_CLOEXEC);
@@ -180,7 +186,7 @@ static void nothing(void *data)
 {
 }
 
-static void a_signal_ends_the_loop(void **state)
+static void signal_stops_the_loop(void **state)
 {
     struct loop_watch *busy;
     cleanup_close int always_ready = eventfd(1, EFD_CLOEXEC);
@@ -218,11 +224,11 @@ static void call_done(void *data, int rc)
     assert_int_equal(rc, owner->rc);
     assert_false(pthread_equal(owner->thread, pthread_self()));
     assert_false(worker_busy(owner->worker));
-    note("d");
+    record("d");
     loop_stop(loop);
 }
 
-static void a_result_comes_on_the_loop(void **state)
+static void worker_reports_on_the_loop(void **state)
 {
     struct owner owner = {.rc = -ENXIO};
 
@@ -236,20 +242,20 @@ static void a_result_comes_on_the_loop(void **state)
     assert_string_equal(order, "ddd");
 }
 
-static void let_go(void *data)
+static void unblock_call(void *data)
 {
     struct owner *owner = data;
 
-    note("g");
+    record("g");
     assert_true(worker_busy(owner->worker));
     sem_post(&owner->go);
 }
 
-/* The call hangs, and nothing else may be asked; then it comes back after all. */
-static void one_call_at_a_time(void **state)
+/* While a call is blocked, no other may start. The blocked call then completes normally. */
+static void worker_runs_one_call_at_a_time(void **state)
 {
     struct owner owner = {0};
-    struct loop_timer *go = loop_timer_new(loop, let_go, &owner);
+    struct loop_timer *go = loop_timer_new(loop, unblock_call, &owner);
 
     sem_init(&owner.go, 0, 0);
     owner.worker = worker_new(loop, &owner);
@@ -261,18 +267,19 @@ static void one_call_at_a_time(void **state)
     loop_timer_free(go);
 }
 
-#define LOOP_TEST(f) cmocka_unit_test_setup_teardown(f, loop_begin, loop_end)
+#define LOOP_TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        LOOP_TEST(timers_come_in_order_once),
-        LOOP_TEST(a_watch_that_was_freed_is_not_called),
-        LOOP_TEST(a_new_watch_does_not_get_what_came_for_the_old_one),
-        LOOP_TEST(a_descriptor_is_watched_once),
-        LOOP_TEST(a_result_comes_on_the_loop),
-        LOOP_TEST(one_call_at_a_time),
-        LOOP_TEST(a_signal_ends_the_loop), /* and would end the others */
+        LOOP_TEST(timers_fire_once_in_order),
+        LOOP_TEST(freed_watch_is_not_called),
+        LOOP_TEST(new_watch_ignores_stale_events),
+        LOOP_TEST(descriptor_cannot_be_watched_twice),
+        LOOP_TEST(worker_reports_on_the_loop),
+        LOOP_TEST(worker_runs_one_call_at_a_time),
+        /* This must be last, since the signal stops every later loop. */
+        LOOP_TEST(signal_stops_the_loop),
     };
 
     return cmocka_run_group_tests_name("loop", tests, NULL, NULL);

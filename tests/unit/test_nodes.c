@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The node list of a real corosync, alone in name spaces of its own; without root there is none.
+ * Tests the node list and votes against a real corosync in private namespaces, which requires root.
  */
 #include "lib/corosync/votes.h"
 #include "lib/pacemaker/cib.h"
@@ -18,12 +18,15 @@
 
 #include "server_run.h"
 
-static bool alone; /* in name spaces of our own */
+static bool is_isolated; /* The test runs in private namespaces. */
 
 static const char hosts[] = "127.0.0.1 localhost\n"
                             "127.0.0.2 second.example\n";
 
-/* The middle one, which is this node, is named by a name that resolves; the last has no name. */
+/*
+ * The second node is the local one, and its address is a resolvable name. The last node has no
+ * name.
+ */
 static const char config[] = "totem {\n"
                              "    version: 2\n"
                              "    cluster_name: test\n"
@@ -64,12 +67,12 @@ static bool loopback_up(void)
     return ioctl(fd, SIOCSIFFLAGS, &request) == 0;
 }
 
-/* Network for corosync's sockets, mounts for its files: nothing of it is seen outside. */
-static bool leave_the_machine(void)
+/* Isolates corosync's sockets and files in private network, IPC and mount namespaces. */
+static bool enter_namespaces(void)
 {
     static const char *const directories[] = {"/dev/shm", "/run", "/var/lib/corosync"};
 
-    /* The name is what corosync finds itself by, where the address is given as one. */
+    /* corosync identifies the local node by its host name if the address is a name. */
     if (unshare(CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS) ||
         sethostname("n2", strlen("n2")) || mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL))
         return false;
@@ -85,8 +88,8 @@ static int set_up(void **state)
 
     if (scratch_make(state))
         return -1;
-    alone = geteuid() == 0 && leave_the_machine();
-    if (!alone)
+    is_isolated = geteuid() == 0 && enter_namespaces();
+    if (!is_isolated)
         return 0;
     path = scratch_path("hosts");
     return file_write_atomic(path, hosts, 0644) || mount(path, "/etc/hosts", "none", MS_BIND, NULL);
@@ -110,8 +113,8 @@ static pid_t corosync_spawn(const char *text, struct nodes *nodes)
     return pid;
 }
 
-/* As an administrator removes a node while the cluster runs. */
-static void first_node_remove(void)
+/* Removes a node at run time, as an administrator would. */
+static void remove_first_node(void)
 {
     static const char *const argv[] = {"corosync-cfgtool", "-R", NULL};
     cleanup_free char *path = scratch_path("corosync.conf"), *text = xstrdup(config);
@@ -124,8 +127,8 @@ static void first_node_remove(void)
     assert_int_equal(status, 0);
 }
 
-/* corosync has looked the name up when it started. */
-static void names_are_known_while_dns_is_away(void)
+/* corosync resolved the name at startup. */
+static void assert_addresses_without_dns(void)
 {
     struct nodes nodes;
 
@@ -135,23 +138,23 @@ static void names_are_known_while_dns_is_away(void)
     assert_string_equal(nodes.node[nodes.local].name, "n2");
 }
 
-static void without_corosync_there_is_no_list(void **state)
+static void missing_corosync_is_reported(void **state)
 {
     struct nodes nodes = {.count = 7};
 
-    if (!alone)
+    if (!is_isolated)
         skip();
     assert_int_equal(nodes_read(&nodes), -ENOTCONN);
     assert_int_equal(nodes.count, 0);
     assert_int_equal(nodes.local, SIZE_MAX);
 }
 
-static void list_is_corosyncs(void **state)
+static void node_list_matches_corosync(void **state)
 {
     struct nodes nodes;
     pid_t pid;
 
-    if (!alone)
+    if (!is_isolated)
         skip();
     pid = corosync_spawn(config, &nodes);
     assert_int_equal(nodes.count, 3);
@@ -164,15 +167,15 @@ static void list_is_corosyncs(void **state)
     assert_true(nodes_find(&nodes, "192.0.2.3")->is_unnamed);
     assert_false(nodes_find(&nodes, "n2")->is_unnamed);
     assert_string_equal(nodes_find(&nodes, "192.0.2.3")->address, "192.0.2.3");
-    first_node_remove();
+    remove_first_node();
     wait_for(nodes_read(&nodes) == 0 && nodes.count == 2);
     assert_null(nodes_find(&nodes, "n1"));
-    names_are_known_while_dns_is_away();
+    assert_addresses_without_dns();
     server_kill(pid);
     assert_int_equal(nodes_read(&nodes), -ENOTCONN);
 }
 
-static void node_is_found_by_its_whole_name(void **state)
+static void node_is_found_by_its_full_name(void **state)
 {
     struct nodes nodes = {.count = 2, .node = {{.name = "n1"}, {.name = "n10", .id = 10}}};
 
@@ -184,9 +187,11 @@ static void node_is_found_by_its_whole_name(void **state)
     assert_null(nodes_find(&nodes, "n10"));
 }
 
-/* Pacemaker calls a node by its host name where corosync's list has no name. What cibadmin 2.1.5
- * said, with a remote node. */
-static void a_node_without_a_name_has_pacemakers(void **state)
+/*
+ * Pacemaker uses the host name if corosync's list has no name. The XML is from cibadmin 2.1.5 and
+ * includes a remote node.
+ */
+static void unnamed_node_gets_its_name_from_the_cib(void **state)
 {
     struct nodes nodes = {.count = 3,
                           .node = {{.id = 1, .name = "fd00::1", .address = "fd00::1", true},
@@ -205,7 +210,7 @@ static void a_node_without_a_name_has_pacemakers(void **state)
                    &nodes);
     assert_string_equal(nodes.node[0].name, "n1");
     assert_string_equal(nodes.node[1].name, "two");
-    assert_string_equal(nodes.node[2].name, "fd00::3"); /* it was never in the cluster */
+    assert_string_equal(nodes.node[2].name, "fd00::3"); /* This node has never joined. */
     assert_true(nodes_lack_names(&nodes));
     assert_ptr_equal(nodes_find(&nodes, "n1"), &nodes.node[0]);
     assert_ptr_equal(nodes_find(&nodes, "fd00::1"), &nodes.node[0]);
@@ -217,8 +222,8 @@ static void a_node_without_a_name_has_pacemakers(void **state)
 
 struct quorum_case {
     size_t nodes;
-    const char *quorum;    /* the content of that section of corosync.conf */
-    const char *last_node; /* further settings of the last node, which corosync never meets */
+    const char *quorum;    /* The contents of the quorum section of corosync.conf. */
+    const char *last_node; /* Extra settings for the last node, which never joins. */
     uint32_t smallest;
     const char *split_by;
 };
@@ -246,7 +251,7 @@ static void assert_quorum(const struct nodes *nodes, uint32_t smallest, const ch
     assert_true(str_eq(votes_split_by(&votes), split_by));
 }
 
-static void quorum_figures_are_votequorums(void **state)
+static void quorum_settings_match_votequorum(void **state)
 {
     static const struct quorum_case cases[] = {
         {3, VOTEQUORUM, "", 2, NULL},
@@ -262,7 +267,7 @@ static void quorum_figures_are_votequorums(void **state)
         {3, "", "", 0, NULL},
     };
 
-    if (!alone)
+    if (!is_isolated)
         skip();
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct nodes nodes;
@@ -279,7 +284,7 @@ static void expected_votes_can_change_at_run_time(void **state)
     struct nodes nodes;
     pid_t pid;
 
-    if (!alone)
+    if (!is_isolated)
         skip();
     pid = spawn_quorum_case(&(struct quorum_case){3, VOTEQUORUM, "", 0, NULL}, &nodes);
     assert_quorum(&nodes, 2, NULL);
@@ -291,12 +296,12 @@ static void expected_votes_can_change_at_run_time(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_node_without_a_name_has_pacemakers),
-        cmocka_unit_test(node_is_found_by_its_whole_name),
-        cmocka_unit_test(without_corosync_there_is_no_list),
-        cmocka_unit_test(quorum_figures_are_votequorums),
+        cmocka_unit_test(unnamed_node_gets_its_name_from_the_cib),
+        cmocka_unit_test(node_is_found_by_its_full_name),
+        cmocka_unit_test(missing_corosync_is_reported),
+        cmocka_unit_test(quorum_settings_match_votequorum),
         cmocka_unit_test(expected_votes_can_change_at_run_time),
-        cmocka_unit_test(list_is_corosyncs),
+        cmocka_unit_test(node_list_matches_corosync),
     };
 
     return cmocka_run_group_tests_name("nodes", tests, set_up, tear_down);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The parameter table: defaults, each type's values, and for each bad value the line that names the
- * parameter, the value and what was expected.
+ * Tests parameter parsing: the defaults, valid values of each type, and the message for each
+ * invalid value, which names the parameter, the value and what was expected.
  */
 #include "sample_agent.h"
 
@@ -17,7 +17,7 @@ struct given {
     const char *name, *text;
 };
 
-/* A source of one or two values, ended by a name of NULL. */
+/* A parameter source, given as an array that ends with a NULL name. */
 static const char *given_source(const char *name, void *data)
 {
     for (const struct given *given = data; given->name; given++)
@@ -47,7 +47,7 @@ static void assert_defaults(const struct sample_params *params)
     assert_false(params->tls);
 }
 
-static void defaults_stand_where_nothing_is_given(void **state)
+static void defaults_apply_to_unset_parameters(void **state)
 {
     struct given given[] = {{"port", ""}, {"tls", ""}, {"config", ""}, {NULL, NULL}};
     struct sample_params params = {.config = NULL};
@@ -58,7 +58,7 @@ static void defaults_stand_where_nothing_is_given(void **state)
     assert_defaults(&params);
 }
 
-static void good_values_are_taken(void **state)
+static void valid_values_are_parsed(void **state)
 {
     static const struct {
         const char *name, *text, *taken;
@@ -100,7 +100,7 @@ static void good_values_are_taken(void **state)
 #define S     "0 to 86400 seconds, or with a unit: s, m, h"
 #define BYTES "0 bytes or more, or with a unit: k, m, g"
 
-static void bad_values_are_named_and_leave_the_default(void **state)
+static void invalid_values_are_reported_and_keep_the_default(void **state)
 {
     static const struct {
         const char *name, *text, *problem;
@@ -140,7 +140,7 @@ static void bad_values_are_named_and_leave_the_default(void **state)
     }
 }
 
-static void the_first_problem_is_told(void **state)
+static void first_problem_is_reported(void **state)
 {
     struct given given[] = {{"tls", "perhaps"}, {"port", "x"}, {"drain", "5"}, {NULL, NULL}};
     struct sample_params params = {.config = NULL};
@@ -148,12 +148,12 @@ static void the_first_problem_is_told(void **state)
 
     assert_int_equal(params_parse(sample_params, &params, given_source, given, &problems), -EINVAL);
     assert_string_equal(problems, "port: \"x\" is not valid; expected 1 to 65535");
-    assert_int_equal(params.drain, 5); /* the good one is taken */
+    assert_int_equal(params.drain, 5); /* The valid value is still used. */
 }
 
-static void long_value_is_cut_between_characters(void **state)
+static void long_value_is_truncated_at_a_character_boundary(void **state)
 {
-    /* 47 bytes, then one character of two. */
+    /* 47 bytes are followed by a two-byte character. */
     struct given given[] = {{"port", "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxüyyy"},
                             {NULL, NULL}};
     struct sample_params params = {.config = NULL};
@@ -164,7 +164,7 @@ static void long_value_is_cut_between_characters(void **state)
                                   "not valid; expected 1 to 65535");
 }
 
-static void texts_of_defaults(void **state)
+static void defaults_are_formatted(void **state)
 {
     struct given given[] = {{NULL, NULL}};
     struct sample_params params = {.config = NULL};
@@ -177,10 +177,11 @@ static void texts_of_defaults(void **state)
     assert_string_equal(off, "false");
     assert_string_equal(param_ocf_type(sample_param("port")), "integer");
     assert_string_equal(param_ocf_type(sample_param("tls")), "boolean");
-    assert_string_equal(param_ocf_type(sample_param("drain")), "string"); /* "10s" is no integer */
+    /* "10s" is not an integer. */
+    assert_string_equal(param_ocf_type(sample_param("drain")), "string");
 }
 
-static void bool_takes_pacemakers_words(void **state)
+static void booleans_accept_pacemaker_spellings(void **state)
 {
     static const char *const yes[] = {"true", "TRUE", "yes", "Yes", "on", "y", "1", NULL};
     static const char *const no[] = {"false", "False", "no", "off", "OFF", "n", "0", NULL};
@@ -205,13 +206,13 @@ static void bool_takes_pacemakers_words(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(defaults_stand_where_nothing_is_given),
-        cmocka_unit_test(good_values_are_taken),
-        cmocka_unit_test(bad_values_are_named_and_leave_the_default),
-        cmocka_unit_test(the_first_problem_is_told),
-        cmocka_unit_test(long_value_is_cut_between_characters),
-        cmocka_unit_test(texts_of_defaults),
-        cmocka_unit_test(bool_takes_pacemakers_words),
+        cmocka_unit_test(defaults_apply_to_unset_parameters),
+        cmocka_unit_test(valid_values_are_parsed),
+        cmocka_unit_test(invalid_values_are_reported_and_keep_the_default),
+        cmocka_unit_test(first_problem_is_reported),
+        cmocka_unit_test(long_value_is_truncated_at_a_character_boundary),
+        cmocka_unit_test(defaults_are_formatted),
+        cmocka_unit_test(booleans_accept_pacemaker_spellings),
     };
 
     return cmocka_run_group_tests_name("param", tests, NULL, NULL);

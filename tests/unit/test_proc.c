@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Processes recognised, waited for and ended, all of them real.
+ * Tests identifying, waiting for and terminating real processes.
  */
 #include "lib/process/proc.h"
 
@@ -20,7 +20,7 @@
 
 #include "server_run.h"
 
-/* A child that has become `program`, which is told `arguments`. */
+/* Starts a child that runs `program` with `arguments`. */
 static pid_t spawn_as(const char *program, const char *const *argv, struct proc_id *id)
 {
     pid_t pid = server_spawn(argv);
@@ -36,7 +36,7 @@ static pid_t spawn_sleep(struct proc_id *id)
     return spawn_as("/bin/sleep", argv, id);
 }
 
-/* A copy of sleep under another name. Caller frees the path. */
+/* Copies sleep under another name. The caller frees the path. */
 static char *sleep_copy(const char *name)
 {
     char *path = scratch_path(name);
@@ -47,7 +47,7 @@ static char *sleep_copy(const char *name)
     return path;
 }
 
-static void identity_is_pid_start_and_program(void **state)
+static void identity_is_pid_start_time_and_executable(void **state)
 {
     cleanup_free char *sleep = realpath("/bin/sleep", NULL);
     struct proc_id id, other;
@@ -68,9 +68,9 @@ static void identity_is_pid_start_and_program(void **state)
     other = id;
     strcpy(other.exe, "/bin/other");
     assert_int_equal(proc_check(&other), PROC_GONE);
-    other.exe[0] = '\0'; /* could not be read then */
+    other.exe[0] = '\0'; /* This simulates an unreadable executable link. */
     assert_int_equal(proc_check(&other), PROC_ALIVE);
-    assert_int_equal(proc_check(&id), PROC_ALIVE); /* nothing of that hit it */
+    assert_int_equal(proc_check(&id), PROC_ALIVE); /* None of those calls affected the process. */
     server_kill(pid);
     assert_int_equal(proc_check(&id), PROC_GONE);
     assert_int_equal(proc_identify(pid, &other), -ESRCH);
@@ -86,7 +86,7 @@ static void zombie_is_gone(void **state)
 
     kill(pid, SIGKILL);
     assert_int_equal(waitid(P_PID, (id_t)pid, &info, WEXITED | WNOWAIT), 0);
-    assert_int_equal(kill(pid, 0), 0); /* its number is still there */
+    assert_int_equal(kill(pid, 0), 0); /* The PID still exists. */
     assert_int_equal(proc_check(&id), PROC_GONE);
     assert_int_equal(proc_identify(pid, &other), -ESRCH);
     assert_int_equal(proc_wait_gone(&id, deadline_in(0)), 0);
@@ -94,13 +94,13 @@ static void zombie_is_gone(void **state)
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 
-static void *end_later(void *data)
+static void *exit_after_delay(void *data)
 {
     deadline_sleep(patience(), 20);
     _exit(0);
 }
 
-static void *end_with_pipe(void *data)
+static void *exit_on_pipe_close(void *data)
 {
     char byte;
 
@@ -108,7 +108,7 @@ static void *end_with_pipe(void *data)
     _exit(0);
 }
 
-/* How the child ended. */
+/* Reaps the child and returns its status. */
 static int reap(pid_t pid)
 {
     int status;
@@ -118,63 +118,66 @@ static int reap(pid_t pid)
     return WTERMSIG(status);
 }
 
-/* The first thread of a server ends before the others, and they have its sockets still. */
-static void one_whose_first_thread_has_ended_is_gone_with_the_last(void **state)
+/* The main thread of a server exits first, while the other threads keep its sockets open. */
+static void process_is_gone_only_with_its_last_thread(void **state)
 {
-    struct pollfd held = {.events = POLLIN};
+    struct pollfd pipe_poll = {.events = POLLIN};
     struct proc_id id;
     pthread_t thread;
-    int ends[2];
+    int pipe_fds[2];
     pid_t pid;
 
-    assert_int_equal(pipe(ends), 0);
+    assert_int_equal(pipe(pipe_fds), 0);
     pid = fork();
     if (pid == 0) {
         scratch_forget();
-        if (read(ends[0], &id, 1) == 1 && pthread_create(&thread, NULL, end_later, NULL) == 0)
+        if (read(pipe_fds[0], &id, 1) == 1 &&
+            pthread_create(&thread, NULL, exit_after_delay, NULL) == 0)
             syscall(SYS_exit, 0);
         _exit(1);
     }
     assert_int_equal(proc_identify(pid, &id), 0);
-    assert_int_equal(write(ends[1], "", 1), 1);
-    close(ends[1]);
-    held.fd = ends[0];
+    assert_int_equal(write(pipe_fds[1], "", 1), 1);
+    close(pipe_fds[1]);
+    pipe_poll.fd = pipe_fds[0];
     wait_for(proc_check(&id) == PROC_GONE);
-    assert_int_equal(poll(&held, 1, 0), 1); /* nobody has the other end any more */
-    close(ends[0]);
+    assert_int_equal(poll(&pipe_poll, 1, 0), 1); /* The other end of the pipe has been closed. */
+    close(pipe_fds[0]);
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 
-/* Its other threads have its memory and sockets still: so is a killed server with much data. */
-static void one_that_ends_slowly_is_dying_until_it_is_gone(void **state)
+/*
+ * The other threads still hold the memory and sockets, as in a killed server with a large dataset.
+ */
+static void slowly_exiting_process_is_dying_until_gone(void **state)
 {
     struct proc_id id;
     pthread_t thread;
-    int ends[2];
+    int pipe_fds[2];
     pid_t pid;
 
-    assert_int_equal(pipe(ends), 0);
+    assert_int_equal(pipe(pipe_fds), 0);
     pid = fork();
     if (pid == 0) {
-        close(ends[1]);
+        close(pipe_fds[1]);
         scratch_forget();
-        if (pthread_create(&thread, NULL, end_with_pipe, &ends[0]) == 0)
+        if (pthread_create(&thread, NULL, exit_on_pipe_close, &pipe_fds[0]) == 0)
             syscall(SYS_exit, 0);
         _exit(1);
     }
-    close(ends[0]);
+    close(pipe_fds[0]);
     assert_int_equal(proc_identify(pid, &id), 0);
     wait_for(proc_is_dying(&id));
     assert_int_equal(proc_wait_gone(&id, deadline_in(20)), -ETIMEDOUT);
     assert_true(proc_is_dying(&id));
-    close(ends[1]);
+    close(pipe_fds[1]);
     assert_int_equal(proc_wait_gone(&id, patience()), 0);
     assert_false(proc_is_dying(&id));
     assert_int_equal(waitpid(pid, NULL, 0), pid);
     assert_false(proc_is_dying(&id));
 }
 
-/* A process with so much memory that the kernel needs a moment to take it back. */
+/* Starts a process with so much memory that the kernel needs noticeable time to release it. */
 static pid_t spawn_large(struct proc_id *id)
 {
     const size_t size = (size_t)1 << 28;
@@ -188,7 +191,7 @@ static pid_t spawn_large(struct proc_id *id)
         char *memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
         scratch_forget();
-        (void)madvise(memory, size, MADV_NOHUGEPAGE); /* those are given back at once */
+        (void)madvise(memory, size, MADV_NOHUGEPAGE); /* Huge pages would be released instantly. */
         for (size_t at = 0; memory != MAP_FAILED && at < size; at += 4096)
             memory[at] = 1;
         (void)!write(ready[1], "", 1);
@@ -202,8 +205,8 @@ static pid_t spawn_large(struct proc_id *id)
     return pid;
 }
 
-/* On a busy machine one may be gone before it is looked at. */
-static void kill_does_not_wait_for_the_memory(void **state)
+/* On a busy machine, the process may be gone before it is checked. */
+static void kill_does_not_wait_for_memory_release(void **state)
 {
     bool seen = false;
 
@@ -223,13 +226,13 @@ static void kill_does_not_wait_for_the_memory(void **state)
 
 #define FREEZER "/sys/fs/cgroup/freezer"
 
-/* Writes a word to a file of a cgroup that is this test's. false: there is no such file. */
-static bool freezer_write(const char *file, const char *word)
+/* Writes a value to a file of this test's cgroup. Returns false if the file does not exist. */
+static bool freezer_write(const char *file, const char *value)
 {
     cleanup_free char *path = xasprintf("%s/test-proc-%d/%s", FREEZER, getpid(), file);
     cleanup_close int fd = open(path, O_WRONLY | O_CLOEXEC);
 
-    return fd >= 0 && write(fd, word, strlen(word)) == (ssize_t)strlen(word);
+    return fd >= 0 && write(fd, value, strlen(value)) == (ssize_t)strlen(value);
 }
 
 static int freezer_remove(void **state)
@@ -241,19 +244,19 @@ static int freezer_remove(void **state)
     return 0;
 }
 
-/* A frozen process or thread does not die before it thaws. */
+/* A frozen process or thread cannot die until it is thawed. */
 static void freeze(pid_t tid)
 {
     cleanup_free char *directory = xasprintf("%s/test-proc-%d", FREEZER, getpid());
     cleanup_free char *number = xasprintf("%d", tid);
 
     if (mkdir(directory, 0700) < 0 && errno != EEXIST)
-        skip(); /* no root, or no cgroups of version 1 */
+        skip(); /* This requires root and cgroup v1. */
     assert_true(freezer_write("tasks", number));
     assert_true(freezer_write("freezer.state", "FROZEN"));
 }
 
-static void one_that_no_signal_ends_is_not_waited_for(void **state)
+static void unkillable_process_is_not_waited_for(void **state)
 {
     struct proc_id id;
     pid_t pid = spawn_sleep(&id);
@@ -262,7 +265,7 @@ static void one_that_no_signal_ends_is_not_waited_for(void **state)
     assert_false(proc_is_dying(&id));
     assert_false(proc_is_stuck(&id));
     assert_int_equal(proc_terminate(&id, 0, 0, patience()), -EBUSY);
-    assert_true(proc_is_dying(&id)); /* it will never run again */
+    assert_true(proc_is_dying(&id)); /* It will never run again. */
     assert_int_equal(proc_kill(&id, deadline_in(0)), 0);
     assert_int_equal(proc_terminate(&id, 0, PATIENCE_MS, patience()), -EBUSY);
     assert_true(freezer_write("freezer.state", "THAWED"));
@@ -270,7 +273,7 @@ static void one_that_no_signal_ends_is_not_waited_for(void **state)
     assert_false(proc_is_stuck(&id));
 }
 
-/* 0: it has none yet. */
+/* Returns the ID of the second thread, or 0 if there is none yet. */
 static pid_t second_thread(pid_t pid)
 {
     cleanup_free char *path = xasprintf("/proc/%d/task", pid);
@@ -285,19 +288,19 @@ static pid_t second_thread(pid_t pid)
     return found;
 }
 
-/* Its first thread has ended, another waits for the disk. */
-static void one_with_a_thread_that_no_signal_ends_is_stuck(void **state)
+/* The main thread has exited, and another one is blocked as if on a disk. */
+static void process_with_an_unkillable_thread_is_stuck(void **state)
 {
     struct proc_id id;
     pthread_t thread;
-    int ends[2];
+    int pipe_fds[2];
     pid_t pid, tid;
 
-    assert_int_equal(pipe(ends), 0);
+    assert_int_equal(pipe(pipe_fds), 0);
     pid = fork();
     if (pid == 0) {
         scratch_forget();
-        if (pthread_create(&thread, NULL, end_with_pipe, &ends[0]))
+        if (pthread_create(&thread, NULL, exit_on_pipe_close, &pipe_fds[0]))
             _exit(1);
         for (;;)
             pause();
@@ -308,11 +311,11 @@ static void one_with_a_thread_that_no_signal_ends_is_stuck(void **state)
     assert_int_equal(proc_terminate(&id, 0, 0, patience()), -EBUSY);
     assert_true(freezer_write("freezer.state", "THAWED"));
     assert_int_equal(reap(pid), SIGKILL);
-    close(ends[0]);
-    close(ends[1]);
+    close(pipe_fds[0]);
+    close(pipe_fds[1]);
 }
 
-static void name_cannot_forge_the_numbers(void **state)
+static void command_name_cannot_forge_stat_fields(void **state)
 {
     cleanup_free char *path = sleep_copy("a) Z 1 (b");
     const char *const argv[] = {path, "1000", NULL};
@@ -326,7 +329,7 @@ static void name_cannot_forge_the_numbers(void **state)
     server_kill(other);
 }
 
-static void program_is_known_through_links_and_after_an_upgrade(void **state)
+static void executable_is_recognized_through_links_and_upgrades(void **state)
 {
     cleanup_free char *path = sleep_copy("server"), *link = scratch_path("link");
     cleanup_free char *second = NULL;
@@ -341,15 +344,15 @@ static void program_is_known_through_links_and_after_an_upgrade(void **state)
     assert_int_equal(unlink(path), 0);
     assert_int_equal(proc_identify(pid, &now), 0);
     assert_string_equal(now.exe, id.exe);
-    assert_true(proc_runs_binary(&now, path)); /* removed */
+    assert_true(proc_runs_binary(&now, path)); /* The executable was removed. */
     second = sleep_copy("server");
-    assert_true(proc_runs_binary(&now, link)); /* replaced */
+    assert_true(proc_runs_binary(&now, link)); /* The executable was replaced. */
     assert_int_equal(proc_check(&id), PROC_ALIVE);
     assert_int_equal(proc_check(&now), PROC_ALIVE);
     server_kill(pid);
 }
 
-static void record_is_read_as_it_was_written(void **state)
+static void saved_identity_round_trips(void **state)
 {
     cleanup_free char *path = scratch_path("process");
     struct proc_id id = {.pid = 4711, .start_ticks = UINT64_MAX, .exe = "/opt/a b/redis"};
@@ -370,7 +373,7 @@ static void record_is_read_as_it_was_written(void **state)
     assert_string_equal(read.exe, "");
 }
 
-static void record_that_is_none_is_refused(void **state)
+static void malformed_identity_is_rejected(void **state)
 {
     static const char *const bad[] = {"",          "\n",          "4711\n",
                                       "4711 12\n", "x 1 /a\n",    "0 1 /a\n",
@@ -381,11 +384,11 @@ static void record_that_is_none_is_refused(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
         assert_int_equal(file_write_atomic(path, bad[i], 0600), 0);
         if (proc_load(path, &read) != -EINVAL)
-            fail_msg("taken for a record: \"%s\"", bad[i]);
+            fail_msg("accepted as a record: \"%s\"", bad[i]);
     }
 }
 
-static void wait_ends_with_the_process_or_the_deadline(void **state)
+static void wait_returns_on_exit_or_deadline(void **state)
 {
     struct proc_id id;
     pid_t pid = spawn_sleep(&id);
@@ -398,7 +401,7 @@ static void wait_ends_with_the_process_or_the_deadline(void **state)
     assert_int_equal(proc_wait_gone(&id, patience()), 0);
 }
 
-static void end_begins_with_the_milder_signal(void **state)
+static void terminate_sends_the_given_signal_first(void **state)
 {
     struct proc_id id;
     pid_t pid = spawn_sleep(&id);
@@ -407,7 +410,7 @@ static void end_begins_with_the_milder_signal(void **state)
     assert_int_equal(reap(pid), SIGINT);
 }
 
-static void end_comes_to_one_that_will_not_or_cannot(void **state)
+static void terminate_escalates_to_sigkill(void **state)
 {
     const char *const deaf[] = {"sh", "-c", "trap '' TERM; exec /bin/sleep 1000", NULL};
     struct proc_id id;
@@ -420,15 +423,16 @@ static void end_comes_to_one_that_will_not_or_cannot(void **state)
     assert_int_equal(proc_terminate(&id, SIGTERM, 20, patience()), 0);
     assert_int_equal(reap(pid), SIGKILL);
     pid = spawn_sleep(&id);
-    assert_int_equal(proc_terminate(&id, 0, 20, patience()), 0); /* told by other means, in vain */
+    /* The process ignored a shutdown request that was sent by other means. */
+    assert_int_equal(proc_terminate(&id, 0, 20, patience()), 0);
     assert_int_equal(reap(pid), SIGKILL);
 }
 
-static void end_is_tried_at_the_deadline_too(void **state)
+static void terminate_kills_even_after_the_deadline(void **state)
 {
     struct proc_id id;
 
-    for (int i = 0; i < 10; i++) { /* a killed process needs a moment to be gone */
+    for (int i = 0; i < 10; i++) { /* A killed process takes a moment to disappear. */
         pid_t pid = spawn_sleep(&id);
 
         assert_int_equal(proc_terminate(&id, 0, 1000, deadline_in(0)), 0);
@@ -436,8 +440,8 @@ static void end_is_tried_at_the_deadline_too(void **state)
     }
 }
 
-/* From here on the kernel does not know that call. False: it has no seccomp either. */
-static bool kernel_without(int call)
+/* Makes a system call fail with ENOSYS from now on. Returns false if seccomp is unavailable. */
+static bool disable_syscall(int call)
 {
     struct sock_filter filter[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
@@ -452,8 +456,8 @@ static bool kernel_without(int call)
            syscall(call, -1, 0, NULL, 0) == -1 && errno == ENOSYS;
 }
 
-/* A process is waited for and ended where the kernel lacks that call. */
-static void ended_without(int call)
+/* Checks that waiting and terminating work without the given system call. */
+static void assert_terminates_without(int call)
 {
     struct proc_id id;
     pid_t pid = spawn_sleep(&id), old;
@@ -462,7 +466,7 @@ static void ended_without(int call)
     old = fork();
     if (old == 0) {
         scratch_forget();
-        if (!kernel_without(call))
+        if (!disable_syscall(call))
             _exit(77);
         if (proc_wait_gone(&id, deadline_in(20)) != -ETIMEDOUT)
             _exit(1);
@@ -480,17 +484,17 @@ static void ended_without(int call)
     assert_int_equal(WEXITSTATUS(status), 0);
 }
 
-static void without_pidfd_the_same_holds(void **state)
+static void terminate_works_without_pidfd_open(void **state)
 {
-    ended_without(SYS_pidfd_open); /* valgrind 3.19 */
+    assert_terminates_without(SYS_pidfd_open); /* As under valgrind 3.19. */
 }
 
-static void handle_that_takes_no_signal_does_too(void **state)
+static void terminate_works_without_pidfd_send_signal(void **state)
 {
-    ended_without(SYS_pidfd_send_signal); /* valgrind 3.24 */
+    assert_terminates_without(SYS_pidfd_send_signal); /* As under valgrind 3.24. */
 }
 
-static void redis_server_is_known_by_its_link(void **state)
+static void redis_server_is_recognized_through_its_link(void **state)
 {
     cleanup_free char *socket = scratch_path("redis.sock"), *name = program_name("redis-server");
     cleanup_free char *program = xasprintf("/usr/bin/%s", name);
@@ -507,24 +511,24 @@ static void redis_server_is_known_by_its_link(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(identity_is_pid_start_and_program),
+        cmocka_unit_test(identity_is_pid_start_time_and_executable),
         cmocka_unit_test(zombie_is_gone),
-        cmocka_unit_test(one_whose_first_thread_has_ended_is_gone_with_the_last),
-        cmocka_unit_test(one_that_ends_slowly_is_dying_until_it_is_gone),
-        cmocka_unit_test(kill_does_not_wait_for_the_memory),
-        cmocka_unit_test_teardown(one_that_no_signal_ends_is_not_waited_for, freezer_remove),
-        cmocka_unit_test_teardown(one_with_a_thread_that_no_signal_ends_is_stuck, freezer_remove),
-        cmocka_unit_test_setup(name_cannot_forge_the_numbers, scratch_empty),
-        cmocka_unit_test_setup(program_is_known_through_links_and_after_an_upgrade, scratch_empty),
-        cmocka_unit_test_setup(record_is_read_as_it_was_written, scratch_empty),
-        cmocka_unit_test_setup(record_that_is_none_is_refused, scratch_empty),
-        cmocka_unit_test(wait_ends_with_the_process_or_the_deadline),
-        cmocka_unit_test(end_begins_with_the_milder_signal),
-        cmocka_unit_test(end_comes_to_one_that_will_not_or_cannot),
-        cmocka_unit_test(end_is_tried_at_the_deadline_too),
-        cmocka_unit_test(without_pidfd_the_same_holds),
-        cmocka_unit_test(handle_that_takes_no_signal_does_too),
-        cmocka_unit_test_setup(redis_server_is_known_by_its_link, scratch_empty),
+        cmocka_unit_test(process_is_gone_only_with_its_last_thread),
+        cmocka_unit_test(slowly_exiting_process_is_dying_until_gone),
+        cmocka_unit_test(kill_does_not_wait_for_memory_release),
+        cmocka_unit_test_teardown(unkillable_process_is_not_waited_for, freezer_remove),
+        cmocka_unit_test_teardown(process_with_an_unkillable_thread_is_stuck, freezer_remove),
+        cmocka_unit_test_setup(command_name_cannot_forge_stat_fields, scratch_empty),
+        cmocka_unit_test_setup(executable_is_recognized_through_links_and_upgrades, scratch_empty),
+        cmocka_unit_test_setup(saved_identity_round_trips, scratch_empty),
+        cmocka_unit_test_setup(malformed_identity_is_rejected, scratch_empty),
+        cmocka_unit_test(wait_returns_on_exit_or_deadline),
+        cmocka_unit_test(terminate_sends_the_given_signal_first),
+        cmocka_unit_test(terminate_escalates_to_sigkill),
+        cmocka_unit_test(terminate_kills_even_after_the_deadline),
+        cmocka_unit_test(terminate_works_without_pidfd_open),
+        cmocka_unit_test(terminate_works_without_pidfd_send_signal),
+        cmocka_unit_test_setup(redis_server_is_recognized_through_its_link, scratch_empty),
     };
 
     return cmocka_run_group_tests_name("proc", tests, scratch_make, scratch_remove);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Processes started as daemons: what they get of ours and what they do not, and why a start failed.
+ * Tests what a daemon inherits and what it does not, and how a failed start is reported.
  */
 #include "lib/process/proc.h"
 
@@ -15,7 +15,7 @@
 
 #include "server_run.h"
 
-/* A file of /proc/PID with blanks for its NULs. Caller frees. */
+/* Reads a file in /proc/PID, with NULs replaced by spaces. The caller frees the result. */
 static char *proc_text(pid_t pid, const char *name)
 {
     cleanup_free char *path = xasprintf("/proc/%d/%s", pid, name);
@@ -37,7 +37,7 @@ static char *proc_link(pid_t pid, const char *name)
     return realpath(path, NULL);
 }
 
-/* Not below us, so that nobody else ends it where a test fails half way. */
+/* The daemon is not our child, so the teardown must kill it if a test fails halfway. */
 static struct proc_id started;
 
 static int start(const struct proc_spec *spec, struct proc_id *id)
@@ -48,13 +48,13 @@ static int start(const struct proc_spec *spec, struct proc_id *id)
     return rc;
 }
 
-static int end_started(void **state)
+static int kill_started(void **state)
 {
     return started.pid ? proc_terminate(&started, SIGKILL, 0, patience()) : 0;
 }
 
-/* valgrind keeps the soft limit to itself. */
-static bool kernel_hears_of_limits(void)
+/* valgrind emulates the soft limit instead of passing it to the kernel. */
+static bool limits_reach_the_kernel(void)
 {
     struct rlimit before, limit;
     cleanup_free char *text = NULL;
@@ -68,13 +68,13 @@ static bool kernel_hears_of_limits(void)
     return strstr(text, "Max open files            98 ");
 }
 
-static void started_server_stands_alone(void **state)
+static void daemon_is_fully_detached(void **state)
 {
     const char *const argv[] = {"/bin/sleep", "1000", NULL};
     struct proc_spec spec = {.argv = argv};
     cleanup_free char *input = NULL, *output = NULL, *cwd = NULL, *status = NULL;
     cleanup_close int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
-    int leak = dup2(null, 77); /* which is open on exec */
+    int leak = dup2(null, 77); /* This descriptor is not close-on-exec. */
     struct proc_id id;
     sigset_t blocked;
     const char *ignored;
@@ -86,9 +86,9 @@ static void started_server_stands_alone(void **state)
     assert_int_equal(start(&spec, &id), 0);
     sigprocmask(SIG_UNBLOCK, &blocked, NULL);
     close(leak);
-    assert_true(proc_runs_binary(&id, "/bin/sleep")); /* at once: exec has happened */
+    assert_true(proc_runs_binary(&id, "/bin/sleep")); /* exec has already happened. */
     assert_int_equal(proc_check(&id), PROC_ALIVE);
-    assert_int_equal(waitpid(id.pid, NULL, WNOHANG), -1); /* not our child */
+    assert_int_equal(waitpid(id.pid, NULL, WNOHANG), -1); /* It is not our child. */
     assert_int_not_equal(getsid(id.pid), getsid(0));
     input = proc_link(id.pid, "fd/0");
     output = proc_link(id.pid, "fd/2");
@@ -101,11 +101,14 @@ static void started_server_stands_alone(void **state)
     assert_non_null(strstr(status, "SigBlk:\t0000000000000000"));
     ignored = strstr(status, "SigIgn:\t");
     assert_non_null(ignored);
-    /* 32 and 33 are glibc's own: make leaves them ignored, and no program can change that. */
+    /*
+     * Signals 32 and 33 are internal to glibc. make leaves them ignored, and no program can change
+     * that.
+     */
     assert_int_equal(strtoull(ignored + strlen("SigIgn:\t"), NULL, 16) & ~0x180000000ULL, 0);
 }
 
-/* The kernel shows an empty one until it has finished the exec. */
+/* The kernel reports an empty environment until exec has finished. */
 static bool has_environment(pid_t pid)
 {
     cleanup_free char *environment = proc_text(pid, "environ");
@@ -113,7 +116,7 @@ static bool has_environment(pid_t pid)
     return *environment;
 }
 
-static void environment_is_without_the_clusters(void **state)
+static void cluster_variables_are_not_inherited(void **state)
 {
     const char *const argv[] = {"/bin/sleep", "1000", NULL};
     struct proc_spec spec = {.argv = argv};
@@ -138,7 +141,7 @@ static void environment_is_without_the_clusters(void **state)
     assert_non_null(strstr(environment, "OCFX=kept"));
 }
 
-static void directory_log_and_limit_are_as_told(void **state)
+static void directory_log_and_limit_are_applied(void **state)
 {
     cleanup_free char *log = scratch_path("server.log");
     const char *const argv[] = {"/bin/sh", "-c", "echo out; echo err >&2; exec /bin/sleep 1000",
@@ -150,17 +153,17 @@ static void directory_log_and_limit_are_as_told(void **state)
     assert_int_equal(file_write_atomic(log, "before\n", 0600), 0);
     assert_int_equal(start(&spec, &id), 0);
     wait_for(proc_identify(id.pid, &id) == 0 && proc_runs_binary(&id, "/bin/sleep"));
-    started = id; /* which exec has made another */
+    started = id; /* exec has changed its executable. */
     cwd = proc_link(id.pid, "cwd");
     limits = proc_text(id.pid, "limits");
     text = scratch_text("server.log");
     assert_string_equal(cwd, scratch_dir);
-    if (kernel_hears_of_limits())
+    if (limits_reach_the_kernel())
         assert_non_null(strstr(limits, "Max open files            99 "));
     assert_string_equal(text, "before\nout\nerr\n");
 }
 
-static void limit_above_the_allowed_one_is_no_failure(void **state)
+static void excessive_limit_is_not_an_error(void **state)
 {
     const char *const argv[] = {"/bin/sleep", "1000", NULL};
     struct proc_spec spec = {.argv = argv, .nofile = UINT64_MAX - 1};
@@ -169,7 +172,7 @@ static void limit_above_the_allowed_one_is_no_failure(void **state)
     assert_int_equal(start(&spec, &id), 0);
 }
 
-static void start_tells_why_it_failed(void **state)
+static void start_reports_the_cause_of_failure(void **state)
 {
     cleanup_free char *no_log = scratch_path("absent/log");
     const char *const absent[] = {"/nonexistent/redis-server", NULL};
@@ -187,10 +190,10 @@ static void start_tells_why_it_failed(void **state)
     assert_int_equal(start(&(struct proc_spec){.argv = sleep, .log_path = no_log}, &id), -ENOENT);
     assert_int_equal(
         start(&(struct proc_spec){.argv = sleep, .user = "redis-ha-no-such-user"}, &id), -ENOENT);
-    assert_int_equal(waitpid(-1, NULL, WNOHANG), -1); /* nothing is left below us */
+    assert_int_equal(waitpid(-1, NULL, WNOHANG), -1); /* No child process is left. */
 }
 
-static void server_that_ends_at_once_is_told(void **state)
+static void immediate_exit_is_reported(void **state)
 {
     const char *const argv[] = {"/bin/true", NULL};
     struct proc_id id;
@@ -199,7 +202,7 @@ static void server_that_ends_at_once_is_told(void **state)
     assert_true(rc == -ESRCH || (rc == 0 && proc_wait_gone(&id, patience()) == 0));
 }
 
-static void another_user_is_taken_with_all_groups(void **state)
+static void user_switch_includes_all_groups(void **state)
 {
     const char *const argv[] = {"/bin/sleep", "1000", NULL};
     cleanup_free char *status = NULL, *uids = NULL, *gids = NULL, *groups = NULL;
@@ -225,7 +228,7 @@ static void another_user_is_taken_with_all_groups(void **state)
     assert_true(proc_runs_binary(&id, "/bin/sleep"));
 }
 
-static void root_keeps_what_it_needs(void **state)
+static void root_keeps_only_requested_capabilities(void **state)
 {
     const char *const argv[] = {"/bin/sleep", "1000", NULL};
     cleanup_free char *status = NULL;
@@ -239,7 +242,7 @@ static void root_keeps_what_it_needs(void **state)
     assert_non_null(strstr(status, "CapBnd:\t0000000000000020"));
 }
 
-static void only_root_may_start_as_another(void **state)
+static void only_root_can_switch_user(void **state)
 {
     const char *const argv[] = {"/bin/sleep", "1000", NULL};
     pid_t pid;
@@ -265,16 +268,17 @@ static void only_root_may_start_as_another(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(started_server_stands_alone, end_started),
-        cmocka_unit_test_teardown(environment_is_without_the_clusters, end_started),
-        cmocka_unit_test_setup_teardown(directory_log_and_limit_are_as_told, scratch_empty,
-                                        end_started),
-        cmocka_unit_test_teardown(limit_above_the_allowed_one_is_no_failure, end_started),
-        cmocka_unit_test_setup_teardown(start_tells_why_it_failed, scratch_empty, end_started),
-        cmocka_unit_test_teardown(server_that_ends_at_once_is_told, end_started),
-        cmocka_unit_test_teardown(another_user_is_taken_with_all_groups, end_started),
-        cmocka_unit_test_teardown(root_keeps_what_it_needs, end_started),
-        cmocka_unit_test(only_root_may_start_as_another),
+        cmocka_unit_test_teardown(daemon_is_fully_detached, kill_started),
+        cmocka_unit_test_teardown(cluster_variables_are_not_inherited, kill_started),
+        cmocka_unit_test_setup_teardown(directory_log_and_limit_are_applied, scratch_empty,
+                                        kill_started),
+        cmocka_unit_test_teardown(excessive_limit_is_not_an_error, kill_started),
+        cmocka_unit_test_setup_teardown(start_reports_the_cause_of_failure, scratch_empty,
+                                        kill_started),
+        cmocka_unit_test_teardown(immediate_exit_is_reported, kill_started),
+        cmocka_unit_test_teardown(user_switch_includes_all_groups, kill_started),
+        cmocka_unit_test_teardown(root_keeps_only_requested_capabilities, kill_started),
+        cmocka_unit_test(only_root_can_switch_user),
     };
 
     return cmocka_run_group_tests_name("proc_start", tests, scratch_make, scratch_remove);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The connection on the loop: its opening and its end, commands and published messages, and answers
- * that no Redis gives. A real server on a unix socket, or a peer that says all at once. What
- * happens is noted in one line, in order; a timer ends a loop that nobody stopped.
+ * Tests the asynchronous client: connecting, closing, commands and malformed replies. The peer is a
+ * real server on a Unix socket, or a fake one that sends everything at once. Events are recorded in
+ * order in one string, and a timer fails a test whose loop is never stopped.
  */
 #include "lib/redis/async.h"
 
@@ -15,7 +15,7 @@
 #include "server_run.h"
 
 #define GUARD_MS 60000
-#define LONG_MS  50000 /* a deadline that is not to pass */
+#define LONG_MS  50000 /* A timeout that is never reached. */
 #define PASSWORD "secret-of-the-test"
 
 static struct loop *loop;
@@ -25,34 +25,34 @@ static pid_t server;
 static char *socket_path;
 
 static struct {
-    char text[256]; /* what happened, in order */
+    char text[256]; /* The events so far, in order. */
     int down_rc;
     char down_text[128];
     bool stop_on_up, stop_on_down, free_on_up, free_on_down;
 } seen;
 
-static void note(const char *what)
+static void record(const char *what)
 {
     strncat(seen.text, what, sizeof(seen.text) - strlen(seen.text) - 1);
 }
 
-static void guard_passed(void *data)
+static void on_guard_timeout(void *data)
 {
     fail_msg("the loop was not stopped; so far: %s", seen.text);
 }
 
-static void came_up(void *data)
+static void on_up(void *data)
 {
-    note("up ");
+    record("up ");
     if (seen.free_on_up)
         redis_async_free(steal_pointer(&connection));
     if (seen.stop_on_up)
         loop_stop(loop);
 }
 
-static void went_down(void *data, int rc, const char *text)
+static void on_down(void *data, int rc, const char *text)
 {
-    note("down ");
+    record("down ");
     seen.down_rc = rc;
     snprintf(seen.down_text, sizeof(seen.down_text), "%s", text);
     if (seen.free_on_down)
@@ -61,16 +61,16 @@ static void went_down(void *data, int rc, const char *text)
         loop_stop(loop);
 }
 
-static const struct redis_async_events events = {came_up, went_down};
+static const struct redis_async_events events = {on_up, on_down};
 
 /* --- server --- */
 
-static void server_begin(void)
+static void start_server(void)
 {
     server = redis_spawn(socket_path, "--requirepass", PASSWORD, NULL);
 }
 
-static void server_end(void)
+static void stop_server(void)
 {
     if (server > 0)
         server_kill(server);
@@ -79,38 +79,38 @@ static void server_end(void)
 
 static void server_restart(void)
 {
-    server_end();
-    server_begin();
+    stop_server();
+    start_server();
 }
 
-static int all_begin(void **state)
+static int group_set_up(void **state)
 {
     if (scratch_make(state))
         return -1;
-    signal(SIGPIPE, SIG_IGN); /* as ocf_main does: hiredis writes to sockets that are gone */
+    signal(SIGPIPE, SIG_IGN); /* ocf_main() does the same. */
     socket_path = scratch_path("socket");
-    server_begin();
+    start_server();
     return 0;
 }
 
-static int all_end(void **state)
+static int group_tear_down(void **state)
 {
-    server_end();
+    stop_server();
     free(socket_path);
     return scratch_remove(state);
 }
 
-static int test_begin(void **state)
+static int set_up(void **state)
 {
     memset(&seen, 0, sizeof(seen));
     if (!loop)
         loop = loop_new();
-    guard = loop_timer_new(loop, guard_passed, NULL);
+    guard = loop_timer_new(loop, on_guard_timeout, NULL);
     loop_timer_start(guard, GUARD_MS);
     return 0;
 }
 
-static int test_end(void **state)
+static int tear_down(void **state)
 {
     if (server > 0)
         kill(server, SIGCONT);
@@ -119,7 +119,7 @@ static int test_end(void **state)
     return 0;
 }
 
-#define ASYNC_TEST(f) cmocka_unit_test_setup_teardown(f, test_begin, test_end)
+#define ASYNC_TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
 /* --- connection --- */
 
@@ -141,44 +141,48 @@ static void open_and_wait(void)
 
 /* --- commands --- */
 
-/* Notes what the answer was, then does what `data` says: "." goes on, "!" stops, "x" frees too. */
-static void answered(void *data, const struct redis_reply *answer)
+/*
+ * Records the reply and then acts on `data`: "." continues, "!" stops the loop, and "x" also frees
+ * the connection.
+ */
+static void on_reply(void *data, const struct redis_reply *reply)
 {
     char line[64];
     const char *what = data;
 
-    if (answer->rc)
-        snprintf(line, sizeof(line), "%d%.8s ", answer->rc, answer->text ? answer->text : "");
-    else if (answer->words->count > 1)
-        snprintf(line, sizeof(line), "[%zu %s] ", answer->words->count, answer->text);
+    if (reply->rc)
+        snprintf(line, sizeof(line), "%d%.8s ", reply->rc, reply->text ? reply->text : "");
+    else if (reply->words->count > 1)
+        snprintf(line, sizeof(line), "[%zu %s] ", reply->words->count, reply->text);
     else
-        snprintf(line, sizeof(line), "%.40s ", answer->text ? answer->text : "nil");
-    note(line);
+        snprintf(line, sizeof(line), "%.40s ", reply->text ? reply->text : "nil");
+    record(line);
     if (*what == 'x')
         redis_async_free(steal_pointer(&connection));
     if (*what != '.')
         loop_stop(loop);
 }
 
-static int ask(const char *what, int64_t deadline_ms, const char *a, const char *b, const char *c)
+static int send_command(const char *what, int64_t deadline_ms, const char *a, const char *b,
+                        const char *c)
 {
-    return redis_async_command_args(connection, deadline_ms, answered, (void *)what, a, b, c, NULL);
+    return redis_async_command_args(connection, deadline_ms, on_reply, (void *)what, a, b, c, NULL);
 }
 
 /* --- opening --- */
 
-static void a_connection_has_a_deadline(void **state)
+static void connecting_times_out(void **state)
 {
     seen.stop_on_down = true;
-    server_freeze(server); /* the kernel accepts; the greeting has no answer */
+    server_freeze(server); /* The kernel accepts the connection, but the greeting gets no reply. */
     open_with(PASSWORD, 50);
-    assert_int_equal(ask(".", LONG_MS, "PING", NULL, NULL), -ENOTCONN);
+    assert_int_equal(send_command(".", LONG_MS, "PING", NULL, NULL), -ENOTCONN);
     loop_run(loop);
     assert_string_equal(seen.text, "down ");
     assert_int_equal(seen.down_rc, -ETIMEDOUT);
 }
 
-static void a_wrong_password_is_refused_and_not_told(void **state)
+static void wrong_password_is_rejected_and_not_leaked(void **state)
 {
     seen.stop_on_down = true;
     open_with("wrong-" PASSWORD, LONG_MS);
@@ -192,8 +196,11 @@ static void a_wrong_password_is_refused_and_not_told(void **state)
     assert_int_equal(seen.down_rc, -EACCES);
 }
 
-/* At once, and with the reason, unless it had closed the connection before our first word. */
-static void no_connection_left_is_told(void **state)
+/*
+ * The refusal is reported immediately, with the reason unless the server closed the connection
+ * before our first command.
+ */
+static void maxclients_is_reported(void **state)
 {
     const struct redis_endpoint endpoint = {.unix_path = socket_path, .password = PASSWORD};
     struct deadline deadline = deadline_in(GUARD_MS);
@@ -214,7 +221,7 @@ static void no_connection_left_is_told(void **state)
         redis_command_args(client, deadline, NULL, "CONFIG", "SET", "maxclients", "100", NULL), 0);
 }
 
-static void nobody_there_is_told_from_the_loop(void **state)
+static void missing_server_is_reported_asynchronously(void **state)
 {
     const struct redis_endpoint none = {.unix_path = "/nonexistent/socket"};
     const struct redis_endpoint refused = {.host = "127.0.0.1", .port = 1};
@@ -233,8 +240,8 @@ static void nobody_there_is_told_from_the_loop(void **state)
     assert_null(connection);
 }
 
-/* The kernel counts a socket as that of whose rights its maker had. */
-static void another_users_server_is_sent_nothing(void **state)
+/* A socket belongs to the file system user ID of the thread that created it. */
+static void nothing_is_sent_to_another_users_server(void **state)
 {
     const struct privileges nobody = {.uid = 65534, .gid = 65534}, ours = {.uid = 1, .gid = 1};
     const struct redis_endpoint endpoint = {
@@ -260,74 +267,77 @@ static void another_users_server_is_sent_nothing(void **state)
     assert_int_equal(recv(theirs, &byte, 1, 0), 0);
 }
 
-/* --- ends --- */
+/* --- closing --- */
 
-static void an_end_is_told_after_what_was_asked(void **state)
+static void disconnect_is_reported_after_pending_commands(void **state)
 {
     open_and_wait();
     seen.stop_on_down = true;
-    assert_int_equal(ask(".", LONG_MS, "CLIENT", "KILL", "TYPE"), 0); /* an error, and on */
+    /* An error reply does not close the connection. */
+    assert_int_equal(send_command(".", LONG_MS, "CLIENT", "KILL", "TYPE"), 0);
     server_freeze(server);
-    assert_int_equal(ask(".", LONG_MS, "PING", NULL, NULL), 0);
-    assert_int_equal(ask(".", LONG_MS, "PING", NULL, NULL), 0);
+    assert_int_equal(send_command(".", LONG_MS, "PING", NULL, NULL), 0);
+    assert_int_equal(send_command(".", LONG_MS, "PING", NULL, NULL), 0);
     kill(server, SIGKILL);
     loop_run(loop);
     assert_non_null(strstr(seen.text, "-104 -104 down "));
     assert_int_equal(seen.down_rc, -ECONNRESET);
-    assert_int_equal(ask(".", LONG_MS, "PING", NULL, NULL), -ENOTCONN);
+    assert_int_equal(send_command(".", LONG_MS, "PING", NULL, NULL), -ENOTCONN);
     server_restart();
 }
 
-static void what_is_no_redis_is_told(void **state)
+static void non_redis_peer_is_reported(void **state)
 {
     cleanup_free char *path = scratch_path("web");
     const struct redis_endpoint endpoint = {.unix_path = path};
     cleanup_close int listener = unix_listen(path);
     cleanup_close int peer = -1;
-    static const char words[] = "HTTP/1.1 400 Bad Request\r\n\r\n";
+    static const char bytes[] = "HTTP/1.1 400 Bad Request\r\n\r\n";
 
     seen.stop_on_down = true;
     assert_int_equal(redis_async_open(loop, &endpoint, LONG_MS, &events, NULL, &connection), 0);
     peer = accept(listener, NULL, NULL);
-    assert_int_equal(write(peer, words, sizeof(words) - 1), sizeof(words) - 1);
+    assert_int_equal(write(peer, bytes, sizeof(bytes) - 1), sizeof(bytes) - 1);
     loop_run(loop);
     assert_int_equal(seen.down_rc, -EPROTO);
 }
 
-static void the_owner_frees_wherever_it_may(void **state)
+static void connection_can_be_freed_in_any_callback(void **state)
 {
     open_and_wait();
-    assert_int_equal(ask("x", LONG_MS, "PING", NULL, NULL), 0); /* in an answer, one behind it */
-    assert_int_equal(ask(".", LONG_MS, "PING", NULL, NULL), 0);
+    /* Free it in a reply callback, with another command pending. */
+    assert_int_equal(send_command("x", LONG_MS, "PING", NULL, NULL), 0);
+    assert_int_equal(send_command(".", LONG_MS, "PING", NULL, NULL), 0);
     loop_run(loop);
     assert_string_equal(seen.text, "PONG ");
 
     seen.text[0] = '\0';
     open_and_wait();
     server_freeze(server);
-    assert_int_equal(ask("x", 10, "PING", NULL, NULL), 0); /* at a deadline, one behind it */
-    assert_int_equal(ask(".", 10, "PING", NULL, NULL), 0);
+    /* Free it on a timeout, with another command pending. */
+    assert_int_equal(send_command("x", 10, "PING", NULL, NULL), 0);
+    assert_int_equal(send_command(".", 10, "PING", NULL, NULL), 0);
     loop_run(loop);
     assert_string_equal(seen.text, "-110 ");
     kill(server, SIGCONT);
 
     seen.text[0] = '\0';
     seen.free_on_up = true;
-    open_with(PASSWORD, LONG_MS); /* as soon as it is up */
+    open_with(PASSWORD, LONG_MS); /* Free it in the `up` callback. */
     loop_run(loop);
     assert_string_equal(seen.text, "up ");
     assert_null(connection);
 
-    open_with(PASSWORD, LONG_MS); /* before anything happened */
+    open_with(PASSWORD, LONG_MS); /* Free it before any event. */
     redis_async_free(steal_pointer(&connection));
 }
 
-static void the_owner_frees_while_the_server_ends(void **state)
+static void connection_can_be_freed_during_disconnect(void **state)
 {
     open_and_wait();
     server_freeze(server);
-    assert_int_equal(ask("x", LONG_MS, "PING", NULL, NULL), 0);
-    assert_int_equal(ask(".", LONG_MS, "PING", NULL, NULL), 0);
+    assert_int_equal(send_command("x", LONG_MS, "PING", NULL, NULL), 0);
+    assert_int_equal(send_command(".", LONG_MS, "PING", NULL, NULL), 0);
     kill(server, SIGKILL);
     loop_run(loop);
     assert_string_equal(seen.text, "-104 ");
@@ -336,95 +346,98 @@ static void the_owner_frees_while_the_server_ends(void **state)
 
 /* --- commands --- */
 
-static void answers_come_in_order(void **state)
+static void replies_arrive_in_order(void **state)
 {
     open_and_wait();
-    assert_int_equal(ask(".", LONG_MS, "SET", "k", "v w"), 0);
-    assert_int_equal(ask(".", LONG_MS, "GET", "k", NULL), 0);
-    assert_int_equal(ask(".", LONG_MS, "GET", "none", NULL), 0);
-    assert_int_equal(ask(".", LONG_MS, "RPUSH", "l", "x"), 0);
-    assert_int_equal(ask(".", LONG_MS, "NONSENSE", "a", NULL), 0);
+    assert_int_equal(send_command(".", LONG_MS, "SET", "k", "v w"), 0);
+    assert_int_equal(send_command(".", LONG_MS, "GET", "k", NULL), 0);
+    assert_int_equal(send_command(".", LONG_MS, "GET", "none", NULL), 0);
+    assert_int_equal(send_command(".", LONG_MS, "RPUSH", "l", "x"), 0);
+    assert_int_equal(send_command(".", LONG_MS, "NONSENSE", "a", NULL), 0);
     assert_int_equal(redis_async_command_args(connection, LONG_MS, NULL, NULL, "PING", NULL), 0);
-    assert_int_equal(ask("!", LONG_MS, "CONFIG", "GET", "save"), 0);
+    assert_int_equal(send_command("!", LONG_MS, "CONFIG", "GET", "save"), 0);
     loop_run(loop);
     assert_string_equal(seen.text, "OK v w nil 1 -121ERR unkn [2 save] ");
 }
 
-static void what_is_pending_is_bounded(void **state)
+static void pending_commands_are_limited(void **state)
 {
     int count = 0;
 
     open_and_wait();
-    while (ask(".", LONG_MS, "PING", NULL, NULL) == 0)
+    while (send_command(".", LONG_MS, "PING", NULL, NULL) == 0)
         count++;
     assert_int_equal(count, REDIS_ASYNC_PENDING_MAX);
-    assert_int_equal(ask(".", LONG_MS, "PING", NULL, NULL), -EBUSY);
+    assert_int_equal(send_command(".", LONG_MS, "PING", NULL, NULL), -EBUSY);
 }
 
-/* A stopped server: deadlines pass one by one; once it runs, late answers go to nobody, and what is
- * asked then gets its own answer, not one of theirs. */
-static void a_hang_is_told_by_deadlines(void **state)
+/*
+ * While the server is stopped, commands time out one by one. After it resumes, their late replies
+ * are discarded, and a new command gets its own reply.
+ */
+static void hung_server_causes_timeouts(void **state)
 {
     open_and_wait();
     server_freeze(server);
-    assert_int_equal(ask("!", 60, "ECHO", "second", NULL), 0);
-    assert_int_equal(ask("!", 20, "ECHO", "first", NULL), 0);
+    assert_int_equal(send_command("!", 60, "ECHO", "second", NULL), 0);
+    assert_int_equal(send_command("!", 20, "ECHO", "first", NULL), 0);
     while (strlen(seen.text) < strlen("-110 -110 "))
         loop_run(loop);
     assert_string_equal(seen.text, "-110 -110 ");
     seen.text[0] = '\0';
     kill(server, SIGCONT);
-    assert_int_equal(ask("!", LONG_MS, "ECHO", "third", NULL), 0);
+    assert_int_equal(send_command("!", LONG_MS, "ECHO", "third", NULL), 0);
     loop_run(loop);
     assert_string_equal(seen.text, "third ");
 }
 
-/* --- answers that no Redis gives --- */
+/* --- malformed replies --- */
 
 #define GREETED "+PONG\r\n"
 
 static void up(void *data)
 {
-    note("up ");
+    record("up ");
 }
 
-static void listen_to(const char *words)
+static void connect_to_fake_server(const char *bytes)
 {
-    static const struct redis_async_events ends = {up, went_down};
+    static const struct redis_async_events fake_events = {up, on_down};
     cleanup_free char *path = scratch_path("hostile");
     const struct redis_endpoint endpoint = {.unix_path = path};
     cleanup_close int listener = unix_listen(path);
     cleanup_close int peer = -1;
 
     seen.stop_on_down = true;
-    assert_int_equal(redis_async_open(loop, &endpoint, LONG_MS, &ends, NULL, &connection), 0);
+    assert_int_equal(redis_async_open(loop, &endpoint, LONG_MS, &fake_events, NULL, &connection),
+                     0);
     peer = accept(listener, NULL, NULL);
-    assert_int_equal(write(peer, words, strlen(words)), strlen(words));
+    assert_int_equal(write(peer, bytes, strlen(bytes)), strlen(bytes));
     shutdown(peer, SHUT_WR);
     loop_run(loop);
     redis_async_free(steal_pointer(&connection));
     unlink(path);
 }
 
-static void an_answer_to_nothing_ends_the_connection(void **state)
+static void unsolicited_reply_closes_the_connection(void **state)
 {
-    static const char *const answers[] = {"+OK\r\n", ":1\r\n",  "$-1\r\n",     "$1\r\na\r\n",
+    static const char *const replies[] = {"+OK\r\n", ":1\r\n",  "$-1\r\n",     "$1\r\na\r\n",
                                           "*0\r\n",  "*-1\r\n", "*1\r\n:1\r\n"};
 
-    for (size_t i = 0; i < ARRAY_SIZE(answers); i++) {
-        cleanup_free char *words = xasprintf(GREETED "%s", answers[i]);
+    for (size_t i = 0; i < ARRAY_SIZE(replies); i++) {
+        cleanup_free char *bytes = xasprintf(GREETED "%s", replies[i]);
 
         memset(&seen, 0, sizeof(seen));
-        listen_to(words);
+        connect_to_fake_server(bytes);
         assert_string_equal(seen.text, "up down ");
         assert_int_equal(seen.down_rc, -EPROTO);
     }
 }
 
-/* hiredis would take memory for all of them at once. */
-static void a_list_that_is_too_long_ends_the_connection(void **state)
+/* hiredis would allocate all elements up front. */
+static void oversized_array_closes_the_connection(void **state)
 {
-    listen_to("*2147483647\r\n");
+    connect_to_fake_server("*2147483647\r\n");
     assert_string_equal(seen.text, "down ");
     assert_int_equal(seen.down_rc, -EPROTO);
 }
@@ -432,21 +445,21 @@ static void a_list_that_is_too_long_ends_the_connection(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        ASYNC_TEST(a_connection_has_a_deadline),
-        ASYNC_TEST(a_wrong_password_is_refused_and_not_told),
-        ASYNC_TEST(no_connection_left_is_told),
-        ASYNC_TEST(nobody_there_is_told_from_the_loop),
-        ASYNC_TEST(another_users_server_is_sent_nothing),
-        ASYNC_TEST(an_end_is_told_after_what_was_asked),
-        ASYNC_TEST(what_is_no_redis_is_told),
-        ASYNC_TEST(the_owner_frees_wherever_it_may),
-        ASYNC_TEST(the_owner_frees_while_the_server_ends),
-        ASYNC_TEST(answers_come_in_order),
-        ASYNC_TEST(what_is_pending_is_bounded),
-        ASYNC_TEST(a_hang_is_told_by_deadlines),
-        ASYNC_TEST(an_answer_to_nothing_ends_the_connection),
-        ASYNC_TEST(a_list_that_is_too_long_ends_the_connection),
+        ASYNC_TEST(connecting_times_out),
+        ASYNC_TEST(wrong_password_is_rejected_and_not_leaked),
+        ASYNC_TEST(maxclients_is_reported),
+        ASYNC_TEST(missing_server_is_reported_asynchronously),
+        ASYNC_TEST(nothing_is_sent_to_another_users_server),
+        ASYNC_TEST(disconnect_is_reported_after_pending_commands),
+        ASYNC_TEST(non_redis_peer_is_reported),
+        ASYNC_TEST(connection_can_be_freed_in_any_callback),
+        ASYNC_TEST(connection_can_be_freed_during_disconnect),
+        ASYNC_TEST(replies_arrive_in_order),
+        ASYNC_TEST(pending_commands_are_limited),
+        ASYNC_TEST(hung_server_causes_timeouts),
+        ASYNC_TEST(unsolicited_reply_closes_the_connection),
+        ASYNC_TEST(oversized_array_closes_the_connection),
     };
 
-    return cmocka_run_group_tests_name("redis_async", tests, all_begin, all_end);
+    return cmocka_run_group_tests_name("redis_async", tests, group_set_up, group_tear_down);
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The client that waits, against real servers: who lets it in, what they answer, and the classes of
- * their errors.
+ * Tests the blocking client against real servers: authentication, replies and error classes.
  */
 #include "lib/redis/client.h"
 
@@ -25,7 +24,7 @@ static int socket_name(void **state)
     return scratch_empty(state);
 }
 
-static struct redis_client *opened(const struct redis_endpoint *endpoint)
+static struct redis_client *open_client(const struct redis_endpoint *endpoint)
 {
     cleanup_free char *problem = NULL;
     struct redis_client *client;
@@ -37,13 +36,17 @@ static struct redis_client *opened(const struct redis_endpoint *endpoint)
     return client;
 }
 
-static struct redis_client *opened_plain(void)
+static struct redis_client *open_plain_client(void)
 {
-    return opened(&(struct redis_endpoint){.unix_path = redis_sock});
+    return open_client(&(struct redis_endpoint){.unix_path = redis_sock});
 }
 
-/* A connection that is not to be had. Caller frees the problem, which never holds the password. */
-static char *refused(const struct redis_endpoint *endpoint, struct deadline deadline, int expected)
+/*
+ * Asserts that connecting fails. Returns the problem, which must not contain the password and which
+ * the caller frees.
+ */
+static char *open_expecting_failure(const struct redis_endpoint *endpoint, struct deadline deadline,
+                                    int expected)
 {
     struct redis_client *client;
     char *problem;
@@ -55,8 +58,8 @@ static char *refused(const struct redis_endpoint *endpoint, struct deadline dead
     return problem;
 }
 
-static void says(struct redis_client *client, const char *expected, const char *one,
-                 const char *two, const char *three)
+static void assert_reply(struct redis_client *client, const char *expected, const char *one,
+                         const char *two, const char *three)
 {
     cleanup_strlist struct strlist reply = {0};
     cleanup_free char *text = NULL;
@@ -69,8 +72,8 @@ static void says(struct redis_client *client, const char *expected, const char *
     assert_string_equal(redis_client_error_text(client), "");
 }
 
-static void fails(struct redis_client *client, enum redis_error error, const char *begin,
-                  const char *one, const char *two)
+static void assert_error(struct redis_client *client, enum redis_error error, const char *begin,
+                         const char *one, const char *two)
 {
     cleanup_strlist struct strlist reply = {0};
 
@@ -80,7 +83,7 @@ static void fails(struct redis_client *client, enum redis_error error, const cha
     assert_memory_equal(redis_client_error_text(client), begin, strlen(begin));
 }
 
-static int socket_forget(void **state)
+static int remove_socket(void **state)
 {
     free(steal_pointer(&redis_sock));
     return scratch_remove(state);
@@ -94,78 +97,80 @@ static void password_is_checked(void **state)
     struct redis_endpoint wrong = {.unix_path = redis_sock, .password = SECRET};
     struct redis_endpoint right = {.unix_path = redis_sock, .password = "right"};
     struct redis_endpoint named = {.unix_path = redis_sock, .username = "ada", .password = "hers"};
-    struct redis_endpoint stranger = {
+    struct redis_endpoint fake_server = {
         .unix_path = redis_sock, .username = "eve", .password = SECRET};
     cleanup_free char *wanted = NULL, *refusal = NULL, *unknown = NULL;
     struct redis_client *client;
     pid_t pid = redis_spawn(redis_sock, "--requirepass", "right", "--user", "ada", "on", ">hers",
                             "~*", "+get", NULL);
 
-    wanted = refused(&none, patience(), -EACCES);
+    wanted = open_expecting_failure(&none, patience(), -EACCES);
     assert_non_null(strstr(wanted, redis_sock));
     assert_non_null(strstr(wanted, "NOAUTH"));
-    refusal = refused(&wrong, patience(), -EACCES);
+    refusal = open_expecting_failure(&wrong, patience(), -EACCES);
     assert_non_null(strstr(refusal, "WRONGPASS"));
-    unknown = refused(&stranger, patience(), -EACCES);
-    client = opened(&right);
-    says(client, "PONG", "PING", NULL, NULL);
+    unknown = open_expecting_failure(&fake_server, patience(), -EACCES);
+    client = open_client(&right);
+    assert_reply(client, "PONG", "PING", NULL, NULL);
     redis_client_close(&client);
-    client = opened(&named);
-    says(client, NULL, "GET", "key", NULL);
-    fails(client, REDIS_ERROR_NOAUTH, "NOPERM ", "INFO", NULL);
+    client = open_client(&named);
+    assert_reply(client, NULL, "GET", "key", NULL);
+    assert_error(client, REDIS_ERROR_NOAUTH, "NOPERM ", "INFO", NULL);
     redis_client_close(&client);
     server_kill(pid);
 }
 
-static void password_that_is_not_needed_does_no_harm(void **state)
+static void unneeded_password_is_harmless(void **state)
 {
     struct redis_endpoint endpoint = {.unix_path = redis_sock, .password = SECRET};
     struct redis_client *client;
     pid_t pid = redis_spawn(redis_sock, NULL);
 
-    client = opened(&endpoint);
-    says(client, "PONG", "PING", NULL, NULL);
+    client = open_client(&endpoint);
+    assert_reply(client, "PONG", "PING", NULL, NULL);
     redis_client_close(&client);
     server_kill(pid);
 }
 
-static void user_who_may_not_ping_is_let_in(void **state)
+static void user_without_ping_permission_can_connect(void **state)
 {
     struct redis_client *client;
     pid_t pid =
         redis_spawn(redis_sock, "--user", "default", "on", "nopass", "~*", "+get", "-ping", NULL);
 
-    client = opened_plain();
-    says(client, NULL, "GET", "key", NULL);
+    client = open_plain_client();
+    assert_reply(client, NULL, "GET", "key", NULL);
     redis_client_close(&client);
     server_kill(pid);
 }
 
-/* --- nobody, and no answer --- */
+/* --- missing and unresponsive servers --- */
 
-static void tcp_is_like_the_socket(void **state)
+static void tcp_behaves_like_a_unix_socket(void **state)
 {
     int port = port_free();
     cleanup_free char *text = xasprintf("%d", port), *where = xasprintf("127.0.0.1:%d", port);
     struct redis_endpoint endpoint = {.host = "127.0.0.1", .port = port};
     struct redis_endpoint named = {.host = "localhost", .port = port};
-    cleanup_free char *problem = refused(&endpoint, patience(), -ECONNREFUSED), *late = NULL;
+    cleanup_free char *problem = open_expecting_failure(&endpoint, patience(), -ECONNREFUSED),
+                      *late = NULL;
     struct redis_client *client;
     pid_t pid = redis_spawn(redis_sock, "--port", text, NULL);
 
     assert_non_null(strstr(problem, where));
-    client = opened(&endpoint);
-    says(client, "PONG", "PING", NULL, NULL);
+    client = open_client(&endpoint);
+    assert_reply(client, "PONG", "PING", NULL, NULL);
     redis_client_close(&client);
-    client = opened(&named);
+    client = open_client(&named);
     redis_client_close(&client);
     server_freeze(pid);
-    late = refused(&endpoint, deadline_in(50), -ETIMEDOUT); /* the kernel takes the connection */
+    late = open_expecting_failure(&endpoint, deadline_in(50),
+                                  -ETIMEDOUT); /* The kernel accepts the connection. */
     assert_non_null(strstr(late, "timed out waiting for a response"));
     server_kill(pid);
 }
 
-static void nobody_there_is_told_from_no_answer(void **state)
+static void missing_server_is_distinguished_from_a_timeout(void **state)
 {
     struct redis_endpoint endpoint = {.unix_path = redis_sock};
     struct redis_endpoint nowhere = {.port = 6379}, no_port = {.host = "127.0.0.1"};
@@ -173,33 +178,33 @@ static void nobody_there_is_told_from_no_answer(void **state)
     cleanup_free char *dead = NULL;
     pid_t pid;
 
-    free(refused(&endpoint, patience(), -ENOENT));
-    free(refused(&nowhere, patience(), -EINVAL));
-    free(refused(&no_port, patience(), -EINVAL));
-    free(refused(&unknown, patience(), -EHOSTUNREACH));
+    free(open_expecting_failure(&endpoint, patience(), -ENOENT));
+    free(open_expecting_failure(&nowhere, patience(), -EINVAL));
+    free(open_expecting_failure(&no_port, patience(), -EINVAL));
+    free(open_expecting_failure(&unknown, patience(), -EHOSTUNREACH));
     pid = redis_spawn(redis_sock, NULL);
     server_kill(pid);
-    dead = refused(&endpoint, patience(), -ECONNREFUSED);
+    dead = open_expecting_failure(&endpoint, patience(), -ECONNREFUSED);
     assert_non_null(strstr(dead, redis_sock));
 }
 
-static void frozen_server_holds_nobody_beyond_the_deadline(void **state)
+static void frozen_server_does_not_outlast_the_deadline(void **state)
 {
     struct redis_endpoint endpoint = {.unix_path = redis_sock, .password = SECRET};
     pid_t pid = redis_spawn(redis_sock, NULL);
-    cleanup_redis_client struct redis_client *client = opened_plain();
+    cleanup_redis_client struct redis_client *client = open_plain_client();
     cleanup_strlist struct strlist reply = {0};
     cleanup_free char *problem = NULL;
     int rc = 0;
 
     server_freeze(pid);
-    problem = refused(&endpoint, deadline_in(50), -ETIMEDOUT);
+    problem = open_expecting_failure(&endpoint, deadline_in(50), -ETIMEDOUT);
     assert_int_equal(redis_command_args(client, deadline_in(50), &reply, "PING"), -ETIMEDOUT);
     assert_int_equal(reply.count, 0);
-    /* Its late answer must not be taken for that of another question. */
+    /* The late reply must not be mistaken for the reply to another command. */
     kill(pid, SIGCONT);
     assert_int_equal(redis_command_args(client, patience(), &reply, "GET", "key"), -ECONNRESET);
-    /* Until its backlog is full, when connecting itself would wait. */
+    /* Fill the backlog, so that connect() itself would block. */
     server_freeze(pid);
     for (int i = 0; i < 1000 && rc == 0; i++) {
         struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -211,11 +216,11 @@ static void frozen_server_holds_nobody_beyond_the_deadline(void **state)
     assert_int_equal(rc, -1);
     assert_int_equal(errno, EAGAIN);
     free(steal_pointer(&problem));
-    problem = refused(&endpoint, deadline_in(20), -ETIMEDOUT);
+    problem = open_expecting_failure(&endpoint, deadline_in(20), -ETIMEDOUT);
     server_kill(pid);
 }
 
-static void deadline_holds_though_bytes_come(void **state)
+static void deadline_applies_while_data_arrives(void **state)
 {
     struct redis_endpoint endpoint = {.unix_path = redis_sock};
     pid_t flood = unix_flood(redis_sock, "+"), client = fork();
@@ -236,20 +241,20 @@ static void deadline_holds_though_bytes_come(void **state)
     server_kill(flood);
 }
 
-static void what_is_no_redis_is_told(void **state)
+static void non_redis_peer_is_reported(void **state)
 {
     struct redis_endpoint endpoint = {.unix_path = redis_sock};
     pid_t pid = unix_say(redis_sock, "HTTP/1.1 400 Bad Request\r\n\r\n", true);
-    cleanup_free char *problem = refused(&endpoint, patience(), -EPROTO);
+    cleanup_free char *problem = open_expecting_failure(&endpoint, patience(), -EPROTO);
 
     assert_non_null(strstr(problem, "does not speak the Redis protocol"));
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 
-static void end_of_the_server_is_told(void **state)
+static void server_exit_is_reported(void **state)
 {
     pid_t pid = redis_spawn(redis_sock, NULL);
-    cleanup_redis_client struct redis_client *client = opened_plain();
+    cleanup_redis_client struct redis_client *client = open_plain_client();
     cleanup_strlist struct strlist reply = {0};
 
     server_kill(pid);
@@ -274,48 +279,48 @@ static void server_with_too_many_clients_is_alive(void **state)
 
         redis_client_open(&endpoint, patience(), &client, &refusal) == 0;
     }));
-    for (int i = 0; i < 100; i++) { /* whether the refusal comes before or after our question */
-        problem = refused(&endpoint, patience(), -EUSERS);
+    for (int i = 0; i < 100; i++) { /* The refusal may arrive before or after our command. */
+        problem = open_expecting_failure(&endpoint, patience(), -EUSERS);
         assert_non_null(strstr(problem, "max number of clients"));
         free(steal_pointer(&problem));
     }
     server_kill(pid);
 }
 
-static void refusal_before_the_question_is_read(void **state)
+static void early_refusal_is_read(void **state)
 {
     struct redis_endpoint endpoint = {.unix_path = redis_sock};
     pid_t pid = unix_say(redis_sock, "-DENIED Redis is running in protected mode\r\n", false);
-    cleanup_free char *problem = refused(&endpoint, patience(), -EACCES);
+    cleanup_free char *problem = open_expecting_failure(&endpoint, patience(), -EACCES);
 
     assert_non_null(strstr(problem, "DENIED"));
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 
-/* --- answers --- */
+/* --- replies --- */
 
-static void replies_are_text(void **state)
+static void replies_are_strings(void **state)
 {
     pid_t pid = redis_spawn(redis_sock, NULL);
-    cleanup_redis_client struct redis_client *client = opened_plain();
+    cleanup_redis_client struct redis_client *client = open_plain_client();
 
-    says(client, "PONG", "PING", NULL, NULL);
-    says(client, "OK", "SET", "a b", "x\r\ny");
-    says(client, "x\r\ny", "GET", "a b", NULL);
-    says(client, NULL, "GET", "absent", NULL);
-    says(client, "1", "RPUSH", "list", "one");
-    says(client, "2", "RPUSH", "list", "");
-    says(client, "maxclients\n10000", "CONFIG", "GET", "maxclients");
-    says(client, "", "CONFIG", "GET", "nothing-like-it");
+    assert_reply(client, "PONG", "PING", NULL, NULL);
+    assert_reply(client, "OK", "SET", "a b", "x\r\ny");
+    assert_reply(client, "x\r\ny", "GET", "a b", NULL);
+    assert_reply(client, NULL, "GET", "absent", NULL);
+    assert_reply(client, "1", "RPUSH", "list", "one");
+    assert_reply(client, "2", "RPUSH", "list", "");
+    assert_reply(client, "maxclients\n10000", "CONFIG", "GET", "maxclients");
+    assert_reply(client, "", "CONFIG", "GET", "nothing-like-it");
     assert_int_equal(redis_command_args(client, patience(), NULL, "PING", NULL), 0);
     server_kill(pid);
 }
 
-static void lists_are_flat(void **state)
+static void arrays_are_flattened(void **state)
 {
     static const char script[] = "return {1, {'two', {3}}, {}, false, 'four'}";
     pid_t pid = redis_spawn(redis_sock, "--maxclients", "4711", NULL);
-    cleanup_redis_client struct redis_client *client = opened_plain();
+    cleanup_redis_client struct redis_client *client = open_plain_client();
     cleanup_strlist struct strlist list = {0}, config = {0}, none = {0};
 
     assert_int_equal(redis_command_args(client, patience(), &list, "EVAL", script, "0"), 0);
@@ -327,36 +332,36 @@ static void lists_are_flat(void **state)
     assert_string_equal(list.item[4], "four");
     assert_int_equal(redis_command_args(client, patience(), &config, "CONFIG", "GET", "m*"), 0);
     assert_string_equal(redis_field(&config, "maxclients"), "4711");
-    assert_null(redis_field(&config, "4711")); /* a value is no field */
+    assert_null(redis_field(&config, "4711")); /* A value is not matched as a field name. */
     assert_null(redis_field(&config, "absent"));
     assert_int_equal(redis_command_args(client, patience(), &none, "GET", "absent"), 0);
     assert_null(none.item[0]);
     server_kill(pid);
 }
 
-static void large_words_go_and_come_whole_up_to_a_bound(void **state)
+static void large_values_round_trip_up_to_the_limit(void **state)
 {
     enum {
         SIZE = 8 * 1024 * 1024
     };
     pid_t pid = redis_spawn(redis_sock, NULL);
-    cleanup_redis_client struct redis_client *client = opened_plain();
+    cleanup_redis_client struct redis_client *client = open_plain_client();
     cleanup_free char *value = xcalloc(1, SIZE + 1);
     cleanup_strlist struct strlist reply = {0};
 
     for (size_t i = 0; i < SIZE; i++)
         value[i] = (char)('a' + i % 23);
-    says(client, "OK", "SET", "key", value);
+    assert_reply(client, "OK", "SET", "key", value);
     assert_int_equal(redis_command_args(client, patience(), &reply, "GET", "key"), 0);
     assert_int_equal(strlen(reply.item[0]), SIZE);
     assert_int_equal(memcmp(reply.item[0], value, SIZE), 0);
-    says(client, "16777216", "APPEND", "key", value);
-    says(client, "25165824", "APPEND", "key", value);
+    assert_reply(client, "16777216", "APPEND", "key", value);
+    assert_reply(client, "25165824", "APPEND", "key", value);
     assert_int_equal(redis_command_args(client, patience(), NULL, "GET", "key", NULL), -EPROTO);
     server_kill(pid);
 }
 
-static void sentinel_is_asked_alike(void **state)
+static void sentinel_is_supported(void **state)
 {
     cleanup_free char *config = scratch_path("sentinel.conf");
     cleanup_free char *text = xasprintf("port 0\nunixsocket %s\ndir %s\n"
@@ -371,39 +376,40 @@ static void sentinel_is_asked_alike(void **state)
     assert_int_equal(file_write_atomic(config, text, 0600), 0);
     pid = server_spawn(argv);
     wait_for(redis_answers(&endpoint));
-    client = opened(&endpoint);
+    client = open_client(&endpoint);
     assert_int_equal(
         redis_command_args(client, patience(), &list, "SENTINEL", "MASTER", "mymaster"), 0);
     assert_string_equal(redis_field(&list, "name"), "mymaster");
     assert_string_equal(redis_field(&list, "quorum"), "2");
-    says(client, "127.0.0.1\n1", "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster");
+    assert_reply(client, "127.0.0.1\n1", "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster");
     redis_client_close(&client);
     server_kill(pid);
 }
 
 /* --- error replies --- */
 
-static void errors_have_classes(void **state)
+static void errors_are_classified(void **state)
 {
     pid_t pid = redis_spawn(redis_sock, NULL);
-    cleanup_redis_client struct redis_client *client = opened_plain();
+    cleanup_redis_client struct redis_client *client = open_plain_client();
 
-    fails(client, REDIS_ERROR_OTHER, "ERR unknown command", "NOSUCH", NULL);
-    says(client, "PONG", "PING", NULL, NULL); /* the connection lives on, the error is gone */
-    says(client, "OK", "SET", "key", "value");
-    fails(client, REDIS_ERROR_OTHER, "WRONGTYPE ", "LLEN", "key");
+    assert_error(client, REDIS_ERROR_OTHER, "ERR unknown command", "NOSUCH", NULL);
+    /* The connection is still usable, and the error is cleared. */
+    assert_reply(client, "PONG", "PING", NULL, NULL);
+    assert_reply(client, "OK", "SET", "key", "value");
+    assert_error(client, REDIS_ERROR_OTHER, "WRONGTYPE ", "LLEN", "key");
     server_kill(pid);
 }
 
-static void words_that_were_sent_are_not_repeated(void **state)
+static void echoed_arguments_are_removed(void **state)
 {
     pid_t pid = redis_spawn(redis_sock, "--rename-command", "AUTH", "", "--rename-command",
                             "CONFIG", "", NULL);
-    cleanup_redis_client struct redis_client *client = opened_plain();
+    cleanup_redis_client struct redis_client *client = open_plain_client();
     struct redis_endpoint endpoint = {.unix_path = redis_sock, .password = SECRET};
     cleanup_free char *problem = NULL;
 
-    problem = refused(&endpoint, patience(), -EACCES);
+    problem = open_expecting_failure(&endpoint, patience(), -EACCES);
     assert_int_equal(
         redis_command_args(client, patience(), NULL, "CONFIG", "SET", "masterauth", SECRET, NULL),
         -EREMOTEIO);
@@ -419,7 +425,7 @@ static void busy_server_is_alive(void **state)
 
     script = fork();
     if (script == 0) {
-        struct redis_client *other = opened_plain();
+        struct redis_client *other = open_plain_client();
 
         scratch_forget();
         prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -427,12 +433,12 @@ static void busy_server_is_alive(void **state)
         redis_client_close(&other);
         _exit(0);
     }
-    client = opened_plain();
+    client = open_plain_client();
     wait_for(redis_command_args(client, patience(), NULL, "PING", NULL) == -EREMOTEIO);
-    fails(client, REDIS_ERROR_BUSY, "BUSY ", "GET", "key");
+    assert_error(client, REDIS_ERROR_BUSY, "BUSY ", "GET", "key");
     redis_client_close(&client);
-    client = opened_plain(); /* is opened all the same */
-    says(client, "OK", "SCRIPT", "KILL", NULL);
+    client = open_plain_client(); /* Connecting still succeeds. */
+    assert_reply(client, "OK", "SCRIPT", "KILL", NULL);
     redis_client_close(&client);
     assert_int_equal(waitpid(script, NULL, 0), script);
     server_kill(pid);
@@ -443,18 +449,18 @@ static void loading_server_is_alive(void **state)
     pid_t pid = redis_spawn(redis_sock, "--enable-debug-command", "yes", NULL);
     struct redis_endpoint endpoint = {
         .unix_path = redis_sock, .username = "default", .password = SECRET};
-    struct redis_client *client = opened_plain();
+    struct redis_client *client = open_plain_client();
 
-    says(client, "OK", "DEBUG", "POPULATE", "5000");
-    says(client, "OK", "SAVE", NULL, NULL);
+    assert_reply(client, "OK", "DEBUG", "POPULATE", "5000");
+    assert_reply(client, "OK", "SAVE", NULL, NULL);
     redis_client_close(&client);
     server_kill(pid);
-    /* 10 ms a key: it is not done before it is asked. */
+    /* At 10 ms per key, loading outlasts the test's queries. */
     pid = redis_spawn(redis_sock, "--key-load-delay", "10000",
                       "--loading-process-events-interval-bytes", "1024", "--requirepass", SECRET,
                       NULL);
-    client = opened(&endpoint);
-    fails(client, REDIS_ERROR_LOADING, "LOADING ", "GET", "key:0");
+    client = open_client(&endpoint);
+    assert_error(client, REDIS_ERROR_LOADING, "LOADING ", "GET", "key:0");
     redis_client_close(&client);
     server_kill(pid);
 }
@@ -463,26 +469,26 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(password_is_checked, socket_name),
-        cmocka_unit_test_setup(password_that_is_not_needed_does_no_harm, socket_name),
-        cmocka_unit_test_setup(user_who_may_not_ping_is_let_in, socket_name),
-        cmocka_unit_test_setup(tcp_is_like_the_socket, socket_name),
-        cmocka_unit_test_setup(nobody_there_is_told_from_no_answer, socket_name),
-        cmocka_unit_test_setup(frozen_server_holds_nobody_beyond_the_deadline, socket_name),
-        cmocka_unit_test_setup(deadline_holds_though_bytes_come, socket_name),
-        cmocka_unit_test_setup(what_is_no_redis_is_told, socket_name),
-        cmocka_unit_test_setup(end_of_the_server_is_told, socket_name),
+        cmocka_unit_test_setup(unneeded_password_is_harmless, socket_name),
+        cmocka_unit_test_setup(user_without_ping_permission_can_connect, socket_name),
+        cmocka_unit_test_setup(tcp_behaves_like_a_unix_socket, socket_name),
+        cmocka_unit_test_setup(missing_server_is_distinguished_from_a_timeout, socket_name),
+        cmocka_unit_test_setup(frozen_server_does_not_outlast_the_deadline, socket_name),
+        cmocka_unit_test_setup(deadline_applies_while_data_arrives, socket_name),
+        cmocka_unit_test_setup(non_redis_peer_is_reported, socket_name),
+        cmocka_unit_test_setup(server_exit_is_reported, socket_name),
         cmocka_unit_test_setup(server_with_too_many_clients_is_alive, socket_name),
-        cmocka_unit_test_setup(refusal_before_the_question_is_read, socket_name),
-        cmocka_unit_test_setup(replies_are_text, socket_name),
-        cmocka_unit_test_setup(lists_are_flat, socket_name),
-        cmocka_unit_test_setup(large_words_go_and_come_whole_up_to_a_bound, socket_name),
-        cmocka_unit_test_setup(sentinel_is_asked_alike, socket_name),
-        cmocka_unit_test_setup(errors_have_classes, socket_name),
-        cmocka_unit_test_setup(words_that_were_sent_are_not_repeated, socket_name),
+        cmocka_unit_test_setup(early_refusal_is_read, socket_name),
+        cmocka_unit_test_setup(replies_are_strings, socket_name),
+        cmocka_unit_test_setup(arrays_are_flattened, socket_name),
+        cmocka_unit_test_setup(large_values_round_trip_up_to_the_limit, socket_name),
+        cmocka_unit_test_setup(sentinel_is_supported, socket_name),
+        cmocka_unit_test_setup(errors_are_classified, socket_name),
+        cmocka_unit_test_setup(echoed_arguments_are_removed, socket_name),
         cmocka_unit_test_setup(busy_server_is_alive, socket_name),
         cmocka_unit_test_setup(loading_server_is_alive, socket_name),
     };
 
     signal(SIGPIPE, SIG_IGN);
-    return cmocka_run_group_tests_name("redis_client", tests, scratch_make, socket_forget);
+    return cmocka_run_group_tests_name("redis_client", tests, scratch_make, remove_socket);
 }

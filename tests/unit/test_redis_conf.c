@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * redis.conf read as the server reads it. Where its documentation does not say how that is, a real
- * server is asked.
+ * Tests that redis.conf is parsed as the server parses it. Undocumented behaviour is compared with
+ * a real server.
  */
 #include "lib/redis/conf.h"
 
@@ -13,7 +13,7 @@
 
 #include "server_run.h"
 
-/* Writes a file below the scratch folder; caller frees its path. */
+/* Writes a file in the scratch directory. The caller frees the returned path. */
 static char *conf_file(const char *name, const char *text)
 {
     char *path = scratch_path(name);
@@ -39,8 +39,8 @@ static struct redis_conf *conf_of(const char *text)
     return conf;
 }
 
-/* A file that is refused, and how. `path` in the problem is written as "@". */
-static void refused(const char *path, int rc, const char *expected)
+/* Asserts that a file is rejected. "@" in the expected problem stands for `path`. */
+static void assert_rejected(const char *path, int rc, const char *expected)
 {
     cleanup_free char *problem = NULL, *wanted = NULL;
     struct redis_conf *conf;
@@ -52,7 +52,7 @@ static void refused(const char *path, int rc, const char *expected)
     assert_string_equal(problem, wanted);
 }
 
-static void last_line_counts_in_any_case(void **state)
+static void last_line_wins_ignoring_case(void **state)
 {
     cleanup_redis_conf struct redis_conf *conf = conf_of("port 1\n"
                                                          "  PORT\t6380  \r\n"
@@ -69,11 +69,11 @@ static void last_line_counts_in_any_case(void **state)
     assert_string_equal(redis_conf_value(conf, "unixsocket"), "/run/redis.sock");
     assert_null(redis_conf_value(conf, "tls-port"));
     assert_null(redis_conf_argument(conf, "tls-port", 0));
-    assert_null(redis_conf_value(conf, "appendonly")); /* a key without a value */
+    assert_null(redis_conf_value(conf, "appendonly")); /* The key has no value. */
 }
 
-/* As a script leaves them that adds its lines each time that it runs. */
-static void repeated_lines_have_no_bound(void **state)
+/* A script that appends its lines on every run produces such a file. */
+static void repeated_lines_are_not_limited(void **state)
 {
     cleanup_free char *text = NULL;
     size_t size;
@@ -90,7 +90,7 @@ static void repeated_lines_have_no_bound(void **state)
     assert_string_equal(redis_conf_value(conf, "replicaof"), "a");
 }
 
-static void names_of_old_and_of_valkey_are_one_key(void **state)
+static void legacy_and_valkey_aliases_are_one_key(void **state)
 {
     static const char *const same[][2] = {
         {"replicaof", "slaveof"},
@@ -111,14 +111,14 @@ static void names_of_old_and_of_valkey_are_one_key(void **state)
             cleanup_free char *text = xasprintf("%s one two\n%s three four\n", one, other);
             cleanup_redis_conf struct redis_conf *conf = conf_of(text);
 
-            for (size_t asked = 0; asked < 2; asked++) {
-                assert_string_equal(redis_conf_value(conf, same[i][asked]), "three");
-                assert_string_equal(redis_conf_argument(conf, same[i][asked], 1), "four");
+            for (size_t alias = 0; alias < 2; alias++) {
+                assert_string_equal(redis_conf_value(conf, same[i][alias]), "three");
+                assert_string_equal(redis_conf_argument(conf, same[i][alias], 1), "four");
             }
         }
 }
 
-static void settings_of_many_words_are_given_word_by_word(void **state)
+static void arguments_are_returned_individually(void **state)
 {
     cleanup_redis_conf struct redis_conf *conf =
         conf_of("port 0\nreplicaof no one\nrename-command CONFIG \"\"\nsave 900 1 300 10\n"
@@ -137,7 +137,7 @@ static void settings_of_many_words_are_given_word_by_word(void **state)
     assert_int_equal(redis_conf_monitored_names(NULL)->count, 0);
 }
 
-/* What the server that reads the file has. Caller frees. */
+/* Returns a setting from a server that has read the file. The caller frees it. */
 static char *server_value(const struct redis_endpoint *endpoint, const char *key)
 {
     cleanup_redis_client struct redis_client *client = NULL;
@@ -150,8 +150,8 @@ static char *server_value(const struct redis_endpoint *endpoint, const char *key
     return steal_pointer(&reply.item[1]);
 }
 
-/* Both of a server and of us that read the same text. */
-static void server_agrees(const char *key, const char *line)
+/* Asserts that a real server and our parser read the same value. */
+static void assert_server_agrees(const char *key, const char *line)
 {
     cleanup_free char *path = conf_file("redis.conf", line), *socket = scratch_path("redis.sock");
     cleanup_redis_conf struct redis_conf *conf = conf_of(line);
@@ -165,39 +165,42 @@ static void server_agrees(const char *key, const char *line)
     if (redis_conf_value(conf, key))
         assert_string_equal(redis_conf_value(conf, key), theirs);
     else
-        assert_string_equal(theirs, ""); /* set to nothing is not set */
+        assert_string_equal(theirs, ""); /* An empty value is the same as unset. */
     server_kill(pid);
 }
 
-/* The server's own list of two names for one thing. */
-static void server_takes_the_names_of_old_for_one_key(void **state)
+/* The aliases are checked against a real server. */
+static void aliases_match_the_server(void **state)
 {
-    server_agrees("replica-priority", "replica-priority 8\nslave-priority 7\n");
-    server_agrees("replica-announce-ip", "replica-announce-ip 10.0.0.1\nslave-announce-ip n2\n");
-    server_agrees("replica-announce-port", "slave-announce-port 1\nreplica-announce-port 2\n");
-    server_agrees("repl-ping-replica-period", "repl-ping-slave-period 3\n");
-    server_agrees("min-replicas-to-write", "min-slaves-to-write 2\n");
+    assert_server_agrees("replica-priority", "replica-priority 8\nslave-priority 7\n");
+    assert_server_agrees("replica-announce-ip",
+                         "replica-announce-ip 10.0.0.1\nslave-announce-ip n2\n");
+    assert_server_agrees("replica-announce-port",
+                         "slave-announce-port 1\nreplica-announce-port 2\n");
+    assert_server_agrees("repl-ping-replica-period", "repl-ping-slave-period 3\n");
+    assert_server_agrees("min-replicas-to-write", "min-slaves-to-write 2\n");
 }
 
-static void quotes_and_escapes_are_the_servers(void **state)
+static void quotes_and_escapes_match_the_server(void **state)
 {
-    server_agrees("masterauth", "masterauth \"a b\\\"c\\x41\\t\\n'\"\n");
-    server_agrees("masterauth", "masterauth 'a b\\'c\\x41\"'   \n");
-    server_agrees("masterauth", "masterauth a#b\n");
-    server_agrees("masterauth", "MasterAuth \"first\"\r\nslave-priority 7\nmasterauth \"\"\n");
-    server_agrees("replica-priority", "slave-priority 7\nreplica-priority 8\n");
+    assert_server_agrees("masterauth", "masterauth \"a b\\\"c\\x41\\t\\n'\"\n");
+    assert_server_agrees("masterauth", "masterauth 'a b\\'c\\x41\"'   \n");
+    assert_server_agrees("masterauth", "masterauth a#b\n");
+    assert_server_agrees("masterauth",
+                         "MasterAuth \"first\"\r\nslave-priority 7\nmasterauth \"\"\n");
+    assert_server_agrees("replica-priority", "slave-priority 7\nreplica-priority 8\n");
 }
 
-static void unbalanced_quotes_are_named_by_line_and_not_told(void **state)
+static void unbalanced_quotes_are_reported_without_contents(void **state)
 {
     cleanup_free char *path = conf_file("redis.conf", "port 1\n\n# x\nrequirepass \"secret\n");
 
-    refused(path, -EINVAL, "@:4: unbalanced quotes");
+    assert_rejected(path, -EINVAL, "@:4: unbalanced quotes");
     assert_int_equal(file_write_atomic(path, "requirepass \"secret\"x\n", 0600), 0);
-    refused(path, -EINVAL, "@:1: unbalanced quotes");
+    assert_rejected(path, -EINVAL, "@:1: unbalanced quotes");
 }
 
-static void file_that_cannot_be_read_is_named(void **state)
+static void unreadable_file_is_named(void **state)
 {
     cleanup_free char *absent = scratch_path("absent");
     cleanup_free char *fifo = scratch_path("fifo");
@@ -205,10 +208,10 @@ static void file_that_cannot_be_read_is_named(void **state)
     pid_t pid;
     int status;
 
-    refused(absent, -ENOENT, "@: No such file or directory");
-    refused(scratch_dir, -EISDIR, "@: is a directory; expected a file");
+    assert_rejected(absent, -ENOENT, "@: No such file or directory");
+    assert_rejected(scratch_dir, -EISDIR, "@: is a directory; expected a file");
     assert_int_equal(mkfifo(fifo, 0600), 0);
-    refused(fifo, -EINVAL, "@: is not a regular file");
+    assert_rejected(fifo, -EINVAL, "@: is not a regular file");
     assert_int_equal(chmod(scratch_dir, 0755), 0);
     assert_int_equal(chmod(locked, 0), 0);
     pid = fork();
@@ -227,7 +230,7 @@ static void file_that_cannot_be_read_is_named(void **state)
     assert_int_equal(status, 0);
 }
 
-static void includes_are_read_on_the_spot(void **state)
+static void includes_are_expanded_in_place(void **state)
 {
     cleanup_free char *inner = conf_file("inner.conf", "port 2\nmaxclients 5\n");
     cleanup_free char *text = xasprintf("port 1\ninclude %s\nmaxclients 6\n", inner);
@@ -238,7 +241,7 @@ static void includes_are_read_on_the_spot(void **state)
     assert_null(redis_conf_argument(conf, "include", 0));
 }
 
-static void include_takes_a_pattern(void **state)
+static void include_accepts_a_pattern(void **state)
 {
     cleanup_free char *directory = scratch_path("conf[1].d");
     cleanup_free char *text = xasprintf("dir %s\ninclude *.conf\ninclude none*.conf\n", directory);
@@ -253,7 +256,7 @@ static void include_takes_a_pattern(void **state)
     assert_string_equal(redis_conf_value(conf, "maxclients"), "7");
 }
 
-static void relative_names_follow_dir(void **state)
+static void relative_includes_start_at_dir(void **state)
 {
     cleanup_free char *directory = scratch_path("data");
     cleanup_free char *text = xasprintf("dir %s\ndir data\ninclude more.conf\n", scratch_dir);
@@ -266,17 +269,17 @@ static void relative_names_follow_dir(void **state)
     assert_string_equal(redis_conf_default_password(conf), "pw");
 }
 
-static void include_that_fails_is_named_by_its_line(void **state)
+static void failed_include_is_reported_with_its_line(void **state)
 {
     cleanup_free char *text = xasprintf("\ninclude %s/absent.conf\n", scratch_dir);
     cleanup_free char *path = conf_file("redis.conf", text);
     cleanup_free char *expected =
         xasprintf("@:2: %s/absent.conf: No such file or directory", scratch_dir);
 
-    refused(path, -ENOENT, expected);
+    assert_rejected(path, -ENOENT, expected);
 }
 
-static void circle_of_includes_ends(void **state)
+static void circular_includes_are_detected(void **state)
 {
     cleanup_free char *text = xasprintf("include %s/b.conf\n", scratch_dir);
     cleanup_free char *back = xasprintf("port 1\ninclude %s/redis.conf\n", scratch_dir);
@@ -290,7 +293,7 @@ static void circle_of_includes_ends(void **state)
     assert_non_null(strstr(problem, ": includes are circular or nested more than 16 deep"));
 }
 
-static void depth_of_includes_is_bounded(void **state)
+static void include_depth_is_limited(void **state)
 {
     cleanup_free char *path = NULL, *problem = NULL;
     struct redis_conf *conf;
@@ -311,7 +314,7 @@ static void depth_of_includes_is_bounded(void **state)
     redis_conf_free(&conf);
 }
 
-static void distributions_file_is_read(void **state)
+static void distribution_file_is_parsed(void **state)
 {
     cleanup_redis_conf struct redis_conf *conf = NULL;
     cleanup_free char *problem = NULL;
@@ -331,7 +334,7 @@ static enum redis_bind bind_of(const char *line, const char *address)
     return redis_conf_bind(conf, address);
 }
 
-static void bind_tells_where_the_server_listens(void **state)
+static void bind_determines_the_listening_addresses(void **state)
 {
     assert_int_equal(bind_of("port 1\n", "10.0.0.1"), REDIS_BIND_COVERED);
     assert_int_equal(bind_of("bind 127.0.0.1 -::1\n", "10.0.0.1"), REDIS_BIND_MISSING);
@@ -339,33 +342,35 @@ static void bind_tells_where_the_server_listens(void **state)
     assert_int_equal(bind_of("bind 10.0.0.11\n", "10.0.0.1"), REDIS_BIND_MISSING);
     assert_int_equal(bind_of("bind * -::*\n", "10.0.0.1"), REDIS_BIND_COVERED);
     assert_int_equal(bind_of("bind 0.0.0.0\n", "10.0.0.1"), REDIS_BIND_COVERED);
-    assert_int_equal(bind_of("bind ::\n", "10.0.0.1"), REDIS_BIND_MISSING); /* IPv6 only */
+    /* This listens on IPv6 only. */
+    assert_int_equal(bind_of("bind ::\n", "10.0.0.1"), REDIS_BIND_MISSING);
     assert_int_equal(bind_of("bind ::\n", "fd00::1"), REDIS_BIND_COVERED);
     assert_int_equal(bind_of("bind *\n", "fd00::1"), REDIS_BIND_MISSING);
     assert_int_equal(bind_of("bind fd00:0:0::1\n", "fd00::1"), REDIS_BIND_COVERED);
     assert_int_equal(bind_of("bind *\nbind 127.0.0.1\n", "10.0.0.1"), REDIS_BIND_MISSING);
     assert_int_equal(bind_of("bind \"127.0.0.1 10.0.0.1\"\n", "10.0.0.1"), REDIS_BIND_COVERED);
-    assert_int_equal(bind_of("bind \"\"\n", "10.0.0.1"), REDIS_BIND_MISSING); /* no TCP at all */
+    /* This disables TCP. */
+    assert_int_equal(bind_of("bind \"\"\n", "10.0.0.1"), REDIS_BIND_MISSING);
     assert_int_equal(bind_of("bind\n", "10.0.0.1"), REDIS_BIND_MISSING);
     assert_int_equal(bind_of("bind localhost\n", "127.0.0.1"), REDIS_BIND_COVERED);
 }
 
-static bool keeps(const char *text)
+static bool is_persistent(const char *text)
 {
     cleanup_redis_conf struct redis_conf *conf = conf_of(text);
 
     return redis_conf_is_persistent(conf);
 }
 
-static void a_server_saves_unless_it_is_told_not_to(void **state)
+static void persistence_is_enabled_by_default(void **state)
 {
-    assert_true(keeps("port 1\n"));
-    assert_true(keeps("save \"\"\nappendonly yes\n"));
-    assert_false(keeps("save \"\"\n"));
-    assert_false(keeps("save\n"));
+    assert_true(is_persistent("port 1\n"));
+    assert_true(is_persistent("save \"\"\nappendonly yes\n"));
+    assert_false(is_persistent("save \"\"\n"));
+    assert_false(is_persistent("save\n"));
 }
 
-static void bind_is_told_in_one_line(void **state)
+static void bind_is_formatted_on_one_line(void **state)
 {
     cleanup_redis_conf struct redis_conf *conf = conf_of("bind *\nbind 127.0.0.1 -::1\n");
     cleanup_redis_conf struct redis_conf *none = conf_of("port 1\n");
@@ -375,7 +380,7 @@ static void bind_is_told_in_one_line(void **state)
     assert_string_equal(empty, "");
 }
 
-static void the_password_is_the_one_in_force(void **state)
+static void effective_password_is_returned(void **state)
 {
     static const char *const rules[][2] = {
         {"default on >one >two ~* +@all", "two"},
@@ -398,8 +403,8 @@ static void the_password_is_the_one_in_force(void **state)
     }
 }
 
-/* The server lets in whoever names no user exactly as we say. */
-static void server_agrees_who_may_log_in(const char *text)
+/* Asserts that a real server authenticates the default user exactly as we predict. */
+static void assert_login_matches_server(const char *text)
 {
     cleanup_free char *path = conf_file("redis.conf", text), *socket = scratch_path("redis.sock");
     cleanup_redis_conf struct redis_conf *conf = conf_of(text);
@@ -423,27 +428,27 @@ static void server_agrees_who_may_log_in(const char *text)
     server_kill(pid);
 }
 
-static void whoever_names_no_user_logs_in_as_the_server_has_it(void **state)
+static void default_user_matches_the_server(void **state)
 {
     cleanup_free char *empty = conf_file("empty.acl", "user a on >a ~* +@all\n");
     cleanup_free char *full = conf_file("full.acl", "user default on >new ~* +@all\n");
     cleanup_free char *open = xasprintf("requirepass old\naclfile %s\n", empty);
     cleanup_free char *closed = xasprintf("requirepass old\naclfile %s\n", full);
 
-    server_agrees_who_may_log_in("port 1\n");
-    server_agrees_who_may_log_in("requirepass old\n");
-    server_agrees_who_may_log_in("requirepass old\nrequirepass \"\"\n");
-    server_agrees_who_may_log_in("user default on >new ~* +@all\nrequirepass old\n");
-    server_agrees_who_may_log_in("requirepass old\nuser default on >new nopass ~* +@all\n");
-    server_agrees_who_may_log_in("user default on nopass >new ~* +@all\n");
-    server_agrees_who_may_log_in(
-        "requirepass old\nuser default on ~* +@all " /* CONFIG REWRITE's */
+    assert_login_matches_server("port 1\n");
+    assert_login_matches_server("requirepass old\n");
+    assert_login_matches_server("requirepass old\nrequirepass \"\"\n");
+    assert_login_matches_server("user default on >new ~* +@all\nrequirepass old\n");
+    assert_login_matches_server("requirepass old\nuser default on >new nopass ~* +@all\n");
+    assert_login_matches_server("user default on nopass >new ~* +@all\n");
+    assert_login_matches_server(
+        "requirepass old\nuser default on ~* +@all " /* CONFIG REWRITE writes this form. */
         "#cba06b5736faf67e54b07b561eae94395e774c517a7d910a54369e1263ccfbd4\n");
-    server_agrees_who_may_log_in(open);
-    server_agrees_who_may_log_in(closed);
+    assert_login_matches_server(open);
+    assert_login_matches_server(closed);
 }
 
-static void line_that_the_server_refuses_is_found_in_its_file(void **state)
+static void rejected_line_is_traced_to_its_file(void **state)
 {
     cleanup_free char *inner = conf_file("inner.conf", "port 1\n\tmaxmemory 1 # byte \nport 2\n");
     cleanup_free char *text = xasprintf("port 2\nmaxmemory 2\ninclude %s\n", inner);
@@ -457,7 +462,9 @@ static void line_that_the_server_refuses_is_found_in_its_file(void **state)
     assert_string_equal(none, path);
 }
 
-/* Also where memory was given back. A sanitizer has a heap of its own, and nothing is found there.
+/*
+ * Searches the heap, including freed memory. This finds nothing under a sanitizer, which has its
+ * own heap.
  */
 static bool heap_has(const char *text)
 {
@@ -476,17 +483,18 @@ static bool heap_has(const char *text)
 static void no_password_stays_in_memory(void **state)
 {
     static const char password[] = "so-many-letters-that-nothing-else-in-memory-is-like-it";
-    static char text[20000]; /* as long as a real one */
+    static char text[20000]; /* This is the size of a real file. */
     struct redis_conf *conf;
 
     memset(text, '#', sizeof(text) / 2);
     snprintf(text + sizeof(text) / 2, sizeof(text) / 2, "\nrequirepass %s\n", password);
     conf = conf_of(text);
     redis_conf_free(&conf);
-    assert_false(heap_has(password + sizeof(password) / 2)); /* free() uses the beginning */
+    /* free() overwrites the start of the block. */
+    assert_false(heap_has(password + sizeof(password) / 2));
 }
 
-static void names_of_files_begin_at_dir(void **state)
+static void relative_paths_start_at_dir(void **state)
 {
     cleanup_redis_conf struct redis_conf *conf =
         conf_of("logfile redis.log\ndir /var/lib/redis\npidfile /run/redis.pid\nunixsocket \"\"\n");
@@ -498,7 +506,7 @@ static void names_of_files_begin_at_dir(void **state)
     assert_null(redis_conf_path(conf, "unixsocket"));
 }
 
-static void yes_is_yes_in_any_case(void **state)
+static void values_are_compared_ignoring_case(void **state)
 {
     cleanup_redis_conf struct redis_conf *conf = conf_of("protected-mode NO\nappendonly \"Yes\"\n");
 
@@ -508,18 +516,18 @@ static void yes_is_yes_in_any_case(void **state)
     assert_false(redis_conf_equals(conf, "cluster-enabled", "no"));
 }
 
-static void acl_file_knows_no_quotes(void **state)
+static void acl_file_has_no_quoting(void **state)
 {
     cleanup_free char *users =
         conf_file("users.acl", "user default on >\"x ~*\r\n\nuser  default on >p\n");
     cleanup_free char *text = xasprintf("aclfile %s\n", users);
     cleanup_redis_conf struct redis_conf *conf = conf_of(text);
 
-    /* Two blanks: the name of the second user is empty. */
+    /* Because of the two spaces, the second user's name is empty. */
     assert_string_equal(redis_conf_default_password(conf), "\"x");
 }
 
-static void acl_file_is_refused_like_the_server_does(void **state)
+static void invalid_acl_file_is_rejected(void **state)
 {
     cleanup_free char *users = scratch_path("users.acl");
     cleanup_free char *text = xasprintf("port 1\naclfile %s\n", users);
@@ -528,7 +536,7 @@ static void acl_file_is_refused_like_the_server_does(void **state)
     cleanup_free char *problem = NULL;
     struct redis_conf *conf;
 
-    refused(path, -ENOENT, absent);
+    assert_rejected(path, -ENOENT, absent);
     assert_int_equal(file_write_atomic(users, "user a on\nusr b >secret\n", 0600), 0);
     assert_int_equal(redis_conf_read(path, NULL, &conf, &problem), -EINVAL);
     assert_non_null(strstr(problem, "users.acl:2: expected \"user NAME ...\""));
@@ -538,32 +546,32 @@ static void acl_file_is_refused_like_the_server_does(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(last_line_counts_in_any_case, scratch_empty),
-        cmocka_unit_test_setup(repeated_lines_have_no_bound, scratch_empty),
-        cmocka_unit_test_setup(names_of_old_and_of_valkey_are_one_key, scratch_empty),
-        cmocka_unit_test_setup(server_takes_the_names_of_old_for_one_key, scratch_empty),
-        cmocka_unit_test_setup(settings_of_many_words_are_given_word_by_word, scratch_empty),
-        cmocka_unit_test_setup(quotes_and_escapes_are_the_servers, scratch_empty),
-        cmocka_unit_test_setup(unbalanced_quotes_are_named_by_line_and_not_told, scratch_empty),
-        cmocka_unit_test_setup(file_that_cannot_be_read_is_named, scratch_empty),
-        cmocka_unit_test_setup(includes_are_read_on_the_spot, scratch_empty),
-        cmocka_unit_test_setup(include_takes_a_pattern, scratch_empty),
-        cmocka_unit_test_setup(relative_names_follow_dir, scratch_empty),
-        cmocka_unit_test_setup(include_that_fails_is_named_by_its_line, scratch_empty),
-        cmocka_unit_test_setup(circle_of_includes_ends, scratch_empty),
-        cmocka_unit_test_setup(depth_of_includes_is_bounded, scratch_empty),
-        cmocka_unit_test(distributions_file_is_read),
-        cmocka_unit_test_setup(bind_tells_where_the_server_listens, scratch_empty),
-        cmocka_unit_test_setup(a_server_saves_unless_it_is_told_not_to, scratch_empty),
-        cmocka_unit_test_setup(bind_is_told_in_one_line, scratch_empty),
-        cmocka_unit_test_setup(the_password_is_the_one_in_force, scratch_empty),
-        cmocka_unit_test_setup(whoever_names_no_user_logs_in_as_the_server_has_it, scratch_empty),
-        cmocka_unit_test_setup(line_that_the_server_refuses_is_found_in_its_file, scratch_empty),
+        cmocka_unit_test_setup(last_line_wins_ignoring_case, scratch_empty),
+        cmocka_unit_test_setup(repeated_lines_are_not_limited, scratch_empty),
+        cmocka_unit_test_setup(legacy_and_valkey_aliases_are_one_key, scratch_empty),
+        cmocka_unit_test_setup(aliases_match_the_server, scratch_empty),
+        cmocka_unit_test_setup(arguments_are_returned_individually, scratch_empty),
+        cmocka_unit_test_setup(quotes_and_escapes_match_the_server, scratch_empty),
+        cmocka_unit_test_setup(unbalanced_quotes_are_reported_without_contents, scratch_empty),
+        cmocka_unit_test_setup(unreadable_file_is_named, scratch_empty),
+        cmocka_unit_test_setup(includes_are_expanded_in_place, scratch_empty),
+        cmocka_unit_test_setup(include_accepts_a_pattern, scratch_empty),
+        cmocka_unit_test_setup(relative_includes_start_at_dir, scratch_empty),
+        cmocka_unit_test_setup(failed_include_is_reported_with_its_line, scratch_empty),
+        cmocka_unit_test_setup(circular_includes_are_detected, scratch_empty),
+        cmocka_unit_test_setup(include_depth_is_limited, scratch_empty),
+        cmocka_unit_test(distribution_file_is_parsed),
+        cmocka_unit_test_setup(bind_determines_the_listening_addresses, scratch_empty),
+        cmocka_unit_test_setup(persistence_is_enabled_by_default, scratch_empty),
+        cmocka_unit_test_setup(bind_is_formatted_on_one_line, scratch_empty),
+        cmocka_unit_test_setup(effective_password_is_returned, scratch_empty),
+        cmocka_unit_test_setup(default_user_matches_the_server, scratch_empty),
+        cmocka_unit_test_setup(rejected_line_is_traced_to_its_file, scratch_empty),
         cmocka_unit_test_setup(no_password_stays_in_memory, scratch_empty),
-        cmocka_unit_test_setup(names_of_files_begin_at_dir, scratch_empty),
-        cmocka_unit_test_setup(yes_is_yes_in_any_case, scratch_empty),
-        cmocka_unit_test_setup(acl_file_knows_no_quotes, scratch_empty),
-        cmocka_unit_test_setup(acl_file_is_refused_like_the_server_does, scratch_empty),
+        cmocka_unit_test_setup(relative_paths_start_at_dir, scratch_empty),
+        cmocka_unit_test_setup(values_are_compared_ignoring_case, scratch_empty),
+        cmocka_unit_test_setup(acl_file_has_no_quoting, scratch_empty),
+        cmocka_unit_test_setup(invalid_acl_file_is_rejected, scratch_empty),
     };
 
     signal(SIGPIPE, SIG_IGN);

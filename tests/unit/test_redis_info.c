@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * INFO of real servers in every role, of Valkey as it prints it, and of those who mean no good.
+ * Tests the INFO parser with real servers in every role, with Valkey's output, and with malicious
+ * input.
  */
 #include "lib/redis/info.h"
 
@@ -28,7 +29,7 @@ static struct redis_info info_of(const char *socket)
     return info;
 }
 
-static void order(const char *socket, const char *const *argv)
+static void run_command(const char *socket, const char *const *argv)
 {
     struct redis_endpoint endpoint = {.unix_path = socket};
     cleanup_redis_client struct redis_client *client = NULL;
@@ -38,14 +39,14 @@ static void order(const char *socket, const char *const *argv)
     assert_int_equal(redis_command(client, patience(), NULL, argv), 0);
 }
 
-static void primary_tells_who_it_is(void **state)
+static void primary_is_parsed(void **state)
 {
     cleanup_free char *socket = scratch_path("redis.sock");
     const char *const set[] = {"SET", "key", "value", NULL};
     pid_t pid = redis_spawn(socket, "--replica-priority", "7", NULL);
     struct redis_info info;
 
-    order(socket, set);
+    run_command(socket, set);
     info = info_of(socket);
     assert_int_equal(info.role, REDIS_ROLE_PRIMARY);
     assert_int_equal(info.process_id, pid);
@@ -62,7 +63,7 @@ static void primary_tells_who_it_is(void **state)
     server_kill(pid);
 }
 
-static void who_refuses_writes_for_want_of_memory_is_known(void **state)
+static void out_of_memory_is_detected(void **state)
 {
     cleanup_free char *socket = scratch_path("redis.sock");
     const char *const limit[] = {"CONFIG", "SET", "maxmemory", "100000", NULL};
@@ -71,17 +72,17 @@ static void who_refuses_writes_for_want_of_memory_is_known(void **state)
     struct redis_info info = info_of(socket);
 
     assert_false(redis_info_is_out_of_memory(&info));
-    order(socket, limit);
+    run_command(socket, limit);
     info = info_of(socket);
     assert_true(redis_info_is_out_of_memory(&info));
     assert_int_equal(info.memory_limit, 100000);
-    order(socket, evict);
+    run_command(socket, evict);
     info = info_of(socket);
     assert_false(redis_info_is_out_of_memory(&info));
     server_kill(pid);
 }
 
-static void replica_and_primary_tell_of_each_other(void **state)
+static void replication_is_parsed_on_both_sides(void **state)
 {
     cleanup_free char *first = scratch_path("a.sock"), *second = scratch_path("b.sock");
     cleanup_free char *port = xasprintf("%d", port_free()), *own = xasprintf("%d", port_free());
@@ -93,7 +94,7 @@ static void replica_and_primary_tell_of_each_other(void **state)
     struct redis_info info;
 
     wait_for(info_of(second).link_up);
-    order(first, set);
+    run_command(first, set);
     wait_for(info_of(second).replica_offset == info_of(first).offset);
     info = info_of(second);
     assert_int_equal(info.role, REDIS_ROLE_REPLICA);
@@ -108,15 +109,15 @@ static void replica_and_primary_tell_of_each_other(void **state)
     assert_true(info.aof_enabled && !info.aof_rewriting && !info.aof_rewrite_due);
     assert_string_equal(info.aof_rewrite_status, "ok");
     assert_string_equal(info.aof_write_status, "ok");
-    order(second, away);
+    run_command(second, away);
     wait_for(!info_of(second).link_up);
     assert_true(info_of(second).link_down_s >= 0);
     server_kill(replica);
     server_kill(primary);
 }
 
-/* It loads a copy straight from its primary, and that ends half-way. */
-static void replica_whose_copy_has_failed_holds_nothing(void **state)
+/* The replica loads a full sync directly from the socket, and the sync is interrupted. */
+static void replica_has_no_data_after_a_failed_full_sync(void **state)
 {
     cleanup_free char *first = scratch_path("a.sock"), *second = scratch_path("b.sock");
     cleanup_free char *port = xasprintf("%d", port_free());
@@ -126,7 +127,7 @@ static void replica_whose_copy_has_failed_holds_nothing(void **state)
     const char *const drop[] = {"CLIENT", "KILL", "TYPE", "replica", NULL};
     const char *const lead[] = {"REPLICAOF", "NO", "ONE", NULL};
     const char *const away[] = {"REPLICAOF", "127.0.0.1", "1", NULL};
-    /* 1 ms a key: the copy is not done before the primary is ended. */
+    /* At 1 ms per key, the sync is still running when the primary is killed. */
     pid_t primary =
         redis_spawn(first, "--port", port, "--enable-debug-command", "yes", "--shutdown-timeout",
                     "0", "--repl-diskless-sync-delay", "0", "--rdb-key-save-delay", "1000", NULL);
@@ -136,14 +137,14 @@ static void replica_whose_copy_has_failed_holds_nothing(void **state)
     struct redis_info info;
 
     wait_for(info_of(second).link_up);
-    order(first, flush);
+    run_command(first, flush);
     wait_for(info_of(second).replica_offset == info_of(first).offset);
     info = info_of(second);
     assert_false(redis_info_has_no_data(&info));
 
-    order(first, fill);
-    order(first, forget);
-    order(first, drop);
+    run_command(first, fill);
+    run_command(first, forget);
+    run_command(first, drop);
     wait_for(info_of(second).loading);
     kill(primary, SIGTERM);
     wait_for(!info_of(second).loading);
@@ -151,25 +152,25 @@ static void replica_whose_copy_has_failed_holds_nothing(void **state)
     assert_true(info.offset > 1);
     assert_true(redis_info_has_no_data(&info));
 
-    order(second, lead);
-    order(second, away);
+    run_command(second, lead);
+    run_command(second, away);
     info = info_of(second);
     assert_true(redis_info_has_no_data(&info));
     server_kill(replica);
     server_kill(primary);
 }
 
-static void server_that_loads_says_so(void **state)
+static void loading_is_detected(void **state)
 {
     cleanup_free char *socket = scratch_path("redis.sock");
     const char *const fill[] = {"DEBUG", "POPULATE", "5000", NULL};
     const char *const save[] = {"SAVE", NULL};
     pid_t pid = redis_spawn(socket, "--enable-debug-command", "yes", NULL);
 
-    order(socket, fill);
-    order(socket, save);
+    run_command(socket, fill);
+    run_command(socket, save);
     server_kill(pid);
-    /* 10 ms a key: it is not done before it is asked. */
+    /* At 10 ms per key, loading outlasts the test's queries. */
     pid = redis_spawn(socket, "--key-load-delay", "10000",
                       "--loading-process-events-interval-bytes", "1024", NULL);
     assert_true(info_of(socket).loading);
@@ -177,7 +178,7 @@ static void server_that_loads_says_so(void **state)
     server_kill(pid);
 }
 
-static void sentinel_is_known(void **state)
+static void sentinel_is_detected(void **state)
 {
     cleanup_free char *config = scratch_path("sentinel.conf"), *socket = scratch_path("s.sock");
     cleanup_free char *text = xasprintf("port 0\nunixsocket %s\ndir %s\n", socket, scratch_dir);
@@ -194,9 +195,9 @@ static void sentinel_is_known(void **state)
     server_kill(pid);
 }
 
-/* --- texts --- */
+/* --- fixed input --- */
 
-static void valkey_names_its_mode_by_another_field(void **state)
+static void valkey_server_mode_is_parsed(void **state)
 {
     struct redis_info info;
 
@@ -206,7 +207,7 @@ static void valkey_names_its_mode_by_another_field(void **state)
     assert_false(info.is_sentinel);
 }
 
-static void what_is_not_told_keeps_its_default(void **state)
+static void missing_fields_keep_their_defaults(void **state)
 {
     struct redis_info info;
 
@@ -218,7 +219,7 @@ static void what_is_not_told_keeps_its_default(void **state)
     assert_int_equal(info.role, REDIS_ROLE_UNKNOWN);
 }
 
-static void what_is_no_info_is_refused(void **state)
+static void other_text_is_rejected(void **state)
 {
     static const char *const bad[] = {"",
                                       "\n",
@@ -227,21 +228,22 @@ static void what_is_no_info_is_refused(void **state)
                                       "PONG\r\n",
                                       "HTTP/1.1 400 Bad Request\r\nserver: x\r\n",
                                       ":\n::\nrole\nrole:\n",
-                                      "role:master" /* no line end */};
+                                      "role:master" /* The line is not terminated. */};
     struct redis_info info;
 
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
         if (redis_info_parse(bad[i], &info) != -EINVAL)
-            fail_msg("taken for INFO: \"%s\"", bad[i]);
+            fail_msg("accepted as INFO: \"%s\"", bad[i]);
 }
 
-static void numbers_cut_off_are_not_told(void **state)
+static void truncated_numbers_are_ignored(void **state)
 {
     static const char text[] = "role:master\r\nmaster_repl_offset:123456\r\n";
     struct redis_info info;
 
     for (size_t length = 0; length < sizeof(text); length++) {
-        cleanup_free char *copy = xcalloc(1, length + 1); /* its end is the sanitizer's to guard */
+        /* An exact allocation lets the sanitizer detect an overrun. */
+        cleanup_free char *copy = xcalloc(1, length + 1);
         int rc;
 
         memcpy(copy, text, length);
@@ -252,7 +254,7 @@ static void numbers_cut_off_are_not_told(void **state)
     }
 }
 
-static void values_that_cannot_be_are_left_out(void **state)
+static void invalid_values_are_ignored(void **state)
 {
     static const char text[] = "role:slave\n"
                                "master_repl_offset:99999999999999999999999\n"
@@ -279,7 +281,7 @@ static void values_that_cannot_be_are_left_out(void **state)
     assert_true(info.keys == INT64_MAX);
 }
 
-static void replicas_are_listed_as_far_as_there_is_room(void **state)
+static void replica_list_is_limited(void **state)
 {
     cleanup_free char *text = xcalloc(1, 1 << 16);
     struct redis_info info;
@@ -300,18 +302,18 @@ static void replicas_are_listed_as_far_as_there_is_room(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(primary_tells_who_it_is, scratch_empty),
-        cmocka_unit_test_setup(who_refuses_writes_for_want_of_memory_is_known, scratch_empty),
-        cmocka_unit_test_setup(replica_and_primary_tell_of_each_other, scratch_empty),
-        cmocka_unit_test_setup(replica_whose_copy_has_failed_holds_nothing, scratch_empty),
-        cmocka_unit_test_setup(server_that_loads_says_so, scratch_empty),
-        cmocka_unit_test_setup(sentinel_is_known, scratch_empty),
-        cmocka_unit_test(valkey_names_its_mode_by_another_field),
-        cmocka_unit_test(what_is_not_told_keeps_its_default),
-        cmocka_unit_test(what_is_no_info_is_refused),
-        cmocka_unit_test(numbers_cut_off_are_not_told),
-        cmocka_unit_test(values_that_cannot_be_are_left_out),
-        cmocka_unit_test(replicas_are_listed_as_far_as_there_is_room),
+        cmocka_unit_test_setup(primary_is_parsed, scratch_empty),
+        cmocka_unit_test_setup(out_of_memory_is_detected, scratch_empty),
+        cmocka_unit_test_setup(replication_is_parsed_on_both_sides, scratch_empty),
+        cmocka_unit_test_setup(replica_has_no_data_after_a_failed_full_sync, scratch_empty),
+        cmocka_unit_test_setup(loading_is_detected, scratch_empty),
+        cmocka_unit_test_setup(sentinel_is_detected, scratch_empty),
+        cmocka_unit_test(valkey_server_mode_is_parsed),
+        cmocka_unit_test(missing_fields_keep_their_defaults),
+        cmocka_unit_test(other_text_is_rejected),
+        cmocka_unit_test(truncated_numbers_are_ignored),
+        cmocka_unit_test(invalid_values_are_ignored),
+        cmocka_unit_test(replica_list_is_limited),
     };
 
     signal(SIGPIPE, SIG_IGN);

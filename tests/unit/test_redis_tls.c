@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Both clients by TLS, against a real server that wants a certificate of its clients.
+ * Tests both clients over TLS, against a real server that requires client certificates.
  */
 #include "lib/redis/async.h"
 #include "lib/redis/tls.h"
@@ -15,13 +15,13 @@
 
 #define PASSWORD "secret-of-the-test"
 #define LARGE    (4 * 1024 * 1024)
-#define LONG_MS  50000 /* a deadline that is not to pass */
+#define LONG_MS  50000 /* A timeout that is never reached. */
 
 static int port;
 static pid_t server;
 static char *socket_path, *value;
 
-/* --- certificates: each vouches for itself --- */
+/* --- self-signed certificates --- */
 
 static void run_openssl(const char *const *argv)
 {
@@ -31,7 +31,7 @@ static void run_openssl(const char *const *argv)
     assert_int_equal(status, 0);
 }
 
-/* NAME.crt and NAME.key; `password` NULL: the key is not encrypted. */
+/* Creates NAME.crt and NAME.key. The key is encrypted unless `password` is NULL. */
 static struct redis_tls_files certificate(const char *name, const char *password)
 {
     cleanup_free char *crt = xasprintf("%s/%s.crt", scratch_dir, name);
@@ -64,9 +64,9 @@ static struct redis_tls_files certificate(const char *name, const char *password
 
 /* --- the server --- */
 
-static struct redis_tls_files right;
+static struct redis_tls_files trusted;
 
-static int all_begin(void **state)
+static int group_set_up(void **state)
 {
     if (scratch_make(state))
         return -1;
@@ -74,30 +74,30 @@ static int all_begin(void **state)
     socket_path = scratch_path("socket");
     value = xcalloc(1, LARGE + 1);
     memset(value, 'x', LARGE);
-    right = certificate("right", NULL);
+    trusted = certificate("right", NULL);
     port = port_free();
     return 0;
 }
 
-static int all_end(void **state)
+static int group_tear_down(void **state)
 {
-    redis_tls_files_clear(&right);
+    redis_tls_files_clear(&trusted);
     free(socket_path);
     free(value);
     return scratch_remove(state);
 }
 
-static int server_begin(void **state)
+static int start_server(void **state)
 {
     cleanup_free char *number = xasprintf("%d", port);
 
-    server = redis_spawn(socket_path, "--tls-port", number, "--tls-cert-file", right.cert_file,
-                         "--tls-key-file", right.key_file, "--tls-ca-cert-file", right.ca_file,
+    server = redis_spawn(socket_path, "--tls-port", number, "--tls-cert-file", trusted.cert_file,
+                         "--tls-key-file", trusted.key_file, "--tls-ca-cert-file", trusted.ca_file,
                          "--requirepass", PASSWORD, NULL);
     return 0;
 }
 
-static int server_end(void **state)
+static int stop_server(void **state)
 {
     server_kill(server);
     return 0;
@@ -109,22 +109,23 @@ static struct redis_endpoint endpoint_with(const struct redis_tls_files *files)
         .host = "127.0.0.1", .port = port, .password = PASSWORD, .tls = files};
 }
 
-/* --- the client that waits --- */
+/* --- the blocking client --- */
 
-static void refused(const struct redis_tls_files *files, int expected, const char *why)
+static void assert_rejected(const struct redis_tls_files *files, int expected,
+                            const char *expected_reason)
 {
     const struct redis_endpoint endpoint = endpoint_with(files);
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
 
     assert_int_equal(redis_client_open(&endpoint, patience(), &client, &problem), expected);
-    if (!strstr(problem, why))
-        fail_msg("%s; expected %s", problem, why);
+    if (!strstr(problem, expected_reason))
+        fail_msg("%s; expected %s", problem, expected_reason);
 }
 
-static void large_values_go_and_come(void **state)
+static void large_values_round_trip(void **state)
 {
-    const struct redis_endpoint endpoint = endpoint_with(&right);
+    const struct redis_endpoint endpoint = endpoint_with(&trusted);
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
     cleanup_strlist struct strlist reply = {0};
@@ -137,35 +138,37 @@ static void large_values_go_and_come(void **state)
     assert_int_equal(redis_command_args(client, deadline_in(50), NULL, "PING", NULL), -ETIMEDOUT);
 }
 
-static void who_is_not_trusted_is_told_why(void **state)
+static void untrusted_certificates_are_explained(void **state)
 {
-    struct redis_tls_files other = certificate("other", NULL), stranger = other, half = right;
+    struct redis_tls_files other = certificate("other", NULL), untrusted = other, half = trusted;
 
-    refused(&other, -EKEYREJECTED, "the server's certificate: self-signed");
-    stranger.ca_file = right.ca_file;
-    refused(&stranger, -EKEYREJECTED, "our certificate");
-    refused(&(struct redis_tls_files){.ca_file = right.ca_file}, -EKEYREJECTED, "our certificate");
+    assert_rejected(&other, -EKEYREJECTED, "the server's certificate: self-signed");
+    untrusted.ca_file = trusted.ca_file;
+    assert_rejected(&untrusted, -EKEYREJECTED, "our certificate");
+    assert_rejected(&(struct redis_tls_files){.ca_file = trusted.ca_file}, -EKEYREJECTED,
+                    "our certificate");
     half.key_file = other.key_file;
-    refused(&half, -ENOKEY, other.key_file);
+    assert_rejected(&half, -ENOKEY, other.key_file);
     half.ca_file = "/nowhere/ca.crt";
-    refused(&half, -ENOKEY, "/nowhere/ca.crt");
+    assert_rejected(&half, -ENOKEY, "/nowhere/ca.crt");
     redis_tls_files_clear(&other);
 }
 
-static void an_encrypted_key_needs_its_password(void **state)
+static void encrypted_key_requires_its_password(void **state)
 {
     struct redis_tls_files locked = certificate("locked", PASSWORD);
     char *authority = locked.ca_file;
 
-    locked.ca_file = right.ca_file;
-    refused(&locked, -EKEYREJECTED, "our certificate"); /* but it was read */
+    locked.ca_file = trusted.ca_file;
+    /* The key was loaded, but the certificate is untrusted. */
+    assert_rejected(&locked, -EKEYREJECTED, "our certificate");
     free(steal_pointer(&locked.key_password));
-    refused(&locked, -ENOKEY, locked.key_file);
+    assert_rejected(&locked, -ENOKEY, locked.key_file);
     locked.ca_file = authority;
     redis_tls_files_clear(&locked);
 }
 
-/* --- the one on the loop --- */
+/* --- the asynchronous client --- */
 
 static struct loop *loop;
 static struct {
@@ -175,23 +178,23 @@ static struct {
     char down_text[256];
 } seen;
 
-static void answered(void *data, const struct redis_reply *answer)
+static void on_reply(void *data, const struct redis_reply *reply)
 {
-    seen.length = answer->text ? strlen(answer->text) : 0;
+    seen.length = reply->text ? strlen(reply->text) : 0;
     if (seen.length == LARGE)
         kill(server, SIGTERM);
 }
 
-static void came_up(void *data)
+static void on_up(void *data)
 {
-    assert_int_equal(redis_async_command_args(seen.connection, LONG_MS, answered, NULL, "SET",
+    assert_int_equal(redis_async_command_args(seen.connection, LONG_MS, on_reply, NULL, "SET",
                                               "key", value, NULL),
                      0);
     assert_int_equal(
-        redis_async_command_args(seen.connection, LONG_MS, answered, NULL, "GET", "key", NULL), 0);
+        redis_async_command_args(seen.connection, LONG_MS, on_reply, NULL, "GET", "key", NULL), 0);
 }
 
-static void went_down(void *data, int rc, const char *text)
+static void on_down(void *data, int rc, const char *text)
 {
     seen.down_rc = rc;
     snprintf(seen.down_text, sizeof(seen.down_text), "%s", text);
@@ -200,7 +203,7 @@ static void went_down(void *data, int rc, const char *text)
 
 static void run_until_down(const struct redis_tls_files *files)
 {
-    static const struct redis_async_events events = {came_up, went_down};
+    static const struct redis_async_events events = {on_up, on_down};
     const struct redis_endpoint endpoint = endpoint_with(files);
 
     memset(&seen, 0, sizeof(seen));
@@ -212,7 +215,7 @@ static void run_until_down(const struct redis_tls_files *files)
     redis_async_free(seen.connection);
 }
 
-static void the_loop_has_it_too(void **state)
+static void async_client_supports_tls(void **state)
 {
     struct redis_tls_files other = certificate("another", NULL);
 
@@ -225,20 +228,20 @@ static void the_loop_has_it_too(void **state)
     assert_int_equal(seen.down_rc, -ENOKEY);
     assert_string_equal(seen.down_text, "TLS: /nowhere/key: No such file or directory");
     redis_tls_files_clear(&other);
-    run_until_down(&right); /* until the server ends, which its answer brings about */
+    run_until_down(&trusted); /* The reply callback stops the server, which ends the loop. */
     assert_int_equal(seen.length, LARGE);
     assert_int_equal(seen.down_rc, -ECONNRESET);
 }
 
 int main(void)
 {
-#define TLS_TEST(f) cmocka_unit_test_setup_teardown(f, server_begin, server_end)
+#define TLS_TEST(f) cmocka_unit_test_setup_teardown(f, start_server, stop_server)
     const struct CMUnitTest tests[] = {
-        TLS_TEST(large_values_go_and_come),
-        TLS_TEST(who_is_not_trusted_is_told_why),
-        TLS_TEST(an_encrypted_key_needs_its_password),
-        TLS_TEST(the_loop_has_it_too),
+        TLS_TEST(large_values_round_trip),
+        TLS_TEST(untrusted_certificates_are_explained),
+        TLS_TEST(encrypted_key_requires_its_password),
+        TLS_TEST(async_client_supports_tls),
     };
 
-    return cmocka_run_group_tests_name("redis_tls", tests, all_begin, all_end);
+    return cmocka_run_group_tests_name("redis_tls", tests, group_set_up, group_tear_down);
 }

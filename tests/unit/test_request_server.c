@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Who asks a companion, and who talks on.
+ * Tests the request server with well-behaved and misbehaving clients.
  */
 #include "lib/loop/loop.h"
 
@@ -16,42 +16,42 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
-#define GUARD_MS 60000 /* a loop that nobody stops */
-#define ASKS     7
+#define GUARD_MS 60000 /* Fails a test whose loop is never stopped. */
+#define TAG      7
 
 static struct loop *loop;
 static struct loop_timer *guard, *turn;
-static struct request_server *callers;
-static char *path, heard[256];
+static struct request_server *server;
+static char *path, events[256];
 
-static void guard_passed(void *data)
+static void on_guard_timeout(void *data)
 {
-    fail_msg("the loop was not stopped; so far: %s", heard);
+    fail_msg("the loop was not stopped; so far: %s", events);
 }
 
-static void turn_ends(void *data)
+static void on_turn_timer(void *data)
 {
     loop_stop(loop);
 }
 
-static void note(const char *word, const char *line)
+static void record(const char *label, const char *line)
 {
-    snprintf(heard + strlen(heard), sizeof(heard) - strlen(heard), "%s(%s) ", word, line);
+    snprintf(events + strlen(events), sizeof(events) - strlen(events), "%s(%s) ", label, line);
 }
 
-static void first(void *data, struct request *caller, const char *line)
+static void first(void *data, struct request *request, const char *line)
 {
-    note("first", line);
-    request_set_tag(caller, ASKS);
+    record("first", line);
+    request_set_tag(request, TAG);
     if (str_eq(line, "answer me")) {
-        request_reply(caller, "done");
+        request_reply(request, "done");
         loop_stop(loop);
     }
 }
 
-static int begin(void **state)
+static int set_up(void **state)
 {
-    heard[0] = '\0';
+    events[0] = '\0';
     loop_timer_start(guard, GUARD_MS);
     return 0;
 }
@@ -59,15 +59,15 @@ static int begin(void **state)
 static int listen_in_scratch(void **state)
 {
     loop = loop_new();
-    guard = loop_timer_new(loop, guard_passed, NULL);
-    turn = loop_timer_new(loop, turn_ends, NULL);
+    guard = loop_timer_new(loop, on_guard_timeout, NULL);
+    turn = loop_timer_new(loop, on_turn_timer, NULL);
     if (scratch_make(state))
         return -1;
     path = xasprintf("%s/sock", scratch_dir);
-    return request_server_open(loop, path, first, NULL, &callers);
+    return request_server_open(loop, path, first, NULL, &server);
 }
 
-static int call(const char *text)
+static int connect_client(const char *text)
 {
     int fd = fd_unix_connect(path);
 
@@ -76,43 +76,43 @@ static int call(const char *text)
     return fd;
 }
 
-static void a_line_in_pieces_is_answered_and_what_follows_is_not_heard(void **state)
+static void fragmented_request_is_served_and_trailing_data_ignored(void **state)
 {
-    int fd = call("ans");
-    char answer[8] = "";
+    int fd = connect_client("ans");
+    char reply[8] = "";
 
     assert_int_equal(send(fd, "wer me\nmore\n", 12, MSG_NOSIGNAL), 12);
     loop_run(loop);
-    assert_string_equal(heard, "first(answer me) ");
-    assert_int_equal(recv(fd, answer, sizeof(answer) - 1, 0), 5);
-    assert_string_equal(answer, "done\n");
+    assert_string_equal(events, "first(answer me) ");
+    assert_int_equal(recv(fd, reply, sizeof(reply) - 1, 0), 5);
+    assert_string_equal(reply, "done\n");
     close(fd);
 }
 
-static void one_that_waits_is_left_when_it_talks_on(void **state)
+static void pending_request_is_dropped_on_extra_data(void **state)
 {
-    int fd = call("ask\n"), other;
+    int fd = connect_client("ask\n"), other;
 
-    other = call("answer me\n");
+    other = connect_client("answer me\n");
     loop_run(loop);
     close(other);
-    assert_non_null(request_find(callers, ASKS));
+    assert_non_null(request_find(server, TAG));
     assert_int_equal(send(fd, "more\n", 5, MSG_NOSIGNAL), 5);
-    other = call("answer me\n");
+    other = connect_client("answer me\n");
     loop_run(loop);
-    assert_string_equal(heard, "first(ask) first(answer me) first(answer me) ");
-    assert_null(request_find(callers, ASKS));
+    assert_string_equal(events, "first(ask) first(answer me) first(answer me) ");
+    assert_null(request_find(server, TAG));
     close(fd);
     close(other);
 }
 
-static void who_says_nothing_keeps_nobody_out(void **state)
+static void idle_clients_do_not_block_others(void **state)
 {
     int silent[20], fd;
 
     for (size_t i = 0; i < ARRAY_SIZE(silent); i++) {
         silent[i] = fd_unix_connect(path);
-        if (silent[i] < 0) { /* as many as may wait to be let in */
+        if (silent[i] < 0) { /* The listen backlog is full. */
             assert_int_equal(silent[i], -EAGAIN);
             loop_timer_start(turn, 1);
             loop_run(loop);
@@ -122,9 +122,9 @@ static void who_says_nothing_keeps_nobody_out(void **state)
     }
     loop_timer_start(turn, 1);
     loop_run(loop);
-    fd = call("answer me\n");
+    fd = connect_client("answer me\n");
     loop_run(loop);
-    assert_string_equal(heard, "first(answer me) ");
+    assert_string_equal(events, "first(answer me) ");
     close(fd);
     for (size_t i = 0; i < ARRAY_SIZE(silent); i++)
         close(silent[i]);
@@ -133,9 +133,9 @@ static void who_says_nothing_keeps_nobody_out(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(a_line_in_pieces_is_answered_and_what_follows_is_not_heard, begin),
-        cmocka_unit_test_setup(one_that_waits_is_left_when_it_talks_on, begin),
-        cmocka_unit_test_setup(who_says_nothing_keeps_nobody_out, begin),
+        cmocka_unit_test_setup(fragmented_request_is_served_and_trailing_data_ignored, set_up),
+        cmocka_unit_test_setup(pending_request_is_dropped_on_extra_data, set_up),
+        cmocka_unit_test_setup(idle_clients_do_not_block_others, set_up),
     };
     return cmocka_run_group_tests(tests, listen_in_scratch, scratch_remove);
 }

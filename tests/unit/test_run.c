@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Programs run to their end or to their deadline, with what they said.
+ * Tests running programs to completion or to a deadline, and capturing their output.
  */
 #include "lib/process/proc.h"
 #include "lib/process/run.h"
@@ -20,7 +20,7 @@ static int run_sh(const char *script, struct run_result *result)
     return run_program(argv, patience(), result);
 }
 
-static void output_of_both_and_the_exit_code_are_given(void **state)
+static void both_streams_and_exit_code_are_captured(void **state)
 {
     struct run_result result;
 
@@ -31,7 +31,7 @@ static void output_of_both_and_the_exit_code_are_given(void **state)
     assert_null(result.output);
 }
 
-static void end_by_a_signal_is_told(void **state)
+static void fatal_signal_is_reported(void **state)
 {
     struct run_result result;
 
@@ -41,7 +41,7 @@ static void end_by_a_signal_is_told(void **state)
     run_clear(&result);
 }
 
-static void words_are_passed_as_they_are(void **state)
+static void arguments_are_passed_verbatim(void **state)
 {
     const char *const argv[] = {"printf", "%s|", "a b", "$HOME", "'\"", "", "-INFINITY", NULL};
     struct run_result result;
@@ -51,7 +51,7 @@ static void words_are_passed_as_they_are(void **state)
     run_clear(&result);
 }
 
-static void what_cannot_be_run_is_an_error(void **state)
+static void failed_exec_is_an_error(void **state)
 {
     const char *const absent[] = {"redis-ha-no-such-program", NULL};
     const char *const directory[] = {"/tmp", NULL};
@@ -63,7 +63,7 @@ static void what_cannot_be_run_is_an_error(void **state)
     run_clear(&result);
 }
 
-static void long_output_is_cut_and_the_program_not_held_up(void **state)
+static void long_output_is_truncated_without_blocking(void **state)
 {
     struct run_result result;
 
@@ -72,7 +72,7 @@ static void long_output_is_cut_and_the_program_not_held_up(void **state)
     assert_int_equal(strlen(result.output), RUN_OUTPUT_MAX);
     assert_memory_equal(result.output, "1\n2\n3\n", 6);
     run_clear(&result);
-    /* In bites that do not add up to it. */
+    /* The line length does not divide the limit. */
     assert_int_equal(run_sh("yes 123456 | head -c 1200000", &result), 0);
     assert_int_equal(strlen(result.output), RUN_OUTPUT_MAX);
     run_clear(&result);
@@ -83,21 +83,21 @@ static bool should_continue(void *data)
     return ++*(int *)data < 3;
 }
 
-static void somebody_is_asked_whether_to_go_on(void **state)
+static void callback_can_cancel_the_program(void **state)
 {
     const char *const argv[] = {"sh", "-c", "echo first; printf 'la\\33st\\n\\n'; sleep 60", NULL};
-    int asked = 0;
-    const struct run_options how = {
-        .deadline = patience(), .should_continue = should_continue, .data = &asked};
+    int calls = 0;
+    const struct run_options options = {
+        .deadline = patience(), .should_continue = should_continue, .data = &calls};
     struct run_result result;
 
-    assert_int_equal(run_program_as(&how, argv, &result), -ETIMEDOUT);
-    assert_int_equal(asked, 3);
+    assert_int_equal(run_program_as(&options, argv, &result), -ETIMEDOUT);
+    assert_int_equal(calls, 3);
     assert_string_equal(run_last_line(&result), "la st");
     run_clear(&result);
 }
 
-static void output_without_end_takes_no_memory(void **state)
+static void endless_output_uses_bounded_memory(void **state)
 {
     struct run_result result;
     cleanup_free char *path = scratch_path("blocks");
@@ -111,23 +111,26 @@ static void output_without_end_takes_no_memory(void **state)
     assert_true(strtol(blocks, NULL, 10) * 512 <= RUN_OUTPUT_MAX);
 }
 
-static void input_is_empty_and_nothing_of_ours_is_passed_on(void **state)
+static void input_is_empty_and_nothing_is_inherited(void **state)
 {
     struct run_result result;
-    int fd = dup2(STDERR_FILENO, 77); /* stays open on exec, unless it is closed for it */
+    int fd = dup2(STDERR_FILENO, 77); /* This descriptor is not close-on-exec. */
 
     signal(SIGPIPE, SIG_IGN);
     assert_int_equal(fd, 77);
     assert_int_equal(
         run_sh("cat; test -e /proc/self/fd/77 && echo leaked; kill -PIPE $$; exit 0", &result), 0);
     assert_string_equal(result.output, "");
-    assert_int_equal(result.exit_code, 128 + SIGPIPE); /* not ignored */
+    assert_int_equal(result.exit_code, 128 + SIGPIPE); /* SIGPIPE is not ignored. */
     run_clear(&result);
     close(fd);
 }
 
-/* The process whose number a script said; it is `sleep` by now: as a shell it would be another. */
-static struct proc_id sleep_said(const char *output)
+/*
+ * Identifies the process whose PID a script printed. It must have executed `sleep` by now, because
+ * the shell has a different identity.
+ */
+static struct proc_id identify_sleep(const char *output)
 {
     pid_t pid = (pid_t)strtol(output, NULL, 10);
     struct proc_id id;
@@ -136,19 +139,19 @@ static struct proc_id sleep_said(const char *output)
     return id;
 }
 
-static void end_of_the_program_is_enough(void **state)
+static void background_child_does_not_delay_the_result(void **state)
 {
     struct run_result result;
     struct proc_id left;
 
-    /* It leaves a process that has its output open. */
+    /* The script leaves a process that keeps the output open. */
     assert_int_equal(run_sh("sleep 1000 & echo $!", &result), 0);
-    left = sleep_said(result.output);
+    left = identify_sleep(result.output);
     assert_int_equal(proc_terminate(&left, SIGKILL, 0, patience()), 0);
     run_clear(&result);
 }
 
-static void deadline_ends_the_whole_group(void **state)
+static void deadline_kills_the_process_group(void **state)
 {
     cleanup_free char *path = scratch_path("pids");
     const char *const argv[] = {
@@ -159,7 +162,7 @@ static void deadline_ends_the_whole_group(void **state)
     struct run_result result = {0};
     char *rest;
 
-    /* More time each time, until the shell came so far before its deadline. */
+    /* Double the timeout until the shell gets this far before its deadline. */
     for (int64_t ms = 100; access(path, F_OK); ms *= 2) {
         run_clear(&result);
         assert_true(ms < PATIENCE_MS);
@@ -176,7 +179,7 @@ static void deadline_ends_the_whole_group(void **state)
     }
 }
 
-static void deadline_that_has_passed_starts_nothing_for_long(void **state)
+static void expired_deadline_kills_the_program_immediately(void **state)
 {
     const char *const argv[] = {"sleep", "1000", NULL};
     struct run_result result;
@@ -185,7 +188,7 @@ static void deadline_that_has_passed_starts_nothing_for_long(void **state)
     run_clear(&result);
 }
 
-static void program_ends_with_us(void **state)
+static void program_dies_with_its_parent(void **state)
 {
     cleanup_free char *path = scratch_path("pid");
     cleanup_free char *text = NULL;
@@ -202,7 +205,7 @@ static void program_ends_with_us(void **state)
         _exit(0);
     }
     wait_for(file_read(path, 64, &text) == 0);
-    id = sleep_said(text);
+    id = identify_sleep(text);
     server_kill(agent);
     assert_int_equal(proc_wait_gone(&id, patience()), 0);
 }
@@ -210,18 +213,18 @@ static void program_ends_with_us(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(output_of_both_and_the_exit_code_are_given),
-        cmocka_unit_test(end_by_a_signal_is_told),
-        cmocka_unit_test(words_are_passed_as_they_are),
-        cmocka_unit_test(what_cannot_be_run_is_an_error),
-        cmocka_unit_test(long_output_is_cut_and_the_program_not_held_up),
-        cmocka_unit_test(somebody_is_asked_whether_to_go_on),
-        cmocka_unit_test(output_without_end_takes_no_memory),
-        cmocka_unit_test(input_is_empty_and_nothing_of_ours_is_passed_on),
-        cmocka_unit_test(end_of_the_program_is_enough),
-        cmocka_unit_test_setup(deadline_ends_the_whole_group, scratch_empty),
-        cmocka_unit_test(deadline_that_has_passed_starts_nothing_for_long),
-        cmocka_unit_test_setup(program_ends_with_us, scratch_empty),
+        cmocka_unit_test(both_streams_and_exit_code_are_captured),
+        cmocka_unit_test(fatal_signal_is_reported),
+        cmocka_unit_test(arguments_are_passed_verbatim),
+        cmocka_unit_test(failed_exec_is_an_error),
+        cmocka_unit_test(long_output_is_truncated_without_blocking),
+        cmocka_unit_test(callback_can_cancel_the_program),
+        cmocka_unit_test(endless_output_uses_bounded_memory),
+        cmocka_unit_test(input_is_empty_and_nothing_is_inherited),
+        cmocka_unit_test(background_child_does_not_delay_the_result),
+        cmocka_unit_test_setup(deadline_kills_the_process_group, scratch_empty),
+        cmocka_unit_test(expired_deadline_kills_the_program_immediately),
+        cmocka_unit_test_setup(program_dies_with_its_parent, scratch_empty),
     };
 
     return cmocka_run_group_tests_name("run", tests, scratch_make, scratch_remove);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Who listens at a port or a unix socket: this process, and nobody. A connection of another
- * process.
+ * Tests finding the listener on a port or Unix socket, and resetting another process's connection.
  */
 #include "lib/process/sockets.h"
 
@@ -13,7 +12,7 @@
 
 #include "server_run.h"
 
-/* Listens at a port of its own on an IPv6 address, or on an IPv4 one. */
+/* Listens on a free port of an IPv4 or IPv6 address. */
 static int tcp_listen(bool is_v6, int port)
 {
     struct sockaddr_in6 six = {.sin6_family = AF_INET6, .sin6_port = htons((uint16_t)port)};
@@ -29,7 +28,7 @@ static int tcp_listen(bool is_v6, int port)
     return fd;
 }
 
-static void owner_is_us(const char *unix_path, int port)
+static void assert_owned_by_this_process(const char *unix_path, int port)
 {
     struct proc_id id;
 
@@ -39,7 +38,7 @@ static void owner_is_us(const char *unix_path, int port)
     assert_int_equal(id.pid, getpid());
 }
 
-static void listener_at_a_port_is_found(void **state)
+static void tcp_listener_is_found(void **state)
 {
     for (int is_v6 = 0; is_v6 <= 1; is_v6++) {
         const char *address = is_v6 ? "::1" : "127.0.0.1";
@@ -49,7 +48,7 @@ static void listener_at_a_port_is_found(void **state)
         bool found = false;
 
         assert_true(fd >= 0);
-        owner_is_us(NULL, port);
+        assert_owned_by_this_process(NULL, port);
         assert_true(port_is_open(address, port));
         assert_int_equal(listener_check(NULL, address, port, getpid()), 0);
         assert_int_equal(listener_check(NULL, "192.0.2.1", port, getpid()), -ENOENT);
@@ -66,16 +65,16 @@ static void listener_at_a_port_is_found(void **state)
     }
 }
 
-static void listener_at_a_unix_socket_is_found(void **state)
+static void unix_listener_is_found(void **state)
 {
     cleanup_free char *path = scratch_path("with a blank.sock");
     cleanup_close int fd = unix_listen(path);
 
     assert_true(fd >= 0);
-    owner_is_us(path, 0);
+    assert_owned_by_this_process(path, 0);
 }
 
-static void nobody_listens(void **state)
+static void missing_listener_is_reported(void **state)
 {
     cleanup_free char *path = scratch_path("none.sock");
     struct proc_id id;
@@ -87,8 +86,11 @@ static void nobody_listens(void **state)
     assert_int_equal(listener_check(NULL, NULL, port_free(), getpid()), -ENOENT);
 }
 
-/* The kernel delivers it still after the process has ended, as it does here after close(). */
-static void unsent_bytes_are_counted_until_the_other_side_has_them(void **state)
+/*
+ * The kernel keeps delivering queued data after the process has exited, as it does here after
+ * close().
+ */
+static void unsent_bytes_are_counted_until_delivered(void **state)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     int port = port_free(), few = 4096;
@@ -113,8 +115,8 @@ static void unsent_bytes_are_counted_until_the_other_side_has_them(void **state)
     wait_for(port_unsent(port) == 0);
 }
 
-/* Anybody can listen at the same port on an address that is free. */
-static void the_user_who_listens_at_that_address_is_told(void **state)
+/* Any user can listen on the same port at a different address. */
+static void owner_of_the_matching_address_is_reported(void **state)
 {
     const struct privileges nobody = {.uid = 65534, .gid = 65534};
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(0x7f000002)};
@@ -140,9 +142,11 @@ static void the_user_who_listens_at_that_address_is_told(void **state)
     assert_int_equal(listener_user(client, &uid), -ENOENT);
 }
 
-/* At any address of IPv4, at any of both kinds, and at any of one device. The last one is found in
- * the kernel's table only. */
-static void another_user_who_listens_at_any_address_is_told(void **state)
+/*
+ * This covers the IPv4 wildcard, the dual-stack wildcard, and a socket bound to a device. The last
+ * one is found only in /proc/net.
+ */
+static void owner_of_a_wildcard_listener_is_reported(void **state)
 {
     const struct privileges nobody = {.uid = 65534, .gid = 65534};
 
@@ -169,8 +173,8 @@ static void another_user_who_listens_at_any_address_is_told(void **state)
     }
 }
 
-/* Ours in both its roles, so that the sanitizers see it all. */
-static void a_connection_is_reset_at_both_ends(void **state)
+/* This process plays both roles, so that the sanitizers cover everything. */
+static void connection_is_reset_on_both_sides(void **state)
 {
     int port = port_free(), rc;
     cleanup_close int listener = tcp_listen(false, port);
@@ -186,7 +190,7 @@ static void a_connection_is_reset_at_both_ends(void **state)
     peer = xasprintf("127.0.0.1:%d", ntohs(address.sin_port));
 
     rc = connection_reset(getpid(), server, "127.0.0.1:1");
-    if (rc == -ENOSYS) { /* valgrind knows no pidfd_getfd: then nothing happens */
+    if (rc == -ENOSYS) { /* valgrind lacks pidfd_getfd, and then nothing is reset. */
         assert_int_equal(write(client, "x", 1), 1);
         assert_int_equal(read(server, &byte, 1), 1);
         return;
@@ -202,13 +206,13 @@ static void a_connection_is_reset_at_both_ends(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(listener_at_a_port_is_found),
-        cmocka_unit_test(listener_at_a_unix_socket_is_found),
-        cmocka_unit_test(nobody_listens),
-        cmocka_unit_test(unsent_bytes_are_counted_until_the_other_side_has_them),
-        cmocka_unit_test(the_user_who_listens_at_that_address_is_told),
-        cmocka_unit_test(another_user_who_listens_at_any_address_is_told),
-        cmocka_unit_test(a_connection_is_reset_at_both_ends),
+        cmocka_unit_test(tcp_listener_is_found),
+        cmocka_unit_test(unix_listener_is_found),
+        cmocka_unit_test(missing_listener_is_reported),
+        cmocka_unit_test(unsent_bytes_are_counted_until_delivered),
+        cmocka_unit_test(owner_of_the_matching_address_is_reported),
+        cmocka_unit_test(owner_of_a_wildcard_listener_is_reported),
+        cmocka_unit_test(connection_is_reset_on_both_sides),
     };
 
     return cmocka_run_group_tests_name("sockets", tests, scratch_make, scratch_remove);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Quotes, blanks and comments, as people write them. */
+/*
+ * Tests splitting, joining and quoting of string lists, and environments.
+ */
 #include "lib/base/strlist.h"
 
 #include "lib/base/util.h"
@@ -9,43 +11,43 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
-static void words_are_as_a_shell_has_them(void **state)
+static void split_follows_shell_rules(void **state)
 {
     static const char *const expected[] = {"-f", "a b", "c d", "e\"f", "", "g\\h", "i#j", "k  l"};
-    cleanup_strlist struct strlist words = {0};
+    cleanup_strlist struct strlist list = {0};
 
-    strlist_split(" -f 'a b'\tc\\ d \"e\\\"f\" '' \"g\\h\"\n i#j  \"k  l\" ", &words);
-    assert_int_equal(words.count, ARRAY_SIZE(expected));
-    for (size_t i = 0; i < words.count; i++)
-        assert_string_equal(words.item[i], expected[i]);
-    assert_null(words.item[words.count]);
-    assert_true(strlist_contains(&words, "a b"));
-    assert_false(strlist_contains(&words, "a"));
+    strlist_split(" -f 'a b'\tc\\ d \"e\\\"f\" '' \"g\\h\"\n i#j  \"k  l\" ", &list);
+    assert_int_equal(list.count, ARRAY_SIZE(expected));
+    for (size_t i = 0; i < list.count; i++)
+        assert_string_equal(list.item[i], expected[i]);
+    assert_null(list.item[list.count]);
+    assert_true(strlist_contains(&list, "a b"));
+    assert_false(strlist_contains(&list, "a"));
 }
 
-static void words_make_a_text(void **state)
+static void join_uses_both_separators(void **state)
 {
-    static const char *const words[] = {"", "a", "b", "c", NULL};
+    static const char *const list[] = {"", "a", "b", "c", NULL};
     static const char *const expected[] = {", a, b and c", "a, b and c", "b and c", "c", ""};
 
-    for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
-        cleanup_free char *text = strlist_join(words + i, ", ", " and ");
+    for (size_t i = 0; i < ARRAY_SIZE(list); i++) {
+        cleanup_free char *text = strlist_join(list + i, ", ", " and ");
 
         assert_string_equal(text, expected[i]);
     }
 }
 
-static void a_comment_ends_a_line(void **state)
+static void comment_ends_the_line(void **state)
 {
     const char *line = "  bind# nothing more", *comment = " # nothing";
-    cleanup_free char *word = shell_next_word(&line, true);
+    cleanup_free char *token = shell_next_word(&line, true);
 
-    assert_string_equal(word, "bind");
+    assert_string_equal(token, "bind");
     assert_null(shell_next_word(&line, true));
     assert_null(shell_next_word(&comment, true));
 }
 
-static void a_variable_has_one_value(void **state)
+static void assignment_replaces_a_variable(void **state)
 {
     cleanup_strlist struct strlist environment = {0};
 
@@ -58,7 +60,7 @@ static void a_variable_has_one_value(void **state)
     assert_null(strlist_lookup(&environment, "I"));
 }
 
-static void a_word_is_safe_to_paste(void **state)
+static void quoted_string_is_safe_to_paste(void **state)
 {
     static const char *const quoted[][2] = {
         {"pcs", "pcs"},
@@ -83,9 +85,11 @@ static void a_word_is_safe_to_paste(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(words_are_as_a_shell_has_them), cmocka_unit_test(words_make_a_text),
-        cmocka_unit_test(a_comment_ends_a_line),         cmocka_unit_test(a_variable_has_one_value),
-        cmocka_unit_test(a_word_is_safe_to_paste),
+        cmocka_unit_test(split_follows_shell_rules),
+        cmocka_unit_test(join_uses_both_separators),
+        cmocka_unit_test(comment_ends_the_line),
+        cmocka_unit_test(assignment_replaces_a_variable),
+        cmocka_unit_test(quoted_string_is_safe_to_paste),
     };
 
     return cmocka_run_group_tests_name("words", tests, NULL, NULL);

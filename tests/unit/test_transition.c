@@ -50,14 +50,14 @@ static void assert_obstacle(const char *synapses, const char *beginning)
     xmlFreeDoc(graph);
 }
 
-static void own_actions_and_later_ones_are_no_obstacle(void **state)
+static void own_and_later_actions_are_not_obstacles(void **state)
 {
     assert_obstacle(PROMOTION(AFTER(2)) PSEUDO(2, AFTER(3)) ACTION(3, "redis:1", "demote", "")
                         ACTION(4, "vip", "start", AFTER(1)),
                     NULL);
 }
 
-static void another_resource_is_found_through_other_actions(void **state)
+static void indirect_dependency_is_an_obstacle(void **state)
 {
     assert_obstacle(PROMOTION(AFTER(2)) PSEUDO(2, AFTER(3)) ACTION(3, "redis", "demote", AFTER(4))
                         ACTION(4, "redis-vip", "stop", ""),
@@ -75,7 +75,7 @@ static void the_promotion_must_be_in_the_graph(void **state)
     assert_obstacle(ACTION(1, "redis2", "promote", ""), "Pacemaker would not");
 }
 
-static void a_cycle_ends_the_search(void **state)
+static void search_terminates_on_a_cycle(void **state)
 {
     assert_obstacle(PROMOTION(AFTER(2)) PSEUDO(2, AFTER(1)), NULL);
 }
@@ -131,11 +131,11 @@ static void other_roles_and_resources_do_not_count(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(own_actions_and_later_ones_are_no_obstacle),
-        cmocka_unit_test(another_resource_is_found_through_other_actions),
+        cmocka_unit_test(own_and_later_actions_are_not_obstacles),
+        cmocka_unit_test(indirect_dependency_is_an_obstacle),
         cmocka_unit_test(fencing_counts_only_if_it_is_ordered_first),
         cmocka_unit_test(the_promotion_must_be_in_the_graph),
-        cmocka_unit_test(a_cycle_ends_the_search),
+        cmocka_unit_test(search_terminates_on_a_cycle),
         cmocka_unit_test(a_plain_move_has_a_promotion_and_no_other_resource),
         cmocka_unit_test(the_most_frequent_promoted_monitor_decides),
         cmocka_unit_test(other_roles_and_resources_do_not_count),

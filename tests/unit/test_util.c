@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Numbers that are parsed or refused, files that are whole or not there.
+ * Tests number parsing, string helpers and file operations.
  */
 #include "scratch.h"
 
@@ -12,7 +12,7 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
-static void int64_takes_whole_numbers_only(void **state)
+static void int64_accepts_only_integers(void **state)
 {
     static const char *const bad[] = {"",   " 1",   "1 ",  "+1", "-", "--1",
                                       "1a", "0x10", "1.0", "a",  NULL};
@@ -21,14 +21,14 @@ static void int64_takes_whole_numbers_only(void **state)
     for (size_t i = 0; bad[i]; i++)
         assert_int_equal(parse_int64(bad[i], INT64_MIN, INT64_MAX, &value), -EINVAL);
     assert_int_equal(parse_int64(NULL, 0, 1, &value), -EINVAL);
-    assert_int_equal(value, 77); /* untouched */
+    assert_int_equal(value, 77); /* The value is unchanged. */
     assert_int_equal(parse_int64("-12", -12, 0, &value), 0);
     assert_int_equal(value, -12);
     assert_int_equal(parse_int64("007", 0, 9, &value), 0);
     assert_int_equal(value, 7);
 }
 
-static void int64_knows_its_range(void **state)
+static void int64_checks_its_range(void **state)
 {
     int64_t value;
 
@@ -41,7 +41,7 @@ static void int64_knows_its_range(void **state)
     assert_int_equal(parse_int64("65535", 1, 65535, &value), 0);
 }
 
-static void texts_may_be_null(void **state)
+static void strings_may_be_null(void **state)
 {
     assert_true(str_eq(NULL, NULL));
     assert_false(str_eq(NULL, ""));
@@ -56,7 +56,7 @@ static void texts_may_be_null(void **state)
     assert_false(str_starts("redis", NULL));
 }
 
-static void pointer_is_stolen_once(void **state)
+static void steal_pointer_clears_the_source(void **state)
 {
     char *owner = xstrdup("text");
     char *thief = steal_pointer(&owner);
@@ -66,7 +66,7 @@ static void pointer_is_stolen_once(void **state)
     free(thief);
 }
 
-static void read_gives_the_whole_file(void **state)
+static void read_returns_the_whole_file(void **state)
 {
     cleanup_free char *path = scratch_path("big");
     cleanup_free char *big = xcalloc(1, 50001);
@@ -78,7 +78,7 @@ static void read_gives_the_whole_file(void **state)
     assert_string_equal(text, big);
 }
 
-static void read_refuses_more_than_its_limit(void **state)
+static void read_enforces_its_limit(void **state)
 {
     cleanup_free char *path = scratch_path("five");
     char *text = NULL;
@@ -91,7 +91,7 @@ static void read_refuses_more_than_its_limit(void **state)
     free(text);
 }
 
-static void read_takes_proc_and_empty_files(void **state)
+static void read_handles_proc_and_empty_files(void **state)
 {
     cleanup_free char *path = scratch_path("empty");
     cleanup_free char *stat = NULL, *nothing = NULL;
@@ -103,13 +103,13 @@ static void read_takes_proc_and_empty_files(void **state)
     assert_string_equal(nothing, "");
 }
 
-static void read_refuses_what_is_no_file(void **state)
+static void read_rejects_non_regular_files(void **state)
 {
     cleanup_free char *fifo = scratch_path("fifo");
     char *text = NULL;
 
     assert_int_equal(mkfifo(fifo, 0600), 0);
-    alarm(60); /* ends the test should it wait for a writer */
+    alarm(60); /* This aborts the test if it blocks waiting for a writer. */
     assert_int_equal(file_read(fifo, 10, &text), -EINVAL);
     alarm(0);
     assert_int_equal(file_read(scratch_dir, 10, &text), -EISDIR);
@@ -119,7 +119,7 @@ static void read_refuses_what_is_no_file(void **state)
 
 static int count_one(const char *path, const struct stat *st, int type, struct FTW *ftw)
 {
-    return type == FTW_F ? 1 : 0; /* ends the walk at the first file */
+    return type == FTW_F ? 1 : 0; /* A non-zero result stops the walk at the first file. */
 }
 
 static bool scratch_has_files(void)
@@ -140,7 +140,8 @@ static void write_replaces_and_sets_the_mode(void **state)
     umask(before);
     assert_int_equal(stat(path, &second), 0);
     assert_int_equal(second.st_mode & 07777, 0644);
-    assert_int_not_equal(first.st_ino, second.st_ino); /* never a half-written old one */
+    /* The file was replaced, not rewritten in place. */
+    assert_int_not_equal(first.st_ino, second.st_ino);
     assert_int_equal(file_read(path, 100, &text), 0);
     assert_string_equal(text, "new\n");
 }
@@ -156,7 +157,7 @@ static void write_leaves_nothing_when_it_fails(void **state)
     assert_false(scratch_has_files());
 }
 
-static void write_gives_signals_back(void **state)
+static void write_restores_the_signal_mask(void **state)
 {
     cleanup_free char *path = scratch_path("signals");
     sigset_t now;
@@ -166,7 +167,7 @@ static void write_gives_signals_back(void **state)
     assert_false(sigismember(&now, SIGTERM));
 }
 
-static void remove_takes_absence_for_success(void **state)
+static void removing_a_missing_file_succeeds(void **state)
 {
     cleanup_free char *path = scratch_path("gone");
 
@@ -177,7 +178,7 @@ static void remove_takes_absence_for_success(void **state)
     assert_int_equal(file_remove(scratch_dir), -EISDIR);
 }
 
-static void dir_is_made_with_its_parents(void **state)
+static void directory_is_created_with_its_parents(void **state)
 {
     cleanup_free char *deep = scratch_path("a/b//c/");
     cleanup_free char *parent = scratch_path("a/b");
@@ -190,12 +191,12 @@ static void dir_is_made_with_its_parents(void **state)
     assert_int_equal(st.st_mode & 07777, 0710);
     assert_int_equal(stat(parent, &st), 0);
     assert_int_equal(st.st_mode & 07777, 0710);
-    assert_int_equal(dir_make(deep, 0700), 0); /* left as it is */
+    assert_int_equal(dir_make(deep, 0700), 0); /* An existing directory is not changed. */
     assert_int_equal(stat(deep, &st), 0);
     assert_int_equal(st.st_mode & 07777, 0710);
 }
 
-static void dir_is_refused_over_a_file(void **state)
+static void directory_cannot_replace_a_file(void **state)
 {
     cleanup_free char *file = scratch_path("file");
     cleanup_free char *below = scratch_path("file/dir");
@@ -206,12 +207,13 @@ static void dir_is_refused_over_a_file(void **state)
     assert_int_equal(dir_make("", 0700), -ENOENT);
 }
 
-static void program_is_a_file_that_may_run(void **state)
+static void program_must_be_an_executable_file(void **state)
 {
     cleanup_free char *path = scratch_path("program");
 
     assert_true(file_is_program("/proc/self/exe"));
-    assert_false(file_is_program(scratch_dir)); /* a folder, though its x bits are set */
+    /* A directory has execute bits but is not a program. */
+    assert_false(file_is_program(scratch_dir));
     assert_false(file_is_program(NULL));
     assert_int_equal(file_write_atomic(path, "", 0644), 0);
     assert_false(file_is_program(path));
@@ -222,21 +224,21 @@ static void program_is_a_file_that_may_run(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(int64_takes_whole_numbers_only),
-        cmocka_unit_test(int64_knows_its_range),
-        cmocka_unit_test(texts_may_be_null),
-        cmocka_unit_test(pointer_is_stolen_once),
-        cmocka_unit_test_setup(read_gives_the_whole_file, scratch_empty),
-        cmocka_unit_test_setup(read_refuses_more_than_its_limit, scratch_empty),
-        cmocka_unit_test_setup(read_takes_proc_and_empty_files, scratch_empty),
-        cmocka_unit_test_setup(read_refuses_what_is_no_file, scratch_empty),
+        cmocka_unit_test(int64_accepts_only_integers),
+        cmocka_unit_test(int64_checks_its_range),
+        cmocka_unit_test(strings_may_be_null),
+        cmocka_unit_test(steal_pointer_clears_the_source),
+        cmocka_unit_test_setup(read_returns_the_whole_file, scratch_empty),
+        cmocka_unit_test_setup(read_enforces_its_limit, scratch_empty),
+        cmocka_unit_test_setup(read_handles_proc_and_empty_files, scratch_empty),
+        cmocka_unit_test_setup(read_rejects_non_regular_files, scratch_empty),
         cmocka_unit_test_setup(write_replaces_and_sets_the_mode, scratch_empty),
         cmocka_unit_test_setup(write_leaves_nothing_when_it_fails, scratch_empty),
-        cmocka_unit_test_setup(write_gives_signals_back, scratch_empty),
-        cmocka_unit_test_setup(remove_takes_absence_for_success, scratch_empty),
-        cmocka_unit_test_setup(dir_is_made_with_its_parents, scratch_empty),
-        cmocka_unit_test_setup(dir_is_refused_over_a_file, scratch_empty),
-        cmocka_unit_test_setup(program_is_a_file_that_may_run, scratch_empty),
+        cmocka_unit_test_setup(write_restores_the_signal_mask, scratch_empty),
+        cmocka_unit_test_setup(removing_a_missing_file_succeeds, scratch_empty),
+        cmocka_unit_test_setup(directory_is_created_with_its_parents, scratch_empty),
+        cmocka_unit_test_setup(directory_cannot_replace_a_file, scratch_empty),
+        cmocka_unit_test_setup(program_must_be_an_executable_file, scratch_empty),
     };
 
     return cmocka_run_group_tests_name("util", tests, scratch_make, scratch_remove);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The connections of a companion to corosync and to Pacemaker's attribute manager, in one loop:
- * bus, quorum, links, attributes. Reads a command a line and writes an event a line, so that a test
- * sees what each of them tells while those daemons are stopped or killed:
+ * Opens a helper daemon's connections to corosync and to Pacemaker's attribute manager in one event
+ * loop. It reads one command per line and prints one event per line, so that a test can observe the
+ * connections while those daemons are stopped or killed.
  *
- *     bus_probe GROUP
+ *     connection_probe GROUP
  *     send TEXT | flood COUNT | links | set NAME VALUE | quit
  */
 #include "lib/corosync/cpg_group.h"
@@ -23,7 +23,7 @@ static struct cpg_group *group;
 static struct worker *links;
 static struct attr_manager *attributes;
 
-static void PRINTF(1, 2) tell_event(const char *format, ...)
+static void PRINTF(1, 2) print_event(const char *format, ...)
 {
     va_list args;
 
@@ -34,7 +34,7 @@ static void PRINTF(1, 2) tell_event(const char *format, ...)
     fflush(stdout);
 }
 
-static const char *list_of(const uint32_t *nodes, size_t count)
+static const char *format_nodes(const uint32_t *nodes, size_t count)
 {
     static char text[512];
     size_t length = 0;
@@ -46,57 +46,59 @@ static const char *list_of(const uint32_t *nodes, size_t count)
     return text;
 }
 
-/* --- bus --- */
+/* --- CPG group --- */
 
-static void group_came_up(void *data, struct cpg_group_member self)
+static void group_up(void *data, struct cpg_group_member self)
 {
-    tell_event("bus up node=%u", self.node);
+    print_event("group up node=%u", self.node);
 }
 
-static void group_went_down(void *data, int rc)
+static void group_down(void *data, int rc)
 {
-    tell_event("bus down rc=%d", rc);
+    print_event("group down rc=%d", rc);
 }
 
 static void group_ring(void *data, uint64_t ring, const uint32_t *nodes, size_t count)
 {
-    tell_event("bus ring=%llu nodes=%s", (unsigned long long)ring, list_of(nodes, count));
+    print_event("group ring=%llu nodes=%s", (unsigned long long)ring, format_nodes(nodes, count));
 }
 
 static void group_members(void *data, const uint32_t *nodes, size_t count)
 {
-    tell_event("bus members=%s", list_of(nodes, count));
+    print_event("group members=%s", format_nodes(nodes, count));
 }
 
 static void group_message(void *data, struct cpg_group_member from, const void *bytes,
                           size_t length)
 {
-    tell_event("bus message from=%u text=%.*s", from.node, (int)length, (const char *)bytes);
+    print_event("group message from=%u text=%.*s", from.node, (int)length, (const char *)bytes);
 }
 
 /* --- quorum, links --- */
 
 static void quorum_change(void *data, const struct quorum_view *view)
 {
-    tell_event("quorum quorate=%d ring=%llu nodes=%zu", view->quorate,
-               (unsigned long long)view->ring, view->count);
+    print_event("quorum quorate=%d ring=%llu nodes=%zu", view->quorate,
+                (unsigned long long)view->ring, view->count);
 }
 
 static void quorum_unknown(void *data, int rc)
 {
-    tell_event("quorum unknown rc=%d", rc);
+    print_event("quorum unknown rc=%d", rc);
 }
 
 static struct {
     struct nodes nodes;
-    bool reached[NODES_MAX];
+    bool reachable[NODES_MAX];
 } reading;
 
 static int links_run(void *data)
 {
     int rc = nodes_read(&reading.nodes);
 
-    return rc ? rc : nodes_connected(&reading.nodes, reading.reached);
+    if (rc)
+        return rc;
+    return nodes_connected(&reading.nodes, reading.reachable);
 }
 
 static void links_read(void *data, int rc)
@@ -105,13 +107,13 @@ static void links_read(void *data, int rc)
     size_t count = 0;
 
     for (size_t i = 0; !rc && i < reading.nodes.count; i++) {
-        if (reading.reached[i])
+        if (reading.reachable[i])
             up[count++] = reading.nodes.node[i].id;
     }
-    tell_event("links rc=%d up=%s", rc, list_of(up, count));
+    print_event("links rc=%d up=%s", rc, format_nodes(up, count));
 }
 
-static int ask_links(void)
+static int query_links(void)
 {
     return worker_start(links, links_run, links_read);
 }
@@ -120,17 +122,17 @@ static int ask_links(void)
 
 static void attributes_down(void *data, int rc)
 {
-    tell_event("attributes down rc=%d", rc);
+    print_event("attributes down rc=%d", rc);
 }
 
 static void attribute_written(void *data, const char *name, const char *value, int rc)
 {
-    tell_event("attributes written %s=%s rc=%d", name, value ? value : "-", rc);
+    print_event("attributes written %s=%s rc=%d", name, value ? value : "-", rc);
 }
 
 /* --- commands --- */
 
-/* Sends until the bus takes no more. */
+/* Sends messages until the group accepts no more. */
 static int flood(size_t count)
 {
     size_t sent = 0;
@@ -138,7 +140,13 @@ static int flood(size_t count)
 
     while (sent < count && (rc = cpg_group_send(group, "flood", 5)) == 0)
         sent++;
-    tell_event("flood sent=%zu rc=%d", sent, rc);
+    print_event("flood sent=%zu rc=%d", sent, rc);
+    return 0;
+}
+
+static int quit(void)
+{
+    loop_stop(loop);
     return 0;
 }
 
@@ -150,16 +158,16 @@ static void run_command(const char *line)
     if (sscanf(line, "%15s %511s %63s", verb, first, second) < 1)
         return;
     if (str_eq(verb, "quit"))
-        rc = 0, loop_stop(loop);
+        rc = quit();
     else if (str_eq(verb, "send"))
         rc = cpg_group_send(group, first, strlen(first));
     else if (str_eq(verb, "flood"))
         rc = flood(strtoul(first, NULL, 10));
     else if (str_eq(verb, "links"))
-        rc = ask_links();
+        rc = query_links();
     else if (str_eq(verb, "set"))
         attr_manager_set(attributes, first, second, 0);
-    tell_event("did %s rc=%d", verb, rc);
+    print_event("did %s rc=%d", verb, rc);
 }
 
 static void input_ready(void *data)
@@ -168,7 +176,7 @@ static void input_ready(void *data)
     static size_t length;
     char byte;
 
-    /* One byte a call is quick enough for a probe and cannot block. */
+    /* Reading one byte per call is fast enough here and cannot block. */
     if (read(STDIN_FILENO, &byte, 1) != 1) {
         loop_stop(loop);
         return;
@@ -185,8 +193,8 @@ static void input_ready(void *data)
 
 int main(int argc, char **argv)
 {
-    static const struct cpg_group_events cpg_group_events = {
-        group_came_up, group_went_down, group_ring, group_members, group_message};
+    static const struct cpg_group_events cpg_group_events = {group_up, group_down, group_ring,
+                                                             group_members, group_message};
     static const struct quorum_events quorum_events = {quorum_change, quorum_unknown};
     static const struct attr_manager_events attr_events = {attributes_down, attribute_written};
     struct loop_watch *input;
