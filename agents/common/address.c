@@ -24,8 +24,8 @@ static int take_address(char *out, size_t size, const char *text, char **problem
     }
     snprintf(number, sizeof(number), "%s", text);
     if (address_resolve(number, sizeof(number))) {
-        *problem = xasprintf(
-            "address: \"%s\" cannot be looked up now: see to DNS, or give a number", text);
+        *problem =
+            xasprintf("address: cannot resolve \"%s\"; check DNS, or use an IP address", text);
         return -EAGAIN;
     }
     snprintf(out, size, "%s", number);
@@ -45,9 +45,8 @@ static int attribute_address(const struct ocf_context *context, char **value, ch
     } while (rc && deadline_sleep(deadline, ASK_AGAIN_MS));
     if (!rc)
         return 0;
-    *problem =
-        xasprintf("node attribute %s of %s cannot be asked for: %s; is Pacemaker well there?", name,
-                  context->node, strerror(-rc));
+    *problem = xasprintf("cannot query node attribute %s of %s: %s; check Pacemaker on that node",
+                         name, context->node, strerror(-rc));
     return -EIO;
 }
 
@@ -61,9 +60,9 @@ static int link_address(const struct ocf_context *context, char *out, size_t siz
         rc = -EADDRNOTAVAIL;
     if (!rc)
         return take_address(out, size, nodes.node[nodes.local].address, problem);
-    *problem = xasprintf("corosync tells no address of this node: %s; set the node attribute "
-                         "%s-address",
-                         strerror(-rc), context->instance);
+    *problem = xasprintf(
+        "cannot get this node's address from corosync: %s; set the node attribute %s-address",
+        strerror(-rc), context->instance);
     return rc;
 }
 

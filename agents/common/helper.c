@@ -121,7 +121,7 @@ int helper_params_read(const struct ocf_context *context, const struct param *ta
     if (!rc)
         rc = params_parse(table, params, param_from_lines, text, &problems);
     if (rc)
-        log_error("%s cannot be used: %s", path, problems ? problems : strerror(-rc));
+        log_error("cannot read parameters from %s: %s", path, problems ? problems : strerror(-rc));
     return rc;
 }
 
@@ -140,7 +140,7 @@ static int launch_process(const struct ocf_context *context, struct proc_id *id)
     rc = proc_start(&spec, id);
     if (rc)
         return rc;
-    log_notice("%s was launched, pid %d", program, (int)id->pid);
+    log_notice("started %s, pid %d", program, (int)id->pid);
     return proc_save(process, id);
 }
 
@@ -156,7 +156,7 @@ int helper_terminate(const struct ocf_context *context)
         rc = proc_terminate(&id, SIGTERM, END_GRACE_MS, context->deadline);
     if (!rc)
         return file_remove(path);
-    log_warning("%s-%s could not be ended: %s", context->agent, name_of(context), strerror(-rc));
+    log_warning("cannot stop %s-%s: %s", context->agent, name_of(context), strerror(-rc));
     return rc;
 }
 
@@ -198,6 +198,6 @@ void helper_launch(const struct ocf_context *context, const struct param *table,
         text = helper_params_text(table, params);
     rc = launch(context, text);
     if (rc)
-        log_error("%s-%s does not run (%s), so %s; see %s", context->agent, name_of(context),
+        log_error("%s-%s is not running (%s), so %s; see %s", context->agent, name_of(context),
                   strerror(-rc), lost, log);
 }

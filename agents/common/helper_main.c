@@ -14,8 +14,8 @@ bool helper_init(int argc, char **argv, const char *agent, struct ocf_context *c
 {
     if (argc != 3) {
         fprintf(stderr,
-                "usage: %s INSTANCE NODE\n"
-                "The companion of ocf:redis-ha:%s; the agent launches it.\n",
+                "usage: %s INSTANCE NODE\nThis helper daemon is started by the resource agent "
+                "ocf:redis-ha:%s.\n",
                 program_invocation_short_name, agent);
         return false;
     }
@@ -36,13 +36,13 @@ int helper_run(struct loop **loop, int (*open)(void *data), void *data)
         return rc;
     signal_number = loop_run(*loop);
     if (signal_number)
-        log_info("ending by signal %d", signal_number);
+        log_info("exiting on signal %d", signal_number);
     return 0;
 }
 
 static void agent_asked(void *data, struct request *caller, const char *line)
 {
-    request_reply(caller, str_starts(line, "ping") ? "done" : "refused that request is not known");
+    request_reply(caller, str_starts(line, "ping") ? "done" : "refused unknown request");
 }
 
 int helper_answer_pings(struct loop *loop, const struct ocf_context *context)
@@ -52,7 +52,8 @@ int helper_answer_pings(struct loop *loop, const struct ocf_context *context)
     int rc = request_server_open(loop, path, agent_asked, NULL, &callers);
 
     if (rc)
-        log_error("%s cannot run: %s", program_invocation_short_name, strerror(-rc));
+        log_error("%s cannot open its request socket: %s", program_invocation_short_name,
+                  strerror(-rc));
     return rc;
 }
 
@@ -62,14 +63,14 @@ static void log_manager_down(void *data, int rc)
 {
     const char *what = data;
 
-    log_warning("the connection to pacemaker-attrd does not work (%s); using attrd_updater for %s",
+    log_warning("the connection to pacemaker-attrd failed (%s); using attrd_updater for %s",
                 strerror(-rc), what);
 }
 
 static void log_written(void *data, const char *name, const char *value, int rc)
 {
     if (rc)
-        log_warning("%s=%s was refused: %s", name, value ? value : "", strerror(-rc));
+        log_warning("cannot set %s=%s: %s", name, value ? value : "", strerror(-rc));
     else
         log_info("%s=%s", name, value ? value : "");
 }

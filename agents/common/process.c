@@ -36,7 +36,7 @@ enum proc_state server_recorded(const struct ocf_context *context, struct proc_i
     if (rc == -ENOENT)
         return PROC_GONE;
     if (rc == -EINVAL) {
-        log_debug("%s is not a record of a process", path); /* redis-watch asks often */
+        log_debug("%s is not a valid process record", path); /* redis-watch asks often */
         return PROC_GONE;
     }
     return rc ? PROC_UNKNOWN : proc_check(id);
@@ -60,12 +60,12 @@ enum ocf_exit server_report_absence(const struct ocf_context *context, enum proc
                                     const struct proc_id *id, const char *who, const char *log)
 {
     if (state == PROC_UNKNOWN)
-        return ocf_fail(OCF_ERR_GENERIC, "whether process %d still runs could not be found out",
+        return ocf_fail(OCF_ERR_GENERIC, "cannot determine whether process %d is still running",
                         (int)id->pid);
     if (context->is_probe || !server_has_record(context))
         return OCF_NOT_RUNNING;
-    return ocf_fail(OCF_NOT_RUNNING, "%s %d, ended without being stopped (log: %s)", who,
-                    (int)id->pid, log);
+    return ocf_fail(OCF_NOT_RUNNING, "%s %d, exited unexpectedly (log: %s)", who, (int)id->pid,
+                    log);
 }
 
 int server_record(const struct ocf_context *context, const struct proc_id *id)
@@ -82,7 +82,7 @@ void server_forget(const struct ocf_context *context)
     int rc = server_is_dying(context, &id) ? 0 : file_remove(path);
 
     if (rc)
-        log_warning("%s could not be removed: %s", path, strerror(-rc));
+        log_warning("cannot remove %s: %s", path, strerror(-rc));
 }
 
 static bool is_record_of(const char *path, const struct proc_id *id)
@@ -164,11 +164,12 @@ enum ocf_exit server_check_program(const char *path, const char *expected)
 {
     if (!path)
         return ocf_fail(OCF_ERR_INSTALLED,
-                        "binary: none is given, and there is no %s here; install one or set binary",
+                        "binary: not set, and no %s is installed; install one or set binary",
                         expected);
     errno = 0;
     if (!file_is_program(path))
-        return ocf_fail(absence(errno), "binary: \"%s\" is not a program here; expected %s", path,
+        return ocf_fail(absence(errno),
+                        "binary: \"%s\" is not an executable on this node; expected %s", path,
                         expected);
     return OCF_SUCCESS;
 }
@@ -194,10 +195,9 @@ enum ocf_exit server_check_user(const char *user)
     if (getpwnam(user))
         return OCF_SUCCESS;
     if (absence(errno) == OCF_ERR_GENERIC)
-        return ocf_fail(OCF_ERR_GENERIC, "user: \"%s\" cannot be looked up now: %s", user,
-                        strerror(errno));
-    return ocf_fail(OCF_ERR_INSTALLED, "user: \"%s\" does not exist here; expected a system user",
-                    user);
+        return ocf_fail(OCF_ERR_GENERIC, "user: cannot look up \"%s\": %s", user, strerror(errno));
+    return ocf_fail(OCF_ERR_INSTALLED,
+                    "user: \"%s\" does not exist on this node; expected a system user", user);
 }
 
 struct privileges server_privileges(const struct ocf_context *context, const char *param,
@@ -214,7 +214,7 @@ struct privileges server_privileges(const struct ocf_context *context, const cha
     privileges = privileges_of_user(server_user(param, binary));
     rc = only_asks ? 0 : privileges_save(path, &privileges);
     if (rc)
-        log_debug("%s could not be written: %s", path, strerror(-rc));
+        log_debug("cannot write %s: %s", path, strerror(-rc));
     return privileges;
 }
 
@@ -254,9 +254,9 @@ void server_make_run_dir(const char *directory, const char *user)
     if (!rc && pw && lchown(directory, pw->pw_uid, pw->pw_gid) < 0)
         rc = -errno;
     if (rc)
-        log_warning("folder %s could not be made: %s", directory, strerror(-rc));
+        log_warning("cannot create directory %s: %s", directory, strerror(-rc));
     else
-        log_notice("made the folder %s, which was missing", directory);
+        log_notice("created the missing directory %s", directory);
 }
 
 off_t server_log_end(const char *path)
@@ -284,6 +284,6 @@ char *server_log_since(const char *path, off_t from)
 void server_log_trim(const char *path)
 {
     if (server_log_end(path) > LOG_MAX && truncate(path, 0) < 0)
-        log_warning("%s has grown beyond %d bytes and could not be emptied: %s", path, LOG_MAX,
+        log_warning("%s is larger than %d bytes and cannot be truncated: %s", path, LOG_MAX,
                     strerror(errno));
 }

@@ -32,7 +32,7 @@ int state_file_write(const char *directory, const char *name, const char *text)
     if (!text || !str_eq(text, before))
         rc = text ? file_write_atomic(path, text, 0600) : file_remove(path);
     if (rc)
-        log_warning("%s could not be written: %s", path, strerror(-rc));
+        log_warning("cannot write %s: %s", path, strerror(-rc));
     return rc;
 }
 
@@ -106,7 +106,7 @@ void attribute_publish(const struct ocf_context *context, const char *name, cons
         return;
     rc = attr_set(name, value, context->deadline);
     if (rc) {
-        log_warning("attribute %s could not be written (%s); the next monitor tries again", now,
+        log_warning("cannot set node attribute %s (%s); the next monitor will retry", now,
                     strerror(-rc));
         return;
     }

@@ -74,7 +74,7 @@ void redis_crash_count_pending(const struct redis_server *server)
                               deadline_min(context->deadline, deadline_in(UPDATE_MS)));
 
     if (rc) {
-        log_warning("the fail count could not be updated (%s); the next monitor tries again",
+        log_warning("cannot update the fail count (%s); the next monitor will retry",
                     strerror(-rc));
         return;
     }

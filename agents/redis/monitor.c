@@ -63,7 +63,7 @@ static const char *try_write(const struct redis_server *server, struct redis_vie
              deadline_sleep(settled, SETTLES_PAUSE_MS));
     if (rc == 0)
         return NULL;
-    return rc == -EREMOTEIO ? text : "no answer; is CLIENT PAUSE in force?";
+    return rc == -EREMOTEIO ? text : "no response; CLIENT PAUSE may be in effect";
 }
 
 /* Redis refuses PING when it refuses writes because it cannot save. It does not say why, so the
@@ -184,7 +184,7 @@ static enum ocf_exit find_answer(const struct redis_server *server, struct redis
         if (view->state == REDIS_FOREIGN)
             log_warning("%s", view->problem);
     } else {
-        log_info("the server is %s; Pacemaker's role is about to follow",
+        log_info("the server is %s; waiting for Pacemaker to update its role",
                  redis_state_names[view->state]);
     }
     if (view->state == REDIS_STOPPED && view->crashed && !found.is_probe)
@@ -243,7 +243,7 @@ static bool is_reported_later(const struct redis_server *server, const struct re
                  word->state == REDIS_WATCH_MOVING && !redis_flag_is_set(server, "promoted");
 
     if (later)
-        log_notice("the server is down; that is told when another leads");
+        log_notice("the server is down; this will be reported once another server is primary");
     return later;
 }
 
@@ -265,13 +265,13 @@ static enum ocf_exit make_up_for_restart(const struct redis_server *server,
     if (!view->dying)
         return redis_launch(server, &id);
     if (redis_view_is_stuck(server, view)) /* its stop fails too, so the node is fenced */
-        return ocf_fail(OCF_ERR_GENERIC, "the server, pid %s, does not end: %s", pid,
+        return ocf_fail(OCF_ERR_GENERIC, "the server (pid %s) does not exit: %s", pid,
                         proc_terminate_error(-EBUSY));
     if (condition_duration_ms(server->context, "dying", pid) < DYING_MS)
         return OCF_SUCCESS;
     return ocf_fail(OCF_DEGRADED,
-                    "the server crashed; it starts again when the kernel has written the core dump "
-                    "of pid %s",
+                    "the server crashed; it will be restarted when the kernel has written the core "
+                    "dump of pid %s",
                     pid);
 }
 
@@ -294,7 +294,8 @@ static enum ocf_exit demote_now(const struct redis_server *server, struct redis_
     enum ocf_exit rc = word->state == REDIS_WATCH_HUNG ? redis_demote_hung(server, word, view)
                                                        : redis_demote_crashed(server, word, view);
 
-    log_notice("the role has moved without a demotion, which was made up for");
+    log_notice(
+        "Pacemaker moved the role without a demote action; the monitor ran the demotion instead");
     if (!rc)
         redis_flag_set(server, "promoted", false);
     return rc;

@@ -15,8 +15,7 @@ static enum ocf_exit judge_stopped(const struct redis_monitor_input *found, char
     *reason = found->damage ? xstrdup(found->damage) : redis_crashes_reason(found->crashes);
     if (*reason)
         return OCF_NOT_RUNNING;
-    *reason = xasprintf("the server, pid %d, died without being stopped; see its log and the "
-                        "kernel's",
+    *reason = xasprintf("the server (pid %d) exited unexpectedly; check the Redis and kernel logs",
                         (int)found->view->process.pid);
     return found->promoted ? OCF_FAILED_PROMOTED : OCF_NOT_RUNNING;
 }
@@ -84,12 +83,12 @@ static enum ocf_exit judge_replica(const struct redis_monitor_input *found, char
     if (*why && found->log && found->word->state == REDIS_WATCH_OK)
         *reason = sync_failure_reason(why, found->log);
     else if (redis_is_detached(info))
-        *reason = xstrdup(*why ? why : "this replica follows nobody: no primary is known yet");
+        *reason = xstrdup(*why ? why : "this replica is detached: there is no primary yet");
     else if (info->sync_in_progress)
-        *reason = xasprintf("this replica is loading a full copy from %s:%d", info->primary_host,
-                            info->primary_port);
+        *reason =
+            xasprintf("full sync from %s:%d in progress", info->primary_host, info->primary_port);
     else if (info->link_up)
-        *reason = xasprintf("not a word from the primary %s:%d; look at it and the network",
+        *reason = xasprintf("no traffic from the primary %s:%d; check the primary and the network",
                             info->primary_host, info->primary_port);
     else
         *reason = link_down_reason(info, found->log);
@@ -101,7 +100,7 @@ static enum ocf_exit judge_primary(const struct redis_monitor_input *found, char
     bool plain = found->mode == REDIS_MODE_PLAIN;
 
     if (found->word->state == REDIS_WATCH_DEPOSED) {
-        *reason = xasprintf("%s; this server takes no writes", found->word->reason);
+        *reason = xasprintf("%s; this server does not accept writes", found->word->reason);
         return OCF_FAILED_PROMOTED;
     }
     if (found->word->state == REDIS_WATCH_PAUSED)
@@ -127,18 +126,18 @@ static bool is_only_witness(const struct redis_monitor_input *found)
 static enum ocf_exit judge_failure(const struct redis_monitor_input *found, char **reason)
 {
     const struct redis_view *view = found->view;
-    const char *problem = view->problem ? view->problem : "no answer";
+    const char *problem = view->problem ? view->problem : "no response";
     bool no_answer = view->state == REDIS_SILENT && view->timed_out;
 
     if (no_answer && found->silent_ms < found->down_after_ms &&
         found->word->state != REDIS_WATCH_HUNG)
         return found->promoted ? OCF_RUNNING_PROMOTED : OCF_SUCCESS;
     if (no_answer)
-        *reason = xasprintf("the server, pid %d, gave no answer within %lld ms (down_after)",
+        *reason = xasprintf("the server (pid %d) did not respond within %lld ms (down_after)",
                             (int)view->process.pid, (long long)found->down_after_ms);
     else if (view->state == REDIS_SILENT)
         *reason =
-            xasprintf("the server, pid %d, is not reached: %s", (int)view->process.pid, problem);
+            xasprintf("the server (pid %d) is unreachable: %s", (int)view->process.pid, problem);
     else
         *reason = xasprintf("the server on port %d is %s: %s", found->port,
                             redis_state_names[view->state], problem);

@@ -45,9 +45,8 @@ static enum ocf_exit check_server(struct redis_server *server)
     cleanup_free char *problem = NULL;
 
     if (server->context->is_remote && redis_server_is_watched(server))
-        return ocf_fail(OCF_ERR_INSTALLED, "keep this resource off remote nodes and bundles: a "
-                                           "promotable Redis needs a full cluster node, with "
-                                           "corosync");
+        return ocf_fail(OCF_ERR_INSTALLED, "a promotable Redis cannot run on remote nodes or in "
+                                           "bundles; restrict this resource to full cluster nodes");
     if (redis_server_locate(server, &problem))
         return ocf_fail(OCF_ERR_GENERIC, "%s", problem);
     return redis_server_validate(server);
@@ -60,7 +59,7 @@ static void end_outdated(const struct redis_server *server, struct redis_view *v
     if (!view->is_outdated || !redis_is_detached(&view->info) ||
         proc_terminate(&view->process, 0, 0, server->context->deadline))
         return;
-    log_notice("ended pid %d, which ran beside ours, and has older data", (int)view->process.pid);
+    log_notice("killed pid %d, an unmanaged server with stale data", (int)view->process.pid);
     view->state = REDIS_STOPPED;
 }
 
@@ -86,13 +85,13 @@ static enum ocf_exit redis_start(const struct ocf_context *context, const void *
         return rc;
     error = redis_save_endpoint(&server);
     if (error)
-        return ocf_fail(OCF_ERR_GENERIC, "the server's address could not be noted in %s: %s",
+        return ocf_fail(OCF_ERR_GENERIC, "cannot save the server's address in %s: %s",
                         context->run_dir, strerror(-error));
 
     look(&server, deadline_in(server.response_timeout_ms), &view);
     end_outdated(&server, &view);
     if (redis_state_is_alive(view.state)) {
-        log_info("the server already runs, pid %d", (int)view.process.pid);
+        log_info("the server is already running, pid %d", (int)view.process.pid);
     } else if (view.state == REDIS_STOPPED) {
         redis_flag_set(&server, "promoted", false);
         rc = set_aside_if_requested(&server);
@@ -139,9 +138,8 @@ static enum ocf_exit redis_stop(const struct ocf_context *context, const void *p
     if (view.saved)
         redis_data_record_shutdown(&server, &view, began);
     if (!view.has_process && !is_known_stopped(&server, &view))
-        return ocf_fail(OCF_ERR_GENERIC,
-                        "stop: it could not be found out whether the server runs: %s",
-                        view.problem ? view.problem : "no answer");
+        return ocf_fail(OCF_ERR_GENERIC, "stop: cannot determine whether the server is running: %s",
+                        view.problem ? view.problem : "no response");
 
     /* From here the server is not running. */
     server_forget(context);
@@ -162,8 +160,7 @@ static void note_address(struct redis_server *server)
     if (!rc)
         rc = redis_save_endpoint(server);
     if (rc)
-        log_warning("the server's address could not be noted: %s",
-                    problem ? problem : strerror(-rc));
+        log_warning("cannot save the server's address: %s", problem ? problem : strerror(-rc));
 }
 
 static enum ocf_exit redis_monitor(const struct ocf_context *context, const void *params)
@@ -254,13 +251,17 @@ static const struct ocf_agent redis_agent = {
     .name = "redis",
     .shortdesc = "Promotable Redis or Valkey server",
     .longdesc =
-        "Manages a Redis or Valkey server as a promotable clone: every server starts as a replica "
-        "and only Pacemaker makes one of them the primary, the one with the newest data. The "
-        "server's own configuration file is read and never written. In a cluster each server has a "
-        "companion, redis-watch, started and ended with it, which tells the others of its position "
-        "over corosync, sees a crash at once, and allows or pauses writes. A crash or hang of the "
-        "primary is added to Pacemaker's fail count, and on-fail of the most frequent "
-        "Promoted monitor is obeyed.",
+        "Manages a Redis or Valkey server with asynchronous replication and automatic failover. "
+        "Configure it as a promotable clone: every instance starts as a replica, and Pacemaker "
+        "promotes the one with the most recent data. It can also run as a plain primitive that "
+        "manages a single server.\n\nThe agent reads the server's configuration file but never "
+        "modifies it. In a promotable clone, it starts and stops the helper daemon redis-watch "
+        "together with each server. redis-watch exchanges replication offsets with the other nodes "
+        "over corosync, detects a crash immediately, sets the promotion score, and pauses writes "
+        "when they could lead to split-brain.\n\nA crash or hang of the primary is added to "
+        "Pacemaker's fail count, and the on-fail setting of the most frequent Promoted monitor "
+        "applies. A monitor with OCF_CHECK_LEVEL=10 also verifies that the primary accepts writes "
+        "and that a replica has recently received traffic from the primary.",
     .params = redis_param_table,
     .params_size = sizeof(struct redis_params),
     .actions = redis_actions,

@@ -32,13 +32,13 @@ static enum ocf_exit change_role(const struct redis_server *server, struct redis
                         rc == -EREMOTEIO ? redis_client_error_text(view->client) : strerror(-rc));
     rc = redis_view_refresh(view, deadline);
     if (rc)
-        return ocf_fail(OCF_ERR_GENERIC, "%s: INFO got no usable answer: %s", action,
+        return ocf_fail(OCF_ERR_GENERIC, "%s: no valid response to INFO: %s", action,
                         strerror(-rc));
     if (view->info.role != role)
-        return ocf_fail(OCF_ERR_GENERIC,
-                        "%s: REPLICAOF was accepted, but the role is still the old one", action);
+        return ocf_fail(OCF_ERR_GENERIC, "%s: REPLICAOF succeeded, but the role did not change",
+                        action);
     view->state = leads ? REDIS_PRIMARY : REDIS_REPLICA;
-    log_notice("%s at offset %lld of %s", leads ? "promoted" : "demoted",
+    log_notice("%s at offset %lld of replication ID %s", leads ? "promoted" : "demoted",
                (long long)view->info.offset, view->info.replid);
     return OCF_SUCCESS;
 }
@@ -50,9 +50,9 @@ static enum ocf_exit refuse_promotion(const struct redis_server *server, const c
     if (server->context->is_forced)
         redis_watch_query(server, &word);
     if (word.state == REDIS_WATCH_NO_PRIMARY)
-        return ocf_fail(OCF_ERR_GENERIC, "redis-ha names the node to force. Not promoted: %s",
-                        reason);
-    return ocf_fail(OCF_ERR_GENERIC, "promote is refused: %s", reason);
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "run redis-ha to see which node to force. Not promoted: %s", reason);
+    return ocf_fail(OCF_ERR_GENERIC, "cannot promote: %s", reason);
 }
 
 enum ocf_exit redis_promote_server(const struct redis_server *server, struct redis_view *view)
@@ -106,10 +106,10 @@ static enum ocf_exit demote_by_watch(const struct redis_server *server, struct r
             return redis_demote_hung(server, &word, view);
         break;
     case REDIS_WATCH_ABSENT: /* a primary without a watch must go all the more */
-        log_warning("demote: %s; going on without it", reason);
+        log_warning("demote: %s; continuing without it", reason);
         return demote_by_agent(server, view);
     }
-    return ocf_fail(OCF_ERR_GENERIC, "demote is refused: %s", reason);
+    return ocf_fail(OCF_ERR_GENERIC, "cannot demote: %s", reason);
 }
 
 /* If the watch answers and does not call the server hung, the server may be in a long command, with
@@ -152,7 +152,7 @@ static enum ocf_exit leave_down(const struct redis_server *server,
 
     if (word->state == REDIS_WATCH_NONE || !dead)
         return ocf_fail(OCF_NOT_RUNNING, "%s", reason);
-    log_error("demote: %s; it stays down until another leads", reason);
+    log_error("demote: %s; it stays down until another server is primary", reason);
     return OCF_SUCCESS;
 }
 
@@ -168,7 +168,7 @@ static enum ocf_exit start_again(const struct redis_server *server,
         return redis_launch_and_wait(server, deadline, view);
     if (!server_is_dying(server->context, &former))
         return redis_launch(server, &former);
-    log_notice("the server is started again when its former process, pid %d, has ended",
+    log_notice("the server will be restarted when its previous process (pid %d) has exited",
                (int)former.pid);
     redis_flag_set(server, "restart", true);
     return OCF_SUCCESS;
@@ -197,10 +197,9 @@ enum ocf_exit redis_demote_hung(const struct redis_server *server,
 
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC,
-                        "demote: the server, pid %d, hangs and could not be "
-                        "killed: %s",
+                        "demote: the server (pid %d) is hung and cannot be killed: %s",
                         (int)view->process.pid, strerror(-rc));
-    log_error("the server, pid %d, gave no answer and was killed", (int)view->process.pid);
+    log_error("the server (pid %d) did not respond and was killed", (int)view->process.pid);
     (void)proc_wait_gone(&view->process, deadline_in(ENDS_MS));
     view->crashed = true;
     return redis_demote_crashed(server, word, view);

@@ -77,8 +77,9 @@ static char *advise_on_damage(const struct redis_server *server, const char *wor
 
     if (!damaged || server->mode != REDIS_MODE_PROMOTABLE)
         return NULL;
-    return xasprintf("move the files in %s away, and keep them: they are damaged. Redis said: %s",
-                     redis_conf_data_dir(server->conf), words);
+    return xasprintf(
+        "move the files in %s elsewhere and keep them: they are corrupt. Redis log: %s",
+        redis_conf_data_dir(server->conf), words);
 }
 
 char *redis_log_tail(const struct redis_server *server)
@@ -115,7 +116,7 @@ static enum ocf_exit report_death(const struct redis_server *server, off_t log_e
         return ocf_fail(OCF_ERR_ARGS, "config: %s", words);
     if (advice)
         return ocf_fail(OCF_ERR_GENERIC, "%s", advice);
-    return ocf_fail(OCF_ERR_GENERIC, "the server ended: %s%s%s", words ? words : "it wrote nothing",
+    return ocf_fail(OCF_ERR_GENERIC, "the server exited: %s%s%s", words ? words : "no output",
                     log ? "; see " : "", log ? log : "");
 }
 
@@ -140,8 +141,9 @@ static enum ocf_exit check_started(const struct redis_server *server, const stru
         server_forget(server->context);
     if (missing)
         return ocf_fail(OCF_ERR_ARGS, "config: %s", missing);
-    return ocf_fail(OCF_ERR_GENERIC, "the server started and was ended again%s: %s",
-                    rc ? " (in vain)" : "", view->problem ? view->problem : "no answer in time");
+    return ocf_fail(OCF_ERR_GENERIC, "the server started but is unusable%s: %s",
+                    rc ? " and cannot be stopped" : "",
+                    view->problem ? view->problem : "timed out waiting for a response");
 }
 
 static enum ocf_exit wait_for_answer(const struct redis_server *server, const struct proc_id *id,
@@ -192,13 +194,13 @@ enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id
     if (rc == -ESRCH) /* it has ended already */
         return report_death(server, log_end);
     if (rc)
-        return ocf_fail(OCF_ERR_GENERIC, "%s could not be started as user %s: %s", server->binary,
-                        user, strerror(-rc));
+        return ocf_fail(OCF_ERR_GENERIC, "cannot start %s as user %s: %s", server->binary, user,
+                        strerror(-rc));
     redis_flag_set(server, "restart", false);
     rc = server_record(server->context, id);
     if (rc)
-        log_warning("the server's process could not be recorded in %s: %s",
-                    server->context->run_dir, strerror(-rc));
+        log_warning("cannot record the server's process in %s: %s", server->context->run_dir,
+                    strerror(-rc));
     return OCF_SUCCESS;
 }
 
@@ -211,11 +213,11 @@ static enum ocf_exit wait_for_port(const struct redis_server *server, struct dea
     if (!rc)
         return OCF_SUCCESS;
     return ocf_fail(OCF_ERR_GENERIC,
-                    "port %d is still held by the server before this one, pid %d, which is dead: "
-                    "%s",
+                    "port %d is still in use by the previous server (pid %d), which has not "
+                    "finished exiting: %s",
                     server->port, (int)former.pid,
                     rc == -EBUSY ? proc_terminate_error(rc)
-                                 : "the kernel writes its core dump or takes back its memory");
+                                 : "the kernel is writing its core dump or freeing its memory");
 }
 
 enum ocf_exit redis_launch_and_wait(const struct redis_server *server, struct deadline deadline,
@@ -252,6 +254,6 @@ void redis_set_replication_credentials(const struct redis_server *server, struct
         rc = redis_command_args(view->client, deadline, NULL, "CONFIG", "SET", "masterauth",
                                 own->replication_password);
     if (rc)
-        log_warning("auth_file: the replication user could not be set: %s",
+        log_warning("auth_file: cannot set the replication credentials: %s",
                     rc == -EREMOTEIO ? redis_client_error_text(view->client) : strerror(-rc));
 }

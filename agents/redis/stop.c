@@ -55,7 +55,7 @@ static int send_shutdown(const struct redis_server *server, struct redis_view *v
     rc = redis_command_args(view->client, deadline, NULL, "SHUTDOWN", saves ? "SAVE" : NULL);
     if (rc != -EREMOTEIO)
         return rc == -ECONNRESET || rc == -EPROTO ? 0 : rc;
-    log_warning("SHUTDOWN was answered with: %s", redis_client_error_text(view->client));
+    log_warning("SHUTDOWN failed: %s", redis_client_error_text(view->client));
     if (!str_starts(redis_client_error_text(view->client), "ERR Errors trying to SHUTDOWN"))
         return rc;
     return view->info.aof_rewriting ? 0 : -EIO;
@@ -77,7 +77,7 @@ static int ask_to_end(const struct redis_server *server, struct redis_view *view
         if (rc == -EIO)
             return rc;
         if (rc && !told)
-            log_warning("pid %d takes no SHUTDOWN; sending TERM", (int)view->process.pid);
+            log_warning("pid %d does not accept SHUTDOWN; sending SIGTERM", (int)view->process.pid);
         told |= rc != 0;
         if (rc)
             (void)proc_signal(&view->process, SIGTERM);
@@ -127,12 +127,12 @@ enum ocf_exit redis_shutdown(const struct redis_server *server, struct redis_vie
                   (int)view->process.pid);
     if (rc && rc != -EBUSY) {
         if (!view->dying)
-            log_warning("pid %d %s; sending TERM, then KILL", (int)view->process.pid,
-                        hangs ? "gives no answer" : "did not end");
+            log_warning("pid %d %s; sending SIGTERM, then SIGKILL", (int)view->process.pid,
+                        hangs ? "does not respond" : "did not exit");
         rc = proc_terminate(&view->process, SIGTERM, grace_ms(view, hangs, deadline), deadline);
     }
     if (rc)
-        return ocf_fail(OCF_ERR_GENERIC, "stop: pid %d (%s) could not be ended: %s",
+        return ocf_fail(OCF_ERR_GENERIC, "stop: cannot terminate pid %d (%s): %s",
                         (int)view->process.pid, server->binary ? server->binary : "the server",
                         proc_terminate_error(rc));
     return OCF_SUCCESS;

@@ -54,7 +54,7 @@ static char *lacks(const struct redis_endpoint *endpoint, const struct right *ri
         return finding_reason(FINDING_ACL_PERMISSION_MISSING, "user",
                               endpoint->username ? endpoint->username : "default", "rules",
                               right->rules, "error", error);
-    return xasprintf("take `rename-command %s` out of redis.conf: %s", right->words[0], error);
+    return xasprintf("remove `rename-command %s` from redis.conf: %s", right->words[0], error);
 }
 
 /* Asks one command after another. NULL: none is refused for good, or the server cannot be asked. */
@@ -92,9 +92,8 @@ static char *find_refused_login(const struct redis_endpoint *endpoint, struct de
     if (rc != -EACCES && !(rc == 0 && str_starts(error, "ERR ")))
         return NULL;
     error = rc && error ? error + strlen(": ") : error;
-    return xasprintf("masterauth must be %s, replicas are refused: %s",
-                     endpoint->username ? "the password of masteruser" : "what requirepass is",
-                     error);
+    return xasprintf("masterauth must match %s, or replicas cannot authenticate: %s",
+                     endpoint->username ? "the password of masteruser" : "requirepass", error);
 }
 
 char *redis_missing_replication_permission(const struct redis_server *server,

@@ -182,7 +182,7 @@ char *redis_data_changes(const struct redis_server *server, const struct redis_v
         line = find_change(&running, &next, OF_RDB | OF_AOF | kind);
     } else {
         line = xasprintf("%s %d", server->uses_tls ? "tls-port" : "port", server->port);
-        place = server->params->port ? "the parameters" : place;
+        place = server->params->port ? "the resource parameters" : place;
     }
     if (!line)
         return NULL;
@@ -278,7 +278,8 @@ static void keep_databases(const struct strlist *noted, struct strlist *next,
 
     if (!before || atoi(before) <= atoi(strlist_lookup(next, "databases")))
         return;
-    log_warning("the server keeps its %s databases", before);
+    log_warning("redis.conf has fewer databases than the data files; starting with `databases %s`",
+                before);
     strlist_append(options, "--databases", before, NULL);
     keep(noted, "databases", next);
 }
@@ -294,7 +295,8 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
     bool aof, is_other;
 
     if (lock < 0)
-        log_warning("another Redis may start at the same time: %s", strerror(-lock));
+        log_warning("cannot lock out concurrent starts of other Redis resources: %s",
+                    strerror(-lock));
     state_file_read_pairs(server->context->state_dir, "data", &noted);
     redis_data_configured(server, &next);
     owner = redis_owned_by_other(server, &next, false);
@@ -307,16 +309,17 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
                               .rdb = redis_stored_in_rdb(server, &next)};
     line = left_behind(server, &files, &noted, &next);
     if (line)
-        return ocf_fail(OCF_ERR_ARGS,
-                        "config: set `%s` in %s, or move the data, which are still there", line,
-                        server->config);
+        return ocf_fail(
+            OCF_ERR_ARGS,
+            "config: set `%s` in %s, or move the data files, which are still in the old location",
+            line, server->config);
     /* Where there is a redis-watch it lets others lead. */
     if (server->mode != REDIS_MODE_PROMOTABLE && !files.aof && !files.rdb &&
         str_eq(strlist_lookup(&noted, "ended"), "saved"))
-        return ocf_fail(
-            OCF_ERR_GENERIC,
-            "mount the volume of %s: the data saved there are gone; if for good, delete %s/data",
-            strlist_lookup(&next, "dir"), server->context->state_dir);
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "mount the volume of %s: the saved data files are missing; if they are "
+                        "lost, delete %s/data",
+                        strlist_lookup(&next, "dir"), server->context->state_dir);
     aof = loads_aof(&files, &noted, &next);
     is_other = aof != str_eq(strlist_lookup(&next, "appendonly"), "yes");
     if (is_other)
@@ -347,7 +350,7 @@ void redis_data_complete(const struct redis_server *server, const struct redis_v
     rc = redis_command_args(view->client, server->context->deadline, NULL, "CONFIG", "SET",
                             "appendonly", value);
     if (rc)
-        log_warning("`appendonly %s` is not in force yet: %s", value,
+        log_warning("cannot apply `appendonly %s` yet: %s", value,
                     rc == -EREMOTEIO ? redis_client_error_text(view->client) : strerror(-rc));
     else
         redis_flag_set(server, "appendonly", false);

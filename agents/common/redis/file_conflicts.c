@@ -110,7 +110,7 @@ static char *find_stranger(const struct redis_server *server, const struct strli
         return NULL;
     way = redis_process_is_outdated(context, &id) ? xasprintf("kill -9 %d", (int)pid)
                                                   : server_stop_command(&id);
-    return xasprintf("run `%s`, or set another dir in %s: process %d has the same `dir %s`", way,
+    return xasprintf("run `%s`, or set a different dir in %s: process %d also uses `dir %s`", way,
                      server->config, (int)pid, strlist_lookup(next, "dir"));
 }
 
@@ -133,7 +133,7 @@ char *redis_owned_by_other(const struct redis_server *server, const struct strli
         state_file_read_pairs(state_dir, "data", &noted);
         same = find_same(server, next, &noted, may_be_shared);
         if (same && still_exists(server, entry->d_name))
-            return xasprintf("resource %s has the same `%s %s`: set another %s in %s",
+            return xasprintf("resource %s also uses `%s %s`; set a different %s in %s",
                              entry->d_name, same->keys[0], strlist_lookup(next, same->keys[0]),
                              same->keys[0], server->config);
     }

@@ -141,7 +141,7 @@ char *redis_log_link_error(char *log)
     /* "Write error ... needed for MASTER <-> REPLICA synchronization: No space left on device" */
     end = last && strlen(last) > TELLABLE ? strstr(last, ": ") : NULL;
     if (end && str_eq(end, ": short write"))
-        end = ": no room on its disk";
+        end = ": no space left on its disk";
     return last ? xstrdup(end ? end + 2 : last) : NULL;
 }
 

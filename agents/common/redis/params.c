@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The parameters of ocf:redis-ha:redis: the one source of their names, types, defaults, ranges,
- * meta-data and man page.
+ * The parameters of ocf:redis-ha:redis. This table is the only source of their names, types,
+ * defaults and ranges. The meta-data and the man page are generated from it.
  */
 #include "common/redis/server.h"
 
@@ -12,9 +12,11 @@ const struct param redis_param_table[] = {
         .name = "binary",
         .type = PARAM_PATH,
         .offset = FIELD(binary),
-        .default_shown = "the first of redis-server, valkey-server that is installed",
-        .shortdesc = "Server program",
-        .longdesc = "Path of the Redis or Valkey server program.",
+        .default_shown = "redis-server if it is installed, otherwise valkey-server",
+        .shortdesc = "Server executable",
+        .longdesc = "Full path of the Redis or Valkey server executable. It must be the server "
+                    "itself and not a wrapper script, because the agent identifies the server's "
+                    "process by its executable.",
     },
     {
         .name = "config",
@@ -23,18 +25,18 @@ const struct param redis_param_table[] = {
         .default_shown = "the distribution's redis.conf",
         .unique_group = "instance",
         .shortdesc = "Configuration file",
-        .longdesc =
-            "The server's redis.conf (valkey.conf). The agent reads it and never writes it: "
-            "what it holds for the cluster is given on the command line.",
+        .longdesc = "Full path of redis.conf or valkey.conf. The agent reads this file but never "
+                    "modifies it; settings that the cluster needs are passed on the server's "
+                    "command line. Each Redis resource on a node needs its own data files.",
     },
     {
         .name = "user",
         .type = PARAM_STRING,
         .offset = FIELD(user),
-        .default_shown = "redis; for Valkey valkey",
-        .shortdesc = "User to run as",
-        .longdesc = "The system user that the server runs as. It must be able to write into the "
-                    "folder of the data (`dir`).",
+        .default_shown = "redis, or valkey for Valkey",
+        .shortdesc = "System user",
+        .longdesc = "The system user that the server runs as. This user must be able to read the "
+                    "configuration file and to write to the data directory (`dir`).",
     },
     {
         .name = "port",
@@ -42,43 +44,44 @@ const struct param redis_param_table[] = {
         .offset = FIELD(port),
         .min = 1,
         .max = 65535,
-        .default_shown = "`port` of config, `tls-port` where that is 0, else 6379",
+        .default_shown = "`port` in config, or `tls-port` if `port` is 0, otherwise 6379",
         .unique_group = "instance",
         .shortdesc = "TCP port",
-        .longdesc =
-            "The TCP port on which clients and replicas reach the server. TLS is spoken there "
-            "if it is the `tls-port` of config, or config has `port 0`.",
+        .longdesc = "The TCP port on which clients and replicas connect to the server. The port "
+                    "uses TLS if it is the `tls-port` of the configuration file, or if that file "
+                    "has a `tls-port` and `port 0`.",
     },
     {
         .name = "address",
         .type = PARAM_STRING,
         .offset = FIELD(address),
         .default_shown = "this node's corosync link 0 address",
-        .shortdesc = "Address of this node",
-        .longdesc = "The address under which the other nodes reach this node's server. It differs "
-                    "from node to node, so set the node attribute <resource>-address instead where "
-                    "corosync's link 0 is not the right one; the attribute overrides this "
-                    "parameter.",
+        .shortdesc = "Replication address of this node",
+        .longdesc =
+            "The address at which the other nodes connect to this node's server. Because it "
+            "differs from node to node, you will normally leave this parameter unset. To replicate "
+            "over a network other than corosync's link 0, set the node attribute "
+            "<resource>-address on each node; the attribute overrides this parameter.",
     },
     {
         .name = "auth_file",
         .type = PARAM_PATH,
         .offset = FIELD(auth_file),
-        .default_shown = "none: passwords of config are used",
-        .shortdesc = "File with user names and passwords",
-        .longdesc = "A file of root, mode 0600, with lines `username X`, `password Y`, "
-                    "`replication_username X`, `replication_password Y`. Without it the agent uses "
-                    "requirepass, `user default`, masteruser and masterauth of config.\n\n"
-                    "These lines of redis.conf are users with just enough rights: ha for this "
-                    "file, copy for masteruser, sentinel for the auth_file of "
-                    "ocf:redis-ha:sentinel, haproxy for HAProxy's health checks.\n\n"
-                    "    user ha on #HASH ~redis-ha:* +info +ping +role +multi +replicaof "
-                    "+client|pause +client|unpause +client|kill +config|get +config|set "
-                    "+setrange +replconf +psync\n"
-                    "    user copy on #HASH +replconf +psync +sync\n"
-                    "    user sentinel on #HASH &__sentinel__:hello +info +ping "
-                    "+publish +psubscribe +client|setname\n"
-                    "    user haproxy on #HASH +info +ping\n",
+        .default_shown = "none; the credentials in config are used",
+        .shortdesc = "Credentials file",
+        .longdesc =
+            "Full path of a file with the credentials for the agent and for replication. The file "
+            "must be owned by root and have mode 0600. It may contain the lines `username X`, "
+            "`password Y`, `replication_username X` and `replication_password Y`. If this "
+            "parameter is not set, the agent uses requirepass, `user default`, masteruser and "
+            "masterauth from the configuration file.\n\nThe following lines for redis.conf define "
+            "ACL users with the minimum permissions. Use ha in this file, copy as masteruser, "
+            "sentinel in the auth_file of ocf:redis-ha:sentinel, and haproxy for HAProxy's health "
+            "checks.\n\n    user ha on #HASH ~redis-ha:* +info +ping +role +multi +replicaof "
+            "+client|pause +client|unpause +client|kill +config|get +config|set +setrange "
+            "+replconf +psync\n    user copy on #HASH +replconf +psync +sync\n    user sentinel on "
+            "#HASH &__sentinel__:hello +info +ping +publish +psubscribe +client|setname\n    user "
+            "haproxy on #HASH +info +ping\n",
     },
     {
         .name = "down_after",
@@ -88,14 +91,17 @@ const struct param redis_param_table[] = {
         .min = 100,
         .max = 600000,
         .reloadable = true,
-        .shortdesc = "How long no answer may last (ms)",
-        .longdesc = "How long the server may give no answer before this node's witness calls it "
-                    "hung, in milliseconds. A second witness must say so too: a redis-watch or a "
-                    "Sentinel on another node; where none is, this node's agent after 30 s. "
-                    "LOADING and BUSY are answers, and a script is answered "
-                    "with BUSY after half of this time at the latest (lua-time-limit). The time in "
-                    "which the server works, at a command on much data or at the fork for a save, "
-                    "does not count, up to 30 seconds.",
+        .shortdesc = "Hang detection timeout (ms)",
+        .longdesc =
+            "The time in milliseconds after which this node reports an unresponsive server as "
+            "hung. A failover also requires a second witness, which is a redis-watch or a Sentinel "
+            "on another node. If there is no second witness, the local agent declares the hang "
+            "after 30 seconds. A lower value shortens the downtime after a hang, but makes it more "
+            "likely that a brief stall causes a failover.\n\nLOADING and BUSY replies count as "
+            "responses. A server that is running a script replies BUSY after at most half of this "
+            "time (lua-time-limit). Time that the server spends working, for example on a slow "
+            "command or on the fork for a background save, is not counted, up to a limit of 30 "
+            "seconds.",
     },
     {
         .name = "max_lag",
@@ -105,9 +111,11 @@ const struct param redis_param_table[] = {
         .min = 0,
         .max = INT64_MAX,
         .reloadable = true,
-        .shortdesc = "How far behind a promotable replica may be (bytes)",
-        .longdesc = "If the best replica is further behind what the last primary told of "
-                    "itself than this, nobody is promoted; 0: no limit.",
+        .shortdesc = "Maximum replication lag for promotion (bytes)",
+        .longdesc = "The maximum number of bytes by which a replica may lag behind the last offset "
+                    "that the primary reported and still be promoted. If even the most up-to-date "
+                    "replica exceeds this limit, no server is promoted automatically, and writes "
+                    "remain unavailable. The value 0 disables the limit.",
     },
     {
         .name = "early_promotion",
@@ -129,35 +137,35 @@ const struct param redis_param_table[] = {
         .type = PARAM_BOOLEAN,
         .offset = FIELD(tls),
         .default_text = "false",
-        .shortdesc = "TLS whatever config says",
-        .longdesc =
-            "true: the server speaks TLS at `port` in any case. false: it does as config says, "
-            "so with `port 0` and a `tls-port` this parameter is not needed.",
+        .shortdesc = "Always use TLS",
+        .longdesc = "If true, the server uses TLS on `port` regardless of the ports in the "
+                    "configuration file. If false, the configuration file decides; a file with "
+                    "`port 0` and a `tls-port` enables TLS without this parameter.",
     },
     {
         .name = "tls_ca_file",
         .type = PARAM_PATH,
         .offset = FIELD(tls_ca_file),
-        .default_shown = "`tls-ca-cert-file` and `tls-ca-cert-dir` of config",
+        .default_shown = "`tls-ca-cert-file` and `tls-ca-cert-dir` in config",
         .shortdesc = "CA certificates for TLS",
-        .longdesc = "The file of CA certificates by which the agent checks servers.",
+        .longdesc =
+            "Full path of the file with the CA certificates that the agent uses to verify servers.",
     },
     {
         .name = "tls_cert_file",
         .type = PARAM_PATH,
         .offset = FIELD(tls_cert_file),
-        .default_shown = "`tls-client-cert-file` of config, else its `tls-cert-file`",
+        .default_shown = "`tls-client-cert-file` in config, otherwise `tls-cert-file`",
         .shortdesc = "Client certificate for TLS",
-        .longdesc = "The certificate that the agent shows to servers.",
+        .longdesc = "Full path of the client certificate that the agent presents to servers.",
     },
     {
         .name = "tls_key_file",
         .type = PARAM_PATH,
         .offset = FIELD(tls_key_file),
-        .default_shown =
-            "the key of that certificate in config; of tls_cert_file, that file itself",
+        .default_shown = "the matching key in config; if tls_cert_file is set, that file itself",
         .shortdesc = "Key of the client certificate",
-        .longdesc = "The private key of tls_cert_file.",
+        .longdesc = "Full path of the private key that belongs to tls_cert_file.",
     },
     {.name = NULL},
 };

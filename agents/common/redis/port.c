@@ -59,7 +59,7 @@ static enum ocf_exit validate_servers_files(const struct redis_server *server)
 
         if (rc)
             return ocf_fail(ocf_fault(rc),
-                            "config: %s: user %s cannot read \"%s\"; expected a file that it can",
+                            "config: %s: user %s cannot read \"%s\"; expected a readable file",
                             keys[i], user, path);
     }
     return OCF_SUCCESS;
@@ -94,10 +94,11 @@ static enum ocf_exit validate_plain_replication(const struct redis_server *serve
     if (server->mode != REDIS_MODE_PROMOTABLE ||
         !redis_conf_equals(server->conf, "tls-replication", "yes"))
         return OCF_SUCCESS;
-    return ocf_fail(OCF_ERR_ARGS,
-                    "port: %d is plain, but %s has `tls-replication yes`; expected port=%d%s",
-                    server->port, server->config, tls ? tls : server->port,
-                    tls ? ", its tls-port" : " and tls=true");
+    return ocf_fail(
+        OCF_ERR_ARGS,
+        "port: %d is not a TLS port, but %s has `tls-replication yes`; expected port=%d%s",
+        server->port, server->config, tls ? tls : server->port,
+        tls ? ", its tls-port" : " and tls=true");
 }
 
 enum ocf_exit redis_port_validate(const struct redis_server *server)
@@ -106,8 +107,8 @@ enum ocf_exit redis_port_validate(const struct redis_server *server)
         return validate_tls(server);
     if (server->port && !plain_port(server))
         return ocf_fail(OCF_ERR_ARGS,
-                        "port: %d, but %s has `port 0`, which forbids a plain port; expected "
-                        "`port %d` there",
+                        "port: %d, but %s has `port 0`, which disables non-TLS connections; "
+                        "expected `port %d` there",
                         server->port, server->config, server->port);
     return validate_plain_replication(server);
 }

@@ -18,10 +18,17 @@
 #define STARTING_PAUSE_MS 3
 
 const char *const redis_state_names[] = {
-    [REDIS_STOPPED] = "stopped",     [REDIS_FOREIGN] = "foreign", [REDIS_SILENT] = "silent",
-    [REDIS_REFUSING] = "refusing",   [REDIS_FULL] = "full",       [REDIS_LOADING] = "loading",
-    [REDIS_UNTRUSTED] = "untrusted", [REDIS_BUSY] = "busy",       [REDIS_REPLICA] = "replica",
-    [REDIS_PRIMARY] = "primary",     [REDIS_UNKNOWN] = "unknown",
+    [REDIS_STOPPED] = "stopped",
+    [REDIS_FOREIGN] = "not managed by this resource",
+    [REDIS_SILENT] = "unresponsive",
+    [REDIS_REFUSING] = "denying access",
+    [REDIS_FULL] = "at maxclients",
+    [REDIS_LOADING] = "loading",
+    [REDIS_UNTRUSTED] = "failing TLS verification",
+    [REDIS_BUSY] = "busy",
+    [REDIS_REPLICA] = "replica",
+    [REDIS_PRIMARY] = "primary",
+    [REDIS_UNKNOWN] = "in an unknown state",
 };
 
 bool redis_state_is_alive(enum redis_state state)
@@ -73,8 +80,8 @@ enum ocf_exit redis_view_unusable(const struct redis_server *server, const struc
                                   const char *action)
 {
     if (view->state == REDIS_FOREIGN)
-        return ocf_fail(OCF_ERR_GENERIC, "%s is not possible: %s", action, view->problem);
-    return ocf_fail(OCF_ERR_GENERIC, "%s is not possible: the server on port %d is %s%s%s", action,
+        return ocf_fail(OCF_ERR_GENERIC, "cannot %s: %s", action, view->problem);
+    return ocf_fail(OCF_ERR_GENERIC, "cannot %s: the server on port %d is %s%s%s", action,
                     server->port, redis_state_names[view->state], view->problem ? ": " : "",
                     view->problem ? view->problem : "");
 }
@@ -150,18 +157,21 @@ static enum redis_state set_foreign(const struct redis_server *server, const str
                         redis_process_is_outdated(server->context, id) && server->conf &&
                         proc_has_cwd(id, redis_conf_data_dir(server->conf));
     if (is_claimed)
-        set_problem(view, xasprintf("set another port: process %d of another resource has %d",
-                                    (int)id->pid, server->port));
+        set_problem(
+            view, xasprintf("set a different port: process %d of another resource is using port %d",
+                            (int)id->pid, server->port));
     else if (view->is_outdated)
-        set_problem(view, xasprintf("run `kill -9 %d`: it ran at port %d beside ours, and would "
-                                    "save its older data over those of ours",
+        set_problem(view, xasprintf("run `kill -9 %d`: this unmanaged server on port %d has stale "
+                                    "data and would overwrite the newer data files",
                                     (int)id->pid, server->port));
     else {
         cleanup_free char *way = server_stop_command(id);
 
-        set_problem(view, xasprintf("run `%s`: process %d (%s) has port %d%s", way, (int)id->pid,
-                                    str_is_empty(id->exe) ? "?" : id->exe, server->port,
-                                    is_redis && !is_users ? ", and does not run as `user`" : ""));
+        set_problem(
+            view,
+            xasprintf("run `%s`: process %d (%s) is using port %d%s", way, (int)id->pid,
+                      str_is_empty(id->exe) ? "?" : id->exe, server->port,
+                      is_redis && !is_users ? ", and is not running as the configured user" : ""));
     }
     return REDIS_FOREIGN;
 }
@@ -209,8 +219,10 @@ static enum redis_state adopt_or_reject(const struct redis_server *server, struc
     int rc;
 
     if (view->has_process) {
-        set_problem(view, xasprintf("port %d is answered by process %d, but ours is %d",
-                                    server->port, (int)pid, (int)view->process.pid));
+        set_problem(
+            view,
+            xasprintf("port %d is served by process %d, but this resource's server is process %d",
+                      server->port, (int)pid, (int)view->process.pid));
         return REDIS_UNKNOWN;
     }
     rc = proc_identify(pid, &id);
@@ -243,13 +255,13 @@ static enum redis_state state_of_error(struct redis_view *view)
     case REDIS_ERROR_BUSY:
         return REDIS_BUSY;
     case REDIS_ERROR_NOAUTH:
-        view->problem = xasprintf("the server does not let the agent in: %s", text);
+        view->problem = xasprintf("the server denies access to the agent: %s", text);
         return REDIS_REFUSING;
     case REDIS_ERROR_NONE:
     case REDIS_ERROR_OTHER:
         break;
     }
-    view->problem = xasprintf("INFO was answered with: %s", text);
+    view->problem = xasprintf("INFO failed: %s", text);
     return REDIS_UNKNOWN;
 }
 
@@ -259,7 +271,7 @@ static enum redis_state state_by_role(struct redis_view *view)
         return REDIS_LOADING;
     if (view->info.role != REDIS_ROLE_UNKNOWN)
         return view->info.role == REDIS_ROLE_PRIMARY ? REDIS_PRIMARY : REDIS_REPLICA;
-    view->problem = xstrdup("INFO names no role");
+    view->problem = xstrdup("INFO reports no role");
     return REDIS_UNKNOWN;
 }
 
@@ -269,7 +281,7 @@ static enum redis_state state_of_info(const struct redis_server *server, struct 
     enum redis_state state;
 
     if (redis_info_parse(text, &view->info) < 0) {
-        view->problem = xasprintf("port %d is answered, but not by a Redis", server->port);
+        view->problem = xasprintf("the program on port %d is not a Redis server", server->port);
         return REDIS_UNKNOWN;
     }
     state = state_by_role(view);
@@ -288,7 +300,7 @@ static enum redis_state ask_info(const struct redis_server *server, struct deadl
         return state_of_info(server, view, reply.item[0]);
     if (rc == -EREMOTEIO)
         return state_of_error(view);
-    view->problem = xasprintf("INFO got no answer: %s", strerror(-rc));
+    view->problem = xasprintf("no response to INFO: %s", strerror(-rc));
     view->timed_out = rc == -ETIMEDOUT;
     return view->has_process ? REDIS_SILENT : REDIS_UNKNOWN;
 }
@@ -330,16 +342,17 @@ static void look_once(const struct redis_server *server, struct deadline deadlin
     if (view->state == REDIS_FULL)
         set_problem(view, xstrdup("maxclients is reached; raise it or disconnect clients"));
     if (view->state == REDIS_REFUSING && server->conf_problem)
-        set_problem(view, xasprintf("its password is not known: %s", server->conf_problem));
+        set_problem(view, xasprintf("cannot determine the password: %s", server->conf_problem));
     else if (view->state == REDIS_REFUSING && server->conf && !server->credentials.password &&
              !redis_conf_is_passwordless(server->conf))
-        set_problem(view, xstrdup("set the parameter auth_file: the files of redis.conf have its "
-                                  "password as a hash only"));
+        set_problem(view, xstrdup("set the parameter auth_file: the Redis configuration contains "
+                                  "only a hash of the password"));
     if (!view->has_process && (redis_state_hides_role(view->state) || view->state == REDIS_UNKNOWN))
         view->state = find_listener(server, view, view->state);
     if (view->recorded == PROC_UNKNOWN && !view->has_process) {
-        set_problem(view, xasprintf("%s/process could not be read, or its process not be looked at",
-                                    server->context->run_dir));
+        set_problem(view,
+                    xasprintf("cannot read %s/process, or cannot inspect the process that it names",
+                              server->context->run_dir));
         view->state = REDIS_UNKNOWN;
     }
 }

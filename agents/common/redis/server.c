@@ -295,8 +295,9 @@ static enum ocf_exit validate_config(const struct redis_server *server)
     int rc;
 
     if (!server->config)
-        return ocf_fail(OCF_ERR_INSTALLED, "config: none is given and no redis.conf was found in "
-                                           "the distribution's places; set config");
+        return ocf_fail(
+            OCF_ERR_INSTALLED,
+            "config: not set, and no redis.conf was found in the default locations; set config");
     rc = server_user_access(user, server->config, R_OK);
     if (rc)
         return ocf_fail(ocf_fault(rc),
@@ -333,12 +334,12 @@ static enum ocf_exit validate_protection(const struct redis_server *server)
         return OCF_SUCCESS;
     if (aclfile)
         return ocf_fail(OCF_ERR_ARGS,
-                        "config: replicas are refused: set protected-mode no, or `user default` "
-                        "with a password in %s (requirepass does not count beside an aclfile)",
+                        "config: replicas would be rejected; set protected-mode no, or `user "
+                        "default` with a password in %s (requirepass is ignored with an aclfile)",
                         aclfile);
     return ocf_fail(OCF_ERR_ARGS,
-                    "config: no password and protected-mode on, so replicas are refused; set "
-                    "requirepass and masterauth, or protected-mode no, in %s",
+                    "config: replicas would be rejected; set requirepass and masterauth, or "
+                    "protected-mode no, in %s",
                     server->config);
 }
 
@@ -351,15 +352,13 @@ static enum ocf_exit validate_bind(const struct redis_server *server)
         break;
     case REDIS_BIND_MISSING:
         return ocf_fail(OCF_ERR_ARGS,
-                        "config: %s has `bind %s`; expected %s (or *) among them, "
-                        "since replicas on the other nodes connect to it",
+                        "config: %s has `bind %s`; expected it to include %s (or *), the address "
+                        "that replicas connect to",
                         server->config, bind, server->address);
     case REDIS_BIND_UNKNOWN:
-        return ocf_fail(
-            OCF_ERR_GENERIC,
-            "config: a name in `bind %s` of %s cannot be looked up now; write %s in its "
-            "place",
-            bind, server->config, server->address);
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "config: cannot resolve a name in `bind %s` in %s; use %s instead", bind,
+                        server->config, server->address);
     }
     return OCF_SUCCESS;
 }
@@ -377,10 +376,10 @@ static enum ocf_exit validate_count(const struct redis_server *server)
         (void)attr_count_others(context->node, status, "down", context->deadline, &others);
     if (others < REDIS_MEMBERS_MAX)
         return OCF_SUCCESS;
-    return ocf_fail(OCF_ERR_GENERIC,
-                    "set clone-max=%d: so many servers of %s run on other nodes, and no more can "
-                    "take part",
-                    REDIS_MEMBERS_MAX, context->instance);
+    return ocf_fail(
+        OCF_ERR_GENERIC,
+        "set clone-max=%d: the maximum number of %s servers is already running on other nodes",
+        REDIS_MEMBERS_MAX, context->instance);
 }
 
 static enum ocf_exit validate_for_replicas(const struct redis_server *server)
@@ -388,13 +387,11 @@ static enum ocf_exit validate_for_replicas(const struct redis_server *server)
     enum ocf_exit rc;
 
     if (!server->context->is_promotable)
-        return ocf_fail(OCF_ERR_CONFIGURED, "the resource is a clone that is not promotable, so "
-                                            "that no server would ever be primary; expected meta "
-                                            "promotable=true");
+        return ocf_fail(OCF_ERR_CONFIGURED, "the clone is not promotable, so no server can become "
+                                            "primary; expected meta promotable=true");
     if (server->port == 0)
         return ocf_fail(OCF_ERR_ARGS,
-                        "port: 0 in %s; expected a TCP port, since replicas connect "
-                        "to it",
+                        "port: 0 in %s; expected a TCP port, which replication requires",
                         server->config);
     rc = validate_bind(server);
     if (!rc)
@@ -413,11 +410,12 @@ enum ocf_exit redis_server_validate(const struct redis_server *server)
     if (server->mode != REDIS_MODE_PLAIN &&
         redis_conf_equals(server->conf, "cluster-enabled", "yes"))
         return ocf_fail(OCF_ERR_ARGS,
-                        "config: cluster-enabled yes in %s; expected no, since Redis Cluster "
-                        "chooses its primaries itself",
+                        "config: cluster-enabled yes in %s; expected no, because Redis Cluster "
+                        "manages its own failover",
                         server->config);
     if (server->port == 0 && !server->endpoint.unix_path)
-        return ocf_fail(OCF_ERR_ARGS, "port: 0 without a `unixsocket` in %s; expected one of both",
+        return ocf_fail(OCF_ERR_ARGS,
+                        "port: 0 and no `unixsocket` in %s; expected a port or a socket",
                         server->config);
     return server->mode == REDIS_MODE_PROMOTABLE ? validate_for_replicas(server) : OCF_SUCCESS;
 }

@@ -168,9 +168,9 @@ char *redis_crashes_reason(size_t crashes)
 {
     if (crashes < CRASHES_MANY)
         return NULL;
-    return xasprintf("the server has crashed %zu times within %d minutes; see its log and the "
-                     "kernel's",
-                     crashes, CRASHES_WINDOW_S / 60);
+    return xasprintf(
+        "the server has crashed %zu times within %d minutes; check the Redis and kernel logs",
+        crashes, CRASHES_WINDOW_S / 60);
 }
 
 bool redis_reason_is_stale(const struct redis_server *server, const char *reason)

@@ -23,9 +23,9 @@ static enum redis_watch_reply ask_watch(const struct redis_server *server, const
 
     *reason = NULL;
     if (rc == -ETIMEDOUT)
-        *reason = xstrdup("redis-watch gives no answer");
+        *reason = xstrdup("redis-watch does not respond");
     else if (rc)
-        *reason = xasprintf("redis-watch does not run (%s)", strerror(-rc));
+        *reason = xasprintf("redis-watch is not running (%s)", strerror(-rc));
     if (rc)
         return REDIS_WATCH_ABSENT;
     if (str_starts(line, "done"))
@@ -100,7 +100,7 @@ void redis_watch_ensure_running(const struct redis_server *server, struct redis_
         return;
     }
     if (!redis_has_saved_endpoint(server)) {
-        log_error("redis-watch is not launched before this server's address is known");
+        log_error("cannot start redis-watch: this server's address is not known yet");
         return;
     }
     helper_launch(server->context, redis_param_table, server->params,
@@ -119,8 +119,7 @@ void redis_watch_reload(const struct redis_server *server)
         state_file_write(run_dir, REDIS_WATCH_PARAMS, text) < 0 ||
         ask_watch(server, "reload", server->context->deadline, &reason) == REDIS_WATCH_DONE)
         return;
-    log_warning("redis-watch goes on with the values of before, until the next monitor: %s",
-                reason);
+    log_warning("redis-watch keeps its previous parameters until the next monitor: %s", reason);
     (void)state_file_write(run_dir, REDIS_WATCH_PARAMS, other);
 }
 
@@ -131,7 +130,7 @@ void redis_watch_announce_stop(const struct redis_server *server)
     cleanup_free char *reason = NULL;
 
     if (ask_watch(server, request, deadline, &reason) != REDIS_WATCH_DONE)
-        log_warning("the stop goes on without a word of the watch: %s", reason);
+        log_warning("stopping without confirmation from redis-watch: %s", reason);
 }
 
 enum redis_watch_reply redis_watch_request(const struct redis_server *server, const char *action,
