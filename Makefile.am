@@ -127,29 +127,29 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/common/risk.c agents/common/risk.h \
 	agents/common/redis/watch_client.c agents/common/redis/watch_client.h \
 	agents/redis/crash_report.c \
-	agents/common/redis/data_files.c \
-	agents/common/redis/file_conflicts.c \
-	agents/common/redis/dataset.c \
+	agents/common/redis/data_files.c agents/common/redis/data_files.h \
+	agents/common/redis/file_conflicts.c agents/common/redis/file_conflicts.h \
+	agents/common/redis/dataset.c agents/common/redis/dataset.h \
 	agents/common/redis/last_save.c agents/common/redis/last_save.h \
 	agents/common/redis/log_parser.c agents/common/redis/log_parser.h \
 	agents/common/redis/probe.c agents/common/redis/probe.h \
 	agents/redis/monitor.c \
 	agents/redis/monitor_result.c \
 	agents/common/redis/state_files.c agents/common/redis/state_files.h \
-	agents/common/redis/params.c \
-	agents/common/redis/port.c \
+	agents/common/redis/params.c agents/common/redis/params.h \
+	agents/common/redis/port.c agents/common/redis/port.h \
 	agents/redis/redis.h \
-	agents/common/redis/acl_check.c \
+	agents/common/redis/acl_check.c agents/common/redis/acl_check.h \
 	agents/common/redis/report.c agents/common/redis/report.h \
 	agents/redis/role.c \
-	agents/common/redis/selfcheck.c \
+	agents/common/redis/selfcheck.c agents/common/redis/selfcheck.h \
 	agents/common/redis/server.c agents/common/redis/server.h \
 	agents/common/redis/set_aside.c agents/common/redis/set_aside.h \
 	agents/redis/start.c \
 	agents/redis/status_without_watch.c \
 	agents/redis/stop.c \
-	agents/common/redis/stored.c \
-	agents/common/redis/tls_copies.c \
+	agents/common/redis/stored.c agents/common/redis/stored.h \
+	agents/common/redis/tls_copies.c agents/common/redis/tls_copies.h \
 	agents/watch/addresses.c \
 	agents/watch/agent.c \
 	agents/watch/alone.c \

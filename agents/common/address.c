@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The address at which other nodes reach this node's server. Asks Pacemaker for the attribute and
- * corosync for its list.
+ * Looks up this node's address in Pacemaker's node attributes and in corosync's node list.
  */
 #include "common/address.h"
 
@@ -11,10 +10,10 @@
 #include <string.h>
 
 #define FALLBACK_ADDRESS "127.0.0.1"
-#define ASK_AGAIN_MS     100
+#define RETRY_MS         100
 
-/* The number of a name: companions cannot wait for DNS. */
-static int take_address(char *out, size_t size, const char *text, char **problem)
+/* Host names are resolved here because the helper daemons must not block on DNS. */
+static int resolve_address(char *out, size_t size, const char *text, char **problem)
 {
     char number[256];
 
@@ -32,8 +31,11 @@ static int take_address(char *out, size_t size, const char *text, char **problem
     return 0;
 }
 
-/* The attribute `<resource>-address`; *value is NULL if it is not set. An action waits for the
- * attribute manager, which Pacemaker starts again if it ends, but not for all of its time. */
+/*
+ * Reads the node attribute `<resource>-address`. *value is NULL if it is not set. Pacemaker
+ * restarts an attribute manager that has exited, so the query is retried for a quarter of the
+ * action's time.
+ */
 static int attribute_address(const struct ocf_context *context, char **value, char **problem)
 {
     struct deadline deadline = deadline_in(deadline_left_ms(context->deadline) / 4);
@@ -42,7 +44,7 @@ static int attribute_address(const struct ocf_context *context, char **value, ch
 
     do {
         rc = attr_get(context->node, name, deadline, value);
-    } while (rc && deadline_sleep(deadline, ASK_AGAIN_MS));
+    } while (rc && deadline_sleep(deadline, RETRY_MS));
     if (!rc)
         return 0;
     *problem = xasprintf("cannot query node attribute %s of %s: %s; check Pacemaker on that node",
@@ -50,16 +52,18 @@ static int attribute_address(const struct ocf_context *context, char **value, ch
     return -EIO;
 }
 
-/* This node's address on corosync's link 0. */
+/* Reads this node's address on corosync's link 0. */
 static int link_address(const struct ocf_context *context, char *out, size_t size, char **problem)
 {
     struct nodes nodes;
     int rc = nodes_read(&nodes);
 
-    if (!rc && (nodes.local >= nodes.count || str_is_empty(nodes.node[nodes.local].address)))
+    if (!rc && nodes.local >= nodes.count)
+        rc = -EADDRNOTAVAIL;
+    if (!rc && str_is_empty(nodes.node[nodes.local].address))
         rc = -EADDRNOTAVAIL;
     if (!rc)
-        return take_address(out, size, nodes.node[nodes.local].address, problem);
+        return resolve_address(out, size, nodes.node[nodes.local].address, problem);
     *problem = xasprintf(
         "cannot get this node's address from corosync: %s; set the node attribute %s-address",
         strerror(-rc), context->instance);
@@ -77,8 +81,10 @@ int node_address(const struct ocf_context *context, const char *param, char *out
         rc = attribute_address(context, &override, problem);
     if (rc)
         return rc;
-    if (override || param)
-        return take_address(out, size, override ? override : param, problem);
+    if (override)
+        return resolve_address(out, size, override, problem);
+    if (param)
+        return resolve_address(out, size, param, problem);
     rc = link_address(context, out, size, problem);
     if (rc && !context->in_cluster) {
         free(steal_pointer(problem));

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The address by which the other nodes reach a resource's server on a node. The first that is set
- * counts: the node attribute `<resource>-address`, the parameter `address`, corosync's link 0.
+ * Determines the address at which other nodes connect to this node's server. In order of
+ * precedence, it is the node attribute `<resource>-address`, the parameter `address`, or the
+ * address of corosync's link 0.
  */
 #ifndef RHA_COMMON_ADDRESS_H
 #define RHA_COMMON_ADDRESS_H
@@ -10,12 +11,13 @@
 #include "lib/ocf/ocf.h"
 
 /*
- * This node's address; 127.0.0.1 outside of a cluster if none is set. `param` is the parameter's
- * value or NULL. May wait for Pacemaker and corosync, so a recurring monitor must not call it.
+ * Writes this node's IP address to `out`. `param` is the value of the parameter, or NULL. Outside a
+ * cluster the default is 127.0.0.1. The call may wait for Pacemaker and corosync, so a recurring
+ * monitor must not use it.
  *
- * Returns 0, or with *problem (caller frees) and `out` untouched
- *   -ENOTCONN  only corosync's address is left, and no corosync runs here (a remote node)
- *   -errno     the address could not be found out
+ * Returns 0 on success, -ENOTCONN if the address has to come from corosync and corosync is not
+ * running (as on a remote node), or another -errno. On failure `out` is unchanged, and *problem is
+ * a message that the caller frees.
  */
 int node_address(const struct ocf_context *context, const char *param, char *out, size_t size,
                  char **problem);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The message that names a new primary to all companions, as text, a line for each server:
+ * An announcement is text, with a header and one line per server:
  *
  *     redis-ha-leader 1 RESOURCE 0 EPOCH
  *     leads NODE HOST PORT
  *     led NODE HOST PORT
  *     other NODE HOST PORT
  *
- * A later version may add words to a line, and lines of other kinds: they are ignored.
+ * Unknown lines and extra fields are ignored, so that a later release can add them.
  */
 #include "common/announcement.h"
 
@@ -18,34 +18,51 @@
 
 #define VERSION 1
 
-static bool is_name(const char *text)
+/* These keywords give the role of a server. They are part of the wire format of release 1.0.0. */
+#define KEYWORD_PRIMARY          "leads"
+#define KEYWORD_PREVIOUS_PRIMARY "led"
+#define KEYWORD_OTHER            "other"
+
+static bool is_printable(char c)
 {
-    for (const char *c = text; *c; c++)
-        if (*c <= ' ' || *c > '~')
-            return false;
-    return *text;
+    return c >= ' ' && c <= '~';
 }
 
-int announcement_write(const struct announcement *news, char *bytes, size_t size)
+static bool is_valid_name(const char *text)
+{
+    for (const char *c = text; *c; c++) {
+        if (*c == ' ' || !is_printable(*c))
+            return false;
+    }
+    return *text != '\0';
+}
+
+static const char *role_keyword(const struct announcement *announcement, size_t index)
+{
+    if (index == 0)
+        return KEYWORD_PRIMARY;
+    return index == announcement->previous ? KEYWORD_PREVIOUS_PRIMARY : KEYWORD_OTHER;
+}
+
+int announcement_write(const struct announcement *announcement, char *bytes, size_t size)
 {
     int length = snprintf(bytes, size, "redis-ha-leader %d %s 0 %" PRIu64 "\n", VERSION,
-                          news->resource, news->epoch);
+                          announcement->resource, announcement->epoch);
 
-    if (!is_name(news->resource))
+    if (!is_valid_name(announcement->resource))
         return -EINVAL;
-    for (size_t i = 0; i < news->count && (size_t)length < size; i++) {
-        const struct announced_server *server = &news->server[i];
-        const char *kind = i == 0 ? "leads" : i == news->previous ? "led" : "other";
+    for (size_t i = 0; i < announcement->count && (size_t)length < size; i++) {
+        const struct announced_server *server = &announcement->server[i];
 
-        if (!is_name(server->node) || !is_name(server->host))
+        if (!is_valid_name(server->node) || !is_valid_name(server->host))
             return -EINVAL;
-        length += snprintf(bytes + length, size - (size_t)length, "%s %s %s %d\n", kind,
-                           server->node, server->host, server->port);
+        length += snprintf(bytes + length, size - (size_t)length, "%s %s %s %d\n",
+                           role_keyword(announcement, i), server->node, server->host, server->port);
     }
     return (size_t)length < size ? length : -ENOSPC;
 }
 
-static int read_head(const char *line, struct announcement *news)
+static int parse_header(const char *line, struct announcement *announcement)
 {
     int version;
 
@@ -53,55 +70,72 @@ static int read_head(const char *line, struct announcement *news)
         return -EBADMSG;
     if (version != VERSION)
         return -EPROTONOSUPPORT;
-    if (sscanf(line, "%*s %*s %255s %*u %" SCNu64, news->resource, &news->epoch) != 2)
+    if (sscanf(line, "%*s %*s %255s %*u %" SCNu64, announcement->resource, &announcement->epoch) !=
+        2)
         return -EBADMSG;
-    return news->epoch <= ANNOUNCEMENT_EPOCH_MAX ? 0 : -EBADMSG;
+    return announcement->epoch <= ANNOUNCEMENT_EPOCH_MAX ? 0 : -EBADMSG;
 }
 
-static int read_server(const char *line, struct announcement *news)
+static int parse_server(const char *line, struct announcement *announcement)
 {
-    struct announced_server *server = &news->server[news->count];
-    char kind[8] = "", port[8];
+    struct announced_server *server = &announcement->server[announcement->count];
+    char keyword[8] = "", port[8];
+    bool is_primary, is_previous;
     int64_t number;
 
-    (void)sscanf(line, "%7s", kind);
-    if (!str_eq(kind, "leads") && !str_eq(kind, "led") && !str_eq(kind, "other"))
+    (void)sscanf(line, "%7s", keyword);
+    is_primary = str_eq(keyword, KEYWORD_PRIMARY);
+    is_previous = str_eq(keyword, KEYWORD_PREVIOUS_PRIMARY);
+    if (!is_primary && !is_previous && !str_eq(keyword, KEYWORD_OTHER))
         return 0;
-    if (str_eq(kind, "leads") != (news->count == 0) || news->count == ANNOUNCEMENT_SERVERS_MAX ||
-        sscanf(line, "%*s %255s %255s %7s", server->node, server->host, port) != 3 ||
-        parse_int64(port, 1, 65535, &number))
+
+    /* There is exactly one primary, and it comes first. */
+    if (is_primary != (announcement->count == 0))
         return -EBADMSG;
-    if (str_eq(kind, "led"))
-        news->previous = news->count;
+    if (announcement->count == ANNOUNCEMENT_SERVERS_MAX)
+        return -EBADMSG;
+    if (sscanf(line, "%*s %255s %255s %7s", server->node, server->host, port) != 3)
+        return -EBADMSG;
+    if (parse_int64(port, 1, 65535, &number))
+        return -EBADMSG;
+
+    if (is_previous)
+        announcement->previous = announcement->count;
     server->port = (int)number;
-    news->count++;
+    announcement->count++;
     return 0;
 }
 
 static bool is_text(const char *bytes, size_t length)
 {
-    for (size_t i = 0; i < length; i++)
-        if (bytes[i] != '\n' && (bytes[i] < ' ' || bytes[i] > '~'))
+    for (size_t i = 0; i < length; i++) {
+        if (bytes[i] != '\n' && !is_printable(bytes[i]))
             return false;
+    }
     return true;
 }
 
-int announcement_read(const void *bytes, size_t length, struct announcement *news)
+int announcement_read(const void *bytes, size_t length, struct announcement *announcement)
 {
     char text[ANNOUNCEMENT_MAX + 1];
     char *rest = text, *line;
     int rc;
 
-    *news = (struct announcement){.previous = ANNOUNCEMENT_SERVERS_MAX};
+    *announcement = (struct announcement){.previous = ANNOUNCEMENT_SERVERS_MAX};
     if (length > ANNOUNCEMENT_MAX || !is_text(bytes, length))
         return -EBADMSG;
     memcpy(text, bytes, length);
     text[length] = '\0';
-    rc = read_head(strsep(&rest, "\n"), news);
-    while (!rc && (line = strsep(&rest, "\n")))
-        if (*line)
-            rc = read_server(line, news);
-    return !rc && !news->count ? -EBADMSG : rc;
+
+    rc = parse_header(strsep(&rest, "\n"), announcement);
+    if (rc)
+        return rc;
+    while ((line = strsep(&rest, "\n"))) {
+        rc = parse_server(line, announcement);
+        if (rc)
+            return rc;
+    }
+    return announcement->count ? 0 : -EBADMSG;
 }
 
 char *resignation_write(const char *resource, uint64_t epoch)
@@ -117,20 +151,33 @@ bool resignation_read(const void *bytes, size_t length, char resource[ANNOUNCEME
     return sscanf(text, "redis-ha-resigned 1 %255s %" SCNu64, resource, epoch) == 2;
 }
 
-/* A message may have waited in a corosync that stood still, and another server leads by now. */
-const struct announcement *announcement_receive(struct announcement_cache *known, const void *bytes,
+static struct announcement *find_cached(struct announcement_cache *cache, const char *resource)
+{
+    for (size_t i = 0; i < cache->count; i++) {
+        if (str_eq(cache->news[i].resource, resource))
+            return &cache->news[i];
+    }
+    return NULL;
+}
+
+const struct announcement *announcement_receive(struct announcement_cache *cache, const void *bytes,
                                                 size_t length)
 {
-    struct announcement news;
-    size_t i = 0;
+    struct announcement received, *entry;
 
-    if (announcement_read(bytes, length, &news)) /* others talk in that group, too */
+    /* The group also carries other kinds of messages. */
+    if (announcement_read(bytes, length, &received))
         return NULL;
-    while (i < known->count && !str_eq(known->news[i].resource, news.resource))
-        i++;
-    if (i == ANNOUNCEMENT_RESOURCES_MAX || (i < known->count && news.epoch <= known->news[i].epoch))
+
+    /* A stalled corosync can deliver an announcement after another server has been promoted. */
+    entry = find_cached(cache, received.resource);
+    if (entry && received.epoch <= entry->epoch)
         return NULL;
-    known->count += i == known->count;
-    known->news[i] = news;
-    return &known->news[i];
+    if (!entry) {
+        if (cache->count == ANNOUNCEMENT_RESOURCES_MAX)
+            return NULL;
+        entry = &cache->news[cache->count++];
+    }
+    *entry = received;
+    return entry;
 }

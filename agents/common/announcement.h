@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * "This server leads from now on": what the redis-watch of a new primary says to the companions of
- * all nodes, in a group of their own on the bus. Whoever sits there hears it, without a Redis
- * beside it too. It is said once for each promotion, as soon as the server takes writes, or holds
- * them back for the few milliseconds until it may. Pure.
+ * The announcement of a new primary. Its redis-watch sends it to a CPG group that the helper
+ * daemons of all nodes join, including those on nodes without Redis. It is sent once per promotion,
+ * as soon as the server accepts writes or is only queuing them for the last few milliseconds.
+ *
+ * This module only encodes and decodes messages; it does no I/O.
  */
 #ifndef RHA_COMMON_ANNOUNCEMENT_H
 #define RHA_COMMON_ANNOUNCEMENT_H
@@ -14,38 +15,51 @@
 
 #define HELPER_CPG_GROUP           "redis-ha/leaders"
 #define ANNOUNCEMENT_SERVERS_MAX   32
-#define ANNOUNCEMENT_RESOURCES_MAX 32   /* redis resources */
-#define ANNOUNCEMENT_MAX           8192 /* bytes of a message */
+#define ANNOUNCEMENT_RESOURCES_MAX 32   /* Redis resources in one cache. */
+#define ANNOUNCEMENT_MAX           8192 /* Size of a message, in bytes. */
 #define ANNOUNCEMENT_NAME_SIZE     256
-/* A ring's number and the time in seconds give lower epochs. One near the end of its type would
- * leave none to any later primary. */
+
+/*
+ * Epochs derive from ring numbers and from the time in seconds, so valid ones are far below this
+ * limit. An epoch near the end of its type would leave no higher one for later primaries.
+ */
 #define ANNOUNCEMENT_EPOCH_MAX (1ULL << 50)
-/* HOST and PORT: a sentinel-feed says in that group, each second, that its Sentinel has no answer
- * from that primary. */
+
+/*
+ * sentinel-feed sends this message to the same group once per second while its Sentinel gets no
+ * response from the primary. The arguments are the primary's host and port.
+ */
 #define WITNESS_MESSAGE      "redis-ha-witness 1 %s %d"
 #define WITNESS_MESSAGE_SCAN "redis-ha-witness 1 %255s %d"
 
 struct announced_server {
     char node[ANNOUNCEMENT_NAME_SIZE];
-    char host[ANNOUNCEMENT_NAME_SIZE]; /* an address, or a name */
+    char host[ANNOUNCEMENT_NAME_SIZE]; /* IP address or host name. */
     int port;
 };
 
 struct announcement {
     char resource[ANNOUNCEMENT_NAME_SIZE];
-    uint64_t epoch; /* of the promotion: a later one has a higher one */
+    uint64_t epoch; /* Increases with every promotion. */
     size_t count;
-    size_t previous; /* index of who led before; ANNOUNCEMENT_SERVERS_MAX: nobody, or it is not
-                        known */
-    struct announced_server
-        server[ANNOUNCEMENT_SERVERS_MAX]; /* all of the resource; the first one leads */
+    /* Index of the previous primary, or ANNOUNCEMENT_SERVERS_MAX if none is known. */
+    size_t previous;
+    /* All servers of the resource. The first one is the new primary. */
+    struct announced_server server[ANNOUNCEMENT_SERVERS_MAX];
 };
 
-/* The number of bytes; -EINVAL: a name is empty, or has what no name has; -ENOSPC. */
-int announcement_write(const struct announcement *news, char *bytes, size_t size);
-/* Takes bytes from anybody. 0; -EPROTONOSUPPORT: another version's; -EBADMSG. All names are
- * printable and have no spaces, and no epoch is above ANNOUNCEMENT_EPOCH_MAX. */
-int announcement_read(const void *bytes, size_t length, struct announcement *news);
+/*
+ * Encodes an announcement. Returns its length in bytes, -EINVAL if a name is empty or contains a
+ * space or an unprintable character, or -ENOSPC if the buffer is too small.
+ */
+int announcement_write(const struct announcement *announcement, char *bytes, size_t size);
+
+/*
+ * Parses untrusted bytes. Returns 0 on success, -EPROTONOSUPPORT for another version of the format,
+ * or -EBADMSG. On success all names are printable and free of spaces, and the epoch does not exceed
+ * ANNOUNCEMENT_EPOCH_MAX.
+ */
+int announcement_read(const void *bytes, size_t length, struct announcement *announcement);
 
 /*
  * The redis-watch of a primary sends a resignation when its server has exited or become a replica.
@@ -56,13 +70,17 @@ char *resignation_write(const char *resource, uint64_t epoch);
 bool resignation_read(const void *bytes, size_t length, char resource[ANNOUNCEMENT_NAME_SIZE],
                       uint64_t *epoch);
 
-/* The last promotion of each redis resource, as a companion has heard of it. */
+/* The latest announcement that a helper daemon has received for each Redis resource. */
 struct announcement_cache {
     size_t count;
     struct announcement news[ANNOUNCEMENT_RESOURCES_MAX];
 };
-/* Takes bytes from anybody. NULL: they tell of no later promotion. */
-const struct announcement *announcement_receive(struct announcement_cache *known, const void *bytes,
+
+/*
+ * Parses untrusted bytes and stores the announcement in the cache. Returns the cache entry, or NULL
+ * if the message is not an announcement, is not newer than the cached one, or the cache is full.
+ */
+const struct announcement *announcement_receive(struct announcement_cache *cache, const void *bytes,
                                                 size_t length);
 
 #endif

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * How an agent launches, pings and ends its companion, and which capabilities the companion keeps.
- * The agent's parameters are its environment, which a companion does not have, so they go through a
- * file.
+ * Starts, pings and stops an agent's helper daemon. The agent receives its parameters in the
+ * environment, which the helper does not inherit, so they are passed on in a file.
  */
 #include "common/helper.h"
 
@@ -16,14 +15,17 @@
 #include <signal.h>
 #include <string.h>
 
-#define PING_MS      500 /* the companion answers far sooner unless it is stopped */
-#define PARAMS_MAX   65536
-#define READY_MS     3000
-#define READY_PAUSE  20
-#define END_GRACE_MS 1000
+#define PING_MS       500 /* A helper replies much sooner unless its process is stopped. */
+#define PARAMS_MAX    65536
+#define READY_MS      3000
+#define READY_POLL_MS 20
+#define TERM_GRACE_MS 1000
 
-/* For files, processes and IPC of the servers' users and of Pacemaker's, for clients of an address
- * that has left (watch/addresses.c), and to give a server none of it. */
+/*
+ * A helper needs these capabilities to access the files, processes and IPC of the servers' users
+ * and of Pacemaker, to reset the client connections of a virtual IP that has moved, and to drop all
+ * privileges when it starts a server.
+ */
 #define CAPABILITIES                                                                               \
     (1 << CAP_CHOWN | 1 << CAP_DAC_OVERRIDE | 1 << CAP_KILL | 1 << CAP_NET_RAW | 1 << CAP_SETGID | \
      1 << CAP_SETUID | 1 << CAP_SETPCAP | 1 << CAP_SYS_PTRACE)
@@ -43,28 +45,33 @@ struct ocf_context helper_context(const char *agent, const char *instance, const
                                 .state_dir = xasprintf("%s/%s/%s", RHA_STATE_DIR, agent, instance)};
 }
 
-/* An agent has one: Sentinel's feeds it, the others watch. */
+/* Returns the second part of the helper's program name, which is also the base name of its files.
+ */
 static const char *name_of(const struct ocf_context *context)
 {
     return str_eq(context->agent, "sentinel") ? "feed" : "watch";
 }
 
-char *helper_path(const struct ocf_context *context, const char *what)
+char *helper_path(const struct ocf_context *context, const char *suffix)
 {
-    return xasprintf("%s/%s.%s", context->run_dir, name_of(context), what);
+    return xasprintf("%s/%s.%s", context->run_dir, name_of(context), suffix);
 }
 
 int helper_request(const struct ocf_context *context, const char *request, struct deadline deadline,
                    char line[REQUEST_LINE_SIZE])
 {
     cleanup_free char *path = helper_path(context, "sock");
-    cleanup_free char *text = xasprintf("%s\n", request), *answer = NULL;
+    cleanup_free char *text = xasprintf("%s\n", request), *reply = NULL;
     cleanup_close int fd = fd_unix_connect(path);
-    int rc = fd < 0 ? fd : fd_request(fd, text, REQUEST_LINE_SIZE - 1, deadline, &answer);
+    int rc;
 
-    if (!rc)
-        snprintf(line, REQUEST_LINE_SIZE, "%.*s", (int)strcspn(answer, "\n"), answer);
-    return rc;
+    if (fd < 0)
+        return fd;
+    rc = fd_request(fd, text, REQUEST_LINE_SIZE - 1, deadline, &reply);
+    if (rc)
+        return rc;
+    snprintf(line, REQUEST_LINE_SIZE, "%.*s", (int)strcspn(reply, "\n"), reply);
+    return 0;
 }
 
 bool helper_ping(const struct ocf_context *context, char line[REQUEST_LINE_SIZE])
@@ -91,8 +98,9 @@ char *helper_params_text(const struct param *table, const void *params)
     for (const struct param *param = table; param->name; param++) {
         cleanup_free char *value = param_text(param, params);
         bool is_number = param->type == PARAM_INTEGER || param->type == PARAM_MS;
+        bool is_unset = is_number ? str_eq(value, "0") : str_is_empty(value);
 
-        if (!str_is_empty(value) && !(is_number && str_eq(value, "0"))) /* it is given */
+        if (!is_unset)
             strlist_add(&lines, xasprintf("%s %s\n", param->name, value));
     }
     return strlist_join((const char *const *)lines.item, "", "");
@@ -135,7 +143,8 @@ static int launch_process(const struct ocf_context *context, struct proc_id *id)
     struct proc_spec spec = {.argv = argv, .log_path = log, .capabilities = CAPABILITIES};
     int rc;
 
-    if (str_eq(context->agent, "haproxy")) /* it needs whatever its configuration asks for */
+    /* haproxy-watch reloads HAProxy, whose configuration may need any capability. */
+    if (str_eq(context->agent, "haproxy"))
         spec.capabilities = 0;
     rc = proc_start(&spec, id);
     if (rc)
@@ -153,25 +162,28 @@ int helper_terminate(const struct ocf_context *context)
     if (rc == -ENOENT)
         return 0;
     if (rc == 0 && proc_check(&id) != PROC_GONE)
-        rc = proc_terminate(&id, SIGTERM, END_GRACE_MS, context->deadline);
+        rc = proc_terminate(&id, SIGTERM, TERM_GRACE_MS, context->deadline);
     if (!rc)
         return file_remove(path);
     log_warning("cannot stop %s-%s: %s", context->agent, name_of(context), strerror(-rc));
     return rc;
 }
 
-/* `params` NULL: those in the file. 0; -ECHILD: it ended at once, see its log; -ETIMEDOUT; -errno.
+/*
+ * Replaces the helper and waits until the new one responds. If `params` is NULL, the existing
+ * parameter file is kept. Returns 0 on success, -ECHILD if the helper exited immediately (its log
+ * has the reason), -ETIMEDOUT, or another -errno.
  */
 static int launch(const struct ocf_context *context, const char *params)
 {
     struct deadline ready = deadline_min(context->deadline, deadline_in(READY_MS));
-    cleanup_free char *note = xasprintf("%s.params", name_of(context));
+    cleanup_free char *params_file = xasprintf("%s.params", name_of(context));
     char line[REQUEST_LINE_SIZE];
     struct proc_id id;
     int rc = helper_terminate(context);
 
     if (!rc && params)
-        rc = state_file_write(context->run_dir, note, params);
+        rc = state_file_write(context->run_dir, params_file, params);
     if (!rc)
         rc = launch_process(context, &id);
     if (rc)
@@ -179,25 +191,25 @@ static int launch(const struct ocf_context *context, const char *params)
     while (!helper_ping(context, line)) {
         if (proc_check(&id) == PROC_GONE)
             return -ECHILD;
-        if (!deadline_sleep(ready, READY_PAUSE))
+        if (!deadline_sleep(ready, READY_POLL_MS))
             return -ETIMEDOUT;
     }
     return 0;
 }
 
 void helper_launch(const struct ocf_context *context, const struct param *table, const void *params,
-                   const char *lost)
+                   const char *consequence)
 {
     cleanup_free char *log = helper_path(context, "log"), *text = NULL;
-    cleanup_free char *known = helper_path(context, "params");
+    cleanup_free char *params_path = helper_path(context, "params");
     int rc;
 
     if (!context->in_cluster)
         return;
-    if (context->params_valid || access(known, F_OK) < 0) /* else those of before count */
+    if (context->params_valid || access(params_path, F_OK) < 0)
         text = helper_params_text(table, params);
     rc = launch(context, text);
     if (rc)
         log_error("%s-%s is not running (%s), so %s; see %s", context->agent, name_of(context),
-                  strerror(-rc), lost, log);
+                  strerror(-rc), consequence, log);
 }

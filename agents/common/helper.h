@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Each agent has a companion, a resident program beside its server: redis-watch, haproxy-watch,
- * sentinel-feed. The agent launches it with the instance and the node's name, asks it and ends it.
- * A request is one line, and so is the answer; to `ping` it begins with `done`.
+ * Each agent runs a helper daemon next to its server: redis-watch, haproxy-watch or sentinel-feed.
+ * The agent starts it with the instance and node names as arguments, sends it requests, and stops
+ * it. Requests and replies are single lines. The reply to `ping` begins with `done`.
  *
- * A companion's files are in the run folder: watch.sock, watch.params (lines `NAME VALUE`),
- * watch.process and watch.log; those of sentinel-feed begin with `feed`.
+ * A helper's files are in the run directory: watch.sock, watch.params (lines of `NAME VALUE`),
+ * watch.process and watch.log. Those of sentinel-feed are named feed.* instead.
  */
 #ifndef RHA_COMMON_HELPER_H
 #define RHA_COMMON_HELPER_H
@@ -15,47 +15,78 @@
 #include "lib/pacemaker/attr_manager.h"
 #include "lib/process/proc.h"
 
-/* The path of such a file; `what` is "sock" or the like. Caller frees. */
-char *helper_path(const struct ocf_context *context, const char *what);
+/* Returns the path of the helper's file with that suffix, such as "sock". The caller frees it. */
+char *helper_path(const struct ocf_context *context, const char *suffix);
 
-/* Sends a request; `line` is the answer without its newline. 0; -ETIMEDOUT; -ECONNREFUSED or
- * -ENOENT: the companion does not run; -errno. */
+/*
+ * Sends a request and stores the reply, without its newline, in `line`. Returns 0 on success,
+ * -ETIMEDOUT, -ECONNREFUSED or -ENOENT if the helper is not running, or another -errno.
+ */
 int helper_request(const struct ocf_context *context, const char *request, struct deadline deadline,
                    char line[REQUEST_LINE_SIZE]);
-/* Whether the companion answers at once, as its loop never blocks. `line` is the answer. Also keeps
- * its log short. */
+
+/*
+ * Returns true if the helper replies promptly, which a healthy one does because its event loop
+ * never blocks. The reply is stored in `line`. The call also truncates the helper's log if it is
+ * too large.
+ */
 bool helper_ping(const struct ocf_context *context, char line[REQUEST_LINE_SIZE]);
-/* Whether the companion's process runs, even if it gives no answer. */
+
+/* Returns true if the helper's process exists, whether or not it responds. */
 bool helper_is_running(const struct ocf_context *context);
 
-/* A context like that of the agent's actions. Its texts are never freed. */
+/* Builds a context like the one that the agent's actions get. Its strings are never freed. */
 struct ocf_context helper_context(const char *agent, const char *instance, const char *node);
-/* The parameters that the agent wrote. 0, or -EINVAL or -errno, logged. */
+
+/*
+ * Reads the parameters that the agent has written. Returns 0 on success, -EINVAL for an invalid
+ * value, or another -errno. A failure is logged.
+ */
 int helper_params_read(const struct ocf_context *context, const struct param *table, void *params);
 
-/* The parameters that are set, as the companion's file has them. Caller frees. */
+/* Formats the parameters that are set, for the helper's parameter file. The caller frees the text.
+ */
 char *helper_params_text(const struct param *table, const void *params);
 
-/* In a cluster: ends a companion that gives no answer, and launches another with these parameters,
- * unless some are bad and it has those of before. Waits until it answers. A failure is logged;
- * `lost`: what the cluster lacks then. */
+/*
+ * Starts the helper, after terminating any previous one, and waits until it responds. If some of
+ * `params` are invalid and an earlier parameter file exists, that file is kept. A failure is logged
+ * together with `consequence`, which says what will not work. Outside a cluster this does nothing.
+ */
 void helper_launch(const struct ocf_context *context, const struct param *table, const void *params,
-                   const char *lost);
-/* Ends the companion, by KILL in the end. 0, also if there is none, or -errno, logged. */
+                   const char *consequence);
+
+/*
+ * Stops the helper, with SIGKILL if necessary. Returns 0 if it has exited or was not running, or
+ * -errno. A failure is logged.
+ */
 int helper_terminate(const struct ocf_context *context);
 
-/* ---- the companion's own side: helper_run.c ---- */
+/* The remaining functions are for the helper daemons themselves (helper_main.c). */
 
-/* Each companion's main() calls this first. It opens the log, and fills the context. False, with
- * the usage on standard error: the arguments are not INSTANCE and NODE. */
+/*
+ * Opens the log and fills in the context. This must be the first call in main(). Returns false,
+ * after printing the usage on standard error, unless the arguments are INSTANCE and NODE.
+ */
 bool helper_init(int argc, char **argv, const char *agent, struct ocf_context *context);
-/* Makes the loop, calls `open`, and runs the loop until SIGTERM, SIGINT or loop_stop(). What was
- * opened ends with the process. No thread may run before. 0, or -errno of `open`. */
+
+/*
+ * Creates the event loop, calls `open`, and runs the loop until SIGTERM, SIGINT or loop_stop(). No
+ * thread may be started before this call. Resources that `open` acquires are released only by the
+ * exit of the process. Returns 0, or the -errno that `open` returned.
+ */
 int helper_run(struct loop **loop, int (*open)(void *data), void *data);
-/* Answers the agent's pings, for a companion that is asked nothing else. 0, or -errno, logged. */
+
+/*
+ * Opens the request socket of a helper that supports no request but `ping`. Returns 0 or -errno. A
+ * failure is logged.
+ */
 int helper_answer_pings(struct loop *loop, const struct ocf_context *context);
 
-/* `what` names the attributes in the log, and must live as long as the manager. */
-struct attr_manager *helper_attributes_open(struct loop *loop, const char *what);
+/*
+ * Connects to the attribute manager and logs every update. `description` names the attributes in
+ * log messages, and must remain valid as long as the manager is in use.
+ */
+struct attr_manager *helper_attributes_open(struct loop *loop, const char *description);
 
 #endif

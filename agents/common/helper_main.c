@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What every companion does beside its own work. Handles signals, and logs each value that the
- * attribute manager has taken.
+ * The startup code that all helper daemons share: logging, signal handling, the event loop and the
+ * connection to the attribute manager.
  */
 #include "common/helper.h"
 
@@ -20,7 +20,8 @@ bool helper_init(int argc, char **argv, const char *agent, struct ocf_context *c
         return false;
     }
     log_open_resident(program_invocation_short_name);
-    signal(SIGPIPE, SIG_IGN); /* a server that ends while it is written to */
+    /* A server may exit while the helper is writing to it. */
+    signal(SIGPIPE, SIG_IGN);
     *context = helper_context(agent, argv[1], argv[2]);
     return true;
 }
@@ -40,16 +41,16 @@ int helper_run(struct loop **loop, int (*open)(void *data), void *data)
     return 0;
 }
 
-static void agent_asked(void *data, struct request *caller, const char *line)
+static void handle_request(void *data, struct request *request, const char *line)
 {
-    request_reply(caller, str_starts(line, "ping") ? "done" : "refused unknown request");
+    request_reply(request, str_starts(line, "ping") ? "done" : "refused unknown request");
 }
 
 int helper_answer_pings(struct loop *loop, const struct ocf_context *context)
 {
     cleanup_free char *path = helper_path(context, "sock");
-    struct request_server *callers;
-    int rc = request_server_open(loop, path, agent_asked, NULL, &callers);
+    struct request_server *server;
+    int rc = request_server_open(loop, path, handle_request, NULL, &server);
 
     if (rc)
         log_error("%s cannot open its request socket: %s", program_invocation_short_name,
@@ -57,14 +58,12 @@ int helper_answer_pings(struct loop *loop, const struct ocf_context *context)
     return rc;
 }
 
-/* ---- node attributes ---- */
-
 static void log_manager_down(void *data, int rc)
 {
-    const char *what = data;
+    const char *description = data;
 
     log_warning("the connection to pacemaker-attrd failed (%s); using attrd_updater for %s",
-                strerror(-rc), what);
+                strerror(-rc), description);
 }
 
 static void log_written(void *data, const char *name, const char *value, int rc)
@@ -75,10 +74,10 @@ static void log_written(void *data, const char *name, const char *value, int rc)
         log_info("%s=%s", name, value ? value : "");
 }
 
-struct attr_manager *helper_attributes_open(struct loop *loop, const char *what)
+struct attr_manager *helper_attributes_open(struct loop *loop, const char *description)
 {
     static const struct attr_manager_events events = {.down = log_manager_down,
                                                       .written = log_written};
 
-    return attr_manager_open(loop, &events, (void *)what);
+    return attr_manager_open(loop, &events, (void *)description);
 }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A server's record, its default program and user, its systemd unit, and the size limit of logs.
- * The record is the file `process` in the run folder. `stop` removes it, so a record of a process
- * that is gone means a crash, except after a `stop` that ran out of time while the process was
- * dying. A boot empties the folder.
+ * The process record is the file `process` in the run directory, which is empty after a boot.
+ * `stop` removes the record, so a record without a process indicates a crash. The exception is a
+ * `stop` that timed out while the process was dying.
  */
 #include "common/process.h"
 
@@ -17,9 +16,12 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define LOG_KEPT (64 * 1024)
-#define LOG_MAX  (8 * 1024 * 1024)
-#define UNIT_MS  2000 /* for systemd to name one */
+#define LOG_READ_MAX (64 * 1024)
+#define LOG_MAX      (8 * 1024 * 1024)
+#define SYSTEMCTL_MS 2000
+
+/* This state file has the privileges of the server's user. Its name dates from release 1.0.0. */
+#define PRIVILEGES_FILE "rights"
 
 static char *record_path(const struct ocf_context *context)
 {
@@ -36,7 +38,8 @@ enum proc_state server_recorded(const struct ocf_context *context, struct proc_i
     if (rc == -ENOENT)
         return PROC_GONE;
     if (rc == -EINVAL) {
-        log_debug("%s is not a valid process record", path); /* redis-watch asks often */
+        /* This is not a warning, because redis-watch would repeat it at every poll. */
+        log_debug("%s is not a valid process record", path);
         return PROC_GONE;
     }
     return rc ? PROC_UNKNOWN : proc_check(id);
@@ -57,14 +60,14 @@ bool server_has_record(const struct ocf_context *context)
 }
 
 enum ocf_exit server_report_absence(const struct ocf_context *context, enum proc_state state,
-                                    const struct proc_id *id, const char *who, const char *log)
+                                    const struct proc_id *id, const char *label, const char *log)
 {
     if (state == PROC_UNKNOWN)
         return ocf_fail(OCF_ERR_GENERIC, "cannot determine whether process %d is still running",
                         (int)id->pid);
     if (context->is_probe || !server_has_record(context))
         return OCF_NOT_RUNNING;
-    return ocf_fail(OCF_NOT_RUNNING, "%s %d, exited unexpectedly (log: %s)", who, (int)id->pid,
+    return ocf_fail(OCF_NOT_RUNNING, "%s %d, exited unexpectedly (log: %s)", label, (int)id->pid,
                     log);
 }
 
@@ -87,10 +90,11 @@ void server_forget(const struct ocf_context *context)
 
 static bool is_record_of(const char *path, const struct proc_id *id)
 {
-    struct proc_id other;
+    struct proc_id recorded;
 
-    return proc_load(path, &other) == 0 && other.pid == id->pid &&
-           other.start_ticks == id->start_ticks;
+    if (proc_load(path, &recorded))
+        return false;
+    return recorded.pid == id->pid && recorded.start_ticks == id->start_ticks;
 }
 
 bool server_is_claimed(const struct ocf_context *context, const struct proc_id *id)
@@ -105,7 +109,9 @@ bool server_is_claimed(const struct ocf_context *context, const struct proc_id *
     while (dir && (entry = readdir(dir))) {
         cleanup_free char *path = xasprintf("%s/%s/process", directory, entry->d_name);
 
-        if (entry->d_name[0] != '.' && !str_eq(entry->d_name, own) && is_record_of(path, id))
+        if (entry->d_name[0] == '.' || str_eq(entry->d_name, own))
+            continue;
+        if (is_record_of(path, id))
             return true;
     }
     return false;
@@ -113,34 +119,39 @@ bool server_is_claimed(const struct ocf_context *context, const struct proc_id *
 
 char *server_unit(pid_t pid, struct deadline deadline)
 {
-    static const char *const ask[] = {"systemctl", "show", "--property=Id,MainPID", "*.service",
-                                      NULL};
+    static const char *const argv[] = {"systemctl", "show", "--property=Id,MainPID", "*.service",
+                                       NULL};
     cleanup_free char *wanted = xasprintf("MainPID=%d\n", (int)pid);
     cleanup_run struct run_result result = {0};
-    char *block, *unit = NULL;
+    const char *rest;
 
-    if (run_program(ask, deadline, &result) == 0 && !result.exit_code) {
-        for (const char *rest = result.output; !unit && (block = str_paragraph(&rest));
-             free(block)) {
-            const char *name = strstr(block, "Id=");
+    if (run_program(argv, deadline, &result) || result.exit_code)
+        return NULL;
+    rest = result.output;
+    for (;;) {
+        cleanup_free char *block = str_paragraph(&rest);
+        const char *name;
 
-            if (name && strstr(block, wanted))
-                unit = xasprintf("%.*s", (int)strcspn(name, "\n") - 3, name + 3);
+        if (!block)
+            return NULL;
+        name = strstr(block, "Id=");
+        if (name && strstr(block, wanted)) {
+            name += strlen("Id=");
+            return xasprintf("%.*s", (int)strcspn(name, "\n"), name);
         }
     }
-    return unit;
 }
 
 char *server_stop_command(const struct proc_id *id)
 {
-    cleanup_free char *unit = server_unit(id->pid, deadline_in(UNIT_MS));
+    cleanup_free char *unit = server_unit(id->pid, deadline_in(SYSTEMCTL_MS));
     cleanup_free char *quoted = unit ? shell_quote(unit) : NULL;
 
     return unit ? xasprintf("systemctl disable --now %s", quoted)
                 : xasprintf("kill %d", (int)id->pid);
 }
 
-const char *server_find_program(const char *name, const char *other)
+const char *server_find_program(const char *name, const char *alternative)
 {
     static const char *const directories[] = {"/usr/bin", "/usr/sbin", "/usr/local/bin",
                                               "/usr/local/sbin"};
@@ -151,13 +162,18 @@ const char *server_find_program(const char *name, const char *other)
         if (file_is_program(path))
             return path;
     }
-    return other ? server_find_program(other, NULL) : NULL;
+    return alternative ? server_find_program(alternative, NULL) : NULL;
 }
 
-/* Of a program or user that was not found. Where the look-up failed (errno), it may be here. */
-static enum ocf_exit absence(int error)
+/*
+ * Returns the exit code for a program or user that was not found. If the lookup itself failed with
+ * the errno `error`, it may exist after all, so Pacemaker should try this node again.
+ */
+static enum ocf_exit not_found_code(int error)
 {
-    return error && ocf_fault(-error) == OCF_ERR_GENERIC ? OCF_ERR_GENERIC : OCF_ERR_INSTALLED;
+    if (error && ocf_fault(-error) == OCF_ERR_GENERIC)
+        return OCF_ERR_GENERIC;
+    return OCF_ERR_INSTALLED;
 }
 
 enum ocf_exit server_check_program(const char *path, const char *expected)
@@ -168,7 +184,7 @@ enum ocf_exit server_check_program(const char *path, const char *expected)
                         expected);
     errno = 0;
     if (!file_is_program(path))
-        return ocf_fail(absence(errno),
+        return ocf_fail(not_found_code(errno),
                         "binary: \"%s\" is not an executable on this node; expected %s", path,
                         expected);
     return OCF_SUCCESS;
@@ -194,7 +210,7 @@ enum ocf_exit server_check_user(const char *user)
     errno = 0;
     if (getpwnam(user))
         return OCF_SUCCESS;
-    if (absence(errno) == OCF_ERR_GENERIC)
+    if (not_found_code(errno) == OCF_ERR_GENERIC)
         return ocf_fail(OCF_ERR_GENERIC, "user: cannot look up \"%s\": %s", user, strerror(errno));
     return ocf_fail(OCF_ERR_INSTALLED,
                     "user: \"%s\" does not exist on this node; expected a system user", user);
@@ -203,16 +219,18 @@ enum ocf_exit server_check_user(const char *user)
 struct privileges server_privileges(const struct ocf_context *context, const char *param,
                                     const char *binary)
 {
-    cleanup_free char *path = xasprintf("%s/rights", context->run_dir);
-    bool only_asks = str_eq(context->action, "validate-all");
+    cleanup_free char *path = xasprintf("%s/" PRIVILEGES_FILE, context->run_dir);
+    bool needs_lookup = context->is_probe || str_eq(context->action, "start");
     struct privileges privileges;
     int rc;
 
-    if (!only_asks && !context->is_probe && !str_eq(context->action, "start") &&
-        privileges_load(path, &privileges) == 0)
+    if (str_eq(context->action, "validate-all"))
+        return privileges_of_user(server_user(param, binary));
+    if (!needs_lookup && privileges_load(path, &privileges) == 0)
         return privileges;
+
     privileges = privileges_of_user(server_user(param, binary));
-    rc = only_asks ? 0 : privileges_save(path, &privileges);
+    rc = privileges_save(path, &privileges);
     if (rc)
         log_debug("cannot write %s: %s", path, strerror(-rc));
     return privileges;
@@ -226,8 +244,11 @@ int server_user_access(const char *user, const char *path, int mode)
     return faccessat(AT_FDCWD, path, mode, AT_EACCESS) < 0 ? -errno : 0;
 }
 
-/* Whether nobody but root can change what is there of a path. Else root might follow a link. */
-static bool is_roots(const char *path)
+/*
+ * Returns true if only root can modify the existing parent directories of `path`. Otherwise another
+ * user could plant a symbolic link for root to follow.
+ */
+static bool has_trusted_parents(const char *path)
 {
     cleanup_free char *part = xstrdup(path);
     struct stat st;
@@ -236,7 +257,9 @@ static bool is_roots(const char *path)
         *slash = '\0';
         if (lstat(part, &st) < 0)
             return errno == ENOENT;
-        if (st.st_uid != 0 || (!S_ISLNK(st.st_mode) && st.st_mode & (S_IWGRP | S_IWOTH)))
+        if (st.st_uid != 0)
+            return false;
+        if (!S_ISLNK(st.st_mode) && (st.st_mode & (S_IWGRP | S_IWOTH)))
             return false;
     }
     return true;
@@ -245,10 +268,12 @@ static bool is_roots(const char *path)
 void server_make_run_dir(const char *directory, const char *user)
 {
     const struct passwd *pw = user ? getpwnam(user) : NULL;
+    bool is_below_run = str_starts(directory, "/run/") || str_starts(directory, "/var/run/");
     int rc;
 
-    if ((!str_starts(directory, "/run/") && !str_starts(directory, "/var/run/")) ||
-        strstr(directory, "/../") || access(directory, F_OK) == 0 || !is_roots(directory))
+    if (!is_below_run || strstr(directory, "/../"))
+        return;
+    if (access(directory, F_OK) == 0 || !has_trusted_parents(directory))
         return;
     rc = dir_make(directory, 0755);
     if (!rc && pw && lchown(directory, pw->pw_uid, pw->pw_gid) < 0)
@@ -269,14 +294,17 @@ off_t server_log_end(const char *path)
 char *server_log_since(const char *path, off_t from)
 {
     cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    char *text = xcalloc(1, LOG_KEPT + 1);
+    char *text = xcalloc(1, LOG_READ_MAX + 1);
     size_t used = 0;
-    ssize_t got = 1;
 
-    while (fd >= 0 && used < LOG_KEPT && got > 0) {
-        got = pread(fd, text + used, LOG_KEPT - used, from + (off_t)used);
-        if (got > 0)
-            used += (size_t)got;
+    if (fd < 0)
+        return text;
+    while (used < LOG_READ_MAX) {
+        ssize_t length = pread(fd, text + used, LOG_READ_MAX - used, from + (off_t)used);
+
+        if (length <= 0)
+            break;
+        used += (size_t)length;
     }
     return text;
 }

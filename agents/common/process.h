@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A server's process, for agents that run one server: the record of it, checks of its program and
- * user, and its log.
+ * Support for agents that manage one server process: the process record, checks of the executable
+ * and the user, and access to the server's log.
  */
 #ifndef RHA_COMMON_PROCESS_H
 #define RHA_COMMON_PROCESS_H
@@ -12,69 +12,106 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* Milliseconds that a healthy local server may take for one answer. They end well before an
- * action's usual time is up, so a hang can be reported. */
+/*
+ * The time that a healthy local server may take for one response. It is well below the usual action
+ * timeouts, so that the agent has time left to report a hang.
+ */
 #define SERVER_RESPONSE_MS 5000
 
-/* The state of the process that `start` or an adoption recorded. If none is recorded, PROC_GONE and
- * a pid of 0. */
+/*
+ * Returns the state of the process that was recorded when the server was started or adopted.
+ * Without a record, the result is PROC_GONE and id->pid is 0.
+ */
 enum proc_state server_recorded(const struct ocf_context *context, struct proc_id *id);
-/* The recorded process is dying (proc_is_dying): dead, but its port is still taken. *id is its own
- * then. */
+
+/*
+ * Returns true, and fills in *id, if the recorded process is dead but has not yet released its port
+ * (see proc_is_dying()).
+ */
 bool server_is_dying(const struct ocf_context *context, struct proc_id *id);
-/* Whether a process is recorded: the server was started, and `stop` has not ended it. */
+
+/* Returns true if a process is recorded, which is the case from `start` until `stop`. */
 bool server_has_record(const struct ocf_context *context);
-/* What a monitor says of a server whose process is not PROC_ALIVE. `who` stands before its number:
- * "Sentinel, pid". */
+
+/*
+ * Returns the monitor's result for a server whose process is not PROC_ALIVE, and sets the exit
+ * reason if that is a failure. `label` precedes the pid in the reason, as in "Sentinel, pid".
+ */
 enum ocf_exit server_report_absence(const struct ocf_context *context, enum proc_state state,
-                                    const struct proc_id *id, const char *who, const char *log);
-/* 0 or -errno. */
+                                    const struct proc_id *id, const char *label, const char *log);
+
+/* Records the process as this resource's server. Returns 0 or -errno. */
 int server_record(const struct ocf_context *context, const struct proc_id *id);
-/* To be called when no server runs. The record of a dying process stays: its port is taken, which
- * the next start has to know. */
+
+/*
+ * Removes the record once no server is running. The record of a dying process is kept, because the
+ * next start has to wait for its port.
+ */
 void server_forget(const struct ocf_context *context);
-/* Another instance of this agent has recorded that process as its own. */
+
+/* Returns true if another instance of this agent has recorded the process as its server. */
 bool server_is_claimed(const struct ocf_context *context, const struct proc_id *id);
 
-/* The service of systemd's whose main process that is: it may start another. NULL: none. Caller
- * frees. */
+/*
+ * Returns the systemd service whose main process is `pid`, and which may therefore restart it, or
+ * NULL if there is none. The caller frees the name.
+ */
 char *server_unit(pid_t pid, struct deadline deadline);
-/* The command by which an operator ends a process for good. Caller frees. */
+
+/* Returns the shell command that stops the process permanently. The caller frees it. */
 char *server_stop_command(const struct proc_id *id);
 
-/* The path of that program, else of the other one, which may be NULL; NULL: neither is installed.
- * Valid until the next call. */
-const char *server_find_program(const char *name, const char *other);
-/* OCF_SUCCESS if `path` is a program here, else the reason is given. `path` may be NULL: none was
- * found. `expected` names the program in the reason. */
+/*
+ * Returns the path of the program `name`, or else of `alternative`, which may be NULL. Returns NULL
+ * if neither is installed. The result is valid until the next call.
+ */
+const char *server_find_program(const char *name, const char *alternative);
+
+/*
+ * Returns OCF_SUCCESS if `path` is an executable, and otherwise sets the exit reason, in which
+ * `expected` names the program. `path` is NULL if no program was found.
+ */
 enum ocf_exit server_check_program(const char *path, const char *expected);
-/* By the program's name; false for NULL. */
+
+/* Returns true if the path of the executable, which may be NULL, indicates Valkey. */
 bool server_is_valkey(const char *binary);
-/* The parameter `user`, else the one that Debian's package of this program makes, else the other's.
- * May ask a directory service, so a recurring monitor must not call it. */
+
+/*
+ * Returns the user that the server runs as. This is `param` if it is set. Otherwise it is the user
+ * that Debian's package of `binary` creates, unless only the other of redis and valkey exists. The
+ * lookup may query a directory service, so a recurring monitor must not call this.
+ */
 const char *server_user(const char *param, const char *binary);
+
+/* Returns OCF_SUCCESS if the user exists, and otherwise sets the exit reason. */
 enum ocf_exit server_check_user(const char *user);
-/* Whether that user has access to the path, `mode` being R_OK or X_OK. 0, -EACCES or -errno. */
+
+/* Works like access(2) on behalf of `user`. Returns 0, -EACCES or another -errno. */
 int server_user_access(const char *user, const char *path, int mode);
 
 /*
- * The rights of the user that the server runs as, by which root opens whatever that user can write.
- * `start` and a probe look them up, and note them for all other actions and for companions.
- * `param`, `binary`: as for server_user().
+ * Returns the privileges of the server's user. Root assumes them to open any file that this user
+ * could have modified. `start` and probes look them up and save them for the other actions and for
+ * the helper daemons. `param` and `binary` are the same as for server_user().
  */
 struct privileges server_privileges(const struct ocf_context *context, const char *param,
                                     const char *binary);
 
-/* Makes the folder, and gives it to `user` (NULL: root), if it is missing, below /run, and in a
- * folder of root's. A boot empties /run, and the distribution makes a server's folder there for its
- * own service only. A failure is logged: the server itself says what it misses. */
+/*
+ * Creates a missing directory below /run, owned by `user` (root if NULL), provided that only root
+ * can modify its parents. /run is empty after a boot, and distributions create a server's directory
+ * only for their own service. A failure is only logged, since the server reports what it is
+ * missing.
+ */
 void server_make_run_dir(const char *directory, const char *user);
 
-/* Where the log ends now. */
+/* Returns the current size of the log in bytes, or 0 if it does not exist. */
 off_t server_log_end(const char *path);
-/* What was written to the log since; at most 64 KiB. Caller frees. */
+
+/* Returns up to 64 KiB of the log, starting at offset `from`. The caller frees the text. */
 char *server_log_since(const char *path, off_t from);
-/* Empties a log that has grown beyond 8 MiB. The server appends, so it goes on at the start. */
+
+/* Truncates a log that is larger than 8 MiB. This is safe because the server appends to it. */
 void server_log_trim(const char *path);
 
 #endif

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Finds the cluster's risky settings, and words the warning. Without fencing one side of a cut has
- * to stand still, and corosync's quorum says which. Some of its settings let both go on.
+ * Without fencing, one side of a network partition has to stop accepting writes, and corosync's
+ * quorum decides which. Some quorum settings let both sides continue, which results in split-brain.
  */
 #include "common/risk.h"
 
@@ -10,15 +10,16 @@
 #include "lib/corosync/votes.h"
 #include "lib/pacemaker/cib.h"
 
-/* Pacemaker 3 has a second name for the first. */
-#define UNFENCED       "stonith-enabled"
-#define UNFENCED_NEWER "fencing-enabled"
-#define NO_QUORUM      "no-quorum-policy"
-#define SETTINGS                                                                                   \
-    "//crm_config//nvpair[@name='" UNFENCED "' or @name='" UNFENCED_NEWER "']" CIB_IS_FALSE        \
-    " | //crm_config//nvpair[@name='" NO_QUORUM "'][@value='ignore']"
+#define STONITH_ENABLED  "stonith-enabled"
+#define FENCING_ENABLED  "fencing-enabled" /* The same option under its name in Pacemaker 3. */
+#define NO_QUORUM_POLICY "no-quorum-policy"
 
-/* Of a resource: Pacemaker promotes it without fencing lost nodes first. */
+/* This XPath matches the cluster options above if they have a risky value. */
+#define RISKY_OPTIONS                                                                              \
+    "//crm_config//nvpair[@name='" STONITH_ENABLED "' or @name='" FENCING_ENABLED                  \
+    "']" CIB_IS_FALSE " | //crm_config//nvpair[@name='" NO_QUORUM_POLICY "'][@value='ignore']"
+
+/* This XPath matches resources that Pacemaker promotes without first fencing lost nodes. */
 #define NEEDS_NO_FENCING "//nvpair[@name='requires'][@value='quorum' or @value='nothing']"
 
 int cluster_risk(struct deadline deadline, char **risk, bool *is_fenced)
@@ -27,22 +28,28 @@ int cluster_risk(struct deadline deadline, char **risk, bool *is_fenced)
     const char *split;
     struct nodes nodes;
     struct votes votes;
-    int rc = cib_values(SETTINGS " | " NEEDS_NO_FENCING, "nvpair", "name", deadline, &found);
-    bool is_unfenced =
-        strlist_contains(&found, UNFENCED) || strlist_contains(&found, UNFENCED_NEWER);
+    bool is_unfenced;
+    int rc;
 
     *risk = NULL;
-    *is_fenced = !rc && !is_unfenced && !strlist_contains(&found, "requires");
-    if (!rc)
-        rc = nodes_read(&nodes);
-    if (!rc)
-        rc = votes_read(&nodes, &votes);
+    *is_fenced = false;
+    rc = cib_values(RISKY_OPTIONS " | " NEEDS_NO_FENCING, "nvpair", "name", deadline, &found);
+    if (rc)
+        return rc;
+    is_unfenced =
+        strlist_contains(&found, STONITH_ENABLED) || strlist_contains(&found, FENCING_ENABLED);
+    *is_fenced = !is_unfenced && !strlist_contains(&found, "requires");
+
+    rc = nodes_read(&nodes);
+    if (rc)
+        return rc;
+    rc = votes_read(&nodes, &votes);
     if (rc)
         return rc;
     split = votes_split_by(&votes);
     if (split && is_unfenced)
         *risk = finding_reason(FINDING_SPLIT_BRAIN_POSSIBLE, "setting", split);
-    else if (strlist_contains(&found, NO_QUORUM))
+    else if (strlist_contains(&found, NO_QUORUM_POLICY))
         *risk = finding_reason(FINDING_QUORUM_IGNORED, NULL);
     return 0;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Settings of the cluster with which no agent can keep its promises.
+ * Detects cluster settings under which the agents cannot keep their guarantees.
  */
 #ifndef RHA_COMMON_RISK_H
 #define RHA_COMMON_RISK_H
@@ -9,10 +9,9 @@
 #include <stdbool.h>
 
 /*
- * The worst of them and what may be lost, as an exit reason has it; NULL: there is none. And
- * whether Pacemaker has lost nodes fenced before it promotes anybody; false also if that could not
- * be found out. Asks corosync and Pacemaker, which takes some 20 ms. 0 or -errno. Caller frees
- * *risk.
+ * Queries corosync and Pacemaker, which takes about 20 ms. *risk is set to an exit reason for the
+ * most dangerous setting, or to NULL if there is none; the caller frees it. *is_fenced is set to
+ * true only if Pacemaker is known to fence lost nodes before a promotion. Returns 0 or -errno.
  */
 int cluster_risk(struct deadline deadline, char **risk, bool *is_fenced);
 

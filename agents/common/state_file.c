@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Notes that actions leave for each other, and node attributes that an agent writes on a change.
- * The note of a condition is "[SUBJECT ]MS", by the monotonic clock. A boot starts that clock anew
- * and empties the run folder.
+ * Implements state files, and node attributes that are only written when they change. The file of a
+ * condition contains "[SUBJECT ]MS", where MS is the monotonic time at which it began. That clock
+ * restarts at boot, but so does the run directory.
  */
 #include "common/state_file.h"
 
@@ -13,43 +13,44 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define NOTE_MAX 65536
+#define STATE_FILE_MAX 65536
 
 char *state_file_read(const char *directory, const char *name)
 {
     cleanup_free char *path = xasprintf("%s/%s", directory, name);
     char *text = NULL;
 
-    return file_read(path, NOTE_MAX, &text) == 0 ? text : NULL;
+    return file_read(path, STATE_FILE_MAX, &text) == 0 ? text : NULL;
 }
 
 int state_file_write(const char *directory, const char *name, const char *text)
 {
     cleanup_free char *path = xasprintf("%s/%s", directory, name);
     cleanup_free char *before = state_file_read(directory, name);
-    int rc = 0;
+    int rc;
 
-    if (!text || !str_eq(text, before))
-        rc = text ? file_write_atomic(path, text, 0600) : file_remove(path);
+    if (text && str_eq(text, before))
+        return 0;
+    rc = text ? file_write_atomic(path, text, 0600) : file_remove(path);
     if (rc)
         log_warning("cannot write %s: %s", path, strerror(-rc));
     return rc;
 }
 
-void state_file_read_pairs(const char *directory, const char *name, struct strlist *words)
+void state_file_read_pairs(const char *directory, const char *name, struct strlist *pairs)
 {
     cleanup_free char *text = state_file_read(directory, name);
     char *rest = text, *line;
 
     while ((line = strsep(&rest, "\n"))) {
         if (*line)
-            strlist_assign(words, xstrdup(line));
+            strlist_assign(pairs, xstrdup(line));
     }
 }
 
-void state_file_write_pairs(const char *directory, const char *name, const struct strlist *words)
+void state_file_write_pairs(const char *directory, const char *name, const struct strlist *pairs)
 {
-    cleanup_free char *text = strlist_join((const char *const *)words->item, "\n", "\n");
+    cleanup_free char *text = strlist_join((const char *const *)pairs->item, "\n", "\n");
 
     (void)state_file_write(directory, name, text);
 }
@@ -58,13 +59,13 @@ int64_t condition_duration_ms(const struct ocf_context *context, const char *nam
                               const char *subject)
 {
     cleanup_free char *prefix = xasprintf("%s%s", subject, *subject ? " " : "");
-    cleanup_free char *noted = state_file_read(context->run_dir, name), *note = NULL;
+    cleanup_free char *saved = state_file_read(context->run_dir, name), *text = NULL;
     int64_t now = clock_ms(), since;
 
-    if (str_starts(noted, prefix) && parse_int64(noted + strlen(prefix), 0, now, &since) == 0)
+    if (str_starts(saved, prefix) && parse_int64(saved + strlen(prefix), 0, now, &since) == 0)
         return now - since;
-    note = xasprintf("%s%" PRId64, prefix, now);
-    return state_file_write(context->run_dir, name, note);
+    text = xasprintf("%s%" PRId64, prefix, now);
+    return state_file_write(context->run_dir, name, text);
 }
 
 char *certificate_refusals(const char *redis_run_dir)
@@ -82,7 +83,7 @@ char *certificate_refusals(const char *redis_run_dir)
         if (glob(pattern, 0, NULL, &found) == 0) {
             strlist_add(&programs, xstrdup(sources[i][0]));
             if (!reason)
-                (void)file_read(found.gl_pathv[0], NOTE_MAX, &reason);
+                (void)file_read(found.gl_pathv[0], STATE_FILE_MAX, &reason);
         }
         globfree(&found);
     }
@@ -95,21 +96,24 @@ char *certificate_refusals(const char *redis_run_dir)
 
 void attribute_publish(const struct ocf_context *context, const char *name, const char *value)
 {
-    bool may_differ = context->is_probe || str_eq(context->action, "start") ||
-                      str_eq(context->action, "stop"); /* somebody else may have written */
+    /* These actions bypass the cache, because something else may have changed the attribute. */
+    bool is_forced =
+        context->is_probe || str_eq(context->action, "start") || str_eq(context->action, "stop");
     cleanup_strlist struct strlist written = {0};
-    cleanup_free char *now = xasprintf("%s=%s", name, value ? value : "");
+    cleanup_free char *pair = xasprintf("%s=%s", name, value ? value : "");
     int rc;
 
+    if (!context->in_cluster)
+        return;
     state_file_read_pairs(context->run_dir, ATTRIBUTES_FILE, &written);
-    if (!context->in_cluster || (strlist_contains(&written, now) && !may_differ))
+    if (!is_forced && strlist_contains(&written, pair))
         return;
     rc = attr_set(name, value, context->deadline);
     if (rc) {
-        log_warning("cannot set node attribute %s (%s); the next monitor will retry", now,
+        log_warning("cannot set node attribute %s (%s); the next monitor will retry", pair,
                     strerror(-rc));
         return;
     }
-    strlist_assign(&written, steal_pointer(&now));
+    strlist_assign(&written, steal_pointer(&pair));
     state_file_write_pairs(context->run_dir, ATTRIBUTES_FILE, &written);
 }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What an agent's actions leave for each other, since each is a process of its own: a file for each
- * fact. The run folder is emptied by a boot, the state folder lasts. Another release may have
- * written it: new words and lines come last, and are skipped by whoever does not know them.
+ * Each action is a separate process, so an agent keeps its state in files, one per fact. The run
+ * directory is empty after a boot, whereas the state directory is persistent.
+ *
+ * A file may have been written by another release. New fields and lines must therefore be added at
+ * the end, and readers must ignore those that they do not know.
  */
 #ifndef RHA_COMMON_STATE_FILE_H
 #define RHA_COMMON_STATE_FILE_H
@@ -10,35 +12,44 @@
 #include "lib/base/strlist.h"
 #include "lib/ocf/ocf.h"
 
-/* NULL: there is no such note. Caller frees. */
+/* Returns the contents of the file, or NULL if it cannot be read. The caller frees the text. */
 char *state_file_read(const char *directory, const char *name);
-/* NULL removes the note. One that has this text already keeps its time. 0 or -errno, which is
- * logged. */
-int state_file_write(const char *directory, const char *name, const char *text);
-/* The same for lines KEY=VALUE. Reading adds to *words. */
-void state_file_read_pairs(const char *directory, const char *name, struct strlist *words);
-void state_file_write_pairs(const char *directory, const char *name, const struct strlist *words);
 
 /*
- * The condition `name` applies now: returns for how many milliseconds it has, 0 at first sight, or
- * -errno if the time could not be noted. `subject` is what the condition is about, such as one
- * process's run id, or ""; for another subject the time begins anew. Whoever finds that the
- * condition has ended removes the note of that name from the run folder.
+ * Replaces the file atomically, or removes it if `text` is NULL. A file that already has this text
+ * is left untouched and keeps its modification time. Returns 0 or -errno. A failure is logged.
+ */
+int state_file_write(const char *directory, const char *name, const char *text);
+
+/* These read and write a file of KEY=VALUE lines. Reading adds to *pairs. */
+void state_file_read_pairs(const char *directory, const char *name, struct strlist *pairs);
+void state_file_write_pairs(const char *directory, const char *name, const struct strlist *pairs);
+
+/*
+ * Records that the condition `name` is true now, and returns for how many milliseconds it has been.
+ * The first call returns 0, or -errno if the time cannot be saved. `subject` identifies what the
+ * condition applies to, such as a run ID, and may be empty; a different subject restarts the timer.
+ * When the condition ends, the caller must remove the file `name` from the run directory.
  */
 int64_t condition_duration_ms(const struct ocf_context *context, const char *name,
                               const char *subject);
 
 /*
- * Sets this node's transient attribute, or clears it for NULL, unless that value was written last:
- * each write starts a program here and updates the CIB on every node. What was written is noted in
- * the run folder, NAME=VALUE. Whoever leaves the writing to a companion removes that note.
- * Does nothing without a cluster. A failure is logged, and the next monitor tries again.
+ * This file in the run directory caches the values of attribute_publish() as NAME=VALUE lines. An
+ * agent must remove it when its helper daemon takes over the attributes.
  */
 #define ATTRIBUTES_FILE "attributes"
+
+/*
+ * Sets a transient attribute of this node, or deletes it if `value` is NULL. An unchanged value is
+ * not written again, because each write runs a program and updates the CIB on every node. Outside a
+ * cluster this does nothing. A failure is logged, and the next monitor retries.
+ */
 void attribute_publish(const struct ocf_context *context, const char *name, const char *value);
 
 /* This file in any resource's run directory says why its renewed certificates were refused. */
 #define CERTIFICATE_REFUSAL_FILE "certificate-refusal"
+
 /*
  * Returns one line that names the programs on this node that have refused renewed certificates, and
  * the first reason, or NULL. It covers every HAProxy and Sentinel, and the Redis resource with the
@@ -46,14 +57,23 @@ void attribute_publish(const struct ocf_context *context, const char *name, cons
  */
 char *certificate_refusals(const char *redis_run_dir);
 
-/* Notes in HAProxy's run folder. */
+/* The following files are in the run directory of an HAProxy resource. */
 #define HAPROXY_RUN_DIRS RHA_RUN_DIR "/haproxy/"
-/* haproxy-watch: the Redis resources to which it leads. */
+
+/* haproxy-watch lists here the Redis resources that HAProxy routes to. */
 #define SERVED_RESOURCES_FILE "serves"
-/* haproxy-watch: what a check says that takes the primary for down. Its result is the first word,
- * and begins with L4 if no connection came about (HAProxy's management guide, 9.1). */
+
+/*
+ * haproxy-watch saves here the result of a health check that has marked the primary DOWN. The first
+ * field is the check status, which begins with L4 if the connection failed (see section 9.1 of the
+ * HAProxy management guide).
+ */
 #define FAILED_CHECK_FILE "fails"
-/* redis-watch: "MS WHY". Clients do not reach this node, which holds until that clock_ms(). */
+
+/*
+ * redis-watch writes "MS REASON" here while this node is unreachable for clients. The entry expires
+ * when clock_ms() reaches MS.
+ */
 #define UNREACHABLE_FILE "cut-off"
 
 #endif

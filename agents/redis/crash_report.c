@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The agent's part in reporting a crash of the primary to Pacemaker. redis-watch decides whether
- * the Promoted monitor reports it or the role moves first (watch/failure.c).
+ * the Promoted monitor reports it or the role moves first.
  *
  * If the role moves first, Pacemaker cancels that monitor and the demotion restarts the server. A
  * monitor that failed afterwards would make Pacemaker restart a healthy replica, and again at later
@@ -15,7 +15,7 @@
 #include "lib/pacemaker/cib.h"
 #include <string.h>
 
-#define ADVICE_MS       6000 /* This is longer than the watch takes to decide. */
+#define ADVICE_MS       6000 /* This is longer than redis-watch takes to decide. */
 #define ADVICE_PAUSE_MS 10
 #define UPDATE_MS       2000
 
@@ -49,14 +49,14 @@ void redis_crash_set_recovered(const struct redis_server *server, const struct r
 }
 
 char *redis_crash_pending_reason(const struct redis_server *server,
-                                 const struct redis_watch_status *word)
+                                 const struct redis_watch_status *watch)
 {
     const struct ocf_context *context = server->context;
-    bool role_moves = word->state == REDIS_WATCH_MOVING || word->state == REDIS_WATCH_EARLY;
+    bool role_moves = watch->state == REDIS_WATCH_MOVING || watch->state == REDIS_WATCH_EARLY;
     cleanup_free char *pid = NULL;
 
-    /* Without a watch it is not known whether the role has moved. */
-    if (role_moves || word->state == REDIS_WATCH_NONE)
+    /* Without redis-watch it is not known whether the role has moved. */
+    if (role_moves || watch->state == REDIS_WATCH_NONE)
         return NULL;
     /* The deep monitor runs rarely, so its degraded result would be shown for too long. */
     if (!context->interval_ms || context->check_level >= OCF_CHECK_LEVEL_DEEP)

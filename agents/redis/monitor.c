@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The work of a monitor and of a probe: it tries a write, finds why Redis cannot save, and how long
- * a replica has had no link. monitor_answer.c chooses the OCF code. Beside a redis-watch a crashed
- * or hung primary is not reported at once: the watch moves the role first, since Pacemaker would
- * recover this server before it promotes another.
+ * Implements monitors and probes. This file runs the checks (a test write, the cause of a failed
+ * save, the state of the replication link), and monitor_result.c turns their results into an exit
+ * code.
+ *
+ * If redis-watch is running, a crashed or hung primary is not necessarily reported at once.
+ * Pacemaker would recover this server before it promotes another, so redis-watch moves the role
+ * first.
  */
 #include "redis/redis.h"
 
@@ -17,136 +20,232 @@
 #include <sys/statvfs.h>
 
 #define LINK_GRACE_MS 5000
-/* After a promotion the replicas take a moment to link up; until then min-replicas-to-write holds
- * writes back. */
-#define SETTLES_MS       8000
-#define SETTLES_PAUSE_MS 100
-#define MOVES_MS         2000
-#define MOVES_PAUSE_MS   50
-#define YOUNG_MS         600000 /* the first monitor after a start may fail */
-#define DYING_MS         10000  /* then crm_mon shows that the server is not back yet */
 
-/* A start or a change of primary leaves a server without a link for a moment. The status attribute
- * says so at once; an exit code that says so would stay in crm_mon until somebody cleans up. */
-static bool is_unlinked(const struct redis_server *server, const struct redis_info *info)
+/* After a promotion, min-replicas-to-write rejects writes until the replicas have reconnected. */
+#define RECONNECT_MS      8000
+#define RECONNECT_POLL_MS 100
+
+#define ROLE_MOVE_MS      2000
+#define ROLE_MOVE_POLL_MS 50
+
+/* Credentials are sent for this long after a start, because the first monitors may fail. */
+#define RECENT_START_MS 600000
+
+/* After this time, crm_mon shows that a crashed server is still waiting for its restart. */
+#define DYING_GRACE_MS 10000
+
+/* These state files time a condition (see condition_duration_ms()). */
+#define LINK_DOWN_FILE    "unlinked"
+#define UNRESPONSIVE_FILE "silent"
+
+static bool is_deep_check(const struct redis_server *server)
 {
-    int64_t lasts_ms = info->link_down_s * 1000;
+    return server->context->check_level >= OCF_CHECK_LEVEL_DEEP;
+}
 
-    if (server->mode != REDIS_MODE_PROMOTABLE || server->context->is_probe)
-        return false;
-    if (info->link_up || lasts_ms >= 0)
-        (void)state_file_write(server->context->run_dir, "unlinked", NULL);
-    else /* Redis does not tell since when a new process has tried to link up for the first time */
-        lasts_ms = condition_duration_ms(server->context, "unlinked", info->run_id);
-    return info->link_up ? !redis_has_link(server, info) : lasts_ms >= LINK_GRACE_MS;
+static bool is_promoted_code(enum ocf_exit code)
+{
+    return code == OCF_RUNNING_PROMOTED || code == OCF_DEGRADED_PROMOTED;
+}
+
+static bool is_running_code(enum ocf_exit code)
+{
+    return is_promoted_code(code) || code == OCF_SUCCESS || code == OCF_DEGRADED;
+}
+
+static bool has_crashed(const struct redis_view *view)
+{
+    return view->state == REDIS_STOPPED && view->crashed;
 }
 
 /*
- * Tries a write that changes nothing: SETRANGE of no bytes creates no key, and is refused for every
- * reason for which a write is (MISCONF, NOREPLICAS, READONLY, OOM). Returns NULL if it was taken,
- * else the reason, which lives as long as the view.
+ * Every start and every failover interrupts the replication link briefly. The status attribute
+ * shows that immediately. The exit code only does so after a grace period, because a degraded
+ * result stays in crm_mon until it is cleaned up.
  */
-static const char *try_write(const struct redis_server *server, struct redis_view *view)
+static bool is_link_lost(const struct redis_server *server, const struct redis_info *info)
 {
-    struct deadline settled = deadline_min(server->context->deadline, deadline_in(SETTLES_MS));
-    const char *text = "";
-    int rc;
+    int64_t down_ms = info->link_down_s * 1000;
 
-    do {
-        struct deadline deadline =
-            deadline_min(server->context->deadline, deadline_in(server->response_timeout_ms));
-
-        rc = redis_command_args(view->client, deadline, NULL, "SETRANGE", "redis-ha:write-check",
-                                "0", "");
-        text = redis_client_error_text(view->client);
-    } while (rc == -EREMOTEIO && str_starts(text, "NOREPLICAS ") &&
-             deadline_sleep(settled, SETTLES_PAUSE_MS));
-    if (rc == 0)
-        return NULL;
-    return rc == -EREMOTEIO ? text : "no response; CLIENT PAUSE may be in effect";
+    if (server->mode != REDIS_MODE_PROMOTABLE || server->context->is_probe)
+        return false;
+    if (info->link_up || down_ms >= 0) {
+        (void)state_file_write(server->context->run_dir, LINK_DOWN_FILE, NULL);
+    } else {
+        /* Redis reports no duration for a link that has never been up. */
+        down_ms = condition_duration_ms(server->context, LINK_DOWN_FILE, info->run_id);
+    }
+    if (info->link_up)
+        return !redis_has_link(server, info);
+    return down_ms >= LINK_GRACE_MS;
 }
 
-/* Redis refuses PING when it refuses writes because it cannot save. It does not say why, so the
- * kernel is asked. NULL: it can save, or need not. Caller frees. */
-static char *find_unsaved(const struct redis_server *server, struct redis_view *view)
+static struct deadline response_deadline(const struct redis_server *server)
 {
-    struct deadline deadline =
-        deadline_min(server->context->deadline, deadline_in(server->response_timeout_ms));
-    const char *dir = redis_conf_value(server->conf, "dir");
-    int rc = redis_command_args(view->client, deadline, NULL, "PING");
-    const char *user;
+    return deadline_min(server->context->deadline, deadline_in(server->response_timeout_ms));
+}
+
+/*
+ * Sends a write that changes nothing. SETRANGE with an empty value creates no key, but is rejected
+ * for the same reasons as any other write (MISCONF, NOREPLICAS, READONLY, OOM). Returns NULL if it
+ * was accepted, or else the error, which remains valid as long as the view.
+ */
+static const char *test_write(const struct redis_server *server, struct redis_view *view)
+{
+    struct deadline deadline = deadline_min(server->context->deadline, deadline_in(RECONNECT_MS));
+    const char *error;
+
+    do {
+        int rc = redis_command_args(view->client, response_deadline(server), NULL, "SETRANGE",
+                                    "redis-ha:write-check", "0", "");
+
+        if (rc == 0)
+            return NULL;
+        if (rc != -EREMOTEIO)
+            return "no response; CLIENT PAUSE may be in effect";
+        error = redis_client_error_text(view->client);
+    } while (str_starts(error, "NOREPLICAS ") && deadline_sleep(deadline, RECONNECT_POLL_MS));
+    return error;
+}
+
+/* Returns true if the file system has no free inodes, or less space than the dataset needs. */
+static bool is_disk_full(const struct redis_server *server, const char *dir, int64_t dataset_bytes)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     struct statvfs disk;
+
+    if (statvfs(dir, &disk) < 0)
+        return false;
+    if (disk.f_files && !disk.f_favail)
+        return true;
+    return disk.f_bavail * disk.f_frsize < (uint64_t)dataset_bytes;
+}
+
+/*
+ * Returns an exit reason if the server rejects writes after a failed save, or NULL. Such a server
+ * also rejects PING, but does not give the cause, so the data directory is examined. The caller
+ * frees the reason.
+ */
+static char *find_save_error(const struct redis_server *server, struct redis_view *view)
+{
+    const char *dir = redis_conf_value(server->conf, "dir");
+    int rc = redis_command_args(view->client, response_deadline(server), NULL, "PING");
+    const char *user;
 
     if (rc != -EREMOTEIO || !str_starts(redis_client_error_text(view->client), "MISCONF "))
         return NULL;
+    if (!dir)
+        return finding_reason(FINDING_SAVE_FAILED, NULL);
     user = server_user(server->params->user, server->binary);
-    rc = dir ? server_user_access(user, dir, W_OK | X_OK) : 0;
+    rc = server_user_access(user, dir, W_OK | X_OK);
     if (rc)
         return finding_reason(FINDING_SAVE_DENIED, "user", user, "dir", dir, "error",
                               strerror(-rc));
-
-    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-    if (dir && statvfs(dir, &disk) == 0 &&
-        (disk.f_bavail * disk.f_frsize < (uint64_t)view->info.memory_used ||
-         (disk.f_files && !disk.f_favail)))
+    if (is_disk_full(server, dir, view->info.memory_used))
         return finding_reason(FINDING_SAVE_DISK_FULL, "dir", dir);
     return finding_reason(FINDING_SAVE_FAILED, NULL);
 }
 
-/* Only a monitor that is too short for down_after has to remember the ones before. */
-static int64_t silent_ms(const struct redis_server *server, const struct redis_view *view)
+/*
+ * Returns how long an unresponsive server has not responded. If the monitor's timeout is too short
+ * to wait for down_after, the time is accumulated over several monitors.
+ */
+static int64_t unresponsive_ms(const struct redis_server *server, const struct redis_view *view)
 {
     cleanup_free char *pid = NULL;
 
     if (server->response_timeout_ms >= server->params->down_after_ms)
         return server->response_timeout_ms;
-    if (view->state != REDIS_SILENT) {
-        (void)state_file_write(server->context->run_dir, "silent", NULL);
+    if (view->state != REDIS_UNRESPONSIVE) {
+        (void)state_file_write(server->context->run_dir, UNRESPONSIVE_FILE, NULL);
         return 0;
     }
     pid = xasprintf("%d", (int)view->process.pid);
-    return condition_duration_ms(server->context, "silent", pid) + server->response_timeout_ms;
+    return condition_duration_ms(server->context, UNRESPONSIVE_FILE, pid) +
+           server->response_timeout_ms;
 }
 
-/* Why a replica has no link: its own log says so, or that of the primary. Caller frees. */
-static char *read_log(const struct redis_server *server, const struct redis_view *view,
-                      bool unlinked)
+/*
+ * Searches the log for the cause of a replication failure, which may be recorded on the replica or
+ * on the primary. Returns NULL if there is none. The caller frees the text.
+ */
+static char *find_replication_error(const struct redis_server *server,
+                                    const struct redis_view *view, bool link_lost)
 {
     cleanup_free char *log = NULL;
 
-    if (!unlinked &&
-        (view->state != REDIS_PRIMARY || server->context->check_level < OCF_CHECK_LEVEL_DEEP))
+    if (link_lost) {
+        log = redis_log_tail(server);
+        return redis_log_link_error(log);
+    }
+    if (view->state != REDIS_PRIMARY || !is_deep_check(server))
         return NULL;
     log = redis_log_tail(server);
-    return unlinked ? redis_log_link_error(log)
-                    : redis_log_aborted_sync(log, time(NULL), view->info.memory_used);
+    return redis_log_aborted_sync(log, time(NULL), view->info.memory_used);
 }
 
-static void look_closer(const struct redis_server *server, struct redis_view *view,
-                        struct redis_monitor_input *found)
+/* Runs the checks that apply to the server's role, and adds their results to *input. */
+static void check_role(const struct redis_server *server, struct redis_view *view,
+                       struct redis_monitor_input *input)
 {
-    if (view->state == REDIS_STOPPED && view->crashed && !found->is_probe)
-        found->crashes = redis_crashes_count(server);
-    found->silent_ms = silent_ms(server, view);
+    bool is_paused =
+        input->watch->state == REDIS_WATCH_DEPOSED || input->watch->state == REDIS_WATCH_PAUSED;
+
     if (view->state == REDIS_REPLICA)
-        found->unlinked = is_unlinked(server, &view->info);
+        input->link_lost = is_link_lost(server, &view->info);
     if (view->state != REDIS_PRIMARY)
         return;
-    (void)state_file_write(server->context->run_dir, "unlinked", NULL);
-    if (server->context->check_level >= OCF_CHECK_LEVEL_DEEP &&
-        found->word->state != REDIS_WATCH_DEPOSED && found->word->state != REDIS_WATCH_PAUSED)
-        found->refusal = try_write(server, view);
+    (void)state_file_write(server->context->run_dir, LINK_DOWN_FILE, NULL);
+    if (is_deep_check(server) && !is_paused)
+        input->write_error = test_write(server, view);
 }
 
-/* All is well now, and would not be after a restart. */
-static enum ocf_exit look_ahead(const struct redis_server *server, const struct redis_view *view,
-                                enum ocf_exit rc, char **reason)
+/* Runs all checks and returns the exit code. The caller frees *reason, which may be NULL. */
+static enum ocf_exit check_server(const struct redis_server *server, struct redis_view *view,
+                                  const struct redis_watch_status *watch, char **reason)
 {
-    if (server->context->check_level >= OCF_CHECK_LEVEL_DEEP &&
-        (rc == OCF_SUCCESS || rc == OCF_RUNNING_PROMOTED)) {
-        *reason = redis_data_changes(server, view);
-        *reason = *reason ? *reason : redis_data_owner(server, false);
+    struct redis_monitor_input input = {.mode = server->mode,
+                                        .port = server->port,
+                                        .down_after_ms = server->params->down_after_ms,
+                                        .is_probe = server->context->is_probe,
+                                        .promoted = redis_flag_is_set(server, REDIS_FLAG_PROMOTED),
+                                        .view = view,
+                                        .watch = watch};
+    cleanup_free char *advice = NULL, *log = NULL, *save_error = NULL;
+
+    if (redis_role_change_is_pending(&input)) {
+        log_info("the server is %s; waiting for Pacemaker to update its role",
+                 redis_state_names[view->state]);
+        return redis_monitor_result(&input, reason);
     }
+    if (view->state == REDIS_FOREIGN)
+        log_warning("%s", view->problem);
+    if (!input.is_probe && redis_state_is_ready(view->state))
+        save_error = find_save_error(server, view);
+    if (!input.is_probe && has_crashed(view)) {
+        input.crashes = redis_crashes_count(server);
+        advice = redis_corruption_advice(server);
+    }
+    input.unresponsive_ms = unresponsive_ms(server, view);
+    check_role(server, view, &input);
+    log = find_replication_error(server, view, input.link_lost);
+
+    input.save_error = save_error;
+    input.corruption_advice = advice;
+    input.log = log;
+    return redis_monitor_result(&input, reason);
+}
+
+/* Degrades the result `rc` of a healthy server if a restart would fail or would change its setup.
+ */
+static enum ocf_exit check_restart(const struct redis_server *server, const struct redis_view *view,
+                                   enum ocf_exit rc, char **reason)
+{
+    if (rc != OCF_SUCCESS && rc != OCF_RUNNING_PROMOTED)
+        return rc;
+    *reason = redis_data_changes(server, view);
+    if (!*reason)
+        *reason = redis_data_owner(server, false);
     if (!*reason)
         return rc;
     return rc == OCF_RUNNING_PROMOTED ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED;
@@ -157,106 +256,97 @@ static enum ocf_exit report_past_crash(const struct redis_server *server, bool i
                                        const char *reason)
 {
     /* The crash remains pending while a success separates it from an earlier degraded result. */
-    if (redis_reason_is_stale(server, is_promoted ? NULL : reason))
+    if (redis_reason_needs_reset(server, is_promoted ? NULL : reason))
         return OCF_SUCCESS;
     redis_crash_count_pending(server);
     return ocf_fail(is_promoted ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED, "%s", reason);
 }
 
-static enum ocf_exit find_answer(const struct redis_server *server, struct redis_view *view,
-                                 const struct redis_watch_status *word)
+/* Checks the server, sets the exit reason, and returns the exit code. */
+static enum ocf_exit report_state(const struct redis_server *server, struct redis_view *view,
+                                  const struct redis_watch_status *watch)
 {
-    struct redis_monitor_input found = {.mode = server->mode,
-                                        .port = server->port,
-                                        .down_after_ms = server->params->down_after_ms,
-                                        .is_probe = server->context->is_probe,
-                                        .promoted = redis_flag_is_set(server, "promoted"),
-                                        .view = view,
-                                        .word = word};
-    cleanup_free char *reason = NULL, *damage = NULL, *log = NULL, *unsaved = NULL;
-    enum ocf_exit rc;
+    cleanup_free char *reason = NULL, *crash = NULL;
+    enum ocf_exit rc = check_server(server, view, watch, &reason);
 
-    if (!redis_role_will_follow(&found)) {
-        if (!found.is_probe && (view->state == REDIS_PRIMARY || view->state == REDIS_REPLICA))
-            found.unsaved = unsaved = find_unsaved(server, view);
-        look_closer(server, view, &found);
-        found.log = log = read_log(server, view, found.unlinked);
-        if (view->state == REDIS_FOREIGN)
-            log_warning("%s", view->problem);
-    } else {
-        log_info("the server is %s; waiting for Pacemaker to update its role",
-                 redis_state_names[view->state]);
-    }
-    if (view->state == REDIS_STOPPED && view->crashed && !found.is_probe)
-        found.damage = damage = redis_damage(server);
-    rc = redis_monitor_result(&found, &reason);
-    if (!reason)
-        rc = look_ahead(server, view, rc, &reason);
-
-    bool is_promoted = rc == OCF_RUNNING_PROMOTED || rc == OCF_DEGRADED_PROMOTED;
-    bool is_running = is_promoted || rc == OCF_SUCCESS || rc == OCF_DEGRADED;
-    cleanup_free char *crash = is_running ? redis_crash_pending_reason(server, word) : NULL;
-
+    if (!reason && is_deep_check(server))
+        rc = check_restart(server, view, rc, &reason);
+    if (is_running_code(rc))
+        crash = redis_crash_pending_reason(server, watch);
     if (crash)
-        return report_past_crash(server, is_promoted, crash);
-    if (!found.is_probe && redis_reason_is_stale(server, rc == OCF_DEGRADED ? reason : NULL))
+        return report_past_crash(server, is_promoted_code(rc), crash);
+    if (!server->context->is_probe &&
+        redis_reason_needs_reset(server, rc == OCF_DEGRADED ? reason : NULL))
         return OCF_SUCCESS;
     return reason ? ocf_fail(rc, "%s", reason) : rc;
 }
 
-/* Launches a watch that does not run, except where no server of ours does either, and except by a
- * probe with a bad parameter. */
-static void hear_watch(const struct redis_server *server, const struct redis_view *view,
-                       struct redis_watch_status *word)
+/*
+ * Queries redis-watch, and starts it if necessary. It is not started if this resource has no server
+ * here, or by a probe with an invalid parameter.
+ */
+static void query_or_start_watch(const struct redis_server *server, const struct redis_view *view,
+                                 struct redis_watch_status *watch)
 {
-    if (view->state == REDIS_STOPPED || view->state == REDIS_FOREIGN ||
-        (server->context->is_probe && !server->context->params_valid))
-        redis_watch_query(server, word);
+    bool has_no_server = view->state == REDIS_STOPPED || view->state == REDIS_FOREIGN;
+    bool is_invalid_probe = server->context->is_probe && !server->context->params_valid;
+
+    if (has_no_server || is_invalid_probe)
+        redis_watch_query(server, watch);
     else
-        redis_watch_ensure_running(server, word);
+        redis_watch_ensure_running(server, watch);
 }
 
 /*
- * Waits while the watch moves the role away from a primary that crashed. Pacemaker cancels this
- * monitor when it demotes the server; a failure that is reported first would have the server
- * recovered before another is promoted. If nobody takes over, the failure is reported after this.
+ * Waits while redis-watch moves the role away from a crashed primary. Pacemaker cancels this
+ * monitor when it demotes the server. If no other server takes over, the failure is reported after
+ * the wait.
  */
-static void let_the_role_move(const struct redis_server *server, struct redis_view *view)
+static void wait_for_role_move(const struct redis_server *server, struct redis_view *view)
 {
-    struct deadline deadline = deadline_min(server->context->deadline, deadline_in(MOVES_MS));
+    struct deadline deadline = deadline_min(server->context->deadline, deadline_in(ROLE_MOVE_MS));
 
-    while (view->state == REDIS_STOPPED && deadline_sleep(deadline, MOVES_PAUSE_MS)) {
+    while (view->state == REDIS_STOPPED && deadline_sleep(deadline, ROLE_MOVE_POLL_MS)) {
         redis_view_close(view);
         redis_probe(server, deadline, view);
     }
 }
 
 /*
- * Pacemaker runs a monitor right after a demotion, and on a busy machine it runs nothing else until
- * that monitor has answered. To wait would delay the promotion of another server, and to report the
- * crash would have this one recovered first, so the next monitor reports it.
+ * Pacemaker runs a monitor right after a demotion, and on a loaded node it runs nothing else until
+ * that monitor returns. Waiting would delay the promotion of another server, and reporting the
+ * crash would make Pacemaker recover this one first. The report is therefore left to the next
+ * monitor.
  */
-static bool is_reported_later(const struct redis_server *server, const struct redis_view *view,
-                              const struct redis_watch_status *word)
+static bool should_defer_report(const struct redis_server *server, const struct redis_view *view,
+                                const struct redis_watch_status *watch)
 {
-    bool later = view->state == REDIS_STOPPED && !server->context->is_probe &&
-                 word->state == REDIS_WATCH_MOVING && !redis_flag_is_set(server, "promoted");
-
-    if (later)
-        log_notice("the server is down; this will be reported once another server is primary");
-    return later;
+    if (view->state != REDIS_STOPPED || server->context->is_probe)
+        return false;
+    return watch->state == REDIS_WATCH_MOVING && !redis_flag_is_set(server, REDIS_FLAG_PROMOTED);
 }
 
-/* A demotion that started a crashed server again did not wait for it (redis_launch). */
+/* A demotion that restarts a crashed server does not wait for it, and so cannot send credentials.
+ */
 static void complete_restart(const struct redis_server *server, struct redis_view *view)
 {
-    if (view->client && view->has_process && redis_state_is_alive(view->state) &&
-        !server->context->is_probe && proc_age_ms(&view->process) < YOUNG_MS)
+    if (server->context->is_probe || !redis_state_is_alive(view->state))
+        return;
+    if (!view->client || !view->has_process)
+        return;
+    if (proc_age_ms(&view->process) < RECENT_START_MS)
         redis_set_replication_credentials(server, view, server->context->deadline);
 }
 
-/* A demotion does not start a crashed server again while its port is taken (redis/role.c). */
-static enum ocf_exit make_up_for_restart(const struct redis_server *server,
+/* A demotion cannot restart a crashed server while the old process still holds the port. */
+static bool is_restart_pending(const struct redis_server *server, const struct redis_view *view)
+{
+    if (view->state != REDIS_STOPPED || server->context->is_probe)
+        return false;
+    return redis_flag_is_set(server, REDIS_FLAG_RESTART);
+}
+
+static enum ocf_exit run_pending_restart(const struct redis_server *server,
                                          const struct redis_view *view)
 {
     cleanup_free char *pid = xasprintf("%d", (int)view->process.pid);
@@ -264,10 +354,11 @@ static enum ocf_exit make_up_for_restart(const struct redis_server *server,
 
     if (!view->dying)
         return redis_launch(server, &id);
-    if (redis_view_is_stuck(server, view)) /* its stop fails too, so the node is fenced */
+    /* The stop that follows this failure will fail too, so the node will be fenced. */
+    if (redis_view_is_stuck(server, view))
         return ocf_fail(OCF_ERR_GENERIC, "the server (pid %s) does not exit: %s", pid,
                         proc_terminate_error(-EBUSY));
-    if (condition_duration_ms(server->context, "dying", pid) < DYING_MS)
+    if (condition_duration_ms(server->context, "dying", pid) < DYING_GRACE_MS)
         return OCF_SUCCESS;
     return ocf_fail(OCF_DEGRADED,
                     "the server crashed; it will be restarted when the kernel has written the core "
@@ -276,39 +367,46 @@ static enum ocf_exit make_up_for_restart(const struct redis_server *server,
 }
 
 /*
- * Pacemaker (2.1.5) records a reload-agent as a start, in place of the promotion. When the role
- * moves it may then take this server for demoted already, and sends a monitor of the role
- * Unpromoted instead of a demotion.
+ * Pacemaker 2.1.5 records a reload-agent as a start, which replaces its record of the promotion.
+ * When the role moves, it may then assume that this server is already demoted, and run a monitor
+ * for the Unpromoted role instead of a demotion.
  */
 static bool is_demotion_missing(const struct redis_server *server, const struct redis_view *view,
-                                const struct redis_watch_status *word)
+                                const struct redis_watch_status *watch)
 {
-    bool dead = (view->state == REDIS_STOPPED && view->crashed) || word->state == REDIS_WATCH_HUNG;
-
-    return dead && server->context->for_unpromoted && redis_flag_is_set(server, "promoted");
+    if (!has_crashed(view) && watch->state != REDIS_WATCH_HUNG)
+        return false;
+    return server->context->for_unpromoted && redis_flag_is_set(server, REDIS_FLAG_PROMOTED);
 }
 
-static enum ocf_exit demote_now(const struct redis_server *server, struct redis_view *view,
-                                const struct redis_watch_status *word)
+static enum ocf_exit run_missing_demotion(const struct redis_server *server,
+                                          struct redis_view *view,
+                                          const struct redis_watch_status *watch)
 {
-    enum ocf_exit rc = word->state == REDIS_WATCH_HUNG ? redis_demote_hung(server, word, view)
-                                                       : redis_demote_crashed(server, word, view);
+    enum ocf_exit rc;
 
+    if (watch->state == REDIS_WATCH_HUNG)
+        rc = redis_demote_hung(server, watch, view);
+    else
+        rc = redis_demote_crashed(server, watch, view);
     log_notice(
         "Pacemaker moved the role without a demote action; the monitor ran the demotion instead");
     if (!rc)
-        redis_flag_set(server, "promoted", false);
+        redis_flag_set(server, REDIS_FLAG_PROMOTED, false);
     return rc;
 }
 
-/* Who writes the attributes, and whether the watch has missed the action reload-agent. A server
- * beside which no watch can work keeps what a probe has published. */
-static void settle_with_watch(const struct redis_server *server, const struct redis_view *view,
-                              const struct redis_watch_status *word)
+/*
+ * Publishes the node attributes if redis-watch is not running. Otherwise it leaves them to
+ * redis-watch, and passes on parameter changes in case it has missed a reload-agent. A server that
+ * rejects the commands of redis-watch keeps the attributes that a probe has published.
+ */
+static void sync_with_watch(const struct redis_server *server, const struct redis_view *view,
+                            const struct redis_watch_status *watch)
 {
-    if (server->context->is_probe || word->state == REDIS_WATCH_REJECTING)
+    if (server->context->is_probe || watch->state == REDIS_WATCH_REJECTING)
         return;
-    if (word->state == REDIS_WATCH_NONE) {
+    if (watch->state == REDIS_WATCH_NONE) {
         redis_status_publish(server, view);
         return;
     }
@@ -316,65 +414,75 @@ static void settle_with_watch(const struct redis_server *server, const struct re
     redis_watch_reload(server);
 }
 
-/* Returns false if a failure of the promoted server is left to another monitor. Otherwise it
- * returns when the result, whatever it is, may be reported. */
+/*
+ * Returns false if a failure of the promoted server is left to another monitor. Otherwise it waits
+ * until the result, whatever it is, may be reported.
+ */
 static bool await_turn_to_report(const struct redis_server *server, struct redis_view *view,
-                                 const struct redis_watch_status *word)
+                                 const struct redis_watch_status *watch)
 {
-    bool has_failed = view->crashed || word->state == REDIS_WATCH_HUNG;
+    bool has_failed = view->crashed || watch->state == REDIS_WATCH_HUNG;
     enum redis_failure_advice advice;
 
-    if (!has_failed || word->state == REDIS_WATCH_NONE || word->state == REDIS_WATCH_EARLY ||
-        !redis_flag_is_set(server, "promoted"))
+    if (!has_failed || !redis_flag_is_set(server, REDIS_FLAG_PROMOTED))
+        return true;
+    if (watch->state == REDIS_WATCH_NONE || watch->state == REDIS_WATCH_EARLY)
         return true;
     advice = redis_crash_await_advice(server);
-    if (advice == REDIS_FAILURE_MOVING && view->crashed && !server->context->is_probe)
-        let_the_role_move(server, view);
-    return advice != REDIS_FAILURE_SKIP;
+    if (advice != REDIS_FAILURE_MOVING)
+        return advice != REDIS_FAILURE_SKIP;
+    if (view->crashed && !server->context->is_probe)
+        wait_for_role_move(server, view);
+    return true;
 }
 
 static enum ocf_exit monitor_with_watch(const struct redis_server *server, struct redis_view *view)
 {
     cleanup_free char *output = redis_output_path(server);
     bool is_probe = server->context->is_probe;
-    struct redis_watch_status word;
+    struct redis_watch_status watch;
     enum ocf_exit rc;
 
-    /* A primary that a probe finds needs a score before its watch can give one. */
+    /* A primary that a probe finds needs a promotion score before redis-watch can provide one. */
     if (is_probe && !helper_is_running(server->context))
         redis_status_publish(server, view);
     server_log_trim(output);
-    hear_watch(server, view, &word);
-    if (is_demotion_missing(server, view, &word))
-        return demote_now(server, view, &word);
-    if (view->state == REDIS_STOPPED && !is_probe && redis_flag_is_set(server, "restart"))
-        return make_up_for_restart(server, view);
-    if (!await_turn_to_report(server, view, &word))
+    query_or_start_watch(server, view, &watch);
+
+    if (is_demotion_missing(server, view, &watch))
+        return run_missing_demotion(server, view, &watch);
+    if (is_restart_pending(server, view))
+        return run_pending_restart(server, view);
+    if (!await_turn_to_report(server, view, &watch))
         return OCF_RUNNING_PROMOTED;
     complete_restart(server, view);
+
+    /* `crm_resource --cleanup` causes a probe, and is expected to reset the crash count too. */
     if (is_probe && redis_state_is_alive(view->state))
-        /* `crm_resource --cleanup` has every server probed */
         (void)state_file_write(server->context->run_dir, "crashes", NULL);
-    settle_with_watch(server, view, &word);
-    if (is_reported_later(server, view, &word))
+    sync_with_watch(server, view, &watch);
+    if (should_defer_report(server, view, &watch)) {
+        log_notice("the server is down; this will be reported once another server is primary");
         return OCF_SUCCESS;
-    rc = find_answer(server, view, &word);
+    }
+
+    rc = report_state(server, view, &watch);
     if (rc == OCF_FAILED_PROMOTED || rc == OCF_NOT_RUNNING)
         redis_crash_set_reported(server, view);
-    if ((rc == OCF_RUNNING_PROMOTED || rc == OCF_DEGRADED_PROMOTED) &&
-        !redis_flag_is_set(server, "promoted")) /* a primary that was adopted */
-        redis_flag_set(server, "promoted", true);
+    /* An adopted primary has never been through the promote action. */
+    if (is_promoted_code(rc) && !redis_flag_is_set(server, REDIS_FLAG_PROMOTED))
+        redis_flag_set(server, REDIS_FLAG_PROMOTED, true);
     return rc;
 }
 
 enum ocf_exit redis_monitor_server(const struct redis_server *server, struct redis_view *view)
 {
     if (!server->context->is_probe)
-        redis_data_complete(server, view);
-    if (view->state == REDIS_PRIMARY || view->state == REDIS_REPLICA)
+        redis_data_apply_appendonly(server, view);
+    if (redis_state_is_ready(view->state))
         (void)last_save_update(server->context, &view->info);
     if (redis_server_is_watched(server))
         return monitor_with_watch(server, view);
     redis_status_publish(server, view);
-    return find_answer(server, view, &(struct redis_watch_status){.state = REDIS_WATCH_NONE});
+    return report_state(server, view, &(struct redis_watch_status){.state = REDIS_WATCH_NONE});
 }

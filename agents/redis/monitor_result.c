@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The OCF code and the reason that a monitor answers with. One function for each group of states.
+ * Maps the state of the server to the exit code and the exit reason of a monitor. It does no I/O.
  */
 #include "redis/redis.h"
 
@@ -8,32 +8,48 @@
 #include "findings/findings.h"
 #include <string.h>
 
-static enum ocf_exit judge_stopped(const struct redis_monitor_input *found, char **reason)
+static enum ocf_exit running_code(bool is_promoted)
 {
-    if (!found->view->crashed || found->is_probe)
+    return is_promoted ? OCF_RUNNING_PROMOTED : OCF_SUCCESS;
+}
+
+static enum ocf_exit degraded_code(bool is_promoted)
+{
+    return is_promoted ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED;
+}
+
+static enum ocf_exit stopped_result(const struct redis_monitor_input *input, char **reason)
+{
+    if (!input->view->crashed || input->is_probe)
         return OCF_NOT_RUNNING;
-    *reason = found->damage ? xstrdup(found->damage) : redis_crashes_reason(found->crashes);
+    if (input->corruption_advice)
+        *reason = xstrdup(input->corruption_advice);
+    else
+        *reason = redis_crashes_reason(input->crashes);
     if (*reason)
         return OCF_NOT_RUNNING;
     *reason = xasprintf("the server (pid %d) exited unexpectedly; check the Redis and kernel logs",
-                        (int)found->view->process.pid);
-    return found->promoted ? OCF_FAILED_PROMOTED : OCF_NOT_RUNNING;
+                        (int)input->view->process.pid);
+    return input->promoted ? OCF_FAILED_PROMOTED : OCF_NOT_RUNNING;
 }
 
-/* The role cannot be asked for, so the last known one counts. */
-static enum ocf_exit judge_by_last_role(const struct redis_monitor_input *found, bool leads,
-                                        char **reason)
+/*
+ * The agent cannot query a server that rejects its connection, so the last known role is reported.
+ * This is not a failure: clients are still being served, and a restart could lose unsaved data.
+ */
+static enum ocf_exit inaccessible_result(const struct redis_monitor_input *input, bool is_promoted,
+                                         char **reason)
 {
-    if (found->is_probe)
-        return leads ? OCF_RUNNING_PROMOTED : OCF_SUCCESS;
-    if (found->view->state == REDIS_FULL) {
-        cleanup_free char *port = xasprintf("%d", found->port);
+    if (input->is_probe)
+        return running_code(is_promoted);
+    if (input->view->state == REDIS_FULL) {
+        cleanup_free char *port = xasprintf("%d", input->port);
 
         *reason = finding_reason(FINDING_MAXCLIENTS_REACHED, "port", port);
     } else {
-        *reason = xasprintf("the server on port %d: %s", found->port, found->view->problem);
+        *reason = xasprintf("the server on port %d: %s", input->port, input->view->problem);
     }
-    return leads ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED;
+    return degraded_code(is_promoted);
 }
 
 /* `log` is the last replication warning in the replica's log. The caller frees the reason. */
@@ -69,128 +85,141 @@ static char *write_failure_reason(const char *error)
     return finding_reason(FINDING_WRITES_REJECTED, "error", error);
 }
 
-static enum ocf_exit judge_replica(const struct redis_monitor_input *found, char **reason)
+/* Explains why a replica is not replicating. The caller frees the reason. */
+static char *replication_failure_reason(const struct redis_monitor_input *input)
 {
-    const struct redis_info *info = &found->view->info;
-    const char *why = found->word->reason;
+    const struct redis_info *info = &input->view->info;
+    const char *detail = input->watch->reason;
+    bool watch_reports_sync_failure = *detail && input->watch->state == REDIS_WATCH_OK;
 
-    if (found->unsaved) {
-        *reason = xstrdup(found->unsaved);
-        return OCF_DEGRADED;
-    }
-    if (!found->unlinked || found->word->state == REDIS_WATCH_CHOSEN)
-        return OCF_SUCCESS;
-    if (*why && found->log && found->word->state == REDIS_WATCH_OK)
-        *reason = sync_failure_reason(why, found->log);
-    else if (redis_is_detached(info))
-        *reason = xstrdup(*why ? why : "this replica is detached: there is no primary yet");
-    else if (info->sync_in_progress)
-        *reason =
-            xasprintf("full sync from %s:%d in progress", info->primary_host, info->primary_port);
-    else if (info->link_up)
-        *reason = xasprintf("no traffic from the primary %s:%d; check the primary and the network",
-                            info->primary_host, info->primary_port);
-    else
-        *reason = link_down_reason(info, found->log);
-    return OCF_DEGRADED;
+    if (watch_reports_sync_failure && input->log)
+        return sync_failure_reason(detail, input->log);
+    if (redis_is_detached(info))
+        return xstrdup(*detail ? detail : "this replica is detached: there is no primary yet");
+    if (info->sync_in_progress)
+        return xasprintf("full sync from %s:%d in progress", info->primary_host,
+                         info->primary_port);
+    if (info->link_up)
+        return xasprintf("no traffic from the primary %s:%d; check the primary and the network",
+                         info->primary_host, info->primary_port);
+    return link_down_reason(info, input->log);
 }
 
-static enum ocf_exit judge_primary(const struct redis_monitor_input *found, char **reason)
+static enum ocf_exit replica_result(const struct redis_monitor_input *input, char **reason)
 {
-    bool plain = found->mode == REDIS_MODE_PLAIN;
+    if (input->save_error)
+        *reason = xstrdup(input->save_error);
+    else if (input->link_lost && input->watch->state != REDIS_WATCH_CHOSEN)
+        *reason = replication_failure_reason(input);
+    return *reason ? OCF_DEGRADED : OCF_SUCCESS;
+}
 
-    if (found->word->state == REDIS_WATCH_DEPOSED) {
-        *reason = xasprintf("%s; this server does not accept writes", found->word->reason);
+static enum ocf_exit primary_result(const struct redis_monitor_input *input, char **reason)
+{
+    bool is_promoted = input->mode != REDIS_MODE_PLAIN;
+
+    if (input->watch->state == REDIS_WATCH_DEPOSED) {
+        *reason = xasprintf("%s; this server does not accept writes", input->watch->reason);
         return OCF_FAILED_PROMOTED;
     }
-    if (found->word->state == REDIS_WATCH_PAUSED)
-        *reason = xasprintf("writes are paused: %s", found->word->reason);
-    else if (found->unsaved)
-        *reason = xstrdup(found->unsaved);
-    else if (found->refusal)
-        *reason = write_failure_reason(found->refusal);
-    else if (found->log)
-        *reason = xstrdup(found->log);
-    else
-        return plain ? OCF_SUCCESS : OCF_RUNNING_PROMOTED;
-    return plain ? OCF_DEGRADED : OCF_DEGRADED_PROMOTED;
+    if (input->watch->state == REDIS_WATCH_PAUSED)
+        *reason = xasprintf("writes are paused: %s", input->watch->reason);
+    else if (input->save_error)
+        *reason = xstrdup(input->save_error);
+    else if (input->write_error)
+        *reason = write_failure_reason(input->write_error);
+    else if (input->log)
+        *reason = xstrdup(input->log);
+    return *reason ? degraded_code(is_promoted) : running_code(is_promoted);
 }
 
-/* This agent gets no answer, but the watch has heard of no second witness that gets none either. */
-static bool is_only_witness(const struct redis_monitor_input *found)
+/* Returns true if the server does not respond to the agent, but no second witness confirms that. */
+static bool is_only_witness(const struct redis_monitor_input *input)
 {
-    return found->view->state == REDIS_SILENT && found->word->state != REDIS_WATCH_NONE &&
-           found->word->state != REDIS_WATCH_HUNG;
+    if (input->view->state != REDIS_UNRESPONSIVE)
+        return false;
+    return input->watch->state != REDIS_WATCH_NONE && input->watch->state != REDIS_WATCH_HUNG;
 }
 
-static enum ocf_exit judge_failure(const struct redis_monitor_input *found, char **reason)
+static enum ocf_exit failure_result(const struct redis_monitor_input *input, char **reason)
 {
-    const struct redis_view *view = found->view;
+    const struct redis_view *view = input->view;
     const char *problem = view->problem ? view->problem : "no response";
-    bool no_answer = view->state == REDIS_SILENT && view->timed_out;
 
-    if (no_answer && found->silent_ms < found->down_after_ms &&
-        found->word->state != REDIS_WATCH_HUNG)
-        return found->promoted ? OCF_RUNNING_PROMOTED : OCF_SUCCESS;
-    if (no_answer)
+    if (redis_view_has_timed_out(view)) {
+        if (input->unresponsive_ms < input->down_after_ms &&
+            input->watch->state != REDIS_WATCH_HUNG)
+            return running_code(input->promoted);
         *reason = xasprintf("the server (pid %d) did not respond within %lld ms (down_after)",
-                            (int)view->process.pid, (long long)found->down_after_ms);
-    else if (view->state == REDIS_SILENT)
+                            (int)view->process.pid, (long long)input->down_after_ms);
+    } else if (view->state == REDIS_UNRESPONSIVE) {
         *reason =
             xasprintf("the server (pid %d) is unreachable: %s", (int)view->process.pid, problem);
-    else
-        *reason = xasprintf("the server on port %d is %s: %s", found->port,
+    } else {
+        *reason = xasprintf("the server on port %d is %s: %s", input->port,
                             redis_state_names[view->state], problem);
-    if (is_only_witness(found))
-        return found->promoted ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED;
-    return found->promoted ? OCF_FAILED_PROMOTED : OCF_ERR_GENERIC;
+    }
+    if (is_only_witness(input))
+        return degraded_code(input->promoted);
+    return input->promoted ? OCF_FAILED_PROMOTED : OCF_ERR_GENERIC;
 }
 
-bool redis_role_will_follow(const struct redis_monitor_input *found)
+bool redis_role_change_is_pending(const struct redis_monitor_input *input)
 {
-    return !found->is_probe && found->word->state == REDIS_WATCH_EARLY &&
-           found->promoted == (found->view->state != REDIS_PRIMARY);
+    bool is_primary = input->view->state == REDIS_PRIMARY;
+
+    if (input->is_probe || input->watch->state != REDIS_WATCH_EARLY)
+        return false;
+    return input->promoted != is_primary;
 }
 
-/* No change of the role will succeed, so that is told before there is one. */
-static bool is_barred(const struct redis_monitor_input *found)
+/* The next role change of such a server would fail, so the monitor warns about it in advance. */
+static bool rejects_required_command(const struct redis_monitor_input *input)
 {
-    return found->word->state == REDIS_WATCH_REJECTING && !found->is_probe &&
-           redis_state_is_alive(found->view->state);
+    if (input->is_probe || input->watch->state != REDIS_WATCH_REJECTING)
+        return false;
+    return redis_state_is_alive(input->view->state);
 }
 
-enum ocf_exit redis_monitor_result(const struct redis_monitor_input *found, char **reason)
+/* Returns the role to report for a server that does not reveal its own. */
+static bool is_assumed_promoted(const struct redis_monitor_input *input)
 {
-    bool leads = found->mode != REDIS_MODE_PLAIN &&
-                 (found->promoted || redis_view_is_loading_primary(found->view));
+    if (input->mode == REDIS_MODE_PLAIN)
+        return false;
+    return input->promoted || redis_view_is_loading_primary(input->view);
+}
+
+enum ocf_exit redis_monitor_result(const struct redis_monitor_input *input, char **reason)
+{
+    bool is_promoted = is_assumed_promoted(input);
 
     *reason = NULL;
-    if (redis_role_will_follow(found))
-        return found->promoted ? OCF_RUNNING_PROMOTED : OCF_SUCCESS;
-    if (is_barred(found)) {
-        *reason = xstrdup(found->word->reason);
-        return leads || found->view->state == REDIS_PRIMARY ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED;
+    if (redis_role_change_is_pending(input))
+        return running_code(input->promoted);
+    if (rejects_required_command(input)) {
+        *reason = xstrdup(input->watch->reason);
+        return degraded_code(is_promoted || input->view->state == REDIS_PRIMARY);
     }
 
-    switch (found->view->state) {
+    switch (input->view->state) {
     case REDIS_STOPPED:
-        return judge_stopped(found, reason);
+        return stopped_result(input, reason);
     case REDIS_FOREIGN:
         return OCF_NOT_RUNNING;
     case REDIS_LOADING:
     case REDIS_BUSY:
-        return leads ? OCF_RUNNING_PROMOTED : OCF_SUCCESS;
+        return running_code(is_promoted);
     case REDIS_FULL:
     case REDIS_UNTRUSTED:
-    case REDIS_REFUSING: /* its clients are served, and a restart may cost what is in memory only */
-        return judge_by_last_role(found, leads, reason);
+    case REDIS_ACCESS_DENIED:
+        return inaccessible_result(input, is_promoted, reason);
     case REDIS_REPLICA:
-        return judge_replica(found, reason);
+        return replica_result(input, reason);
     case REDIS_PRIMARY:
-        return judge_primary(found, reason);
-    case REDIS_SILENT:
+        return primary_result(input, reason);
+    case REDIS_UNRESPONSIVE:
     case REDIS_UNKNOWN:
-        return judge_failure(found, reason);
+        return failure_result(input, reason);
     }
     return OCF_ERR_GENERIC;
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * ocf:redis-ha:redis - a promotable Redis (or Valkey) server. One short function for each action,
- * in the order of a server's life. Each looks at the server first, then acts, then confirms. The
- * table at the end has the timeouts and intervals that the meta-data advise.
+ * The resource agent ocf:redis-ha:redis manages a promotable Redis or Valkey server. Each action
+ * probes the server, makes its change, and confirms the result. The table at the end has the
+ * timeouts and intervals that the meta-data recommends.
  */
 #include "redis/redis.h"
 
@@ -13,14 +13,18 @@
 #include <string.h>
 #include <time.h>
 
-#define HUNG_LOOK_MS 100 /* at a server that is known to hang: it may have woken */
+/* A server that is known to be hung still gets a short probe, because it may have recovered. */
+#define HUNG_PROBE_MS 100
 
-/* The server may have been told to listen elsewhere since its start (CONFIG SET). */
-static void look(struct redis_server *server, struct deadline deadline, struct redis_view *view)
+/* Probes the server. If it cannot be reached, CONFIG SET may have changed its address or port. */
+static void probe_server(struct redis_server *server, int64_t timeout_ms, struct redis_view *view)
 {
+    struct deadline deadline = deadline_in(timeout_ms);
+
     redis_probe(server, deadline, view);
-    if (view->state != REDIS_SILENT || view->timed_out ||
-        !redis_server_find(server, &view->process))
+    if (view->state != REDIS_UNRESPONSIVE || view->timed_out)
+        return;
+    if (!redis_server_find_listener(server, &view->process))
         return;
     if (redis_has_saved_endpoint(server))
         (void)redis_save_endpoint(server);
@@ -28,18 +32,20 @@ static void look(struct redis_server *server, struct deadline deadline, struct r
     redis_probe(server, deadline, view);
 }
 
-/* Before a server is demoted or ended. If its watch already knows that it hangs, `down_after` need
- * not pass again. */
-static void hear_and_look(struct redis_server *server, struct redis_watch_status *word,
-                          struct redis_view *view)
+/*
+ * Queries redis-watch and probes the server before a demotion or a stop. If redis-watch has already
+ * declared the server hung, there is no need to wait for down_after again.
+ */
+static void query_watch_and_probe(struct redis_server *server, struct redis_watch_status *watch,
+                                  struct redis_view *view)
 {
-    redis_watch_query(server, word);
-    look(server,
-         deadline_in(word->state == REDIS_WATCH_HUNG ? HUNG_LOOK_MS : server->response_timeout_ms),
-         view);
+    redis_watch_query(server, watch);
+    probe_server(server,
+                 watch->state == REDIS_WATCH_HUNG ? HUNG_PROBE_MS : server->response_timeout_ms,
+                 view);
 }
 
-/* Also works out the server's address. */
+/* Determines the server's address, and checks that the server can be started on this node. */
 static enum ocf_exit check_server(struct redis_server *server)
 {
     cleanup_free char *problem = NULL;
@@ -52,12 +58,15 @@ static enum ocf_exit check_server(struct redis_server *server)
     return redis_server_validate(server);
 }
 
-/* A server of ours but for its data, which are older than the files (common/redis/probe.h). Nobody
- * has written to a replica of nobody. */
-static void end_outdated(const struct redis_server *server, struct redis_view *view)
+/*
+ * Kills an unmanaged server whose data is older than the files. This is done only if it is a
+ * detached replica, because no client can have written to one.
+ */
+static void kill_outdated_server(const struct redis_server *server, struct redis_view *view)
 {
-    if (!view->is_outdated || !redis_is_detached(&view->info) ||
-        proc_terminate(&view->process, 0, 0, server->context->deadline))
+    if (!view->is_outdated || !redis_is_detached(&view->info))
+        return;
+    if (proc_terminate(&view->process, 0, 0, server->context->deadline))
         return;
     log_notice("killed pid %d, an unmanaged server with stale data", (int)view->process.pid);
     view->state = REDIS_STOPPED;
@@ -71,11 +80,30 @@ static enum ocf_exit redis_validate_all(const struct ocf_context *context, const
     return check_server(&server);
 }
 
+static enum ocf_exit ensure_running(const struct redis_server *server, struct redis_view *view)
+{
+    enum ocf_exit rc;
+
+    kill_outdated_server(server, view);
+    if (redis_state_is_alive(view->state)) {
+        log_info("the server is already running, pid %d", (int)view->process.pid);
+        return OCF_SUCCESS;
+    }
+    if (view->state != REDIS_STOPPED)
+        return redis_view_fail(server, view, "start");
+
+    redis_flag_set(server, REDIS_FLAG_PROMOTED, false);
+    rc = set_aside_if_requested(server);
+    if (rc)
+        return rc;
+    return redis_launch_and_wait(server, server->context->deadline, view);
+}
+
 static enum ocf_exit redis_start(const struct ocf_context *context, const void *params)
 {
     cleanup_redis_server struct redis_server server = {0};
     cleanup_redis_view struct redis_view view = {0};
-    struct redis_watch_status word = {.state = REDIS_WATCH_NONE};
+    struct redis_watch_status watch = {.state = REDIS_WATCH_NONE};
     enum ocf_exit rc;
     int error;
 
@@ -88,71 +116,74 @@ static enum ocf_exit redis_start(const struct ocf_context *context, const void *
         return ocf_fail(OCF_ERR_GENERIC, "cannot save the server's address in %s: %s",
                         context->run_dir, strerror(-error));
 
-    look(&server, deadline_in(server.response_timeout_ms), &view);
-    end_outdated(&server, &view);
-    if (redis_state_is_alive(view.state)) {
-        log_info("the server is already running, pid %d", (int)view.process.pid);
-    } else if (view.state == REDIS_STOPPED) {
-        redis_flag_set(&server, "promoted", false);
-        rc = set_aside_if_requested(&server);
-        if (!rc)
-            rc = redis_launch_and_wait(&server, context->deadline, &view);
-    } else {
-        rc = redis_view_unusable(&server, &view, "start");
-    }
-    if (!rc)
-        rc = redis_promote_plain(&server, &view);
-    if (!rc && redis_server_is_watched(&server))
-        redis_watch_ensure_running(&server, &word);
-    if (!rc && word.state == REDIS_WATCH_NONE)
+    probe_server(&server, server.response_timeout_ms, &view);
+    rc = ensure_running(&server, &view);
+    if (rc)
+        return rc;
+    rc = redis_promote_plain(&server, &view);
+    if (rc)
+        return rc;
+    if (redis_server_is_watched(&server))
+        redis_watch_ensure_running(&server, &watch);
+    if (watch.state == REDIS_WATCH_NONE)
         redis_status_publish(&server, &view);
-    return rc;
+    return OCF_SUCCESS;
 }
 
-/* No process of this resource is left. With a wrong parameter the look may have been at somebody
- * else's server, so only the recorded process counts then. */
+/*
+ * Returns true if the parameters and redis.conf identify the server. Otherwise defaults are in use,
+ * and a probe may have reached an unrelated server.
+ */
+static bool is_identified(const struct redis_server *server)
+{
+    return server->conf && server->context->params_name_server;
+}
+
+/* Returns true if it is certain that a resource without a recorded, running process is stopped. */
 static bool is_known_stopped(const struct redis_server *server, const struct redis_view *view)
 {
     if (view->recorded == PROC_UNKNOWN)
         return false;
-    return view->state == REDIS_STOPPED || view->state == REDIS_FOREIGN ||
-           !(server->conf && server->context->params_name_server);
+    if (!is_identified(server))
+        return true;
+    return view->state == REDIS_STOPPED || view->state == REDIS_FOREIGN;
 }
 
 static enum ocf_exit redis_stop(const struct ocf_context *context, const void *params)
 {
     cleanup_redis_server struct redis_server server = {0};
     cleanup_redis_view struct redis_view view = {0};
-    struct redis_watch_status word = {.state = REDIS_WATCH_NONE};
-    time_t began;
+    struct redis_watch_status watch = {.state = REDIS_WATCH_NONE};
+    time_t requested;
 
     redis_server_open(&server, context, params);
-    hear_and_look(&server, &word, &view);
-    if (view.has_process)
+    query_watch_and_probe(&server, &watch, &view);
+    if (view.has_process) {
         redis_data_record(&server, &view);
-    if (view.has_process && redis_server_is_watched(&server))
-        redis_watch_announce_stop(&server);
-    began = time(NULL);
+        if (redis_server_is_watched(&server))
+            redis_watch_announce_stop(&server);
+    }
+    requested = time(NULL);
     if ((view.has_process || view.dying) && redis_shutdown(&server, &view))
         return OCF_ERR_GENERIC;
     if (view.saved)
-        redis_data_record_shutdown(&server, &view, began);
+        redis_data_record_shutdown(&server, &view, requested);
     if (!view.has_process && !is_known_stopped(&server, &view))
         return ocf_fail(OCF_ERR_GENERIC, "stop: cannot determine whether the server is running: %s",
                         view.problem ? view.problem : "no response");
 
-    /* From here the server is not running. */
+    /* The server is no longer running, so nothing below may fail the stop. */
     server_forget(context);
-    redis_flag_set(&server, "restart", false);
-    redis_flag_set(&server, "promoted", false);
+    redis_flag_set(&server, REDIS_FLAG_RESTART, false);
+    redis_flag_set(&server, REDIS_FLAG_PROMOTED, false);
     if (redis_server_is_watched(&server))
         (void)helper_terminate(context);
     redis_status_publish_stopped(&server);
     return OCF_SUCCESS;
 }
 
-/* Of a server that was adopted. A failure is logged. */
-static void note_address(struct redis_server *server)
+/* Saves the address of an adopted server. A failure is logged. */
+static void save_adopted_address(struct redis_server *server)
 {
     cleanup_free char *problem = NULL;
     int rc = redis_server_locate(server, &problem);
@@ -170,16 +201,19 @@ static enum ocf_exit redis_monitor(const struct ocf_context *context, const void
     enum ocf_exit rc;
 
     redis_server_open(&server, context, params);
-    look(&server, deadline_in(server.response_timeout_ms), &view);
-    if (view.has_process && context->params_name_server && server.conf &&
-        !redis_has_saved_endpoint(&server)) {
-        note_address(&server);
+    probe_server(&server, server.response_timeout_ms, &view);
+    if (view.has_process && is_identified(&server) && !redis_has_saved_endpoint(&server)) {
+        save_adopted_address(&server);
         if (redis_state_is_alive(view.state))
             redis_set_replication_credentials(&server, &view, context->deadline);
     }
-    /* A probe finds servers where Pacemaker may not want them. */
-    rc = context->is_probe ? OCF_SUCCESS : redis_promote_plain(&server, &view);
-    return rc ? rc : redis_monitor_server(&server, &view);
+    /* A probe must not promote, because Pacemaker may not want the server on this node at all. */
+    if (!context->is_probe) {
+        rc = redis_promote_plain(&server, &view);
+        if (rc)
+            return rc;
+    }
+    return redis_monitor_server(&server, &view);
 }
 
 static enum ocf_exit redis_promote(const struct ocf_context *context, const void *params)
@@ -189,10 +223,10 @@ static enum ocf_exit redis_promote(const struct ocf_context *context, const void
     enum ocf_exit rc;
 
     redis_server_open(&server, context, params);
-    look(&server, deadline_in(server.response_timeout_ms), &view);
+    probe_server(&server, server.response_timeout_ms, &view);
     rc = redis_promote_server(&server, &view);
     if (!rc)
-        redis_flag_set(&server, "promoted", true);
+        redis_flag_set(&server, REDIS_FLAG_PROMOTED, true);
     return rc;
 }
 
@@ -200,25 +234,27 @@ static enum ocf_exit redis_demote(const struct ocf_context *context, const void 
 {
     cleanup_redis_server struct redis_server server = {0};
     cleanup_redis_view struct redis_view view = {0};
-    struct redis_watch_status word;
+    struct redis_watch_status watch;
     enum ocf_exit rc;
 
     redis_server_open(&server, context, params);
-    hear_and_look(&server, &word, &view);
-    rc = redis_demote_server(&server, &word, &view);
+    query_watch_and_probe(&server, &watch, &view);
+    rc = redis_demote_server(&server, &watch, &view);
     if (!rc)
-        redis_flag_set(&server, "promoted", false);
+        redis_flag_set(&server, REDIS_FLAG_PROMOTED, false);
     return rc;
 }
 
-/* The watches tell each other all that a notification could. */
+/* Notifications are not needed, because the redis-watch daemons exchange the same information. */
 static enum ocf_exit redis_notify(const struct ocf_context *context, const void *params)
 {
     return OCF_SUCCESS;
 }
 
-/* No reloadable parameter is the server's own, so only the watch is told. Files are not checked: a
- * reload that fails has Pacemaker restart the server, though it runs well. */
+/*
+ * All reloadable parameters concern redis-watch rather than the server. The configuration is not
+ * validated here, because a failed reload would make Pacemaker restart a healthy server.
+ */
 static enum ocf_exit redis_reload_agent(const struct ocf_context *context, const void *params)
 {
     cleanup_redis_server struct redis_server server = {0};
@@ -231,7 +267,7 @@ static enum ocf_exit redis_reload_agent(const struct ocf_context *context, const
 
 static const struct ocf_action redis_actions[] = {
     {.name = "start", .run = redis_start, .needs_valid_params = true, .timeout_s = 60},
-    {.name = "stop", .run = redis_stop, .timeout_s = 120}, /* Redis saves its data first */
+    {.name = "stop", .run = redis_stop, .timeout_s = 120}, /* Includes the final save. */
     {.name = "monitor", .run = redis_monitor, .timeout_s = 20, .interval_s = 1, .role = "Promoted"},
     {.name = "monitor", .timeout_s = 20, .interval_s = 3, .role = "Unpromoted"},
     {.name = "monitor", .timeout_s = 20, .interval_s = 15, .depth = 10, .role = "Promoted"},

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What the actions do with the server, once they have looked at it: a part for each file.
+ * The internal interfaces of the Redis agent, grouped by the file that implements them.
+ *
+ * In all of them, `view` is the latest probe of the server and `watch` is the status that its
+ * redis-watch has reported. A function that returns an OCF error code has set the exit reason.
  */
 #ifndef RHA_REDIS_REDIS_H
 #define RHA_REDIS_REDIS_H
@@ -9,146 +12,167 @@
 #include "common/redis/probe.h"
 #include "common/redis/watch_client.h"
 
-/* ---- start.c: the start, as a replica wherever somebody else decides who is the primary ---- */
+/* ---- start.c ---- */
 
-/* The server's own output, in the run folder. Caller frees. */
+/* Returns the path of the file that receives the server's standard output. The caller frees it. */
 char *redis_output_path(const struct redis_server *server);
 
 /*
- * Launches the server without waiting for it: redis_probe() gives it a moment to listen, and then
- * redis_set_replication_credentials() is due. The server before it must be gone, not just dying
- * (proc_is_dying). OCF_SUCCESS with the process in *id, else the reason is given.
+ * Starts the server without waiting for it, and stores its process in *id. The previous process
+ * must have released its port (see proc_is_dying()). Once redis_probe() finds the server
+ * responding, redis_set_replication_credentials() must be called.
  */
 enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id);
+
 /*
- * Launches the server, once the one before it has given back its port, and returns when it answers,
- * loading or not. OCF_SUCCESS with the last look in *view; else the reason is given, and the server
- * was ended again.
+ * Waits until the previous process has released the port, starts the server, and waits until it
+ * responds; it may still be loading then. *view is updated. An unusable server is stopped again.
  */
 enum ocf_exit redis_launch_and_wait(const struct redis_server *server, struct deadline deadline,
                                     struct redis_view *view);
 
-/* What to do with the data of a server that has ended since they are damaged, as its log says;
- * NULL: it does not, or nobody else has them. It may load them for a while before it finds that.
- * Caller frees. */
-char *redis_damage(const struct redis_server *server);
+/*
+ * Returns advice if the log shows that the server exited because of corrupt data files, which it
+ * may only notice after loading for a while. Returns NULL otherwise, and also if the resource has
+ * no replicas to resynchronize from. The caller frees the text.
+ */
+char *redis_corruption_advice(const struct redis_server *server);
 
-/* The end of its log, or of its output where it has none. Caller frees. */
+/* Returns the end of the server's log, or of its output if it has no log file. The caller frees it.
+ */
 char *redis_log_tail(const struct redis_server *server);
 
-/* Tells the server the replication user of auth_file, which redis.conf does not have. Over the
- * connection, since anybody can read a command line; each new process needs it. A failure is
- * logged. */
+/*
+ * Sets the replication credentials from auth_file, which every new process needs because redis.conf
+ * does not have them. They are sent with CONFIG SET, since any user can read a command line. A
+ * failure is logged.
+ */
 void redis_set_replication_credentials(const struct redis_server *server, struct redis_view *view,
                                        struct deadline deadline);
 
-/* ---- stop.c: the end ---- */
+/* ---- stop.c ---- */
 
 /*
- * Ends the process of `view`: by SHUTDOWN, else by TERM, else by KILL, within the action's time.
- * OCF_SUCCESS: it is gone, or dying when that time was up (proc_terminate); else the reason is
- * given.
+ * Stops the process in `view` before the action times out, escalating from SHUTDOWN to SIGTERM and
+ * SIGKILL. Returns OCF_SUCCESS if it has exited, or is dying at the deadline (see
+ * proc_terminate()).
  */
 enum ocf_exit redis_shutdown(const struct redis_server *server, struct redis_view *view);
 
-/* ---- crash_report.c: gets each crash of a primary into Pacemaker's fail count, once ---- */
+/* ---- crash_report.c ---- */
 
 /*
- * A monitor calls this when it finds the promoted server crashed or hung. It waits until the watch
- * has decided how Pacemaker is to learn of that, and never returns REDIS_FAILURE_WAIT.
+ * A monitor calls this when it finds the promoted server crashed or hung. It waits until
+ * redis-watch has decided how Pacemaker is to learn of that, and never returns REDIS_FAILURE_WAIT.
  */
 enum redis_failure_advice redis_crash_await_advice(const struct redis_server *server);
+
 /* Records that a monitor is about to report the failure of the process in `view`. */
 void redis_crash_set_reported(const struct redis_server *server, const struct redis_view *view);
-/* A demotion calls this when it has restarted the crashed process in `view`. Unless a monitor has
- * reported that crash, it is left for redis_crash_pending_reason(). */
+
+/*
+ * A demotion calls this when it has restarted the crashed process in `view`. Unless a monitor has
+ * reported that crash, it is left for redis_crash_pending_reason().
+ */
 void redis_crash_set_recovered(const struct redis_server *server, const struct redis_view *view);
+
 /*
  * Returns the exit reason with which the monitor is to report such a crash once the role has moved,
  * or NULL if nothing is due. The caller frees it.
  */
 char *redis_crash_pending_reason(const struct redis_server *server,
-                                 const struct redis_watch_status *word);
+                                 const struct redis_watch_status *watch);
+
 /* Adds that crash to the fail count. If this fails, the crash remains pending. */
 void redis_crash_count_pending(const struct redis_server *server);
 
-/* ---- role.c: promotion and demotion, whatever state the server is in. Where a redis-watch stands
- * by (redis_server_is_watched), the role of a server that runs changes by the watch's hand alone
- * ---- */
+/* ---- role.c ---- */
 
-/* Each returns OCF_SUCCESS, or another code whose reason is given. `view` is the last look at the
- * server, `word` what its watch says of it. */
-
+/*
+ * These implement the actions for a server in any state. If the server has a redis-watch, the role
+ * change is delegated to it.
+ */
 enum ocf_exit redis_promote_server(const struct redis_server *server, struct redis_view *view);
 enum ocf_exit redis_demote_server(const struct redis_server *server,
-                                  const struct redis_watch_status *word, struct redis_view *view);
+                                  const struct redis_watch_status *watch, struct redis_view *view);
 
-/* Pacemaker promotes no plain resource. Its redis.conf may have it begin as a replica of nobody, as
- * that of the examples does: then it is made the primary. */
+/*
+ * Makes the server of a plain resource a primary if it is a detached replica, as it is with the
+ * example redis.conf. Pacemaker never runs `promote` for such a resource.
+ */
 enum ocf_exit redis_promote_plain(const struct redis_server *server, struct redis_view *view);
 
 /*
- * A primary that crashed is started again as a replica of nobody: that is the state of a demoted
- * server, so Pacemaker goes on with the promotion of another instead of recovering this one first.
+ * Demotes a crashed primary by restarting it as a detached replica. Pacemaker then proceeds to
+ * promote another server instead of recovering this one first.
  *
- * If it cannot be started, or crashes repeatedly, it stays down. Returns then
- *   OCF_SUCCESS      a watch runs: another server is promoted first, and the next monitor reports
- *   OCF_NOT_RUNNING  no watch runs
+ * A server that cannot be started, or that crashes repeatedly, stays down. If redis-watch is
+ * running, the result is still OCF_SUCCESS, and a later monitor reports the failure. Otherwise it
+ * is OCF_NOT_RUNNING.
  */
 enum ocf_exit redis_demote_crashed(const struct redis_server *server,
-                                   const struct redis_watch_status *word, struct redis_view *view);
-/* A server that hangs is killed, for it would carry out the writes in its sockets when it wakes.
- * Then as redis_demote_crashed(). */
+                                   const struct redis_watch_status *watch, struct redis_view *view);
+
+/*
+ * Kills a hung primary and then calls redis_demote_crashed(). If it were left running, it would
+ * execute the writes queued in its sockets when it resumes.
+ */
 enum ocf_exit redis_demote_hung(const struct redis_server *server,
-                                const struct redis_watch_status *word, struct redis_view *view);
+                                const struct redis_watch_status *watch, struct redis_view *view);
 
-/* ---- monitor_answer.c: what a monitor answers for each state of the server. Pure ---- */
+/* ---- monitor_result.c ---- */
 
-/* All that the answer depends on. Pointers are the caller's. */
+/* Everything that the result of a monitor depends on. The caller owns the pointers. */
 struct redis_monitor_input {
     enum redis_mode mode;
     int port;
     int64_t down_after_ms;
     bool is_probe;
-    bool promoted; /* the agent's last change of role was a promotion */
+    bool promoted; /* The agent's last role change was a promotion. */
     const struct redis_view *view;
-    const struct redis_watch_status *word;
-    int64_t silent_ms;   /* how long the server has given no answer */
-    bool unlinked;       /* of a replica: its link is lost, and not just for a moment */
-    size_t crashes;      /* of a server that crashed: how many there were lately */
-    const char *damage;  /* what to do with the data of such a server; NULL: nothing */
-    const char *refusal; /* of a primary: why it took no write; NULL: it did, or was not tried */
-    const char *unsaved; /* why it cannot save its data; NULL: it can */
-    /* Of a replica without a link: the last warning about that. Of a primary: what to do, since it
-     * cuts off the full copies of replicas. NULL: nothing of that is in the log. */
+    const struct redis_watch_status *watch;
+    int64_t unresponsive_ms;       /* How long the server has not responded. */
+    bool link_lost;                /* A replica's link has been down beyond the grace period. */
+    size_t crashes;                /* The number of recent crashes, if the server has crashed. */
+    const char *corruption_advice; /* From redis_corruption_advice(), or NULL. */
+    const char *write_error;       /* Why a primary rejected the test write, or NULL. */
+    const char *save_error;        /* Why the server cannot save its data, or NULL. */
+    /* From redis_log_link_error() for a replica or redis_log_aborted_sync() for a primary, or NULL.
+     */
     const char *log;
 };
 
-/* The exit code, with *reason (caller frees), which is NULL for plain success. */
-enum ocf_exit redis_monitor_result(const struct redis_monitor_input *findings, char **reason);
+/* Returns the exit code. *reason is the exit reason, which the caller frees, or NULL if it has
+ * none. */
+enum ocf_exit redis_monitor_result(const struct redis_monitor_input *input, char **reason);
 
 /*
- * True if the server leads early, or did: its role is not yet the one that Pacemaker gave it. That
- * is no failure, which would have the server restarted: the promotion score makes Pacemaker's
- * follow.
+ * Returns true if the server's role differs from Pacemaker's because of an early promotion. This
+ * must not be reported as a failure, which would restart the server. The promotion score will make
+ * Pacemaker catch up.
  */
-bool redis_role_will_follow(const struct redis_monitor_input *findings);
+bool redis_role_change_is_pending(const struct redis_monitor_input *input);
 
-/* ---- monitor.c: the work of a monitor and of a probe ---- */
+/* ---- monitor.c ---- */
 
-/* `view` is a look at the server just before. Returns the monitor's exit code, its reason given. */
+/* Runs a monitor or a probe, and returns its exit code. */
 enum ocf_exit redis_monitor_server(const struct redis_server *server, struct redis_view *view);
 
-/* ---- status_without_watch.c: the node attributes by which the cluster sees this server,
- * `<redis>-status` and the promotion score `master-<redis>`. The agent writes them only while no
- * redis-watch does, which knows better ---- */
+/* ---- status_without_watch.c ---- */
 
-/* Publishes the status, and a score by which this server is not promoted. */
+/*
+ * Publishes the node attribute `<redis>-status` and a promotion score that prevents a promotion.
+ * The agent does this only while redis-watch, which has better information, is not running.
+ */
 void redis_status_publish(const struct redis_server *server, const struct redis_view *view);
-/* Publishes the status `down`, and removes the score. */
+
+/* Publishes the status `down`, and removes the promotion score. */
 void redis_status_publish_stopped(const struct redis_server *server);
 
-/* The replica has heard from its primary lately. At OCF_CHECK_LEVEL 10 "lately" is stricter. */
+/*
+ * Returns true if the replica has recently received traffic from its primary. The limit is stricter
+ * at OCF_CHECK_LEVEL 10.
+ */
 bool redis_has_link(const struct redis_server *server, const struct redis_info *info);
 
 #endif

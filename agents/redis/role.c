@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Changes the role by REPLICAOF and confirms it by INFO, orders the change from redis-watch, or
- * starts a dead primary again as a replica. A demotion kills a primary that hangs; redis.c says
- * how long it is given to answer first.
+ * Promotes and demotes the server. If it has a redis-watch, the change is delegated to that;
+ * otherwise the agent sends REPLICAOF itself. A crashed primary is demoted by restarting it as a
+ * replica, and a hung one is killed first.
  */
 #include "redis/redis.h"
 
@@ -12,24 +12,31 @@
 #include <errno.h>
 #include <string.h>
 
-#define ANSWER_MS  5000
-#define RESTART_MS 10000 /* it takes 20 to 60; a failed demotion costs more than a late one */
-#define ENDS_MS    20    /* a server with little data is gone so soon after it was killed */
+/* A restart normally takes 20 to 60 ms, but a failed demotion costs more than a slow one. */
+#define RESTART_MS 10000
 
-/* By REPLICAOF, confirmed by INFO. */
+/* A server with a small dataset is gone within this time after SIGKILL. */
+#define EXIT_WAIT_MS 20
+
+/* Sends REPLICAOF, and confirms the new role with INFO. */
 static enum ocf_exit change_role(const struct redis_server *server, struct redis_view *view,
                                  enum redis_role role)
 {
-    struct deadline deadline = deadline_min(server->context->deadline, deadline_in(ANSWER_MS));
-    bool leads = role == REDIS_ROLE_PRIMARY;
-    const char *action = leads ? "promote" : "demote";
-    int rc =
-        redis_command_args(view->client, deadline, NULL, "REPLICAOF",
-                           leads ? "NO" : REDIS_NOWHERE_HOST, leads ? "ONE" : REDIS_NOWHERE_PORT);
+    struct deadline deadline =
+        deadline_min(server->context->deadline, deadline_in(SERVER_RESPONSE_MS));
+    bool is_promotion = role == REDIS_ROLE_PRIMARY;
+    const char *action = is_promotion ? "promote" : "demote";
+    int rc;
 
+    if (is_promotion)
+        rc = redis_command_args(view->client, deadline, NULL, "REPLICAOF", "NO", "ONE");
+    else
+        rc = redis_command_args(view->client, deadline, NULL, "REPLICAOF", REDIS_NOWHERE_HOST,
+                                REDIS_NOWHERE_PORT);
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "%s: REPLICAOF failed: %s", action,
-                        rc == -EREMOTEIO ? redis_client_error_text(view->client) : strerror(-rc));
+                        redis_view_error(view, rc));
+
     rc = redis_view_refresh(view, deadline);
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "%s: no valid response to INFO: %s", action,
@@ -37,161 +44,194 @@ static enum ocf_exit change_role(const struct redis_server *server, struct redis
     if (view->info.role != role)
         return ocf_fail(OCF_ERR_GENERIC, "%s: REPLICAOF succeeded, but the role did not change",
                         action);
-    view->state = leads ? REDIS_PRIMARY : REDIS_REPLICA;
-    log_notice("%s at offset %lld of replication ID %s", leads ? "promoted" : "demoted",
+    view->state = is_promotion ? REDIS_PRIMARY : REDIS_REPLICA;
+    log_notice("%s at offset %lld of replication ID %s", is_promotion ? "promoted" : "demoted",
                (long long)view->info.offset, view->info.replid);
     return OCF_SUCCESS;
 }
 
-static enum ocf_exit refuse_promotion(const struct redis_server *server, const char *reason)
+/* An operator who runs the action by hand while there is no primary is pointed to redis-ha. */
+static enum ocf_exit fail_promotion(const struct redis_server *server, const char *reason)
 {
-    struct redis_watch_status word = {.state = REDIS_WATCH_NONE};
+    struct redis_watch_status watch = {.state = REDIS_WATCH_NONE};
 
     if (server->context->is_forced)
-        redis_watch_query(server, &word);
-    if (word.state == REDIS_WATCH_NO_PRIMARY)
+        redis_watch_query(server, &watch);
+    if (watch.state == REDIS_WATCH_NO_PRIMARY)
         return ocf_fail(OCF_ERR_GENERIC,
                         "run redis-ha to see which node to force. Not promoted: %s", reason);
     return ocf_fail(OCF_ERR_GENERIC, "cannot promote: %s", reason);
 }
 
-enum ocf_exit redis_promote_server(const struct redis_server *server, struct redis_view *view)
+static enum ocf_exit promote_by_watch(const struct redis_server *server, struct redis_view *view)
 {
-    bool is_watched = redis_server_is_watched(server);
     cleanup_free char *reason = NULL;
 
-    /* The watch has a connection of its own, and waits until a long script has ended. */
-    bool waits = is_watched && redis_state_hides_role(view->state);
+    /*
+     * The agent does not need to know the role itself. redis-watch has its own connection, and
+     * waits for a long script to finish.
+     */
+    if (!redis_state_is_ready(view->state) && !redis_state_hides_role(view->state))
+        return redis_view_fail(server, view, "promote");
+    if (redis_watch_request(server, "promote", &reason) != REDIS_WATCH_DONE)
+        return fail_promotion(server, reason);
+    return OCF_SUCCESS;
+}
 
-    if (view->state != REDIS_REPLICA && view->state != REDIS_PRIMARY && !waits)
-        return redis_view_unusable(server, view, "promote");
-    if (is_watched && redis_watch_request(server, "promote", &reason) != REDIS_WATCH_DONE)
-        return refuse_promotion(server, reason);
-    if (is_watched || view->state == REDIS_PRIMARY)
+enum ocf_exit redis_promote_server(const struct redis_server *server, struct redis_view *view)
+{
+    if (redis_server_is_watched(server))
+        return promote_by_watch(server, view);
+    if (view->state == REDIS_PRIMARY)
         return OCF_SUCCESS;
+    if (view->state != REDIS_REPLICA)
+        return redis_view_fail(server, view, "promote");
     return change_role(server, view, REDIS_ROLE_PRIMARY);
 }
 
 enum ocf_exit redis_promote_plain(const struct redis_server *server, struct redis_view *view)
 {
-    if (server->mode != REDIS_MODE_PLAIN || view->state != REDIS_REPLICA ||
-        !redis_is_detached(&view->info))
+    if (server->mode != REDIS_MODE_PLAIN)
+        return OCF_SUCCESS;
+    if (view->state != REDIS_REPLICA || !redis_is_detached(&view->info))
         return OCF_SUCCESS;
     return change_role(server, view, REDIS_ROLE_PRIMARY);
 }
 
-/* What its replicas lack yet is not lost: while a server has no watch, the others wait for its data
- * (protocol/core/rank.c). */
+/*
+ * Demotes the server without a handover. Writes that have not been replicated yet are not lost,
+ * because the other nodes wait for the data of a server that has no redis-watch.
+ */
 static enum ocf_exit demote_by_agent(const struct redis_server *server, struct redis_view *view)
 {
     if (view->state == REDIS_PRIMARY)
         return change_role(server, view, REDIS_ROLE_REPLICA);
-    if (view->state == REDIS_REPLICA ||
-        (view->state == REDIS_LOADING && !redis_view_is_loading_primary(view)))
+    if (view->state == REDIS_REPLICA)
         return OCF_SUCCESS;
-    return redis_view_unusable(server, view, "demote");
+    if (view->state == REDIS_LOADING && !redis_view_is_loading_primary(view))
+        return OCF_SUCCESS;
+    return redis_view_fail(server, view, "demote");
 }
 
 static enum ocf_exit demote_by_watch(const struct redis_server *server, struct redis_view *view)
 {
     cleanup_free char *reason = NULL;
-    struct redis_watch_status word;
+    struct redis_watch_status watch;
 
     switch (redis_watch_request(server, "demote", &reason)) {
     case REDIS_WATCH_DONE:
         return OCF_SUCCESS;
     case REDIS_WATCH_REFUSED:
-        redis_watch_query(server, &word);
-        if (word.state == REDIS_WATCH_HUNG) /* since the order was given */
-            return redis_demote_hung(server, &word, view);
+        /* The server may have been declared hung while the request was pending. */
+        redis_watch_query(server, &watch);
+        if (watch.state == REDIS_WATCH_HUNG)
+            return redis_demote_hung(server, &watch, view);
         break;
-    case REDIS_WATCH_ABSENT: /* a primary without a watch must go all the more */
+    case REDIS_WATCH_ABSENT:
+        /* An unsupervised primary is a risk, so the demotion must not be abandoned. */
         log_warning("demote: %s; continuing without it", reason);
         return demote_by_agent(server, view);
     }
     return ocf_fail(OCF_ERR_GENERIC, "cannot demote: %s", reason);
 }
 
-/* If the watch answers and does not call the server hung, the server may be in a long command, with
- * data that no other has. */
-static bool hangs(const struct redis_view *view, const struct redis_watch_status *word)
+/*
+ * A timeout alone is not enough if redis-watch is running and has not declared the server hung. It
+ * may be executing a slow command, and may have data that no other server has.
+ */
+static bool is_hung(const struct redis_view *view, const struct redis_watch_status *watch)
 {
-    return view->state == REDIS_SILENT && view->timed_out &&
-           (word->state == REDIS_WATCH_HUNG || word->state == REDIS_WATCH_NONE);
+    if (!redis_view_has_timed_out(view))
+        return false;
+    return watch->state == REDIS_WATCH_HUNG || watch->state == REDIS_WATCH_NONE;
 }
 
 enum ocf_exit redis_demote_server(const struct redis_server *server,
-                                  const struct redis_watch_status *word, struct redis_view *view)
+                                  const struct redis_watch_status *watch, struct redis_view *view)
 {
-    /* After a start that failed. Another failure would hide its reason in crm_mon. */
-    if (view->state == REDIS_STOPPED && !view->crashed && !redis_flag_is_set(server, "promoted"))
-        return OCF_SUCCESS;
-    if (view->state == REDIS_STOPPED)
-        return redis_demote_crashed(server, word, view);
+    if (view->state == REDIS_STOPPED) {
+        /* After a failed start, a second failure would hide the first one's reason in crm_mon. */
+        if (!view->crashed && !redis_flag_is_set(server, REDIS_FLAG_PROMOTED))
+            return OCF_SUCCESS;
+        return redis_demote_crashed(server, watch, view);
+    }
     if (!redis_server_is_watched(server))
         return demote_by_agent(server, view);
-    if (hangs(view, word))
-        return redis_demote_hung(server, word, view);
-    if (redis_state_is_alive(view->state) || view->state == REDIS_SILENT)
+    if (is_hung(view, watch))
+        return redis_demote_hung(server, watch, view);
+    if (redis_state_is_alive(view->state) || view->state == REDIS_UNRESPONSIVE)
         return demote_by_watch(server, view);
     return demote_by_agent(server, view);
 }
 
 /*
- * A server that stays down takes no writes, so it counts as demoted: a failure would have Pacemaker
- * stop and start it before another is promoted. The next monitor reports it. Without a watch no
- * other server is promoted meanwhile, so the failure is reported at once; so is a process that
- * could not be ended.
+ * A server that stays down accepts no writes, so its demotion succeeds, and a later monitor reports
+ * the failure. Failing now would make Pacemaker stop and start it before promoting another server.
+ *
+ * The failure is reported immediately if redis-watch is not running, since no other server would be
+ * promoted in the meantime, or if the process is still alive.
  */
 static enum ocf_exit leave_down(const struct redis_server *server,
-                                const struct redis_watch_status *word, const char *reason)
+                                const struct redis_watch_status *watch, const char *reason)
 {
     struct proc_id id;
-    bool dead =
+    bool is_dead =
         server_is_dying(server->context, &id) || server_recorded(server->context, &id) == PROC_GONE;
 
-    if (word->state == REDIS_WATCH_NONE || !dead)
+    if (watch->state == REDIS_WATCH_NONE || !is_dead)
         return ocf_fail(OCF_NOT_RUNNING, "%s", reason);
     log_error("demote: %s; it stays down until another server is primary", reason);
     return OCF_SUCCESS;
 }
 
-/* Beside a watch another server is promoted meanwhile, so the next monitor waits for this one, and
- * starts it if its port is still taken. */
-static enum ocf_exit start_again(const struct redis_server *server,
-                                 const struct redis_watch_status *word, struct redis_view *view)
+/*
+ * If redis-watch is running, another server is about to be promoted, so the demotion does not wait.
+ * The next monitor completes the restart, or performs it if the port is still in use now.
+ */
+static enum ocf_exit restart_as_replica(const struct redis_server *server,
+                                        const struct redis_watch_status *watch,
+                                        struct redis_view *view)
 {
     struct deadline deadline = deadline_min(server->context->deadline, deadline_in(RESTART_MS));
-    struct proc_id former;
+    struct proc_id id;
 
-    if (word->state == REDIS_WATCH_NONE)
+    if (watch->state == REDIS_WATCH_NONE)
         return redis_launch_and_wait(server, deadline, view);
-    if (!server_is_dying(server->context, &former))
-        return redis_launch(server, &former);
+    if (!server_is_dying(server->context, &id))
+        return redis_launch(server, &id);
     log_notice("the server will be restarted when its previous process (pid %d) has exited",
-               (int)former.pid);
-    redis_flag_set(server, "restart", true);
+               (int)id.pid);
+    redis_flag_set(server, REDIS_FLAG_RESTART, true);
     return OCF_SUCCESS;
 }
 
-enum ocf_exit redis_demote_crashed(const struct redis_server *server,
-                                   const struct redis_watch_status *word, struct redis_view *view)
+static bool may_restart(const struct redis_server *server, const struct redis_view *view)
 {
-    bool may_start = view->crashed && redis_flag_is_set(server, "promoted") &&
-                     server->context->params_name_server &&
-                     redis_server_validate(server) == OCF_SUCCESS;
-    cleanup_free char *reason = may_start ? redis_crashes_reason(redis_crashes_add(server)) : NULL;
+    if (!view->crashed || !redis_flag_is_set(server, REDIS_FLAG_PROMOTED))
+        return false;
+    return server->context->params_name_server && redis_server_validate(server) == OCF_SUCCESS;
+}
 
-    if (may_start && !reason && start_again(server, word, view) == OCF_SUCCESS) {
-        redis_crash_set_recovered(server, view);
-        return OCF_SUCCESS;
+enum ocf_exit redis_demote_crashed(const struct redis_server *server,
+                                   const struct redis_watch_status *watch, struct redis_view *view)
+{
+    cleanup_free char *reason = NULL;
+
+    if (may_restart(server, view)) {
+        reason = redis_crashes_reason(redis_crashes_add(server));
+        if (reason)
+            return leave_down(server, watch, reason);
+        if (restart_as_replica(server, watch, view) == OCF_SUCCESS) {
+            redis_crash_set_recovered(server, view);
+            return OCF_SUCCESS;
+        }
     }
-    reason = reason ? reason : redis_damage(server);
-    return leave_down(server, word, reason ? reason : "the server is not running");
+    reason = redis_corruption_advice(server);
+    return leave_down(server, watch, reason ? reason : "the server is not running");
 }
 
 enum ocf_exit redis_demote_hung(const struct redis_server *server,
-                                const struct redis_watch_status *word, struct redis_view *view)
+                                const struct redis_watch_status *watch, struct redis_view *view)
 {
     int rc = proc_kill(&view->process, server->context->deadline);
 
@@ -200,7 +240,7 @@ enum ocf_exit redis_demote_hung(const struct redis_server *server,
                         "demote: the server (pid %d) is hung and cannot be killed: %s",
                         (int)view->process.pid, strerror(-rc));
     log_error("the server (pid %d) did not respond and was killed", (int)view->process.pid);
-    (void)proc_wait_gone(&view->process, deadline_in(ENDS_MS));
+    (void)proc_wait_gone(&view->process, deadline_in(EXIT_WAIT_MS));
     view->crashed = true;
-    return redis_demote_crashed(server, word, view);
+    return redis_demote_crashed(server, watch, view);
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Builds the server's command line, starts it, waits until it answers. The settings that the
- * cluster needs are given on the command line, so redis.conf stays the user's. Also sets the limit
- * of open files and auth_file's masterauth, and advises on damaged data files.
+ * Builds the server's command line, starts it, and waits until it responds. Settings that the
+ * cluster needs are passed on the command line, so that redis.conf is never modified. If the server
+ * exits, the exit reason is taken from its log.
  */
 #include "redis/redis.h"
 
@@ -13,31 +13,32 @@
 #include <signal.h>
 #include <string.h>
 
-#define ANSWER_PAUSE_MS 3
-#define LOG_TAIL        16384 /* bytes of the log that have its last words */
-#define NOFILE          10032 /* maxclients' default and Redis's own 32 */
+#define START_POLL_MS 3
+#define LOG_TAIL      16384 /* Bytes at the end of the log that are searched for errors. */
+#define NOFILE        10032 /* The default maxclients, plus the 32 descriptors that Redis reserves. */
 
-/* What stands before the options of redis_data_prepare(). */
-static void begin_command(const struct redis_server *server, struct strlist *command)
+/* Adds the part of the command line that precedes the options of redis_data_prepare(). */
+static void add_base_options(const struct redis_server *server, struct strlist *command)
 {
     strlist_append(command, server->binary, server->config, NULL);
     redis_port_options(server, command);
     strlist_append(command, "--daemonize", "no", "--supervised", "no", NULL);
-    /* Else the primary tells Sentinel the address from which the replica connected. */
+    /* By default, the primary would report the replica's source address to Sentinel. */
     if (server->mode == REDIS_MODE_PROMOTABLE &&
         str_is_empty(redis_conf_value(server->conf, "replica-announce-ip")))
         strlist_append(command, "--replica-announce-ip", server->address, NULL);
 }
 
-static void add_role(const struct redis_server *server, struct strlist *command)
+static void add_role_options(const struct redis_server *server, struct strlist *command)
 {
     if (server->mode != REDIS_MODE_PLAIN)
         strlist_append(command, "--replicaof", REDIS_NOWHERE_HOST, REDIS_NOWHERE_PORT, NULL);
-    if (server->mode == REDIS_MODE_PROMOTABLE) /* as redis-watch sets them (watch/server.c) */
+    /* These are the values that redis-watch maintains at run time. */
+    if (server->mode == REDIS_MODE_PROMOTABLE)
         strlist_append(command, "--replica-priority", "0", "--repl-backlog-ttl", "0", NULL);
 }
 
-/* Where the server's own log ends now; 0: there is none, and it logs to its output. */
+/* Returns the current size of the server's log file, or 0 if it logs to its standard output. */
 static off_t find_log_end(const struct redis_server *server)
 {
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
@@ -46,14 +47,17 @@ static off_t find_log_end(const struct redis_server *server)
     return log ? server_log_end(log) : 0;
 }
 
-/* In the log from there on, or in the output of a server that refuses its configuration and does
- * not know its log yet. Caller frees. */
-static char *find_last_words(const struct redis_server *server, off_t from, bool *in_config)
+/*
+ * Returns why the server exited, according to its log from offset `from`. A server that rejects its
+ * configuration has not opened the log yet, so its output is searched next. The caller frees the
+ * text.
+ */
+static char *find_exit_cause(const struct redis_server *server, off_t from, bool *in_config)
 {
     cleanup_free char *output_path = redis_output_path(server);
     cleanup_free char *log_path = redis_conf_path(server->conf, "logfile");
     cleanup_free char *output = NULL, *log = NULL;
-    char *words;
+    char *cause = NULL;
 
     (void)file_read(output_path, 1 << 20, &output);
     if (log_path) {
@@ -61,25 +65,38 @@ static char *find_last_words(const struct redis_server *server, off_t from, bool
 
         log = server_log_since(log_path, from);
     }
-    words = log ? redis_log_exit_reason(log, server->config, &server->privileges, in_config) : NULL;
-    if (words || !output)
-        return words;
+    if (log)
+        cause = redis_log_exit_reason(log, server->config, &server->privileges, in_config);
+    if (cause || !output)
+        return cause;
     return redis_log_exit_reason(output, server->config, &server->privileges, in_config);
 }
 
-/* What to do where the words say that the data are damaged; else NULL. Redis's own advice,
- * redis-check-aof --fix, deletes what follows the damage, while others may have it. Caller frees.
- */
-static char *advise_on_damage(const struct redis_server *server, const char *words)
+static bool indicates_corruption(const char *cause)
 {
-    bool damaged = words && (strstr(words, "redis-check-aof") || strstr(words, "error in RDB") ||
-                             strstr(words, "Wrong signature"));
+    static const char *const patterns[] = {"redis-check-aof", "error in RDB", "Wrong signature"};
 
-    if (!damaged || server->mode != REDIS_MODE_PROMOTABLE)
+    for (size_t i = 0; i < ARRAY_SIZE(patterns); i++) {
+        if (strstr(cause, patterns[i]))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Returns advice if `cause` shows that the data files are corrupt, or NULL. Redis itself suggests
+ * redis-check-aof --fix, but that discards everything after the corruption, whereas another node
+ * may still have it. The caller frees the text.
+ */
+static char *format_corruption_advice(const struct redis_server *server, const char *cause)
+{
+    if (server->mode != REDIS_MODE_PROMOTABLE)
+        return NULL;
+    if (!cause || !indicates_corruption(cause))
         return NULL;
     return xasprintf(
         "move the files in %s elsewhere and keep them: they are corrupt. Redis log: %s",
-        redis_conf_data_dir(server->conf), words);
+        redis_conf_data_dir(server->conf), cause);
 }
 
 char *redis_log_tail(const struct redis_server *server)
@@ -94,47 +111,49 @@ char *redis_log_tail(const struct redis_server *server)
     return server_log_since(path, from);
 }
 
-char *redis_damage(const struct redis_server *server)
+char *redis_corruption_advice(const struct redis_server *server)
 {
-    cleanup_free char *log = redis_log_tail(server), *words = NULL;
+    cleanup_free char *log = redis_log_tail(server), *cause = NULL;
     bool in_config;
 
-    words = redis_log_exit_reason(log, server->config, &server->privileges, &in_config);
-    return advise_on_damage(server, words);
+    cause = redis_log_exit_reason(log, server->config, &server->privileges, &in_config);
+    return format_corruption_advice(server, cause);
 }
 
-/* The reason begins with what matters: Pacemaker shows 128 bytes of it. */
-static enum ocf_exit report_death(const struct redis_server *server, off_t log_end)
+/* Sets the exit reason for a server that exited at startup. Pacemaker shows its first 128 bytes. */
+static enum ocf_exit report_startup_exit(const struct redis_server *server, off_t log_end)
 {
     bool in_config = false;
-    cleanup_free char *words = find_last_words(server, log_end, &in_config);
-    cleanup_free char *advice = advise_on_damage(server, words);
+    cleanup_free char *cause = find_exit_cause(server, log_end, &in_config);
+    cleanup_free char *advice = format_corruption_advice(server, cause);
     cleanup_free char *log = redis_conf_path(server->conf, "logfile");
 
     server_forget(server->context);
     if (in_config)
-        return ocf_fail(OCF_ERR_ARGS, "config: %s", words);
+        return ocf_fail(OCF_ERR_ARGS, "config: %s", cause);
     if (advice)
         return ocf_fail(OCF_ERR_GENERIC, "%s", advice);
-    return ocf_fail(OCF_ERR_GENERIC, "the server exited: %s%s%s", words ? words : "no output",
+    return ocf_fail(OCF_ERR_GENERIC, "the server exited: %s%s%s", cause ? cause : "no output",
                     log ? "; see " : "", log ? log : "");
 }
 
-/* Ends a server that cannot be used, or lacks what a promotion or its replicas will need. Its
- * process stays recorded if it cannot be ended. */
+/*
+ * Stops a new server that is unusable, or that lacks permissions needed for a promotion or for
+ * replication. If it cannot be stopped, its process stays recorded.
+ */
 static enum ocf_exit check_started(const struct redis_server *server, const struct proc_id *id,
                                    const struct redis_view *view, struct deadline deadline)
 {
-    bool answers = redis_state_is_alive(view->state);
-    bool may_lead = answers && redis_server_is_watched(server);
+    bool is_alive = redis_state_is_alive(view->state);
+    bool is_candidate = is_alive && redis_server_is_watched(server);
     cleanup_free char *missing = NULL;
     int rc;
 
-    if (may_lead || view->state == REDIS_REFUSING)
+    if (is_candidate || view->state == REDIS_ACCESS_DENIED)
         missing = redis_missing_permission(server, deadline);
-    if (may_lead && !missing)
+    if (is_candidate && !missing)
         missing = redis_missing_replication_permission(server, deadline);
-    if (answers && !missing)
+    if (is_alive && !missing)
         return OCF_SUCCESS;
     rc = proc_terminate(id, SIGTERM, 500, deadline_in(1000));
     if (!rc)
@@ -146,21 +165,28 @@ static enum ocf_exit check_started(const struct redis_server *server, const stru
                     view->problem ? view->problem : "timed out waiting for a response");
 }
 
-static enum ocf_exit wait_for_answer(const struct redis_server *server, const struct proc_id *id,
-                                     off_t log_end, struct deadline deadline,
-                                     struct redis_view *view)
+/* Returns true if the server has responded in any way, even if only to reject the agent. */
+static bool has_responded(const struct redis_view *view)
+{
+    if (redis_state_is_alive(view->state) || redis_state_hides_role(view->state))
+        return true;
+    /* This happens if INFO has been renamed. */
+    return redis_client_error(view->client) == REDIS_ERROR_OTHER;
+}
+
+static enum ocf_exit wait_for_response(const struct redis_server *server, const struct proc_id *id,
+                                       off_t log_end, struct deadline deadline,
+                                       struct redis_view *view)
 {
     do {
         redis_view_close(view);
         redis_probe(server, deadline_min(deadline, deadline_in(server->params->down_after_ms)),
                     view);
-        if (redis_state_is_alive(view->state) || view->state == REDIS_REFUSING ||
-            view->state == REDIS_UNTRUSTED ||
-            redis_client_error(view->client) == REDIS_ERROR_OTHER) /* INFO was renamed */
+        if (has_responded(view))
             break;
         if (proc_check(id) == PROC_GONE)
-            return report_death(server, log_end);
-    } while (deadline_sleep(deadline, ANSWER_PAUSE_MS));
+            return report_startup_exit(server, log_end);
+    } while (deadline_sleep(deadline, START_POLL_MS));
     return check_started(server, id, view, deadline);
 }
 
@@ -178,12 +204,13 @@ enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id
     enum ocf_exit outcome;
     int rc;
 
-    begin_command(server, &command);
+    add_base_options(server, &command);
     outcome = redis_data_prepare(server, &command);
     if (outcome)
         return outcome;
-    add_role(server, &command);
-    /* The distribution's. Redis.conf may name another one, and others can write that file. */
+    add_role_options(server, &command);
+    /* Only the distribution's directory is created, since users other than root can edit
+     * redis.conf. */
     server_make_run_dir(server_is_valkey(server->binary) ? "/run/valkey" : "/run/redis", user);
     (void)file_remove(output);
     rc = proc_start(&(struct proc_spec){.argv = (const char *const *)command.item,
@@ -191,12 +218,13 @@ enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id
                                         .log_path = output,
                                         .nofile = NOFILE},
                     id);
-    if (rc == -ESRCH) /* it has ended already */
-        return report_death(server, log_end);
+    /* The server has exited already. */
+    if (rc == -ESRCH)
+        return report_startup_exit(server, log_end);
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "cannot start %s as user %s: %s", server->binary, user,
                         strerror(-rc));
-    redis_flag_set(server, "restart", false);
+    redis_flag_set(server, REDIS_FLAG_RESTART, false);
     rc = server_record(server->context, id);
     if (rc)
         log_warning("cannot record the server's process in %s: %s", server->context->run_dir,
@@ -204,18 +232,18 @@ enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id
     return OCF_SUCCESS;
 }
 
-/* The server before this one may still have the port. */
+/* Waits until the previous process, if it is still dying, has released the port. */
 static enum ocf_exit wait_for_port(const struct redis_server *server, struct deadline deadline)
 {
-    struct proc_id former;
-    int rc = server_is_dying(server->context, &former) ? proc_wait_gone(&former, deadline) : 0;
+    struct proc_id previous;
+    int rc = server_is_dying(server->context, &previous) ? proc_wait_gone(&previous, deadline) : 0;
 
     if (!rc)
         return OCF_SUCCESS;
     return ocf_fail(OCF_ERR_GENERIC,
                     "port %d is still in use by the previous server (pid %d), which has not "
                     "finished exiting: %s",
-                    server->port, (int)former.pid,
+                    server->port, (int)previous.pid,
                     rc == -EBUSY ? proc_terminate_error(rc)
                                  : "the kernel is writing its core dump or freeing its memory");
 }
@@ -228,32 +256,34 @@ enum ocf_exit redis_launch_and_wait(const struct redis_server *server, struct de
     enum ocf_exit rc;
 
     rc = wait_for_port(server, deadline);
-    if (!rc)
-        rc = redis_launch(server, &id);
-    if (!rc)
-        rc = wait_for_answer(server, &id, log_end, deadline, view);
-    if (!rc) {
-        redis_set_replication_credentials(server, view, deadline);
-        redis_data_complete(server, view);
-    }
-    return rc;
+    if (rc)
+        return rc;
+    rc = redis_launch(server, &id);
+    if (rc)
+        return rc;
+    rc = wait_for_response(server, &id, log_end, deadline, view);
+    if (rc)
+        return rc;
+    redis_set_replication_credentials(server, view, deadline);
+    redis_data_apply_appendonly(server, view);
+    return OCF_SUCCESS;
 }
 
 void redis_set_replication_credentials(const struct redis_server *server, struct redis_view *view,
                                        struct deadline deadline)
 {
-    const struct credentials *own = &server->credentials;
+    const struct credentials *credentials = &server->credentials;
     int rc = 0;
 
     if (!server->params->auth_file)
         return;
-    if (own->replication_username)
+    if (credentials->replication_username)
         rc = redis_command_args(view->client, deadline, NULL, "CONFIG", "SET", "masteruser",
-                                own->replication_username);
-    if (!rc && own->replication_password)
+                                credentials->replication_username);
+    if (!rc && credentials->replication_password)
         rc = redis_command_args(view->client, deadline, NULL, "CONFIG", "SET", "masterauth",
-                                own->replication_password);
+                                credentials->replication_password);
     if (rc)
         log_warning("auth_file: cannot set the replication credentials: %s",
-                    rc == -EREMOTEIO ? redis_client_error_text(view->client) : strerror(-rc));
+                    redis_view_error(view, rc));
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Turns the state of the server into its status and score where no redis-watch does (that is in
- * watch/status.c). Also decides, for every monitor, when a silent link to the primary is lost.
+ * Publishes the server's status and promotion score while redis-watch is not running. It also
+ * defines, for all monitors, when an idle replication link counts as lost.
  */
 #include "redis/redis.h"
 
@@ -12,9 +12,10 @@
 #define PING_MARGIN_S 2
 
 /*
- * Redis itself calls a link up until repl-timeout, 60 s by default, has passed without a word from
- * the primary. The primary pings every repl-ping-replica-period, so two missed pings are enough to
- * call the link lost; at OCF_CHECK_LEVEL 10 one. A primary that hangs is replaced after down_after.
+ * Redis considers a link up until nothing has arrived for repl-timeout, which is 60 s by default.
+ * The primary sends a ping every repl-ping-replica-period, so the agent considers the link lost
+ * after two missed pings, or one at OCF_CHECK_LEVEL 10. The limit is never below down_after, since
+ * a hung primary is tolerated for that long.
  */
 bool redis_has_link(const struct redis_server *server, const struct redis_info *info)
 {
@@ -42,7 +43,7 @@ static const char *status_of(const struct redis_server *server, const struct red
     if (view->state == REDIS_REPLICA)
         return replica_status(server, &view->info);
     if (redis_state_hides_role(view->state))
-        return redis_flag_is_set(server, "promoted") ? "primary" : "replica";
+        return redis_flag_is_set(server, REDIS_FLAG_PROMOTED) ? "primary" : "replica";
     return redis_state_is_alive(view->state) ? redis_state_names[view->state] : "down";
 }
 
@@ -58,19 +59,23 @@ static void publish(const struct redis_server *server, const char *status, const
 }
 
 /*
- * The score is -INFINITY, since an agent knows its own server only and cannot tell whose data is
- * the newest. A primary that a probe finds gets a score of 1: without any Pacemaker would demote it
- * before its watch has heard the others.
+ * The score is -INFINITY because the agent knows only its own server, and cannot determine which
+ * one has the most recent data. The exception is a primary that a probe finds, which gets a score
+ * of 1. Otherwise Pacemaker would demote it before redis-watch has contacted the other nodes.
  */
 void redis_status_publish(const struct redis_server *server, const struct redis_view *view)
 {
     bool is_probe = server->context->is_probe;
+    bool is_cleanly_stopped = view->state == REDIS_STOPPED && !view->crashed;
+    const char *score = ATTR_MINUS_INFINITY;
 
-    if (view->state == REDIS_STOPPED && is_probe && !view->crashed)
+    if (is_probe && is_cleanly_stopped) {
         redis_status_publish_stopped(server);
-    else
-        publish(server, status_of(server, view),
-                is_probe && view->state == REDIS_PRIMARY ? "1" : ATTR_MINUS_INFINITY);
+        return;
+    }
+    if (is_probe && view->state == REDIS_PRIMARY)
+        score = "1";
+    publish(server, status_of(server, view), score);
 }
 
 void redis_status_publish_stopped(const struct redis_server *server)

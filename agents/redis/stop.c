@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Ends the server. Gives it as much time as there is to save its data, and keeps enough to kill it.
+ * Shuts the server down. It gets as much time as possible to save its data, while enough of the
+ * action's timeout is reserved to kill it.
  */
 #include "redis/redis.h"
 
@@ -8,129 +9,168 @@
 #include <errno.h>
 #include <signal.h>
 
-#define AGAIN_MS        1000 /* between two requests to end */
+#define RETRY_MS        1000 /* The interval between shutdown requests. */
 #define TERM_GRACE_MS   2000
 #define KILL_RESERVE_MS 1500
-#define WORKING_MS      30000 /* as redis-watch has it */
-#define LOOK_MS         100
+#define WORKING_MS      30000 /* redis-watch tolerates a slow command for the same time. */
+#define CPU_SAMPLE_MS   100
 
-static bool tells_its_pid(struct redis_view *view)
+static bool refresh_info(struct redis_view *view)
 {
-    return view->client && redis_view_refresh(view, deadline_in(AGAIN_MS)) == 0;
+    return view->client && redis_view_refresh(view, deadline_in(RETRY_MS)) == 0;
 }
 
-/* Whether it is the process to be ended that answers. A connection that was made before may be
- * gone: redis-watch and Sentinel drop all clients of a server that gets another role. */
-static bool answers(const struct redis_server *server, struct redis_view *view)
+/*
+ * Returns true if the process to be stopped is responding. The existing connection may have been
+ * closed, because redis-watch and Sentinel disconnect all clients of a server whose role changes.
+ */
+static bool is_connected(const struct redis_server *server, struct redis_view *view)
 {
     cleanup_free char *problem = NULL;
 
-    if (!tells_its_pid(view)) {
+    if (!refresh_info(view)) {
         redis_client_close(&view->client);
-        (void)redis_client_open(&server->endpoint, deadline_in(AGAIN_MS), &view->client, &problem);
-        if (!tells_its_pid(view))
+        (void)redis_client_open(&server->endpoint, deadline_in(RETRY_MS), &view->client, &problem);
+        if (!refresh_info(view))
             return false;
     }
     return view->info.process_id == view->process.pid;
 }
 
 /*
- * SHUTDOWN saves as the settings in force say, and SHUTDOWN SAVE in any case: `save` or
- * `appendonly` may have been changed since the start, here or there. Redis refuses it while it
- * writes its first append only file, and takes it, without that file, while the writing has yet to
- * begin.
- *
- *   0       the connection was closed, which is its only good answer; or it is to be sent again
- *   -EIO    the server cannot save, and will not end by TERM either
- *   -errno  it was refused or could not be sent
+ * A plain SHUTDOWN saves only if the running settings call for it. `save` or `appendonly` may have
+ * been changed since the start, at run time or in redis.conf, so SHUTDOWN SAVE is used if
+ * redis.conf expects persistent data and there is no AOF.
+ */
+static bool needs_explicit_save(const struct redis_server *server, const struct redis_view *view)
+{
+    if (view->info.aof_enabled)
+        return false;
+    return server->conf && redis_conf_is_persistent(server->conf);
+}
+
+/*
+ * Sends SHUTDOWN. Returns 0 if the server closed the connection, which is the only sign of success,
+ * or if the request should be repeated. Returns -EIO if the server cannot save, in which case
+ * SIGTERM will not stop it either, or another -errno if the command was rejected or could not be
+ * sent.
  */
 static int send_shutdown(const struct redis_server *server, struct redis_view *view,
                          struct deadline deadline)
 {
-    bool saves = !view->info.aof_enabled && server->conf && redis_conf_is_persistent(server->conf);
+    const char *error;
     int rc;
 
+    /* While its first AOF is only scheduled, Redis would exit without writing it. */
     if (view->info.aof_rewrite_due && !str_eq(view->info.aof_rewrite_status, "err"))
         return 0;
-    rc = redis_command_args(view->client, deadline, NULL, "SHUTDOWN", saves ? "SAVE" : NULL);
+    rc = redis_command_args(view->client, deadline, NULL, "SHUTDOWN",
+                            needs_explicit_save(server, view) ? "SAVE" : NULL);
+    if (rc == -ECONNRESET || rc == -EPROTO)
+        return 0;
     if (rc != -EREMOTEIO)
-        return rc == -ECONNRESET || rc == -EPROTO ? 0 : rc;
-    log_warning("SHUTDOWN failed: %s", redis_client_error_text(view->client));
-    if (!str_starts(redis_client_error_text(view->client), "ERR Errors trying to SHUTDOWN"))
         return rc;
+
+    error = redis_client_error_text(view->client);
+    log_warning("SHUTDOWN failed: %s", error);
+    if (!str_starts(error, "ERR Errors trying to SHUTDOWN"))
+        return rc;
+    /* Redis also rejects SHUTDOWN for as long as it is writing its first AOF. */
     return view->info.aof_rewriting ? 0 : -EIO;
 }
 
 /*
- * Asks again and again, since a request may be refused or get lost. A server in a script takes no
- * command, but TERM, which saves as SHUTDOWN does. 0: the server is gone; -EIO: it cannot save;
- * -ETIMEDOUT; -errno.
+ * Requests a shutdown repeatedly, because a request may be rejected or lost. A server that is
+ * running a script accepts no commands but does react to SIGTERM, which saves just like SHUTDOWN.
+ * Returns 0 if the server has exited, -EIO if it cannot save, -ETIMEDOUT, or another -errno.
  */
-static int ask_to_end(const struct redis_server *server, struct redis_view *view,
-                      struct deadline deadline)
+static int shut_down_gracefully(const struct redis_server *server, struct redis_view *view,
+                                struct deadline deadline)
 {
-    bool told = false;
+    bool has_warned = false;
     int rc;
 
     do {
-        rc = answers(server, view) ? send_shutdown(server, view, deadline) : -ENOTCONN;
+        rc = is_connected(server, view) ? send_shutdown(server, view, deadline) : -ENOTCONN;
         if (rc == -EIO)
             return rc;
-        if (rc && !told)
-            log_warning("pid %d does not accept SHUTDOWN; sending SIGTERM", (int)view->process.pid);
-        told |= rc != 0;
-        if (rc)
+        if (rc) {
+            if (!has_warned)
+                log_warning("pid %d does not accept SHUTDOWN; sending SIGTERM",
+                            (int)view->process.pid);
+            has_warned = true;
             (void)proc_signal(&view->process, SIGTERM);
-        rc = proc_wait_gone(&view->process, deadline_min(deadline, deadline_in(AGAIN_MS)));
+        }
+        rc = proc_wait_gone(&view->process, deadline_min(deadline, deadline_in(RETRY_MS)));
     } while (rc == -ETIMEDOUT && !deadline_passed(deadline));
     return rc;
 }
 
-/* Of the time that is left, what a server may have before it is killed. */
-static int64_t most_ms(struct deadline deadline)
+/* Returns how much of the remaining time may pass before the server has to be killed. */
+static int64_t time_until_kill_ms(struct deadline deadline)
 {
     int64_t left = deadline_left_ms(deadline);
 
     return left - KILL_RESERVE_MS > left / 2 ? left - KILL_RESERVE_MS : left / 2;
 }
 
-/* It gives no answer since it carries out a long command, and saves after that. */
-static bool works(const struct redis_view *view)
+/*
+ * Returns true if an unresponsive server is using at least half a CPU. It is then executing a slow
+ * command, and will save its data afterwards.
+ */
+static bool is_working(const struct redis_view *view)
 {
     uint64_t before = proc_work_ns(&view->process);
 
-    (void)deadline_sleep(deadline_in(LOOK_MS), LOOK_MS);
-    return proc_work_ns(&view->process) - before >= LOOK_MS * 1000000 / 2;
+    (void)deadline_sleep(deadline_in(CPU_SAMPLE_MS), CPU_SAMPLE_MS);
+    return proc_work_ns(&view->process) - before >= CPU_SAMPLE_MS * 1000000 / 2;
 }
 
-/* How long TERM may take. A server that hangs, or cannot save, gets little time. A core dump gets
- * all there is: only KILL cuts it short. */
-static int64_t grace_ms(const struct redis_view *view, bool hangs, struct deadline deadline)
+/*
+ * Returns the time between SIGTERM and SIGKILL. It is short for a server that is hung or cannot
+ * save. A process that is dumping core gets all the time available, because SIGKILL would truncate
+ * the dump.
+ */
+static int64_t term_grace_ms(const struct redis_view *view, struct deadline deadline)
 {
-    int64_t grace = hangs && works(view) ? WORKING_MS : TERM_GRACE_MS, most = most_ms(deadline);
+    int64_t grace = TERM_GRACE_MS, limit;
 
-    return view->dying || most < grace ? most : grace;
+    if (redis_view_has_timed_out(view) && is_working(view))
+        grace = WORKING_MS;
+    limit = time_until_kill_ms(deadline);
+    return view->dying || limit < grace ? limit : grace;
+}
+
+/* Stops the process by whatever means are necessary. Returns 0 or -errno. */
+static int stop_process(const struct redis_server *server, struct redis_view *view)
+{
+    struct deadline deadline = server->context->deadline;
+    bool is_hung = redis_view_has_timed_out(view);
+
+    view->saved = false;
+    if (redis_view_is_stuck(server, view))
+        return -EBUSY;
+    if (!is_hung && !view->dying) {
+        int rc = shut_down_gracefully(server, view, deadline_in(time_until_kill_ms(deadline)));
+
+        view->saved = rc == 0;
+        if (rc == 0 || rc == -EBUSY)
+            return rc;
+        if (rc == -ETIMEDOUT)
+            log_error("pid %d has not exited within the stop timeout. Writes that it has not saved "
+                      "are lost on this node; raise the timeout (see redis-ha check)",
+                      (int)view->process.pid);
+    }
+    if (!view->dying)
+        log_warning("pid %d %s; sending SIGTERM, then SIGKILL", (int)view->process.pid,
+                    is_hung ? "does not respond" : "did not exit");
+    return proc_terminate(&view->process, SIGTERM, term_grace_ms(view, deadline), deadline);
 }
 
 enum ocf_exit redis_shutdown(const struct redis_server *server, struct redis_view *view)
 {
-    struct deadline deadline = server->context->deadline;
-    bool hangs = view->state == REDIS_SILENT && view->timed_out;
-    int rc = redis_view_is_stuck(server, view) ? -EBUSY : -ETIMEDOUT;
+    int rc = stop_process(server, view);
 
-    if (rc != -EBUSY && !hangs && !view->dying)
-        rc = ask_to_end(server, view, deadline_in(most_ms(deadline)));
-    view->saved = rc == 0;
-    if (rc == -ETIMEDOUT && !hangs && !view->dying)
-        log_error("pid %d has not exited within the stop timeout. Writes that it has not saved are "
-                  "lost on this node; raise the timeout (see redis-ha check)",
-                  (int)view->process.pid);
-    if (rc && rc != -EBUSY) {
-        if (!view->dying)
-            log_warning("pid %d %s; sending SIGTERM, then SIGKILL", (int)view->process.pid,
-                        hangs ? "does not respond" : "did not exit");
-        rc = proc_terminate(&view->process, SIGTERM, grace_ms(view, hangs, deadline), deadline);
-    }
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "stop: cannot terminate pid %d (%s): %s",
                         (int)view->process.pid, server->binary ? server->binary : "the server",

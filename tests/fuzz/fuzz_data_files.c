@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Any bytes as the head of an RDB file, and as the manifest of append only files: no file but those
- * in its folder is looked at, and of none of them more than is there.
+ * Uses the input as the header of an RDB file and as an AOF manifest. The measured size must be
+ * explained by the files in the data directory, so that no file outside it can have been counted.
  */
 #include "replay.h"
 
@@ -33,8 +33,8 @@ static void put(const char *name, const uint8_t *data, size_t size)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static char dir[64],
-        *word[] = {dir, "dbfilename=dump.rdb", "appendfilename=aof", "appenddirname=.", NULL};
-    static const struct strlist settings = {.count = 4, .item = word};
+        *pairs[] = {dir, "dbfilename=dump.rdb", "appendfilename=aof", "appenddirname=.", NULL};
+    static const struct strlist settings = {.count = 4, .item = pairs};
     struct redis_server server = {.privileges = {.uid = geteuid(), .gid = getegid()}};
     struct redis_extent extent;
 
@@ -49,7 +49,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     (void)redis_stored_in_rdb(&server, &settings);
     (void)redis_stored_in_aof(&server, &settings);
     extent = redis_stored_extent(&server, &settings);
-    if (extent.size > 65536 / 10 * (7 + 2 * size)) /* each line has ten bytes at least */
+    /* A manifest has at most 65536 bytes, and each of its lines has at least ten. */
+    if (extent.size > 65536 / 10 * (7 + 2 * size))
         abort();
     return 0;
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Any bytes as what companions say to each other. News of a new primary and reports are written and
- * read again as the same; what would be told to Sentinel of another one has no other words in it.
+ * Uses the input as a message from a helper daemon. Announcements and reports that parse must
+ * survive a round trip. The fields of a Sentinel peer must not contain separators, since they are
+ * passed on.
  */
 #include "replay.h"
 
@@ -39,19 +40,20 @@ static void check_report(const uint8_t *data, size_t size)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static char bytes[ANNOUNCEMENT_MAX];
-    static struct announcement news, again;
+    static struct announcement announcement, again;
     int length;
 
     check_peer(data, size);
     check_report(data, size);
-    if (announcement_read(data, size, &news))
+    if (announcement_read(data, size, &announcement))
         return 0;
-    length = announcement_write(&news, bytes, sizeof(bytes));
-    if (length == -ENOSPC) /* names as long as the message */
+    length = announcement_write(&announcement, bytes, sizeof(bytes));
+    /* Names that fill the whole input may not fit when they are written again. */
+    if (length == -ENOSPC)
         return 0;
     if (length < 0 || announcement_read(bytes, (size_t)length, &again) ||
-        again.count != news.count || again.previous != news.previous || again.epoch != news.epoch ||
-        news.epoch > ANNOUNCEMENT_EPOCH_MAX)
+        again.count != announcement.count || again.previous != announcement.previous ||
+        again.epoch != announcement.epoch || announcement.epoch > ANNOUNCEMENT_EPOCH_MAX)
         abort();
     return 0;
 }

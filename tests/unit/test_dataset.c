@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Which server is suggested for a forced promotion, and whose data the operator must give up.
+ * Tests which server is suggested for a forced promotion, and whose data that would discard.
  */
 #include "common/redis/report.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
-// cmocka wants setjmp, stdarg and stddef before it
+// cmocka.h requires setjmp.h, stdarg.h and stddef.h.
 #include <cmocka.h>
 
 static struct report_node server(uint64_t keys, uint64_t epoch, uint64_t offset)
@@ -21,7 +21,7 @@ static struct report_node server(uint64_t keys, uint64_t epoch, uint64_t offset)
                                 .dataset = {.epoch = epoch, .offset = offset, .is_exact = true}};
 }
 
-/* Its files once reached offset 9000 of epoch 7. */
+/* Returns the node as it would be if its missing files had reached offset 9000 of epoch 7. */
 static struct report_node with_missing_files(struct report_node node)
 {
     node.epoch = 7;
@@ -41,7 +41,7 @@ static bool may_lose(struct report_node node, struct report_node target)
     return report_may_lose_data(&node, &target);
 }
 
-static void only_loaded_data_count(void **unused)
+static void only_loaded_data_counts(void **unused)
 {
     assert_better(server(200, 7, 500), with_missing_files(server(0, 0, 0)));
     assert_better(server(200, 7, 500), with_missing_files(server(300, 7, 400)));
@@ -99,9 +99,11 @@ static void a_loss_is_ruled_out_only_where_that_is_certain(void **unused)
     assert_true(may_lose(other, target));
 }
 
-/* A redis-watch of 1.0.0 suggests the empty n1, reports the position of its missing file, and takes
- * a crash for lossless. It keeps running after an upgrade of the package. */
-static void an_older_watch_is_not_believed(void **unused)
+/*
+ * A redis-watch of release 1.0.0 keeps running after a package upgrade. It suggests the empty n1,
+ * reports the position of n1's missing file, and reports a crash as lossless.
+ */
+static void report_of_release_1_0_0_is_corrected(void **unused)
 {
     static struct report report;
 
@@ -119,12 +121,12 @@ static void an_older_watch_is_not_believed(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_loaded_data_count),
+        cmocka_unit_test(only_loaded_data_counts),
         cmocka_unit_test(an_empty_server_is_suggested_last),
         cmocka_unit_test(priority_only_decides_between_equal_data),
         cmocka_unit_test(nothing_is_suggested_while_a_server_is_loading),
         cmocka_unit_test(a_loss_is_ruled_out_only_where_that_is_certain),
-        cmocka_unit_test(an_older_watch_is_not_believed),
+        cmocka_unit_test(report_of_release_1_0_0_is_corrected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

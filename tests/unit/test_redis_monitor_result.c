@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A monitor's exit code and reason for each state that a server can be in, as a table.
+ * Tests the exit code and the exit reason of a monitor for each state of the server.
  */
 #include "redis/redis.h"
 
@@ -9,34 +9,35 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <string.h>
-// cmocka wants setjmp, stdarg and stddef before it
+// cmocka.h requires setjmp.h, stdarg.h and stddef.h.
 #include <cmocka.h>
 
 struct sample {
     enum redis_state state;
-    bool promoted; /* by the agent's last action */
-    enum redis_watch_state word;
+    bool promoted; /* The agent's last role change was a promotion. */
+    enum redis_watch_state watch;
     enum ocf_exit code;
-    const char *reason;               /* a part of it; NULL: there is none */
-    struct redis_monitor_input found; /* what else is not as usual */
+    const char *reason; /* A substring of the exit reason, or NULL if there must be none. */
+    struct redis_monitor_input input; /* Inputs that differ from the defaults. */
     struct redis_view view;
 };
 
-#define PROBE .found = {.is_probe = true}
-#define PLAIN .found.mode = REDIS_MODE_PLAIN
+#define PROBE .input = {.is_probe = true}
+#define PLAIN .input.mode = REDIS_MODE_PLAIN
 
 static const struct sample samples[] = {
-    /* It does not run. */
+    /* The server is not running. */
     {REDIS_STOPPED, .code = OCF_NOT_RUNNING},
     {REDIS_STOPPED, .promoted = true, .code = OCF_NOT_RUNNING},
-    {REDIS_STOPPED, .view.crashed = true, .code = OCF_NOT_RUNNING, .reason = "pid 77, died"},
+    {REDIS_STOPPED, .view.crashed = true, .code = OCF_NOT_RUNNING,
+     .reason = "(pid 77) exited unexpectedly"},
     {REDIS_STOPPED, true, .view.crashed = true, .code = OCF_FAILED_PROMOTED,
-     .reason = "pid 77, died"},
+     .reason = "(pid 77) exited unexpectedly"},
     {REDIS_STOPPED, true, .view.crashed = true, PROBE, .code = OCF_NOT_RUNNING},
-    {REDIS_STOPPED, true, .view.crashed = true, .found.crashes = 3, .code = OCF_NOT_RUNNING,
+    {REDIS_STOPPED, true, .view.crashed = true, .input.crashes = 3, .code = OCF_NOT_RUNNING,
      .reason = "crashed 3 times"},
     {REDIS_FOREIGN, .code = OCF_NOT_RUNNING},
-    /* It lives, and tells little. */
+    /* The server is running, but its role is not available. */
     {REDIS_LOADING, .code = OCF_SUCCESS},
     {REDIS_LOADING, true, .code = OCF_RUNNING_PROMOTED},
     {REDIS_LOADING, .view.info.role = REDIS_ROLE_PRIMARY, .code = OCF_RUNNING_PROMOTED},
@@ -48,59 +49,62 @@ static const struct sample samples[] = {
     {REDIS_FULL, PROBE, .code = OCF_SUCCESS},
     {REDIS_UNTRUSTED, .code = OCF_DEGRADED, .reason = "port 6379: why"},
     {REDIS_UNTRUSTED, true, .code = OCF_DEGRADED_PROMOTED, .reason = "why"},
-    {REDIS_REFUSING, .code = OCF_DEGRADED, .reason = "port 6379: why"},
-    {REDIS_REFUSING, true, .code = OCF_DEGRADED_PROMOTED, .reason = "why"},
+    {REDIS_ACCESS_DENIED, .code = OCF_DEGRADED, .reason = "port 6379: why"},
+    {REDIS_ACCESS_DENIED, true, .code = OCF_DEGRADED_PROMOTED, .reason = "why"},
     {REDIS_FULL, true, PROBE, .code = OCF_RUNNING_PROMOTED},
-    /* It gives no answer: two witnesses, or no watch that could ask another. */
-    {REDIS_SILENT, .code = OCF_ERR_GENERIC, .reason = "pid 77, is not reached: why"},
-    {REDIS_SILENT, .view.timed_out = true, .code = OCF_SUCCESS},
-    {REDIS_SILENT, .view.timed_out = true, .found.silent_ms = 2000, .code = OCF_ERR_GENERIC,
-     .reason = "within 2000 ms"},
-    {REDIS_SILENT, false, REDIS_WATCH_HUNG, .view.timed_out = true, .code = OCF_ERR_GENERIC,
+    /* The server does not respond. A failure needs two witnesses, unless there is no redis-watch.
+     */
+    {REDIS_UNRESPONSIVE, .code = OCF_ERR_GENERIC, .reason = "(pid 77) is unreachable: why"},
+    {REDIS_UNRESPONSIVE, .view.timed_out = true, .code = OCF_SUCCESS},
+    {REDIS_UNRESPONSIVE, .view.timed_out = true, .input.unresponsive_ms = 2000,
+     .code = OCF_ERR_GENERIC, .reason = "within 2000 ms"},
+    {REDIS_UNRESPONSIVE, false, REDIS_WATCH_HUNG, .view.timed_out = true, .code = OCF_ERR_GENERIC,
      .reason = "pid 77"},
-    {REDIS_SILENT, true, .code = OCF_FAILED_PROMOTED, .reason = "pid 77"},
-    {REDIS_SILENT, true, REDIS_WATCH_HUNG, .code = OCF_FAILED_PROMOTED, .reason = "pid 77"},
-    {REDIS_SILENT, true, REDIS_WATCH_OK, .code = OCF_DEGRADED_PROMOTED, .reason = "pid 77"},
-    {REDIS_SILENT, false, REDIS_WATCH_OK, .code = OCF_DEGRADED, .reason = "pid 77"},
-    {REDIS_UNKNOWN, .code = OCF_ERR_GENERIC, .reason = "port 6379 is unknown: why"},
+    {REDIS_UNRESPONSIVE, true, .code = OCF_FAILED_PROMOTED, .reason = "pid 77"},
+    {REDIS_UNRESPONSIVE, true, REDIS_WATCH_HUNG, .code = OCF_FAILED_PROMOTED, .reason = "pid 77"},
+    {REDIS_UNRESPONSIVE, true, REDIS_WATCH_OK, .code = OCF_DEGRADED_PROMOTED, .reason = "pid 77"},
+    {REDIS_UNRESPONSIVE, false, REDIS_WATCH_OK, .code = OCF_DEGRADED, .reason = "pid 77"},
+    {REDIS_UNKNOWN, .code = OCF_ERR_GENERIC, .reason = "port 6379 is in an unknown state: why"},
     {REDIS_UNKNOWN, true, .view.timed_out = true, .code = OCF_FAILED_PROMOTED, .reason = "unknown"},
-    /* A replica. */
+    /* The server is a replica. */
     {REDIS_REPLICA, .code = OCF_SUCCESS},
-    {REDIS_REPLICA, .found.unlinked = true, .code = OCF_DEGRADED,
+    {REDIS_REPLICA, .input.link_lost = true, .code = OCF_DEGRADED,
      .reason = "no link to the primary n2:6379"},
-    {REDIS_REPLICA, .found.unlinked = true, .view.info.sync_in_progress = true,
-     .code = OCF_DEGRADED, .reason = "full copy from n2:6379"},
-    {REDIS_REPLICA, .found.unlinked = true, .view.info = {.link_up = true, .last_io_s = 40},
-     .code = OCF_DEGRADED, .reason = "not a word from the primary n2:6379; look"},
-    {REDIS_REPLICA, false, REDIS_WATCH_CHOSEN, .found.unlinked = true, .code = OCF_SUCCESS},
-    {REDIS_REPLICA, false, REDIS_WATCH_NO_PRIMARY, .found.unlinked = true,
+    {REDIS_REPLICA, .input.link_lost = true, .view.info.sync_in_progress = true,
+     .code = OCF_DEGRADED, .reason = "full sync from n2:6379"},
+    {REDIS_REPLICA, .input.link_lost = true, .view.info = {.link_up = true, .last_io_s = 40},
+     .code = OCF_DEGRADED, .reason = "no traffic from the primary n2:6379; check"},
+    {REDIS_REPLICA, false, REDIS_WATCH_CHOSEN, .input.link_lost = true, .code = OCF_SUCCESS},
+    {REDIS_REPLICA, false, REDIS_WATCH_NO_PRIMARY, .input.link_lost = true,
      .view.info = {.primary_host = "127.0.0.1", .primary_port = 1}, .code = OCF_DEGRADED,
-     .reason = "the word"},
-    {REDIS_REPLICA, .found = {.unsaved = "free space in /data", .unlinked = true},
+     .reason = "from redis-watch"},
+    {REDIS_REPLICA, .input = {.save_error = "free space in /data", .link_lost = true},
      .code = OCF_DEGRADED, .reason = "free space in /data"},
-    /* A primary. */
+    /* The server is a primary. */
     {REDIS_PRIMARY, true, .code = OCF_RUNNING_PROMOTED},
     {REDIS_PRIMARY, .code = OCF_RUNNING_PROMOTED},
     {REDIS_PRIMARY, PLAIN, .code = OCF_SUCCESS},
     {REDIS_PRIMARY, true, REDIS_WATCH_PAUSED, .code = OCF_DEGRADED_PROMOTED,
-     .reason = "writes are paused: the word"},
-    {REDIS_PRIMARY, true, REDIS_WATCH_DEPOSED, .code = OCF_FAILED_PROMOTED, .reason = "the word"},
-    {REDIS_PRIMARY, true, .found.refusal = "MISCONF Redis is", .code = OCF_DEGRADED_PROMOTED,
+     .reason = "writes are paused: from redis-watch"},
+    {REDIS_PRIMARY, true, REDIS_WATCH_DEPOSED, .code = OCF_FAILED_PROMOTED,
+     .reason = "from redis-watch"},
+    {REDIS_PRIMARY, true, .input.write_error = "MISCONF Redis is", .code = OCF_DEGRADED_PROMOTED,
      .reason = "writes are not taken: MISCONF"},
-    {REDIS_PRIMARY, .found = {.mode = REDIS_MODE_PLAIN, .refusal = "OOM"}, .code = OCF_DEGRADED,
+    {REDIS_PRIMARY, .input = {.mode = REDIS_MODE_PLAIN, .write_error = "OOM"}, .code = OCF_DEGRADED,
      .reason = "OOM"},
     {REDIS_PRIMARY, true,
-     .found = {.unsaved = "free space in /data", .refusal = "MISCONF Redis is"},
+     .input = {.save_error = "free space in /data", .write_error = "MISCONF Redis is"},
      .code = OCF_DEGRADED_PROMOTED, .reason = "free space in /data"},
-    {REDIS_PRIMARY, true, .found.refusal = "NOPERM this", .code = OCF_DEGRADED_PROMOTED,
+    {REDIS_PRIMARY, true, .input.write_error = "NOPERM this", .code = OCF_DEGRADED_PROMOTED,
      .reason = "could not be checked: NOPERM"},
-    /* It refuses a command that its next change of role needs. */
+    /* The server rejects a command that its next role change needs. */
     {REDIS_PRIMARY, true, REDIS_WATCH_REJECTING, .code = OCF_DEGRADED_PROMOTED,
-     .reason = "the word"},
-    {REDIS_REPLICA, false, REDIS_WATCH_REJECTING, .code = OCF_DEGRADED, .reason = "the word"},
+     .reason = "from redis-watch"},
+    {REDIS_REPLICA, false, REDIS_WATCH_REJECTING, .code = OCF_DEGRADED,
+     .reason = "from redis-watch"},
     {REDIS_PRIMARY, false, REDIS_WATCH_REJECTING, PROBE, .code = OCF_RUNNING_PROMOTED},
     {REDIS_STOPPED, false, REDIS_WATCH_REJECTING, .code = OCF_NOT_RUNNING},
-    /* It leads early: the role that Pacemaker gave stands until it has followed. */
+    /* During an early promotion, the role that Pacemaker assigned is reported. */
     {REDIS_PRIMARY, false, REDIS_WATCH_EARLY, .code = OCF_SUCCESS},
     {REDIS_REPLICA, true, REDIS_WATCH_EARLY, .code = OCF_RUNNING_PROMOTED},
     {REDIS_PRIMARY, true, REDIS_WATCH_EARLY, .code = OCF_RUNNING_PROMOTED},
@@ -112,8 +116,8 @@ static void each_state_has_its_exit_code(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(samples); i++) {
         const struct sample *sample = &samples[i];
         struct redis_view view = sample->view;
-        struct redis_monitor_input found = sample->found;
-        struct redis_watch_status word = {.state = sample->word, .reason = "the word"};
+        struct redis_monitor_input input = sample->input;
+        struct redis_watch_status watch = {.state = sample->watch, .reason = "from redis-watch"};
         cleanup_free char *reason = NULL;
         enum ocf_exit code;
 
@@ -124,14 +128,14 @@ static void each_state_has_its_exit_code(void **state)
             snprintf(view.info.primary_host, sizeof(view.info.primary_host), "n2");
             view.info.primary_port = 6379;
         }
-        if (!found.mode)
-            found.mode = REDIS_MODE_PROMOTABLE;
-        found.port = 6379;
-        found.down_after_ms = 2000;
-        found.promoted = sample->promoted;
-        found.view = &view;
-        found.word = &word;
-        code = redis_monitor_result(&found, &reason);
+        if (!input.mode)
+            input.mode = REDIS_MODE_PROMOTABLE;
+        input.port = 6379;
+        input.down_after_ms = 2000;
+        input.promoted = sample->promoted;
+        input.view = &view;
+        input.watch = &watch;
+        code = redis_monitor_result(&input, &reason);
         if (code != sample->code || !sample->reason != !reason ||
             (reason && !strstr(reason, sample->reason)))
             fail_msg("sample %zu, %s: %d, %s", i, redis_state_names[sample->state], code,
@@ -139,51 +143,52 @@ static void each_state_has_its_exit_code(void **state)
     }
 }
 
-static void a_connection_that_is_not_made_says_what_the_process_is(void **state)
+static void connection_error_maps_to_server_state(void **state)
 {
     static const struct {
         int error;
-        enum redis_state gone, alive, unknown; /* by the process that was noted */
-    } answers[] = {
-        {-ECONNREFUSED, REDIS_STOPPED, REDIS_SILENT, REDIS_UNKNOWN},
-        {-ENOENT, REDIS_STOPPED, REDIS_SILENT, REDIS_UNKNOWN},
-        {-ETIMEDOUT, REDIS_UNKNOWN, REDIS_SILENT, REDIS_UNKNOWN},
+        enum redis_state gone, alive, unknown; /* By the state of the recorded process. */
+    } cases[] = {
+        {-ECONNREFUSED, REDIS_STOPPED, REDIS_UNRESPONSIVE, REDIS_UNKNOWN},
+        {-ENOENT, REDIS_STOPPED, REDIS_UNRESPONSIVE, REDIS_UNKNOWN},
+        {-ETIMEDOUT, REDIS_UNKNOWN, REDIS_UNRESPONSIVE, REDIS_UNKNOWN},
         {-EPROTO, REDIS_UNKNOWN, REDIS_UNKNOWN, REDIS_UNKNOWN},
         {-ENOTSUP, REDIS_UNKNOWN, REDIS_UNKNOWN, REDIS_UNKNOWN},
-        {-EACCES, REDIS_REFUSING, REDIS_REFUSING, REDIS_REFUSING},
+        {-EACCES, REDIS_ACCESS_DENIED, REDIS_ACCESS_DENIED, REDIS_ACCESS_DENIED},
         {-EUSERS, REDIS_FULL, REDIS_FULL, REDIS_FULL},
         {-EKEYREJECTED, REDIS_UNTRUSTED, REDIS_UNTRUSTED, REDIS_UNTRUSTED},
         {-ENOKEY, REDIS_UNKNOWN, REDIS_UNTRUSTED, REDIS_UNKNOWN},
     };
 
-    for (size_t i = 0; i < ARRAY_SIZE(answers); i++) {
-        int error = answers[i].error;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        int error = cases[i].error;
 
-        assert_int_equal(redis_state_unconnected(PROC_GONE, error), answers[i].gone);
-        assert_int_equal(redis_state_unconnected(PROC_ALIVE, error), answers[i].alive);
-        assert_int_equal(redis_state_unconnected(PROC_UNKNOWN, error), answers[i].unknown);
+        assert_int_equal(redis_state_unconnected(PROC_GONE, error), cases[i].gone);
+        assert_int_equal(redis_state_unconnected(PROC_ALIVE, error), cases[i].alive);
+        assert_int_equal(redis_state_unconnected(PROC_UNKNOWN, error), cases[i].unknown);
     }
 }
 
-/* Redis 7.0 as the replica of a newer one. Its last warning only says that the copy failed. */
-static void a_copy_that_cannot_be_loaded_is_told_by_its_cause(void **unused)
+/* Redis 7.0 replicates from a newer version. Its last warning only says that the full sync failed.
+ */
+static void failed_full_sync_reports_its_cause(void **unused)
 {
     char log[] = "7:S 01 Jan 2026 10:00:00.000 * MASTER <-> REPLICA sync: Loading DB in memory\n"
                  "7:S 01 Jan 2026 10:00:00.001 # Can't handle RDB format version 11\n"
                  "7:S 01 Jan 2026 10:00:00.001 # Failed trying to load the MASTER synchronization "
                  "DB from disk: Invalid argument\n"
                  "7:S 01 Jan 2026 10:00:00.002 * Reconnecting to MASTER n1:6379 after failure\n";
-    cleanup_free char *trouble = redis_log_link_error(log);
+    cleanup_free char *error = redis_log_link_error(log);
 
-    assert_string_equal(trouble, "Can't handle RDB format version 11");
+    assert_string_equal(error, "Can't handle RDB format version 11");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_state_has_its_exit_code),
-        cmocka_unit_test(a_copy_that_cannot_be_loaded_is_told_by_its_cause),
-        cmocka_unit_test(a_connection_that_is_not_made_says_what_the_process_is),
+        cmocka_unit_test(failed_full_sync_reports_its_cause),
+        cmocka_unit_test(connection_error_maps_to_server_state),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Finds which commands for a change of its role the server refuses. What would change something is
- * queued in a transaction that is never carried out. The server refuses a command without a right
- * or a name when it is queued.
+ * Commands that would modify the server are queued in a MULTI transaction that is never executed.
+ * Redis rejects a forbidden or renamed command as soon as it is queued.
  */
-#include "common/redis/server.h"
+#include "common/redis/acl_check.h"
 
+#include "common/redis/server.h"
 #include "findings/findings.h"
 #include <errno.h>
 #include <string.h>
 
-#define WORDS_MAX 5 /* with a NULL */
+#define ARGV_SIZE 5
 
-struct right {
-    const char *rules;            /* that an ACL user needs for it */
-    const char *words[WORDS_MAX]; /* with a NULL behind them */
+struct required_command {
+    const char *rules;           /* The ACL rules that permit the command. */
+    const char *argv[ARGV_SIZE]; /* Terminated by NULL. */
 };
 
-static const struct right of_agent[] = {
+static const struct required_command agent_commands[] = {
     {"+info", {"INFO", "server"}},
     {"+multi", {"MULTI"}},
     {"+role", {"ROLE"}},
@@ -31,67 +31,90 @@ static const struct right of_agent[] = {
     {"~redis-ha:* +setrange", {"SETRANGE", "redis-ha:write-check", "0", ""}},
 };
 
-/* Of replicas, and of redis-watch, which asks as one where a server has no backlog. A server that
- * follows nobody refuses PSYNC for that reason, if its user has the right. */
-static const struct right to_copy[] = {
+/*
+ * Replicas need these commands. So does redis-watch, which poses as a replica if a server has no
+ * replication backlog. A detached replica rejects PSYNC even from an authorized user, but with a
+ * temporary error.
+ */
+static const struct required_command replication_commands[] = {
     {"+replconf", {"REPLCONF", "capa", "eof"}},
     {"+psync", {"PSYNC", "?", "-1"}},
 };
 
 bool redis_permission_is_known(const char *rules)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(of_agent); i++) {
-        if (str_eq(of_agent[i].rules, rules))
+    for (size_t i = 0; i < ARRAY_SIZE(agent_commands); i++) {
+        if (str_eq(agent_commands[i].rules, rules))
             return true;
     }
     return false;
 }
 
-static char *lacks(const struct redis_endpoint *endpoint, const struct right *right,
-                   const char *error)
+static char *format_rejection(const struct redis_endpoint *endpoint,
+                              const struct required_command *command, const char *error)
 {
+    const char *user = endpoint->username ? endpoint->username : "default";
+
     if (str_starts(error, "NOPERM "))
-        return finding_reason(FINDING_ACL_PERMISSION_MISSING, "user",
-                              endpoint->username ? endpoint->username : "default", "rules",
-                              right->rules, "error", error);
-    return xasprintf("remove `rename-command %s` from redis.conf: %s", right->words[0], error);
+        return finding_reason(FINDING_ACL_PERMISSION_MISSING, "user", user, "rules", command->rules,
+                              "error", error);
+    return xasprintf("remove `rename-command %s` from redis.conf: %s", command->argv[0], error);
 }
 
-/* Asks one command after another. NULL: none is refused for good, or the server cannot be asked. */
-static char *find_missing(const struct redis_endpoint *endpoint, struct deadline deadline,
-                          const struct right *privileges, size_t count)
+/*
+ * Sends the commands in order, and returns a message for the first that is rejected permanently.
+ * Returns NULL if there is none or the server cannot be queried.
+ */
+static char *find_rejected_command(const struct redis_endpoint *endpoint, struct deadline deadline,
+                                   const struct required_command *commands, size_t count)
 {
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
-    int rc = redis_client_open(endpoint, deadline, &client, &problem);
 
-    for (size_t i = 0; !rc && i < count; i++) {
-        rc = redis_command(client, deadline, NULL, privileges[i].words);
-        if (rc == -EREMOTEIO && redis_error_is_permanent(redis_client_error_text(client)))
-            return lacks(endpoint, &privileges[i], redis_client_error_text(client));
-        /* Outside of a transaction the commands would be carried out. */
-        if (rc == -EREMOTEIO && !str_eq(privileges[i].words[0], "MULTI"))
-            rc = 0;
+    if (redis_client_open(endpoint, deadline, &client, &problem))
+        return NULL;
+    for (size_t i = 0; i < count; i++) {
+        int rc = redis_command(client, deadline, NULL, commands[i].argv);
+
+        if (rc == 0)
+            continue;
+        if (rc != -EREMOTEIO)
+            return NULL;
+        if (redis_error_is_permanent(redis_client_error_text(client)))
+            return format_rejection(endpoint, &commands[i], redis_client_error_text(client));
+        /* Without the transaction, the remaining commands would be executed. */
+        if (str_eq(commands[i].argv[0], "MULTI"))
+            return NULL;
     }
     return NULL;
 }
 
 char *redis_missing_permission(const struct redis_server *server, struct deadline deadline)
 {
-    return find_missing(&server->endpoint, deadline, of_agent, ARRAY_SIZE(of_agent));
+    return find_rejected_command(&server->endpoint, deadline, agent_commands,
+                                 ARRAY_SIZE(agent_commands));
 }
 
-/* What a replica says first. It gives up at any error, also if the server wants no password. */
-static char *find_refused_login(const struct redis_endpoint *endpoint, struct deadline deadline)
+/*
+ * Authenticates the way a replica does. A replica gives up on any error from AUTH, including the
+ * one from a server that requires no password. Returns a message that the caller frees, or NULL.
+ */
+static char *check_replica_auth(const struct redis_endpoint *endpoint, struct deadline deadline)
 {
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
     int rc = redis_client_open(endpoint, deadline, &client, &problem);
-    const char *error = rc ? strstr(problem, ": ") : redis_client_error_text(client);
+    const char *error;
 
-    if (rc != -EACCES && !(rc == 0 && str_starts(error, "ERR ")))
+    if (rc == -EACCES) {
+        /* The server's own error follows the first colon. */
+        error = strstr(problem, ": ");
+        error = error ? error + strlen(": ") : problem;
+    } else if (rc == 0 && str_starts(redis_client_error_text(client), "ERR ")) {
+        error = redis_client_error_text(client);
+    } else {
         return NULL;
-    error = rc && error ? error + strlen(": ") : error;
+    }
     return xasprintf("masterauth must match %s, or replicas cannot authenticate: %s",
                      endpoint->username ? "the password of masteruser" : "requirepass", error);
 }
@@ -99,14 +122,17 @@ static char *find_refused_login(const struct redis_endpoint *endpoint, struct de
 char *redis_missing_replication_permission(const struct redis_server *server,
                                            struct deadline deadline)
 {
-    struct redis_endpoint endpoint = server->endpoint;
+    const size_t count = ARRAY_SIZE(replication_commands);
+    struct redis_endpoint as_replica = server->endpoint;
     char *missing;
 
-    endpoint.username = server->credentials.replication_username;
-    endpoint.password = server->credentials.replication_password;
-    missing = find_refused_login(&endpoint, deadline);
-    if (!missing)
-        missing = find_missing(&endpoint, deadline, to_copy, ARRAY_SIZE(to_copy));
-    return missing ? missing
-                   : find_missing(&server->endpoint, deadline, to_copy, ARRAY_SIZE(to_copy));
+    as_replica.username = server->credentials.replication_username;
+    as_replica.password = server->credentials.replication_password;
+    missing = check_replica_auth(&as_replica, deadline);
+    if (missing)
+        return missing;
+    missing = find_rejected_command(&as_replica, deadline, replication_commands, count);
+    if (missing)
+        return missing;
+    return find_rejected_command(&server->endpoint, deadline, replication_commands, count);
 }

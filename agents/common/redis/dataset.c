@@ -4,6 +4,8 @@
  * operator promote, and whose data would that discard? Only data that a server has loaded count in
  * its favour. What its files once held does not, because promoting it would not bring that back.
  */
+#include "common/redis/dataset.h"
+
 #include "common/redis/report.h"
 
 bool report_has_dataset(const struct report_node *node)
@@ -81,6 +83,6 @@ bool report_may_lose_data(const struct report_node *node, const struct report_no
         return true;
     if (node->keys == 0)
         return false;
-    /* Being behind proves nothing to an operator who is about to end up with fewer keys. */
+    /* A lower offset does not rule out a loss if the target has fewer keys. */
     return node->keys > target->keys || !has_exact_position(node) || !has_exact_position(target);
 }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Finds in what a server wrote why it ended at its start, or has no link. A line that Redis refuses
- * is told on its output: "at line 4", ">>> 'the line'", and last what is wrong with it. Everything
- * else goes to the log, where the last line may only say that Redis ends. Also advises on full
- * copies that the primary's output buffer limit cuts off.
+ * If Redis rejects a line of its configuration, it prints "at line 4", then ">>> 'the line'", and
+ * finally the error to its standard output. All other errors go to the log, whose last line may
+ * only say that the server is exiting.
  */
 #include "common/redis/log_parser.h"
 
@@ -14,72 +13,81 @@
 #include <string.h>
 #include <time.h>
 
-#define LATELY_S 70 /* a replica tries again each half minute */
-#define LEAST_MB 64
-#define TELLABLE 90 /* characters: Pacemaker keeps 128 of a reason */
+#define RECENT_S            70 /* A replica retries a full sync every 30 seconds. */
+#define BUFFER_LIMIT_MIN_MB 64
+#define MESSAGE_MAX         90 /* Pacemaker keeps only 128 characters of an exit reason. */
 
-struct last_words {
-    char *last, *before; /* before: the last warning ahead of it; NULL: there is none */
-    bool is_warning;     /* `last` is one */
-    bool refused;        /* the configuration */
-    int number;          /* of the line that was refused; 0: none was named */
-    char *line;
+/* The relevant parts of the log of a server that has exited. The pointers refer to the log text. */
+struct exit_log {
+    char *last; /* The last message. */
+    bool last_is_warning;
+    char *previous_warning; /* The last warning before it, or NULL. */
+    bool is_config_error;
+    int line_number; /* Of the rejected configuration line, or 0. */
+    char *line;      /* The text of that line, or NULL. */
 };
 
-/* "123:M 01 Jan 2026 10:00:00.000 # text": the text. `#` is the level of warnings. */
-static char *without_stamp(char *line, bool *is_warning)
+/*
+ * Returns the message of a line such as "123:M 01 Jan 2026 10:00:00.000 # message", or the whole
+ * line if it has no such prefix. The level `#` marks a warning.
+ */
+static char *skip_prefix(char *line, bool *is_warning)
 {
     char level = ' ';
-    int text = 0;
+    int offset = 0;
 
-    if (sscanf(line, "%*d:%*c %*d %*3s %*d %*s %c %n", &level, &text) < 1 || text == 0)
-        text = 0;
+    (void)sscanf(line, "%*d:%*c %*d %*3s %*d %*s %c %n", &level, &offset);
     *is_warning = level == '#';
-    return line + text;
+    return line + offset;
 }
 
-static void take_line(struct last_words *words, char *line)
+static void parse_line(struct exit_log *parsed, char *line)
 {
     size_t length = strlen(line);
 
-    if (sscanf(line, "Reading the configuration file, at line %d", &words->number) == 1)
+    if (sscanf(line, "Reading the configuration file, at line %d", &parsed->line_number) == 1)
         return;
     if (str_starts(line, "*** FATAL")) {
-        words->refused = true;
+        parsed->is_config_error = true;
     } else if (str_starts(line, ">>> '") && length > strlen(">>> ''")) {
         line[length - 1] = '\0';
-        words->line = line + strlen(">>> '");
+        parsed->line = line + strlen(">>> '");
     } else if (line[strspn(line, " \r")]) {
-        if (words->is_warning)
-            words->before = words->last;
-        words->last = without_stamp(line, &words->is_warning);
+        if (parsed->last_is_warning)
+            parsed->previous_warning = parsed->last;
+        parsed->last = skip_prefix(line, &parsed->last_is_warning);
     }
 }
 
-static bool ends_with(const char *text, const char *end)
+static bool ends_with(const char *text, const char *suffix)
 {
-    size_t length = strlen(text), end_length = strlen(end);
+    size_t length = strlen(text), suffix_length = strlen(suffix);
 
-    return length >= end_length && str_eq(text + length - end_length, end);
+    return length >= suffix_length && str_eq(text + length - suffix_length, suffix);
 }
 
-static bool says_only_that_it_ends(const char *text)
+/* Returns true if the message announces the exit without giving its cause. */
+static bool is_bare_exit_message(const char *text)
 {
-    return ends_with(text, "aborting") || ends_with(text, "aborting.") ||
-           (ends_with(text, "xiting.") && !strstr(text, ": "));
+    if (ends_with(text, "aborting") || ends_with(text, "aborting."))
+        return true;
+    return ends_with(text, "xiting.") && !strstr(text, ": ");
 }
 
-/* Redis quotes a rule of the user, and not always the wrong one: it may be the password. */
-static void hide_password(char *text)
+/*
+ * Removes the quoted rule from an ACL error. Redis does not always quote the faulty rule, so it may
+ * be the password. Rules that begin with + or - name commands, and are kept.
+ */
+static void redact_password(char *text)
 {
-    static const char *const ahead[] = {" declaration '", " operation '"};
+    static const char *const markers[] = {" declaration '", " operation '"};
 
-    for (size_t i = 0; i < ARRAY_SIZE(ahead); i++) {
-        char *quote = strstr(text, ahead[i]), *end = NULL;
+    for (size_t i = 0; i < ARRAY_SIZE(markers); i++) {
+        char *quote = strstr(text, markers[i]), *end = NULL;
 
-        if (!quote || strchr("+-", quote[strlen(ahead[i])]))
+        if (!quote || strchr("+-", quote[strlen(markers[i])]))
             continue;
-        quote += strlen(ahead[i]) - strlen(" '");
+        quote += strlen(markers[i]) - strlen(" '");
         for (char *next = quote; (next = strstr(next, "': ")); next++)
             end = next;
         if (end)
@@ -89,119 +97,152 @@ static void hide_password(char *text)
     }
 }
 
-/* Such a line ends with the system's words for the error. */
-static bool passes_by(const char *text)
+/* Returns true if the message ends with the strerror() text of an error that may go away. */
+static bool is_transient_error(const char *text)
 {
-    for (int error = 1; error <= EHWPOISON; error++)
+    for (int error = 1; error <= EHWPOISON; error++) {
         if (ends_with(text, strerror(error)))
             return ocf_fault(-error) == OCF_ERR_GENERIC;
+    }
     return false;
 }
 
-/* "Aborting Redis startup because of ACL errors: FILE:LINE: what. WARNING: ...": from FILE on. */
-static char *acl_error(char *text)
+/*
+ * Extracts "FILE:LINE: error" from "Aborting Redis startup because of ACL errors: FILE:LINE: error.
+ * WARNING: ...". Returns NULL for any other message.
+ */
+static char *extract_acl_error(char *text)
 {
-    static const char ahead[] = "because of ACL errors: ";
-    char *error = strstr(text, ahead), *end;
+    static const char marker[] = "because of ACL errors: ";
+    char *error = strstr(text, marker), *end;
 
     if (!error)
         return NULL;
-    error += strlen(ahead);
+    error += strlen(marker);
     end = strstr(error, ". WARNING");
     if (end)
         *end = '\0';
     return error;
 }
 
-/* That it was lost is no reason. */
-static bool is_of_link(const char *text)
+static bool is_replication_error(const char *text)
 {
-    return !ends_with(text, " lost.") &&
-           (strcasestr(text, "master") || strcasestr(text, "primary") || strcasestr(text, "sync"));
+    /* "Connection with master lost." does not give a cause. */
+    if (ends_with(text, " lost."))
+        return false;
+    return strcasestr(text, "master") || strcasestr(text, "primary") || strcasestr(text, "sync");
+}
+
+/*
+ * Reduces a long message to its cause, as in "Write error ... needed for MASTER <-> REPLICA
+ * synchronization: No space left on device".
+ */
+static const char *shorten(const char *message)
+{
+    const char *cause = strstr(message, ": ");
+
+    if (strlen(message) <= MESSAGE_MAX || !cause)
+        return message;
+    cause += strlen(": ");
+    return str_eq(cause, "short write") ? "no space left on its disk" : cause;
 }
 
 char *redis_log_link_error(char *log)
 {
-    static const char nowhere[] = " " REDIS_NOWHERE_HOST ":" REDIS_NOWHERE_PORT;
-    const char *last = NULL, *before = NULL, *end; /* before: the line ahead, if a warning */
-    bool follows_nobody = false;                   /* and so is refused each second */
+    static const char detached[] = " " REDIS_NOWHERE_HOST ":" REDIS_NOWHERE_PORT;
+    const char *error = NULL, *previous_warning = NULL;
+    bool is_detached = false;
     char *state = NULL;
 
     for (char *line = strtok_r(log, "\n", &state); line; line = strtok_r(NULL, "\n", &state)) {
         bool is_warning;
-        const char *text = without_stamp(line, &is_warning);
-        const char *nobody = strstr(text, nowhere);
+        const char *text = skip_prefix(line, &is_warning);
 
-        if (strstr(text, "onnecting to "))
-            follows_nobody = nobody && !nobody[strlen(nowhere)];
-        else if (is_warning && !follows_nobody && is_of_link(text))
-            last = before && str_starts(text, "Failed trying to load") ? before : text;
-        before = is_warning ? text : NULL;
+        if (strstr(text, "onnecting to ")) {
+            /* A detached replica logs a refused connection every second, which is expected. */
+            is_detached = ends_with(text, detached);
+        } else if (is_warning && !is_detached && is_replication_error(text)) {
+            /* If an RDB file cannot be loaded, the cause is in the preceding line. */
+            bool has_earlier_cause = previous_warning && str_starts(text, "Failed trying to load");
+
+            error = has_earlier_cause ? previous_warning : text;
+        }
+        previous_warning = is_warning ? text : NULL;
     }
-    /* "Write error ... needed for MASTER <-> REPLICA synchronization: No space left on device" */
-    end = last && strlen(last) > TELLABLE ? strstr(last, ": ") : NULL;
-    if (end && str_eq(end, ": short write"))
-        end = ": no space left on its disk";
-    return last ? xstrdup(end ? end + 2 : last) : NULL;
+    return error ? xstrdup(shorten(error)) : NULL;
 }
 
-/* "123:M 01 Jan 2026 10:00:00.000 # text"; 0: it has another form. */
-static time_t time_of(const char *line)
+/* Returns the timestamp of a log line, or 0 if it has none. */
+static time_t parse_timestamp(const char *line)
 {
     const char *stamp = strchr(line, ' ');
     struct tm when = {.tm_isdst = -1};
 
-    return stamp && strptime(stamp + 1, "%d %b %Y %T", &when) ? mktime(&when) : 0;
+    if (!stamp || !strptime(stamp + 1, "%d %b %Y %T", &when))
+        return 0;
+    return mktime(&when);
 }
 
-/* Such a line describes the client: "# Client id=9 ... flags=S ... omem=1048600 ... scheduled to be
- * closed ASAP for overcoming of output buffer limits." */
+/*
+ * Matches "Client id=9 ... flags=S ... omem=1048600 ... scheduled to be closed ASAP for overcoming
+ * of output buffer limits." The flag S marks a replica, and omem is the size of its buffer in
+ * bytes.
+ */
+static bool is_replica_buffer_overflow(const char *line)
+{
+    return strstr(line, " flags=S ") && strstr(line, "output buffer limits");
+}
+
 char *redis_log_aborted_sync(const char *log, time_t now, int64_t memory)
 {
-    int64_t text_own = 0, wanted = LEAST_MB;
+    int64_t buffer_bytes = 0, limit_mb = BUFFER_LIMIT_MIN_MB;
+    cleanup_free char *limit = NULL;
 
     for (const char *line = log, *end; (end = strchr(line, '\n')); line = end + 1) {
         cleanup_free char *text = strndup(line, (size_t)(end - line));
-        const char *used = strstr(text, " omem=");
+        const char *omem = strstr(text, " omem=");
 
-        if (used && strstr(text, " flags=S ") && strstr(text, "output buffer limits") &&
-            time_of(text) + LATELY_S > now)
-            (void)sscanf(used, " omem=%" SCNd64, &text_own);
+        if (!omem || !is_replica_buffer_overflow(text))
+            continue;
+        if (parse_timestamp(text) + RECENT_S > now)
+            (void)sscanf(omem, " omem=%" SCNd64, &buffer_bytes);
     }
-    if (!text_own)
+    if (!buffer_bytes)
         return NULL;
-    while (wanted < text_own >> 19 || wanted < memory >> 20) /* twice what it kept */
-        wanted *= 2;
 
-    cleanup_free char *megabytes = xasprintf("%" PRId64, wanted);
-
-    return finding_reason(FINDING_FULL_SYNC_ABORTED, "mb", megabytes);
+    /* The suggested limit is at least twice the buffer that overflowed, and fits the dataset. */
+    while (limit_mb < buffer_bytes >> 19 || limit_mb < memory >> 20)
+        limit_mb *= 2;
+    limit = xasprintf("%" PRId64, limit_mb);
+    return finding_reason(FINDING_FULL_SYNC_ABORTED, "mb", limit);
 }
 
 char *redis_log_exit_reason(char *log, const char *config, const struct privileges *privileges,
                             bool *in_config)
 {
     cleanup_free char *file = NULL;
-    struct last_words words = {0};
-    char *state = NULL, *error;
+    struct exit_log parsed = {0};
+    char *state = NULL, *acl_error;
 
     for (char *line = strtok_r(log, "\n", &state); line; line = strtok_r(NULL, "\n", &state))
-        take_line(&words, line);
+        parse_line(&parsed, line);
     *in_config = false;
-    if (!words.last)
+    if (!parsed.last)
         return NULL;
-    hide_password(words.last);
-    error = acl_error(words.last);
-    *in_config = (words.refused || error) && !passes_by(words.last);
-    if (error)
-        return xstrdup(error);
-    if (words.refused && !words.line)
-        return xasprintf("%s: %s", config, words.last);
-    if (words.refused) {
-        file = redis_conf_file_of(config, privileges, words.number, words.line);
-        return xasprintf("%s line %d: %s", file, words.number, words.last);
+
+    redact_password(parsed.last);
+    acl_error = extract_acl_error(parsed.last);
+    if (parsed.is_config_error || acl_error)
+        *in_config = !is_transient_error(parsed.last);
+    if (acl_error)
+        return xstrdup(acl_error);
+    if (parsed.is_config_error) {
+        if (!parsed.line)
+            return xasprintf("%s: %s", config, parsed.last);
+        file = redis_conf_file_of(config, privileges, parsed.line_number, parsed.line);
+        return xasprintf("%s line %d: %s", file, parsed.line_number, parsed.last);
     }
-    if (words.before && says_only_that_it_ends(words.last))
-        return xasprintf("%s; %s", words.before, words.last);
-    return xstrdup(words.last);
+    if (parsed.previous_warning && is_bare_exit_message(parsed.last))
+        return xasprintf("%s; %s", parsed.previous_warning, parsed.last);
+    return xstrdup(parsed.last);
 }

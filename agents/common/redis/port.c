@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The server's port, and TLS there. A server has one port for clients, replicas and agents alike.
- * Where redis.conf has no plain port, none is ever opened.
+ * The server uses one port for clients, replicas and the agents. If redis.conf disables non-TLS
+ * connections, the agent never enables them.
  */
-#include "common/redis/server.h"
+#include "common/redis/port.h"
 
 #include "common/process.h"
+#include "common/redis/server.h"
 #include "lib/redis/tls.h"
 
 static int plain_port(const struct redis_server *server)
@@ -13,7 +14,7 @@ static int plain_port(const struct redis_server *server)
     return redis_conf_number(server->conf, "port", 0, 65535, REDIS_PORT);
 }
 
-/* 0: none. */
+/* Returns 0 if redis.conf has no TLS port. */
 static int tls_port(const struct redis_server *server)
 {
     return redis_conf_number(server->conf, "tls-port", 0, 65535, 0);
@@ -25,20 +26,32 @@ int redis_port_of_start(const struct redis_server *server)
 
     if (server->params->port)
         return (int)server->params->port;
-    if (tls && (server->params->tls || !plain))
+    if (plain && !server->params->tls)
+        return plain;
+    if (tls)
         return tls;
-    return plain || !server->params->tls ? plain : REDIS_PORT;
+    if (plain)
+        return plain;
+    return server->params->tls ? REDIS_PORT : 0;
+}
+
+static bool will_use_tls(const struct redis_server *server)
+{
+    if (server->params->tls)
+        return true;
+    if (!tls_port(server))
+        return false;
+    return server->port == tls_port(server) || !plain_port(server);
 }
 
 void redis_port_find(struct redis_server *server)
 {
     const struct redis_params *params = server->params;
 
+    /* A running server keeps the port that was saved when it started. */
     if (!*server->local) {
         server->port = redis_port_of_start(server);
-        server->uses_tls =
-            params->tls ||
-            (tls_port(server) && (server->port == tls_port(server) || !plain_port(server)));
+        server->uses_tls = will_use_tls(server);
     }
     if (!server->uses_tls)
         return;
@@ -47,8 +60,8 @@ void redis_port_find(struct redis_server *server)
     redis_tls_use_copies(server);
 }
 
-/* The server itself says no more than that TLS could not be configured. */
-static enum ocf_exit validate_servers_files(const struct redis_server *server)
+/* Redis would only report that it failed to configure TLS, without naming the file. */
+static enum ocf_exit validate_server_certificates(const struct redis_server *server)
 {
     static const char *const keys[] = {"tls-cert-file", "tls-key-file", "tls-ca-cert-file"};
     const char *user = server_user(server->params->user, server->binary);
@@ -70,7 +83,7 @@ static enum ocf_exit validate_tls(const struct redis_server *server)
     const struct redis_params *params = server->params;
     struct redis_tls_files files;
     struct redis_tls *tls = NULL;
-    enum ocf_exit code = validate_servers_files(server);
+    enum ocf_exit code = validate_server_certificates(server);
     int rc;
 
     if (code)
@@ -86,7 +99,7 @@ static enum ocf_exit validate_tls(const struct redis_server *server)
     return code;
 }
 
-/* Replicas connect to this port, by TLS if `tls-replication` says so. */
+/* With `tls-replication yes`, replicas would attempt a TLS handshake on the non-TLS port. */
 static enum ocf_exit validate_plain_replication(const struct redis_server *server)
 {
     int tls = tls_port(server);
@@ -124,6 +137,7 @@ void redis_port_options(const struct redis_server *server, struct strlist *comma
         return;
     if (plain_port(server) == server->port)
         strlist_append(command, "--port", "0", NULL);
-    if (server->mode != REDIS_MODE_PLAIN) /* such a server follows whom its configuration names */
+    /* The server of a plain resource replicates as its own configuration specifies. */
+    if (server->mode != REDIS_MODE_PLAIN)
         strlist_append(command, "--tls-replication", "yes", NULL);
 }

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Writes, reads and asks for redis-watch's report to redis-ha. watch/report.c fills it in. As text
- * it has a line for each fact, enumerators as numbers:
+ * Formats, parses and requests the report that redis-watch provides. It is text with one line per
+ * item, in which enumerations are numbers:
  *
  *     redis-ha-report 1 RESOURCE NODE
- *     state STATE REASON 0 OFF PRIMARY HEIR SAW_END
+ *     state STATE REASON 0 DOWN_SINCE PRIMARY SUCCESSOR SAW_END
  *     node NAME PRESENCE STATUS SINCE UNTIL EPOCH OFFSET PRIORITY HANGS AWAITED - HOST PORT KEYS
- *          HANDS_ON DATASET_EPOCH DATASET_OFFSET IS_EXACT FILES_MISSING IS_BARRED
- *     promotion WHEN CAUSE OFF LOST FROM TO KEYS KEYS_BEFORE UNTIL LAST
- *     way NODE HOST PORT ERROR OPEN
+ *          IS_INTERIM DATASET_EPOCH DATASET_OFFSET IS_EXACT FILES_MISSING IS_BARRED
+ *     promotion WHEN CAUSE DOWNTIME LOST FROM TO KEYS KEYS_BEFORE UNTIL LAST
+ *     way NODE HOST PORT ERROR LAST_SUCCESS
  *     haproxy NAME
  *     ticks SINCE LATE
  *     certificate UNTIL FILE
  *     foreign ADDRESS
  *     end
  *
- * A name that is not known is `-`. The `0` and the `-` above are only there for redis-ha of older
- * builds. A newer build may add words to a line, and lines of other kinds: they are ignored. An
- * enumerator that is not known counts as 0, but without a known STATE there is no report.
+ * An unknown name is written as `-`. The literal `0` and `-` above are unused fields that release
+ * 1.0.0 expects. Unknown lines and extra fields are ignored, so that a later release can add them.
+ * An unknown enumeration value is read as 0, except that an unknown STATE invalidates the report.
  */
 #include "common/redis/report.h"
 
@@ -28,6 +28,9 @@
 #include <string.h>
 
 #define TEXT_VERSION 1
+
+/* This keyword introduces an endpoint probe. It is part of the wire format of release 1.0.0. */
+#define KEYWORD_ENDPOINT "way"
 
 const char *const report_status_names[] = {
     [PROTOCOL_STATUS_DOWN] = "down",       [PROTOCOL_STATUS_LOADING] = "loading",
@@ -51,7 +54,7 @@ bool report_is_handover(enum redis_cause cause)
            cause == REDIS_CAUSE_UNREACHABLE;
 }
 
-static const char *word(const char *name)
+static const char *name_or_dash(const char *name)
 {
     return *name ? name : "-";
 }
@@ -61,8 +64,8 @@ static void write_node(FILE *out, const struct report_node *node)
     fprintf(out, "node %s %d %d %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu32,
             node->name, node->presence, node->status, node->since_s, node->until_s, node->epoch,
             node->offset, node->priority);
-    fprintf(out, " %d %d - %s %d %" PRIu64 " %d", node->hangs, node->awaited, word(node->host),
-            node->port, node->keys, node->is_interim);
+    fprintf(out, " %d %d - %s %d %" PRIu64 " %d", node->hangs, node->awaited,
+            name_or_dash(node->host), node->port, node->keys, node->is_interim);
     fprintf(out, " %" PRIu64 " %" PRIu64 " %d %d %d\n", node->dataset.epoch, node->dataset.offset,
             node->dataset.is_exact, node->dataset.files_missing, node->dataset.is_barred);
 }
@@ -77,25 +80,26 @@ char *report_write(const struct report *report)
         abort();
     fprintf(out, "redis-ha-report %d %s %s\n", TEXT_VERSION, report->resource, report->node);
     fprintf(out, "state %d %d 0 %" PRIu64 " %s %s %d\n", report->state, report->reason,
-            report->down_since_s, word(report->primary), word(report->successor), report->saw_end);
+            report->down_since_s, name_or_dash(report->primary), name_or_dash(report->successor),
+            report->saw_end);
     for (size_t i = 0; i < report->node_count; i++)
         write_node(out, &report->nodes[i]);
     for (size_t i = 0; i < report->promotion_count; i++) {
         const struct report_promotion *promotion = &report->promotions[i];
 
         fprintf(out, "promotion %" PRIu64 " %d %" PRIu32 " %" PRId64 " %s %s", promotion->when_s,
-                promotion->cause, promotion->downtime_ms, promotion->lost, word(promotion->from),
-                promotion->to);
+                promotion->cause, promotion->downtime_ms, promotion->lost,
+                name_or_dash(promotion->from), promotion->to);
         fprintf(out, " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", promotion->keys,
                 promotion->keys_before, promotion->until_s, promotion->last_s);
     }
     for (size_t i = 0; i < report->endpoint_count; i++)
-        fprintf(out, "way %s %s %d %d %" PRIu64 "\n", report->endpoints[i].node,
+        fprintf(out, KEYWORD_ENDPOINT " %s %s %d %d %" PRIu64 "\n", report->endpoints[i].node,
                 report->endpoints[i].host, report->endpoints[i].port, report->endpoints[i].error,
                 report->endpoints[i].open_s);
     fprintf(out, "ticks %" PRIu64 " %" PRId64 "\n", report->ticks_since_s, report->late_ms);
     fprintf(out, "certificate %" PRIu64 " %s\nhaproxy %s\n", report->certificate_s,
-            word(report->certificate), word(report->haproxy));
+            name_or_dash(report->certificate), name_or_dash(report->haproxy));
     for (size_t i = 0; i < report->foreign_count; i++)
         fprintf(out, "foreign %s\n", report->foreign[i]);
     fputs("end", out);
@@ -110,12 +114,12 @@ static void clear_unknown(char *name)
         *name = '\0';
 }
 
-static int known(int value, size_t count)
+static int enum_or_zero(int value, size_t count)
 {
     return value >= 0 && value < (int)count ? value : 0;
 }
 
-/* Each returns false for a line that is not understood. */
+/* This function and the following ones return false if their line is malformed. */
 static bool read_state(const char *line, struct report *report)
 {
     int state, reason, saw_end = 0;
@@ -127,15 +131,15 @@ static bool read_state(const char *line, struct report *report)
     clear_unknown(report->successor);
     report->saw_end = saw_end;
     report->state = (enum report_state)state;
-    report->reason = (enum rank_reason)known(reason, RANK_REASON_FILES_MISSING + 1);
+    report->reason = (enum rank_reason)enum_or_zero(reason, RANK_REASON_FILES_MISSING + 1);
     return state >= 0 && state < REPORT_STATES;
 }
 
 static bool read_node(const char *line, struct report *report)
 {
     struct report_node *node = &report->nodes[report->node_count];
-    int presence, status, hangs, awaited, hands_on = 0, is_exact = 0, files_missing = 0,
-                                          is_barred = 0;
+    int presence, status, hangs, awaited;
+    int is_interim = 0, is_exact = 0, files_missing = 0, is_barred = 0;
 
     if (report->node_count == ARRAY_SIZE(report->nodes))
         return true;
@@ -144,15 +148,15 @@ static bool read_node(const char *line, struct report *report)
                " %d %d %*s %255s %d %" SCNu64 " %d %" SCNu64 " %" SCNu64 " %d %d %d",
                node->name, &presence, &status, &node->since_s, &node->until_s, &node->epoch,
                &node->offset, &node->priority, &hangs, &awaited, node->host, &node->port,
-               &node->keys, &hands_on, &node->dataset.epoch, &node->dataset.offset, &is_exact,
+               &node->keys, &is_interim, &node->dataset.epoch, &node->dataset.offset, &is_exact,
                &files_missing, &is_barred) < 12)
         return false;
     clear_unknown(node->host);
-    node->presence = (enum report_presence)known(presence, REPORT_PRESENCES);
-    node->status = (enum protocol_status)known(status, ARRAY_SIZE(report_status_names));
+    node->presence = (enum report_presence)enum_or_zero(presence, REPORT_PRESENCES);
+    node->status = (enum protocol_status)enum_or_zero(status, ARRAY_SIZE(report_status_names));
     node->hangs = hangs;
     node->awaited = awaited;
-    node->is_interim = hands_on;
+    node->is_interim = is_interim;
     node->dataset.is_exact = is_exact;
     node->dataset.files_missing = files_missing;
     node->dataset.is_barred = is_barred;
@@ -176,7 +180,7 @@ static bool read_promotion(const char *line, struct report *report)
                &promotion->until_s, &promotion->last_s) < 6)
         return false;
     clear_unknown(promotion->from);
-    promotion->cause = (enum redis_cause)known(cause, REDIS_CAUSE_LAST + 1);
+    promotion->cause = (enum redis_cause)enum_or_zero(cause, REDIS_CAUSE_LAST + 1);
     /* A redis-watch of 1.0.0 reports 0 whenever it knows of no loss. */
     if (promotion->lost == 0 && !report_is_handover(promotion->cause))
         promotion->lost = -1;
@@ -184,15 +188,15 @@ static bool read_promotion(const char *line, struct report *report)
     return true;
 }
 
-static bool read_way(const char *line, struct report *report)
+static bool read_endpoint(const char *line, struct report *report)
 {
-    struct report_endpoint_probe *way = &report->endpoints[report->endpoint_count];
+    struct report_endpoint_probe *probe = &report->endpoints[report->endpoint_count];
 
     if (report->endpoint_count == ARRAY_SIZE(report->endpoints))
         return true;
     report->endpoint_count++;
-    return sscanf(line, "way %63s %63s %d %d %" SCNu64, way->node, way->host, &way->port,
-                  &way->error, &way->open_s) == 5;
+    return sscanf(line, KEYWORD_ENDPOINT " %63s %63s %d %d %" SCNu64, probe->node, probe->host,
+                  &probe->port, &probe->error, &probe->open_s) == 5;
 }
 
 static void read_foreign(const char *line, struct report *report)
@@ -202,7 +206,7 @@ static void read_foreign(const char *line, struct report *report)
         report->foreign_count++;
 }
 
-static int read_head(const char *line, struct report *report)
+static int read_header(const char *line, struct report *report)
 {
     int version;
 
@@ -213,55 +217,69 @@ static int read_head(const char *line, struct report *report)
     return sscanf(line, "%*s %*s %63s %63s", report->resource, report->node) == 2 ? 0 : -EBADMSG;
 }
 
+static bool read_line(const char *line, struct report *report)
+{
+    if (str_starts(line, "state "))
+        return read_state(line, report);
+    if (str_starts(line, "node "))
+        return read_node(line, report);
+    if (str_starts(line, "promotion "))
+        return read_promotion(line, report);
+    if (str_starts(line, KEYWORD_ENDPOINT " "))
+        return read_endpoint(line, report);
+    if (str_starts(line, "certificate "))
+        return sscanf(line, "certificate %" SCNu64 " %255s", &report->certificate_s,
+                      report->certificate) >= 1;
+    if (str_starts(line, "ticks "))
+        return sscanf(line, "ticks %" SCNu64 " %" SCNd64, &report->ticks_since_s,
+                      &report->late_ms) == 2;
+    if (str_starts(line, "foreign "))
+        read_foreign(line, report);
+    else
+        (void)sscanf(line, "haproxy %63s", report->haproxy);
+    return true;
+}
+
 int report_read(const char *text, struct report *report)
 {
     cleanup_free char *copy = xstrdup(text);
-    char *rest = copy, *line = strsep(&rest, "\n");
-    bool good = true;
+    char *rest = copy, *line;
     int rc;
 
     *report = (struct report){0};
-    rc = read_head(line, report);
-    while (!rc && good && (line = strsep(&rest, "\n"))) {
+    rc = read_header(strsep(&rest, "\n"), report);
+    if (rc)
+        return rc;
+    while ((line = strsep(&rest, "\n"))) {
         if (str_eq(line, "end")) {
             clear_unknown(report->certificate);
             clear_unknown(report->haproxy);
             return 0;
         }
-        if (str_starts(line, "state "))
-            good = read_state(line, report);
-        else if (str_starts(line, "node "))
-            good = read_node(line, report);
-        else if (str_starts(line, "promotion "))
-            good = read_promotion(line, report);
-        else if (str_starts(line, "way "))
-            good = read_way(line, report);
-        else if (str_starts(line, "certificate "))
-            good = sscanf(line, "certificate %" SCNu64 " %255s", &report->certificate_s,
-                          report->certificate) >= 1;
-        else if (str_starts(line, "foreign "))
-            read_foreign(line, report);
-        else if (str_starts(line, "ticks "))
-            good = sscanf(line, "ticks %" SCNu64 " %" SCNd64, &report->ticks_since_s,
-                          &report->late_ms) == 2;
-        else
-            (void)sscanf(line, "haproxy %63s", report->haproxy);
+        if (!read_line(line, report))
+            return -EBADMSG;
     }
-    return rc ? rc : -EBADMSG;
+    return -EBADMSG;
 }
 
-/* The watch tells it up to the end of the connection. */
-int report_query(const char *resource, const char *question, struct deadline deadline,
+int report_query(const char *resource, const char *request, struct deadline deadline,
                  struct report *report)
 {
     cleanup_free char *path = xasprintf(RHA_RUN_DIR "/" REPORT_DIRECTORY "/%s.sock", resource);
-    cleanup_free char *line = xasprintf("%s\n", question), *text = NULL;
+    cleanup_free char *line = xasprintf("%s\n", request), *text = NULL;
     cleanup_close int fd = fd_unix_connect(path);
-    int rc = fd < 0 ? fd : fd_request(fd, line, REPORT_TEXT_MAX, deadline, &text);
-    struct report newer;
+    struct report received;
+    int rc;
 
-    rc = rc ? rc : report_read(text, &newer);
-    if (!rc)
-        *report = newer;
-    return rc;
+    if (fd < 0)
+        return fd;
+    /* redis-watch closes the connection after the report. */
+    rc = fd_request(fd, line, REPORT_TEXT_MAX, deadline, &text);
+    if (rc)
+        return rc;
+    rc = report_read(text, &received);
+    if (rc)
+        return rc;
+    *report = received;
+    return 0;
 }

@@ -1,34 +1,37 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What a redis-watch knows of all servers of its resource, as it tells redis-ha: one text for every
- * verb. Times are those of the day, in seconds; 0: not known. Pure, but for report_query().
+ * The report in which a redis-watch describes all servers of its resource to redis-ha. Every verb
+ * uses the same report. Times are in seconds since the Unix epoch, and 0 means unknown. Only
+ * report_query() does I/O.
  */
 #ifndef RHA_COMMON_REDIS_REPORT_H
 #define RHA_COMMON_REDIS_REPORT_H
 
+#include "common/redis/dataset.h"
+#include "common/redis/selfcheck.h"
 #include "lib/base/clock.h"
 #include "lib/base/strlist.h"
 #include "lib/loop/loop.h"
 #include "protocol/protocol.h"
 
-/* In the run folder; it has RESOURCE.sock, for root and haclient. */
+/* This subdirectory of the run directory has RESOURCE.sock, which root and haclient may use. */
 #define REPORT_DIRECTORY  "status"
 #define REPORT_NAME_SIZE  64
 #define REPORT_HOST_SIZE  256
-#define REPORT_TEXT_MAX   16384 /* bytes */
+#define REPORT_TEXT_MAX   16384 /* Bytes. */
 #define REPORT_PROBES_MAX 48
 
 enum report_state {
-    REPORT_HAS_PRIMARY, /* by `primary`, though it may take no writes now */
-    REPORT_ELECTING,    /* somebody is about to lead */
-    REPORT_BLOCKED, /* nobody will lead before the nodes that are `awaited` come, or are given up */
-    REPORT_NO_QUORUM, /* the node that was asked has no quorum: it knows nothing of the others */
+    REPORT_HAS_PRIMARY, /* There is a primary, although it may not accept writes at the moment. */
+    REPORT_ELECTING,    /* An election is in progress. */
+    REPORT_BLOCKED,     /* There is no election until the awaited nodes return or are given up. */
+    REPORT_NO_QUORUM,   /* The reporting node has no quorum, and knows nothing about the others. */
     REPORT_STATES
 };
 
 enum report_presence {
-    REPORT_OFFLINE, /* corosync does not see the node */
-    REPORT_SILENT,  /* the node is there, and its redis-watch tells nothing */
+    REPORT_OFFLINE, /* The node is not a member of the corosync ring. */
+    REPORT_SILENT,  /* The node is online, but its redis-watch sends no state messages. */
     REPORT_PRESENT,
     REPORT_PRESENCES
 };
@@ -42,144 +45,104 @@ struct report_dataset {
     bool files_missing;
 };
 
+/* Apart from `name` and `presence`, the fields have the last values that the node has sent. */
 struct report_node {
-    char name[REPORT_NAME_SIZE]; /* its number, if it was taken out of the cluster */
+    char name[REPORT_NAME_SIZE]; /* The node ID if the node was removed from the cluster. */
     enum report_presence presence;
-    enum protocol_status status; /* as it was last heard of, and so is all below */
-    uint64_t since_s;            /* of REPORT_OFFLINE: when the node went */
-    uint64_t until_s; /* its data have every write until then; 0 also: it leads or follows */
+    enum protocol_status status;
+    uint64_t since_s; /* With REPORT_OFFLINE, the time at which the node left. */
+    /* Its data has every write up to this time. This is 0 for a primary or a linked replica. */
+    uint64_t until_s;
     uint64_t epoch, offset;
-    uint32_t priority;           /* lower leads, 0 never */
-    char host[REPORT_HOST_SIZE]; /* of its server; "": not known */
+    uint32_t priority;           /* Lower values are preferred, and 0 is never promoted. */
+    char host[REPORT_HOST_SIZE]; /* The server's address, or empty if unknown. */
     int port;
-    bool hangs;      /* its server gives its own watch no answer */
-    bool awaited;    /* what it has would be lost if another led */
-    uint64_t keys;   /* 0 also: not known */
-    bool is_interim; /* it is the primary only until another has its data, and takes no writes */
+    bool hangs;      /* The server does not respond to its own redis-watch. */
+    bool awaited;    /* Promoting another server would lose data that this one has. */
+    uint64_t keys;   /* 0 if the server is empty or the number is unknown. */
+    bool is_interim; /* The server is a read-only primary until another has its data. */
     struct report_dataset dataset; /* Valid if report_has_dataset(). */
 };
 
 struct report_promotion {
     uint64_t when_s;
-    char to[REPORT_NAME_SIZE], from[REPORT_NAME_SIZE]; /* from "": nobody had led before */
+    char to[REPORT_NAME_SIZE];
+    char from[REPORT_NAME_SIZE]; /* Empty if there was no previous primary. */
     enum redis_cause cause;
-    uint32_t downtime_ms;       /* how long nobody took writes; 0: not known */
-    int64_t lost;               /* bytes of writes that the new primary lacks; -1: not known */
-    uint64_t keys, keys_before; /* at its beginning; of the last primary at its end */
-    uint64_t until_s, last_s;   /* its data have all writes until then; the last one came then */
+    uint32_t downtime_ms; /* Write downtime, or 0 if unknown. */
+    int64_t lost;         /* Bytes of writes that the new primary lacks, or -1 if unknown. */
+    uint64_t keys;        /* Keys on the new primary when it was promoted. */
+    uint64_t keys_before; /* Keys on the previous primary when it was last seen. */
+    uint64_t until_s;     /* The new primary has every write up to this time. */
+    uint64_t last_s;      /* The time of the last write to the previous primary. */
 };
 
-/* What came of it when a node last tried a floating address as clients do. */
+/* The result of a node's last attempt to connect to a virtual IP the way clients do. */
 struct report_endpoint_probe {
     char node[REPORT_NAME_SIZE], host[REPORT_NAME_SIZE];
     int port;
-    int error;       /* as errno has it; 0: a Redis answered */
-    uint64_t open_s; /* when one last did, asked from there; 0: never */
+    int error;       /* An errno value, or 0 if a Redis server responded. */
+    uint64_t open_s; /* The last successful probe from that node, or 0 if there was none. */
 };
 
 #define REPORT_FOREIGN_MAX 16
 
 struct report {
-    char resource[REPORT_NAME_SIZE], node[REPORT_NAME_SIZE]; /* `node` was asked */
+    char resource[REPORT_NAME_SIZE];
+    char node[REPORT_NAME_SIZE]; /* The node that produced the report. */
     enum report_state state;
-    enum rank_reason reason; /* of REPORT_BLOCKED */
-    uint64_t
-        down_since_s; /* since when nobody takes writes; 0: somebody does, or nobody ever did */
-    bool saw_end;     /* of writes: the watch did. Else they may have gone on after `off_s` */
-    char primary[REPORT_NAME_SIZE]; /* "": nobody leads */
-    char
-        successor[REPORT_NAME_SIZE]; /* of those that are here, who has the most data; "": nobody */
-    size_t node_count;               /* those that run Redis or did; the others only vote */
+    enum rank_reason reason; /* Valid with REPORT_BLOCKED. */
+    /* The start of the write downtime. This is 0 if writes are accepted, or never have been. */
+    uint64_t down_since_s;
+    /* True if redis-watch saw writes stop. Otherwise they may have continued after that time. */
+    bool saw_end;
+    char primary[REPORT_NAME_SIZE];   /* Empty if there is no primary. */
+    char successor[REPORT_NAME_SIZE]; /* The most up-to-date server that is present, or empty. */
+    /* The nodes that run Redis or have done so. Nodes that only vote are not listed. */
+    size_t node_count;
     struct report_node nodes[REDIS_NODES_MAX];
-    size_t promotion_count; /* the latest at the end */
+    /* The most recent promotion comes last. */
+    size_t promotion_count;
     struct report_promotion promotions[PROTOCOL_TIMELINES];
     size_t endpoint_count;
     struct report_endpoint_probe endpoints[REPORT_PROBES_MAX];
-    char haproxy[REPORT_NAME_SIZE]; /* the resource that leads to this one alone; "": not known */
-    uint64_t certificate_s;         /* when that of this node's server ends; 0: it has none */
-    char certificate[256];          /* its file */
-    uint64_t ticks_since_s;         /* since when corosync's ring was seen to turn; 0: never */
-    int64_t late_ms;                /* the longest that it took, while no node came or went */
+    /* The HAProxy resource that routes only to this Redis resource, or empty if unknown. */
+    char haproxy[REPORT_NAME_SIZE];
+    uint64_t certificate_s; /* Expiry of the local server's certificate, or 0 if it has none. */
+    char certificate[256];  /* The path of that certificate. */
+    uint64_t ticks_since_s; /* Start of the measurement of corosync's latency, or 0 if none. */
+    int64_t late_ms;        /* The highest latency measured outside of membership changes. */
     /* These addresses are colocated with the primary, but are not configured for Redis. */
     size_t foreign_count;
     char foreign[REPORT_FOREIGN_MAX][REPORT_NAME_SIZE];
 };
 
-/* Caller frees. */
+/* Formats a report as text. The caller frees the result. */
 char *report_write(const struct report *report);
-/* 0; -EPROTONOSUPPORT: another version's; -EBADMSG. */
+
+/* Parses a report. Returns 0, -EPROTONOSUPPORT for another version of the format, or -EBADMSG. */
 int report_read(const char *text, struct report *report);
 
-/* Of this node's redis-watch. As report_read(); -ETIMEDOUT; -ENOENT or -ECONNREFUSED: none runs.
- * Then *report stays as it was. REPORT_PROBE: once every node has tried the clients' way anew,
- * within REPORT_PROBE_MS at most. */
-int report_query(const char *resource, const char *question, struct deadline deadline,
-                 struct report *report);
-#define REPORT_NOW      "report"
+/* This request returns the current report immediately. */
+#define REPORT_NOW "report"
+/* This request first lets every node probe the client endpoints, for at most REPORT_PROBE_MS. */
 #define REPORT_PROBE    "try"
 #define REPORT_PROBE_MS 2000
 
-/* NULL: there is no such node. */
+/*
+ * Sends one of these requests to the local redis-watch. Returns 0, an error of report_read(),
+ * -ETIMEDOUT, or -ENOENT or -ECONNREFUSED if it is not running. On failure *report is unchanged.
+ */
+int report_query(const char *resource, const char *request, struct deadline deadline,
+                 struct report *report);
+
+/* Returns the node with that name, or NULL if there is none. */
 const struct report_node *report_find(const struct report *report, const char *name);
 
 /* Returns true if the previous primary paused writes and handed all of them over. */
 bool report_is_handover(enum redis_cause cause);
 
-/* ---- dataset.c: compares the data of servers, for a promotion that the operator forces ---- */
-
-/* Returns true if the node's server responds and has finished loading, so its dataset is known. */
-bool report_has_dataset(const struct report_node *node);
-
-/*
- * Returns true if `a` is a better candidate for a forced promotion than `b`. Both must have a
- * dataset. A server with keys always beats an empty one. After that the replication position
- * decides where both have one, then the number of keys, then the role and `replica-priority`.
- */
-bool report_has_more_data(const struct report_node *a, const struct report_node *b);
-
-/*
- * Returns the node to suggest for a forced promotion: of those that can be promoted, the one with
- * the most data. Returns NULL if there is none, or while a server that may have more is loading.
- */
-const struct report_node *report_find_most_data(const struct report *report);
-
-/*
- * Returns true unless it is certain that `target` has all the data of `node`, including any data in
- * files that are missing there. `target` is another node, and must have a dataset.
- */
-bool report_may_lose_data(const struct report_node *node, const struct report_node *target);
-
-/* The words of the attribute <redis>-status. */
+/* The values of the node attribute <redis>-status, indexed by enum protocol_status. */
 extern const char *const report_status_names[];
-
-/* ---- selfcheck.c ---- */
-
-/*
- * What only a node itself can see, for `redis-ha check`, which asks on one node for all of them.
- * The question goes to the companions' group (common/announcement.h). Each redis-watch of the
- * resource answers there, with what the program redis-selfcheck prints on its node:
- *
- *     redis-ha-checked 1 RESOURCE NODE
- *     NAME=VALUE
- *
- * A later version may add names; those that are not known are ignored.
- */
-#define SELFCHECK_MS        4000 /* for a node to find all out */
-#define SELFCHECK_NODE_SIZE 64
-#define SELFCHECK_QUESTION  SELFCHECK_WORD " 1 %s\n" /* RESOURCE */
-#define SELFCHECK_WORD      "redis-ha-check"
-
-/* Whether a message is the question "WORD 1 RESOURCE". A later version may add words. */
-bool request_matches(const char *text, const char *word, const char *resource);
-
-/* Takes the answer on the loop. `data` is the worker's. */
-typedef void selfcheck_fn(void *data, const char *answer);
-/* Runs the program on the worker. What it has found out by then is the answer. The names live until
- * then. 0 or -errno of worker_start(). */
-int selfcheck_start(struct worker *worker, const char *resource, const char *node,
-                    selfcheck_fn *fn);
-/* Takes bytes from anybody. False: they are no answer for that resource. */
-bool selfcheck_read(const void *bytes, size_t length, const char *resource,
-                    char node[SELFCHECK_NODE_SIZE], struct strlist *facts);
 
 #endif

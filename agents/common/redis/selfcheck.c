@@ -1,49 +1,52 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * How `redis-ha check` asks a node: by redis-selfcheck there. That is a program of its own, since
- * much of what it asks may hang: it is killed then, and has told the rest.
+ * The checks run in a separate program because many of them can hang. In that case the program is
+ * killed, and its output up to that point is used.
  */
-#include "common/redis/report.h"
+#include "common/redis/selfcheck.h"
 
 #include "lib/base/util.h"
 #include "lib/process/run.h"
 #include <errno.h>
 #include <string.h>
 
-#define HEAD      "redis-ha-checked 1 "
-#define REASON    "ocf-exit-reason:" /* how an agent's functions tell why a start would fail */
-#define FACTS_MAX 7000               /* bytes: a message has 8192 */
+#define REPLY_HEADER "redis-ha-checked 1 "
+/* The agent's validation functions print why a start would fail with this prefix. */
+#define EXIT_REASON "ocf-exit-reason:"
+#define FACTS_MAX   7000 /* A CPG message is limited to 8192 bytes. */
 
-bool request_matches(const char *text, const char *word, const char *resource)
+bool request_matches(const char *text, const char *command, const char *resource)
 {
-    char said[32], of[256];
+    char actual_command[32], actual_resource[256];
 
-    return sscanf(text, "%31s 1 %255s", said, of) == 2 && str_eq(said, word) &&
-           str_eq(of, resource);
+    if (sscanf(text, "%31s 1 %255s", actual_command, actual_resource) != 2)
+        return false;
+    return str_eq(actual_command, command) && str_eq(actual_resource, resource);
 }
 
+/* The worker passes only its owner's data to the callbacks. A process runs one check at a time. */
 static struct {
     const char *resource, *node;
-    char *answer;
+    char *reply;
     selfcheck_fn *fn;
 } job;
 
-/* On the worker's thread. */
+/* This runs on the worker thread. */
 static int job_run(void *data)
 {
     const char *const argv[] = {RHA_LIBEXEC_DIR "/redis-selfcheck", job.resource, job.node, NULL};
     cleanup_run struct run_result result = {0};
 
     (void)run_program(argv, deadline_in(SELFCHECK_MS), &result);
-    job.answer = xasprintf(HEAD "%s %s\n%.*s", job.resource, job.node, FACTS_MAX,
-                           result.output ? result.output : "");
+    job.reply = xasprintf(REPLY_HEADER "%s %s\n%.*s", job.resource, job.node, FACTS_MAX,
+                          result.output ? result.output : "");
     return 0;
 }
 
 static void job_done(void *data, int rc)
 {
-    job.fn(data, job.answer);
-    free(job.answer);
+    job.fn(data, job.reply);
+    free(job.reply);
 }
 
 int selfcheck_start(struct worker *worker, const char *resource, const char *node, selfcheck_fn *fn)
@@ -60,15 +63,15 @@ bool selfcheck_read(const void *bytes, size_t length, const char *resource,
                     char node[SELFCHECK_NODE_SIZE], struct strlist *facts)
 {
     cleanup_free char *text = strndup(bytes, length);
-    cleanup_free char *head = xasprintf(HEAD "%s ", resource);
+    cleanup_free char *header = xasprintf(REPLY_HEADER "%s ", resource);
     char *rest = text, *line = strsep(&rest, "\n");
 
-    if (!str_starts(line, head) || sscanf(line + strlen(head), "%63s", node) != 1)
+    if (!str_starts(line, header) || sscanf(line + strlen(header), "%63s", node) != 1)
         return false;
     while ((line = strsep(&rest, "\n"))) {
         str_one_line(line);
-        if (str_starts(line, REASON))
-            strlist_assign(facts, xasprintf("start=%s", line + strlen(REASON)));
+        if (str_starts(line, EXIT_REASON))
+            strlist_assign(facts, xasprintf("start=%s", line + strlen(EXIT_REASON)));
         else if (strchr(line, '='))
             strlist_assign(facts, xstrdup(line));
     }

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Puts together parameters, redis.conf and the agent's notes, and checks them. Has the usual places
- * of redis.conf, and what validate-all and a start refuse: user, dir, bind, protected-mode, too
- * many servers. port.c checks the port and TLS.
+ * Combines the parameters, redis.conf and the state files, and validates the result for `start` and
+ * `validate-all`. The port and the TLS settings are validated in port.c.
  */
 #include "common/redis/server.h"
 
@@ -18,10 +17,10 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
-#define LOOPBACK  "127.0.0.1"
-#define LOOPBACK6 "::1"
-#define FIND_MS   500 /* for an answer at each place */
-#define FILES_MAX 10000
+#define LOOPBACK   "127.0.0.1"
+#define LOOPBACK6  "::1"
+#define CONNECT_MS 500 /* The timeout for each listening socket that is tried. */
+#define FILES_MAX  10000
 
 static const char *const redis_configs[] = {
     "/etc/redis/redis.conf",
@@ -68,8 +67,10 @@ static enum redis_mode find_mode(const struct ocf_context *context)
     return context->is_promotable || context->is_clone ? REDIS_MODE_PROMOTABLE : REDIS_MODE_PLAIN;
 }
 
-/* The address by which this node itself connects: loopback where the server listens there, since
- * protected mode lets in nobody else. */
+/*
+ * Returns the address for local connections. Loopback is preferred if the server listens there,
+ * because protected mode rejects all other clients.
+ */
 static const char *local_host(const struct redis_server *server)
 {
     const char *first = NULL;
@@ -83,7 +84,10 @@ static const char *local_host(const struct redis_server *server)
     if (redis_conf_bind(server->conf, LOOPBACK6) == REDIS_BIND_COVERED)
         return LOOPBACK6;
     first = redis_conf_argument(server->conf, "bind", 0);
-    return first ? first + (first[0] == '-') : LOOPBACK;
+    if (!first)
+        return LOOPBACK;
+    /* In a `bind` directive, a leading dash marks an address as optional. */
+    return first[0] == '-' ? first + 1 : first;
 }
 
 static void find_socket(struct redis_server *server)
@@ -134,7 +138,7 @@ void redis_server_open(struct redis_server *server, const struct ocf_context *co
     redis_load_endpoint(server);
     redis_port_find(server);
     find_socket(server);
-    redis_user_settings(server);
+    redis_load_user_settings(server);
     fill_endpoint(server);
 }
 
@@ -147,35 +151,44 @@ void redis_server_close(struct redis_server *server)
     free(server->auth_problem);
 }
 
-static bool is_same_auth(const struct redis_server *a, const struct redis_server *b)
+static bool has_same_credentials(const struct redis_server *a, const struct redis_server *b)
 {
-    const struct redis_tls_files *one = &a->tls_files, *other = &b->tls_files;
+    const char *const pairs[][2] = {
+        {a->credentials.username, b->credentials.username},
+        {a->credentials.password, b->credentials.password},
+        {a->tls_files.ca_file, b->tls_files.ca_file},
+        {a->tls_files.ca_dir, b->tls_files.ca_dir},
+        {a->tls_files.cert_file, b->tls_files.cert_file},
+        {a->tls_files.key_file, b->tls_files.key_file},
+        {a->tls_files.key_password, b->tls_files.key_password},
+    };
 
-    return str_eq(a->credentials.password, b->credentials.password) &&
-           str_eq(a->credentials.username, b->credentials.username) &&
-           str_eq(one->ca_file, other->ca_file) && str_eq(one->ca_dir, other->ca_dir) &&
-           str_eq(one->cert_file, other->cert_file) && str_eq(one->key_file, other->key_file) &&
-           str_eq(one->key_password, other->key_password);
+    for (size_t i = 0; i < ARRAY_SIZE(pairs); i++) {
+        if (!str_eq(pairs[i][0], pairs[i][1]))
+            return false;
+    }
+    return true;
 }
 
-/* In its place: some of its strings and pointers lead into the struct itself. The server has the
- * settings of its start until it ends. */
 bool redis_server_reload(struct redis_server *server)
 {
-    struct redis_server former = *server;
-    bool is_same;
+    struct redis_server previous = *server;
+    bool has_changed;
 
-    redis_server_open(server, former.context, former.params);
-    server->priority = former.priority;
-    server->min_replicas = former.min_replicas;
-    if (server->conf_error || server->auth_error || !str_eq(server->config, former.config)) {
+    /* The struct is reopened in place because it contains pointers into itself. */
+    redis_server_open(server, previous.context, previous.params);
+
+    /* The running server keeps the values that it was started with. */
+    server->priority = previous.priority;
+    server->min_replicas = previous.min_replicas;
+    if (server->conf_error || server->auth_error || !str_eq(server->config, previous.config)) {
         redis_server_close(server);
-        *server = former;
+        *server = previous;
         return false;
     }
-    is_same = is_same_auth(server, &former);
-    redis_server_close(&former);
-    return !is_same;
+    has_changed = !has_same_credentials(server, &previous);
+    redis_server_close(&previous);
+    return has_changed;
 }
 
 int redis_server_locate(struct redis_server *server, char **problem)
@@ -184,7 +197,7 @@ int redis_server_locate(struct redis_server *server, char **problem)
     int rc = node_address(context, server->params->address, server->address,
                           sizeof(server->address), problem);
 
-    /* On a remote node a server without replicas does with loopback. */
+    /* A remote node has no corosync, but loopback is enough for a server without replicas. */
     if (rc == -ENOTCONN && server->mode != REDIS_MODE_PROMOTABLE) {
         free(steal_pointer(problem));
         rc = 0;
@@ -193,35 +206,36 @@ int redis_server_locate(struct redis_server *server, char **problem)
     return rc;
 }
 
-/* The kernel knows where the process listens. */
-bool redis_server_find(struct redis_server *server, const struct proc_id *id)
+bool redis_server_find_listener(struct redis_server *server, const struct proc_id *id)
 {
     cleanup_listeners struct listeners all = {0};
     int rc = listeners_read(&all);
 
     for (size_t i = 0; i < all.count && !server->has_moved; i++) {
-        struct listener *one = &all.listener[i];
+        struct listener *listener = &all.listener[i];
         cleanup_redis_client struct redis_client *client = NULL;
         cleanup_free char *problem = NULL;
 
-        if (listeners_check(&(struct listeners){.count = 1, .listener = one}, id->pid))
+        if (listeners_check(&(struct listeners){.count = 1, .listener = listener}, id->pid))
             continue;
-        server->port = one->port;
-        snprintf(server->local, sizeof(server->local), "%s", one->address);
+        server->port = listener->port;
+        snprintf(server->local, sizeof(server->local), "%s", listener->address);
         fill_endpoint(server);
-        rc = redis_client_open(&server->endpoint, deadline_in(FIND_MS), &client, &problem);
+        rc = redis_client_open(&server->endpoint, deadline_in(CONNECT_MS), &client, &problem);
         server->has_moved = rc == 0 || redis_client_was_refused(rc);
     }
     return server->has_moved;
 }
 
-/* A script becomes another program, which nothing ties to `binary` any more. */
+/* A wrapper script executes another program, whose process could not be matched to `binary`. */
 static bool is_script(const char *path)
 {
     cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC);
     char start[2];
 
-    return fd >= 0 && read(fd, start, 2) == 2 && start[0] == '#' && start[1] == '!';
+    if (fd < 0 || read(fd, start, sizeof(start)) != sizeof(start))
+        return false;
+    return memcmp(start, "#!", sizeof(start)) == 0;
 }
 
 static enum ocf_exit validate_binary(const struct redis_server *server)
@@ -237,17 +251,26 @@ static enum ocf_exit validate_binary(const struct redis_server *server)
     return OCF_SUCCESS;
 }
 
-/* Redis would wait for ever for somebody at the other end of a FIFO, or for what a terminal says.
- * What is in /dev is ours here, and the server's own there. */
-static bool may_wait(const char *path)
+/*
+ * Returns true if `path` is a FIFO or a character device other than the null device. Redis could
+ * block on such a file forever. Paths in /dev are not checked, because names such as /dev/stdout
+ * refer to different files in the agent and in the server.
+ */
+static bool may_block(const char *path)
 {
     struct stat st;
 
-    return path && !str_starts(path, "/dev/") && stat(path, &st) == 0 &&
-           (S_ISFIFO(st.st_mode) || (S_ISCHR(st.st_mode) && st.st_rdev != makedev(1, 3)));
+    if (!path || str_starts(path, "/dev/"))
+        return false;
+    if (stat(path, &st) < 0)
+        return false;
+    if (S_ISCHR(st.st_mode))
+        return st.st_rdev != makedev(1, 3);
+    return S_ISFIFO(st.st_mode);
 }
 
-/* Of the files that the server opens; NULL: none is like that. Caller frees. */
+/* Returns a file that the server would open and may block on, or NULL. The caller frees the path.
+ */
 static char *find_fifo(const struct redis_server *server)
 {
     static const char *const keys[] = {"logfile", "pidfile", "dbfilename", "appendfilename"};
@@ -255,33 +278,43 @@ static char *find_fifo(const struct redis_server *server)
     const char *name = redis_conf_value(server->conf, "appenddirname");
     cleanup_free char *directory =
         xasprintf("%s/%s", redis_conf_data_dir(server->conf), name ? name : "appendonlydir");
-    cleanup_free char *path = NULL;
-    const struct dirent *entry;
     cleanup_closedir DIR *files = opendir(directory);
+    const struct dirent *entry;
 
-    for (size_t i = 0; i < ARRAY_SIZE(keys) && !may_wait(path); i++) {
-        free(path);
-        path = redis_conf_path(server->conf, keys[i]);
+    for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+        cleanup_free char *path = redis_conf_path(server->conf, keys[i]);
+
+        if (may_block(path))
+            return steal_pointer(&path);
     }
-    for (int i = 0; files && i < FILES_MAX && !may_wait(path) && (entry = readdir(files)); i++) {
-        free(path);
-        path = xasprintf("%s/%s", directory, entry->d_name);
+    if (!files)
+        return NULL;
+    for (int i = 0; i < FILES_MAX && (entry = readdir(files)); i++) {
+        cleanup_free char *path = xasprintf("%s/%s", directory, entry->d_name);
+
+        if (may_block(path))
+            return steal_pointer(&path);
     }
-    return may_wait(path) ? steal_pointer(&path) : NULL;
+    return NULL;
+}
+
+static bool needs_data_dir(const struct redis_server *server)
+{
+    /* A replica stores the RDB file of a full sync there, even without persistence. */
+    if (server->mode == REDIS_MODE_PROMOTABLE)
+        return true;
+    return redis_conf_value(server->conf, "dir") || redis_conf_is_persistent(server->conf);
 }
 
 static enum ocf_exit validate_paths(const struct redis_server *server, const char *user)
 {
     cleanup_free char *fifo = find_fifo(server);
     const char *dir = redis_conf_data_dir(server->conf);
-    bool is_needed = redis_conf_value(server->conf, "dir") ||
-                     redis_conf_is_persistent(server->conf) ||
-                     server->mode == REDIS_MODE_PROMOTABLE; /* a replica receives a file there */
 
     if (fifo)
         return ocf_fail(OCF_ERR_ARGS, "config: \"%s\" is a FIFO or a terminal; expected a file",
                         fifo);
-    if (is_needed && server_user_access(user, dir, W_OK | X_OK) == -EACCES)
+    if (needs_data_dir(server) && server_user_access(user, dir, W_OK | X_OK) == -EACCES)
         return ocf_fail(OCF_ERR_ARGS,
                         "config: dir: user %s cannot write to \"%s\"; expected a data "
                         "directory that belongs to that user",
@@ -312,10 +345,12 @@ static enum ocf_exit validate_files(const struct redis_server *server)
 {
     enum ocf_exit rc = validate_binary(server);
 
-    if (!rc)
-        rc = server_check_user(server_user(server->params->user, server->binary));
-    if (!rc)
-        rc = validate_config(server);
+    if (rc)
+        return rc;
+    rc = server_check_user(server_user(server->params->user, server->binary));
+    if (rc)
+        return rc;
+    rc = validate_config(server);
     if (rc)
         return rc;
     if (server->auth_problem)
@@ -323,9 +358,11 @@ static enum ocf_exit validate_files(const struct redis_server *server)
     return OCF_SUCCESS;
 }
 
-/* Redis lets in nobody from elsewhere while its default user needs no password, whoever else has
- * one. */
-static enum ocf_exit validate_protection(const struct redis_server *server)
+/*
+ * In protected mode, Redis rejects remote connections as long as the default user has no password,
+ * even if other users have one.
+ */
+static enum ocf_exit validate_protected_mode(const struct redis_server *server)
 {
     const char *aclfile = redis_conf_value(server->conf, "aclfile");
 
@@ -363,9 +400,11 @@ static enum ocf_exit validate_bind(const struct redis_server *server)
     return OCF_SUCCESS;
 }
 
-/* What runs elsewhere goes on, so this one server is refused. A node that only votes costs nothing.
+/*
+ * Rejects a server beyond the number that the protocol supports, which leaves the running ones
+ * undisturbed. Nodes that only provide a quorum vote do not count.
  */
-static enum ocf_exit validate_count(const struct redis_server *server)
+static enum ocf_exit validate_server_count(const struct redis_server *server)
 {
     const struct ocf_context *context = server->context;
     cleanup_free char *status = xasprintf("%s-status", context->instance);
@@ -394,17 +433,21 @@ static enum ocf_exit validate_for_replicas(const struct redis_server *server)
                         "port: 0 in %s; expected a TCP port, which replication requires",
                         server->config);
     rc = validate_bind(server);
-    if (!rc)
-        rc = validate_protection(server);
-    return rc ? rc : validate_count(server);
+    if (rc)
+        return rc;
+    rc = validate_protected_mode(server);
+    if (rc)
+        return rc;
+    return validate_server_count(server);
 }
 
 enum ocf_exit redis_server_validate(const struct redis_server *server)
 {
     enum ocf_exit rc = validate_files(server);
 
-    if (!rc)
-        rc = redis_port_validate(server);
+    if (rc)
+        return rc;
+    rc = redis_port_validate(server);
     if (rc)
         return rc;
     if (server->mode != REDIS_MODE_PLAIN &&

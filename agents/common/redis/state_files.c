@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Writes and reads the agent's notes, one after another as common/redis/state_files.h lists them.
- * Decides how many crashes are too many, and what the user's replica-priority and
- * min-replicas-to-write are.
+ * Reads and writes the state files that are listed in state_files.h.
  */
 #include "common/redis/state_files.h"
 
@@ -10,16 +8,18 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define PRIORITY_DEFAULT 100
-#define CRASHES_WINDOW_S 600
-#define CRASHES_MANY     3
-#define CRASHES_TEXT     100 /* bytes of those before */
+#define PRIORITY_DEFAULT  100
+#define CRASHES_WINDOW_S  600
+#define CRASH_LOOP_COUNT  3
+#define CRASH_HISTORY_MAX 100 /* Bytes of earlier entries that are kept. */
 
-bool redis_flag_is_set(const struct redis_server *server, const char *note)
+#define NO_PROCESS "\n"
+
+bool redis_flag_is_set(const struct redis_server *server, const char *flag)
 {
-    cleanup_free char *text = state_file_read(server->context->run_dir, note);
+    cleanup_free char *text = state_file_read(server->context->run_dir, flag);
 
-    return text;
+    return text != NULL;
 }
 
 void redis_load_endpoint(struct redis_server *server)
@@ -30,110 +30,133 @@ void redis_load_endpoint(struct redis_server *server)
         (void)sscanf(text, "%255s %d %255s", server->address, &server->port, server->local);
     if (!server_has_record(server->context))
         server->local[0] = '\0';
-    server->uses_tls = redis_flag_is_set(server, "tls");
+    server->uses_tls = redis_flag_is_set(server, REDIS_FLAG_TLS);
 }
 
-/* By this it is known from one that is started later. "\n": none runs. Caller frees. */
-static char *process_text(const struct redis_server *server)
+/*
+ * Returns a line that distinguishes the running server from any later process, or NO_PROCESS. The
+ * caller frees it.
+ */
+static char *format_process(const struct redis_server *server)
 {
     struct proc_id id;
 
-    return server_recorded(server->context, &id) == PROC_ALIVE
-               ? xasprintf("%d %" PRIu64 "\n", (int)id.pid, id.start_ticks)
-               : xstrdup("\n");
+    if (server_recorded(server->context, &id) != PROC_ALIVE)
+        return xstrdup(NO_PROCESS);
+    return xasprintf("%d %" PRIu64 "\n", (int)id.pid, id.start_ticks);
 }
 
-void redis_flag_set(const struct redis_server *server, const char *note, bool applies)
+void redis_flag_set(const struct redis_server *server, const char *flag, bool value)
 {
-    cleanup_free char *process = applies ? process_text(server) : NULL;
+    cleanup_free char *process = value ? format_process(server) : NULL;
 
-    (void)state_file_write(server->context->run_dir, note, process);
+    (void)state_file_write(server->context->run_dir, flag, process);
 }
 
-/* Nothing is noted between the end of a server and the start of the next. */
 bool redis_process_is_outdated(const struct ocf_context *context, const struct proc_id *id)
 {
-    cleanup_free char *path = xasprintf("%s/data", context->state_dir);
-    cleanup_strlist struct strlist noted = {0};
+    cleanup_free char *path = xasprintf("%s/" REDIS_DATA_FILE, context->state_dir);
+    cleanup_strlist struct strlist recorded = {0};
 
-    state_file_read_pairs(context->state_dir, "data", &noted);
-    return str_eq(strlist_lookup(&noted, "ended"), "saved") &&
-           file_age_ms(path) < (int64_t)proc_age_ms(id);
+    state_file_read_pairs(context->state_dir, REDIS_DATA_FILE, &recorded);
+    if (!redis_data_had_clean_shutdown(&recorded))
+        return false;
+    /* The file is not written again until the next start, so its age is that of the shutdown. */
+    return file_age_ms(path) < (int64_t)proc_age_ms(id);
 }
 
 bool redis_was_promoted_early(const struct redis_server *server)
 {
-    return redis_flag_is_set(server, "early") &&
-           (!redis_flag_is_set(server, "promoted") || redis_flag_is_set(server, "mute"));
+    if (!redis_flag_is_set(server, REDIS_FLAG_EARLY))
+        return false;
+    return !redis_flag_is_set(server, REDIS_FLAG_PROMOTED) ||
+           redis_flag_is_set(server, REDIS_FLAG_INTERIM);
 }
 
 bool redis_process_was_primary(const struct redis_server *server)
 {
-    cleanup_free char *now = process_text(server);
-    cleanup_free char *promoted = state_file_read(server->context->run_dir, "promoted");
-    cleanup_free char *early = state_file_read(server->context->run_dir, "early");
+    cleanup_free char *current = format_process(server);
+    cleanup_free char *promoted = state_file_read(server->context->run_dir, REDIS_FLAG_PROMOTED);
+    cleanup_free char *early = state_file_read(server->context->run_dir, REDIS_FLAG_EARLY);
 
-    return *now != '\n' && (str_eq(promoted, now) || str_eq(early, now));
+    if (str_eq(current, NO_PROCESS))
+        return false;
+    return str_eq(promoted, current) || str_eq(early, current);
+}
+
+static int conf_number(const struct redis_server *server, const char *key, int fallback)
+{
+    return redis_conf_number(server->conf, key, 0, INT32_MAX, fallback);
 }
 
 /*
- * The server runs with replica-priority 0, by which Sentinel never promotes it, and CONFIG REWRITE
- * (an operator's) writes that 0 into redis.conf, and our
- * min-replicas-to-write with it. They are not the user's if repl-backlog-ttl is 0 too, which
- * redis-watch sets along with them.
+ * The server runs with replica-priority 0, so that Sentinel never promotes it. If an operator runs
+ * CONFIG REWRITE, that value and our min-replicas-to-write end up in redis.conf. This case is
+ * recognized by repl-backlog-ttl 0, which redis-watch sets along with them.
  */
-static bool is_overwritten(const struct redis_server *server)
+static bool has_rewritten_config(const struct redis_server *server)
 {
-    return redis_conf_number(server->conf, "replica-priority", 0, INT32_MAX, PRIORITY_DEFAULT) ==
-               0 &&
-           redis_conf_number(server->conf, "repl-backlog-ttl", 0, INT32_MAX, 1) == 0;
+    return conf_number(server, "replica-priority", PRIORITY_DEFAULT) == 0 &&
+           conf_number(server, "repl-backlog-ttl", 1) == 0;
 }
 
-/* The user's value: that of redis.conf, or, where `ours` stands there, what was noted before. */
-static int user_setting(const struct redis_server *server, const char *key, int fallback, int ours,
-                        const char *note)
+/*
+ * Returns the value of `key` in redis.conf, unless it is `managed_value` and was put there by
+ * CONFIG REWRITE. In that case the user's own value is read from the state file `name`.
+ */
+static int user_setting(const struct redis_server *server, const char *key, int fallback,
+                        int managed_value, const char *name)
 {
-    int value = redis_conf_number(server->conf, key, 0, INT32_MAX, fallback), noted;
-    cleanup_free char *text = value == ours && is_overwritten(server)
-                                  ? state_file_read(server->context->state_dir, note)
-                                  : NULL;
+    int value = conf_number(server, key, fallback), saved;
+    cleanup_free char *text = NULL;
 
-    return text && sscanf(text, "%d", &noted) == 1 && noted >= 0 ? noted : value;
+    if (value != managed_value || !has_rewritten_config(server))
+        return value;
+    text = state_file_read(server->context->state_dir, name);
+    if (!text || sscanf(text, "%d", &saved) != 1)
+        return value;
+    return saved >= 0 ? saved : value;
 }
 
-void redis_user_settings(struct redis_server *server)
+void redis_load_user_settings(struct redis_server *server)
 {
-    bool is_off = redis_conf_number(server->conf, "min-replicas-max-lag", 0, INT32_MAX, 1) == 0;
+    /* Redis ignores min-replicas-to-write if min-replicas-max-lag is 0. */
+    bool is_disabled = conf_number(server, "min-replicas-max-lag", 1) == 0;
 
     server->priority = user_setting(server, "replica-priority", PRIORITY_DEFAULT, 0, "priority");
     server->min_replicas =
-        is_off ? 0 : user_setting(server, "min-replicas-to-write", 0, 1, "min-replicas");
+        is_disabled ? 0 : user_setting(server, "min-replicas-to-write", 0, 1, "min-replicas");
 }
 
-static int note_setting(const struct redis_server *server, const char *note, int value)
+static int save_user_setting(const struct redis_server *server, const char *name, int value)
 {
     cleanup_free char *text = xasprintf("%d\n", value);
 
-    return server->conf ? state_file_write(server->context->state_dir, note, text) : 0;
+    return server->conf ? state_file_write(server->context->state_dir, name, text) : 0;
 }
 
 int redis_save_endpoint(const struct redis_server *server)
 {
-    const struct redis_endpoint *here = &server->endpoint;
+    const struct redis_endpoint *local = &server->endpoint;
     const char *run_dir = server->context->run_dir, *auth_file = server->params->auth_file;
     cleanup_free char *endpoint = xasprintf("%s %d %s\n", server->address, server->port,
-                                            here->unix_path ? here->unix_path : here->host);
+                                            local->unix_path ? local->unix_path : local->host);
     cleanup_free char *auth =
         xasprintf("%s\n%s\n", auth_file ? auth_file : "", server->config ? server->config : "");
     int rc = state_file_write(run_dir, "endpoint", endpoint);
 
-    if (!rc)
-        rc = note_setting(server, "priority", server->priority);
-    if (!rc)
-        rc = note_setting(server, "min-replicas", server->min_replicas);
-    if (!rc)
-        rc = state_file_write(run_dir, "auth", auth);
-    return rc ? rc : state_file_write(run_dir, "tls", server->uses_tls ? "" : NULL);
+    if (rc)
+        return rc;
+    rc = save_user_setting(server, "priority", server->priority);
+    if (rc)
+        return rc;
+    rc = save_user_setting(server, "min-replicas", server->min_replicas);
+    if (rc)
+        return rc;
+    rc = state_file_write(run_dir, "auth", auth);
+    if (rc)
+        return rc;
+    return state_file_write(run_dir, REDIS_FLAG_TLS, server->uses_tls ? "" : NULL);
 }
 
 bool redis_has_saved_endpoint(const struct redis_server *server)
@@ -143,41 +166,47 @@ bool redis_has_saved_endpoint(const struct redis_server *server)
 
 size_t redis_crashes_count(const struct redis_server *server)
 {
-    cleanup_free char *noted = state_file_read(server->context->run_dir, "crashes");
-    int64_t since = clock_ms() - CRASHES_WINDOW_S * 1000, at;
+    cleanup_free char *text = state_file_read(server->context->run_dir, "crashes");
+    int64_t window_start_ms = clock_ms() - CRASHES_WINDOW_S * 1000, crash_ms;
+    const char *line = text;
     size_t count = 0;
 
-    for (const char *next = noted; next && sscanf(next, "%" SCNd64, &at) == 1;
-         next = strchr(next + 1, '\n'))
-        count += at >= since;
+    while (line && sscanf(line, "%" SCNd64, &crash_ms) == 1) {
+        if (crash_ms >= window_start_ms)
+            count++;
+        line = strchr(line + 1, '\n');
+    }
     return count;
 }
 
-/* The latest first. The oldest are cut off. */
 size_t redis_crashes_add(const struct redis_server *server)
 {
-    cleanup_free char *before = state_file_read(server->context->run_dir, "crashes");
-    cleanup_free char *all =
-        xasprintf("%" PRId64 "\n%.*s", clock_ms(), CRASHES_TEXT, before ? before : "");
+    cleanup_free char *earlier = state_file_read(server->context->run_dir, "crashes");
+    /* The newest entry comes first, so that truncation drops the oldest. */
+    cleanup_free char *text =
+        xasprintf("%" PRId64 "\n%.*s", clock_ms(), CRASH_HISTORY_MAX, earlier ? earlier : "");
 
-    (void)state_file_write(server->context->run_dir, "crashes", all);
+    (void)state_file_write(server->context->run_dir, "crashes", text);
     return redis_crashes_count(server);
 }
 
 char *redis_crashes_reason(size_t crashes)
 {
-    if (crashes < CRASHES_MANY)
+    if (crashes < CRASH_LOOP_COUNT)
         return NULL;
     return xasprintf(
         "the server has crashed %zu times within %d minutes; check the Redis and kernel logs",
         crashes, CRASHES_WINDOW_S / 60);
 }
 
-bool redis_reason_is_stale(const struct redis_server *server, const char *reason)
+bool redis_reason_needs_reset(const struct redis_server *server, const char *reason)
 {
-    cleanup_free char *note = xasprintf("reason-%" PRId64, server->context->interval_ms);
-    cleanup_free char *before = state_file_read(server->context->run_dir, note);
+    cleanup_free char *name = xasprintf("reason-%" PRId64, server->context->interval_ms);
+    cleanup_free char *previous = state_file_read(server->context->run_dir, name);
 
-    return !str_eq(reason, before) &&
-           state_file_write(server->context->run_dir, note, reason) == 0 && reason && before;
+    if (str_eq(reason, previous))
+        return false;
+    if (state_file_write(server->context->run_dir, name, reason))
+        return false;
+    return reason && previous;
 }

@@ -1,22 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Until when the data on this node's disk have every write. An append only file has all up to its
- * last write. An RDB file has what there was when the server began to save, which can be long
- * before the file's own time: its head says when.
+ * An append-only file contains every write up to its modification time. An RDB file contains the
+ * dataset as of the moment when the save began. That can be long before its modification time, so
+ * it is read from the file's header.
  */
-#include "common/redis/state_files.h"
+#include "common/redis/stored.h"
 
+#include "common/redis/server.h"
+#include "common/state_file.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#define HEAD_SIZE    256
+#define HEADER_SIZE  256
 #define FILES_MAX    10000
 #define MANIFEST_MAX 65536
 
-/* Caller frees. */
+/* Returns the path of the file that the setting `name` refers to. The caller frees it. */
 static char *path_of(const struct strlist *settings, const char *name)
 {
     const char *dir = strlist_lookup(settings, "dir"), *file = strlist_lookup(settings, name);
@@ -24,56 +26,77 @@ static char *path_of(const struct strlist *settings, const char *name)
     return xasprintf("%s/%s", dir ? dir : "", file ? file : "");
 }
 
-/* When it was last written; 0: it is not there, or empty. One that the server's user may not look
- * at is there, and older than all others. */
+/*
+ * Returns the modification time in milliseconds, or 0 if the file is missing or empty. A file that
+ * the server's user cannot access is treated as existing, and as older than any other.
+ */
 static uint64_t file_time(const char *path)
 {
     struct stat status;
 
     if (stat(path, &status) < 0)
         return errno == EACCES ? 1000 : 0;
-    return S_ISREG(status.st_mode) && status.st_size > 0
-               ? (uint64_t)status.st_mtim.tv_sec * 1000 + (uint64_t)status.st_mtim.tv_nsec / 1000000
-               : 0;
+    if (!S_ISREG(status.st_mode) || status.st_size <= 0)
+        return 0;
+    return (uint64_t)status.st_mtim.tv_sec * 1000 + (uint64_t)status.st_mtim.tv_nsec / 1000000;
 }
 
-/* That of the last file that the server appended to. Without a manifest Redis 7 loads none of them:
- * it was writing the first ones. */
+/*
+ * Before Redis 7 there is a single append-only file. Later versions have a directory with a
+ * manifest. If the manifest is missing, the server was still writing the first files, and will not
+ * load them.
+ */
 uint64_t redis_stored_in_aof(const struct redis_server *server, const struct strlist *settings)
 {
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     cleanup_free char *directory = path_of(settings, "appenddirname");
-    cleanup_free char *single = path_of(settings, "appendfilename"); /* before Redis 7 */
+    cleanup_free char *single = path_of(settings, "appendfilename");
     const char *name = strlist_lookup(settings, "appendfilename");
-    cleanup_free char *manifest = xasprintf("%s/%s.manifest", directory, name ? name : "");
-    uint64_t last = name ? file_time(single) : 0, there = name ? file_time(manifest) : 0;
-    cleanup_closedir DIR *files = there ? opendir(directory) : NULL;
+    cleanup_free char *manifest = NULL;
+    cleanup_closedir DIR *files = NULL;
     const struct dirent *entry;
+    uint64_t newest_ms, manifest_ms;
 
-    for (int i = 0; files && i < FILES_MAX && (entry = readdir(files)); i++) {
+    if (!name)
+        return 0;
+    manifest = xasprintf("%s/%s.manifest", directory, name);
+    newest_ms = file_time(single);
+    manifest_ms = file_time(manifest);
+    if (manifest_ms)
+        files = opendir(directory);
+    if (!files)
+        return newest_ms ? newest_ms : manifest_ms;
+
+    for (int i = 0; i < FILES_MAX && (entry = readdir(files)); i++) {
         cleanup_free char *path = xasprintf("%s/%s", directory, entry->d_name);
-        uint64_t time =
-            str_starts(entry->d_name, name) && !str_eq(path, manifest) ? file_time(path) : 0;
+        uint64_t modified_ms;
 
-        if (time > last)
-            last = time;
+        if (!str_starts(entry->d_name, name) || str_eq(path, manifest))
+            continue;
+        modified_ms = file_time(path);
+        if (modified_ms > newest_ms)
+            newest_ms = modified_ms;
     }
-    return last || files ? last : there;
+    return newest_ms;
 }
 
-/* Bytes of a file, once all of them are on the disk. */
+/* Flushes a regular file to disk and returns its size in bytes, or 0 on any error. */
 static uint64_t synced_size(const char *path)
 {
     cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     struct stat status;
 
-    return fd >= 0 && fstat(fd, &status) == 0 && S_ISREG(status.st_mode) && fdatasync(fd) == 0
-               ? (uint64_t)status.st_size
-               : 0;
+    if (fd < 0 || fstat(fd, &status) < 0)
+        return 0;
+    if (!S_ISREG(status.st_mode) || fdatasync(fd) < 0)
+        return 0;
+    return (uint64_t)status.st_size;
 }
 
-/* The manifest has a line for each file, `file NAME seq NUMBER type b|i|h`: the base, what came
- * after it, and what is about to be deleted. Each rewrite begins a base with a higher number. */
+/*
+ * The manifest has one line per file: `file NAME seq NUMBER type b|i|h`. The types are base,
+ * incremental, and history (about to be deleted). Each rewrite creates a base with a higher number.
+ */
 struct redis_extent redis_stored_extent(const struct redis_server *server,
                                         const struct strlist *settings)
 {
@@ -92,9 +115,11 @@ struct redis_extent redis_stored_extent(const struct redis_server *server,
         char file[256], type;
         uint64_t number;
 
-        if (sscanf(line, "file %255s seq %" SCNu64 " type %c", file, &number, &type) != 3 ||
-            type == 'h' || strchr(file, '/'))
+        if (sscanf(line, "file %255s seq %" SCNu64 " type %c", file, &number, &type) != 3)
             continue;
+        if (type == 'h' || strchr(file, '/'))
+            continue;
+
         cleanup_free char *path = xasprintf("%s/%s", directory, file);
         if (type == 'b')
             extent.base = number;
@@ -104,25 +129,36 @@ struct redis_extent redis_stored_extent(const struct redis_server *server,
     return extent;
 }
 
-/* The head's field `ctime`, a number of 32 bits (0xc2), little endian, has whole seconds. What was
- * saved within one is as new as the file. */
+/*
+ * The auxiliary field `ctime` in the RDB header is the start of the save in whole seconds, encoded
+ * as a 32-bit little-endian integer (0xc2). If the save finished within the same second, the more
+ * precise modification time is used.
+ */
 uint64_t redis_stored_in_rdb(const struct redis_server *server, const struct strlist *settings)
 {
     static const uint8_t field[] = {5, 'c', 't', 'i', 'm', 'e', 0xc2};
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     cleanup_free char *path = path_of(settings, "dbfilename");
-    uint64_t saved = file_time(path), began;
-    cleanup_close int fd = saved ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY) : -1;
-    uint8_t head[HEAD_SIZE];
-    ssize_t length = fd < 0 ? 0 : read(fd, head, sizeof(head));
-    const uint8_t *found = length > 0 ? memmem(head, (size_t)length, field, sizeof(field)) : NULL;
+    uint64_t modified_ms = file_time(path), started_s;
+    cleanup_close int fd = -1;
+    uint8_t header[HEADER_SIZE];
+    const uint8_t *value;
+    ssize_t length;
 
-    if (!found || found + sizeof(field) + 4 > head + length)
-        return saved;
-    found += sizeof(field);
-    began =
-        found[0] | (uint64_t)found[1] << 8 | (uint64_t)found[2] << 16 | (uint64_t)found[3] << 24;
-    return saved / 1000 == began ? saved : began * 1000;
+    if (!modified_ms)
+        return 0;
+    fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+    length = fd < 0 ? 0 : read(fd, header, sizeof(header));
+    if (length <= 0)
+        return modified_ms;
+    value = memmem(header, (size_t)length, field, sizeof(field));
+    if (!value || value + sizeof(field) + 4 > header + length)
+        return modified_ms;
+
+    value += sizeof(field);
+    started_s =
+        value[0] | (uint64_t)value[1] << 8 | (uint64_t)value[2] << 16 | (uint64_t)value[3] << 24;
+    return modified_ms / 1000 == started_s ? modified_ms : started_s * 1000;
 }
 
 void redis_stored_save(const struct ocf_context *context, const struct redis_stored *stored)
@@ -139,8 +175,9 @@ struct redis_stored redis_stored_load(const struct ocf_context *context)
     struct redis_stored stored = {0};
     int files, from_aof;
 
-    if (!text || sscanf(text, "%" SCNu64 " %d %d", &stored.until_s, &files, &from_aof) != 3 ||
-        files < 0 || files > PROTOCOL_FILES_TRUNCATED)
+    if (!text || sscanf(text, "%" SCNu64 " %d %d", &stored.until_s, &files, &from_aof) != 3)
+        return (struct redis_stored){0};
+    if (files < 0 || files > PROTOCOL_FILES_TRUNCATED)
         return (struct redis_stored){0};
     stored.is_noted = true;
     stored.files = (enum protocol_files)files;

@@ -4,9 +4,10 @@
  * faulty renewal from disk, the server would reject them, and no failover would be possible. So
  * redis-watch keeps a root-only copy of the accepted files in the run directory, and they use that.
  */
-#include "common/redis/server.h"
+#include "common/redis/tls_copies.h"
 
 #include "common/process.h"
+#include "common/redis/server.h"
 #include "common/state_file.h"
 #include "lib/redis/tls.h"
 #include <errno.h>
@@ -14,7 +15,7 @@
 
 #define CA_COPY       "tls-ca.pem"
 #define IDENTITY_COPY "tls-client.pem" /* This has the certificate chain and the key. */
-#define ORIGIN_NOTE   "tls-origin"
+#define ORIGIN_FILE   "tls-origin"
 #define COPY_MAX      (2 << 20)
 
 /* Copies are valid for one server process and one set of paths. The caller frees the text. */
@@ -31,10 +32,10 @@ static char *describe_origin(const struct ocf_context *context, const struct red
 
 bool redis_tls_has_copies(const struct ocf_context *context, const struct redis_tls_files *files)
 {
-    cleanup_free char *noted = state_file_read(context->run_dir, ORIGIN_NOTE);
-    cleanup_free char *origin = noted ? describe_origin(context, files) : NULL;
+    cleanup_free char *saved = state_file_read(context->run_dir, ORIGIN_FILE);
+    cleanup_free char *origin = saved ? describe_origin(context, files) : NULL;
 
-    return origin && str_eq(origin, noted);
+    return origin && str_eq(origin, saved);
 }
 
 /* Reads with the privileges of the server's user. Returns NULL on failure. */
@@ -90,7 +91,7 @@ int redis_tls_copies_save(const struct ocf_context *context, const struct redis_
     rc = state_file_write(context->run_dir, IDENTITY_COPY, copies->identity);
     if (rc)
         return rc;
-    return state_file_write(context->run_dir, ORIGIN_NOTE, copies->origin);
+    return state_file_write(context->run_dir, ORIGIN_FILE, copies->origin);
 }
 
 void redis_tls_ensure_copies(const struct ocf_context *context, const struct redis_tls_files *files)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Asks redis-watch, gives it orders (promote, demote, stop, reload), and keeps it running.
+ * Sends requests to redis-watch, and restarts it when necessary.
  */
 #include "common/redis/watch_client.h"
 
@@ -10,13 +10,14 @@
 #include <string.h>
 
 #define REDIS_WATCH_PARAMS "watch.params"
-#define HAND_OVER_MS       5000
-#define FORCED_MS          5000 /* an operator waits for the answer */
-#define PRIVILEGES_MS      500  /* a server that hangs needs its watch all the more */
+#define HANDOVER_MS        5000
+#define FORCED_MS          5000 /* An operator is waiting for an action that was run by hand. */
+#define ACL_CHECK_MS       500 /* A hung server must not delay the start of redis-watch for long. */
+#define REPLY_MARGIN_MS    500 /* The reply has to arrive before the action times out. */
 
-/* *reason is NULL with REDIS_WATCH_DONE; caller frees. */
-static enum redis_watch_reply ask_watch(const struct redis_server *server, const char *request,
-                                        struct deadline deadline, char **reason)
+/* *reason is NULL with REDIS_WATCH_DONE, and otherwise a message that the caller frees. */
+static enum redis_watch_reply send_request(const struct redis_server *server, const char *request,
+                                           struct deadline deadline, char **reason)
 {
     char line[REQUEST_LINE_SIZE] = "";
     int rc = helper_request(server->context, request, deadline, line);
@@ -47,19 +48,19 @@ const char *const redis_watch_state_names[REDIS_WATCH_STATES] = {
     [REDIS_WATCH_EARLY] = "follows",
 };
 
-/* The answer to a ping is `done STATE [WHY]`. */
-void redis_watch_query(const struct redis_server *server, struct redis_watch_status *word)
+void redis_watch_query(const struct redis_server *server, struct redis_watch_status *status)
 {
     char line[REQUEST_LINE_SIZE] = "", name[16] = "";
 
-    *word = (struct redis_watch_status){.state = REDIS_WATCH_NONE};
-    if (!redis_server_is_watched(server) || !helper_ping(server->context, line) ||
-        sscanf(line, "done %15s %511[^\n]", name, word->reason) < 1)
+    *status = (struct redis_watch_status){.state = REDIS_WATCH_NONE};
+    if (!redis_server_is_watched(server) || !helper_ping(server->context, line))
         return;
-    word->state = REDIS_WATCH_OK; /* a newer watch may have states that this agent lacks */
+    if (sscanf(line, "done %15s %511[^\n]", name, status->reason) < 1)
+        return;
+    status->state = REDIS_WATCH_OK; /* A later release may have more states. */
     for (size_t i = REDIS_WATCH_OK; i < REDIS_WATCH_STATES; i++) {
         if (str_eq(name, redis_watch_state_names[i]))
-            word->state = (enum redis_watch_state)i;
+            status->state = (enum redis_watch_state)i;
     }
 }
 
@@ -86,17 +87,18 @@ enum redis_failure_advice redis_watch_query_failure(const struct redis_server *s
     return REDIS_FAILURE_MOVING;
 }
 
-void redis_watch_ensure_running(const struct redis_server *server, struct redis_watch_status *word)
+void redis_watch_ensure_running(const struct redis_server *server,
+                                struct redis_watch_status *status)
 {
     cleanup_free char *missing = NULL;
 
-    redis_watch_query(server, word);
-    if (word->state != REDIS_WATCH_NONE)
+    redis_watch_query(server, status);
+    if (status->state != REDIS_WATCH_NONE)
         return;
-    missing = redis_missing_permission(server, deadline_in(PRIVILEGES_MS));
+    missing = redis_missing_permission(server, deadline_in(ACL_CHECK_MS));
     if (missing) {
-        word->state = REDIS_WATCH_REJECTING;
-        snprintf(word->reason, sizeof(word->reason), "%s", missing);
+        status->state = REDIS_WATCH_REJECTING;
+        snprintf(status->reason, sizeof(status->reason), "%s", missing);
         return;
     }
     if (!redis_has_saved_endpoint(server)) {
@@ -105,50 +107,56 @@ void redis_watch_ensure_running(const struct redis_server *server, struct redis_
     }
     helper_launch(server->context, redis_param_table, server->params,
                   "this server cannot be promoted");
-    redis_watch_query(server, word);
+    redis_watch_query(server, status);
 }
 
 void redis_watch_reload(const struct redis_server *server)
 {
     const char *run_dir = server->context->run_dir;
     cleanup_free char *text = helper_params_text(redis_param_table, server->params);
-    cleanup_free char *other = xasprintf("%s\n", text); /* so that the next monitor asks again */
-    cleanup_free char *before = state_file_read(run_dir, REDIS_WATCH_PARAMS), *reason = NULL;
+    cleanup_free char *previous = state_file_read(run_dir, REDIS_WATCH_PARAMS);
+    cleanup_free char *reason = NULL, *altered = NULL;
+    bool has_changed = server->has_moved || !str_eq(previous, text);
 
-    if (!server->context->params_valid || (!server->has_moved && str_eq(before, text)) ||
-        state_file_write(run_dir, REDIS_WATCH_PARAMS, text) < 0 ||
-        ask_watch(server, "reload", server->context->deadline, &reason) == REDIS_WATCH_DONE)
+    if (!server->context->params_valid || !has_changed)
+        return;
+    if (state_file_write(run_dir, REDIS_WATCH_PARAMS, text) < 0)
+        return;
+    if (send_request(server, "reload", server->context->deadline, &reason) == REDIS_WATCH_DONE)
         return;
     log_warning("redis-watch keeps its previous parameters until the next monitor: %s", reason);
-    (void)state_file_write(run_dir, REDIS_WATCH_PARAMS, other);
+
+    /* The extra blank line makes the next monitor see a change, so that it retries. */
+    altered = xasprintf("%s\n", text);
+    (void)state_file_write(run_dir, REDIS_WATCH_PARAMS, altered);
 }
 
 void redis_watch_announce_stop(const struct redis_server *server)
 {
-    struct deadline deadline = deadline_min(server->context->deadline, deadline_in(HAND_OVER_MS));
+    struct deadline deadline = deadline_min(server->context->deadline, deadline_in(HANDOVER_MS));
     cleanup_free char *request = xasprintf("stop %lld", (long long)deadline_left_ms(deadline));
     cleanup_free char *reason = NULL;
 
-    if (ask_watch(server, request, deadline, &reason) != REDIS_WATCH_DONE)
+    if (send_request(server, request, deadline, &reason) != REDIS_WATCH_DONE)
         log_warning("stopping without confirmation from redis-watch: %s", reason);
 }
 
 enum redis_watch_reply redis_watch_request(const struct redis_server *server, const char *action,
                                            char **reason)
 {
-    struct deadline deadline = server->context->is_forced
-                                   ? deadline_min(server->context->deadline, deadline_in(FORCED_MS))
-                                   : server->context->deadline;
+    struct deadline deadline = server->context->deadline;
     cleanup_free char *request = NULL;
-    enum redis_watch_reply answer;
-    struct redis_watch_status word;
+    enum redis_watch_reply reply;
+    struct redis_watch_status status;
 
-    redis_watch_ensure_running(server, &word);
-    request = xasprintf("%s %lld", action, (long long)deadline_left_ms(deadline) - 500);
-    answer = ask_watch(server, request, deadline, reason);
-    if (answer == REDIS_WATCH_ABSENT && word.state == REDIS_WATCH_REJECTING) {
+    if (server->context->is_forced)
+        deadline = deadline_min(deadline, deadline_in(FORCED_MS));
+    redis_watch_ensure_running(server, &status);
+    request = xasprintf("%s %lld", action, (long long)deadline_left_ms(deadline) - REPLY_MARGIN_MS);
+    reply = send_request(server, request, deadline, reason);
+    if (reply == REDIS_WATCH_ABSENT && status.state == REDIS_WATCH_REJECTING) {
         free(*reason);
-        *reason = xstrdup(word.reason);
+        *reason = xstrdup(status.reason);
     }
-    return answer;
+    return reply;
 }

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The agent's side of redis-watch, the resident program beside each server of a promotable clone.
- * The agent launches it, ends it, and asks it over a socket in the run folder, one line each way:
+ * The agent's interface to redis-watch, the helper daemon of each instance of a promotable clone.
+ * Requests go over a socket in the run directory. Requests and replies are single lines:
  *
- *   ping                               done STATE [WHY]
- *   reload, promote MS, demote MS,     done, or: refused WHY
- *     stop MS (MS: the time there is)
- *   failure INTERVAL_MS                done ADVICE
- *   give-up NODE, force NODE, move NODE, runs NODE   redis-ha's, see watch/agent.c
+ *   Request                           Reply
+ *   ping                              done STATE [REASON]
+ *   reload                            done | refused REASON
+ *   promote MS, demote MS, stop MS    done | refused REASON    (MS is the time limit)
+ *   failure INTERVAL_MS               done ADVICE
  *
- *   drop                               the same: sentinel-feed's, after another server was promoted
+ * The same socket serves `give-up NODE`, `force NODE`, `move NODE` and `runs NODE` from redis-ha,
+ * and `drop`, which sentinel-feed sends after another server has been promoted.
  */
 #ifndef RHA_COMMON_REDIS_WATCH_CLIENT_H
 #define RHA_COMMON_REDIS_WATCH_CLIENT_H
@@ -17,69 +18,83 @@
 #include "common/helper.h"
 #include "common/redis/server.h"
 
-#define REDIS_WATCH_EPOCHS "epochs" /* in state_dir */
+#define REDIS_WATCH_EPOCHS "epochs" /* A file in the state directory. */
 
-/* What the watch knows of this node's server that a look at the server does not show. */
+/* What redis-watch knows about the local server in addition to what a probe shows. */
 enum redis_watch_state {
-    REDIS_WATCH_NONE,       /* no watch runs, or it gives no answer */
-    REDIS_WATCH_OK,         /* nothing to tell */
-    REDIS_WATCH_MOVING,     /* no server leads for the moment */
-    REDIS_WATCH_PAUSED,     /* a primary that may take no writes, and not just for a moment */
-    REDIS_WATCH_NO_PRIMARY, /* no server leads, and not just for a moment */
-    REDIS_WATCH_CHOSEN,     /* a server is to lead, and Pacemaker has yet to promote it */
-    REDIS_WATCH_HUNG,       /* two witnesses get no answer from this server */
-    REDIS_WATCH_DEPOSED,    /* a primary whose epoch is over */
-    REDIS_WATCH_REJECTING,  /* this server refuses a command for good; maybe no watch runs */
-    /* The server leads early, and Pacemaker's role follows. Until then the role that Pacemaker gave
-     * stands, whatever the server's own role is. */
+    REDIS_WATCH_NONE,       /* redis-watch is not running or does not respond. */
+    REDIS_WATCH_OK,         /* There is nothing to report. */
+    REDIS_WATCH_MOVING,     /* There is briefly no primary. */
+    REDIS_WATCH_PAUSED,     /* The server is a primary whose writes have been paused for a while. */
+    REDIS_WATCH_NO_PRIMARY, /* There has been no primary for a while. */
+    REDIS_WATCH_CHOSEN,     /* A server has been elected, but Pacemaker has not promoted it yet. */
+    REDIS_WATCH_HUNG,       /* Two witnesses get no response from the server. */
+    REDIS_WATCH_DEPOSED,    /* The server is a primary whose epoch has ended. */
+    /* The server permanently rejects a required command. redis-watch may not be running. */
+    REDIS_WATCH_REJECTING,
+    /*
+     * An early promotion is in progress. Until Pacemaker catches up, the monitor reports the role
+     * that Pacemaker assigned, regardless of the server's actual role.
+     */
     REDIS_WATCH_EARLY,
     REDIS_WATCH_STATES
 };
+
+/* The keywords for these states in the reply to `ping`. They are fixed by release 1.0.0. */
 extern const char *const redis_watch_state_names[REDIS_WATCH_STATES];
 
 struct redis_watch_status {
     enum redis_watch_state state;
-    char reason[REQUEST_LINE_SIZE]; /* an exit reason can end with it; "" if there is nothing to say
-                                     */
+    char reason[REQUEST_LINE_SIZE]; /* Text for an exit reason, which may be empty. */
 };
-/* Asks a watch that runs; launches none. */
-void redis_watch_query(const struct redis_server *server, struct redis_watch_status *word);
-/*
- * The same, but launches the watch if it does not run, and kills it first if it gives no answer. A
- * failure is logged, and *word is REDIS_WATCH_NONE. Beside a server that refuses its commands it is
- * not launched, since it stops a primary that it cannot pause: REDIS_WATCH_REJECTING.
- */
-void redis_watch_ensure_running(const struct redis_server *server, struct redis_watch_status *word);
 
-/* What a monitor is to do when it finds the promoted server crashed or hung (watch/failure.c). */
+/* Queries the status. This does not start redis-watch. */
+void redis_watch_query(const struct redis_server *server, struct redis_watch_status *status);
+
+/*
+ * Queries the status, after starting redis-watch if it is not running or replacing it if it does
+ * not respond. A failure is logged and results in REDIS_WATCH_NONE.
+ *
+ * If the server rejects a required command, redis-watch is not started, because it would terminate
+ * a primary that it cannot pause. The state is then REDIS_WATCH_REJECTING.
+ */
+void redis_watch_ensure_running(const struct redis_server *server,
+                                struct redis_watch_status *status);
+
+/* What a monitor is to do when it finds the promoted server crashed or hung. */
 enum redis_failure_advice {
     REDIS_FAILURE_MOVING, /* The promotion score has dropped, so Pacemaker is moving the role. */
-    REDIS_FAILURE_WAIT,   /* Ask again in a moment. */
+    REDIS_FAILURE_WAIT,   /* Query again in a moment. */
     REDIS_FAILURE_REPORT, /* Report the failure now. */
     REDIS_FAILURE_SKIP,   /* Leave the report to the monitor whose on-fail is to apply. */
     REDIS_FAILURE_ADVICES
 };
 extern const char *const redis_failure_advice_names[REDIS_FAILURE_ADVICES];
 
-/* Asks the watch on behalf of the running monitor. Returns REDIS_FAILURE_MOVING if the watch does
- * not respond by the deadline, or belongs to a release that does not know the request. */
+/*
+ * Requests advice for the running monitor. Returns REDIS_FAILURE_MOVING if redis-watch does not
+ * respond by the deadline, or belongs to a release that does not know the request.
+ */
 enum redis_failure_advice redis_watch_query_failure(const struct redis_server *server,
                                                     struct deadline deadline);
 
 enum redis_watch_reply {
     REDIS_WATCH_DONE,
     REDIS_WATCH_REFUSED,
-    REDIS_WATCH_ABSENT, /* no watch runs, or it gives no answer */
+    REDIS_WATCH_ABSENT, /* redis-watch is not running or does not respond. */
 };
 
-/* `promote` or `demote`, which the watch carries out and confirms. *reason (caller frees) is NULL
- * with REDIS_WATCH_DONE. */
+/*
+ * Requests the action "promote" or "demote", and waits until redis-watch has completed it. *reason
+ * is NULL with REDIS_WATCH_DONE, and otherwise a message that the caller frees.
+ */
 enum redis_watch_reply redis_watch_request(const struct redis_server *server, const char *action,
                                            char **reason);
-/* Gives a watch that runs the reloadable parameters, and where the server listens, if they have
- * changed. */
+
+/* Makes a running redis-watch reload if the parameters or the server's endpoint have changed. */
 void redis_watch_reload(const struct redis_server *server);
-/* Before the server is ended: the watch hands the role over and notes the last position. */
+
+/* Lets redis-watch hand over the primary role and persist the last offset before a shutdown. */
 void redis_watch_announce_stop(const struct redis_server *server);
 
 #endif

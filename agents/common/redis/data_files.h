@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Tracks where the server keeps its data, so that a restart loads the most recent files.
+ */
+#ifndef RHA_COMMON_REDIS_DATA_FILES_H
+#define RHA_COMMON_REDIS_DATA_FILES_H
+
+#include "lib/base/strlist.h"
+#include "lib/ocf/ocf.h"
+#include <time.h>
+
+struct redis_server;
+struct redis_view;
+
+/*
+ * This file in the state directory has the file settings with which the server last ran, as
+ * KEY=VALUE lines. The server's user controls these values, so root must not trust them as paths.
+ * There are three more keys:
+ *   newest  "aof" or "rdb", whichever has all writes
+ *   extent  "BASE LAST SIZE" of the append-only files (struct redis_extent)
+ *   ended   "saved" after a clean shutdown, otherwise "no"
+ */
+#define REDIS_DATA_FILE "data"
+
+/* Returns true if the pairs from REDIS_DATA_FILE show that the server saved its data and exited. */
+static inline bool redis_data_had_clean_shutdown(const struct strlist *recorded)
+{
+    return str_eq(strlist_lookup(recorded, "ended"), "saved");
+}
+
+/*
+ * Runs the checks that precede a start: no other server uses the same files, and no newer data is
+ * left in a previous location. It then selects the file to load, and appends any options that this
+ * requires to *options. Returns OCF_SUCCESS, or sets an exit reason that names the setting to
+ * change.
+ */
+enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strlist *options);
+
+/*
+ * Applies the `appendonly` setting of redis.conf if the start overrode it and the server has
+ * finished loading. A failure is logged, and the next monitor retries.
+ */
+void redis_data_apply_appendonly(const struct redis_server *server, const struct redis_view *view);
+
+/*
+ * Records for the next start that the server is running and where it keeps its data, which CONFIG
+ * SET may have changed. This must be called before the server is shut down.
+ */
+void redis_data_record(const struct redis_server *server, const struct redis_view *view);
+
+/*
+ * Records that the server has exited after a shutdown that was requested at `requested`. `view` is
+ * the last probe before the shutdown.
+ */
+void redis_data_record_shutdown(const struct redis_server *server, const struct redis_view *view,
+                                time_t requested);
+
+/*
+ * Checks whether a restart would change the server's port, data location or persistence mode.
+ * Returns a message with the first such setting and its current value, which the caller frees, or
+ * NULL if none was found. It also calls redis_data_record().
+ */
+char *redis_data_changes(const struct redis_server *server, const struct redis_view *view);
+
+/* Adds the file settings of redis.conf to *settings, as KEY=VALUE pairs. */
+void redis_data_configured(const struct redis_server *server, struct strlist *settings);
+
+/* Calls redis_find_file_conflict() with the current settings of redis.conf. */
+char *redis_data_owner(const struct redis_server *server, bool may_be_shared);
+
+#endif

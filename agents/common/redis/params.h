@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The parameters of ocf:redis-ha:redis. The table in params.c describes each of them.
+ */
+#ifndef RHA_COMMON_REDIS_PARAMS_H
+#define RHA_COMMON_REDIS_PARAMS_H
+
+#include "lib/ocf/ocf.h"
+
+struct redis_params {
+    const char *binary; /* NULL selects redis-server or valkey-server, whichever is installed. */
+    const char *config; /* NULL selects the distribution's redis.conf. */
+    const char *user;
+    int64_t port;        /* 0 selects the port in redis.conf. */
+    const char *address; /* NULL selects this node's address (common/address.h). */
+    const char *auth_file;
+    int64_t down_after_ms;
+    int64_t max_lag_bytes; /* 0 disables the limit. */
+    bool early_promotion;
+    bool tls;
+    const char *tls_ca_file, *tls_cert_file, *tls_key_file;
+};
+
+extern const struct param redis_param_table[];
+
+#endif
