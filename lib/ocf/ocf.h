@@ -31,9 +31,7 @@ enum ocf_exit {
 
 #define OCF_TIMEOUT_S 20 /* Default action timeout of Pacemaker and ocf-tester. */
 
-/*
- * The lowest OCF_CHECK_LEVEL that selects a deep monitor. Each agent defines the additional checks.
- */
+/* The lowest OCF_CHECK_LEVEL for a deep monitor. Each agent defines its additional checks. */
 #define OCF_CHECK_LEVEL_DEEP 10
 
 /*
@@ -118,8 +116,8 @@ int ocf_main(const struct ocf_agent *agent, int argc, char **argv);
  */
 enum ocf_exit ocf_fail(enum ocf_exit code, const char *format, ...) PRINTF(2, 3);
 /*
- * From now on ocf_fail() stores its reason in *reason, which the caller frees, and neither prints
- * nor logs it. NULL ends that. This is for programs that are not agents.
+ * Makes ocf_fail() store its reason in *reason, which the caller frees, instead of printing and
+ * logging it. NULL restores the normal behaviour. This is for programs that are not agents.
  */
 void ocf_capture_reasons(char **reason);
 
@@ -131,9 +129,7 @@ void ocf_capture_reasons(char **reason);
  */
 enum ocf_exit ocf_fault(int error);
 
-/*
- * Prints the agent's OCF 1.1 meta-data, with a prologue that ocf-tester's DTD validation accepts.
- */
+/* Prints the agent's OCF 1.1 meta-data, with a prologue that ocf-tester accepts. */
 void ocf_print_metadata(const struct ocf_agent *agent, FILE *out);
 /* Prints the man page ocf_redis-ha_NAME(7) in roff. */
 void ocf_print_man(const struct ocf_agent *agent, FILE *out);

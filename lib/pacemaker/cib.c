@@ -176,7 +176,7 @@ int cib_name_nodes(struct nodes *nodes, struct deadline deadline)
 #define COLOCATED(one, other) COLOCATION "[@" one " = " OWN_IDS "]%s/@" other
 #define IN_SET                                                                                     \
     COLOCATION "[resource_set" NOT_NEGATIVE "[resource_ref/@id = " OWN_IDS "]%s]//resource_ref/"   \
-                                                                           "@id"
+               "@id"
 #define COLOCATED_IDS  COLOCATED("with-rsc", "rsc") " | " COLOCATED("rsc", "with-rsc") " | " IN_SET
 #define PROMOTED(role) (to_primary ? "[@" role "='Promoted' or @" role "='Master']" : "")
 

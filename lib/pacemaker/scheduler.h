@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Predicts what Pacemaker would do if the primary failed. A replica asks whether it may be promoted
- * early, and the primary asks how its own failure is to be handled.
+ * Predicts what Pacemaker would do if the primary failed. A replica queries whether it may be
+ * promoted early, and the primary queries how its own failure would be handled.
  *
- * Running the scheduler (crm_simulate) takes about 0.1 s, so the answers are prepared while the CIB
- * is quiet. When an answer is needed, the CIB's version shows within a millisecond whether the
- * prepared one is still valid. If it is not, the scheduler runs again.
+ * Running the scheduler (crm_simulate) takes about 0.1 s, so results are prepared while the CIB is
+ * quiet. When a result is needed, the CIB's version shows within a millisecond whether the prepared
+ * one is still valid. If it is not, the scheduler runs again.
  */
 #ifndef RHA_LIB_PACEMAKER_SCHEDULER_H
 #define RHA_LIB_PACEMAKER_SCHEDULER_H
@@ -53,20 +53,27 @@ struct failure_rules {
 
 /* These are called on the loop. Their pointer arguments are valid only during the call. */
 struct scheduler_events {
-    /* Answers scheduler_query_promotion(). `obstacle` is NULL if early promotion is allowed, and
-     * otherwise gives the reason for the log. */
+    /*
+     * Delivers the result of scheduler_query_promotion(). `obstacle` is NULL if early promotion is
+     * allowed, and otherwise gives the reason for the log.
+     */
     void (*promotion)(void *data, uint64_t number, const char *obstacle);
-    /* Follows each prepared answer about a promotion. `is_barred` means that Pacemaker manages the
-     * local instance and would promote none, although this one has the best score. */
+    /*
+     * Called whenever a promotion result has been prepared. `is_barred` means that Pacemaker
+     * manages the local instance and would promote none, although this one has the best score.
+     */
     void (*prepared)(void *data, bool is_barred);
-    /* Answers scheduler_query_failure(), with the last known rules if the CIB cannot be read. */
+    /*
+     * Delivers the result of scheduler_query_failure(), or the last known rules if the CIB cannot
+     * be read.
+     */
     void (*failure)(void *data, const struct failure_rules *rules);
 };
 
 /* The result lives as long as the program. No event is delivered before this function returns. */
 struct scheduler *scheduler_open(struct loop *loop, const struct scheduler_query *query,
                                  const struct scheduler_events *events, void *data);
-/* Selects the answer that is kept ready. Initially there is none. */
+/* Selects the result that is kept up to date in the background. Initially there is none. */
 void scheduler_prepare(struct scheduler *scheduler, enum scheduler_topic topic);
 /* Requests one `promotion` event with this number. A newer query replaces a pending one. */
 void scheduler_query_promotion(struct scheduler *scheduler, uint64_t number);

@@ -17,8 +17,8 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
-#define REAP_MS 1000 /* Time for a killed process to exit, unless it is in uninterruptible sleep.  \
-                      */
+/* Time for a killed process to exit, unless it is in uninterruptible sleep. */
+#define REAP_MS        1000
 #define CANCEL_POLL_MS 100
 
 /* A new session keeps the program from typing into the terminal of the user who started us. */
@@ -86,7 +86,9 @@ static int wait_for_program(pid_t pid, int status_fd, const struct run_options *
     }
     if (waitpid(pid, &status, rc ? WNOHANG : 0) == pid)
         result->exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-    return rc ? rc : -child.error;
+    if (rc)
+        return rc;
+    return -child.error;
 }
 
 /* Fixes the size of the output file, so that a program that never stops writing gets an error. */

@@ -73,8 +73,8 @@ static void raise_nofile_limit(uint64_t wanted)
     if (wanted == 0 || getrlimit(RLIMIT_NOFILE, &limit))
         return;
     raised.rlim_max = wanted > limit.rlim_max ? wanted : limit.rlim_max;
-    if (setrlimit(RLIMIT_NOFILE, &raised) ==
-        0) /* root may raise the hard limit up to fs.nr_open. */
+    /* Only root may raise the hard limit, and only up to fs.nr_open. */
+    if (setrlimit(RLIMIT_NOFILE, &raised) == 0)
         return;
     limit.rlim_cur = limit.rlim_max;
     setrlimit(RLIMIT_NOFILE, &limit);
@@ -107,10 +107,7 @@ static _Noreturn void exec_daemon(const struct launch *launch, int status_fd)
     child_fail(status_fd, errno);
 }
 
-/*
- * Runs in the intermediate child, which exits immediately so that the daemon is reparented to PID
- * 1.
- */
+/* Runs in the intermediate child, which exits so that the daemon is reparented to init. */
 static _Noreturn void detach(const struct launch *launch, int status_fd)
 {
     pid_t pid;

@@ -207,8 +207,8 @@ static void man_page_preserves_special_characters(void **state)
         rendered,
         " .a line that begins with a dot 'and one with an apostrophe, ~ ^ ` -- and all.\n");
     assert_contains(rendered, "An agent for tests.\n\n");
-    assert_contains(
-        page, "\\-\\- and all."); /* Except on Debian, an unescaped '-' is rendered as a hyphen. */
+    /* Except on Debian, an unescaped '-' is rendered as a hyphen. */
+    assert_contains(page, "\\-\\- and all.");
     assert_contains(rendered, "  Its second paragraph has an & in it.\n");
 }
 

@@ -164,8 +164,8 @@ static void tcp_behaves_like_a_unix_socket(void **state)
     client = open_client(&named);
     redis_client_close(&client);
     server_freeze(pid);
-    late = open_expecting_failure(&endpoint, deadline_in(50),
-                                  -ETIMEDOUT); /* The kernel accepts the connection. */
+    /* The kernel accepts the connection. */
+    late = open_expecting_failure(&endpoint, deadline_in(50), -ETIMEDOUT);
     assert_non_null(strstr(late, "timed out waiting for a response"));
     server_kill(pid);
 }
