@@ -40,7 +40,8 @@ def test_reload_clears_the_mixed_backend_finding(proxy):
     """The reload may have fixed the backend, and a degraded result would stay in crm_mon until a cleanup."""
     proxy.agent.must("start", reload_token="1")
     (proxy.agent.run_dir / "mixed").write_text("writes")  # In a cluster, haproxy-watch writes this.
-    assert "leads to replicas too" in proxy.agent.must("monitor", ocf.DEGRADED, reload_token="1").reason
+    reason = proxy.agent.must("monitor", ocf.DEGRADED, reload_token="1").reason
+    assert reason.startswith("[haproxy-routes-to-replicas backend=writes]")
     proxy.agent.must("reload-agent", reload_token="2")
     proxy.agent.must("monitor", reload_token="2")
 

@@ -45,11 +45,12 @@ static const struct sample samples[] = {
     {"2,,a,UP 1/3,,L7RSP,redis,,,\n2,,b,UP,,L7OK,redis,,,\n", .service_problem = NULL},
     {"2,,a,DOWN 1/2,,L7OK,redis,,,\n2,,b,MAINT,,INI,redis,,,\n2,,c,MAINT (via redis/b),,,redis,,,\n"
      "2,,d,DRAIN,,L7OK,redis,,,\n2,,e,NOLB,,L7OK,redis,,,\n",
-     .service_problem = "no usable server in any backend: 0 of 5"},
+     .service_problem = "[haproxy-no-server] no usable server in any backend: 0 of 5"},
     {"2,,a,UP,,L7OK,other,,,\n2,,a,DOWN,,L4CON,redis,,,\n" BACK, .backend = "redis",
-     .service_problem = "no usable server in redis: 0 of 1"},
+     .service_problem = "[haproxy-no-server] no usable server in redis: 0 of 1"},
     {"2,,a,UP,,L7OK,\"q\"\",\"\"\",,,\n", .backend = "q\",\""},
-    {BACK, .backend = "redis", .service_problem = "no usable server in redis: 0 of 0"},
+    {BACK, .backend = "redis",
+     .service_problem = "[haproxy-no-server] no usable server in redis: 0 of 0"},
     {OPEN "2,,a,UP,,L7OK,redis,,,\n", .backend = "front",
      .service_problem =
          "backend: \"front\" is not in the running configuration; expected the name of a "
