@@ -189,19 +189,26 @@ static char *test_listener_certificate(const struct inspection *inspection, char
                      certificate, issuers.item[issuers.count - 1]);
 }
 
-/* `crt` names a file or a directory. What a crt-list or a variable names is not resolved here. */
+/*
+ * Returns true if the `bind` line may load the certificate. `crt` names a file or a directory. A
+ * crt-list or a variable is not resolved, and is assumed to match.
+ */
 static bool bind_line_loads(const struct inspection *inspection, const struct strlist *line,
                             const char *certificate)
 {
-    for (size_t i = 1; i + 1 < line->count; i++) {
-        bool is_crt = str_eq(line->item[i], "crt");
-        cleanup_free char *path = resolve(inspection, line->item[i + 1], "crt-base");
-        cleanup_free char *directory =
-            strndup(certificate, strrchr(certificate, '/') - certificate);
+    cleanup_free char *directory = strndup(certificate, strrchr(certificate, '/') - certificate);
 
-        if (str_eq(line->item[i], "crt-list") || (is_crt && strchr(path, '$')))
+    for (size_t i = 1; i + 1 < line->count; i++) {
+        if (str_eq(line->item[i], "crt-list"))
             return true;
-        if (is_crt && (file_is_same(path, certificate) || file_is_same(path, directory)))
+        if (!str_eq(line->item[i], "crt"))
+            continue;
+
+        cleanup_free char *path = resolve(inspection, line->item[i + 1], "crt-base");
+
+        if (strchr(path, '$'))
+            return true;
+        if (file_is_same(path, certificate) || file_is_same(path, directory))
             return true;
     }
     return false;
@@ -370,17 +377,30 @@ static char *test_loading(const struct redis_tls_files *files)
     return problem;
 }
 
-/* Returns the absolute path that a `server` option names, or NULL. The caller frees it. */
+/*
+ * Returns the absolute path of the file that a `server` option names, or NULL if it names none that
+ * we can test. The caller frees the result.
+ */
 static char *option_path(const struct inspection *inspection, const struct strlist *options,
-                         bool is_authority)
+                         const char *keyword, const char *base_keyword)
 {
-    cleanup_free char *path =
-        resolve(inspection, haproxy_option(options, is_authority ? "ca-file" : "crt"),
-                is_authority ? "ca-base" : "crt-base");
+    cleanup_free char *path = resolve(inspection, haproxy_option(options, keyword), base_keyword);
 
-    if (!path || *path != '/' || strchr(path, '$') || is_directory(path))
+    if (!path || *path != '/')
+        return NULL;
+    if (strchr(path, '$') || is_directory(path))
         return NULL;
     return steal_pointer(&path);
+}
+
+/* Returns true if a reload would load a certificate, key or CA that the worker does not have. */
+static bool are_files_renewed(const struct inspection *inspection,
+                              const struct redis_tls_files *files)
+{
+    if (age_of(files->cert_file, files->ca_file) < inspection->loaded_ms)
+        return true;
+    return is_new_path(inspection, &inspection->certificates, files->cert_file) ||
+           is_new_path(inspection, &inspection->authorities, files->ca_file);
 }
 
 static void check_server_files(const struct inspection *inspection,
@@ -391,13 +411,11 @@ static void check_server_files(const struct inspection *inspection,
     struct redis_tls_files files = {0};
 
     collect_options(backend, row->field[HAPROXY_NAME], &options);
-    files.cert_file = option_path(inspection, &options, false);
+    files.cert_file = option_path(inspection, &options, "crt", "crt-base");
     files.key_file = files.cert_file ? key_file_of(files.cert_file) : NULL;
     if (!str_eq(haproxy_option(&options, "verify"), "none"))
-        files.ca_file = option_path(inspection, &options, true);
-    if (age_of(files.cert_file, files.ca_file) < inspection->loaded_ms ||
-        is_new_path(inspection, &inspection->certificates, files.cert_file) ||
-        is_new_path(inspection, &inspection->authorities, files.ca_file)) {
+        files.ca_file = option_path(inspection, &options, "ca-file", "ca-base");
+    if (are_files_renewed(inspection, &files)) {
         results->is_renewed = true;
         results->problem = test_loading(&files);
         if (has_special_handshake(&options))
@@ -438,8 +456,10 @@ static char *test_backend(const struct inspection *inspection,
 
     cleanup_free char *tentative_problem = results.tentative_problem;
 
-    if (results.problem || !results.is_renewed || results.is_accepted)
+    if (results.problem)
         return results.problem;
+    if (!results.is_renewed || results.is_accepted)
+        return NULL;
     if (tentative_problem || inspection->is_requested)
         return steal_pointer(&tentative_problem);
     return xasprintf("TLS: no server of backend %s responds, so the new files cannot be tested yet",

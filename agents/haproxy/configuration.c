@@ -150,24 +150,39 @@ void haproxy_config_sections(const struct haproxy_params *params, struct haproxy
     free(search_lines(params, add_to_sections, sections));
 }
 
+/* Returns the path of the socket, PID file or chroot directory that a line names, or NULL. */
+static const char *path_in_line(const struct strlist *line)
+{
+    static const char *const keywords[] = {"bind", "pidfile", "chroot"};
+    char *const *token = line->item;
+
+    if (str_eq(token[0], "stats") && str_eq(token[1], "socket"))
+        return token[2];
+    for (size_t i = 0; i < ARRAY_SIZE(keywords); i++)
+        if (str_eq(token[0], keywords[i]))
+            return token[1];
+    return NULL;
+}
+
 /*
  * Creates the directory for a path of the form /run/a/b, unix@/run/a/b or /run/a/b,level,admin.
  * Paths with variables are skipped, since only HAProxy can expand them.
  */
 static char *make_directory(const struct strlist *line, void *data)
 {
-    char *const *token = line->item;
-    bool is_stats = str_eq(token[0], "stats") && str_eq(token[1], "socket");
-    const char *path = is_stats ? token[2] : token[1], *end = path ? strrchr(path, '/') : NULL;
+    const char *path = path_in_line(line);
     cleanup_free char *directory = NULL;
+    const char *end;
 
-    if (!end || strchr(path, '$'))
+    if (!path || strchr(path, '$'))
         return NULL;
-    if (str_eq(token[0], "chroot"))
+    end = strrchr(path, '/');
+    if (!end)
+        return NULL;
+    if (str_eq(line->item[0], "chroot"))
         end = path + strlen(path);
-    else if (!is_stats && !str_eq(token[0], "pidfile") && !str_eq(token[0], "bind"))
-        return NULL;
-    path += str_starts(path, "unix@") ? strlen("unix@") : 0;
+    if (str_starts(path, "unix@"))
+        path += strlen("unix@");
     directory = strndup(path, (size_t)(end - path));
     server_make_run_dir(directory, NULL);
     return NULL;
@@ -243,7 +258,9 @@ char *haproxy_alert(const char *output, pid_t pid)
 
         line += strspn(line, "\n");
         parenthesis = str_starts(line, "[ALERT]") ? strchr(line, '(') : NULL;
-        if (!parenthesis || (pid && strtol(parenthesis + 1, NULL, 10) != pid))
+        if (!parenthesis)
+            continue;
+        if (pid && strtol(parenthesis + 1, NULL, 10) != pid)
             continue;
         text = alert_text(line);
         if (!strstr(text, "Continuing.")) /* Such an alert is not fatal. */

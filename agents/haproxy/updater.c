@@ -220,8 +220,9 @@ static int update_run(void *data)
         enum route_trigger trigger =
             update->trigger == ROUTE_PROMOTION && i > 0 ? ROUTE_VERIFY : update->trigger;
         int rc = update_resource(updater, i, trigger, &route);
+        bool has_blocked_servers = rc >= 0 && route.down.count;
 
-        if (trigger == ROUTE_PROMOTION || (rc >= 0 && route.down.count))
+        if (trigger == ROUTE_PROMOTION || has_blocked_servers)
             log_update(&update->primary[i], &route, rc);
         collect(&result, update->primary[i].announcement.resource, &route);
         if (rc < 0)
@@ -373,7 +374,9 @@ static void poll_unconfirmed(struct haproxy_updater *updater)
     for (size_t i = 0; i < updater->primaries.count; i++) {
         const struct haproxy_primary *primary = &updater->primaries.primary[i];
 
-        if (primary->is_confirmed || (haproxy_primary_is_settled(primary) && !is_overdue))
+        if (primary->is_confirmed)
+            continue;
+        if (haproxy_primary_is_settled(primary) && !is_overdue)
             continue;
         updater->polls[i].resource = xstrdup(primary->announcement.resource);
         is_needed = true;

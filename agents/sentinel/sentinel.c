@@ -170,8 +170,10 @@ static enum ocf_exit check_quorum(const struct sentinel_server *server, struct r
     int rc = redis_command_args(client, sentinel_deadline(server), NULL, "SENTINEL", "CKQUORUM",
                                 server->params->master_name);
 
+    if (!rc)
+        return OCF_SUCCESS;
     /* The other Sentinels may still be starting, and crm_mon would show the failure for minutes. */
-    if (!rc || (server->context->in_cluster && proc_age_ms(&server->process) < DISCOVERY_MS))
+    if (server->context->in_cluster && proc_age_ms(&server->process) < DISCOVERY_MS)
         return OCF_SUCCESS;
     return ocf_fail(OCF_DEGRADED, "Sentinel cannot reach its quorum: %s",
                     rc == -EREMOTEIO ? redis_client_error_text(client) : strerror(-rc));
@@ -238,7 +240,6 @@ static enum ocf_exit check_tls(const struct sentinel_server *server,
     cleanup_free char *used_tls = state_file_read(server->context->run_dir, TLS_FILE);
     cleanup_tls_renewal struct tls_renewal renewal = {0};
     enum tls_renewal_state state = TLS_UNCHANGED;
-    /* If an older release has started Sentinel, the state file may be missing. */
     bool has_mode_changed = used_tls && str_starts(used_tls, "yes") != redis->uses_tls;
     int rc = path ? redis_conf_read(path, &server->privileges, &own, &read_error) : 0;
 

@@ -32,8 +32,10 @@ static char *find_only_redis(struct sentinel_server *server)
     cleanup_free char *saved = state_file_read(context->state_dir, "redis");
     cleanup_strlist struct strlist ids = {0};
 
-    if (!context->in_cluster || (saved && !str_eq(context->action, "start")))
+    if (!context->in_cluster)
         return xstrdup(saved ? saved : "redis");
+    if (saved && !str_eq(context->action, "start"))
+        return steal_pointer(&saved);
     (void)cib_resources_of("redis", context->deadline, &ids);
     if (saved && (!ids.count || strlist_contains(&ids, saved)))
         return steal_pointer(&saved);
