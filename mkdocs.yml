@@ -24,7 +24,7 @@ theme:
         name: Switch to dark mode
     - media: "(prefers-color-scheme: dark)"
       scheme: slate
-      primary: indigo
+      primary: blue
       toggle:
         icon: material/weather-sunny
         name: Switch to light mode
