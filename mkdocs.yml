@@ -9,6 +9,11 @@ use_directory_urls: false
 hooks:
   - docs/mkdocs_hooks.py
 
+plugins:
+  - search:
+      # By default, Material 9 treats punctuation as part of a word and does not find "(STONITH)".
+      separator: '[\s\-,:;()]+'
+
 theme:
   name: material
   font: false
