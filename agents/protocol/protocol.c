@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The front of the protocol's state machine: an event changes what is known, then every part
- * settles, in a fixed order, the difference between what is and what should be.
+ * The entry point of the state machine. An event first updates what is known. Then each module, in
+ * a fixed order, reconciles its actual state with the desired state.
  */
 #include "protocol/protocol.h"
 #include "protocol/policy/policy.h"
@@ -13,139 +13,148 @@ void protocol_init(struct protocol *p, const struct protocol_config *config)
     memset(p, 0, sizeof(*p));
     p->config = *config;
     p->server.snapshot.priority = config->priority;
-    p->lease.unheard = true; /* nothing is known yet: a primary found running must not write on */
-    p->early.promoted = p->early.interim = config->was_promoted_early;
+    /* Nothing is known about the cluster yet, so a running primary must be paused (rule 5). */
+    p->lease.awaits_reports = true;
+    p->early.promoted = config->was_promoted_early;
+    p->early.interim = config->was_promoted_early;
     protocol_cluster_init(p);
 }
 
-static void take_group(struct protocol *p, const struct protocol_event *event)
-{
-    if (event->kind == PROTOCOL_EVENT_RING)
-        protocol_ring(p, &event->members);
-    else if (event->kind == PROTOCOL_EVENT_GROUP)
-        protocol_group(p, &event->members);
-    else if (event->kind == PROTOCOL_EVENT_QUORUM)
-        protocol_quorum(p, event);
-    else
-        protocol_group_lost(p);
-}
-
-static void take_message(struct protocol *p, const struct protocol_event *event)
+/* Passes a CPG message to the module that handles its kind. */
+static void dispatch_message(struct protocol *p, const struct protocol_event *event)
 {
     const struct redis_message *message = &event->message;
 
     switch (message->kind) {
     case REDIS_MESSAGE_TICK:
         if (event->node == p->config.self)
-            protocol_tick_back(p, message->tick_ms);
+            protocol_on_own_tick(p, message->tick_ms);
         break;
     case REDIS_MESSAGE_STATE:
         protocol_on_state_message(p, event->node, &message->state);
         break;
     case REDIS_MESSAGE_GIVE_UP:
-        protocol_give_up(p, message->node);
+        protocol_write_off(p, message->node);
         break;
     case REDIS_MESSAGE_FORCE:
-        protocol_force(p, message->node == p->config.self);
+        protocol_set_forced(p, message->node == p->config.self);
         protocol_claim_above_absent(p);
         break;
     case REDIS_MESSAGE_MOVE:
-        protocol_move(p, message->node);
+        protocol_on_switchover(p, message->node);
         if (message->node == p->config.self)
-            protocol_early_prepare(p);
+            protocol_prepare_early_promotion(p);
         break;
     }
 }
 
 /*
- * Until the lease is back our own signal holds a server that did not pause: its silence says
- * nothing. A server that is held for longer has refused this watch, and would never pause.
+ * Handles a server that does not respond. If we stopped it with SIGSTOP until the lease is renewed,
+ * its silence is our own doing and is not counted. A server that remains stopped after that has
+ * refused our connection and would never pause, so its silence does count.
  */
-static void take_silence(struct protocol *p, uint64_t silent_ms)
+static void dispatch_silence(struct protocol *p, uint64_t silent_ms)
 {
-    if (p->pause.stopped && (p->pause.reasons & (PROTOCOL_PAUSE_LEASE | PROTOCOL_PAUSE_UNHEARD)))
+    if (p->pause.stopped && (p->pause.reasons & PROTOCOL_PAUSE_NO_LEASE))
         silent_ms = 0;
-    protocol_silent(p, silent_ms);
-    protocol_judge_silence(p, silent_ms);
+    protocol_on_silence(p, silent_ms);
+    protocol_detect_hang(p, silent_ms);
 }
 
-static void take(struct protocol *p, const struct protocol_event *event)
+/* Passes a resource agent's request to the claim or the handover module. */
+static void dispatch_request(struct protocol *p, const struct protocol_event *event)
+{
+    if (event->request == PROTOCOL_REQUEST_PROMOTE)
+        protocol_on_promote_request(p, event->deadline_ms, event->fenced);
+    else
+        protocol_start_handover(p, event->request, p->move.to, event->deadline_ms);
+}
+
+/* Passes an event to the module that handles its kind. */
+static void dispatch(struct protocol *p, const struct protocol_event *event)
 {
     switch (event->kind) {
     case PROTOCOL_EVENT_WAKE:
         break;
     case PROTOCOL_EVENT_RECORD:
-        protocol_file_loaded(p, &event->record);
-        protocol_server_loaded(p);
-        protocol_cluster_loaded(p);
+        protocol_on_file_loaded(p, &event->record);
+        protocol_restore_server(p);
+        protocol_restore_cluster(p);
         break;
     case PROTOCOL_EVENT_CONNECTED:
-        p->orders.before = p->orders.last;
+        p->commands.last_before_reconnect = p->commands.last;
         break;
     case PROTOCOL_EVENT_SNAPSHOT:
         protocol_on_snapshot(p, &event->snapshot);
         break;
     case PROTOCOL_EVENT_SERVER_REFUSES:
-        protocol_refused(p);
+        protocol_on_refusal(p);
         break;
     case PROTOCOL_EVENT_SERVER_SILENT:
-        take_silence(p, event->silent_ms);
+        dispatch_silence(p, event->silent_ms);
         break;
     case PROTOCOL_EVENT_SERVER_GONE:
-        protocol_gone(p);
-        protocol_pause_forget(p, true);
+        protocol_on_server_exit(p);
+        protocol_reset_pause(p, true);
         break;
     case PROTOCOL_EVENT_RING:
+        protocol_on_ring(p, &event->members);
+        break;
     case PROTOCOL_EVENT_GROUP:
+        protocol_on_group(p, &event->members);
+        break;
     case PROTOCOL_EVENT_GROUP_LOST:
+        protocol_on_group_lost(p);
+        break;
     case PROTOCOL_EVENT_QUORUM:
-        take_group(p, event);
+        protocol_on_quorum(p, event);
         break;
     case PROTOCOL_EVENT_MESSAGE:
-        take_message(p, event);
+        dispatch_message(p, event);
         break;
     case PROTOCOL_EVENT_LINKS:
-        protocol_links(p, &event->members, event->at_ms);
+        protocol_on_links(p, &event->members, event->at_ms);
         break;
     case PROTOCOL_EVENT_FILE:
-        protocol_file_written(p, event->number);
+        protocol_on_file_written(p, event->number);
         break;
     case PROTOCOL_EVENT_CONFIRMED:
-        protocol_confirmed(p, event->number);
+        protocol_on_confirmed(p, event->number);
         break;
     case PROTOCOL_EVENT_WITNESS:
-        protocol_witness(p, event->of, event->answer);
+        protocol_on_witness(p, event->of, event->answer);
         break;
     case PROTOCOL_EVENT_REQUEST:
-        if (event->request == PROTOCOL_REQUEST_PROMOTE)
-            protocol_claim_ask(p, event->deadline_ms, event->fenced);
-        else
-            protocol_handover_ask(p, event->request, p->move.to, event->deadline_ms);
+        dispatch_request(p, event);
         break;
     case PROTOCOL_EVENT_SCHEDULER:
-        protocol_scheduler(p, event->asked, event->promotes, event->barred);
+        protocol_on_scheduler(p, event->asked, event->promotes, event->barred);
         break;
     }
 }
 
-/* The lease first: a loop that was held up must not act on a right that has run out. */
-static void settle(struct protocol *p)
+/*
+ * Lets every module request what is missing. The lease comes first, so that a daemon whose event
+ * loop was stalled does not act on an expired lease.
+ */
+static void reconcile(struct protocol *p)
 {
-    protocol_settle_lease(p);
-    protocol_settle_current(p);
-    protocol_settle_election(p);
-    protocol_consider_leading(p); /* not in the event that ends another claim */
-    protocol_settle_claim(p);
-    protocol_settle_early(p);
-    protocol_settle_server(p);
-    protocol_settle_handover(p);
-    protocol_settle_pause(p, protocol_role_pauses(p));
-    protocol_settle_role(p);
-    protocol_settle_min_replicas(p);
-    protocol_settle_witness(p);
-    protocol_settle_file(p);
-    protocol_settle_score(p);
-    protocol_settle_state_message(p);
+    protocol_reconcile_lease(p);
+    protocol_reconcile_current(p);
+    protocol_reconcile_election(p);
+    /* This precedes the claim module so that no claim starts in the event that ends another. */
+    protocol_consider_early_promotion(p);
+    protocol_reconcile_claim(p);
+    protocol_reconcile_early_primary(p);
+    protocol_reconcile_server(p);
+    protocol_reconcile_handover(p);
+    protocol_reconcile_pause(p, protocol_role_pause_reasons(p));
+    protocol_reconcile_role(p);
+    protocol_reconcile_min_replicas(p);
+    protocol_reconcile_witness(p);
+    protocol_reconcile_file(p);
+    protocol_reconcile_score(p);
+    protocol_reconcile_state_message(p);
 }
 
 void protocol_event(struct protocol *p, const struct protocol_event *event,
@@ -158,13 +167,14 @@ void protocol_event(struct protocol *p, const struct protocol_event *event,
         p->now_ms = event->now_ms;
     p->unix_s = event->unix_s;
     memset(&p->event, 0, sizeof(p->event));
-    take(p, event);
-    if (p->event.process) {
-        protocol_orders_forget(p);
-        protocol_pause_forget(p, false);
+
+    dispatch(p, event);
+    if (p->event.new_process) {
+        protocol_reset_role_command(p);
+        protocol_reset_pause(p, false);
     }
-    protocol_find_own(p);
+    protocol_update_position(p);
     if (p->file.loaded)
-        settle(p);
+        reconcile(p);
     p->effects = NULL;
 }

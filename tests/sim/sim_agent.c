@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Simulated agents: start, stop, promote and demote, with their watch or without it.
+ * Models the resource agent's start, stop, promote and demote actions.
  */
 #include "sim.h"
 
-static void finish(struct sim *sim, int node, bool good)
+/* Reports the result of the running action to Pacemaker. */
+static void finish_action(struct sim *sim, int node, bool success)
 {
     struct sim_node *n = &sim->node[node];
     enum sim_act act = n->act;
 
     if (act == ACT_NONE)
         return;
-    sim_trace(sim, node, "agent: act %d %s", act, good ? "done" : "FAILED");
+    sim_trace(sim, node, "agent: act %d %s", act, success ? "done" : "FAILED");
     n->act = ACT_NONE;
     n->act_token++;
-    n->demotes = !good && act == ACT_PROMOTE; /* on-fail=demote */
-    if (!good) {
+    n->demotes = !success && act == ACT_PROMOTE; /* on-fail=demote */
+    if (!success) {
         n->failed = !n->demotes;
     } else if (act == ACT_START) {
         n->started = true;
@@ -24,22 +25,24 @@ static void finish(struct sim *sim, int node, bool good)
         n->started = n->promoted = n->failed = false;
     } else {
         n->promoted = act == ACT_PROMOTE;
-        n->led_run = n->server.run;
+        n->promoted_run = n->server.run;
     }
     pacemaker_kick(sim, node);
 }
 
+/* Schedules the next step of the running action. */
 static void step_later(struct sim *sim, int node, uint64_t delay)
 {
     sim_at(sim, sim->now + delay, EV_ACT_STEP, node)->a = sim->node[node].act_token;
 }
 
-/* Before it has a server end, the agent notes that this one may have changed its files. */
-static void note_running(struct sim_server *server)
+/* Records, before a stop, that a server which has loaded may have changed its files. */
+static void clear_clean_mark(struct sim_server *server)
 {
     server->saved = server->saved && server->loading;
 }
 
+/* Sends a request to the node's daemon. */
 static void request(struct sim *sim, int node, enum protocol_request request, uint64_t deadline)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_REQUEST};
@@ -72,8 +75,8 @@ static void start_server(struct sim *sim, int node)
         watch_start(sim, node);
 }
 
-/* Without its watch the agent can still end the server's being a primary. */
-static void demote_alone(struct sim *sim, int node)
+/* Demotes the server when the daemon cannot, restarting it if necessary. */
+static void demote_without_daemon(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
 
@@ -82,24 +85,25 @@ static void demote_alone(struct sim *sim, int node)
     else if (n->server.up && n->server.script)
         server_end(sim, node, false, false);
     else if (n->server.up && sim->now < n->server.refuses_until)
-        server_end(sim, node, true, false); /* the agent gets in no more than the watch: TERM */
+        server_end(sim, node, true, false); /* The agent is refused too and uses SIGTERM. */
     else if (n->server.up)
         server_seal(sim, node);
     if (!n->server.up)
         server_start(sim, node);
 }
 
+/* Starts an action. */
 void agent_begin(struct sim *sim, int node, enum sim_act act)
 {
     struct sim_node *n = &sim->node[node];
     bool watch = n->watch.running && n->server.up;
-    uint64_t late = 5 * SECOND + 2 * sim->ring_change; /* two rings may break in a row */
+    uint64_t late = 5 * SECOND + 2 * sim->ring_change; /* Two rings may fail in a row. */
 
     n->act = act;
     n->act_token++;
     n->act_step = 1;
     n->act_deadline = sim->now + late + SECOND;
-    n->act_stood = n->clock_stood;
+    n->act_stopped = n->clock_stopped;
     sim_trace(sim, node, "agent: act %d begins", act);
     step_later(sim, node, act == ACT_STOP ? 2500 * MS : late);
     switch (act) {
@@ -107,10 +111,10 @@ void agent_begin(struct sim *sim, int node, enum sim_act act)
         break;
     case ACT_START:
         start_server(sim, node);
-        finish(sim, node, true);
+        finish_action(sim, node, true);
         break;
     case ACT_STOP:
-        note_running(&n->server);
+        clear_clean_mark(&n->server);
         if (watch)
             request(sim, node, PROTOCOL_REQUEST_STOP, 2 * SECOND);
         else
@@ -126,23 +130,23 @@ void agent_begin(struct sim *sim, int node, enum sim_act act)
         if (watch)
             request(sim, node, PROTOCOL_REQUEST_PROMOTE, late - SECOND);
         else
-            finish(sim, node, false); /* no bus: promote fails */
+            finish_action(sim, node, false); /* Promotion requires the daemon. */
         break;
     }
 }
 
-/* By hand, say, and interrupted. */
+/* Announces a stop and never performs it, like an interrupted agent. */
 void agent_abandon(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
 
     if (n->act != ACT_NONE || !n->watch.running || !n->server.up)
         return;
-    note_running(&n->server);
+    clear_clean_mark(&n->server);
     request(sim, node, PROTOCOL_REQUEST_STOP, 2 * SECOND);
 }
 
-/* The watch answered, or did not in time. */
+/* Continues an action after the daemon has replied or timed out. */
 void agent_step(struct sim *sim, const struct sim_event *event)
 {
     int node = event->node;
@@ -151,40 +155,41 @@ void agent_step(struct sim *sim, const struct sim_event *event)
     if (n->act == ACT_NONE || event->a != n->act_token || !n->up)
         return;
     if (n->frozen) {
-        uint64_t stands = n->clock_stands ? n->frozen_until - n->frozen_at : 0;
-        n->act_stood = n->clock_stood + stands;
-        step_later(sim, node, stands ? stands : 100 * MS);
+        uint64_t stoppage = n->clock_stops ? n->frozen_until - n->frozen_at : 0;
+        n->act_stopped = n->clock_stopped + stoppage;
+        step_later(sim, node, stoppage ? stoppage : 100 * MS);
         return;
     }
-    if (n->clock_stood > n->act_stood) { /* its deadline is by that clock */
-        step_later(sim, node, n->clock_stood - n->act_stood);
-        n->act_stood = n->clock_stood;
+    if (n->clock_stopped > n->act_stopped) { /* The deadline is on the clock that stopped. */
+        step_later(sim, node, n->clock_stopped - n->act_stopped);
+        n->act_stopped = n->clock_stopped;
         return;
     }
     bool answered = n->act_step == 2;
     switch (n->act) {
     case ACT_NONE:
     case ACT_START:
-        finish(sim, node, true);
+        finish_action(sim, node, true);
         break;
     case ACT_STOP:
-        /* SHUTDOWN is refused meanwhile, and sent again. One time in ten the agent's time ends. */
-        if (server_runs(sim, node) && sim->now < n->server.aof_whole_at && !sim_chance(sim, 10)) {
-            step_later(sim, node, n->server.aof_whole_at - sim->now);
+        /* SHUTDOWN is retried until the AOF is complete. One stop in ten times out. */
+        if (server_runs(sim, node) && sim->now < n->server.aof_complete_at &&
+            !sim_chance(sim, 10)) {
+            step_later(sim, node, n->server.aof_complete_at - sim->now);
             return;
         }
-        /* A script holds SHUTDOWN and SIGTERM up until the agent kills. */
+        /* A script blocks SHUTDOWN and SIGTERM until the agent sends SIGKILL. */
         server_end(sim, node, server_runs(sim, node) && !n->server.script, false);
         watch_end(sim, node);
-        finish(sim, node, true);
+        finish_action(sim, node, true);
         break;
     case ACT_DEMOTE:
         if (!answered || n->act_result)
-            demote_alone(sim, node);
-        finish(sim, node, true);
+            demote_without_daemon(sim, node);
+        finish_action(sim, node, true);
         break;
     case ACT_PROMOTE:
-        finish(sim, node, answered && !n->act_result);
+        finish_action(sim, node, answered && !n->act_result);
         break;
     }
 }

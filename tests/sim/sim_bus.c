@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Simulated CPG: messages in one order a ring, held back while it is broken, with its members.
+ * Models CPG. Messages are totally ordered within a ring and are queued while it is broken.
  */
 #include "sim.h"
 
-static void put_in_order(struct sim *sim, int node, bool tick, uint64_t value)
+/* Schedules delivery to all ring members. A tick matters only to its sender. */
+static void broadcast(struct sim *sim, int node, bool tick, uint64_t value)
 {
     struct sim_ring *ring = ring_of(sim, node);
     uint64_t at = sim->now + sim_delay(sim, 200, 2 * MS) + sim_below(sim, sim->late_group);
@@ -27,7 +28,7 @@ static void send(struct sim *sim, int node, bool tick, uint64_t value)
 
     if (!n->corosync || n->watch.off_group)
         return;
-    /* Until the new ring was told here, messages wait for it. */
+    /* Messages are queued until the new ring has been announced on this node. */
     if (!ring || ring->broken || !ring_runs(sim, node) || n->ring != ring->id) {
         if (n->outbox_count < SIM_OUTBOX) {
             n->outbox[n->outbox_count].tick = tick;
@@ -35,9 +36,10 @@ static void send(struct sim *sim, int node, bool tick, uint64_t value)
         }
         return;
     }
-    put_in_order(sim, node, tick, value);
+    broadcast(sim, node, tick, value);
 }
 
+/* Sends the messages that were queued on this node. */
 void group_flush(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
@@ -58,14 +60,14 @@ static struct redis_message *new_message(struct sim *sim, int node, enum redis_m
     return &event->message;
 }
 
-void ring_tell(struct sim *sim, int node, const struct redis_state_message *told)
+void ring_send_state(struct sim *sim, int node, const struct redis_state_message *input)
 {
-    new_message(sim, node, REDIS_MESSAGE_STATE)->state = *told;
+    new_message(sim, node, REDIS_MESSAGE_STATE)->state = *input;
     send(sim, node, false, sim->message_next++ % SIM_MESSAGES);
 }
 
-/* The operator's word, sent by the watch of `node`. */
-void ring_order(struct sim *sim, int node, enum redis_message_kind kind, int of)
+/* Sends an operator's request about the node `of` from the daemon on `node`. */
+void ring_send_request(struct sim *sim, int node, enum redis_message_kind kind, int of)
 {
     new_message(sim, node, kind)->node = (uint32_t)of + 1;
     send(sim, node, false, sim->message_next++ % SIM_MESSAGES);
@@ -76,6 +78,7 @@ void ring_tick(struct sim *sim, int node, uint64_t tick_ms)
     send(sim, node, true, tick_ms);
 }
 
+/* Delivers a message, unless it is delayed or lost in a ring change. */
 void group_message(struct sim *sim, const struct sim_event *event)
 {
     struct sim_node *n = &sim->node[event->node];
@@ -86,17 +89,17 @@ void group_message(struct sim *sim, const struct sim_event *event)
     if (!n->up || !n->corosync || n->watch.off_group || n->ring != event->a ||
         sim->now == n->stale_at)
         return;
-    if (n->corosync_stopped || n->frozen) /* its daemon gets to it later, if its ring stays */
-        n->hold_until = sim->now + 20 * MS;
-    bool gap = ring && ring->broken && !ring_reaches(sim, event->node, sender);
+    if (n->corosync_stopped || n->frozen) /* Delivered later if the ring survives. */
+        n->delay_until = sim->now + 20 * MS;
+    bool gap = ring && ring->broken && !ring_connected(sim, event->node, sender);
     if (gap && sim->now < ring->broken_at + sim->token)
-        n->hold_until = sim->now + 5 * MS; /* it may be sent again, and the next ones wait for it */
-    if (sim->now < n->hold_until) {
-        sim_again(sim, event, n->hold_until);
+        n->delay_until = sim->now + 5 * MS; /* It may be retransmitted, and later messages wait. */
+    if (sim->now < n->delay_until) {
+        sim_again(sim, event, n->delay_until);
         return;
     }
     if (gap)
-        return; /* those who go on with the sender have it, the others never */
+        return; /* Only nodes in the sender's partition receive it. */
     if (!event->c) {
         watch_event(sim, event->node, &sim->message[event->d]);
         return;
@@ -108,7 +111,7 @@ void group_message(struct sim *sim, const struct sim_event *event)
     watch_event(sim, event->node, &tick);
 }
 
-/* The watch of `node` comes or goes. */
+/* Announces that the daemon on `node` has joined or left the group. */
 void ring_join_group(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
@@ -119,18 +122,19 @@ void ring_join_group(struct sim *sim, int node)
             sim_at(sim, ring_delivery(sim, i, at), EV_GROUP, i)->a = n->ring;
 }
 
-void group_group(struct sim *sim, const struct sim_event *event)
+/* Delivers a change of group membership. */
+void group_membership(struct sim *sim, const struct sim_event *event)
 {
     struct sim_node *n = &sim->node[event->node];
-    struct protocol_event told = {.kind = PROTOCOL_EVENT_GROUP};
+    struct protocol_event input = {.kind = PROTOCOL_EVENT_GROUP};
 
     if (!n->up || !n->corosync || n->watch.off_group || n->ring != event->a)
         return;
-    if (sim->now < n->hold_until) {
-        sim_again(sim, event, n->hold_until);
+    if (sim->now < n->delay_until) {
+        sim_again(sim, event, n->delay_until);
         return;
     }
-    n->group_told = ring_group(sim, n->ring_members);
-    watch_members(sim, event->node, n->group_told, &told.members);
-    watch_event(sim, event->node, &told);
+    n->group_announced = ring_group(sim, n->ring_members);
+    watch_members(sim, event->node, n->group_announced, &input.members);
+    watch_event(sim, event->node, &input);
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Many schedules on several cores. Workers are forked and take ranges of seeds, in order, from a
- * counter that they share; what they found lies beside it. The seed that is reported is the lowest
- * that broke a promise, whatever the number of workers.
+ * Runs many schedules in parallel. Forked workers take ranges of seeds from a shared counter and
+ * store their results in shared memory. The lowest failing seed is reported, so the result does not
+ * depend on the number of workers.
  */
 #include "sim.h"
 
@@ -19,33 +19,33 @@
 #include <time.h>
 #include <unistd.h>
 
-#define RANGE      64 /* seeds taken at a time */
-#define PROGRESS_S 5
-#define THOUSAND   1000 /* seeds that have one hash of their deeds */
+#define RANGE          64 /* Seeds taken at a time */
+#define PROGRESS_S     5
+#define SEEDS_PER_HASH 1000 /* Seeds per action hash */
 
-static const int ends[] = {SIGINT, SIGTERM, SIGHUP};
-#define ENDS (sizeof(ends) / sizeof(ends[0]))
+static const int stop_signals[] = {SIGINT, SIGTERM, SIGHUP};
+#define STOP_SIGNALS (sizeof(stop_signals) / sizeof(stop_signals[0]))
 
 struct worker {
-    _Atomic uint64_t seed; /* under way, or the first that it leaves; NEVER: nothing left to do */
+    _Atomic uint64_t seed; /* The running seed, or the first one not run */
     _Atomic uint64_t run, broken, events, totals[SIM_COUNTERS];
 };
 
 struct shared {
-    _Atomic uint64_t next;   /* seed that nobody has taken yet */
-    _Atomic uint64_t lowest; /* that broke a promise; NEVER: none */
+    _Atomic uint64_t next;   /* First seed not yet taken */
+    _Atomic uint64_t lowest; /* Lowest failing seed, or NEVER */
     _Atomic bool stop;
     struct worker worker[SIM_JOBS];
-    _Atomic uint64_t deeds[]; /* sums, from that of the first seeds on */
+    _Atomic uint64_t action_hash[]; /* Sum of the hashes of each block of seeds */
 };
 
 struct campaign {
-    const struct sim_campaign *asked;
+    const struct sim_campaign *config;
     struct shared *shared;
     struct timespec begun;
     sigset_t signals, before;
-    pid_t worker[SIM_JOBS]; /* 0: it ended */
-    int alive, signal;      /* that interrupted it */
+    pid_t worker[SIM_JOBS]; /* 0 after it has exited */
+    int alive, signal;      /* Running workers; the interrupting signal */
     bool died;
 };
 
@@ -57,7 +57,7 @@ static double seconds_since(const struct timespec *then)
     return (double)(now.tv_sec - then->tv_sec) + (double)(now.tv_nsec - then->tv_nsec) / 1e9;
 }
 
-static void note_broken(struct shared *shared, uint64_t seed)
+static void record_failure(struct shared *shared, uint64_t seed)
 {
     uint64_t lowest = shared->lowest;
 
@@ -65,54 +65,54 @@ static void note_broken(struct shared *shared, uint64_t seed)
         ;
 }
 
-static void run_one(const struct sim_campaign *asked, struct shared *shared, struct worker *own,
+static void run_one(const struct sim_campaign *config, struct shared *shared, struct worker *own,
                     uint64_t seed)
 {
     static struct sim sim;
 
     own->seed = seed;
-    sim_run(&sim, seed, &asked->options, NULL, 0);
+    sim_run(&sim, seed, &config->options, NULL, 0);
     own->run++;
-    shared->deeds[(seed - asked->from) / THOUSAND] += sim.deeds;
+    shared->action_hash[(seed - config->from) / SEEDS_PER_HASH] += sim.action_hash;
     own->events += sim.events;
     for (int i = 0; i < SIM_COUNTERS; i++)
         own->totals[i] += sim.counters[i];
-    if (!sim.broken)
+    if (!sim.violation)
         return;
     own->broken++;
-    note_broken(shared, seed);
-    if (asked->keep_going) {
+    record_failure(shared, seed);
+    if (config->keep_going) {
         printf("seed %llu, %d nodes, Redis on %d: %s, %s\n", (unsigned long long)seed, sim.nodes,
-               sim_servers(&sim), sim.broken, sim.detail);
+               sim_servers(&sim), sim.violation, sim.detail);
         fflush(stdout);
     }
 }
 
-/* Is there any use in running this seed? */
-static bool is_wanted(const struct sim_campaign *asked, const struct shared *shared, uint64_t seed)
+/* Returns true if this seed still needs to be run. */
+static bool is_wanted(const struct sim_campaign *config, const struct shared *shared, uint64_t seed)
 {
-    return seed <= asked->to && !shared->stop && (asked->keep_going || seed < shared->lowest);
+    return seed <= config->to && !shared->stop && (config->keep_going || seed < shared->lowest);
 }
 
-static void work(const struct sim_campaign *asked, struct shared *shared, struct worker *own)
+static void work(const struct sim_campaign *config, struct shared *shared, struct worker *own)
 {
     for (;;) {
         uint64_t seed = atomic_fetch_add(&shared->next, RANGE), end = seed + RANGE;
-        while (seed < end && is_wanted(asked, shared, seed))
-            run_one(asked, shared, own, seed++);
+        while (seed < end && is_wanted(config, shared, seed))
+            run_one(config, shared, own, seed++);
         own->seed = seed;
         if (seed < end)
             return;
     }
 }
 
-/* A worker never outlives the campaign, and leaves signals from the terminal to it. */
+/* Forks a worker, which dies with its parent and leaves terminal signals to it. */
 static void start_worker(struct campaign *campaign, int number)
 {
     struct worker *own = &campaign->shared->worker[number];
     pid_t parent = getpid(), pid;
 
-    own->seed = campaign->asked->from;
+    own->seed = campaign->config->from;
     pid = fork();
     if (pid < 0) {
         perror("sim: fork");
@@ -127,10 +127,10 @@ static void start_worker(struct campaign *campaign, int number)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent)
         _exit(1);
-    for (size_t i = 0; i < ENDS; i++)
-        signal(ends[i], SIG_IGN);
+    for (size_t i = 0; i < STOP_SIGNALS; i++)
+        signal(stop_signals[i], SIG_IGN);
     sigprocmask(SIG_SETMASK, &campaign->before, NULL);
-    work(campaign->asked, campaign->shared, own);
+    work(campaign->config, campaign->shared, own);
     _exit(0);
 }
 
@@ -145,16 +145,16 @@ static uint64_t count_run(const struct shared *shared)
 
 static void progress(const struct campaign *campaign)
 {
-    const struct sim_campaign *asked = campaign->asked;
-    uint64_t run = count_run(campaign->shared), all = asked->to - asked->from + 1;
-    double took = seconds_since(&campaign->begun), speed = (double)run / took;
+    const struct sim_campaign *config = campaign->config;
+    uint64_t run = count_run(campaign->shared), all = config->to - config->from + 1;
+    double elapsed = seconds_since(&campaign->begun), speed = (double)run / elapsed;
 
     fprintf(stderr, "%llu of %llu schedules, %.0f schedules/s, %.0f s left\n",
             (unsigned long long)run, (unsigned long long)all, speed,
             run ? (double)(all - run) / speed : 0.0);
 }
 
-static void note_death(struct campaign *campaign, int number, int status)
+static void on_worker_exit(struct campaign *campaign, int number, int status)
 {
     unsigned long long seed = campaign->shared->worker[number].seed;
 
@@ -163,7 +163,8 @@ static void note_death(struct campaign *campaign, int number, int status)
     if (status == 0)
         return;
     campaign->shared->stop = campaign->died = true;
-    fprintf(stderr, "sim: seed %llu ended its worker with %s %d: see it with --schedule %llu\n",
+    fprintf(stderr,
+            "sim: seed %llu terminated its worker with %s %d: reproduce with --schedule %llu\n",
             seed, WIFSIGNALED(status) ? "signal" : "code",
             WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status), seed);
 }
@@ -174,21 +175,21 @@ static void reap(struct campaign *campaign)
     pid_t pid;
 
     while ((pid = waitpid(-1, &status, WNOHANG)) > 0)
-        for (int i = 0; i < campaign->asked->jobs; i++)
+        for (int i = 0; i < campaign->config->jobs; i++)
             if (campaign->worker[i] == pid)
-                note_death(campaign, i, status);
+                on_worker_exit(campaign, i, status);
 }
 
-/* What is ignored on purpose (nohup, a shell's background job) stays so. */
+/* Blocks the signals to wait for. Signals that are ignored, as under nohup, stay ignored. */
 static void catch_signals(struct campaign *campaign)
 {
     struct sigaction now;
 
     sigemptyset(&campaign->signals);
     sigaddset(&campaign->signals, SIGCHLD);
-    for (size_t i = 0; i < ENDS; i++)
-        if (sigaction(ends[i], NULL, &now) == 0 && now.sa_handler != SIG_IGN)
-            sigaddset(&campaign->signals, ends[i]);
+    for (size_t i = 0; i < STOP_SIGNALS; i++)
+        if (sigaction(stop_signals[i], NULL, &now) == 0 && now.sa_handler != SIG_IGN)
+            sigaddset(&campaign->signals, stop_signals[i]);
     sigprocmask(SIG_BLOCK, &campaign->signals, &campaign->before);
 }
 
@@ -206,25 +207,25 @@ static void wait_for_workers(struct campaign *campaign)
     }
 }
 
-/* All seeds below it were run. */
-static uint64_t first_left(const struct campaign *campaign)
+/* Returns the seed below which all have been run. */
+static uint64_t first_unfinished(const struct campaign *campaign)
 {
     uint64_t first = campaign->shared->next;
 
-    for (int i = 0; i < campaign->asked->jobs; i++)
+    for (int i = 0; i < campaign->config->jobs; i++)
         if (campaign->shared->worker[i].seed < first)
             first = campaign->shared->worker[i].seed;
     return first;
 }
 
-static void sum_up(const struct campaign *campaign)
+static void print_summary(const struct campaign *campaign)
 {
-    const struct sim_campaign *asked = campaign->asked;
-    double took = seconds_since(&campaign->begun);
+    const struct sim_campaign *config = campaign->config;
+    double elapsed = seconds_since(&campaign->begun);
     uint64_t run = count_run(campaign->shared), broken = 0, events = 0, totals[SIM_COUNTERS] = {0};
     struct rusage used;
 
-    for (int i = 0; i < asked->jobs; i++) {
+    for (int i = 0; i < config->jobs; i++) {
         const struct worker *worker = &campaign->shared->worker[i];
         broken += worker->broken;
         events += worker->events;
@@ -234,32 +235,33 @@ static void sum_up(const struct campaign *campaign)
     getrusage(RUSAGE_CHILDREN, &used);
     double cpu = (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
                  (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6;
-    printf("%llu schedules, %llu broken, %.0f schedules/s (%.0f a second of CPU), "
+    printf("%llu schedules, %llu failed, %.0f schedules/s (%.0f a second of CPU), "
            "%.0f events each; %llu promotions, %llu writes confirmed by WAIT, %llu of them lost to "
            "several failures\n",
-           (unsigned long long)run, (unsigned long long)broken, (double)run / took,
+           (unsigned long long)run, (unsigned long long)broken, (double)run / elapsed,
            (double)run / cpu, (double)events / (run ? (double)run : 1.0),
-           (unsigned long long)totals[0], (unsigned long long)totals[1],
-           (unsigned long long)totals[2]);
+           (unsigned long long)totals[COUNTER_PROMOTIONS],
+           (unsigned long long)totals[COUNTER_CONFIRMED_WRITES],
+           (unsigned long long)totals[COUNTER_LOST_WRITES]);
     if (campaign->signal)
-        printf("interrupted: go on with --seeds %llu-%llu\n",
-               (unsigned long long)first_left(campaign), (unsigned long long)asked->to);
+        printf("interrupted: resume with --seeds %llu-%llu\n",
+               (unsigned long long)first_unfinished(campaign), (unsigned long long)config->to);
 }
 
-static void print_deeds(const struct sim_campaign *asked, const struct shared *shared)
+static void print_hashes(const struct sim_campaign *config, const struct shared *shared)
 {
-    for (uint64_t from = asked->from; from <= asked->to; from += THOUSAND)
+    for (uint64_t from = config->from; from <= config->to; from += SEEDS_PER_HASH)
         printf("from seed %llu on: %016llx\n", (unsigned long long)from,
-               (unsigned long long)shared->deeds[(from - asked->from) / THOUSAND]);
+               (unsigned long long)shared->action_hash[(from - config->from) / SEEDS_PER_HASH]);
 }
 
-/* The exit code: 0, 1 for a broken promise, 2 for a worker that died, or as a signal has it. */
-int campaign_run(const struct sim_campaign *asked)
+/* Returns the exit code: 0 on success, 1 for a violation, 2 if a worker died, or 128 + signal. */
+int campaign_run(const struct sim_campaign *config)
 {
     static struct sim sim;
-    struct campaign campaign = {.asked = asked};
+    struct campaign campaign = {.config = config};
     size_t size = sizeof(struct shared) +
-                  ((asked->to - asked->from) / THOUSAND + 1) * sizeof(_Atomic uint64_t);
+                  ((config->to - config->from) / SEEDS_PER_HASH + 1) * sizeof(_Atomic uint64_t);
     struct shared *shared =
         mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
@@ -268,23 +270,25 @@ int campaign_run(const struct sim_campaign *asked)
         return 2;
     }
     campaign.shared = shared;
-    shared->next = asked->from;
+    shared->next = config->from;
     shared->lowest = NEVER;
     clock_gettime(CLOCK_MONOTONIC, &campaign.begun);
     catch_signals(&campaign);
     fflush(stdout);
-    for (int i = 0; i < asked->jobs && !shared->stop; i++)
+    for (int i = 0; i < config->jobs && !shared->stop; i++)
         start_worker(&campaign, i);
     wait_for_workers(&campaign);
     sigprocmask(SIG_SETMASK, &campaign.before, NULL);
-    if (shared->lowest != NEVER && !asked->keep_going) {
-        sim_run(&sim, shared->lowest, &asked->options, NULL, 0);
-        report_broken(&sim, shared->lowest, &asked->options);
+    if (shared->lowest != NEVER && !config->keep_going) {
+        sim_run(&sim, shared->lowest, &config->options, NULL, 0);
+        report_violation(&sim, shared->lowest, &config->options);
     }
-    if (asked->deeds)
-        print_deeds(asked, shared);
-    sum_up(&campaign);
+    if (config->action_hash)
+        print_hashes(config, shared);
+    print_summary(&campaign);
     if (campaign.died)
         return 2;
-    return shared->lowest != NEVER ? 1 : campaign.signal ? 128 + campaign.signal : 0;
+    if (shared->lowest != NEVER)
+        return 1;
+    return campaign.signal ? 128 + campaign.signal : 0;
 }

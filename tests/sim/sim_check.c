@@ -1,62 +1,70 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The promises, checked against what really is, which no machine in here can see.
+ * Checks the invariants against the true state of the simulation, which the protocol cannot see.
+ * The helper predicates describe the documented limits of each guarantee.
  */
 #include "sim.h"
 
-#define SENTINELS_NEXT_LOOK (3 * SECOND)
+#define SENTINEL_DELAY (3 * SECOND)
 
+/* Returns true if the node resumed from a freeze within the last 3 s. */
 static bool has_thawed(const struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
     return n->freeze_end && sim->now < n->freeze_end + 3 * SECOND;
 }
 
-/* A replica was linked a moment before the cut: its watch had no time to ask for one. */
+/*
+ * Returns true if a replica connected too shortly before the partition for the daemon to set
+ * min-replicas-to-write.
+ */
 static bool has_just_linked(const struct sim *sim, int node)
 {
-    uint64_t cut = sim->node[node].cut_off_at, linked = sim->node[node].server.linked_at;
+    uint64_t partition = sim->node[node].partitioned_at, linked = sim->node[node].server.linked_at;
 
-    return linked && linked <= cut && linked + SECOND > cut;
+    return linked && linked <= partition && linked + SECOND > partition;
 }
 
-/* Somebody else made it a primary, and its watch has not found that, or had no time to pause it. */
-bool check_is_by_hand(const struct sim *sim, int node)
+/* Returns true for a manually promoted server that its daemon has not had time to pause. */
+bool check_is_manual_primary(const struct sim *sim, int node)
 {
     const struct sim_server *server = &sim->node[node].server;
 
-    return server->by_hand && (!server->found_at || sim->now < server->found_at + 300 * MS);
+    return server->manual && (!server->found_at || sim->now < server->found_at + 300 * MS);
 }
 
-/* "While the primary's node runs its kernel and its watch." */
+/*
+ * Returns true if the single-primary guarantee does not cover this node now. It requires a running
+ * kernel and daemon.
+ */
 static bool is_excused(const struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
-    /* What was left of its lease, if its clock stood still too, and the time of a pause. */
+    /* Allow for the rest of a lease on a stopped clock, plus the time to pause. */
     bool froze = n->freeze_end && sim->now < n->freeze_end + 700 * MS;
-    /* Beside a server that gives it no answer a new watch reads its file, then takes the time of a
-     * pause.
-     */
+    /* If the server does not respond, a new daemon must read its file before it can pause it. */
     uint64_t pausing = n->watch.connected_to ? 120 * MS : 320 * MS;
     bool watchless = !n->watch.running || n->watch.frozen ||
                      sim->now < n->watch.joined_at + pausing ||
                      sim->now < n->watch.frozen_until + 300 * MS;
 
-    if (froze || check_is_by_hand(sim, node))
+    if (froze || check_is_manual_primary(sim, node))
         return true;
-    /* The server's own backstop must do instead, once it has been without replicas for 3 s. From
-     * one that had none before, its watch has taken it away. */
-    bool alone = n->cut_off_at && sim->now >= n->cut_off_at + 3600 * MS && !sim->outsider &&
-                 n->server.min_replicas && !has_just_linked(sim, node);
-    return watchless && !alone;
+    /*
+     * Without a daemon, min-replicas-to-write must stop writes after 3 s without replicas, unless
+     * the daemon had disabled it.
+     */
+    bool isolated = n->partitioned_at && sim->now >= n->partitioned_at + 3600 * MS &&
+                    !sim->external_replica && n->server.min_replicas && !has_just_linked(sim, node);
+    return watchless && !isolated;
 }
 
-/* Promise 2. */
+/* Checks that no two servers accept writes at the same time. */
 void check_step(struct sim *sim)
 {
     int accepting = 0, excused = 0, first = -1, second = -1;
 
-    if (sim->primaries < 2) /* nearly always */
+    if (sim->primaries < 2) /* This is the common case. */
         return;
     for (int i = 0; i < sim->nodes; i++)
         if (sim->node[i].server.role == MEMBER_ROLE_PRIMARY && server_accepts(sim, i)) {
@@ -66,7 +74,8 @@ void check_step(struct sim *sim)
             first = i;
         }
     if (accepting - excused >= 2)
-        sim_break(sim, "promise 2", "n%d and n%d take writes at once", second + 1, first + 1);
+        sim_violation(sim, "single primary", "n%d and n%d both accept writes", second + 1,
+                      first + 1);
 }
 
 static bool is_disturbed_since(const struct sim *sim, int node, uint64_t at)
@@ -75,32 +84,32 @@ static bool is_disturbed_since(const struct sim *sim, int node, uint64_t at)
     return n->disturbances || n->disturbed_at >= at || !n->up || n->standby;
 }
 
-/* Its own watch gets no answer, nor does another that a cut keeps from it: two witnesses. */
+/* Returns true if two witnesses may have wrongly declared the server hung. */
 static bool is_taken_for_dead(const struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
     uint64_t since = sim->now > 1500 * MS ? sim->now - 1500 * MS : 0;
 
-    if (n->server.refuses_until > since) /* nobody can seal it, nor tell what it has */
+    if (n->server.refuses_until > since) /* It can be neither sealed nor queried. */
         return true;
-    return n->watch_ill_until > since &&
-           (n->redis_cut || n->redis_cut_at + SENTINELS_NEXT_LOOK > since);
+    return n->false_silence_until > since &&
+           (n->redis_link_down || n->redis_link_down_at + SENTINEL_DELAY > since);
 }
 
 /*
- * A restart of the process loses what its disk has not, be it Pacemaker's recovery or our killing
- * of a server that would not pause. It takes more than one failure to come to that.
+ * Returns true if the server legitimately lost unsaved data in a restart after `at`. With
+ * persistence, that takes more than one failure.
  */
 static bool was_restarted(const struct sim *sim, int node, uint64_t at)
 {
     const struct sim_server *server = &sim->node[node].server;
     bool keeps_nothing = sim->persistence == SIM_NOTHING;
 
-    return (sim->befallen > 1 || keeps_nothing) &&
-           (server->up_since > at || server->hollow_at > at || (keeps_nothing && !server->up));
+    return (sim->faults_begun > 1 || keeps_nothing) &&
+           (server->up_since > at || server->emptied_at > at || (keeps_nothing && !server->up));
 }
 
-/* Disturbed a moment ago, and in no ring yet. */
+/* Returns true if the node had a recent fault and has not joined a ring since. */
 static bool is_in_no_ring(struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
@@ -109,22 +118,22 @@ static bool is_in_no_ring(struct sim *sim, int node)
     return sim->now < n->disturbed_at + 3 * SECOND && (!ring || ring->id != n->ring);
 }
 
-/* Begun by somebody else's primary, and no promotion was noted since. */
+/* Returns true if the stream began with a manual promotion and has no epoch yet. */
 bool check_is_of_no_epoch(const struct sim *sim, int stream)
 {
-    return sim->stream[stream].by_hand && !sim->stream[stream].renewals;
+    return sim->stream[stream].manual && !sim->stream[stream].renewals;
 }
 
 /*
- * Of a write that such a replica acknowledges nobody can know, nor of one that a primary takes
- * without its watch when there was a next one already.
+ * Returns true if a write confirmed now is not covered by the guarantee, because the cluster cannot
+ * know about the replica's acknowledgement or about a superseded primary without a daemon.
  */
-bool check_is_apart(struct sim *sim, int primary, int replica)
+bool check_is_unprotected(struct sim *sim, int primary, int replica)
 {
     const struct sim_server *server = &sim->node[primary].server;
     bool old = data_promotion(sim, server->stream, server->length) < sim->promotion_counter;
 
-    /* Its watch cannot drop the clients that wait in it. */
+    /* A daemon that is refused cannot disconnect waiting clients. */
     bool refuses = sim->now < sim->node[primary].server.refuses_until;
 
     return is_in_no_ring(sim, replica) || (old && is_excused(sim, primary)) ||
@@ -132,8 +141,7 @@ bool check_is_apart(struct sim *sim, int primary, int replica)
            (refuses && sim->node[primary].disturbed_at);
 }
 
-/* The replica's watch does not run, and the primary's was frozen or has ended, or its data are
- * gone: nobody could tell. */
+/* Returns true if neither the holder's daemon nor the primary's could report the write. */
 static bool is_unwatched(const struct sim *sim, int holder, const struct sim_write *write)
 {
     const struct sim_watch *primary = &sim->node[write->server].watch;
@@ -143,7 +151,9 @@ static bool is_unwatched(const struct sim *sim, int holder, const struct sim_wri
             !primary->running || sim->node[write->server].server.up_since > write->at);
 }
 
-/* With a quorum device whom an operator has passed over may lead again where nobody knows of that.
+/*
+ * Returns true if the write went to a server that force-promote had bypassed. With a quorum device,
+ * it can be promoted again by nodes that do not know that.
  */
 static bool is_passed_over(const struct sim *sim, const struct sim_write *write)
 {
@@ -152,15 +162,17 @@ static bool is_passed_over(const struct sim *sim, const struct sim_write *write)
     return sim->device && since && write->at >= since;
 }
 
-/* Cut off together with the primary: nobody else can know what only those two have. */
-static bool is_apart_with(const struct sim *sim, int holder, int primary, int node)
+/* Returns true if the holder and the primary are together in another partition than `node`. */
+static bool is_partitioned_with(const struct sim *sim, int holder, int primary, int node)
 {
     return sim->node[holder].ring == sim->node[primary].ring &&
            sim->node[holder].ring != sim->node[node].ring;
 }
 
-/* Somebody else made it a primary, and it is one no more: an append only file does not tell from
- * which epoch its data go on. */
+/*
+ * Returns true for a manually promoted and since demoted server with AOF, whose data has no
+ * traceable epoch.
+ */
 static bool is_of_unknown_origin(const struct sim *sim, int node)
 {
     const struct sim_server *server = &sim->node[node].server;
@@ -169,32 +181,34 @@ static bool is_of_unknown_origin(const struct sim *sim, int node)
            check_is_of_no_epoch(sim, server->stream);
 }
 
-/* Promise 1: a confirmed write that the new primary lacks, with a holder that nothing befell. */
+/* Checks that the new primary has every confirmed write that survived on a healthy server. */
 static void check_confirmed(struct sim *sim, int node)
 {
     const struct sim_server *server = &sim->node[node].server;
 
     for (uint32_t i = 0; i < sim->write_count; i++) {
         struct sim_write *write = &sim->write[i];
-        if (!write->confirmed || write->apart || write->lost || is_passed_over(sim, write) ||
+        if (!write->confirmed || write->unprotected || write->lost || is_passed_over(sim, write) ||
             data_has(sim, server->stream, server->length, i))
             continue;
         write->lost = true;
-        sim->counters[2]++;
+        sim->counters[COUNTER_LOST_WRITES]++;
         for (int holder = 0; holder < sim->nodes; holder++)
             if ((write->holders >> holder & 1) && !is_disturbed_since(sim, holder, write->at) &&
                 !is_taken_for_dead(sim, holder) && !was_restarted(sim, holder, write->at) &&
                 !is_unwatched(sim, holder, write) &&
                 !check_is_of_no_epoch(sim, sim->node[holder].server.stream) &&
-                !sim->node[holder].written_off && !is_apart_with(sim, holder, write->server, node))
-                sim_break(sim, "promise 1",
-                          "n%d leads without write %u, confirmed at %.3f s; n%d, sound, had it",
-                          node + 1, i, (double)write->confirmed_at / 1e6, holder + 1);
+                !sim->node[holder].written_off &&
+                !is_partitioned_with(sim, holder, write->server, node))
+                sim_violation(
+                    sim, "confirmed write survives",
+                    "n%d was promoted without write %u, confirmed at %.3f s; healthy n%d had it",
+                    node + 1, i, (double)write->confirmed_at / 1e6, holder + 1);
     }
 }
 
-/* In sight: in the same ring for a while, its server and its watch at work. */
-static bool is_known(const struct sim *sim, int other, int node)
+/* Returns true if `other` has been healthy and in the same ring as `node` for a while. */
+static bool is_visible(const struct sim *sim, int other, int node)
 {
     const struct sim_node *o = &sim->node[other], *n = &sim->node[node];
     uint64_t since = o->ring_at > n->ring_at ? o->ring_at : n->ring_at;
@@ -205,18 +219,19 @@ static bool is_known(const struct sim *sim, int other, int node)
         since = o->server.up_since;
     if (o->watch.frozen_until > since)
         since = o->watch.frozen_until;
-    if (o->server.answers_since > since)
-        since = o->server.answers_since;
-    /* Its watch has yet to hear from this process. */
-    if (o->watch_ill_until > o->server.up_since && o->watch_ill_until > since)
-        since = o->watch_ill_until;
+    if (o->server.responsive_since > since)
+        since = o->server.responsive_since;
+    /* Its daemon has not had a reply from this process yet. */
+    if (o->false_silence_until > o->server.up_since && o->false_silence_until > since)
+        since = o->false_silence_until;
     return o->up && o->ring == n->ring && server_runs(sim, other) && !o->server.loading &&
            !o->server.script && o->server.link != MEMBER_LINK_SYNCING && o->watch.running &&
            !o->watch.frozen && sim->now > since + 1500 * MS && !o->disturbances &&
            sim->now > o->disturbed_at + 1500 * MS;
 }
 
-/* Data at the very beginning of a timeline are those of the one before: of two such none is older.
+/*
+ * Returns true if `server` has a write that `than` lacks. A newer but empty epoch does not count.
  */
 static bool has_more(const struct sim *sim, const struct sim_server *server,
                      const struct sim_server *than)
@@ -228,32 +243,31 @@ static bool has_more(const struct sim *sim, const struct sim_server *server,
     return false;
 }
 
-/* Promise 3, with all in sight. */
+/* Checks that no visible server has newer data than the new primary. */
 static void check_newest(struct sim *sim, int node)
 {
     const struct sim_server *server = &sim->node[node].server;
 
     for (int i = 0; i < sim->nodes; i++) {
         const struct sim_server *other = &sim->node[i].server;
-        if (i == node || !is_known(sim, i, node) || is_taken_for_dead(sim, i) ||
-            sim->node[i].written_off || other->robbed)
+        if (i == node || !is_visible(sim, i, node) || is_taken_for_dead(sim, i) ||
+            sim->node[i].written_off || other->files_lost)
             continue;
-        /* It died between taking the role and writing its timeline: a replication id of nobody's.
-         */
+        /* It died before its timeline was persisted, so its replication ID is unknown. */
         if (!other->live && sim->node[i].watch.protocol.outgoing.epoch == 0)
             continue;
-        if (other->robbed) /* it has an old copy, and counts with what it had */
-            continue;
-        /* Without a position nobody can say who is newer; the last primary is preferred. */
+        /* Servers without an offset cannot be compared; the last primary is preferred. */
         if (!sim->node[i].watch.protocol.own.exact || !sim->node[node].watch.protocol.own.exact)
             continue;
-        /* An operator had one of them lead with older data, and it took no write. */
-        if (sim->gave_up && other->length == server->length)
+        /* One of them was force-promoted with older data and accepted no write. */
+        if (sim->loss_accepted && other->length == server->length)
             continue;
-        /* Of a primary by hand only what it began with counts, as long as it can tell that. */
+        /*
+         * A manually promoted server counts only with the data it started from, if that is known.
+         */
         struct sim_server counts = *other;
-        bool tells = other->has_former && sim->persistence != SIM_AOF;
-        if (check_is_of_no_epoch(sim, other->stream) && !tells)
+        bool origin_known = other->has_replid2 && sim->persistence != SIM_AOF;
+        if (check_is_of_no_epoch(sim, other->stream) && !origin_known)
             continue;
         while (check_is_of_no_epoch(sim, counts.stream)) {
             const struct sim_stream *stream = &sim->stream[counts.stream];
@@ -262,35 +276,38 @@ static void check_newest(struct sim *sim, int node)
         }
         if (data_compare(sim, counts.stream, counts.length, server->stream, server->length) > 0 &&
             has_more(sim, &counts, server))
-            sim_break(sim, "promise 3", "n%d leads at %d:%u though n%d has %d:%u", node + 1,
-                      server->stream, server->length, i + 1, other->stream, other->length);
+            sim_violation(sim, "newest data wins", "n%d was promoted at %d:%u though n%d has %d:%u",
+                          node + 1, server->stream, server->length, i + 1, other->stream,
+                          other->length);
     }
 }
 
-/* Promise 3, by what the new primary itself was told of servers that still run. */
-static void check_told(struct sim *sim, int node)
+/* Checks the new primary against the offsets that running servers had reported to it. */
+static void check_reported(struct sim *sim, int node)
 {
     const struct protocol *p = &sim->node[node].watch.protocol;
     const struct redis_state_message *own = &p->member[p->self].last;
 
     for (size_t i = 0; i < p->member_count; i++) {
-        const struct redis_state_message *told = &p->member[i].last;
+        const struct redis_state_message *report = &p->member[i].last;
         int other = (int)p->member[i].id - 1;
-        if (i == p->self || !p->member[i].has_state || !p->member[i].in_ring || !told->exact ||
-            !own->epoch || told->epoch != own->epoch || told->offset <= own->offset ||
+        if (i == p->self || !p->member[i].has_state || !p->member[i].in_ring || !report->exact ||
+            !own->epoch || report->epoch != own->epoch || report->offset <= own->offset ||
             !server_runs(sim, other) ||
             sim->node[other].watch.protocol.server.state == MEMBER_SERVER_HUNG)
             continue;
         if (sim->now < sim->node[other].ring_at + 1500 * MS ||
-            sim->now < sim->node[other].server.answers_since + 1500 * MS)
-            continue; /* it has just come back, and may have stayed away as well */
-        if (told->server == MEMBER_SERVER_RESPONDING && sim->node[other].server.live)
-            sim_break(sim, "promise 3", "n%d leads at offset %llu; n%d had told %llu", node + 1,
-                      (unsigned long long)own->offset, other + 1, (unsigned long long)told->offset);
+            sim->now < sim->node[other].server.responsive_since + 1500 * MS)
+            continue; /* It has only just returned and could as well have stayed away. */
+        if (report->server == MEMBER_SERVER_RESPONDING && sim->node[other].server.live)
+            sim_violation(sim, "newest data wins",
+                          "n%d was promoted at offset %llu; n%d had reported %llu", node + 1,
+                          (unsigned long long)own->offset, other + 1,
+                          (unsigned long long)report->offset);
     }
 }
 
-/* With nothing but planned moves (and slowness) nothing is lost, nor does anybody lead unasked. */
+/* Checks that planned changes and delays alone cause no data loss and no unrequested promotion. */
 static void check_planned(struct sim *sim, int node)
 {
     const struct sim_server *server = &sim->node[node].server;
@@ -298,25 +315,28 @@ static void check_planned(struct sim *sim, int node)
     if (sim->disturbing || !sim->settled)
         return;
     if (!sim->planned_moves)
-        sim_break(sim, "no needless failover", "n%d leads and nothing had happened", node + 1);
-    /* Pacemaker may have planned so from older scores; ranks must not. */
+        sim_violation(sim, "no needless failover", "n%d was promoted without a cause", node + 1);
+    /* Pacemaker may choose the old primary based on old scores, but the ranking must not. */
     const struct protocol *p = &sim->node[node].watch.protocol;
-    if (sim->planned_moves == 1 && sim->moves_only && !sim->lagged && node == sim->last_leader &&
+    if (sim->planned_moves == 1 && sim->moves_only && !sim->lagged && node == sim->last_primary &&
         sim->moved_to >= 0 && sim->moved_to != node && sim->node[sim->moved_to].server.priority &&
         p->election.rank.score[p->self] == RANK_SCORE_CHOSEN)
-        sim_break(sim, "moves move", "n%d leads again, n%d was to", node + 1, sim->moved_to + 1);
-    if (sim->cut_short || sim->gave_up)
+        sim_violation(sim, "switchover succeeds", "n%d was promoted instead of n%d", node + 1,
+                      sim->moved_to + 1);
+    if (sim->save_interrupted || sim->loss_accepted)
         return;
-    /* Who switches the only holder off keeps what its disk has: nothing, or less if a script made
-     * it end by a signal. Of two servers one is the only holder while the other is cut off. */
+    /*
+     * Stopping the only holder keeps only what is on its disk, which may be nothing, or less if a
+     * script forced a kill. Of two servers, one is the only holder while the other is partitioned.
+     */
     if ((sim->persistence == SIM_NOTHING || sim_servers(sim) <= 2) && !sim->moves_only)
         return;
     for (uint32_t i = 0; i < sim->write_count; i++)
         if (!data_has(sim, server->stream, server->length, i))
-            sim_break(sim, "lossless move", "n%d leads without write %u", node + 1, i);
+            sim_violation(sim, "lossless move", "n%d was promoted without write %u", node + 1, i);
 }
 
-/* The death of another node pauses nothing. */
+/* Checks that the failure of another node does not pause the primary. */
 void check_pause(struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
@@ -326,28 +346,29 @@ void check_pause(struct sim *sim, int node)
         sim->disturbing == 1 && sim->powered_off == 1 && !n->disturbed_at && !n->disturbances &&
         !sim->fencing && p->server.snapshot.role == MEMBER_ROLE_PRIMARY &&
         sim->quorum < sim->nodes && !sim->device)
-        sim_break(sim, "no needless pause", "n%d pauses because another node died", node + 1);
+        sim_violation(sim, "no needless pause", "n%d pauses because another node died", node + 1);
 }
 
-/* What a frozen watch ordered before, or still believes: it reads a moment later what has come. */
+/* Returns true if a frozen daemon has just resumed and still acts on outdated state. */
 static bool has_just_woken(const struct sim *sim, int node)
 {
     return sim->now < sim->node[node].watch.frozen_until + 10 * MS;
 }
 
-/* A server that answers and takes no writes does no harm, and its memory may be the last copy. */
+/* Checks that a responsive, paused server is not killed, since it may have the last copy. */
 void check_kill(struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
     const struct sim_server *server = &n->server;
 
     if (server_runs(sim, node) && server->paused && !server->script &&
-        n->watch.connected_to == server->run && n->watch_ill_until + 1500 * MS < sim->now &&
-        server->answers_since + 1500 * MS < sim->now && !has_just_woken(sim, node))
-        sim_break(sim, "no needless kill", "n%d answers, takes no writes, and is killed", node + 1);
+        n->watch.connected_to == server->run && n->false_silence_until + 1500 * MS < sim->now &&
+        server->responsive_since + 1500 * MS < sim->now && !has_just_woken(sim, node))
+        sim_violation(sim, "no needless kill", "n%d was killed although responsive and paused",
+                      node + 1);
 }
 
-/* Promise 3, after an outage: what disks said, while a disk with more was known and not there. */
+/* Checks that, after an outage, no server is promoted while a known newer disk is absent. */
 static void check_absent(struct sim *sim, int node)
 {
     const struct sim_server *server = &sim->node[node].server;
@@ -361,34 +382,36 @@ static void check_absent(struct sim *sim, int node)
     for (int i = 0; i < sim->nodes; i++) {
         const struct sim_server *other = &sim->node[i].server;
         const struct sim_node *n = &sim->node[i];
-        /* A long script keeps its watch from seeing what it holds. */
+        /* A long script kept its daemon from seeing which data it had. */
         if (n->watch.protocol.own.epoch < protocol_newest_timeline(&n->watch.protocol)->epoch)
             continue;
         if (i == node || n->up || n->written_off || other->disk_stream < 0 || !other->live ||
             other->live_since + 3 * SECOND > other->ended_at ||
-            other->live_since + 3 * SECOND > n->in_sight_at)
+            other->live_since + 3 * SECOND > n->visible_at)
             continue;
         if (data_compare(sim, other->disk_stream, other->disk_length, server->stream,
                          server->length) > 0)
-            sim_break(sim, "promise 3", "n%d leads at %d:%u from disk; n%d, off, has %d:%u",
-                      node + 1, server->stream, server->length, i + 1, other->disk_stream,
-                      other->disk_length);
+            sim_violation(sim, "newest data wins",
+                          "n%d was promoted at %d:%u from disk; n%d, off, has %d:%u", node + 1,
+                          server->stream, server->length, i + 1, other->disk_stream,
+                          other->disk_length);
     }
 }
 
 /*
- * Promise 3, after a primary had gone on without this server for a while, in a quorum: whoever asks
- * the operator knows that there are newer data. Nobody knows of a copy that was made out of sight.
- * A server that was linked since the write only lags.
+ * Checks that a server is not promoted after a quorate primary continued without it for a while.
+ * Data that was replicated out of the cluster's sight is exempt, and so is a replica that merely
+ * lags.
  */
 static void check_left_behind(struct sim *sim, int node)
 {
     const struct sim_server *server = &sim->node[node].server;
 
-    if (sim->lagged) /* max_lag is for that */
+    if (sim->lagged) /* That is what max_lag is for. */
         return;
-    /* After a cut TCP holds data back for as long again. */
-    bool cut = sim->node[node].redis_cut || sim->now < sim->node[node].redis_cut_at + 6 * SECOND;
+    /* After a partition, TCP backoff delays data for as long again. */
+    bool partition = sim->node[node].redis_link_down ||
+                     sim->now < sim->node[node].redis_link_down_at + 6 * SECOND;
     for (int i = 0; i < sim->nodes; i++) {
         const struct sim_server *other = &sim->node[i].server;
         int stream = other->up ? other->stream : other->disk_stream;
@@ -396,10 +419,10 @@ static void check_left_behind(struct sim *sim, int node)
         uint64_t last = 0;
         if (i == node || sim->node[i].written_off || stream < 0 ||
             check_is_of_no_epoch(sim, stream) || sim->node[i].ring == sim->node[node].ring ||
-            other->live_since > sim->node[i].in_sight_at ||
+            other->live_since > sim->node[i].visible_at ||
             data_compare(sim, stream, length, server->stream, server->length) <= 0 ||
-            (cut && data_promotion(sim, stream, length) ==
-                        data_promotion(sim, server->stream, server->length)))
+            (partition && data_promotion(sim, stream, length) ==
+                              data_promotion(sim, server->stream, server->length)))
             continue;
         for (uint32_t w = 0; w < sim->write_count; w++)
             if (sim->write[w].server == i)
@@ -409,14 +432,15 @@ static void check_left_behind(struct sim *sim, int node)
                 !(server->live && server->live_since > sim->write[w].at) &&
                 data_has(sim, stream, length, w) &&
                 !data_has(sim, server->stream, server->length, w)) {
-                sim_break(sim, "promise 3",
-                          "n%d leads without write %u, which n%d took 6 s earlier", node + 1, w,
-                          i + 1);
+                sim_violation(sim, "newest data wins",
+                              "n%d was promoted without write %u, which n%d took 6 s earlier",
+                              node + 1, w, i + 1);
                 return;
             }
     }
 }
 
+/* Traces the state of all nodes. */
 static void dump(struct sim *sim)
 {
     for (int i = 0; i < sim->nodes; i++) {
@@ -436,7 +460,7 @@ static void dump(struct sim *sim)
         for (size_t j = 0; j < p->member_count; j++) {
             const struct protocol_member *m = &p->member[j];
             sim_trace(sim, i,
-                      "  of %u: group %d told %d fresh %d server %d role %d final %d epoch "
+                      "  of %u: group %d reported %d fresh %d server %d role %d final %d epoch "
                       "%llu offset %llu live %d exact %d open %d claim %llu ended %llu",
                       m->id, m->in_group, m->has_reported, m->fresh, m->last.server, m->last.role,
                       m->last.final, (unsigned long long)m->last.epoch,
@@ -447,27 +471,29 @@ static void dump(struct sim *sim)
     }
 }
 
-/* Who takes no writes gives the role to one that does, and that was it. Pacemaker may plan once
- * before it has heard all scores. */
+/*
+ * Checks that a full disk or memory moves the role once. One more move is allowed, because
+ * Pacemaker may act before it has all scores.
+ */
 static void check_moves_once(struct sim *sim)
 {
     const struct sim_fault *fault = sim->fault;
 
-    if (sim->befallen != 1 || !sim->was_well || sim->banned || sim->moved_to >= 0)
+    if (sim->faults_begun != 1 || !sim->was_healthy || sim->banned || sim->moved_to >= 0)
         return;
-    while (!fault->salt || fault->salt > 2)
+    while (!fault->phase || fault->phase > FAULT_ENDED)
         fault++;
     if ((fault->kind == FAULT_FULL || fault->kind == FAULT_MEMORY) && ++sim->moves > 2)
-        sim_break(sim, "moves once", "it has moved %d times", sim->moves);
+        sim_violation(sim, "moves once", "it has moved %d times", sim->moves);
 }
 
-/* He chose the data of that process, and not those of the next. */
+/* Returns true if force-promote was run for the present server process. */
 static bool is_forced(const struct sim_node *n)
 {
     return n->forced_run == n->server.run;
 }
 
-/* By the operator's word, or since nobody can tell. */
+/* Marks the writes that the new primary lacks as legitimately lost. */
 static void accept_loss(struct sim *sim, int node)
 {
     const struct sim_server *server = &sim->node[node].server;
@@ -478,30 +504,32 @@ static void accept_loss(struct sim *sim, int node)
             sim->write[i].lost = true;
 }
 
-/* Is anything newer than what leads from now on? */
+/* Checks that the new primary has the newest data. */
 static void check_data(struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
-    bool tells = !is_of_unknown_origin(sim, node);
+    bool origin_known = !is_of_unknown_origin(sim, node);
 
-    if (!tells)
+    if (!origin_known)
         accept_loss(sim, node);
-    else if (!sim->cut_short)
+    else if (!sim->save_interrupted)
         check_confirmed(sim, node);
-    /* Whom he gave up may be back where nobody could tell it so, nor the CIB: that has an epoch
-     * half a second after it began. */
-    if (sim->gave_up && (sim->device || n->epoch_in_cib < n->watch.protocol.own.epoch))
+    /*
+     * A written-off node may return where neither a peer nor the CIB can inform it, since the CIB
+     * records an epoch only after half a second.
+     */
+    if (sim->loss_accepted && (sim->device || n->epoch_in_cib < n->watch.protocol.own.epoch))
         return;
     check_newest(sim, node);
-    if (tells)
-        check_told(sim, node);
+    if (origin_known)
+        check_reported(sim, node);
     check_absent(sim, node);
     check_left_behind(sim, node);
-    if (sim->broken)
+    if (sim->violation)
         dump(sim);
 }
 
-/* A server that somebody else made a primary has an epoch now. */
+/* Checks a manually promoted server when it is given an epoch. */
 void check_adoption(struct sim *sim, int node)
 {
     if (is_forced(&sim->node[node]))
@@ -510,52 +538,54 @@ void check_adoption(struct sim *sim, int node)
         check_data(sim, node);
 }
 
-/* The server of `node` is about to take the role. */
+/* Checks a server that is about to be promoted. */
 void check_promotion(struct sim *sim, int node)
 {
-    sim->counters[0]++;
+    sim->counters[COUNTER_PROMOTIONS]++;
     const struct protocol *p = &sim->node[node].watch.protocol;
-    /* `leads` may be over again: a stop comes while the server is taking the role. */
-    bool named = p->scheduler.ring && p->scheduler.ring == sim->node[node].named_ring;
+    /* The claim may be gone already if a stop arrived during the promotion. */
+    bool named = p->scheduler.ring && p->scheduler.ring == sim->node[node].approved_ring;
     sim->node[node].allowed =
         sim->node[node].act == ACT_PROMOTE || named || has_just_woken(sim, node);
     if (!sim->node[node].allowed && !p->early.interim)
-        sim_break(sim, "promise 3", "n%d leads before Pacemaker said so", node + 1);
+        sim_violation(sim, "Pacemaker approval", "n%d was promoted without it", node + 1);
     if (is_forced(&sim->node[node])) {
         accept_loss(sim, node);
         return;
     }
-    if (sim->node[node].server.robbed && !sim->node[node].server.live)
-        sim_break(sim, "promise 8", "n%d leads without what its files held", node + 1);
+    if (sim->node[node].server.files_lost && !sim->node[node].server.live)
+        sim_violation(sim, "missing files detected", "n%d was promoted despite missing files",
+                      node + 1);
     if (has_thawed(sim, node) && sim->node[node].server.paused)
-        return; /* an order of before the freeze: it takes no writes, and is deposed */
+        return; /* The command predates the freeze; it stays paused. */
     check_planned(sim, node);
     check_moves_once(sim);
-    sim->last_leader = node;
+    sim->last_primary = node;
     check_data(sim, node);
 }
 
-/* One failure, of a kind that a sound replica and a quorum outlive: clients write again soon. */
+/* Checks that writes resume soon after a single failure that a replica and a quorum survive. */
 void check_available(struct sim *sim)
 {
-    static const bool outlived[FAULT_KINDS] = {
-        [FAULT_CRASH] = true,    [FAULT_HANG] = true,    [FAULT_POWER] = true,
-        [FAULT_OLD_DISK] = true, [FAULT_REPLACE] = true, [FAULT_GONE] = true,
-        [FAULT_CUT_NODE] = true, [FAULT_FULL] = true};
+    static const bool survivable[FAULT_KINDS] = {
+        [FAULT_CRASH] = true,          [FAULT_HANG] = true,    [FAULT_POWER] = true,
+        [FAULT_OLD_DISK] = true,       [FAULT_REPLACE] = true, [FAULT_GONE] = true,
+        [FAULT_PARTITION_NODE] = true, [FAULT_FULL] = true};
     const struct sim_fault *fault = sim->fault;
-    uint64_t patience = 6 * SECOND + 2 * sim->ring_change; /* who was cut off is back, and fenced */
+    /* Allows a partitioned node to return and be fenced. */
+    uint64_t time_limit = 6 * SECOND + 2 * sim->ring_change;
 
     for (int i = 0; i < sim->nodes; i++)
         if (server_accepts(sim, i))
             sim->served_at = sim->now;
-    if (sim->befallen != 1 || sim->banned || !sim->was_well || sim->healed ||
-        sim_servers(sim) < 2 || sim->now < sim->befallen_at + patience)
+    if (sim->faults_begun != 1 || sim->banned || !sim->was_healthy || sim->healed ||
+        sim_servers(sim) < 2 || sim->now < sim->last_fault_at + time_limit)
         return;
-    while (!fault->salt || fault->salt > 2)
+    while (!fault->phase || fault->phase > FAULT_ENDED)
         fault++;
-    if (sim->now > fault->at + fault->length && sim->now < fault->at + fault->length + patience)
-        return; /* the end of a cut is an event of its own */
-    if (!outlived[fault->kind] ||
+    if (sim->now > fault->at + fault->length && sim->now < fault->at + fault->length + time_limit)
+        return; /* The end of a partition is a disruption of its own. */
+    if (!survivable[fault->kind] ||
         (sim->quorum == sim->nodes && fault->kind != FAULT_CRASH && fault->kind != FAULT_HANG))
         return;
     int able = 0;
@@ -566,11 +596,12 @@ void check_available(struct sim *sim)
     if (sim->now < sim->served_at + SECOND)
         return;
     dump(sim);
-    sim_break(sim, "failover", "nobody takes writes %.0f s after a single failure",
-              (double)patience / 1e6);
+    sim_violation(sim, "failover", "writes are unavailable %.0f s after a single failure",
+                  (double)time_limit / 1e6);
 }
 
-bool check_is_well(const struct sim *sim)
+/* Returns true if a promoted primary accepts writes and all other servers replicate from it. */
+bool check_is_healthy(const struct sim *sim)
 {
     int primary = -1;
 
@@ -583,12 +614,13 @@ bool check_is_well(const struct sim *sim)
         const struct sim_server *server = &sim->node[i].server;
         if (i != primary && !sim_is_voter(sim, i) && !sim->node[i].gone &&
             sim->now >= server->refuses_until &&
-            (!server->up || server->link != MEMBER_LINK_UP || server->following != primary))
+            (!server->up || server->link != MEMBER_LINK_UP || server->upstream != primary))
             return false;
     }
     return true;
 }
 
+/* Checks that the cluster has recovered at the end of the schedule. */
 void check_end(struct sim *sim)
 {
     int primary = -1;
@@ -596,10 +628,10 @@ void check_end(struct sim *sim)
     for (int i = 0; i < sim->nodes; i++)
         if (server_accepts(sim, i) && sim->node[i].promoted)
             primary = i;
-    if (primary < 0 || !check_is_well(sim))
+    if (primary < 0 || !check_is_healthy(sim))
         dump(sim);
     if (primary < 0)
-        sim_break(sim, "liveness", "all is healed and quiet, and nobody takes writes");
-    else if (!check_is_well(sim))
-        sim_break(sim, "liveness", "n%d leads, but not every server follows it", primary + 1);
+        sim_violation(sim, "liveness", "no primary although all faults have ended");
+    else if (!check_is_healthy(sim))
+        sim_violation(sim, "liveness", "not all servers replicate from n%d", primary + 1);
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Chance, and what is said of a simulated schedule.
+ * Random numbers, the action hash, tracing and the recording of violations.
  */
 #include "sim.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 
-/* splitmix64 */
+/* Returns the next number of the splitmix64 generator. */
 uint64_t sim_random(struct sim *sim)
 {
     uint64_t z = sim->random += 0x9e3779b97f4a7c15ULL;
@@ -31,13 +31,14 @@ uint64_t sim_delay(struct sim *sim, uint64_t low, uint64_t high)
     return low + sim_below(sim, high - low + 1);
 }
 
-void sim_note_deed(struct sim *sim, int node, uint64_t kind, uint64_t number)
+/* Adds an action and its time to the hash by which two builds are compared. */
+void sim_hash_action(struct sim *sim, int node, uint64_t kind, uint64_t number)
 {
     uint64_t words[] = {sim->now, (uint64_t)node, kind, number};
 
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-        sim->deeds = (sim->deeds ^ words[i]) * 0x9e3779b97f4a7c15ULL;
-        sim->deeds ^= sim->deeds >> 32;
+        sim->action_hash = (sim->action_hash ^ words[i]) * 0x9e3779b97f4a7c15ULL;
+        sim->action_hash ^= sim->action_hash >> 32;
     }
 }
 
@@ -58,17 +59,17 @@ void sim_trace(struct sim *sim, int node, const char *format, ...)
     putchar('\n');
 }
 
-/* The first broken promise counts; what follows may follow from it. */
-void sim_break(struct sim *sim, const char *promise, const char *format, ...)
+/* Records an invariant violation. Only the first counts, since others may be its consequence. */
+void sim_violation(struct sim *sim, const char *invariant, const char *format, ...)
 {
     va_list arguments;
 
-    if (sim->broken)
+    if (sim->violation)
         return;
-    sim->broken = promise;
+    sim->violation = invariant;
     int length = snprintf(sim->detail, sizeof(sim->detail), "at %.3f s: ", (double)sim->now / 1e6);
     va_start(arguments, format);
     vsnprintf(sim->detail + length, sizeof(sim->detail) - (size_t)length, format, arguments);
     va_end(arguments);
-    sim_trace(sim, -1, "BROKEN %s: %s", promise, sim->detail);
+    sim_trace(sim, -1, "VIOLATION %s: %s", invariant, sim->detail);
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What will befall a schedule: drawn from its seed, close to each other on purpose, and printed so
- * that a reader can follow.
+ * Generates a schedule's faults from its seed, deliberately close together, and prints them.
  */
 #include "sim.h"
 
@@ -13,39 +12,39 @@ const char *const fault_names[FAULT_KINDS] = {
     "watch killed",
     "watch frozen",
     "power off",
-    "older data folder",
+    "stale data directory",
     "machine replaced",
-    "gone for good",
-    "freeze of the node",
-    "cut off",
-    "corosync cut off",
-    "pair cut",
-    "pair cut one way",
-    "cut in two",
-    "Redis cut",
+    "node lost",
+    "node frozen",
+    "node partitioned",
+    "corosync partitioned",
+    "link down",
+    "link down one way",
+    "cluster split",
+    "Redis link down",
     "corosync stopped",
     "corosync killed",
-    "bus connection breaks",
-    "replica lags",
+    "CPG disconnect",
+    "replication lag",
     "long script",
     "slow scheduler",
-    "slow file",
-    "late bus",
-    "move",
+    "slow epoch file",
+    "CPG delay",
+    "switchover",
     "standby",
-    "stop of all",
+    "resource disabled",
     "abandoned stop",
-    "outage of all",
+    "full outage",
     "restart without data",
-    "one witness is wrong",
-    "file fails",
+    "false silence",
+    "epoch file error",
     "connection reset",
-    "no login",
-    "orders refused",
-    "copies fail",
+    "connections refused",
+    "commands rejected",
+    "full sync fails",
     "disk full",
     "memory full",
-    "primary by hand",
+    "manual promotion",
 };
 
 static const uint8_t weight[FAULT_KINDS] = {
@@ -80,7 +79,7 @@ static enum sim_fault_kind draw_kind(struct sim *sim)
     return FAULT_CRASH;
 }
 
-/* Short and long alike: 1 ms to 8 s, evenly over the orders of magnitude. */
+/* Returns an interval from 1 ms to about 16 s, uniform over the orders of magnitude. */
 static uint64_t draw_gap(struct sim *sim)
 {
     uint64_t gap = MS << sim_below(sim, 14);
@@ -91,7 +90,7 @@ static uint64_t draw_length(struct sim *sim, enum sim_fault_kind kind)
 {
     if (kind == FAULT_COROSYNC_STOP && sim_chance(sim, 50))
         return 6 * SECOND;
-    if (kind == FAULT_CUT_PAIR && sim->device && sim_chance(sim, 50))
+    if (kind == FAULT_LINK_DOWN && sim->device && sim_chance(sim, 50))
         return sim_delay(sim, 10 * SECOND, 20 * SECOND);
     if (kind == FAULT_STANDBY && sim_chance(sim, 30))
         return sim_delay(sim, 10 * SECOND, 20 * SECOND);
@@ -116,17 +115,20 @@ static void draw_fault(struct sim *sim, uint64_t at)
                                         : (int)sim_below(sim, (uint64_t)sim->nodes);
     fault->other = (int)sim_below(sim, (uint64_t)sim->nodes - 1);
     fault->mask = (unsigned)sim_below(sim, 1U << sim->nodes);
-    fault->salt = sim_random(sim);
+    fault->phase = sim_random(sim);
 }
 
-/* One schedule in eight has one of them, by numbers of its own: the others stay as they were. */
+/*
+ * Adds a manual promotion to one schedule in eight. A separate random sequence keeps the rest of
+ * the schedule unchanged.
+ */
 static void draw_rare(struct sim *sim)
 {
     uint64_t random = sim->random;
 
     sim->random = ~sim->seed * 3;
     if (sim_below(sim, 8) == 0)
-        sim->fault[sim_below(sim, sim->fault_count)].kind = FAULT_BY_HAND;
+        sim->fault[sim_below(sim, sim->fault_count)].kind = FAULT_MANUAL_PROMOTION;
     sim->random = random;
 }
 
@@ -149,21 +151,21 @@ void fault_print(const struct sim *sim)
     printf("  %d nodes%s, Redis on %d, fencing %s, persistence %s, ring change after %.2f s%s%s\n",
            sim->nodes, sim->device ? " and a quorum device" : "", sim_servers(sim),
            sim->fencing ? "on" : "off", persistence[sim->persistence],
-           (double)sim->ring_change / 1e6, sim->outsider ? ", a replica outside" : "",
+           (double)sim->ring_change / 1e6, sim->external_replica ? ", a replica outside" : "",
            sim->demote_without_quorum ? "" : ", no demotion without quorum");
     for (int i = 0; i < sim_servers(sim); i++)
         if (sim->node[i].server.priority != 100)
             printf("  n%d has priority %u\n", i + 1, sim->node[i].server.priority);
     for (size_t i = 0; i < sim->fault_count; i++) {
         const struct sim_fault *fault = &sim->fault[i];
-        char whom[16] = "the primary";
+        char target[16] = "the primary";
         if (fault->node == AT_REPLICA)
-            snprintf(whom, sizeof(whom), "a replica");
+            snprintf(target, sizeof(target), "a replica");
         else if (fault->node >= 0)
-            snprintf(whom, sizeof(whom), "n%d", fault->node + 1);
+            snprintf(target, sizeof(target), "n%d", fault->node + 1);
         if (!fault->dropped)
             printf("  %7.3f s  %s: %s, %.3f s, other %d, mask %#x\n", (double)fault->at / 1e6,
-                   fault_names[fault->kind], whom, (double)fault->length / 1e6, fault->other,
+                   fault_names[fault->kind], target, (double)fault->length / 1e6, fault->other,
                    fault->mask);
     }
 }

@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What the protocol wants, carried out on a simulated server, file, bus and cluster; each with its
- * delay.
+ * Executes the protocol's effects on the simulated environment, each with a random delay.
  */
 #include "sim.h"
 
-static void give_order(struct sim *sim, int node, const struct protocol_effect *effect)
+/* Queues a command on the connection to the server. */
+static void queue_command(struct sim *sim, int node, const struct protocol_effect *effect)
 {
     struct sim_watch *watch = &sim->node[node].watch;
 
-    if (watch->order_count == SIM_ORDERS || !watch->connected_to)
+    if (watch->command_count == SIM_COMMANDS || !watch->connected_to)
         return;
-    size_t slot = (watch->order_head + watch->order_count++) % SIM_ORDERS;
-    watch->orders[slot] = *effect;
-    watch->order_run[slot] = watch->protocol.server.snapshot.run;
+    size_t slot = (watch->command_head + watch->command_count++) % SIM_COMMANDS;
+    watch->commands[slot] = *effect;
+    watch->command_run[slot] = watch->protocol.server.snapshot.run;
     uint64_t at = sim->now + sim_delay(sim, 100, MS);
-    if (at <= watch->order_at)
-        at = watch->order_at + 1;
-    watch->order_at = at;
-    sim_at(sim, at, EV_ORDER, node)->a = watch->generation;
+    if (at <= watch->command_at)
+        at = watch->command_at + 1;
+    watch->command_at = at;
+    sim_at(sim, at, EV_COMMAND, node)->a = watch->generation;
 }
 
 static void write_file(struct sim *sim, int node)
@@ -29,7 +29,8 @@ static void write_file(struct sim *sim, int node)
     sim_at(sim, sim->now + length, EV_FILE, node)->a = watch->generation;
 }
 
-static void ask(struct sim *sim, int node, const struct protocol_effect *effect)
+/* Schedules the reply to an INFO, link or witness query. */
+static void schedule_query(struct sim *sim, int node, const struct protocol_effect *effect)
 {
     bool server = effect->kind == PROTOCOL_EFFECT_POLL_SERVER;
     bool links = effect->kind == PROTOCOL_EFFECT_POLL_LINKS;
@@ -46,10 +47,11 @@ static void ask(struct sim *sim, int node, const struct protocol_effect *effect)
     event->b = effect->node;
 }
 
-void effect_carry_out(struct sim *sim, int node, const struct protocol_effect *effect)
+void effect_execute(struct sim *sim, int node, const struct protocol_effect *effect)
 {
     struct sim_watch *watch = &sim->node[node].watch;
-    uint64_t at, known = watch->protocol.server.snapshot.run; /* another may run by now */
+    /* A different process may be running by now. */
+    uint64_t at, known = watch->protocol.server.snapshot.run;
     struct sim_event *event;
 
     switch (effect->kind) {
@@ -63,41 +65,42 @@ void effect_carry_out(struct sim *sim, int node, const struct protocol_effect *e
         sim_trace(sim, node, "order %llu kind %d node %u number %llu",
                   (unsigned long long)effect->order, effect->kind, effect->node,
                   (unsigned long long)effect->number);
-        sim_note_deed(sim, node, effect->kind, effect->node ^ effect->number << 8);
+        sim_hash_action(sim, node, effect->kind, effect->node ^ effect->number << 8);
         if (effect->kind == PROTOCOL_EFFECT_PAUSE)
             check_pause(sim, node);
-        give_order(sim, node, effect);
+        queue_command(sim, node, effect);
         break;
     case PROTOCOL_EFFECT_STOP:
     case PROTOCOL_EFFECT_CONTINUE:
     case PROTOCOL_EFFECT_KILL:
-        sim_note_deed(sim, node, effect->kind, 0);
+        sim_hash_action(sim, node, effect->kind, 0);
         at = sim->now + sim_delay(sim, 50, 500);
-        watch->signal_at = at > watch->signal_at ? at : watch->signal_at; /* they come in order */
+        /* Signals arrive in order. */
+        watch->signal_at = at > watch->signal_at ? at : watch->signal_at;
         event = sim_at(sim, watch->signal_at, EV_SIGNAL, node);
         event->a = watch->generation;
         event->b = effect->kind;
-        event->c = known > PROTOCOL_UNSEEN ? known : sim->node[node].server.run;
+        event->c = known > PROTOCOL_RUN_UNKNOWN ? known : sim->node[node].server.run;
         break;
     case PROTOCOL_EFFECT_POLL_SERVER:
     case PROTOCOL_EFFECT_POLL_LINKS:
     case PROTOCOL_EFFECT_PING_SUSPECT:
-        ask(sim, node, effect);
+        schedule_query(sim, node, effect);
         break;
     case PROTOCOL_EFFECT_QUERY_SCHEDULER:
-        pacemaker_ask(sim, node, effect->number);
+        pacemaker_query(sim, node, effect->number);
         break;
     case PROTOCOL_EFFECT_WRITE_FILE:
         write_file(sim, node);
         break;
     case PROTOCOL_EFFECT_SEND_STATE:
-        ring_tell(sim, node, &watch->protocol.outgoing);
+        ring_send_state(sim, node, &watch->protocol.outgoing);
         break;
     case PROTOCOL_EFFECT_TICK:
         ring_tick(sim, node, watch_clock(sim, node));
         break;
     case PROTOCOL_EFFECT_SCORE:
-        sim_note_deed(sim, node, effect->kind, (uint64_t)effect->score);
+        sim_hash_action(sim, node, effect->kind, (uint64_t)effect->score);
         pacemaker_score(sim, node, effect->score);
         break;
     case PROTOCOL_EFFECT_REPLY:

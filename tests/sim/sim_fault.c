@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What befalls a schedule: how each fault begins and ends.
+ * Injects each kind of fault and ends it again.
  */
 #include "sim.h"
 
 #include <string.h>
 
-static int whom(const struct sim *sim, const struct sim_fault *fault)
+static int resolve_target(const struct sim *sim, const struct sim_fault *fault)
 {
     int primary = -1, servers = sim_servers(sim);
 
@@ -19,91 +19,91 @@ static int whom(const struct sim *sim, const struct sim_fault *fault)
         primary = fault->other;
     if (fault->node == AT_PRIMARY)
         return primary;
-    if (servers == 1) /* a node that only votes, if there is one */
+    if (servers == 1) /* Choose a voter, if there is one. */
         return sim->nodes - 1;
     return (primary + 1 + fault->other % (servers - 1)) % servers;
 }
 
-static void set_cut(unsigned *matrix, int a, int b, bool both)
+static void drop_link(unsigned *matrix, int a, int b, bool both)
 {
-    if (a == b) /* there is only one */
+    if (a == b) /* This happens in a single-node cluster. */
         return;
     matrix[a] |= 1U << b;
     if (both)
         matrix[b] |= 1U << a;
 }
 
-static void note_cuts(struct sim *sim)
+static void record_partitions(struct sim *sim)
 {
     for (int i = 0; i < sim->nodes; i++) {
         unsigned others = ((1U << sim->nodes) - 1) & ~(1U << i);
         struct sim_node *n = &sim->node[i];
-        if (n->redis_cut || sim->cut_redis[i])
-            n->redis_cut_at = sim->now;
-        n->redis_cut = sim->cut_redis[i];
-        if (sim->cut_ring[i] != others || sim->cut_redis[i] != others)
-            n->cut_off_at = 0;
-        else if (!n->cut_off_at)
-            n->cut_off_at = sim->now;
+        if (n->redis_link_down || sim->redis_drops[i])
+            n->redis_link_down_at = sim->now;
+        n->redis_link_down = sim->redis_drops[i];
+        if (sim->ring_drops[i] != others || sim->redis_drops[i] != others)
+            n->partitioned_at = 0;
+        else if (!n->partitioned_at)
+            n->partitioned_at = sim->now;
     }
 }
 
-/* Cuts overlap: the matrix is made anew from all that last. */
-static void make_cuts(struct sim *sim)
+/* Rebuilds the link matrices from all active faults, since partitions can overlap. */
+static void update_partitions(struct sim *sim)
 {
-    memset(sim->cut_ring, 0, sizeof(sim->cut_ring));
-    memset(sim->cut_redis, 0, sizeof(sim->cut_redis));
+    memset(sim->ring_drops, 0, sizeof(sim->ring_drops));
+    memset(sim->redis_drops, 0, sizeof(sim->redis_drops));
     for (int i = 0; i < sim->nodes; i++)
-        sim->node[i].device_cut = false;
+        sim->node[i].device_unreachable = false;
     for (size_t i = 0; i < sim->fault_count; i++) {
         const struct sim_fault *fault = &sim->fault[i];
-        if (fault->dropped || fault->salt != 1) /* 1: under way */
+        if (fault->dropped || fault->phase != FAULT_ACTIVE)
             continue;
         int node = fault->node, other = fault->other;
-        if (fault->kind == FAULT_CUT_NODE)
-            sim->node[node].device_cut = true;
+        if (fault->kind == FAULT_PARTITION_NODE)
+            sim->node[node].device_unreachable = true;
         for (int j = 0; j < sim->nodes; j++) {
-            bool all = fault->kind == FAULT_CUT_NODE;
-            if ((all || fault->kind == FAULT_CUT_RING) && j != node)
-                set_cut(sim->cut_ring, node, j, true);
+            bool all = fault->kind == FAULT_PARTITION_NODE;
+            if ((all || fault->kind == FAULT_PARTITION_RING) && j != node)
+                drop_link(sim->ring_drops, node, j, true);
             if (all && j != node)
-                set_cut(sim->cut_redis, node, j, true);
-            for (int k = 0; k < sim->nodes && fault->kind == FAULT_CUT_HALF; k++)
+                drop_link(sim->redis_drops, node, j, true);
+            for (int k = 0; k < sim->nodes && fault->kind == FAULT_SPLIT; k++)
                 if ((fault->mask >> j & 1) != (fault->mask >> k & 1)) {
-                    set_cut(sim->cut_ring, j, k, true);
-                    set_cut(sim->cut_redis, j, k, true);
+                    drop_link(sim->ring_drops, j, k, true);
+                    drop_link(sim->redis_drops, j, k, true);
                 }
         }
-        if (fault->kind == FAULT_CUT_PAIR || fault->kind == FAULT_CUT_ONE_WAY)
-            set_cut(sim->cut_ring, node, other, fault->kind == FAULT_CUT_PAIR);
-        if (fault->kind == FAULT_CUT_PAIR || fault->kind == FAULT_CUT_REDIS)
-            set_cut(sim->cut_redis, node, other, true);
+        if (fault->kind == FAULT_LINK_DOWN || fault->kind == FAULT_LINK_ONE_WAY)
+            drop_link(sim->ring_drops, node, other, fault->kind == FAULT_LINK_DOWN);
+        if (fault->kind == FAULT_LINK_DOWN || fault->kind == FAULT_REDIS_LINK_DOWN)
+            drop_link(sim->redis_drops, node, other, true);
     }
-    note_cuts(sim);
+    record_partitions(sim);
     ring_check(sim);
 }
 
-static bool disturbs(enum sim_fault_kind kind)
+static bool is_disruptive(enum sim_fault_kind kind)
 {
-    return kind != FAULT_CUT_REDIS && kind != FAULT_LAG && kind != FAULT_SLOW_SCHEDULER &&
+    return kind != FAULT_REDIS_LINK_DOWN && kind != FAULT_LAG && kind != FAULT_SLOW_SCHEDULER &&
            kind != FAULT_SLOW_FILE && kind != FAULT_LATE_GROUP && kind != FAULT_MOVE &&
            kind != FAULT_FALSE_SILENCE && kind != FAULT_SCRIPT && kind != FAULT_STANDBY &&
            kind != FAULT_STOP_ALL && kind != FAULT_ABANDON && kind != FAULT_FULL &&
-           kind != FAULT_COPY && kind != FAULT_MEMORY && kind != FAULT_RESET &&
+           kind != FAULT_FULL_SYNC && kind != FAULT_MEMORY && kind != FAULT_RESET &&
            kind != FAULT_FILE && kind != FAULT_REFUSAL;
 }
 
-static void disturb(struct sim *sim, const struct sim_fault *fault, int by)
+static void count_disruption(struct sim *sim, const struct sim_fault *fault, int by)
 {
     unsigned mask = 1U << fault->node;
-    bool pair = fault->kind == FAULT_CUT_PAIR || fault->kind == FAULT_CUT_ONE_WAY;
+    bool pair = fault->kind == FAULT_LINK_DOWN || fault->kind == FAULT_LINK_ONE_WAY;
 
-    if (!disturbs(fault->kind))
+    if (!is_disruptive(fault->kind))
         return;
     sim->disturbing += by > 0;
     if (fault->kind == FAULT_OUTAGE)
         mask = (1U << sim->nodes) - 1;
-    if (fault->kind == FAULT_CUT_HALF)
+    if (fault->kind == FAULT_SPLIT)
         mask = (1U << sim->nodes) - 1;
     if (pair)
         mask |= 1U << fault->other;
@@ -122,8 +122,8 @@ static void freeze_watch(struct sim *sim, int node, uint64_t until)
     sim->node[node].watch.frozen_until = until;
 }
 
-/* At times amid the promotion that follows a crash. */
-static void all_off(struct sim *sim, struct sim_fault *fault)
+/* Powers off all nodes, sometimes during the promotion that follows a crash. */
+static void full_outage(struct sim *sim, struct sim_fault *fault)
 {
     uint64_t at = sim->now;
 
@@ -144,18 +144,20 @@ static void replace(struct sim *sim, int node)
 
     node_power_off(sim, node);
     n->server.disk_stream = -1;
-    n->server.robbed = false;
+    n->server.files_lost = false;
     n->disk = (struct protocol_record){0};
     n->sequence = n->sequence_on_disk = 0;
 }
 
-/* Its files have older data than this record says. What a server had when it was to be stopped
- * counts only if the stop ended it. */
+/*
+ * Returns true if the files have older data than `record` says. The position at a stop counts only
+ * if that stop completed.
+ */
 static bool misses_data(const struct sim *sim, const struct sim_server *server,
                         const struct protocol_record *record)
 {
     const struct protocol_position *stored = &record->stored;
-    uint64_t replid; /* the stream's number, plus 1 */
+    uint64_t replid; /* Stream number + 1 */
 
     if (!stored->epoch || sim->persistence == SIM_AOF)
         return stored->epoch;
@@ -168,9 +170,11 @@ static bool misses_data(const struct sim *sim, const struct sim_server *server,
                         (uint32_t)stored->offset) < 0;
 }
 
-/* A volume that is not mounted, or an old copy in its place. A watch that runs goes by what it
- * knows, not by its file. */
-static void take_files(struct sim *sim, int node, bool all)
+/*
+ * Simulates an unmounted volume or a restored old backup. A running daemon relies on its memory
+ * rather than its epoch file.
+ */
+static void lose_files(struct sim *sim, int node, bool all)
 {
     struct sim_server *server = &sim->node[node].server;
     const struct sim_watch *watch = &sim->node[node].watch;
@@ -181,23 +185,23 @@ static void take_files(struct sim *sim, int node, bool all)
     if (all)
         server->disk_stream = -1;
     server->disk_length = all ? 0 : server->disk_length / 2;
-    server->robbed = misses_data(sim, server, &sim->node[node].disk) &&
-                     (!runs || misses_data(sim, server, &watch->protocol.record));
+    server->files_lost = misses_data(sim, server, &sim->node[node].disk) &&
+                         (!runs || misses_data(sim, server, &watch->protocol.record));
     sim_trace(sim, node, "its files have only %d:%u", server->disk_stream, server->disk_length);
 }
 
-/* Somebody other than Pacemaker starts it again before anybody looks. */
+/* Restarts the server without data before Pacemaker notices. */
 static void restart_empty(struct sim *sim, int node)
 {
     if (!sim->node[node].server.up)
         return;
     server_end(sim, node, false, false);
-    take_files(sim, node, true);
+    lose_files(sim, node, true);
     server_start(sim, node);
 }
 
-/* Pacemaker knows nothing of it. */
-static void lead_by_hand(struct sim *sim, int node, bool start)
+/* Promotes a server without Pacemaker's knowledge. */
+static void promote_manually(struct sim *sim, int node, bool start)
 {
     if (!sim->node[node].up || sim_is_voter(sim, node))
         return;
@@ -206,11 +210,11 @@ static void lead_by_hand(struct sim *sim, int node, bool start)
         server_start(sim, node);
     }
     if (server_runs(sim, node))
-        server_lead_by_hand(sim, node);
+        server_promote_manually(sim, node);
 }
 
-/* If the others can go on: else it comes back like after any power-off. */
-static void lose(struct sim *sim, int node)
+/* Powers a node off, permanently if the others can continue without it. */
+static void lose_node(struct sim *sim, int node)
 {
     int nodes = 0, servers = 0;
 
@@ -246,19 +250,19 @@ static void begin_process_fault(struct sim *sim, struct sim_fault *fault)
         break;
     case FAULT_OLD_DISK:
         node_power_off(sim, fault->node);
-        take_files(sim, fault->node, fault->mask & 1);
+        lose_files(sim, fault->node, fault->mask & 1);
         break;
     case FAULT_REPLACE:
         replace(sim, fault->node);
         break;
     case FAULT_GONE:
-        lose(sim, fault->node);
+        lose_node(sim, fault->node);
         break;
     case FAULT_FREEZE:
         if (n->watch.frozen || n->frozen)
             break;
         n->frozen = n->up;
-        n->clock_stands = fault->mask & 1;
+        n->clock_stops = fault->mask & 1;
         n->frozen_at = sim->now;
         n->frozen_until = until;
         ring_check(sim);
@@ -287,15 +291,15 @@ static void begin_process_fault(struct sim *sim, struct sim_fault *fault)
     case FAULT_ABANDON:
         agent_abandon(sim, fault->node);
         break;
-    case FAULT_BY_HAND:
+    case FAULT_MANUAL_PROMOTION:
         sim->maintenance = sim->maintenance || fault->mask & 2;
-        lead_by_hand(sim, fault->node, fault->mask & 1);
+        promote_manually(sim, fault->node, fault->mask & 1);
         break;
     case FAULT_FALSE_SILENCE:
-        n->watch_ill_until = until;
+        n->false_silence_until = until;
         break;
     case FAULT_REFUSAL:
-        n->server.refuses_until = fault->mask & 4 ? NEVER : until; /* it may last */
+        n->server.refuses_until = fault->mask & 4 ? NEVER : until; /* It may be permanent. */
         if (fault->mask & 2) {
             watch_end(sim, fault->node);
             n->disturbed_at = sim->now;
@@ -303,8 +307,8 @@ static void begin_process_fault(struct sim *sim, struct sim_fault *fault)
         if (fault->mask & 1)
             watch_reset(sim, fault->node);
         break;
-    case FAULT_UNFIT:
-        n->server.unfit_until = until;
+    case FAULT_REJECT_COMMANDS:
+        n->server.rejects_until = until;
         break;
     case FAULT_FILE:
         n->file_fails_until = until;
@@ -312,33 +316,33 @@ static void begin_process_fault(struct sim *sim, struct sim_fault *fault)
     case FAULT_RESET:
         n->server.flaky_until = until;
         break;
-    case FAULT_COPY:
-        n->server.copies_fail_until = until;
+    case FAULT_FULL_SYNC:
+        n->server.sync_fails_until = until;
         sim_at(sim, sim->now, EV_LINK_DOWN, fault->node)->a = n->server.link_generation;
         break;
     }
 }
 
 /*
- * Two of these at once: its own watch gets no answer, a script, a cut. Then two witnesses take it
- * for hung, or it can neither pause nor hand anything over.
+ * Returns true if two impairments coincide, so that witnesses consider the server hung or it can
+ * neither pause nor hand over.
  */
-static bool is_out_of_reach(const struct sim *sim, int node)
+static bool is_unreachable(const struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
 
-    return (n->watch_ill_until > sim->now) + !n->watch.connected_to + n->server.script +
-               (n->redis_cut != 0) + (n->server.refuses_until > sim->now) >=
+    return (n->false_silence_until > sim->now) + !n->watch.connected_to + n->server.script +
+               (n->redis_link_down != 0) + (n->server.refuses_until > sim->now) >=
            2;
 }
 
-/* By our command, or by a rule. */
-static void move(struct sim *sim, const struct sim_fault *fault)
+/* Requests a switchover, either with `redis-ha switchover` or with a constraint. */
+static void request_switchover(struct sim *sim, const struct sim_fault *fault)
 {
     int to = fault->other % sim_servers(sim);
 
     if (fault->mask & 1) {
-        operator_moves(sim, to);
+        operator_switchover(sim, to);
         return;
     }
     sim->moved_to = to;
@@ -354,27 +358,28 @@ static void set_standby(struct sim *sim, const struct sim_fault *fault, bool sta
         }
 }
 
-static void begin(struct sim *sim, struct sim_fault *fault)
+static void begin_fault(struct sim *sim, struct sim_fault *fault)
 {
-    fault->node = whom(sim, fault);
+    fault->node = resolve_target(sim, fault);
     if (fault->other >= fault->node && sim->nodes > 1)
         fault->other++;
     sim_trace(sim, fault->node, "FAULT %s for %.3f s (other n%d)", fault_names[fault->kind],
               (double)fault->length / 1e6, fault->other + 1);
-    fault->salt = 1;
-    sim->befallen++;
-    sim->befallen_at = sim->now;
-    sim->was_well = check_is_well(sim);
-    sim->planned_moves += fault->kind == FAULT_MOVE || fault->kind == FAULT_STANDBY ||
-                          fault->kind == FAULT_STOP_ALL || fault->kind == FAULT_ABANDON ||
-                          fault->kind == FAULT_BY_HAND || fault->kind == FAULT_FULL ||
-                          fault->kind == FAULT_MEMORY ||
-                          fault->kind == FAULT_CUT_REDIS || /* it can make a second witness */
-                          (fault->kind == FAULT_SCRIPT && sim_has_sentinel(sim));
+    fault->phase = FAULT_ACTIVE;
+    sim->faults_begun++;
+    sim->last_fault_at = sim->now;
+    sim->was_healthy = check_is_healthy(sim);
+    sim->planned_moves +=
+        fault->kind == FAULT_MOVE || fault->kind == FAULT_STANDBY ||
+        fault->kind == FAULT_STOP_ALL || fault->kind == FAULT_ABANDON ||
+        fault->kind == FAULT_MANUAL_PROMOTION || fault->kind == FAULT_FULL ||
+        fault->kind == FAULT_MEMORY ||
+        fault->kind == FAULT_REDIS_LINK_DOWN || /* It can produce a second witness. */
+        (fault->kind == FAULT_SCRIPT && sim_has_sentinel(sim));
     sim->moves_only = sim->moves_only && (fault->kind == FAULT_MOVE || fault->kind == FAULT_LAG ||
                                           fault->kind == FAULT_FULL || fault->kind == FAULT_MEMORY);
     sim->powered_off += fault->kind == FAULT_POWER;
-    disturb(sim, fault, 1);
+    count_disruption(sim, fault, 1);
     switch (fault->kind) {
     case FAULT_CRASH:
     case FAULT_HANG:
@@ -391,22 +396,22 @@ static void begin(struct sim *sim, struct sim_fault *fault)
     case FAULT_SCRIPT:
     case FAULT_RESTART_EMPTY:
     case FAULT_ABANDON:
-    case FAULT_BY_HAND:
+    case FAULT_MANUAL_PROMOTION:
     case FAULT_FALSE_SILENCE:
     case FAULT_FILE:
     case FAULT_RESET:
     case FAULT_REFUSAL:
-    case FAULT_UNFIT:
-    case FAULT_COPY:
+    case FAULT_REJECT_COMMANDS:
+    case FAULT_FULL_SYNC:
         begin_process_fault(sim, fault);
         break;
-    case FAULT_CUT_NODE:
-    case FAULT_CUT_RING:
-    case FAULT_CUT_PAIR:
-    case FAULT_CUT_ONE_WAY:
-    case FAULT_CUT_HALF:
-    case FAULT_CUT_REDIS:
-        make_cuts(sim);
+    case FAULT_PARTITION_NODE:
+    case FAULT_PARTITION_RING:
+    case FAULT_LINK_DOWN:
+    case FAULT_LINK_ONE_WAY:
+    case FAULT_SPLIT:
+    case FAULT_REDIS_LINK_DOWN:
+        update_partitions(sim);
         break;
     case FAULT_LAG:
         sim->node[fault->node].server.lag = sim_delay(sim, 50 * MS, 3 * SECOND);
@@ -416,7 +421,7 @@ static void begin(struct sim *sim, struct sim_fault *fault)
         sim->node[fault->node].server.disk_full = true;
         break;
     case FAULT_MEMORY:
-        sim->data_size = sim->node[fault->node].server.room;
+        sim->data_size = sim->node[fault->node].server.maxmemory;
         break;
     case FAULT_SLOW_SCHEDULER:
         sim->slow_scheduler = 1500 * MS;
@@ -428,20 +433,20 @@ static void begin(struct sim *sim, struct sim_fault *fault)
         sim->late_group = 100 * MS;
         break;
     case FAULT_MOVE:
-        move(sim, fault);
+        request_switchover(sim, fault);
         break;
     case FAULT_STANDBY:
     case FAULT_STOP_ALL:
         set_standby(sim, fault, true);
         break;
     case FAULT_OUTAGE:
-        all_off(sim, fault);
+        full_outage(sim, fault);
         break;
     case FAULT_KINDS:
         break;
     }
     sim_at(sim, sim->now + fault->length, EV_FAULT_END, 0)->a = (uint64_t)(fault - sim->fault);
-    sim->disturbing += is_out_of_reach(sim, fault->node);
+    sim->disturbing += is_unreachable(sim, fault->node);
 }
 
 static void thaw(struct sim *sim, int node)
@@ -452,10 +457,10 @@ static void thaw(struct sim *sim, int node)
         return;
     if (n->frozen)
         n->freeze_end = sim->now;
-    if (n->frozen && n->clock_stands)
-        n->clock_stood += sim->now - n->frozen_at;
+    if (n->frozen && n->clock_stops)
+        n->clock_stopped += sim->now - n->frozen_at;
     n->frozen = false;
-    pacemaker_kick(sim, node); /* what its scheduler was to do waits for it */
+    pacemaker_kick(sim, node); /* Its scheduler has work pending. */
     ring_check(sim);
 }
 
@@ -471,12 +476,12 @@ static void end_slowness(struct sim *sim, const struct sim_fault *fault)
         sim->late_group = 0;
 }
 
-static void end(struct sim *sim, struct sim_fault *fault)
+static void end_fault(struct sim *sim, struct sim_fault *fault)
 {
     struct sim_node *n = &sim->node[fault->node];
 
-    fault->salt = 2;
-    disturb(sim, fault, -1);
+    fault->phase = FAULT_ENDED;
+    count_disruption(sim, fault, -1);
     sim_trace(sim, fault->node, "END of %s", fault_names[fault->kind]);
     switch (fault->kind) {
     case FAULT_CRASH:
@@ -489,13 +494,13 @@ static void end(struct sim *sim, struct sim_fault *fault)
     case FAULT_FILE:
     case FAULT_RESET:
     case FAULT_REFUSAL:
-    case FAULT_UNFIT:
-    case FAULT_COPY:
+    case FAULT_REJECT_COMMANDS:
+    case FAULT_FULL_SYNC:
     case FAULT_KINDS:
         break;
     case FAULT_HANG:
         n->server.hung = false;
-        n->server.answers_since = sim->now;
+        n->server.responsive_since = sim->now;
         break;
     case FAULT_WATCH_FREEZE:
         n->watch.frozen = n->watch.frozen && n->watch.frozen_until > sim->now;
@@ -520,15 +525,15 @@ static void end(struct sim *sim, struct sim_fault *fault)
         ring_check(sim);
         break;
     case FAULT_GROUP_BREAKS:
-        sim_at(sim, sim->now, EV_GROUP_MENDS, fault->node);
+        sim_at(sim, sim->now, EV_GROUP_REJOIN, fault->node);
         break;
-    case FAULT_CUT_NODE:
-    case FAULT_CUT_RING:
-    case FAULT_CUT_PAIR:
-    case FAULT_CUT_ONE_WAY:
-    case FAULT_CUT_HALF:
-    case FAULT_CUT_REDIS:
-        make_cuts(sim);
+    case FAULT_PARTITION_NODE:
+    case FAULT_PARTITION_RING:
+    case FAULT_LINK_DOWN:
+    case FAULT_LINK_ONE_WAY:
+    case FAULT_SPLIT:
+    case FAULT_REDIS_LINK_DOWN:
+        update_partitions(sim);
         break;
     case FAULT_FULL:
         n->server.disk_full = false;
@@ -545,9 +550,9 @@ static void end(struct sim *sim, struct sim_fault *fault)
     case FAULT_MOVE:
         sim->moved_to = -1;
         break;
-    case FAULT_BY_HAND:
+    case FAULT_MANUAL_PROMOTION:
         sim->maintenance = false;
-        for (int i = 0; i < sim->nodes; i++) /* that node may be gone */
+        for (int i = 0; i < sim->nodes; i++) /* The faulty node may be gone. */
             pacemaker_kick(sim, i);
         break;
     case FAULT_STANDBY:
@@ -563,22 +568,23 @@ bool fault_event(struct sim *sim, const struct sim_event *event)
 
     switch ((int)event->kind) {
     case EV_FAULT:
-        begin(sim, fault);
+        begin_fault(sim, fault);
         return true;
     case EV_FAULT_END:
-        if (fault->salt == 1)
-            end(sim, fault);
+        if (fault->phase == FAULT_ACTIVE)
+            end_fault(sim, fault);
         return true;
     }
     return false;
 }
 
+/* Ends all faults and boots all nodes. */
 void fault_heal(struct sim *sim)
 {
     for (size_t i = 0; i < sim->fault_count; i++)
-        if (sim->fault[i].salt == 1)
-            end(sim, &sim->fault[i]);
+        if (sim->fault[i].phase == FAULT_ACTIVE)
+            end_fault(sim, &sim->fault[i]);
     for (int i = 0; i < sim->nodes; i++)
         node_boot(sim, i);
-    sim_trace(sim, -1, "all is healed");
+    sim_trace(sim, -1, "all faults have ended");
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The faults of a schedule: drawn from its seed (sim_draw.c), then befalling whom they meet and
- * ending again (sim_fault.c).
+ * The faults of a schedule. sim_draw.c generates them, and sim_fault.c injects and ends them.
  */
 #ifndef RHA_SIM_FAULT_H
 #define RHA_SIM_FAULT_H
@@ -18,19 +17,19 @@ enum sim_fault_kind {
     FAULT_WATCH_KILL,
     FAULT_WATCH_FREEZE,
     FAULT_POWER,
-    FAULT_OLD_DISK, /* after the power is back, its data folder is an older one, or empty */
-    FAULT_REPLACE,  /* another machine with the same name and node id, and an empty disk */
-    FAULT_GONE,     /* a node never comes back; `mask` odd: it is taken out of the cluster then */
-    FAULT_FREEZE,   /* `mask` odd: its clock stands too, as that of a virtual machine does */
-    FAULT_CUT_NODE,
-    FAULT_CUT_RING,
-    FAULT_CUT_PAIR,
-    FAULT_CUT_ONE_WAY,
-    FAULT_CUT_HALF,
-    FAULT_CUT_REDIS,
+    FAULT_OLD_DISK, /* Power loss, then a stale or empty data directory */
+    FAULT_REPLACE,  /* Replaced by an empty machine with the same identity */
+    FAULT_GONE,     /* Permanent loss; mask bit 1 removes it from the cluster */
+    FAULT_FREEZE,   /* Mask bit 1 also stops the clock, as in a paused VM */
+    FAULT_PARTITION_NODE,
+    FAULT_PARTITION_RING,
+    FAULT_LINK_DOWN,
+    FAULT_LINK_ONE_WAY,
+    FAULT_SPLIT,
+    FAULT_REDIS_LINK_DOWN,
     FAULT_COROSYNC_STOP,
     FAULT_COROSYNC_KILL,
-    FAULT_GROUP_BREAKS, /* the watch's connection alone: the ring and its quorum stand */
+    FAULT_GROUP_BREAKS, /* Only the daemon's CPG connection fails */
     FAULT_LAG,
     FAULT_SCRIPT,
     FAULT_SLOW_SCHEDULER,
@@ -38,25 +37,32 @@ enum sim_fault_kind {
     FAULT_LATE_GROUP,
     FAULT_MOVE,
     FAULT_STANDBY,
-    FAULT_STOP_ALL, /* `pcs resource disable`, and `enable` at its end */
-    FAULT_ABANDON,  /* an agent announces a stop, and dies before it has ended the server */
+    FAULT_STOP_ALL, /* `pcs resource disable`, later followed by `enable` */
+    FAULT_ABANDON,  /* The agent dies between announcing and doing a stop */
     FAULT_OUTAGE,
     FAULT_RESTART_EMPTY,
     FAULT_FALSE_SILENCE,
-    FAULT_FILE,    /* the epoch file cannot be written */
-    FAULT_RESET,   /* the connection between watch and server breaks again and again */
-    FAULT_REFUSAL, /* the server lets nobody in; `mask`: 1 with a broken connection, 2 with a new
-                      watch */
-    FAULT_UNFIT,   /* the server refuses orders, since its users were changed under it */
-    FAULT_COPY,    /* it needs full copies of the primary's data, and none comes to its end */
-    FAULT_FULL,    /* its disk: a primary takes no writes, and no copy of the data can be kept */
-    FAULT_MEMORY,  /* the data need as much as it may fill, and so on any with that limit */
-    FAULT_BY_HAND, /* somebody makes a server a primary; `mask`: 1 by a start of his own, 2 while
-                      Pacemaker is in maintenance */
+    FAULT_FILE,  /* The epoch file cannot be written */
+    FAULT_RESET, /* The daemon's connection to Redis keeps breaking */
+    /*
+     * Redis refuses connections. Mask bit 1 breaks the existing one, 2 kills the daemon, and 4
+     * makes the fault permanent.
+     */
+    FAULT_REFUSAL,
+    FAULT_REJECT_COMMANDS, /* Redis rejects commands after an ACL change */
+    FAULT_FULL_SYNC,       /* The replica needs a full sync, and each one fails */
+    FAULT_FULL,            /* A full disk, which fails writes and full syncs */
+    FAULT_MEMORY,          /* The dataset reaches this server's maxmemory */
+    /* A manual promotion. Mask bit 1 restarts the server, and 2 enables maintenance mode. */
+    FAULT_MANUAL_PROMOTION,
     FAULT_KINDS
 };
 
-#define AT_PRIMARY (-1) /* whoever takes writes when the fault comes */
+/* The values of sim_fault.phase. Before the fault begins, it holds a random number. */
+#define FAULT_ACTIVE 1
+#define FAULT_ENDED  2
+
+#define AT_PRIMARY (-1) /* The primary at the time of the fault */
 #define AT_REPLICA (-2)
 
 struct sim_fault {
@@ -64,8 +70,8 @@ struct sim_fault {
     uint64_t at, length;
     int node, other;
     unsigned mask;
-    uint64_t salt;
-    bool dropped; /* taken out while shortening */
+    uint64_t phase;
+    bool dropped; /* Removed while minimizing the schedule */
 };
 
 void fault_generate(struct sim *sim);

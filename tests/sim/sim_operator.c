@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The operator, who has two buttons: `redis-ha force-promote` and `redis-ha switchover`. Both send
- * his word over the bus, from a watch in a quorate ring.
+ * Models an operator who runs `redis-ha force-promote` and `redis-ha switchover`. Both commands
+ * send a CPG message from a daemon in a quorate ring.
  */
 #include "sim.h"
 
 #include "protocol/core/core.h"
 
-/* Of the servers that wait, the one with the most data; -1: none waits. */
+/* Returns the server with the most data among those in a blocked election, or -1. */
 static int find_waiting(const struct sim *sim)
 {
     int node = -1;
@@ -24,14 +24,17 @@ static int find_waiting(const struct sim *sim)
     return node;
 }
 
-/* Anything else that stands still when all is healed is a fault of ours. */
-static bool needs_person(const struct sim *sim, const struct protocol *p)
+/*
+ * Returns true if the election is legitimately blocked. Any other standstill after all faults have
+ * ended is a bug.
+ */
+static bool needs_operator(const struct sim *sim, const struct protocol *p)
 {
     bool absent = p->election.rank.about && !sim->node[p->election.rank.about - 1].up;
 
     switch (p->election.rank.reason) {
     case RANK_REASON_NO_CANDIDATE:
-        return absent || !protocol_everybody_heard(p);
+        return absent || !protocol_all_reported(p);
     case RANK_REASON_AHEAD:
         return absent;
     case RANK_REASON_UNRELATED_DATA:
@@ -47,8 +50,8 @@ static bool needs_person(const struct sim *sim, const struct protocol *p)
     return false;
 }
 
-/* Clears a ban of the only server that has the newest data, once nobody leads. */
-static void mind_ban(struct sim *sim)
+/* Clears the ban if it blocks the only server with the newest data. */
+static void clear_blocking_ban(struct sim *sim)
 {
     const struct protocol *p = &sim->node[sim->banned - 1].watch.protocol;
     size_t equal = 0;
@@ -62,22 +65,24 @@ static void mind_ban(struct sim *sim)
     pacemaker_kick(sim, 0);
 }
 
-/* `redis-ha switchover`, wherever somebody listens. */
-void operator_moves(struct sim *sim, int to)
+/* Requests a switchover through the first available daemon. */
+void operator_switchover(struct sim *sim, int to)
 {
     for (int i = 0; i < sim->nodes; i++) {
         const struct sim_watch *watch = &sim->node[i].watch;
         if (!watch->running || watch->frozen || !protocol_quorate(&watch->protocol))
             continue;
         sim_trace(sim, i, "operator: switchover to n%d", to + 1);
-        ring_order(sim, i, REDIS_MESSAGE_MOVE, to);
+        ring_send_request(sim, i, REDIS_MESSAGE_MOVE, to);
         return;
     }
 }
 
-/* A primary that lets its watch in no more can neither be paused nor write again after a pause.
- * Where somebody waits for data, or for an heir, any such server may be who is missed. */
-static void mind_refusals(struct sim *sim)
+/*
+ * Makes servers accept connections again where needed. A primary that refuses its daemon can be
+ * neither paused nor resumed, and any such server may be the one an election or handover waits for.
+ */
+static void fix_refusals(struct sim *sim)
 {
     bool waits = false;
 
@@ -91,16 +96,16 @@ static void mind_refusals(struct sim *sim)
             sim->node[i].server.refuses_until = sim->now;
 }
 
-/* Gives up what is off and waited for. Lets a server lead anyway only when all is healed. */
+/* Writes off a powered-off node that blocks an election, or else may force a promotion. */
 void operator_visit(struct sim *sim)
 {
     int node = find_waiting(sim);
 
     if (sim->banned && sim->healed)
-        mind_ban(sim);
+        clear_blocking_ban(sim);
 
     if (sim->healed) {
-        mind_refusals(sim);
+        fix_refusals(sim);
         sim_at(sim, sim->now + SECOND, EV_OPERATOR, 0);
     } else {
         sim_at(sim, sim->now + 4 * SECOND, EV_OPERATOR, 0);
@@ -110,16 +115,16 @@ void operator_visit(struct sim *sim)
     const struct protocol *p = &sim->node[node].watch.protocol;
     int about = (int)p->election.rank.about - 1;
     if (p->election.rank.reason == RANK_REASON_HOLDER_ABSENT && !sim->node[about].up) {
-        sim_trace(sim, node, "operator: gives up n%d", about + 1);
-        sim->node[about].written_off = sim->gave_up = true;
-        ring_order(sim, node, REDIS_MESSAGE_GIVE_UP, about);
-    } else if (sim->healed ? needs_person(sim, p) : sim_chance(sim, 50)) {
+        sim_trace(sim, node, "operator: writes off n%d", about + 1);
+        sim->node[about].written_off = sim->loss_accepted = true;
+        ring_send_request(sim, node, REDIS_MESSAGE_GIVE_UP, about);
+    } else if (sim->healed ? needs_operator(sim, p) : sim_chance(sim, 50)) {
         sim_trace(sim, node, "operator: force, reason %d about n%d", p->election.rank.reason,
                   about + 1);
-        sim->counters[3]++;
-        sim->gave_up = true;
+        sim->counters[COUNTER_FORCED]++;
+        sim->loss_accepted = true;
         if (about >= 0)
             sim->node[about].passed_over_at = sim->now;
-        ring_order(sim, node, REDIS_MESSAGE_FORCE, node);
+        ring_send_request(sim, node, REDIS_MESSAGE_FORCE, node);
     }
 }

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Simulated Pacemaker and agents: scores move the role, one action after another, with delays; the
- * plan may be older than the scores; failed ones are restarted; lost ones are fenced, if fencing is
- * on. It knows nothing of data.
+ * Models Pacemaker. It places the role by score and runs one action at a time, with delays and
+ * possibly from outdated scores. It restarts failed servers and, if enabled, fences lost nodes. It
+ * knows nothing about data.
  */
 #include "sim.h"
 
 #include <string.h>
 
+/* Schedules a scheduler run on the nodes of this node's ring. */
 void pacemaker_kick(struct sim *sim, int node)
 {
     unsigned members = sim->node[node].ring_members;
@@ -23,7 +24,7 @@ void pacemaker_kick(struct sim *sim, int node)
     }
 }
 
-/* Attributes reach all of the ring; a heal brings back what was set while apart. */
+/* Propagates a node's score to its ring, including a value that was set during a partition. */
 static void spread_score(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
@@ -57,7 +58,7 @@ void pacemaker_ring(struct sim *sim, int node)
     pacemaker_kick(sim, node);
 }
 
-static void order_act(struct sim *sim, int dc, int node, enum sim_act act)
+static void schedule_action(struct sim *sim, int dc, int node, enum sim_act act)
 {
     struct sim_node *n = &sim->node[dc];
     struct sim_event *event = sim_at(
@@ -69,6 +70,7 @@ static void order_act(struct sim *sim, int dc, int node, enum sim_act act)
     n->scheduler_busy = true;
 }
 
+/* Fences absent nodes that ran the resource. Returns true while that is pending. */
 static bool fence_lost(struct sim *sim, int dc)
 {
     bool any = false;
@@ -92,6 +94,7 @@ static bool fence_lost(struct sim *sim, int dc)
     return any;
 }
 
+/* Schedules one start, stop or demote action. Returns true if an action is pending. */
 static bool repair(struct sim *sim, int dc)
 {
     for (int i = 0; i < sim->nodes; i++) {
@@ -109,13 +112,13 @@ static bool repair(struct sim *sim, int dc)
             act = ACT_START;
         if (act == ACT_NONE)
             continue;
-        order_act(sim, dc, i, act);
+        schedule_action(sim, dc, i, act);
         return true;
     }
     return false;
 }
 
-/* A rule of the operator's keeps the role from that node, as long as another could have it. */
+/* Returns true if a constraint bans the node, which applies only while there is an alternative. */
 static bool is_banned(const struct sim *sim, int node)
 {
     for (int i = 0; i < sim_servers(sim); i++)
@@ -124,6 +127,7 @@ static bool is_banned(const struct sim *sim, int node)
     return false;
 }
 
+/* Returns the node with the best score as seen by the DC, or -1. */
 static int choose(const struct sim *sim, int dc)
 {
     int best = -1, best_score = -1;
@@ -151,16 +155,16 @@ static void schedule_roles(struct sim *sim, int dc)
 
     if (n->planned >= 0 && sim->node[n->planned].started && !sim->node[n->planned].failed &&
         (n->ring_members >> n->planned & 1) && sim_chance(sim, 50))
-        best = n->planned; /* the transition under way was computed from older scores */
+        best = n->planned; /* The transition was computed from older scores. */
     for (int i = 0; i < sim->nodes; i++)
         if ((n->ring_members >> i & 1) && sim->node[i].promoted && i != best) {
             n->planned = best;
-            order_act(sim, dc, i, ACT_DEMOTE);
+            schedule_action(sim, dc, i, ACT_DEMOTE);
             return;
         }
     n->planned = -1;
     if (best >= 0 && !sim->node[best].promoted)
-        order_act(sim, dc, best, ACT_PROMOTE);
+        schedule_action(sim, dc, best, ACT_PROMOTE);
 }
 
 static void schedule(struct sim *sim, int dc)
@@ -170,10 +174,9 @@ static void schedule(struct sim *sim, int dc)
     n->scheduler_due = false;
     if (!n->up || n->frozen || !n->corosync || n->scheduler_busy || sim->maintenance ||
         (n->ring_members & ((1U << dc) - 1)))
-        return; /* the lowest of the ring decides */
+        return; /* Only the lowest node of the ring, the DC, decides. */
     if (n->quorum_ring != n->ring)
-        return; /* it hears of members and of quorum at once, and acts on what was before until then
-                 */
+        return; /* Pacemaker learns of membership and quorum together. */
     if (!n->quorate) {
         if (sim->demote_without_quorum)
             schedule_roles(sim, dc);
@@ -185,15 +188,15 @@ static void schedule(struct sim *sim, int dc)
         schedule_roles(sim, dc);
 }
 
-/* Would this server be promoted, with the best score? By the constraints of this moment. */
-void pacemaker_ask(struct sim *sim, int node, uint64_t number)
+/* Schedules the reply to whether present constraints would allow this server's promotion. */
+void pacemaker_query(struct sim *sim, int node, uint64_t number)
 {
     const struct sim_node *n = &sim->node[node];
     bool promotes = n->started && !n->failed && !n->standby && n->quorate && !sim->maintenance &&
                     !is_banned(sim, node) && (sim->moved_to < 0 || sim->moved_to == node) &&
                     !sim_chance(sim, 10);
     uint64_t late = sim_chance(sim, 20) ? sim_below(sim, sim_chance(sim, 20) ? 10 * SECOND : SECOND)
-                                        : 0; /* the scheduler may be at work for another question */
+                                        : 0; /* The scheduler may be busy with another query. */
     struct sim_event *event =
         sim_at(sim, sim->now + sim_delay(sim, 10 * MS, 80 * MS) + late, EV_PLAN, node);
 
@@ -203,18 +206,20 @@ void pacemaker_ask(struct sim *sim, int node, uint64_t number)
     event->d = n->ring;
 }
 
-/* One time in five it promotes another all the same: a constraint has come since. One in six will
- * never have the role. */
-void pacemaker_answer(struct sim *sim, const struct sim_event *event)
+/*
+ * Delivers the scheduler's reply. Sometimes a constraint is then added that prefers another node or
+ * bans this one.
+ */
+void pacemaker_query_reply(struct sim *sim, const struct sim_event *event)
 {
-    struct protocol_event told = {.kind = PROTOCOL_EVENT_SCHEDULER};
+    struct protocol_event input = {.kind = PROTOCOL_EVENT_SCHEDULER};
 
-    told.asked = event->b;
-    told.promotes = event->c;
+    input.asked = event->b;
+    input.promotes = event->c;
     sim_trace(sim, event->node, "the scheduler: %s", event->c ? "yes" : "no");
     if (event->c) {
-        if (event->d > sim->node[event->node].named_ring) /* answers may come in any order */
-            sim->node[event->node].named_ring = event->d;
+        if (event->d > sim->node[event->node].approved_ring) /* Replies can be reordered. */
+            sim->node[event->node].approved_ring = event->d;
         if (sim->moved_to < 0 && !sim->healed && sim_chance(sim, 20)) {
             sim->planned_moves++;
             sim->moved_to = (int)sim_below(sim, (uint64_t)sim_servers(sim));
@@ -225,23 +230,26 @@ void pacemaker_answer(struct sim *sim, const struct sim_event *event)
             sim->banned = event->node + 1;
         }
     }
-    watch_event(sim, event->node, &told);
+    watch_event(sim, event->node, &input);
 }
 
-static void take_act(struct sim *sim, const struct sim_event *event)
+static void run_action(struct sim *sim, const struct sim_event *event)
 {
     struct sim_node *n = &sim->node[event->node];
 
     for (int i = 0; i < sim->nodes; i++)
         if (sim->node[i].ring == event->b)
             sim->node[i].scheduler_busy = false;
-    bool is_late = sim_chance(sim, 30); /* corosync kept the order while the ring stood still */
+    bool is_late = sim_chance(sim, 30); /* Corosync queued the action during a ring change. */
     if ((n->ring == event->b || is_late) && n->up && !n->frozen && n->act == ACT_NONE)
         agent_begin(sim, event->node, (enum sim_act)event->a);
     pacemaker_kick(sim, event->node);
 }
 
-/* One that gives no answer lives until its watch says that it hangs, or says nothing itself. */
+/*
+ * Returns true if a monitor would find the server dead. An unresponsive one counts as alive until
+ * its daemon declares it hung or is silent too.
+ */
 static bool is_dead(const struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
@@ -250,26 +258,27 @@ static bool is_dead(const struct sim *sim, int node)
         return !n->server.up;
     return n->watch.running && !n->watch.frozen
                ? n->watch.protocol.server.state == MEMBER_SERVER_HUNG
-               : sim->now > n->server.heard_at + 4 * SECOND;
+               : sim->now > n->server.replied_at + 4 * SECOND;
 }
 
 static bool is_failed(const struct sim *sim, int node, bool dead)
 {
     const struct sim_node *n = &sim->node[node];
     const struct protocol *p = &n->watch.protocol;
-    bool leads = n->server.role == MEMBER_ROLE_PRIMARY;
+    bool is_primary = n->server.role == MEMBER_ROLE_PRIMARY;
 
-    if (!server_runs(sim, node)) /* its role cannot be asked for */
+    if (!server_runs(sim, node)) /* Its role cannot be queried. */
         return dead;
-    if (n->watch.running && p->early.promoted && leads) /* the role follows */
+    if (n->watch.running && p->early.promoted && is_primary) /* Pacemaker's promotion follows. */
         return dead;
-    return dead || leads != n->promoted || (n->watch.running && leads && protocol_is_deposed(p));
+    return dead || is_primary != n->promoted ||
+           (n->watch.running && is_primary && protocol_is_deposed(p));
 }
 
-/* In quiet times its watch asks the scheduler, which promotes nobody while that server leads. */
-static void tell_barred(struct sim *sim, int node)
+/* Reports the result of the daemon's periodic query if the early primary is banned. */
+static void report_ban(struct sim *sim, int node)
 {
-    struct protocol_event told = {.kind = PROTOCOL_EVENT_SCHEDULER};
+    struct protocol_event input = {.kind = PROTOCOL_EVENT_SCHEDULER};
     const struct sim_node *n = &sim->node[node];
 
     for (int i = 0; i < sim->nodes; i++)
@@ -278,8 +287,8 @@ static void tell_barred(struct sim *sim, int node)
     if (!is_banned(sim, node) || !n->watch.running || !n->watch.protocol.early.promoted)
         return;
     sim_trace(sim, node, "the scheduler: never");
-    told.barred = true;
-    watch_event(sim, node, &told);
+    input.barred = true;
+    watch_event(sim, node, &input);
 }
 
 static void monitor(struct sim *sim, int node)
@@ -289,12 +298,11 @@ static void monitor(struct sim *sim, int node)
                 !n->failed && !sim->maintenance;
 
     if (idle) {
-        /* Everybody hears that one has left the group before another joins. */
+        /* All nodes see the old daemon leave the group before a new one joins. */
         if (!n->watch.running && n->server.up && sim->now > n->watch.ended_at + 5 * MS)
             watch_start(sim, node);
         bool dead = is_dead(sim, node);
-        /* `crm_resource --refresh`: a probe finds a primary, and Pacemaker takes it for promoted.
-         */
+        /* After `crm_resource --refresh`, a probe finds the primary and counts it as promoted. */
         if (!dead && n->watch.running && n->watch.protocol.early.promoted && !n->promoted &&
             n->server.role == MEMBER_ROLE_PRIMARY && !sim->healed && sim_chance(sim, 10)) {
             sim_trace(sim, node, "probe: promoted");
@@ -304,7 +312,7 @@ static void monitor(struct sim *sim, int node)
             n->failed = true;
         if (n->failed)
             sim_trace(sim, node, "monitor: failed");
-        tell_barred(sim, node);
+        report_ban(sim, node);
         pacemaker_kick(sim, node);
     }
     uint64_t longest = n->promoted || sim->healed ? 3 * SECOND : 10 * SECOND;
@@ -348,7 +356,8 @@ void node_boot(struct sim *sim, int node)
     n->clock_offset = sim_below(sim, 1000 * SECOND);
     for (int i = 0; i < sim->nodes; i++)
         n->seen[i] = RANK_SCORE_NEVER;
-    for (int other = 0; other < sim->nodes; other++) /* whoever joins is told all before it plans */
+    /* A joining node receives all scores first. */
+    for (int other = 0; other < sim->nodes; other++)
         if (other != node && sim->node[other].up && sim->node[other].quorate)
             memcpy(n->seen, sim->node[other].seen, sizeof(n->seen));
     ring_check(sim);
@@ -358,13 +367,13 @@ static void fence(struct sim *sim, const struct sim_event *event)
 {
     struct sim_node *n = &sim->node[event->node];
 
-    if (!n->fence_wanted) { /* a node that was cut off takes it back for itself, too */
+    if (!n->fence_wanted) { /* A partitioned node may have cancelled it too. */
         pacemaker_kick(sim, (int)event->a);
         return;
     }
     n->fence_wanted = false;
     if (!sim->node[event->a].up)
-        return; /* whoever is left asks again */
+        return; /* The remaining nodes request it again. */
     node_power_off(sim, event->node);
     sim_at(sim, sim->now + sim_delay(sim, 3 * SECOND, 6 * SECOND), EV_BOOT, event->node);
     n->started = n->promoted = false;
@@ -378,7 +387,7 @@ bool pacemaker_event(struct sim *sim, const struct sim_event *event)
     switch ((int)event->kind) {
     case EV_ATTR:
         if (n->up && n->ring == event->c) {
-            n->seen[event->a] = sim->node[event->a].score; /* never an older one after a newer */
+            n->seen[event->a] = sim->node[event->a].score; /* Scores are never reordered. */
             pacemaker_kick(sim, event->node);
         }
         return true;
@@ -386,7 +395,7 @@ bool pacemaker_event(struct sim *sim, const struct sim_event *event)
         schedule(sim, event->node);
         return true;
     case EV_ACT:
-        take_act(sim, event);
+        run_action(sim, event);
         return true;
     case EV_ACT_STEP:
         agent_step(sim, event);

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What is to come in a schedule, in exact order of time, then of asking. Events lie in buckets of
- * 2 ms, of which few hold more than one, and a bitmap finds the first: several times quicker than a
- * heap. Each watch has one waking, asked for anew at every event, so these have a place of their
- * own.
+ * The event queue, ordered by time and then by insertion. Events are kept in 2 ms buckets, which
+ * rarely have more than one entry, and a bitmap finds the first. This is several times faster than
+ * a heap. Wakeups are kept separately, because every event replaces its daemon's wakeup.
  */
 #include "sim.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define BUCKET_BITS   11 /* of microseconds */
+#define BUCKET_BITS   11 /* A bucket spans 2^11 microseconds */
 #define SEQUENCE_BITS 24
 #define NONE          UINT32_MAX
 
@@ -45,7 +44,7 @@ static uint32_t take_slot(struct sim_queue *queue)
     return queue->fresh++;
 }
 
-/* The event is in the queue on return; the caller may still fill a..d, nothing else. */
+/* Queues an event and returns it. The caller may set only the arguments `a` to `d`. */
 struct sim_event *sim_at(struct sim *sim, uint64_t at, enum sim_event_kind kind, int node)
 {
     struct sim_queue *queue = &sim->queue;
@@ -67,7 +66,7 @@ struct sim_event *sim_at(struct sim *sim, uint64_t at, enum sim_event_kind kind,
     return &slot->event;
 }
 
-/* The same once more, later. */
+/* Queues a copy of an event for a later time. */
 void sim_again(struct sim *sim, const struct sim_event *event, uint64_t at)
 {
     struct sim_event *again = sim_at(sim, at, event->kind, event->node);
@@ -78,13 +77,13 @@ void sim_again(struct sim *sim, const struct sim_event *event, uint64_t at)
     again->d = event->d;
 }
 
-/* In place of any waking of this watch that was asked for before. */
+/* Sets the daemon's wakeup, replacing any previous one. */
 void sim_wake(struct sim *sim, uint64_t at, int node)
 {
     sim->queue.wake[node] = make_key(&sim->queue, at);
 }
 
-/* The bucket with the first event, or SIM_BUCKETS. */
+/* Returns the first non-empty bucket, or SIM_BUCKETS. */
 static size_t first_bucket(struct sim_queue *queue)
 {
     size_t word = queue->first_word;
@@ -96,7 +95,7 @@ static size_t first_bucket(struct sim_queue *queue)
                                    : SIM_BUCKETS;
 }
 
-/* Where the number of the first event of this bucket stands. */
+/* Returns the link that points to the earliest event of a bucket. */
 static uint32_t *first_of(struct sim_queue *queue, size_t bucket)
 {
     uint32_t *best = &queue->head[bucket];
@@ -128,6 +127,7 @@ static void take_wake(struct sim_queue *queue, int node, struct sim_event *event
     queue->wake[node] = NEVER;
 }
 
+/* Removes the earliest event from the queue. Returns false if there is none. */
 bool sim_next(struct sim *sim, struct sim_event *event)
 {
     struct sim_queue *queue = &sim->queue;

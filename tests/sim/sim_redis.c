@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Simulated Redis servers, as far as replication goes: streams, partial and full resync, WAIT,
- * acknowledgements once a second, CLIENT PAUSE, min-replicas, hangs, scripts, persistence.
+ * Models the Redis server process: role changes, CLIENT PAUSE, min-replicas-to-write, hangs,
+ * scripts and persistence. sim_replication.c models replication.
  */
 #include "sim.h"
 
 #include <string.h>
 
-/* Which promotion the last write of these data came after. */
+/* Returns the number of the promotion to which the end of this data belongs. */
 uint32_t data_promotion(const struct sim *sim, int stream, uint32_t length)
 {
     while (sim->stream[stream].parent >= 0 && length < sim->stream[stream].fork)
@@ -22,7 +22,7 @@ uint32_t data_promotion(const struct sim *sim, int stream, uint32_t length)
 static int stream_new(struct sim *sim, int parent, uint32_t length)
 {
     if (sim->stream_count == SIM_STREAMS) {
-        sim->ended = true; /* a schedule that promotes that often has shown enough */
+        sim->ended = true; /* A schedule with this many promotions has run long enough. */
         return parent;
     }
     struct sim_stream *stream = &sim->stream[sim->stream_count];
@@ -31,19 +31,19 @@ static int stream_new(struct sim *sim, int parent, uint32_t length)
     stream->promotion = 0;
     stream->shift = 0;
     stream->renewals = 0;
-    stream->by_hand = false;
+    stream->manual = false;
     if (parent >= 0) {
         memcpy(stream->write, sim->stream[parent].write, sizeof(stream->write[0]) * length);
         stream->shift = sim->stream[parent].shift;
-        if (stream->shift > length) /* a copy that failed has emptied it */
+        if (stream->shift > length) /* A failed full sync has emptied it. */
             stream->shift = length;
         stream->promotion = data_promotion(sim, parent, length);
-        stream->by_hand = check_is_of_no_epoch(sim, parent);
+        stream->manual = check_is_of_no_epoch(sim, parent);
     }
     return sim->stream_count++;
 }
 
-/* > 0: a is newer. */
+/* Returns a positive value if dataset a is newer, a negative one if b is, and otherwise 0. */
 int data_compare(const struct sim *sim, int stream_a, uint32_t a, int stream_b, uint32_t b)
 {
     uint32_t promotion_a = data_promotion(sim, stream_a, a);
@@ -66,23 +66,23 @@ bool server_runs(const struct sim *sim, int node)
     return n->up && !n->frozen && n->server.up && !n->server.hung && !n->server.stopped;
 }
 
-bool redis_reaches(const struct sim *sim, int a, int b)
+bool redis_connected(const struct sim *sim, int a, int b)
 {
-    return !(sim->cut_redis[a] >> b & 1) && !(sim->cut_redis[b] >> a & 1) && sim->node[a].up &&
+    return !(sim->redis_drops[a] >> b & 1) && !(sim->redis_drops[b] >> a & 1) && sim->node[a].up &&
            sim->node[b].up;
 }
 
 static int good_replicas(const struct sim *sim, int node)
 {
     const struct sim_server *server = &sim->node[node].server;
-    int good = sim->outsider && sim->outsider_of == node;
+    int good = sim->external_replica && sim->external_replica_of == node;
 
     for (int i = 0; i < sim->nodes; i++)
-        good += server->follower[i] && sim->now < server->ack_at[i] + 3 * SECOND;
+        good += server->has_replica[i] && sim->now < server->ack_at[i] + 3 * SECOND;
     return good;
 }
 
-/* Redis notices a full disk when it next saves. */
+/* Returns true once Redis has noticed a full disk, which happens at its next save. */
 static bool cannot_save(const struct sim *sim, const struct sim_server *server)
 {
     return server->disk_full && sim->persistence != SIM_NOTHING &&
@@ -93,7 +93,7 @@ bool server_is_full(const struct sim *sim, int node)
 {
     const struct sim_server *server = &sim->node[node].server;
 
-    return cannot_save(sim, server) || sim->data_size >= server->room;
+    return cannot_save(sim, server) || sim->data_size >= server->maxmemory;
 }
 
 bool server_accepts(const struct sim *sim, int node)
@@ -117,29 +117,29 @@ void server_start(struct sim *sim, int node)
 
     server->up = true;
     server->hung = server->stopped = server->paused = server->script = server->live = false;
-    server->took_role = server->has_former = false;
+    server->epoch_pending = server->has_replid2 = false;
     server->run = ++sim->run_counter;
     server->up_since = sim->now;
-    server->aof_whole_at = server->refuses_until = server->unfit_until = server->flaky_until = 0;
-    server->hollow = false;
-    set_role(sim, server,
-             MEMBER_ROLE_REPLICA); /* --replicaof to nowhere: never a primary by itself */
+    server->aof_complete_at = server->refuses_until = server->rejects_until = server->flaky_until =
+        0;
+    server->emptied = false;
+    set_role(sim, server, MEMBER_ROLE_REPLICA); /* It always starts as a detached replica. */
     server->link = MEMBER_LINK_DOWN;
-    server->following = -1;
+    server->upstream = -1;
     server->link_generation++;
     server->min_replicas = -1;
-    memset(server->follower, 0, sizeof(server->follower));
+    memset(server->has_replica, 0, sizeof(server->has_replica));
     server->stream = server->disk_stream;
     server->length = server->disk_length;
     server->saved_at = sim->now;
-    server->files = sim->persistence == SIM_AOF && server->robbed ? PROTOCOL_FILES_TRUNCATED
-                    : server->saved                               ? PROTOCOL_FILES_CLEAN
-                                                                  : PROTOCOL_FILES_UNCLEAN;
+    server->files = sim->persistence == SIM_AOF && server->files_lost ? PROTOCOL_FILES_TRUNCATED
+                    : server->saved                                   ? PROTOCOL_FILES_CLEAN
+                                                                      : PROTOCOL_FILES_UNCLEAN;
     if (server->stream < 0) {
         server->stream = stream_new(sim, -1, 0);
         server->length = 0;
     } else if (sim->persistence == SIM_AOF) {
-        /* The data come back, their position does not. */
+        /* An AOF restores the data but not the replication position. */
         server->stream = stream_new(sim, server->stream, server->length);
         sim->stream[server->stream].shift = server->length;
     }
@@ -152,7 +152,7 @@ void server_start(struct sim *sim, int node)
               server->loading ? ", loading" : "");
 }
 
-/* The last write that disk would have is less than a second old. */
+/* Returns true if the last write in the data file is less than a second old. */
 static bool is_fresh(const struct sim *sim, int node)
 {
     const struct sim_server *server = &sim->node[node].server;
@@ -161,7 +161,7 @@ static bool is_fresh(const struct sim *sim, int node)
     return last == SIM_PING || sim->write[last].at + SECOND > sim->now;
 }
 
-/* What a restart will find. */
+/* Determines what the data files contain after the process exits. */
 static void keep_on_disk(struct sim *sim, int node, bool clean, bool power)
 {
     struct sim_server *server = &sim->node[node].server;
@@ -179,8 +179,8 @@ static void keep_on_disk(struct sim *sim, int node, bool clean, bool power)
         }
         break;
     case SIM_AOF:
-        if (sim->now < server->aof_whole_at) { /* SHUTDOWN is refused until then */
-            sim->cut_short = sim->cut_short || clean;
+        if (sim->now < server->aof_complete_at) { /* SHUTDOWN is refused until then. */
+            sim->save_interrupted = sim->save_interrupted || clean;
             break;
         }
         server->disk_stream = server->stream;
@@ -191,13 +191,13 @@ static void keep_on_disk(struct sim *sim, int node, bool clean, bool power)
     }
 }
 
-static void drop_followers(struct sim *sim, int node)
+static void drop_replicas(struct sim *sim, int node)
 {
     for (int i = 0; i < sim->nodes; i++) {
-        if (sim->node[i].server.following == node && i != node && sim->node[i].server.up)
+        if (sim->node[i].server.upstream == node && i != node && sim->node[i].server.up)
             sim_at(sim, sim->now + sim_delay(sim, 300, 3 * MS), EV_LINK_DOWN, i)->a =
                 sim->node[i].server.link_generation;
-        sim->node[node].server.follower[i] = false;
+        sim->node[node].server.has_replica[i] = false;
     }
 }
 
@@ -208,13 +208,13 @@ void server_end(struct sim *sim, int node, bool clean, bool power)
     if (!server->up)
         return;
     keep_on_disk(sim, node, clean, power);
-    if (clean && !server->loading && sim->now >= server->aof_whole_at)
-        server->saved = true; /* noted until the next stop of a server that has loaded */
+    if (clean && !server->loading && sim->now >= server->aof_complete_at)
+        server->saved = true; /* Valid until the next stop of a loaded server. */
     server->up = false;
     server->ended_at = sim->now;
     server->link_generation++;
     if (!power)
-        drop_followers(sim, node);
+        drop_replicas(sim, node);
     sim_trace(sim, node, "server ends%s at %d:%u, disk %d:%u", clean ? " clean" : "",
               server->stream, server->length, server->disk_stream, server->disk_length);
     if (sim->node[node].watch.running && !power)
@@ -224,73 +224,73 @@ void server_end(struct sim *sim, int node, bool clean, bool power)
 static void detach(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
-    int primary = server->following;
+    int primary = server->upstream;
 
     server->link_generation++;
     server->link = MEMBER_LINK_DOWN;
-    server->following = -1;
-    if (primary >= 0 && redis_reaches(sim, node, primary))
-        sim->node[primary].server.follower[node] = false;
+    server->upstream = -1;
+    if (primary >= 0 && redis_connected(sim, node, primary))
+        sim->node[primary].server.has_replica[node] = false;
 }
 
-/* Under a new replication id. */
+/* Makes the server a primary with a new replication ID. */
 static void become_primary(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
 
     detach(sim, node);
-    server->hollow = false;
-    server->by_hand = false;
-    server->has_former = true;
-    server->former_length = server->length;
+    server->emptied = false;
+    server->manual = false;
+    server->has_replid2 = true;
+    server->replid2_length = server->length;
     set_role(sim, server, MEMBER_ROLE_PRIMARY);
     server->stream = stream_new(sim, server->stream, server->length);
     server->unconfirmed_from = sim->write_count;
-    memset(server->follower, 0, sizeof(server->follower));
-    sim_trace(sim, node, "TAKES ROLE stream %d:%u", server->stream, server->length);
+    memset(server->has_replica, 0, sizeof(server->has_replica));
+    sim_trace(sim, node, "PROMOTED stream %d:%u", server->stream, server->length);
 }
 
-void server_lead_by_hand(struct sim *sim, int node)
+void server_promote_manually(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
 
     if (server->role == MEMBER_ROLE_PRIMARY)
         return;
     become_primary(sim, node);
-    server->by_hand = true;
-    server->robbed = false; /* he wants what it has */
+    server->manual = true;
+    server->files_lost = false; /* The operator has accepted its data. */
     server->found_at = 0;
-    sim->stream[server->stream].by_hand = true;
+    sim->stream[server->stream].manual = true;
 }
 
-static void take_role(struct sim *sim, int node)
+static void promote(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
 
     check_promotion(sim, node);
     become_primary(sim, node);
     sim->stream[server->stream].promotion = (uint32_t)++sim->promotion_counter;
-    sim->stream[server->stream].by_hand = false;
-    server->live = server->took_role = true;
-    server->robbed = false;
+    sim->stream[server->stream].manual = false;
+    server->live = server->epoch_pending = true;
+    server->files_lost = false;
     server->live_since = sim->now;
 }
 
-/* Noted by its watch. One that led already has renewed its claim: its data are of both. */
+/* Records that the daemon has begun an epoch. For an existing primary, that is a renewal. */
 void server_promoted(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
     struct sim_stream *stream = &sim->stream[server->stream];
 
     if (sim->node[node].watch.protocol.server.snapshot.run != server->run)
-        return; /* it was for a process that is no more */
-    if (!server->took_role && check_is_of_no_epoch(sim, server->stream))
+        return; /* The epoch was for a previous process. */
+    if (!server->epoch_pending && check_is_of_no_epoch(sim, server->stream))
         check_adoption(sim, node);
-    if (!server->took_role && stream->renewals < SIM_RENEWALS) {
+    if (!server->epoch_pending && stream->renewals < SIM_RENEWALS) {
         stream->renewal[stream->renewals].length = server->length;
         stream->renewal[stream->renewals++].promotion = (uint32_t)++sim->promotion_counter;
     }
-    server->took_role = false;
+    server->epoch_pending = false;
 }
 
 void server_seal(struct sim *sim, int node)
@@ -299,25 +299,25 @@ void server_seal(struct sim *sim, int node)
 
     detach(sim, node);
     if (server->role == MEMBER_ROLE_PRIMARY)
-        drop_followers(sim, node);
+        drop_replicas(sim, node);
     set_role(sim, server, MEMBER_ROLE_REPLICA);
 }
 
-static void server_follow(struct sim *sim, int node, int primary)
+static void replicate_from(struct sim *sim, int node, int primary)
 {
     struct sim_server *server = &sim->node[node].server;
 
     if (server->role == MEMBER_ROLE_PRIMARY)
-        drop_followers(sim, node);
+        drop_replicas(sim, node);
     detach(sim, node);
     set_role(sim, server, MEMBER_ROLE_REPLICA);
-    server->following = primary;
+    server->upstream = primary;
     sim_at(sim, sim->now + sim_delay(sim, 500, 4 * MS), EV_CONNECT, node)->a =
         server->link_generation;
 }
 
-/* `done` false: the server cannot do it now (BUSY in a script). */
-void server_order(struct sim *sim, int node, const struct protocol_effect *order, bool *done)
+/* Executes a command. `*done` is set to false if the server replies -BUSY. */
+void server_command(struct sim *sim, int node, const struct protocol_effect *order, bool *done)
 {
     struct sim_server *server = &sim->node[node].server;
 
@@ -329,11 +329,11 @@ void server_order(struct sim *sim, int node, const struct protocol_effect *order
         server_seal(sim, node);
         break;
     case PROTOCOL_EFFECT_REPLICATE:
-        server_follow(sim, node, (int)order->node - 1);
+        replicate_from(sim, node, (int)order->node - 1);
         break;
     case PROTOCOL_EFFECT_PROMOTE:
         if (server->role != MEMBER_ROLE_PRIMARY)
-            take_role(sim, node);
+            promote(sim, node);
         break;
     case PROTOCOL_EFFECT_PAUSE:
         server->paused = true;
@@ -348,7 +348,7 @@ void server_order(struct sim *sim, int node, const struct protocol_effect *order
         server_drop_clients(sim, node);
         break;
     default:
-        break; /* the other effects are no orders to the server */
+        break; /* The other effects are not server commands. */
     }
 }
 
@@ -356,7 +356,7 @@ void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snap
 {
     const struct sim_server *server = &sim->node[node].server;
     const struct sim_stream *stream = &sim->stream[server->stream];
-    bool has_position = !server->loading && !server->hollow; /* redis_info_has_no_data() */
+    bool has_position = !server->loading && !server->emptied; /* redis_info_has_no_data() */
     bool any = false, fresh = false;
 
     memset(snapshot, 0, sizeof(*snapshot));
@@ -365,28 +365,28 @@ void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snap
     snapshot->empty = server->loading || server->length == 0;
     snapshot->is_persistent = sim->persistence != SIM_NOTHING;
     snapshot->aof = snapshot->from_aof = sim->persistence == SIM_AOF;
-    snapshot->saving = sim->now < server->aof_whole_at;
+    snapshot->saving = sim->now < server->aof_complete_at;
     snapshot->saved_s = server->saved_at;
     snapshot->files = server->files;
-    snapshot->eligible = sim->now >= server->unfit_until;
+    snapshot->eligible = sim->now >= server->rejects_until;
     snapshot->full = server_is_full(sim, node);
-    snapshot->memory_capacity = cannot_save(sim, server) ? 0 : server->room;
+    snapshot->memory_capacity = cannot_save(sim, server) ? 0 : server->maxmemory;
     snapshot->role = server->role;
     snapshot->link = server->role == MEMBER_ROLE_REPLICA ? server->link : MEMBER_LINK_UNKNOWN;
-    snapshot->upstream = (uint32_t)(server->following + 1);
+    snapshot->upstream = (uint32_t)(server->upstream + 1);
     if (has_position) {
         memcpy(snapshot->replid.byte, &(uint64_t){(uint64_t)server->stream + 1}, 8);
         snapshot->offset = server->length - stream->shift;
     }
-    if (has_position && server->has_former) {
+    if (has_position && server->has_replid2) {
         memcpy(snapshot->replid2.byte, &(uint64_t){(uint64_t)stream->parent + 1}, 8);
-        snapshot->replid2_offset = server->former_length - stream->shift;
+        snapshot->replid2_offset = server->replid2_length - stream->shift;
     }
     snapshot->priority = server->priority;
     for (int i = 0; i < sim->nodes; i++) {
-        snapshot->replicas += server->follower[i] && sim->now < server->ack_at[i] + 3 * SECOND;
-        any = any || server->follower[i];
-        fresh = fresh || (server->follower[i] && sim->now < server->ack_at[i] + 2 * SECOND);
+        snapshot->replicas += server->has_replica[i] && sim->now < server->ack_at[i] + 3 * SECOND;
+        any = any || server->has_replica[i];
+        fresh = fresh || (server->has_replica[i] && sim->now < server->ack_at[i] + 2 * SECOND);
     }
     snapshot->replicas_late = any && !fresh;
 }

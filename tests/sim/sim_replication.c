@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Simulated Redis servers towards each other and their clients: links, resyncs, the stream, WAIT.
+ * Models replication and clients: links, resynchronization, the replication stream and WAIT.
  */
 #include "sim.h"
 
-/* The replica's side of PSYNC: its stream is the primary's, or what the primary's came from. */
+/* Returns true if PSYNC succeeds, which requires the primary's stream or its parent. */
 static bool is_partial(const struct sim *sim, int node, int primary)
 {
     const struct sim_server *replica = &sim->node[node].server, *from = &sim->node[primary].server;
     const struct sim_stream *stream = &sim->stream[from->stream];
 
-    if (replica->hollow || sim->now < replica->copies_fail_until ||
+    if (replica->emptied || sim->now < replica->sync_fails_until ||
         replica->length + sim->backlog < from->length)
         return false;
     if (replica->stream == from->stream)
@@ -25,18 +25,18 @@ static void link_up(struct sim *sim, int node, int primary, bool partial)
 
     bool other = replica->stream != from->stream;
     if (other) {
-        replica->has_former = partial;
-        replica->former_length = replica->length;
+        replica->has_replid2 = partial;
+        replica->replid2_length = replica->length;
     }
     replica->stream = from->stream;
     replica->link = MEMBER_LINK_UP;
-    replica->hollow = false;
+    replica->emptied = false;
     if (!replica->live || other)
         replica->live_since = sim->now;
     replica->live = true;
-    replica->robbed = false;
+    replica->files_lost = false;
     from->linked_at = sim->now;
-    from->follower[node] = true;
+    from->has_replica[node] = true;
     from->ack_at[node] = sim->now;
     from->ack_length[node] = replica->length;
     struct sim_event *event =
@@ -49,11 +49,11 @@ static void connect_to(struct sim *sim, const struct sim_event *event)
 {
     int node = event->node;
     struct sim_server *replica = &sim->node[node].server;
-    int primary = replica->following;
+    int primary = replica->upstream;
 
     if (event->a != replica->link_generation || !replica->up || primary < 0)
         return;
-    bool reached = server_runs(sim, node) && redis_reaches(sim, node, primary) &&
+    bool reached = server_runs(sim, node) && redis_connected(sim, node, primary) &&
                    server_runs(sim, primary) && !sim->node[primary].server.loading &&
                    !replica->loading && sim->node[primary].server.role == MEMBER_ROLE_PRIMARY;
     if (!reached) {
@@ -72,9 +72,11 @@ static void connect_to(struct sim *sim, const struct sim_event *event)
     synced->c = sim->node[primary].server.length;
 }
 
-/* It was given other data in place of its own: older ones, or some of which nobody can tell what
- * they go on from, since AOF does not. */
-static void forget_held(struct sim *sim, int node)
+/*
+ * Removes the replica as a holder of writes after a full sync gave it older data, or AOF data of
+ * untraceable origin.
+ */
+static void forget_holder(struct sim *sim, int node)
 {
     const struct sim_server *replica = &sim->node[node].server;
 
@@ -86,20 +88,20 @@ static void forget_held(struct sim *sim, int node)
 static void synced(struct sim *sim, const struct sim_event *event)
 {
     struct sim_server *replica = &sim->node[event->node].server;
-    int primary = replica->following;
+    int primary = replica->upstream;
 
     if (event->a != replica->link_generation || !replica->up || primary < 0)
         return;
     struct sim_server *from = &sim->node[primary].server;
-    if (!redis_reaches(sim, event->node, primary) || from->run != event->b || !from->up ||
+    if (!redis_connected(sim, event->node, primary) || from->run != event->b || !from->up ||
         from->role != MEMBER_ROLE_PRIMARY || !server_runs(sim, event->node) || replica->disk_full ||
-        sim->now < replica->copies_fail_until) {
+        sim->now < replica->sync_fails_until) {
         replica->link = MEMBER_LINK_DOWN;
         if (replica->length && sim_chance(sim, 30)) {
-            replica->hollow = true;
+            replica->emptied = true;
             replica->length = 0;
-            replica->hollow_at = sim->now;
-            sim_trace(sim, event->node, "a copy that failed has emptied it");
+            replica->emptied_at = sim->now;
+            sim_trace(sim, event->node, "emptied by a failed full sync");
         }
         sim_at(sim, sim->now + SECOND, EV_CONNECT, event->node)->a = event->a;
         return;
@@ -107,13 +109,13 @@ static void synced(struct sim *sim, const struct sim_event *event)
     replica->length = (uint32_t)event->c;
     link_up(sim, event->node, primary, false);
     if (check_is_of_no_epoch(sim, replica->stream))
-        forget_held(sim, event->node);
+        forget_holder(sim, event->node);
     if (sim->persistence == SIM_RDB) {
         replica->disk_stream = replica->stream; /* a full resync leaves its RDB behind */
         replica->disk_length = replica->length;
     }
     if (sim->persistence == SIM_AOF)
-        replica->aof_whole_at = sim->now + sim_delay(sim, 10 * MS, 8 * SECOND);
+        replica->aof_complete_at = sim->now + sim_delay(sim, 10 * MS, 8 * SECOND);
     sim_trace(sim, event->node, "full resync to %d:%u", replica->stream, replica->length);
 }
 
@@ -121,14 +123,14 @@ static void send_ack(struct sim *sim, int node)
 {
     struct sim_server *replica = &sim->node[node].server;
     struct sim_event *ack =
-        sim_at(sim, sim->now + sim_delay(sim, 200, 2 * MS), EV_ACK, replica->following);
+        sim_at(sim, sim->now + sim_delay(sim, 200, 2 * MS), EV_ACK, replica->upstream);
     ack->a = (uint64_t)node;
     ack->b = replica->length;
-    ack->c = sim->node[replica->following].server.run;
+    ack->c = sim->node[replica->upstream].server.run;
     ack->d = (uint64_t)replica->stream;
 }
 
-/* Data on the way; what a cut or a script holds back comes when it is over. */
+/* Delivers replicated data. A partition or a script delays it. */
 static void stream_arrives(struct sim *sim, const struct sim_event *event)
 {
     struct sim_server *replica = &sim->node[event->node].server;
@@ -136,9 +138,9 @@ static void stream_arrives(struct sim *sim, const struct sim_event *event)
     if (event->a != replica->link_generation || !replica->up || replica->link != MEMBER_LINK_UP)
         return;
     if (!server_runs(sim, event->node) || replica->script ||
-        !redis_reaches(sim, event->node, replica->following)) {
-        if (!sim->node[replica->following].up)
-            return; /* lost with the node */
+        !redis_connected(sim, event->node, replica->upstream)) {
+        if (!sim->node[replica->upstream].up)
+            return; /* The data is lost with the node. */
         sim_again(sim, event, sim->now + 25 * MS);
         return;
     }
@@ -153,7 +155,7 @@ static bool awaits(const struct sim_write *write, int primary)
     return write->server == primary && write->wait && !write->confirmed;
 }
 
-/* None of them hears of a confirmation any more. */
+/* Disconnects all clients, so that no pending WAIT is confirmed. */
 void server_drop_clients(struct sim *sim, int node)
 {
     for (uint32_t i = 0; i < sim->write_count; i++)
@@ -161,7 +163,7 @@ void server_drop_clients(struct sim *sim, int node)
             sim->write[i].wait = false;
 }
 
-/* WAIT 1: one of the cluster's own replicas has it, whatever its priority. */
+/* Confirms WAIT 1 for the writes that this replica has, whatever its priority. */
 static void confirm(struct sim *sim, int primary, int replica)
 {
     struct sim_server *server = &sim->node[primary].server;
@@ -175,9 +177,9 @@ static void confirm(struct sim *sim, int primary, int replica)
             continue;
         write->confirmed = true;
         write->confirmed_at = sim->now;
-        write->apart = check_is_apart(sim, primary, replica);
+        write->unprotected = check_is_unprotected(sim, primary, replica);
         write->holders = (uint8_t)(1U << primary | 1U << replica);
-        sim->counters[1]++;
+        sim->counters[COUNTER_CONFIRMED_WRITES]++;
     }
 }
 
@@ -187,33 +189,34 @@ static void ack_arrives(struct sim *sim, const struct sim_event *event)
     int replica = (int)event->a;
 
     if (!server->up || server->run != event->c || server->role != MEMBER_ROLE_PRIMARY ||
-        !redis_reaches(sim, event->node, replica) || server->stream != (int)event->d)
+        !redis_connected(sim, event->node, replica) || server->stream != (int)event->d)
         return;
     if (!server_runs(sim, event->node)) {
         sim_again(sim, event, sim->now + 10 * MS);
         return;
     }
-    server->follower[replica] = true;
+    server->has_replica[replica] = true;
     server->ack_at[replica] = sim->now;
     if (event->b > server->ack_length[replica])
         server->ack_length[replica] = (uint32_t)event->b;
     confirm(sim, event->node, replica);
 }
 
-/* The others get its messages, so they know what it holds. */
-static void note_sight(struct sim *sim, int node)
+/* Records that other nodes receive this node's state messages. */
+static void record_visibility(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
     const struct sim_ring *ring = ring_of(sim, node);
-    bool alone = ring && ring->members == 1U << node && !sim->device; /* quorate by two_node */
+    /* Quorate through two_node */
+    bool single_node = ring && ring->members == 1U << node && !sim->device;
 
-    if (n->quorate && ring && !alone && ring->id == n->ring && !ring->broken && n->watch.running &&
-        !n->watch.frozen)
-        n->in_sight_at = sim->now;
+    if (n->quorate && ring && !single_node && ring->id == n->ring && !ring->broken &&
+        n->watch.running && !n->watch.frozen)
+        n->visible_at = sim->now;
 }
 
-/* To the stream, and on its way to the replicas. */
-static void put(struct sim *sim, int node, uint32_t write, bool wait)
+/* Appends an entry to the stream and sends it to the replicas. */
+static void propagate(struct sim *sim, int node, uint32_t write, bool wait)
 {
     struct sim_server *server = &sim->node[node].server;
     struct sim_stream *stream = &sim->stream[server->stream];
@@ -222,7 +225,7 @@ static void put(struct sim *sim, int node, uint32_t write, bool wait)
     stream->length = server->length;
     for (int i = 0; i < sim->nodes; i++) {
         struct sim_server *replica = &sim->node[i].server;
-        if (i == node || replica->following != node || replica->link != MEMBER_LINK_UP ||
+        if (i == node || replica->upstream != node || replica->link != MEMBER_LINK_UP ||
             replica->stream != server->stream)
             continue;
         struct sim_event *event =
@@ -241,8 +244,8 @@ static void append(struct sim *sim, int node, bool wait)
         return;
     sim->write[sim->write_count] = (struct sim_write){
         .at = sim->now, .position = length, .server = (uint8_t)node, .wait = wait};
-    sim_note_deed(sim, node, EV_CLIENT, length);
-    put(sim, node, sim->write_count++, wait);
+    sim_hash_action(sim, node, EV_CLIENT, length);
+    propagate(sim, node, sim->write_count++, wait);
 }
 
 static void cron(struct sim *sim, const struct sim_event *event)
@@ -252,26 +255,26 @@ static void cron(struct sim *sim, const struct sim_event *event)
     if (!server->up || server->run != event->a)
         return;
     if (server_runs(sim, event->node) && !server->script && server->link == MEMBER_LINK_UP &&
-        !sim->node[server->following].server.paused)
+        !sim->node[server->upstream].server.paused)
         send_ack(sim, event->node);
-    /* Each 10 s, paused or not. */
+    /* A primary sends PING about every 10 s, even while paused. */
     if (server_runs(sim, event->node) && !server->script && server->role == MEMBER_ROLE_PRIMARY &&
         server->length < SIM_WRITES && sim_chance(sim, 10))
-        put(sim, event->node, SIM_PING, false);
-    note_sight(sim, event->node);
+        propagate(sim, event->node, SIM_PING, false);
+    record_visibility(sim, event->node);
     sim_at(sim, sim->now + SECOND, EV_CRON, event->node)->a = event->a;
 }
 
-/* Clients reach every node and take whoever takes writes. */
+/* Writes to every server that accepts writes. Clients can reach all nodes. */
 void server_client(struct sim *sim)
 {
     for (int i = 0; i < sim->nodes; i++)
         if (server_accepts(sim, i)) {
             const struct protocol *p = &sim->node[i].watch.protocol;
-            if (!sim->node[i].server.priority && !check_is_by_hand(sim, i))
-                sim_break(sim, "priority 0", "n%d takes writes", i + 1);
-            if (p->early.promoted && !sim->node[i].allowed && !sim->node[i].server.by_hand)
-                sim_break(sim, "promise 3", "n%d takes writes before Pacemaker said so", i + 1);
+            if (!sim->node[i].server.priority && !check_is_manual_primary(sim, i))
+                sim_violation(sim, "priority 0", "n%d accepts writes", i + 1);
+            if (p->early.promoted && !sim->node[i].allowed && !sim->node[i].server.manual)
+                sim_violation(sim, "Pacemaker approval", "n%d accepts writes without it", i + 1);
             append(sim, i, sim_chance(sim, 60));
         }
 }
@@ -284,7 +287,7 @@ static void link_down(struct sim *sim, const struct sim_event *event)
         return;
     server->link = MEMBER_LINK_DOWN;
     server->link_generation++;
-    if (server->following >= 0)
+    if (server->upstream >= 0)
         sim_at(sim, sim->now + sim_delay(sim, MS, SECOND), EV_CONNECT, event->node)->a =
             server->link_generation;
 }
@@ -315,16 +318,16 @@ bool server_event(struct sim *sim, const struct sim_event *event)
     case EV_LOADED:
         if (server->up && server->run == event->a) {
             server->loading = false;
-            server->answers_since = sim->now;
+            server->responsive_since = sim->now;
         }
         return true;
-    case EV_SCRIPT_END: /* what it wrote goes through, paused or not */
+    case EV_SCRIPT_END: /* A script's writes take effect even during a pause. */
         if (server->up && server->run == event->a && server->script && server->stopped) {
             uint64_t run = event->a;
             sim_at(sim, sim->now + 50 * MS, EV_SCRIPT_END, event->node)->a = run;
         } else if (server->up && server->run == event->a && server->script) {
             server->script = false;
-            server->answers_since = sim->now;
+            server->responsive_since = sim->now;
             if (server->role == MEMBER_ROLE_PRIMARY)
                 append(sim, event->node, false);
         }

@@ -1,28 +1,27 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A schedule that broke a promise, as drawn, then the shortest part of it that still breaks the
- * same promise.
+ * Prints a failing schedule, followed by a minimal subset of its faults that fails the same way.
  */
 #include "sim.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* Does the same promise still break without the faults that are marked? */
-static bool breaks(struct sim *sim, uint64_t seed, const struct sim_options *options,
-                   const struct sim_fault *faults, size_t count, const char *promise)
+/* Returns true if the same invariant is violated without the dropped faults. */
+static bool still_fails(struct sim *sim, uint64_t seed, const struct sim_options *options,
+                        const struct sim_fault *faults, size_t count, const char *invariant)
 {
     sim_run(sim, seed, options, faults, count);
-    return sim->broken && strcmp(sim->broken, promise) == 0;
+    return sim->violation && strcmp(sim->violation, invariant) == 0;
 }
 
-/* Takes one fault after another out, as long as the same promise stays broken. */
-static void shorten(struct sim *sim, uint64_t seed, const struct sim_options *options)
+/* Drops faults one at a time as long as the same invariant is violated. */
+static void minimize(struct sim *sim, uint64_t seed, const struct sim_options *options)
 {
     struct sim_options quiet = *options;
     struct sim_fault faults[SIM_FAULTS];
     size_t count = sim->fault_count;
-    const char *promise = sim->broken;
+    const char *invariant = sim->violation;
     bool again = true;
 
     quiet.trace = false;
@@ -33,20 +32,20 @@ static void shorten(struct sim *sim, uint64_t seed, const struct sim_options *op
             if (faults[i].dropped)
                 continue;
             faults[i].dropped = true;
-            faults[i].dropped = breaks(sim, seed, &quiet, faults, count, promise);
+            faults[i].dropped = still_fails(sim, seed, &quiet, faults, count, invariant);
             again = again || faults[i].dropped;
         }
     }
-    breaks(sim, seed, options, faults, count, promise);
-    printf("shortened:\n");
+    still_fails(sim, seed, options, faults, count, invariant);
+    printf("minimized:\n");
     fault_print(sim);
-    printf("  %s broken, %s\n", sim->broken ? sim->broken : "nothing", sim->detail);
+    printf("  %s violated, %s\n", sim->violation ? sim->violation : "nothing", sim->detail);
 }
 
-/* `sim`: as the run of that seed left it. */
-void report_broken(struct sim *sim, uint64_t seed, const struct sim_options *options)
+/* Reports a violation. `sim` must be in the state in which that seed's run left it. */
+void report_violation(struct sim *sim, uint64_t seed, const struct sim_options *options)
 {
-    printf("seed %llu: %s broken, %s\n", (unsigned long long)seed, sim->broken, sim->detail);
+    printf("seed %llu: %s violated, %s\n", (unsigned long long)seed, sim->violation, sim->detail);
     fault_print(sim);
-    shorten(sim, seed, options);
+    minimize(sim, seed, options);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Simulated corosync: rings by token and consensus, messages in one order a ring, quorum callbacks
- * that come later than the messages which had queued up, knet's links.
+ * Models corosync: ring formation by token and consensus timeouts, quorum notifications that arrive
+ * after queued messages, and knet link status.
  */
 #include "sim.h"
 
@@ -13,9 +13,9 @@ bool ring_runs(const struct sim *sim, int node)
     return n->up && !n->frozen && n->corosync && !n->corosync_stopped;
 }
 
-bool ring_reaches(const struct sim *sim, int a, int b)
+bool ring_connected(const struct sim *sim, int a, int b)
 {
-    return a == b || (!(sim->cut_ring[a] >> b & 1) && !(sim->cut_ring[b] >> a & 1) &&
+    return a == b || (!(sim->ring_drops[a] >> b & 1) && !(sim->ring_drops[b] >> a & 1) &&
                       ring_runs(sim, a) && ring_runs(sim, b));
 }
 
@@ -32,7 +32,7 @@ static bool is_whole(const struct sim *sim, const struct sim_ring *ring)
     for (int a = 0; a < sim->nodes; a++)
         for (int b = a; b < sim->nodes; b++)
             if ((ring->members >> a & 1) && (ring->members >> b & 1) &&
-                (!ring_runs(sim, a) || !ring_reaches(sim, a, b)))
+                (!ring_runs(sim, a) || !ring_connected(sim, a, b)))
                 return false;
     return true;
 }
@@ -41,7 +41,7 @@ static bool can_merge(const struct sim *sim, unsigned a, unsigned b)
 {
     for (int i = 0; i < sim->nodes; i++)
         for (int j = 0; j < sim->nodes; j++)
-            if ((a >> i & 1) && (b >> j & 1) && !ring_reaches(sim, i, j))
+            if ((a >> i & 1) && (b >> j & 1) && !ring_connected(sim, i, j))
                 return false;
     return true;
 }
@@ -55,18 +55,18 @@ static void want_reform(struct sim *sim, uint64_t at)
     sim_at(sim, at, EV_REFORM, 0)->a = at;
 }
 
-static void note_links(struct sim *sim)
+static void record_link_changes(struct sim *sim)
 {
     for (int a = 0; a < sim->nodes; a++)
         for (int b = 0; b < sim->nodes; b++) {
-            bool now = ring_reaches(sim, a, b);
+            bool now = ring_connected(sim, a, b);
             bool before = sim->link_changed[a][b] & 1;
             if (now != before)
                 sim->link_changed[a][b] = (sim->now & ~1ULL) | now;
         }
 }
 
-/* The daemon of `node` ended: even if it is back at once, it is nobody that the ring knows. */
+/* Handles the exit of corosync on `node`. Even an immediate restart requires a new ring. */
 void ring_leave(struct sim *sim, int node)
 {
     struct sim_ring *ring = ring_of(sim, node);
@@ -84,8 +84,8 @@ void ring_leave(struct sim *sim, int node)
     ring_check(sim);
 }
 
-/* The token was only late: what waited for it goes out. */
-static void mend(struct sim *sim, struct sim_ring *ring)
+/* Resumes a ring whose token was only late, and sends the queued messages. */
+static void resume_ring(struct sim *sim, struct sim_ring *ring)
 {
     ring->broken = false;
     for (int i = 0; i < sim->nodes; i++)
@@ -93,10 +93,10 @@ static void mend(struct sim *sim, struct sim_ring *ring)
             group_flush(sim, i);
 }
 
-/* To be called whenever something changed that rings depend on. */
+/* Detects broken and mergeable rings. This must be called whenever connectivity changes. */
 void ring_check(struct sim *sim)
 {
-    note_links(sim);
+    record_link_changes(sim);
     for (int i = 0; i < SIM_NODES * 2; i++) {
         struct sim_ring *ring = &sim->ring[i];
         if (!ring->id)
@@ -108,7 +108,7 @@ void ring_check(struct sim *sim)
             want_reform(sim, sim->now + sim->ring_change + sim_below(sim, 20 * MS));
         } else if (whole && ring->broken) {
             if (sim->now < ring->broken_at + sim->token)
-                mend(sim, ring);
+                resume_ring(sim, ring);
             else
                 want_reform(sim, sim->now + sim_delay(sim, 200 * MS, 400 * MS));
         }
@@ -146,7 +146,7 @@ static void deliver_ring(struct sim *sim, int node, const struct sim_ring *ring,
     struct sim_event *event = sim_at(sim, ring_delivery(sim, node, sim->now + skew), EV_RING, node);
     event->a = ring->id;
     event->b = ring->members;
-    event->c = sim->node[node].clock_offset; /* another one after each boot */
+    event->c = sim->node[node].clock_offset; /* Identifies the boot. */
 }
 
 static struct sim_ring *free_ring(struct sim *sim)
@@ -158,8 +158,8 @@ static struct sim_ring *free_ring(struct sim *sim)
 }
 
 /*
- * As corosync numbers them: one above all that the members know, and the lowest member, so that two
- * rings of disjoint halves can have one sequence, but never one name.
+ * Returns a ring ID as corosync does, from a sequence number above all that the members know and
+ * the lowest member. Disjoint rings can have the same sequence number but never the same ID.
  */
 static uint64_t next_ring(struct sim *sim, unsigned members)
 {
@@ -190,7 +190,7 @@ static void form(struct sim *sim, unsigned members)
     sim_trace(sim, -1, "ring %llu forms: members %#x", (unsigned long long)ring->id, members);
 }
 
-/* All that is not in a whole ring, or could be in a larger one, forms rings anew. */
+/* Forms new rings from the nodes whose ring is broken or could be larger. */
 static void reform(struct sim *sim)
 {
     unsigned loose = 0;
@@ -239,19 +239,19 @@ static void reform(struct sim *sim)
     }
 }
 
-/* What a watch hears first on the bus. */
-static void tell_ring(struct sim *sim, int node)
+/* Delivers the ring and the group membership to the daemon. */
+static void announce_ring(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
-    struct protocol_event told = {.kind = PROTOCOL_EVENT_RING};
+    struct protocol_event input = {.kind = PROTOCOL_EVENT_RING};
 
     if (n->watch.off_group)
         return;
-    watch_members(sim, node, n->ring_members, &told.members);
-    watch_event(sim, node, &told);
-    told = (struct protocol_event){.kind = PROTOCOL_EVENT_GROUP};
-    watch_members(sim, node, ring_group(sim, n->ring_members), &told.members);
-    watch_event(sim, node, &told);
+    watch_members(sim, node, n->ring_members, &input.members);
+    watch_event(sim, node, &input);
+    input = (struct protocol_event){.kind = PROTOCOL_EVENT_GROUP};
+    watch_members(sim, node, ring_group(sim, n->ring_members), &input.members);
+    watch_event(sim, node, &input);
 }
 
 void ring_break_group(struct sim *sim, int node)
@@ -266,7 +266,7 @@ void ring_break_group(struct sim *sim, int node)
     ring_join_group(sim, node);
 }
 
-static void mend_group(struct sim *sim, int node)
+static void rejoin_group(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
 
@@ -274,12 +274,12 @@ static void mend_group(struct sim *sim, int node)
         return;
     n->watch.off_group = false;
     if (!n->ring)
-        return;                 /* there will be one */
-    ring_join_group(sim, node); /* first: what the watch says from now on comes after it */
-    tell_ring(sim, node);
+        return;                 /* A ring will be announced later. */
+    ring_join_group(sim, node); /* This must precede the daemon's next message. */
+    announce_ring(sim, node);
 }
 
-/* That two_node waits for all is left to the caller. */
+/* Returns true if the node's ring has enough votes. The caller applies wait_for_all. */
 static bool is_quorate(struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
@@ -288,8 +288,8 @@ static bool is_quorate(struct sim *sim, int node)
     return sim->device ? votes + device_votes(sim, n->ring) > sim->quorum : votes >= sim->quorum;
 }
 
-/* Corosync keeps the order: never before what it has said already. */
-void ring_tell_quorum(struct sim *sim, int node, uint64_t wait, bool quorate)
+/* Schedules a quorum notification, after any that are already pending. */
+void ring_notify_quorum(struct sim *sim, int node, uint64_t wait, bool quorate)
 {
     struct sim_node *n = &sim->node[node];
     uint64_t at = sim->now + wait;
@@ -300,7 +300,7 @@ void ring_tell_quorum(struct sim *sim, int node, uint64_t wait, bool quorate)
     event->b = quorate;
 }
 
-static void take_ring(struct sim *sim, const struct sim_event *event)
+static void on_ring(struct sim *sim, const struct sim_event *event)
 {
     struct sim_node *n = &sim->node[event->node];
     unsigned members = (unsigned)event->b;
@@ -311,24 +311,24 @@ static void take_ring(struct sim *sim, const struct sim_event *event)
     n->ring = event->a;
     n->ring_at = sim->now;
     n->ring_members = members;
-    n->quorate = false;            /* until it is told */
-    group_flush(sim, event->node); /* first: what the watch says from now on comes after it */
-    tell_ring(sim, event->node);
-    n->group_told = ring_group(sim, members);
-    for (int i = 0; i < sim->nodes; i++) /* a watch that came up in between */
-        if (sim->node[i].ring == n->ring && sim->node[i].group_told != n->group_told) {
+    n->quorate = false;            /* Until the notification arrives. */
+    group_flush(sim, event->node); /* These must precede the daemon's next message. */
+    announce_ring(sim, event->node);
+    n->group_announced = ring_group(sim, members);
+    for (int i = 0; i < sim->nodes; i++) /* A daemon may have started meanwhile. */
+        if (sim->node[i].ring == n->ring && sim->node[i].group_announced != n->group_announced) {
             ring_join_group(sim, event->node);
             break;
         }
     uint64_t wait = sim_chance(sim, 10) ? sim_below(sim, 800 * MS) : sim_below(sim, 50 * MS);
     n->saw_all = n->saw_all || __builtin_popcount(members) == sim->listed;
-    ring_tell_quorum(sim, event->node, wait,
-                     is_quorate(sim, event->node) &&
-                         (n->saw_all || sim->quorum == sim_majority(sim) || sim->device));
+    ring_notify_quorum(sim, event->node, wait,
+                       is_quorate(sim, event->node) &&
+                           (n->saw_all || sim->quorum == sim_majority(sim) || sim->device));
     pacemaker_ring(sim, event->node);
 }
 
-/* What a frozen watch has not heard yet, another one in its place finds. */
+/* Applies the ring change that a frozen daemon missed, for the daemon that replaces it. */
 void ring_catch_up(struct sim *sim, int node)
 {
     const struct sim_ring *ring = ring_of(sim, node);
@@ -338,11 +338,13 @@ void ring_catch_up(struct sim *sim, int node)
         return;
     event.a = ring->id;
     event.b = ring->members;
-    take_ring(sim, &event);
+    on_ring(sim, &event);
 }
 
-/* From one ring to the next, as corosync tells it; whoever learns of the ring later counts by where
- * it is now. */
+/*
+ * Returns true if `other` came from the same previous ring as `node`. A node that has not learned
+ * of the new ring yet counts with its present one.
+ */
 static bool came_along(const struct sim *sim, int node, int other)
 {
     const struct sim_node *n = &sim->node[node], *o = &sim->node[other];
@@ -350,45 +352,45 @@ static bool came_along(const struct sim *sim, int node, int other)
     return n->ring_before && (o->ring == n->ring ? o->ring_before : o->ring) == n->ring_before;
 }
 
-static void take_quorum(struct sim *sim, const struct sim_event *event)
+static void on_quorum(struct sim *sim, const struct sim_event *event)
 {
     struct sim_node *n = &sim->node[event->node];
-    struct protocol_event told = {.kind = PROTOCOL_EVENT_QUORUM};
+    struct protocol_event input = {.kind = PROTOCOL_EVENT_QUORUM};
 
     if (!n->up || !n->corosync || n->ring != event->a)
         return;
     n->quorum_ring = n->ring;
     n->quorate = event->b;
-    told.ring = event->a;
-    told.yes = event->b;
-    told.along = 0;
+    input.ring = event->a;
+    input.yes = event->b;
+    input.along = 0;
     for (int i = 0; i < sim->nodes; i++)
-        told.along += (n->ring_members >> i & 1) && came_along(sim, event->node, i);
-    told.joined = (uint32_t)__builtin_popcount(n->ring_members) - told.along;
+        input.along += (n->ring_members >> i & 1) && came_along(sim, event->node, i);
+    input.joined = (uint32_t)__builtin_popcount(n->ring_members) - input.along;
     sim_trace(sim, event->node, "quorum callback: ring %llu %s", (unsigned long long)event->a,
-              told.yes ? "quorate" : "not quorate");
-    watch_event(sim, event->node, &told);
+              input.yes ? "quorate" : "not quorate");
+    watch_event(sim, event->node, &input);
     pacemaker_kick(sim, event->node);
 }
 
-/* While corosync runs on the others: the same ring may be quorate now. */
+/* Removes a node from the running cluster, which may make an existing ring quorate. */
 void ring_remove_node(struct sim *sim, int node)
 {
     sim->node[node].removed = sim->node[node].written_off = true;
     sim_list_nodes(sim, sim->listed - 1);
     for (int i = 0; i < sim->nodes; i++) {
         if (sim->node[i].ring)
-            ring_tell_quorum(sim, i, sim_below(sim, 50 * MS), is_quorate(sim, i));
+            ring_notify_quorum(sim, i, sim_below(sim, 50 * MS), is_quorate(sim, i));
     }
 }
 
-static void take_links(struct sim *sim, const struct sim_event *event)
+static void on_links(struct sim *sim, const struct sim_event *event)
 {
-    struct protocol_event told = {.kind = PROTOCOL_EVENT_LINKS};
+    struct protocol_event input = {.kind = PROTOCOL_EVENT_LINKS};
     unsigned connected = 0;
 
     if (!ring_runs(sim, event->node))
-        return; /* a reading hangs when the local daemon hangs */
+        return; /* The query hangs along with corosync. */
     for (int i = 0; i < sim->nodes; i++) {
         uint64_t changed = sim->link_changed[event->node][i];
         uint64_t lag = 200 * MS + (uint64_t)((event->node * 7 + i * 3) % 5) * 100 * MS;
@@ -396,9 +398,9 @@ static void take_links(struct sim *sim, const struct sim_event *event)
         if (i != event->node && (sim->now - (changed & ~1ULL) < lag ? !up : up))
             connected |= 1U << i;
     }
-    watch_members(sim, event->node, connected, &told.members);
-    told.at_ms = watch_clock(sim, event->node);
-    watch_event(sim, event->node, &told);
+    watch_members(sim, event->node, connected, &input.members);
+    input.at_ms = watch_clock(sim, event->node);
+    watch_event(sim, event->node, &input);
 }
 
 bool ring_event(struct sim *sim, const struct sim_event *event)
@@ -408,19 +410,19 @@ bool ring_event(struct sim *sim, const struct sim_event *event)
         group_message(sim, event);
         return true;
     case EV_RING:
-        take_ring(sim, event);
+        on_ring(sim, event);
         return true;
     case EV_QUORUM:
-        take_quorum(sim, event);
+        on_quorum(sim, event);
         return true;
     case EV_GROUP:
-        group_group(sim, event);
+        group_membership(sim, event);
         return true;
-    case EV_GROUP_MENDS:
-        mend_group(sim, event->node);
+    case EV_GROUP_REJOIN:
+        rejoin_group(sim, event->node);
         return true;
     case EV_LINKS:
-        take_links(sim, event);
+        on_links(sim, event);
         return true;
     case EV_REFORM:
         if (sim->reform_pending && sim->reform_at == event->a) {

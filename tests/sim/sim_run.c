@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * One schedule from its beginning, a cluster that starts empty, to its end, a cluster that has been
- * left alone long enough to be well again.
+ * Runs one schedule, from an empty cluster until it has had time to recover from all faults.
  */
 #include "sim.h"
 
 #include <stddef.h>
 #include <string.h>
 
-#define QUIET (41 * SECOND) /* from the healing to the verdict */
+#define QUIET (41 * SECOND) /* Time allowed for recovery */
 
 /*
- * By numbers of its own, so that --nodes and --voters have the rest of a seed's schedule as it was.
+ * Chooses the cluster size from a separate random sequence, so that --nodes and --voters do not
+ * change the rest of a seed's schedule.
  */
 static void draw_shape(struct sim *sim)
 {
@@ -23,6 +23,7 @@ static void draw_shape(struct sim *sim)
         sim_chance(sim, 50) ? 0 : (int)sim_below(sim, (uint64_t)sim->options.nodes);
 }
 
+/* Chooses the configuration of the cluster and its servers. */
 static void draw_cluster(struct sim *sim)
 {
     static const uint64_t rings[] = {1200 * MS, 2200 * MS, 3630 * MS};
@@ -30,9 +31,9 @@ static void draw_cluster(struct sim *sim)
     sim->fencing = sim_chance(sim, 30);
     sim->device = !sim->fencing && sim->nodes % 2 == 0 && sim_chance(sim, 30);
     sim_list_nodes(sim, sim->nodes);
-    sim->outsider = sim_chance(sim, 10);
+    sim->external_replica = sim_chance(sim, 10);
     sim->demote_without_quorum = sim_chance(sim, 60);
-    sim->outsider_of = (int)sim_below(sim, (uint64_t)sim->nodes);
+    sim->external_replica_of = (int)sim_below(sim, (uint64_t)sim->nodes);
     sim->ring_change = rings[sim_below(sim, 3)];
     sim->token = sim->ring_change * 45 / 100;
     unsigned dice = (unsigned)sim_below(sim, 100);
@@ -44,7 +45,7 @@ static void draw_cluster(struct sim *sim)
     for (int i = 0; i < sim->nodes; i++) {
         struct sim_node *n = &sim->node[i];
         n->server.priority = 100;
-        n->server.room = sim_chance(sim, 80) ? 100 : 200;
+        n->server.maxmemory = sim_chance(sim, 80) ? 100 : 200;
         if (sim_chance(sim, 20))
             n->server.priority = 10;
         else if (!zero && sim_chance(sim, 10) && sim_servers(sim) > 1) {
@@ -52,7 +53,7 @@ static void draw_cluster(struct sim *sim)
             zero = true;
         }
         n->server.disk_stream = -1;
-        n->server.following = -1;
+        n->server.upstream = -1;
         n->planned = -1;
         n->score = RANK_SCORE_NEVER;
         for (int j = 0; j < sim->nodes; j++)
@@ -60,7 +61,8 @@ static void draw_cluster(struct sim *sim)
     }
 }
 
-static void begin(struct sim *sim)
+/* Boots the nodes and schedules the faults and periodic events. */
+static void schedule_initial_events(struct sim *sim)
 {
     for (int i = 0; i < sim->nodes; i++) {
         node_boot(sim, i);
@@ -85,13 +87,14 @@ static void begin(struct sim *sim)
     sim_at(sim, sim->heal_at + QUIET, EV_END, 0);
 }
 
+/* Lets clients write, and ends the schedule early once the cluster has recovered. */
 static void client(struct sim *sim)
 {
     server_client(sim);
     check_available(sim);
     sim_at(sim, sim->now + sim_delay(sim, 10 * MS, 130 * MS), EV_CLIENT, 0);
-    sim->settled = sim->settled || check_is_well(sim);
-    if (sim->healed && sim->now > sim->heal_at + 5 * SECOND && check_is_well(sim))
+    sim->settled = sim->settled || check_is_healthy(sim);
+    if (sim->healed && sim->now > sim->heal_at + 5 * SECOND && check_is_healthy(sim))
         sim->ended = true;
 }
 
@@ -103,7 +106,7 @@ static void step(struct sim *sim, const struct sim_event *event)
         sim->healed = true;
         fault_heal(sim);
     } else if (event->kind == EV_DEVICE) {
-        device_look(sim);
+        device_poll(sim);
     } else if (event->kind == EV_OPERATOR) {
         operator_visit(sim);
     } else if (event->kind == EV_END) {
@@ -115,7 +118,7 @@ static void step(struct sim *sim, const struct sim_event *event)
     }
 }
 
-/* `faults`: a list to be used in place of the seed's own, for shortening. */
+/* Runs one schedule. If `faults` is not NULL, it replaces the generated list. */
 void sim_run(struct sim *sim, uint64_t seed, const struct sim_options *options,
              const struct sim_fault *faults, size_t fault_count)
 {
@@ -137,8 +140,8 @@ void sim_run(struct sim *sim, uint64_t seed, const struct sim_options *options,
         sim->fault_count = fault_count;
     }
     memcpy(sim->drawn, sim->fault, sizeof(sim->drawn));
-    begin(sim);
-    while (!sim->ended && !sim->broken && sim_next(sim, &event)) {
+    schedule_initial_events(sim);
+    while (!sim->ended && !sim->violation && sim_next(sim, &event)) {
         sim->now = event.at;
         step(sim, &event);
         check_step(sim);

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What watch/watch.c does in life: gives events to the protocol, here those of a simulated server,
- * file, bus and cluster, each when it comes to be known.
+ * Models redis-watch, which turns observations of the server, the epoch file and the cluster into
+ * protocol events.
  */
 #include "sim.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define RESTLESS_MAX 100
+#define BUSY_WAKEUPS_MAX 100
 
 uint64_t watch_clock(const struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
-    return (sim->now + n->clock_offset - n->clock_stood) / MS;
+    return (sim->now + n->clock_offset - n->clock_stopped) / MS;
 }
 
 void watch_members(const struct sim *sim, int node, unsigned mask, struct protocol_members *out)
@@ -26,8 +26,7 @@ void watch_members(const struct sim *sim, int node, unsigned mask, struct protoc
             out->id[out->count++] = (uint32_t)i + 1;
 }
 
-/* As watch/epochs.c does it, after each event. Quorate rings share a node, so they share the CIB.
- */
+/* Updates the epoch attribute as redis-watch does. Quorate rings share a node and thus the CIB. */
 static void write_cib(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
@@ -47,7 +46,7 @@ static void write_cib(struct sim *sim, int node)
     }
 }
 
-/* Gives the event now, or, to a frozen watch, when it wakes. */
+/* Passes an event to a running daemon's state machine and executes the effects. */
 void watch_event(struct sim *sim, int node, struct protocol_event *event)
 {
     struct sim_node *n = &sim->node[node];
@@ -68,30 +67,29 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
     protocol_event(&watch->protocol, event, &effects);
     if (claimed && protocol_newest_timeline(&watch->protocol)->epoch == claimed)
         server_promoted(sim, node);
-    if (watch->protocol.role.odd)
-        sim_break(sim, "the table of roles", "n%d changed to %d in a way that it lacks", node + 1,
-                  watch->protocol.role.is);
-    watch->restless = event->kind == PROTOCOL_EVENT_WAKE && effects.wake_ms <= event->now_ms + 1
-                          ? watch->restless + 1
-                          : 0;
-    if (watch->restless > RESTLESS_MAX)
-        sim_break(sim, "a watch sleeps until something is due", "n%d woke up each millisecond",
-                  node + 1);
+    if (watch->protocol.role.invalid_transition)
+        sim_violation(sim, "role transitions", "n%d made an invalid transition to %d", node + 1,
+                      watch->protocol.role.is);
+    watch->busy_wakeups = event->kind == PROTOCOL_EVENT_WAKE && effects.wake_ms <= event->now_ms + 1
+                              ? watch->busy_wakeups + 1
+                              : 0;
+    if (watch->busy_wakeups > BUSY_WAKEUPS_MAX)
+        sim_violation(sim, "no busy loop", "n%d woke up each millisecond", node + 1);
     sim->events++;
     n->current_ring = watch->protocol.ring.current && protocol_quorate(&watch->protocol)
                           ? watch->protocol.ring.number
                           : 0;
-    if (n->promoted) /* also without an action `promote` */
+    if (n->promoted) /* A probe can do this too. */
         protocol_on_promoted(&watch->protocol);
-    n->led_early = watch->protocol.early.promoted;
-    if (n->led_early)
-        n->led_run = n->server.run;
+    n->promoted_early = watch->protocol.early.promoted;
+    if (n->promoted_early)
+        n->promoted_run = n->server.run;
     for (size_t i = 0; i < effects.count; i++)
-        effect_carry_out(sim, node, &effects.effect[i]);
+        effect_execute(sim, node, &effects.effect[i]);
     write_cib(sim, node);
     uint64_t wake = effects.wake_ms == UINT64_MAX
                         ? sim->now + SECOND
-                        : effects.wake_ms * MS - n->clock_offset + n->clock_stood;
+                        : effects.wake_ms * MS - n->clock_offset + n->clock_stopped;
     if (wake <= sim->now)
         wake = sim->now + 1;
     sim_wake(sim, wake, node);
@@ -105,9 +103,10 @@ void watch_start(struct sim *sim, int node)
                                      .down_after_ms = 1000,
                                      .priority = n->server.priority,
                                      .ring_change_ms = (uint32_t)(sim->ring_change / MS),
-                                     .was_promoted_early = n->led_early && n->server.up,
-                                     .was_primary = (n->promoted || n->led_early) && n->server.up &&
-                                                    n->led_run == n->server.run,
+                                     .was_promoted_early = n->promoted_early && n->server.up,
+                                     .was_primary = (n->promoted || n->promoted_early) &&
+                                                    n->server.up &&
+                                                    n->promoted_run == n->server.run,
                                      .current_ring = n->current_ring};
     uint64_t generation = watch->generation + 1;
 
@@ -128,8 +127,8 @@ void watch_start(struct sim *sim, int node)
     watch->running = true;
     watch->joined_at = sim->now;
     watch->quorum = (uint32_t)sim->quorum;
-    n->server.heard_at = sim->now;
-    if (check_is_of_no_epoch(sim, n->server.stream)) /* what the watch before has found is lost */
+    n->server.replied_at = sim->now;
+    if (check_is_of_no_epoch(sim, n->server.stream)) /* The previous daemon's knowledge is lost. */
         n->server.found_at = 0;
     protocol_init(&watch->protocol, &config);
     sim_trace(sim, node, "watch starts");
@@ -138,8 +137,7 @@ void watch_start(struct sim *sim, int node)
     sim_at(sim, sim->now + MS, EV_WATCH_POLL, node)->a = generation;
     if (!n->corosync || !n->ring)
         return;
-    event =
-        (struct protocol_event){.kind = PROTOCOL_EVENT_QUORUM}; /* told before a group is joined */
+    event = (struct protocol_event){.kind = PROTOCOL_EVENT_QUORUM}; /* Quorum is reported first. */
     event.ring = n->ring;
     event.yes = n->quorate;
     event.along = 0;
@@ -163,37 +161,37 @@ void watch_end(struct sim *sim, int node)
     ring_join_group(sim, node);
 }
 
-/* Some of what was sent last has come, and none of the answers. */
+/* Breaks the connection to the server. Some pending commands arrive, but no replies do. */
 void watch_reset(struct sim *sim, int node)
 {
     struct sim_watch *watch = &sim->node[node].watch;
 
     watch->connected_to = 0;
-    watch->unanswered = watch->order_count = sim_below(sim, watch->order_count + 1);
+    watch->unanswered = watch->command_count = sim_below(sim, watch->command_count + 1);
 }
 
-static void carry_out_order(struct sim *sim, int node)
+static void execute_command(struct sim *sim, int node)
 {
     struct sim_watch *watch = &sim->node[node].watch;
     bool done;
 
-    if (!watch->order_count)
+    if (!watch->command_count)
         return;
-    if (!server_runs(sim, node)) { /* it waits in the socket for the server to wake */
+    if (!server_runs(sim, node)) { /* The command waits in the socket. */
         if (!sim->node[node].server.up)
-            watch->order_count = 0;
+            watch->command_count = 0;
         else
-            sim_at(sim, sim->now + sim_delay(sim, MS, 10 * MS), EV_ORDER, node)->a =
+            sim_at(sim, sim->now + sim_delay(sim, MS, 10 * MS), EV_COMMAND, node)->a =
                 watch->generation;
         return;
     }
-    struct protocol_effect order = watch->orders[watch->order_head];
-    bool lost = watch->order_run[watch->order_head] != sim->node[node].server.run;
-    watch->order_head = (watch->order_head + 1) % SIM_ORDERS;
-    watch->order_count--;
+    struct protocol_effect order = watch->commands[watch->command_head];
+    bool lost = watch->command_run[watch->command_head] != sim->node[node].server.run;
+    watch->command_head = (watch->command_head + 1) % SIM_COMMANDS;
+    watch->command_count--;
     if (lost)
-        return; /* it was given to a process that is no more */
-    server_order(sim, node, &order, &done);
+        return; /* The command was for a previous process. */
+    server_command(sim, node, &order, &done);
     if (watch->unanswered) {
         watch->unanswered--;
         return;
@@ -202,7 +200,7 @@ static void carry_out_order(struct sim *sim, int node)
         watch_reset(sim, node);
         return;
     }
-    watch->last_order = order.order;
+    watch->last_command = order.order;
     if (done && (order.kind == PROTOCOL_EFFECT_PAUSE || order.kind == PROTOCOL_EFFECT_RESUME ||
                  order.kind == PROTOCOL_EFFECT_MIN_REPLICAS)) {
         struct protocol_event event = {.kind = PROTOCOL_EVENT_CONFIRMED, .number = order.order};
@@ -211,70 +209,70 @@ static void carry_out_order(struct sim *sim, int node)
     sim_at(sim, sim->now + sim_delay(sim, 100, 500), EV_INFO, node)->a = watch->generation;
 }
 
-static void give_snapshot(struct sim *sim, int node)
+static void deliver_snapshot(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
     struct protocol_event event;
 
     if (!server_runs(sim, node) || n->watch.connected_to != n->server.run)
         return;
-    n->server.heard_at = sim->now;
-    if (n->server.script) { /* BUSY: alive, but nothing is learned */
+    n->server.replied_at = sim->now;
+    if (n->server.script) { /* A -BUSY reply shows only that it is alive. */
         if (!n->watch.protocol.server.answered)
             watch_event(sim, node, &(struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_REFUSES});
         return;
     }
     const struct sim_ring *ring = ring_of(sim, node);
     if (!n->server.loading && ring && !ring->broken && ring->members != 1U << node)
-        n->written_off = false; /* it speaks for itself */
+        n->written_off = false; /* It reports its own data again. */
     event.kind = PROTOCOL_EVENT_SNAPSHOT;
     server_snapshot(sim, node, &event.snapshot);
-    event.snapshot.order = n->watch.last_order;
-    if (n->server.by_hand && !n->server.found_at)
+    event.snapshot.order = n->watch.last_command;
+    if (n->server.manual && !n->server.found_at)
         n->server.found_at = sim->now;
     watch_event(sim, node, &event);
 }
 
 /*
- * What a sentinel-feed beside the watch tells of its server, if that is a primary, in every second
- * schedule: one to two seconds late. BUSY is no answer to Sentinel.
+ * Reports Sentinel's view of a local primary, one to two seconds late, in schedules that have
+ * Sentinel. Sentinel treats -BUSY as no response.
  */
-static void hear_sentinel(struct sim *sim, int node)
+static void poll_sentinel(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
     struct sim_watch *watch = &n->watch;
     struct protocol_event event = {.kind = PROTOCOL_EVENT_WITNESS};
-    int reach = 0;
+    int reachable = 0;
 
     if (!sim_has_sentinel(sim) || !watch->running)
         return;
     for (int i = 0; i < sim->nodes; i++)
-        reach += i == node || redis_reaches(sim, i, node);
+        reachable += i == node || redis_connected(sim, i, node);
     if (n->server.role != MEMBER_ROLE_PRIMARY)
         event.answer = MEMBER_ANSWER_UNKNOWN;
-    else if (!server_runs(sim, node) || n->server.script || reach < sim_majority(sim))
+    else if (!server_runs(sim, node) || n->server.script || reachable < sim_majority(sim))
         event.answer = MEMBER_ANSWER_NO;
-    else if (watch->sentinel_said == MEMBER_ANSWER_NO)
+    else if (watch->sentinel_reported == MEMBER_ANSWER_NO)
         event.answer = MEMBER_ANSWER_YES;
     if (event.answer != watch->sentinel_sees)
         watch->sentinel_at = sim->now + SECOND + sim->now / MS * 7919 % 1000 * MS;
     watch->sentinel_sees = event.answer;
-    if (watch->sentinel_said == event.answer || sim->now < watch->sentinel_at)
+    if (watch->sentinel_reported == event.answer || sim->now < watch->sentinel_at)
         return;
-    watch->sentinel_said = event.answer;
+    watch->sentinel_reported = event.answer;
     sim_trace(sim, node, "Sentinel's quorum: answer %d", event.answer);
     watch_event(sim, node, &event);
 }
 
-/* As watch/corosync.c does it: whoever is waited for may be no node any more. */
-static void mind_awaited_node(struct sim *sim, int node)
+/* Restarts a blocked daemon, as redis-watch does, if the node list has changed. */
+static void reload_node_list(struct sim *sim, int node)
 {
     const struct protocol *p = &sim->node[node].watch.protocol;
 
     if (p->election.rank.verdict != RANK_BLOCKED || (int)p->config.node_count == sim->listed)
         return;
     watch_end(sim, node);
-    sim_at(sim, sim->now + sim_delay(sim, 10 * MS, 60 * MS), EV_WATCH_AGAIN, node);
+    sim_at(sim, sim->now + sim_delay(sim, 10 * MS, 60 * MS), EV_WATCH_RESTART, node);
 }
 
 static void connect_server(struct sim *sim, int node)
@@ -283,10 +281,10 @@ static void connect_server(struct sim *sim, int node)
 
     bool refuses = sim->now < n->server.refuses_until;
 
-    if (n->watch.connected_to == n->server.run || (n->watch.unanswered && n->watch.order_count))
+    if (n->watch.connected_to == n->server.run || (n->watch.unanswered && n->watch.command_count))
         return;
     n->watch.unanswered = 0;
-    n->server.heard_at = sim->now;
+    n->server.replied_at = sim->now;
     n->watch.connected_to = refuses ? 0 : n->server.run;
     watch_event(sim, node,
                 &(struct protocol_event){.kind = refuses ? PROTOCOL_EVENT_SERVER_REFUSES
@@ -296,30 +294,30 @@ static void connect_server(struct sim *sim, int node)
 static void poll_server(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
-    uint64_t silent = sim->now - n->server.heard_at;
+    uint64_t silent = sim->now - n->server.replied_at;
 
     if (!n->server.up) {
         struct protocol_event event = {.kind = PROTOCOL_EVENT_SERVER_GONE};
-        n->server.heard_at = sim->now;
+        n->server.replied_at = sim->now;
         watch_event(sim, node, &event);
-    } else if (server_runs(sim, node) && n->watch_ill_until <= sim->now) {
+    } else if (server_runs(sim, node) && n->false_silence_until <= sim->now) {
         connect_server(sim, node);
-        give_snapshot(sim, node);
-    } else if (silent >= 300 * MS || n->watch_ill_until > sim->now) {
+        deliver_snapshot(sim, node);
+    } else if (silent >= 300 * MS || n->false_silence_until > sim->now) {
         struct protocol_event event = {.kind = PROTOCOL_EVENT_SERVER_SILENT};
         event.silent_ms = silent / MS;
-        if (n->watch_ill_until > sim->now)
+        if (n->false_silence_until > sim->now)
             event.silent_ms = 3000;
         watch_event(sim, node, &event);
     }
-    hear_sentinel(sim, node);
-    mind_awaited_node(sim, node);
+    poll_sentinel(sim, node);
+    reload_node_list(sim, node);
     bool often = silent > 300 * MS;
     sim_at(sim, sim->now + (often ? 100 * MS : 300 * MS), EV_WATCH_POLL, node)->a =
         n->watch.generation;
 }
 
-static void take_signal(struct sim *sim, const struct sim_event *event)
+static void deliver_signal(struct sim *sim, const struct sim_event *event)
 {
     struct sim_server *server = &sim->node[event->node].server;
 
@@ -330,37 +328,37 @@ static void take_signal(struct sim *sim, const struct sim_event *event)
         server->stopped = true;
     else if (event->b == PROTOCOL_EFFECT_CONTINUE) {
         server->stopped = false;
-        server->answers_since = server->heard_at = sim->now;
+        server->responsive_since = server->replied_at = sim->now;
     } else {
         check_kill(sim, event->node);
         server_end(sim, event->node, false, false);
     }
 }
 
-static void take_file(struct sim *sim, const struct sim_event *event)
+static void on_file_written(struct sim *sim, const struct sim_event *event)
 {
     struct sim_node *n = &sim->node[event->node];
-    struct protocol_event told = {.kind = PROTOCOL_EVENT_FILE,
-                                  .number = sim->now >= n->file_fails_until};
+    struct protocol_event input = {.kind = PROTOCOL_EVENT_FILE,
+                                   .number = sim->now >= n->file_fails_until};
 
-    if (told.number)
+    if (input.number)
         n->disk = n->watch.protocol.file.writing;
-    watch_event(sim, event->node, &told);
+    watch_event(sim, event->node, &input);
 }
 
-static void take_witness(struct sim *sim, const struct sim_event *event)
+static void on_probe_result(struct sim *sim, const struct sim_event *event)
 {
     int of = (int)event->b - 1;
-    struct protocol_event told = {.kind = PROTOCOL_EVENT_WITNESS, .of = (uint32_t)event->b};
-    bool reached = !(sim->cut_redis[event->node] >> of & 1) &&
-                   !(sim->cut_redis[of] >> event->node & 1) && server_runs(sim, of);
+    struct protocol_event input = {.kind = PROTOCOL_EVENT_WITNESS, .of = (uint32_t)event->b};
+    bool reached = !(sim->redis_drops[event->node] >> of & 1) &&
+                   !(sim->redis_drops[of] >> event->node & 1) && server_runs(sim, of);
 
-    told.answer = reached ? MEMBER_ANSWER_YES : MEMBER_ANSWER_NO;
-    watch_event(sim, event->node, &told);
+    input.answer = reached ? MEMBER_ANSWER_YES : MEMBER_ANSWER_NO;
+    watch_event(sim, event->node, &input);
 }
 
-/* What a frozen watch or node would have got comes when it wakes. */
-static bool is_held_up(struct sim *sim, const struct sim_event *event)
+/* Reschedules an event for a frozen daemon or node. Returns true if it did. */
+static bool defer_if_frozen(struct sim *sim, const struct sim_event *event)
 {
     const struct sim_node *n = &sim->node[event->node];
 
@@ -375,7 +373,7 @@ static bool is_held_up(struct sim *sim, const struct sim_event *event)
     return true;
 }
 
-/* The file, and what the CIB has of later epochs. */
+/* Delivers the epoch file, merged with any newer epochs in the CIB. */
 static void load_record(struct sim *sim, int node)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_RECORD, .record = sim->node[node].disk};
@@ -396,7 +394,7 @@ static void load_record(struct sim *sim, int node)
     watch_event(sim, node, &event);
 }
 
-/* What only the watch that asked for it gets. */
+/* Handles an event that is valid only for the daemon instance that caused it. */
 static void own_event(struct sim *sim, const struct sim_event *event)
 {
     const struct sim_watch *watch = &sim->node[event->node].watch;
@@ -410,37 +408,37 @@ static void own_event(struct sim *sim, const struct sim_event *event)
     case EV_WATCH_POLL:
         poll_server(sim, event->node);
         break;
-    case EV_ORDER:
-        carry_out_order(sim, event->node);
+    case EV_COMMAND:
+        execute_command(sim, event->node);
         break;
     case EV_INFO:
-        give_snapshot(sim, event->node);
+        deliver_snapshot(sim, event->node);
         break;
     case EV_SIGNAL:
-        take_signal(sim, event);
+        deliver_signal(sim, event);
         break;
     case EV_FILE:
-        take_file(sim, event);
+        on_file_written(sim, event);
         break;
     case EV_WITNESS:
-        take_witness(sim, event);
+        on_probe_result(sim, event);
         break;
     case EV_LINKS:
         ring_event(sim, event);
         break;
     case EV_PLAN:
-        pacemaker_answer(sim, event);
+        pacemaker_query_reply(sim, event);
         break;
     }
 }
 
-/* Its node may have died, or its watch have been started, meanwhile. */
-static void watch_again(struct sim *sim, int node)
+/* Restarts the daemon, unless its node has failed or it is already running. */
+static void restart_daemon(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
 
     if (n->up && n->frozen)
-        sim_at(sim, sim->now + 50 * MS, EV_WATCH_AGAIN, node);
+        sim_at(sim, sim->now + 50 * MS, EV_WATCH_RESTART, node);
     else if (n->up && !n->watch.running)
         watch_start(sim, node);
 }
@@ -450,7 +448,10 @@ bool sim_has_sentinel(const struct sim *sim)
     return sim->seed % 2;
 }
 
-/* Of one that was started again at once, too, the watch hears first that its process has ended. */
+/*
+ * Returns true if the daemon is connected to the running process. Even after an immediate restart,
+ * it first sees the old process exit.
+ */
 static bool knows_server(const struct sim_node *n)
 {
     return n->server.up && n->watch.connected_to == n->server.run;
@@ -458,41 +459,41 @@ static bool knows_server(const struct sim_node *n)
 
 bool watch_sim_event(struct sim *sim, const struct sim_event *event)
 {
-    struct protocol_event told;
+    struct protocol_event input;
 
     switch ((int)event->kind) {
     case EV_WATCH_WAKE:
-        told.kind = PROTOCOL_EVENT_WAKE;
-        if (!is_held_up(sim, event))
-            watch_event(sim, event->node, &told);
+        input.kind = PROTOCOL_EVENT_WAKE;
+        if (!defer_if_frozen(sim, event))
+            watch_event(sim, event->node, &input);
         return true;
     case EV_MESSAGE:
     case EV_RING:
     case EV_QUORUM:
     case EV_GROUP:
-    case EV_GROUP_MENDS:
-        if (!is_held_up(sim, event))
+    case EV_GROUP_REJOIN:
+        if (!defer_if_frozen(sim, event))
             ring_event(sim, event);
         return true;
     case EV_GONE:
-        told.kind = PROTOCOL_EVENT_SERVER_GONE;
-        if (!is_held_up(sim, event) && !knows_server(&sim->node[event->node]))
-            watch_event(sim, event->node, &told);
+        input.kind = PROTOCOL_EVENT_SERVER_GONE;
+        if (!defer_if_frozen(sim, event) && !knows_server(&sim->node[event->node]))
+            watch_event(sim, event->node, &input);
         return true;
     case EV_WATCH_LOAD:
     case EV_WATCH_POLL:
-    case EV_ORDER:
+    case EV_COMMAND:
     case EV_INFO:
     case EV_SIGNAL:
     case EV_FILE:
     case EV_WITNESS:
     case EV_LINKS:
     case EV_PLAN:
-        if (!is_held_up(sim, event))
+        if (!defer_if_frozen(sim, event))
             own_event(sim, event);
         return true;
-    case EV_WATCH_AGAIN:
-        watch_again(sim, event->node);
+    case EV_WATCH_RESTART:
+        restart_daemon(sim, event->node);
         return true;
     }
     return false;

@@ -59,7 +59,7 @@ static void the_successors_score_stands_while_the_role_moves(void **unused)
     peer[2].move_to = 3;
     give_told(1015, 2, &peer[2]);
     wake(1015 + PROTOCOL_WAIT_MS);
-    assert_int_equal(score, RANK_SCORE_ABLE); /* should a rule bar node 3 */
+    assert_int_equal(score, RANK_SCORE_WRITABLE); /* should a rule bar node 3 */
     peer[2].move_to = SELF;
     give_told(2016, 2, &peer[2]);
     assert_int_equal(score, RANK_SCORE_CHOSEN);

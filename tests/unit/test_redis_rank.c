@@ -49,7 +49,7 @@ static void draw(struct rank_candidate *c, unsigned i)
         .in_ring = below(8) > 0,
         .has_reported = below(10) > 0,
         .written_off = below(10) == 0,
-        .awaited = below(2),
+        .has_recorded_data = below(2),
         .epoch = below(3),
         .final = below(20) > 0,
         .last = &lasts[i],
@@ -64,7 +64,7 @@ static void draw_question(struct rank_input *question)
     question->count = 1 + below(5);
     question->max_lag = below(4) ? 0 : 1;
     question->primary_offset = below(5);
-    question->waited = below(2);
+    question->grace_expired = below(2);
     for (unsigned i = 0; i < question->count; i++)
         draw(&question->candidate[i], i);
     question->candidate[below((unsigned)question->count)].last_primary = below(2);
@@ -198,7 +198,7 @@ static void a_server_that_loads_more_than_the_others_have_is_waited_for(void **u
     struct rank_input question = two_replicas();
     struct rank_result answer;
 
-    question.waited = true;
+    question.grace_expired = true;
     lasts[1].server = MEMBER_SERVER_LOADING;
     rank_candidates(&question, &answer);
     assert_int_equal(answer.verdict, RANK_BLOCKED);
@@ -219,7 +219,7 @@ static void the_operators_word_ends_the_wait_for_a_seal(void **unused)
     question.candidate[1].final = false;
     rank_candidates(&question, &answer);
     assert_int_equal(answer.verdict, RANK_WAIT);
-    question.waited = true;
+    question.grace_expired = true;
     rank_candidates(&question, &answer);
     assert_int_equal(answer.verdict, RANK_DECIDED);
     assert_int_equal(answer.winner, 0);
@@ -232,9 +232,9 @@ static void whoever_was_left_behind_does_not_lead_before_those_who_went_on(void 
     struct rank_result answer;
     struct rank_candidate *primary = &question.candidate[1];
 
-    question.waited = true;
+    question.grace_expired = true;
     primary->in_ring = primary->has_reported = false;
-    primary->awaited = primary->last_primary = true;
+    primary->has_recorded_data = primary->last_primary = true;
     lasts[1].offset = lasts[0].offset + 100;
     rank_candidates(&question, &answer);
     assert_int_equal(answer.verdict, RANK_BLOCKED);

@@ -1,46 +1,53 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Taking the role: claim an epoch, wait out what may be left of the old primary, pause, take the
- * role, have everybody note the timeline. Only then does the lease open it for writes. Every step
- * before the role is taken can be left without a trace that binds anybody.
+ * Promotion of the local server (rules 4 and 5). The node claims an epoch, pauses its server, waits
+ * for the previous primary's lease to expire, promotes the server and has the new timeline
+ * persisted. Only then may clients write. Until the promotion itself, a claim can be abandoned at
+ * any step without affecting other nodes.
  */
 #include "protocol/core/core.h"
 
 #include <errno.h>
 
-#define NOTED_MS 300 /* for a promotion to be noted, and a replica to link */
-#define LINK_MS  2   /* between two questions whether a replica has linked */
+#define PERSIST_WAIT_MS  300  /* Longest wait for peers to persist the epoch and for a replica */
+#define REPLICA_POLL_MS  2    /* Interval between checks for a connected replica */
+#define CLAIM_POLL_MS    50   /* Interval between checks while a claim is in progress */
+#define CLAIM_TIMEOUT_MS 5000 /* Time limit for a claim that Pacemaker did not request */
 
-static void reply(struct protocol *p, int result)
+/* Replies to Pacemaker's promote request, if one is pending. */
+static void reply_to_promote(struct protocol *p, int result)
 {
-    if (!p->claim.awaited)
+    if (!p->claim.request_pending)
         return;
     protocol_reply(p, result, true);
-    p->claim.awaited = false;
+    p->claim.request_pending = false;
     if (!result)
         protocol_on_promoted(p);
 }
 
-/* Without an answer to Pacemaker, which may have asked: an early primary may yet hand over to us.
+/*
+ * Withdraws the claim but leaves a promote request pending, because a server that was promoted
+ * early may still hand over to this one.
  */
-static void withdraw(struct protocol *p)
+static void withdraw_claim(struct protocol *p)
 {
     p->claim.epoch = 0;
     p->claim.since_ms = p->now_ms;
     if (protocol_is_claiming(p))
-        protocol_rest(p);
+        protocol_become_idle(p);
 }
 
-void protocol_claim_drop(struct protocol *p)
+/* Withdraws the claim and fails a pending promote request with -ECANCELED. */
+void protocol_abort_claim(struct protocol *p)
 {
-    reply(p, -ECANCELED);
-    withdraw(p);
+    reply_to_promote(p, -ECANCELED);
+    withdraw_claim(p);
 }
 
-/* Asked again: the same work answers both. */
-void protocol_claim_ask(struct protocol *p, uint64_t deadline_ms, bool fenced)
+/* Records Pacemaker's promote request. A claim that is already in progress serves it too. */
+void protocol_on_promote_request(struct protocol *p, uint64_t deadline_ms, bool fenced)
 {
-    p->claim.awaited = true;
+    p->claim.request_pending = true;
     p->claim.fenced = fenced;
     p->claim.deadline_ms = deadline_ms;
     if (!protocol_is_claiming(p))
@@ -48,344 +55,515 @@ void protocol_claim_ask(struct protocol *p, uint64_t deadline_ms, bool fenced)
 }
 
 /*
- * Above every epoch that may exist, also where nobody here knows of it: rings that are quorate
- * share a node, and corosync numbers a ring above all that its members have seen. Should its number
- * be lost, or rings share no node (with a quorum device), the claimant's place tells two apart.
+ * Rule 4: returns an epoch higher than any that can exist, including epochs that no node in this
+ * ring knows about. This works because quorate rings share a node, and corosync gives a ring a
+ * higher number than any that its members have seen. The lowest bits hold the claimant's index,
+ * which keeps epochs distinct if the ring number is lost or if rings share no node, as is possible
+ * with a quorum device.
  */
 static uint64_t next_epoch(const struct protocol *p)
 {
-    uint64_t epoch = protocol_highest(p), ring = (p->ring.number >> 32) << PROTOCOL_PROMOTIONS_BITS;
+    uint64_t epoch = protocol_highest_epoch(p);
+    uint64_t ring_base = (p->ring.number >> 32) << PROTOCOL_PROMOTIONS_BITS;
 
-    if (epoch < ring)
-        epoch = ring;
+    if (epoch < ring_base)
+        epoch = ring_base;
     return (epoch / REDIS_NODES_MAX + 1) * REDIS_NODES_MAX + p->self;
 }
 
-/* What was ranked is what came back over the bus: is it still what the server holds? */
-static bool is_as_told(const struct protocol *p)
+/*
+ * Rule 4: returns true if the local server is still at the position that was ranked, which is the
+ * one in the last state message that CPG delivered back to us.
+ */
+static bool is_at_ranked_position(const struct protocol *p)
 {
-    const struct redis_state_message *told = &self_of(p)->last;
+    const struct redis_state_message *ranked = &local_member(p)->last;
 
-    return told->epoch == p->own.epoch && told->offset == p->own.offset &&
-           redis_replid_equal(&told->replid, &p->server.snapshot.replid);
+    if (ranked->epoch != p->own.epoch || ranked->offset != p->own.offset)
+        return false;
+    return redis_replid_equal(&ranked->replid, &p->server.snapshot.replid);
 }
 
-static bool may_lead(const struct protocol *p)
+/* Rule 3: returns true if the ranking permits promoting the local server with its present data. */
+static bool rank_allows_promotion(const struct protocol *p)
 {
-    return protocol_own_rank(p) > RANK_SCORE_NEVER && is_as_told(p);
+    return protocol_own_rank(p) > RANK_SCORE_NEVER && is_at_ranked_position(p);
 }
 
-/* It has just taken the role, and that is not told yet. */
-static bool is_news(const struct protocol *p)
+/* Returns true if the local server is a primary but our state message does not say so yet. */
+static bool promotion_is_unreported(const struct protocol *p)
 {
-    return protocol_is_primary(p) && self_of(p)->last.role != MEMBER_ROLE_PRIMARY;
+    return protocol_is_primary(p) && local_member(p)->last.role != MEMBER_ROLE_PRIMARY;
 }
 
-/* But for the lease. */
+/*
+ * Rule 4: returns true if the local server may claim the next epoch: an election is in progress, no
+ * other node has claimed, and Redis responds. The caller must still check the lease and the rank.
+ */
 bool protocol_may_claim(const struct protocol *p)
 {
-    return p->role.is <= PROTOCOL_PRIMARY && p->election.in_progress &&
-           !protocol_somebody_claims(p) && p->server.state == MEMBER_SERVER_RESPONDING;
+    if (protocol_is_in_transition(p) || !p->election.in_progress)
+        return false;
+    if (protocol_peer_claims(p))
+        return false;
+    return p->server.state == MEMBER_SERVER_RESPONDING;
 }
 
-void protocol_promote_early(struct protocol *p)
+/* Rule 4: claims the next epoch. The claim is sent with the next state message. */
+void protocol_start_claim(struct protocol *p)
 {
-    protocol_change(p, PROTOCOL_CLAIMING);
+    protocol_transition(p, PROTOCOL_CLAIMING);
     p->claim.epoch = next_epoch(p);
     p->claim.since_ms = p->now_ms;
 }
 
-/* Pacemaker wants our server to lead. Whoever stands in its way is granted a moment: a demotion may
- * be under way. A primary that leads early hands over. */
-static void check_asked(struct protocol *p)
+/* Returns true if a claim could start now, provided that the ranking allows it. */
+static bool is_ready_to_claim(const struct protocol *p)
+{
+    if (promotion_is_unreported(p))
+        return false;
+    return protocol_may_claim(p) && protocol_has_lease(p);
+}
+
+/*
+ * Returns true if another primary or the result of the election rules out a requested promotion. A
+ * primary that was promoted early is no obstacle, because it hands over.
+ */
+static bool promotion_is_refused(const struct protocol *p)
 {
     const struct protocol_member *primary = protocol_writable_primary(p);
-    bool late = p->now_ms >= p->claim.since_ms + PROTOCOL_WAIT_MS;
-    bool may = protocol_may_claim(p) && protocol_lease_holds(p) && !is_news(p);
-    bool leads = may && may_lead(p);
-    bool barred = (primary && !primary->last.early) ||
-                  (may && !leads && p->election.rank.verdict == RANK_DECIDED);
 
-    if (protocol_is_primary(p) && primary == self_of(p))
-        reply(p, 0);
-    else if (late && barred)
-        protocol_claim_drop(p);
-    else if (leads)
-        protocol_promote_early(p);
+    if (primary && !primary->last.early)
+        return true;
+    if (!is_ready_to_claim(p) || rank_allows_promotion(p))
+        return false;
+    return p->election.rank.verdict == RANK_DECIDED;
 }
 
-/* Rule 4. Our claim came back: it stands if no other came before it on the bus. */
-static void check_claiming(struct protocol *p)
+/*
+ * Acts on Pacemaker's promote request while no claim is in progress. The request is refused only
+ * after a grace period, because the obstacle may be a primary that is being demoted.
+ */
+static void handle_promote_request(struct protocol *p)
 {
-    const struct protocol_member *self = self_of(p);
-    bool back = self->fresh && self->last.claim == p->claim.epoch;
+    bool grace_expired = has_elapsed(p, p->claim.since_ms, PROTOCOL_WAIT_MS);
 
-    if (back && protocol_somebody_claims(p))
-        withdraw(p);
-    else if (back)
-        protocol_change(p, PROTOCOL_PREPARING);
+    if (protocol_is_primary(p) && protocol_writable_primary(p) == local_member(p))
+        reply_to_promote(p, 0);
+    else if (grace_expired && promotion_is_refused(p))
+        protocol_abort_claim(p);
+    else if (is_ready_to_claim(p) && rank_allows_promotion(p))
+        protocol_start_claim(p);
 }
 
-/* All write the timeline into their files at once. */
+/* Rule 4: waits for CPG to deliver our claim. It wins unless another was delivered first. */
+static void step_claiming(struct protocol *p)
+{
+    const struct protocol_member *self = local_member(p);
+    bool delivered = self->fresh && self->last.claim == p->claim.epoch;
+
+    if (!delivered)
+        return;
+    if (protocol_peer_claims(p))
+        withdraw_claim(p);
+    else
+        protocol_transition(p, PROTOCOL_PREPARING);
+}
+
+/* Rule 4: creates the timeline of the claimed epoch, which all nodes then persist in parallel. */
 static void begin_epoch(struct protocol *p)
 {
     struct redis_timeline timeline = p->next;
 
     timeline.epoch = p->claim.epoch;
     timeline.replid = p->server.snapshot.replid;
-    timeline.begin = protocol_begin_of_data(p);
+    timeline.begin = protocol_new_epoch_offset(p);
     timeline.primary = p->config.self;
     protocol_timeline_add(p, &timeline);
-    protocol_server_lives(p);
-    protocol_force(p, false); /* the operator has what he wanted */
-    protocol_change(p, PROTOCOL_PERSISTING);
+    protocol_mark_live(p);
+    protocol_set_forced(p, false); /* A force-promote request is now fulfilled. */
+    protocol_transition(p, PROTOCOL_PERSISTING);
     p->claim.since_ms = p->now_ms;
 }
 
-/* Pacemaker had it switched off before it asked for us. It does not know who leads early, so its
- * request may be older than the loss of that one. */
+/*
+ * Rule 5: returns true if Pacemaker must have fenced the absent node `m` before it requested this
+ * promotion. Pacemaker does not know about claims and early promotions, so its request may predate
+ * the loss of a node that was involved in one.
+ */
 static bool is_fenced(const struct protocol *p, const struct protocol_member *m)
 {
-    return p->claim.fenced && p->claim.awaited && !m->last.early && !m->last.claim;
-}
-
-/* It may have led others, who are here now, until this ring began. */
-static bool lease_is_over(struct protocol *p, const struct protocol_member *m)
-{
-    uint64_t over_ms = p->ring.since_ms + PROTOCOL_LEASE_MS;
-
-    if (m->in_ring || is_self(p, m) || is_fenced(p, m))
-        return true;
-    protocol_wake(p, over_ms);
-    return p->now_ms >= over_ms;
+    if (m->last.early || m->last.claim)
+        return false;
+    return p->claim.fenced && p->claim.request_pending;
 }
 
 /*
- * Rule 5. A primary that left the ring without being demoted writes until its lease ends; so may
- * one that claimed and left. Where rings that are quorate need not share a node, as with a quorum
- * device, anybody may have led while our corosync stood still.
+ * Rule 5: returns true if `m` cannot be accepting writes out of our sight, and otherwise schedules
+ * a wakeup. An absent node may have renewed its lease, together with nodes that are here now, until
+ * this ring formed.
  */
-static bool old_leases_are_over(struct protocol *p)
+static bool lease_has_expired(struct protocol *p, const struct protocol_member *m)
 {
-    bool over = true, unknown = !protocol_meets_quorums(p, p->ring.quorum);
-    for_each_member (p, m) {
-        bool led = m->has_state && (m->last.role == MEMBER_ROLE_PRIMARY || m->last.claim);
-        if (led || unknown || m->id == protocol_newest_timeline(p)->primary)
-            over = lease_is_over(p, m) && over;
-    }
-    return over;
+    uint64_t expiry_ms = p->ring.since_ms + PROTOCOL_LEASE_MS;
+
+    if (m->in_ring || is_self(p, m))
+        return true;
+    if (is_fenced(p, m))
+        return true;
+    protocol_wake_at(p, expiry_ms);
+    return p->now_ms >= expiry_ms;
 }
 
-static bool may_take(struct protocol *p)
+/*
+ * Rule 5: returns true if `m` may have been a primary. If quorate rings need not share a node, as
+ * with a quorum device, any node may have been promoted while our corosync was stalled.
+ */
+static bool may_have_lease(const struct protocol *p, const struct protocol_member *m)
 {
-    /* Its file can be written, which the promotion will need: the last epoch's end is there. */
-    bool end_noted = p->file.on_disk.ended >= protocol_newest_timeline(p)->epoch ||
-                     protocol_is_interim_primary(p);
-
-    return p->election.in_progress && may_lead(p) && end_noted && old_leases_are_over(p) &&
-           protocol_lease_holds(p) && protocol_pause_stands(p);
+    if (!protocol_intersects_quorums(p, p->ring.quorum))
+        return true;
+    if (m->id == protocol_newest_timeline(p)->primary)
+        return true;
+    if (!m->has_state)
+        return false;
+    return m->last.role == MEMBER_ROLE_PRIMARY || m->last.claim;
 }
 
-/* protocol_is_interim_primary() says why. */
-static bool can_only_hand_on(const struct protocol *p)
+/*
+ * Rule 5: returns true once no absent node can have a lease. A primary that left the ring without
+ * being demoted accepts writes until its lease expires, and so may a node that claimed and then
+ * left.
+ */
+static bool old_leases_have_expired(struct protocol *p)
 {
-    return (!p->server.snapshot.priority || p->file.failed_ms) && !self_of(p)->last.forced;
+    for_each_member (p, m)
+        if (may_have_lease(p, m) && !lease_has_expired(p, m))
+            return false;
+    return true;
 }
 
-/* It has the role with priority 0, and without `force-promote`. No promotion of Pacemaker's changes
- * that: it may be for a score that the server before this one has left. */
-static bool is_never_to_write(const struct protocol *p)
+/* Rules 2 to 5: returns true if every condition for promoting the local server is met. */
+static bool may_promote(struct protocol *p)
+{
+    /* This also proves that the epoch file is writable, which the promotion will need. */
+    bool end_persisted = p->file.on_disk.ended >= newest_epoch(p);
+
+    if (!p->election.in_progress || !rank_allows_promotion(p))
+        return false;
+    if (!end_persisted && !protocol_is_interim_primary(p))
+        return false;
+    if (!old_leases_have_expired(p))
+        return false;
+    return protocol_has_lease(p) && protocol_offset_is_frozen(p);
+}
+
+/*
+ * Rule 3: returns true if the local server can only become a read-only interim primary, because it
+ * has replica-priority 0 or its node cannot write the epoch file. force-promote overrides this.
+ */
+static bool must_be_interim(const struct protocol *p)
+{
+    if (local_member(p)->last.forced)
+        return false;
+    return !p->server.snapshot.priority || p->file.failed_ms;
+}
+
+/*
+ * Returns true if the local server is an interim primary with replica-priority 0. Not even a
+ * promotion by Pacemaker makes it writable, because that may be based on a score that the previous
+ * server process left behind.
+ */
+static bool is_permanently_read_only(const struct protocol *p)
 {
     return p->early.interim && !p->server.snapshot.priority;
 }
 
-/* Somebody else has made it a primary. */
-static bool is_by_hand(const struct protocol *p)
+/* Returns true if the local server was made a primary outside the cluster's control. */
+static bool is_manually_promoted(const struct protocol *p)
 {
     return protocol_is_primary(p) && !protocol_server_epoch(p);
 }
 
-static void check_preparing(struct protocol *p)
+/* Returns true if the election has a result that excludes the local server. */
+static bool has_lost_election(const struct protocol *p)
 {
-    if (p->election.in_progress && p->election.rank.verdict != RANK_WAIT && !may_lead(p)) {
-        protocol_claim_drop(p);
-        return;
-    }
-    bool asked = p->claim.awaited;
-    /* Pacemaker has had it killed before it asked. */
-    bool hangs = !asked && protocol_primary_is(p, MEMBER_SERVER_HUNG);
-    if (hangs || !may_take(p) || !protocol_has_just_answered(p))
-        return;
-    if (protocol_is_primary(p)) {
-        if (is_by_hand(p) && can_only_hand_on(p))
-            p->early.promoted = p->early.interim = true;
-        begin_epoch(p); /* a renewal: the role is ours, the epoch is new */
-        return;
-    }
-    if (!asked && !protocol_is_interim_primary(p) && !p->scheduler.stands) {
-        protocol_claim_drop(p);
-        return;
-    }
-    p->early.interim = protocol_is_interim_primary(p);
-    p->early.promoted = !asked || is_never_to_write(p);
-    protocol_change(p, PROTOCOL_PROMOTING);
-    protocol_order_min_replicas(p, 0); /* writes wait in the pause, and are not refused */
-    protocol_order_role(p, PROTOCOL_EFFECT_PROMOTE, 0);
-}
-
-/* It was asked again since it is late: this watch may have stood still, with the answer unread. */
-static bool has_not_answered(struct protocol *p)
-{
-    uint64_t late_ms = p->role.ordered_ms + PROTOCOL_LOST_MS;
-
-    if (p->now_ms < late_ms)
+    if (!p->election.in_progress || p->election.rank.verdict == RANK_WAIT)
         return false;
-    if (p->server.asked_ms < late_ms)
-        protocol_ask_server(p, 0);
-    return p->now_ms >= p->server.asked_ms + PROTOCOL_RETRY_MS;
+    return !rank_allows_promotion(p);
 }
 
-static void check_taking(struct protocol *p)
+/*
+ * Returns true if the previous primary is hung and has not been killed yet. If Pacemaker requested
+ * this promotion, it has already had that server killed.
+ */
+static bool awaits_hung_primary(const struct protocol *p)
 {
-    if (!protocol_has_order(p)) {
-        /* It hangs with the order in its socket, and would lead when it wakes, unasked by then. */
-        if (has_not_answered(p) || protocol_writable_primary(p)) {
+    return !p->claim.request_pending && protocol_primary_is(p, MEMBER_SERVER_HUNG);
+}
+
+/*
+ * Returns true if Pacemaker has requested or predicted this promotion. An interim primary accepts
+ * no writes and needs no approval.
+ */
+static bool promotion_is_approved(const struct protocol *p)
+{
+    if (protocol_is_interim_primary(p))
+        return true;
+    return p->claim.request_pending || p->scheduler.approval_valid;
+}
+
+/* Sends REPLICAOF NO ONE to the paused local server. */
+static void promote_server(struct protocol *p)
+{
+    p->early.interim = protocol_is_interim_primary(p);
+    p->early.promoted = !p->claim.request_pending || is_permanently_read_only(p);
+    protocol_transition(p, PROTOCOL_PROMOTING);
+    /* With min-replicas-to-write 0, writes block during the pause instead of failing. */
+    protocol_set_min_replicas(p, 0);
+    protocol_send_role_command(p, PROTOCOL_EFFECT_PROMOTE, 0);
+}
+
+/* Starts a new epoch on a server that is already a primary. */
+static void renew_epoch(struct protocol *p)
+{
+    if (is_manually_promoted(p) && must_be_interim(p)) {
+        p->early.promoted = true;
+        p->early.interim = true;
+    }
+    begin_epoch(p);
+}
+
+/* Rule 5: waits until no other server can accept writes, and then promotes the local one. */
+static void step_preparing(struct protocol *p)
+{
+    if (has_lost_election(p)) {
+        protocol_abort_claim(p);
+        return;
+    }
+    if (awaits_hung_primary(p) || !may_promote(p))
+        return;
+    if (!protocol_require_recent_snapshot(p))
+        return;
+
+    if (protocol_is_primary(p))
+        renew_epoch(p);
+    else if (promotion_is_approved(p))
+        promote_server(p);
+    else
+        protocol_abort_claim(p);
+}
+
+/*
+ * Returns true if the server has not executed the promote command in time. It is polled once more
+ * after the timeout, because this daemon may have been stalled with the reply unread.
+ */
+static bool promote_has_timed_out(struct protocol *p)
+{
+    uint64_t timeout_ms = p->role.sent_ms + PROTOCOL_COMMAND_TIMEOUT_MS;
+
+    if (p->now_ms < timeout_ms)
+        return false;
+    if (p->server.polled_ms < timeout_ms)
+        protocol_poll_server(p, 0);
+    return has_elapsed(p, p->server.polled_ms, PROTOCOL_RETRY_MS);
+}
+
+/*
+ * Waits for the server to execute the promote command. A server that hangs with the command in its
+ * socket is killed, because it would become a primary whenever it resumed (rule 5).
+ */
+static void step_promoting(struct protocol *p)
+{
+    if (!protocol_role_command_done(p)) {
+        if (promote_has_timed_out(p) || protocol_writable_primary(p)) {
             protocol_kill(p);
-            protocol_claim_drop(p);
+            protocol_abort_claim(p);
         }
         return;
     }
     if (protocol_is_primary(p))
         begin_epoch(p);
     else
-        protocol_claim_drop(p);
+        protocol_abort_claim(p);
 }
 
 /*
- * Rule 4. In so many files before the first write that every quorum has one of them, or in all that
- * are here: so after an outage it is known that there may be writes of this epoch. Slow disks are
- * waited for briefly.
+ * Rule 4: returns true if the new epoch is persisted on all nodes in the CPG group, or on enough
+ * nodes that every quorum includes one. After an outage the cluster then knows that this epoch may
+ * have writes.
  */
-static bool is_noted(const struct protocol *p)
+static bool is_persisted_by_peers(const struct protocol *p)
 {
-    size_t here = 0, noted = 0;
+    size_t present = 0;
+    size_t persisted = 0;
 
     for_each_member (p, m) {
-        here += m->in_group;
-        noted += m->in_group && m->last.newest.epoch >= p->claim.epoch;
+        if (!m->in_group)
+            continue;
+        present++;
+        if (m->last.newest.epoch >= p->claim.epoch)
+            persisted++;
     }
-    return noted == here || protocol_meets_quorums(p, noted);
+    return persisted == present || protocol_intersects_quorums(p, persisted);
 }
 
-/* One may soon link. Who has started since needs a copy of everything first, however long that
- * takes. */
+/*
+ * Returns true if `m` is a replica that can connect quickly. One that is not live needs a full
+ * resynchronization first, which can take arbitrarily long.
+ */
+static bool is_live_replica(const struct protocol *p, const struct protocol_member *m)
+{
+    if (is_self(p, m) || !m->has_reported)
+        return false;
+    return m->last.live && responds_as(&m->last, MEMBER_ROLE_REPLICA);
+}
+
+/* Returns true, and keeps polling, if no replica is connected yet but one is expected soon. */
 static bool awaits_replica(struct protocol *p)
 {
-    if (p->server.snapshot.replicas ||
-        !find_member(p, m,
-                     !is_self(p, m) && m->has_reported && m->last.live &&
-                         m->last.server == MEMBER_SERVER_RESPONDING &&
-                         m->last.role == MEMBER_ROLE_REPLICA))
+    if (p->server.snapshot.replicas)
         return false;
-    protocol_keep_asking(p, LINK_MS);
+    if (!find_member(p, m, is_live_replica(p, m)))
+        return false;
+    protocol_keep_polling(p, REPLICA_POLL_MS);
     return true;
 }
 
-static void check_noting(struct protocol *p)
+/*
+ * Rule 4: completes the promotion once the new epoch is persisted. The local epoch file is
+ * mandatory, whereas peers with slow disks and replicas are waited for only briefly.
+ */
+static void step_persisting(struct protocol *p)
 {
-    if (protocol_newest_in(&p->file.on_disk)->epoch < p->claim.epoch &&
-        !protocol_is_interim_primary(p))
+    bool persisted_locally = protocol_newest_in(&p->file.on_disk)->epoch >= p->claim.epoch;
+
+    if (!persisted_locally && !protocol_is_interim_primary(p))
         return;
-    if (p->now_ms < p->claim.since_ms + NOTED_MS && (!is_noted(p) || awaits_replica(p)))
-        return;
-    protocol_order_min_replicas(p, 1);
-    protocol_rest(p);
+    if (!has_elapsed(p, p->claim.since_ms, PERSIST_WAIT_MS)) {
+        if (!is_persisted_by_peers(p) || awaits_replica(p))
+            return;
+    }
+    protocol_set_min_replicas(p, 1);
+    protocol_become_idle(p);
     p->claim.epoch = 0;
 }
 
-/* Others found the epoch of a primary that stays to be over, and may follow another: it begins a
- * new one in place. */
+/*
+ * Rule 2: claims a new epoch for a primary that has won the election. Its old epoch has been
+ * declared ended, so replicas no longer replicate from it under that epoch.
+ */
 static void consider_renewal(struct protocol *p)
 {
-    const struct protocol_member *self = self_of(p);
+    const struct protocol_member *self = local_member(p);
+    bool reported_as_primary = self->fresh && self->last.role == MEMBER_ROLE_PRIMARY;
 
-    /* Of two nodes each may be quorate alone, and Pacemaker has the other fenced before it
-     * promotes.
+    /*
+     * In a two-node cluster the absent node may be quorate too. A manually promoted server must
+     * then wait for Pacemaker, which fences that node before it promotes.
      */
-    if (is_by_hand(p) && !protocol_meets_quorums(p, p->ring.count))
+    if (is_manually_promoted(p) && !protocol_intersects_quorums(p, p->ring.count))
         return;
-    if (protocol_is_primary(p) && self->fresh && self->last.role == MEMBER_ROLE_PRIMARY &&
-        protocol_own_rank(p) == RANK_SCORE_CHOSEN && protocol_may_claim(p) &&
-        protocol_lease_holds(p))
-        protocol_promote_early(p);
-}
-
-static void check_deadline(struct protocol *p)
-{
-    if (protocol_is_promoting(p) || !(protocol_is_claiming(p) || p->claim.awaited))
+    if (!protocol_is_primary(p) || !reported_as_primary)
         return;
-    uint64_t deadline_ms = p->claim.awaited ? p->claim.deadline_ms : p->claim.since_ms + 5000;
-    if (!p->server.answered || p->server.state == MEMBER_SERVER_HUNG || p->now_ms >= deadline_ms)
-        protocol_claim_drop(p);
-}
-
-void protocol_settle_claim(struct protocol *p)
-{
-    bool known = p->server.answered || p->server.state != MEMBER_SERVER_UNKNOWN;
-    enum protocol_role before;
-
-    /* A claim is for the process that was ranked; another under its name may hold nothing. */
-    if (protocol_is_claiming(p) && (!p->server.answered || p->event.process))
-        protocol_claim_drop(p);
-    check_deadline(p);
-    /* Another ring may have brought another claim. Whoever is taking the role goes on. */
-    if (protocol_is_claiming(p) && !protocol_is_promoting(p) &&
-        p->claim.since_ms < p->ring.since_ms)
-        withdraw(p);
-    do {
-        before = p->role.is;
-        if (p->claim.awaited && before <= PROTOCOL_PRIMARY)
-            check_asked(p);
-        else if (before == PROTOCOL_PRIMARY)
-            consider_renewal(p);
-        else if (before == PROTOCOL_CLAIMING)
-            check_claiming(p);
-        else if (before == PROTOCOL_PREPARING)
-            check_preparing(p);
-        else if (before == PROTOCOL_PROMOTING)
-            check_taking(p);
-        else if (before == PROTOCOL_PERSISTING)
-            check_noting(p);
-    } while (p->role.is > before);
-    if (protocol_is_claiming(p) || p->claim.awaited)
-        protocol_wake(p, p->now_ms + 50);
-    if (known && !protocol_is_primary(p) && !protocol_is_promoting(p))
-        p->early.promoted = false;
+    if (protocol_own_rank(p) != RANK_SCORE_CHOSEN)
+        return;
+    if (protocol_may_claim(p) && protocol_has_lease(p))
+        protocol_start_claim(p);
 }
 
 /*
- * With the newest data a server of priority 0, or one whose node cannot note a promotion, takes the
- * role only to hand them on: it takes no writes, and gives the role up as soon as another has
- * everything. So nobody need allow it. Where an operator had it promoted, it leads as any other.
+ * Aborts a claim or promote request that has timed out or whose server has failed. Once the promote
+ * command has been sent, step_promoting() is responsible instead.
  */
-bool protocol_is_interim_primary(const struct protocol *p)
+static void check_deadline(struct protocol *p)
 {
-    return protocol_is_primary(p) ? p->early.promoted && p->early.interim : can_only_hand_on(p);
+    uint64_t deadline_ms = p->claim.since_ms + CLAIM_TIMEOUT_MS;
+
+    if (protocol_is_promoting(p) || !protocol_wants_promotion(p))
+        return;
+    if (p->claim.request_pending)
+        deadline_ms = p->claim.deadline_ms;
+    if (!protocol_server_is_available(p) || p->now_ms >= deadline_ms)
+        protocol_abort_claim(p);
 }
 
-/* A probe may have found it. One that can only hand its data on does so all the same. */
+/*
+ * Rule 4: drops a claim whose basis is gone. A claim is valid only for the process that was ranked,
+ * since a restarted server may have no data, and only in the ring in which it was made, since a new
+ * ring may bring a competing claim. A promotion that has begun continues in a new ring.
+ */
+static void validate_claim(struct protocol *p)
+{
+    bool process_changed = !p->server.answered || p->event.new_process;
+
+    if (protocol_is_claiming(p) && process_changed)
+        protocol_abort_claim(p);
+    check_deadline(p);
+    if (!protocol_is_claiming(p) || protocol_is_promoting(p))
+        return;
+    if (p->claim.since_ms < p->ring.since_ms)
+        withdraw_claim(p);
+}
+
+/* Runs the step of the promotion that belongs to the current role state. */
+static void step_claim(struct protocol *p)
+{
+    if (p->claim.request_pending && !protocol_is_in_transition(p))
+        handle_promote_request(p);
+    else if (p->role.is == PROTOCOL_PRIMARY)
+        consider_renewal(p);
+    else if (p->role.is == PROTOCOL_CLAIMING)
+        step_claiming(p);
+    else if (p->role.is == PROTOCOL_PREPARING)
+        step_preparing(p);
+    else if (p->role.is == PROTOCOL_PROMOTING)
+        step_promoting(p);
+    else if (p->role.is == PROTOCOL_PERSISTING)
+        step_persisting(p);
+}
+
+/* Advances the promotion through as many states as possible. */
+void protocol_reconcile_claim(struct protocol *p)
+{
+    bool server_known = p->server.answered || p->server.state != MEMBER_SERVER_UNKNOWN;
+    enum protocol_role before;
+
+    validate_claim(p);
+    do {
+        before = p->role.is;
+        step_claim(p);
+    } while (p->role.is > before);
+
+    if (protocol_wants_promotion(p))
+        protocol_wake_at(p, p->now_ms + CLAIM_POLL_MS);
+    if (protocol_is_primary(p) || protocol_is_promoting(p))
+        return;
+    if (server_known)
+        p->early.promoted = false;
+}
+
+bool protocol_is_interim_primary(const struct protocol *p)
+{
+    if (protocol_is_primary(p))
+        return p->early.promoted && p->early.interim;
+    return must_be_interim(p);
+}
+
 void protocol_on_promoted(struct protocol *p)
 {
-    if (!is_never_to_write(p) && !p->file.failed_ms)
+    if (!is_permanently_read_only(p) && !p->file.failed_ms)
         p->early.promoted = false;
 }
 
 bool protocol_is_deposed(const struct protocol *p)
 {
-    return protocol_is_primary(p) && p->own.epoch < protocol_newest_timeline(p)->epoch;
+    return protocol_is_primary(p) && p->own.epoch < newest_epoch(p);
 }
 
 bool protocol_accepts_writes(const struct protocol *p)
 {
-    return protocol_is_primary(p) && !p->pause.reasons && p->paused.value != 1;
+    bool paused = p->pause.reasons || p->paused.value == 1;
+
+    return protocol_is_primary(p) && !paused;
 }

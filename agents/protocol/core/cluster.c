@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The cluster: who is here, what they told, who leads, and whether our server is current. All
- * watches of a ring hear the same messages in the same order; what follows from messages alone is
- * therefore the same on all of them. That is why even the own state counts here only as it came
- * back over the bus.
+ * Tracks membership, quorum and the state messages of all nodes, and derives from them which server
+ * is the primary and whether the local server is current.
+ *
+ * CPG delivers the same messages in the same order to all nodes of a ring, so anything derived from
+ * messages alone is identical on all of them. For that reason even the local state counts here only
+ * as CPG has delivered it back.
  */
 #include "protocol/core/core.h"
 
@@ -12,39 +14,45 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define CURRENT_MS 2000 /* without the primary, or the bus, data count as current */
+/* A server remains current for this long after it loses contact with the primary or with CPG. */
+#define CURRENT_MS 2000
 
-/* ---- who is here ---- */
+/* ---- Membership and quorum ---- */
 
 const struct protocol_member *protocol_find_member(const struct protocol *p, uint32_t id)
 {
     return find_member(p, m, m->id == id);
 }
 
-/* Makes it known. NULL: the table is full. */
+/*
+ * Returns the entry for a node, adding it if necessary, or NULL if `id` is 0 or the table is full.
+ */
 static struct protocol_member *add_member(struct protocol *p, uint32_t id)
 {
-    struct protocol_member *known = (struct protocol_member *)protocol_find_member(p, id);
+    struct protocol_member *m = (struct protocol_member *)protocol_find_member(p, id);
 
-    if (known)
-        return known;
+    if (m)
+        return m;
     if (!id || p->member_count == REDIS_NODES_MAX)
         return NULL;
-    struct protocol_member *m = &p->member[p->member_count++];
+    m = &p->member[p->member_count++];
     m->id = id;
     return m;
 }
 
+/* Fills the member table from corosync's node list. */
 void protocol_cluster_init(struct protocol *p)
 {
     for (size_t i = 0; i < p->config.node_count; i++) {
         struct protocol_member *m = add_member(p, p->config.nodes[i].id);
+
         if (m)
             snprintf(m->name, sizeof(m->name), "%s", p->config.nodes[i].name);
     }
     p->self = (size_t)(add_member(p, p->config.self) - p->member);
 }
 
+/* Returns true if the membership list contains the node `id`. */
 static bool is_listed(const struct protocol_members *members, uint32_t id)
 {
     for (size_t i = 0; i < members->count; i++)
@@ -53,413 +61,554 @@ static bool is_listed(const struct protocol_members *members, uint32_t id)
     return false;
 }
 
-/* To be called whenever what is known of the members has changed: everybody asks for it. */
-static void find_primary(struct protocol *p)
+/*
+ * Caches the reported primary with the highest epoch. This must be called after every change to the
+ * member table.
+ */
+static void update_primary(struct protocol *p)
 {
     p->primary = NULL;
-    for_each_member (p, m)
-        if (m->has_reported && m->last.role == MEMBER_ROLE_PRIMARY &&
-            m->last.server == MEMBER_SERVER_RESPONDING &&
-            (!p->primary || m->last.epoch > p->primary->last.epoch))
+    for_each_member (p, m) {
+        if (!m->has_reported || !responds_as(&m->last, MEMBER_ROLE_PRIMARY))
+            continue;
+        if (!p->primary || m->last.epoch > p->primary->last.epoch)
             p->primary = m;
+    }
 }
 
-void protocol_ring(struct protocol *p, const struct protocol_members *members)
+/*
+ * Returns true if the CPG connection has been down long enough that this node may have missed a
+ * promotion or fallen behind.
+ */
+static bool was_disconnected_too_long(const struct protocol *p)
+{
+    if (p->ring.connected || !p->ring.number)
+        return false;
+    return has_elapsed(p, p->ring.lost_ms, CURRENT_MS);
+}
+
+/* Records a new ring. Reports from earlier rings may be outdated and must be sent again. */
+void protocol_on_ring(struct protocol *p, const struct protocol_members *members)
 {
     for (size_t i = 0; i < members->count; i++)
         add_member(p, members->id[i]);
     for_each_member (p, m) {
-        bool here = is_listed(members, m->id);
-        m->fresh = false; /* what was told in another ring may be overtaken: say it again */
-        if (here != m->in_ring)
+        bool present = is_listed(members, m->id);
+
+        m->fresh = false;
+        if (present != m->in_ring)
             m->has_reported = false;
-        if (!here && m->in_ring) {
+        if (!present && m->in_ring) {
             m->left = true;
             m->left_s = p->unix_s;
             m->in_group = false;
         }
-        m->in_ring = here;
+        m->in_ring = present;
     }
-    find_primary(p);
-    /* Nobody is promoted, nor left behind, without a watch that was away for less. */
-    if (!p->ring.on_group && p->ring.number && p->now_ms >= p->ring.lost_ms + CURRENT_MS)
+    update_primary(p);
+    if (was_disconnected_too_long(p))
         p->ring.current = false;
-    p->ring.on_group = true;
+    p->ring.connected = true;
     p->ring.number = members->ring;
     p->ring.count = (uint32_t)members->count;
     p->ring.since_ms = p->now_ms;
     p->ring.quorum = members->quorum;
 }
 
-void protocol_group(struct protocol *p, const struct protocol_members *members)
+/* Records a change of the CPG group. All nodes resend their state, which a new member lacks. */
+void protocol_on_group(struct protocol *p, const struct protocol_members *members)
 {
     for (size_t i = 0; i < members->count; i++)
         add_member(p, members->id[i]);
     for_each_member (p, m) {
-        bool here = is_listed(members, m->id);
-        if (here != m->in_group) {
-            m->has_reported = m->fresh = false;
-            p->ring.resend_count++; /* a newcomer has heard nothing: everybody tells again */
-        }
-        if (here && !m->in_group)
+        bool present = is_listed(members, m->id);
+
+        if (present == m->in_group)
+            continue;
+        m->has_reported = false;
+        m->fresh = false;
+        m->in_group = present;
+        if (present)
             m->joined_ms = p->now_ms;
-        m->in_group = here;
+        p->ring.resend_count++;
     }
-    find_primary(p);
+    update_primary(p);
 }
 
 /*
- * The connection, and what was told meanwhile. Corosync and the ring may stand as before: then
- * nobody tells the quorum once more, so what its own connection has told last counts on.
+ * Records the loss of the CPG connection, which invalidates all reports. The quorum state is kept:
+ * it comes over a separate connection, and corosync does not repeat it if the ring is unchanged.
  */
-void protocol_group_lost(struct protocol *p)
+void protocol_on_group_lost(struct protocol *p)
 {
-    if (p->ring.on_group) /* else another try has failed */
+    /* The event is repeated for every failed attempt to reconnect. */
+    if (p->ring.connected)
         p->ring.lost_ms = p->now_ms;
-    p->ring.on_group = false;
-    for_each_member (p, m)
-        m->has_reported = m->fresh = false;
-    find_primary(p);
+    p->ring.connected = false;
+    for_each_member (p, m) {
+        m->has_reported = false;
+        m->fresh = false;
+    }
+    update_primary(p);
 }
 
 /*
- * Could those who joined from another ring have had a quorum there, and a promotion that nobody
- * here knows of? If all nodes are here, their watches can tell.
+ * Rule 3: checks whether the nodes that have just joined could have had a quorum, and so a
+ * promotion, of their own. If so, the local server is no longer current. If all nodes are present,
+ * that decision is deferred to protocol_reconcile_current(), because their daemons can report.
  */
-static void doubt_current(struct protocol *p, const struct protocol_event *event)
+static void check_ring_merge(struct protocol *p, const struct protocol_event *event)
 {
-    bool possible = event->joined && p->config.node_count >= event->along + p->ring.quorum;
-    bool all_here = p->config.node_count <= event->along + event->joined;
+    bool others_had_quorum = event->joined && p->config.node_count >= event->along + p->ring.quorum;
+    bool all_present = p->config.node_count <= event->along + event->joined;
 
-    p->ring.rivals = possible && all_here;
-    if (!p->ring.quorate || (possible && !all_here))
+    p->ring.may_have_rivals = others_had_quorum && all_present;
+    if (!p->ring.quorate)
+        p->ring.current = false;
+    if (others_had_quorum && !all_present)
         p->ring.current = false;
 }
 
-void protocol_quorum(struct protocol *p, const struct protocol_event *event)
+/* Rule 1: records a quorum notification. */
+void protocol_on_quorum(struct protocol *p, const struct protocol_event *event)
 {
+    /* This daemon was restarted within the ring in which its predecessor was current. */
+    bool only_restarted = !p->ring.quorum_number && event->ring == p->config.current_ring;
+
     if (event->ring != p->ring.quorum_number)
-        doubt_current(p, event);
+        check_ring_merge(p, event);
     if (!event->yes)
         p->ring.current = false;
-    if (event->yes && !p->ring.quorum_number && event->ring == p->config.current_ring)
-        p->ring.current = true; /* nothing has changed but this watch */
+    else if (only_restarted)
+        p->ring.current = true;
     p->ring.quorum_number = event->ring;
     p->ring.quorate = event->yes;
 }
 
-/* Rule 1. Only a node of a quorate ring acts. */
+/* Rule 1: only a node in a quorate ring acts. The notification must be for the present ring. */
 bool protocol_quorate(const struct protocol *p)
 {
-    return p->ring.on_group && p->ring.quorate && p->ring.quorum_number == p->ring.number;
+    if (p->ring.quorum_number != p->ring.number)
+        return false;
+    return p->ring.connected && p->ring.quorate;
 }
 
-bool protocol_meets_quorums(const struct protocol *p, size_t nodes)
+/* Returns true if any set of `nodes` nodes shares a node with every possible quorate ring. */
+bool protocol_intersects_quorums(const struct protocol *p, size_t nodes)
 {
     return p->ring.quorum && nodes + p->ring.quorum > p->config.node_count;
 }
 
-/* ---- what they told ---- */
+/* ---- State messages ---- */
 
-/* Its primary crashed, was stopped or demoted, or hangs by the word of two witnesses. */
-static void note_end(struct protocol *p, const struct protocol_member *m)
+/* Returns true if the primary of `epoch` reports that it has exited, is hung or was demoted. */
+static bool reports_end_of_epoch(const struct redis_state_message *state, uint64_t epoch)
+{
+    if (has_exited(state->server) || state->server == MEMBER_SERVER_HUNG)
+        return true;
+    /* A node that still claims this epoch has simply not reported its promotion yet. */
+    return responds_as(state, MEMBER_ROLE_REPLICA) && state->claim != epoch;
+}
+
+/* Rule 2: ends the newest epoch if `m` is its primary and is no longer serving it. */
+static void check_primary_report(struct protocol *p, const struct protocol_member *m)
 {
     const struct redis_timeline *newest = protocol_newest_timeline(p);
-    bool over =
-        m->last.server == MEMBER_SERVER_GONE || m->last.server == MEMBER_SERVER_STOPPED ||
-        m->last.server == MEMBER_SERVER_HUNG ||
-        (m->last.server == MEMBER_SERVER_RESPONDING && m->last.role == MEMBER_ROLE_REPLICA &&
-         m->last.claim != newest->epoch); /* it is taking the role: not told yet */
 
-    if (m->id == newest->primary && over && m->has_reported)
+    if (m->id != newest->primary || !m->has_reported)
+        return;
+    if (reports_end_of_epoch(&m->last, newest->epoch))
         protocol_end_epoch(p, newest->epoch);
 }
 
-/* Whoever claims the next epoch has found the one before to be over. */
-static void note_claim(struct protocol *p, const struct protocol_member *m)
+/* Rule 2: records the claim of `m`. A claim of the next epoch implies that this one has ended. */
+static void record_claim(struct protocol *p, const struct protocol_member *m)
 {
     p->claimed = MAX(p->claimed, m->last.claim);
-    if (m->last.claim > protocol_newest_timeline(p)->epoch && m != protocol_writable_primary(p))
-        protocol_end_epoch(p, protocol_newest_timeline(p)->epoch);
+    if (m->last.claim > newest_epoch(p) && m != protocol_writable_primary(p))
+        protocol_end_epoch(p, newest_epoch(p));
 }
 
-uint64_t protocol_highest(const struct protocol *p)
+/* Returns the highest epoch that is known to have been claimed, begun or ended. */
+uint64_t protocol_highest_epoch(const struct protocol *p)
 {
-    return MAX(protocol_newest_timeline(p)->epoch, MAX(p->claimed, p->record.ended));
+    return MAX(newest_epoch(p), MAX(p->claimed, p->record.ended));
 }
 
 /*
- * With a quorum device, or by another word of an operator's, they may have gone on in rings that
- * share no node with ours. The last word counts, so it is numbered by the time of day: a ring's
- * number is far below that.
+ * Rule 3: makes the next epoch higher than any that absent nodes can have, after the operator has
+ * overridden them. With a quorum device, or after another override, they may have continued in
+ * rings that share no node with ours. The latest override must win, so the epoch is derived from
+ * the wall clock, which is far above any ring number.
  */
 void protocol_claim_above_absent(struct protocol *p)
 {
-    uint64_t by_time = p->unix_s << PROTOCOL_PROMOTIONS_BITS;
+    uint64_t from_clock = p->unix_s << PROTOCOL_PROMOTIONS_BITS;
 
-    p->claimed = MAX(p->claimed, by_time);
+    p->claimed = MAX(p->claimed, from_clock);
 }
 
 /*
- * A ring's number, and the time of day, give an epoch far below this. One near the end of its type
- * would be on record for good, and leave none to lead. Clocks may be far apart.
+ * Returns false if a message contains an epoch that no ring number or clock can have produced. An
+ * epoch close to UINT64_MAX would be persisted and leave no room for another promotion. The limit
+ * is generous because the nodes' clocks may differ widely.
  */
-static bool is_possible(const struct protocol *p, const struct redis_state_message *told)
+static bool has_plausible_epochs(const struct protocol *p, const struct redis_state_message *state)
 {
-    uint64_t highest = protocol_highest(p), by_time = (p->unix_s + UINT32_MAX)
-                                                      << PROTOCOL_PROMOTIONS_BITS;
-    uint64_t limit = MAX(highest, by_time) + (1 << PROTOCOL_PROMOTIONS_BITS);
-    const uint64_t epochs[] = {told->epoch, told->claim, told->ended, told->led_epoch,
-                               told->newest.epoch};
+    uint64_t highest = protocol_highest_epoch(p);
+    uint64_t from_clock = (p->unix_s + UINT32_MAX) << PROTOCOL_PROMOTIONS_BITS;
+    uint64_t limit = MAX(highest, from_clock) + (1 << PROTOCOL_PROMOTIONS_BITS);
+    const uint64_t epochs[] = {state->epoch, state->claim, state->ended, state->led_epoch,
+                               state->newest.epoch};
 
     for (size_t i = 0; i < ARRAY_SIZE(epochs); i++)
         if (epochs[i] > limit)
             return false;
-    for (size_t i = 0; i < told->holder_count; i++)
-        if (told->holders[i].epoch > limit)
+    for (size_t i = 0; i < state->holder_count; i++)
+        if (state->holders[i].epoch > limit)
             return false;
     return true;
 }
 
-/* Its server has told which data it holds. One that crashed may have them on its disk, and so may
- * one that was stopped before it had loaded them: it tells no epoch. */
-static bool speaks_for_itself(const struct protocol_member *m)
+/*
+ * Returns true if the report of `m` states which data its server has. That is not the case after a
+ * crash, or if the server was stopped before it had loaded and so reports no epoch: the data may
+ * still be on disk.
+ */
+static bool reports_own_data(const struct protocol_member *m)
 {
-    return m->fresh && m->last.link != MEMBER_LINK_SYNCING &&
-           (m->last.server == MEMBER_SERVER_RESPONDING ||
-            (m->last.server == MEMBER_SERVER_STOPPED && m->last.epoch));
+    if (!m->fresh || m->last.link == MEMBER_LINK_SYNCING)
+        return false;
+    if (m->last.server == MEMBER_SERVER_STOPPED)
+        return m->last.epoch != 0;
+    return m->last.server == MEMBER_SERVER_RESPONDING;
 }
 
-/* What a watch knows of absent holders, and of its own server from before: the higher epoch is
- * believed, for it makes us wait. */
-static void absorb_held(struct protocol *p, const struct protocol_member *teller)
+/*
+ * Rule 3: returns true if a peer's holder entry should replace ours. The higher epoch is preferred
+ * because it errs on the side of waiting.
+ */
+static bool supersedes(const struct redis_holder *theirs, const struct redis_holder *ours)
 {
-    const struct redis_state_message *told = &teller->last;
+    if (!ours->node || theirs->epoch > ours->epoch)
+        return true;
+    return theirs->epoch == ours->epoch && theirs->written_off;
+}
 
-    for (size_t i = 0; i < told->holder_count; i++) {
-        const struct redis_holder *theirs = &told->holders[i];
+/* Merges what `sender` knows about the data of nodes that cannot report it themselves. */
+static void merge_holders(struct protocol *p, const struct protocol_member *sender)
+{
+    for (size_t i = 0; i < sender->last.holder_count; i++) {
+        const struct redis_holder *theirs = &sender->last.holders[i];
         const struct protocol_member *m = protocol_find_member(p, theirs->node);
-        const struct redis_holder *ours = protocol_find_holder(p, theirs->node);
-        if (m && (!m->fresh || (m == teller && !speaks_for_itself(m))) &&
-            (!ours->node || theirs->epoch > ours->epoch ||
-             (theirs->epoch == ours->epoch && theirs->written_off)))
+
+        if (!m)
+            continue;
+        bool has_own_report = m == sender ? reports_own_data(m) : m->fresh;
+        if (!has_own_report && supersedes(theirs, protocol_find_holder(p, theirs->node)))
             protocol_set_holder(p, theirs->node, theirs->epoch, theirs->written_off);
     }
 }
 
-/* What it told goes on record. */
-static void absorb(struct protocol *p, const struct protocol_member *m)
+/* Merges the timeline, the ended epoch and the holders reported by `m` into the local record. */
+static void merge_report(struct protocol *p, const struct protocol_member *m)
 {
-    const struct redis_state_message *told = &m->last;
-
-    protocol_timeline_add(p, &told->newest);
-    protocol_end_epoch(p, told->ended);
-    uint64_t newest = protocol_newest_timeline(p)->epoch;
-    if (speaks_for_itself(m))
-        /* of a timeline that nobody was told of, nobody can hold anything */
-        protocol_set_holder(p, m->id, MIN(told->epoch, newest), false);
-    absorb_held(p, m);
+    protocol_timeline_add(p, &m->last.newest);
+    protocol_end_epoch(p, m->last.ended);
+    /* No node can have data of an epoch whose timeline was never announced. */
+    if (reports_own_data(m))
+        protocol_set_holder(p, m->id, MIN(m->last.epoch, newest_epoch(p)), false);
+    merge_holders(p, m);
 }
 
-/* After a clean stop its node may have gone on, and have made a quorum for a promotion. */
-void protocol_cluster_loaded(struct protocol *p)
+/*
+ * Merges the reports that arrived while the epoch file was being read. After a clean stop the
+ * file's history counts as incomplete, because the node may have stayed in the ring and contributed
+ * to the quorum of a promotion.
+ */
+void protocol_restore_cluster(struct protocol *p)
 {
     p->ring.knows_history = p->record.timeline_count > 0 && !p->record.stored.exact;
     for_each_member (p, m)
-        if (m->has_state) /* while the file was being read */
-            absorb(p, m);
+        if (m->has_state)
+            merge_report(p, m);
 }
 
+/* Records a state message from `node`, which may be the local node. */
 void protocol_on_state_message(struct protocol *p, uint32_t node,
-                               const struct redis_state_message *told)
+                               const struct redis_state_message *state)
 {
-    struct protocol_member *m = is_possible(p, told) ? add_member(p, node) : NULL;
+    struct protocol_member *m;
 
+    if (!has_plausible_epochs(p, state))
+        return;
+    m = add_member(p, node);
     if (!m)
         return;
-    m->last = *told;
+    m->last = *state;
     m->has_state = true;
     m->left = false;
-    /* A message that waited through a ring change tells of a time before it. */
-    if (told->ring == p->ring.number && m->in_ring && m->in_group)
-        m->has_reported = m->fresh = true;
-    find_primary(p);
-    absorb(p, m);
-    note_claim(p, m);
-    note_end(p, m);
+
+    /* A message that was queued during a ring change describes the time before that change. */
+    bool is_member = m->in_ring && m->in_group;
+    if (is_member && state->ring == p->ring.number) {
+        m->has_reported = true;
+        m->fresh = true;
+    }
+    update_primary(p);
+    merge_report(p, m);
+    record_claim(p, m);
+    check_primary_report(p, m);
 }
 
-/* The operator's word. A node whose watch runs can speak for itself. */
-void protocol_give_up(struct protocol *p, uint32_t node)
+/*
+ * Rule 3: stops waiting for the data of `node`, at the operator's request. The request is ignored
+ * if that node's daemon is running, since it can then report its data itself.
+ */
+void protocol_write_off(struct protocol *p, uint32_t node)
 {
     const struct protocol_member *m = protocol_find_member(p, node);
+    const struct redis_holder *holder = protocol_find_holder(p, node);
 
-    if (m && !m->in_group && !protocol_find_holder(p, node)->written_off) {
-        protocol_set_holder(p, node, protocol_find_holder(p, node)->epoch, true);
-        protocol_claim_above_absent(p);
-    }
+    if (!m || m->in_group)
+        return;
+    if (holder->written_off)
+        return;
+    protocol_set_holder(p, node, holder->epoch, true);
+    protocol_claim_above_absent(p);
 }
 
-/* ---- may somebody have gone on without us? ---- */
+/* ---- Detecting missed promotions ---- */
 
-/* It told all, or its agent stopped server and watch, and it has not left the ring since. */
-bool protocol_is_heard(const struct protocol_member *m)
+/*
+ * Returns true if the last report of `m` is still valid: it was sent in this ring, or it announced
+ * a clean stop and the node has not left the ring since.
+ */
+bool protocol_has_valid_report(const struct protocol_member *m)
 {
-    bool stopped = m->in_ring && !m->in_group && m->has_state && !m->left &&
-                   m->last.server == MEMBER_SERVER_STOPPED;
-
-    return stopped || m->fresh;
+    if (m->fresh)
+        return true;
+    if (!m->in_ring || m->left)
+        return false;
+    if (m->in_group || !m->has_state)
+        return false;
+    return m->last.server == MEMBER_SERVER_STOPPED;
 }
 
-bool protocol_everybody_heard(const struct protocol *p)
+/* Returns true if all group members have reported, and no node that may know more is missing. */
+bool protocol_all_reported(const struct protocol *p)
 {
-    return !find_member(p, m, m->in_group && !m->fresh) &&
-           find_member(p, m, protocol_is_heard(m)) && !protocol_missing_watch(p);
+    if (find_member(p, m, m->in_group && !m->fresh))
+        return false;
+    if (!find_member(p, m, protocol_has_valid_report(m)))
+        return false;
+    return !protocol_missing_watch(p);
 }
 
-/* By its last answer our server is linked to that one, and has data of its epoch. */
+/* Returns true if the last INFO shows a link to `primary` and data of the primary's epoch. */
 bool protocol_is_linked(const struct protocol *p, const struct protocol_member *primary)
 {
-    return p->server.snapshot.link == MEMBER_LINK_UP &&
-           p->server.snapshot.upstream == primary->id && p->own.epoch == primary->last.epoch;
+    const struct info_snapshot *snapshot = &p->server.snapshot;
+
+    if (snapshot->link != MEMBER_LINK_UP || snapshot->upstream != primary->id)
+        return false;
+    return p->own.epoch == primary->last.epoch;
 }
 
-/* A server that hangs says nothing of its link any more, and Redis calls a link up for a minute
- * after the last byte. */
-static bool is_linked_now(const struct protocol *p, const struct protocol_member *primary)
+/*
+ * Rule 3: returns true if the local server is demonstrably replicating from a current primary. The
+ * link status is not enough: a hung server reports nothing new, and Redis shows a link as up for a
+ * minute after the last byte.
+ */
+static bool is_replicating(const struct protocol *p, const struct protocol_member *primary)
 {
-    bool moves = p->own.offset >= primary->last.offset || p->own.offset != p->ring.linked_offset;
+    bool stalled = p->own.offset < primary->last.offset && p->own.offset == p->ring.linked_offset;
 
-    return moves && primary->fresh && primary->last.current && protocol_is_linked(p, primary) &&
-           p->now_ms < p->server.snapshot_ms + CURRENT_MS;
+    if (stalled || has_elapsed(p, p->server.snapshot_ms, CURRENT_MS))
+        return false;
+    if (!primary->fresh || !primary->last.current)
+        return false;
+    return protocol_is_linked(p, primary);
 }
 
-/* A primary that may write, or a replica that follows one: nothing newer is elsewhere. */
-static void find_current(struct protocol *p)
+/* Rule 3: a replica becomes current when it catches up, and remains so while it replicates. */
+static void update_replica_current(struct protocol *p, const struct protocol_member *primary)
 {
-    const struct protocol_member *primary = protocol_writable_primary(p);
+    bool behind = p->own.offset < primary->last.offset;
+    bool in_sync = p->ring.current || !behind;
 
-    if (!primary || !protocol_quorate(p) || !p->server.answered)
-        return;
-    if (is_self(p, primary)) {
-        p->ring.current = p->ring.current || (protocol_is_primary(p) && !p->lease.unheard);
-    } else if (is_linked_now(p, primary) &&
-               (p->ring.current || p->own.offset >= primary->last.offset)) {
+    if (in_sync && is_replicating(p, primary)) {
         p->ring.current = true;
         p->ring.linked_ms = p->now_ms;
         p->ring.linked_offset = p->own.offset;
-    } else if (primary->last.offset > p->own.offset &&
-               p->now_ms >= p->ring.linked_ms + CURRENT_MS) {
-        p->ring.current = false; /* it has written on without us */
+    } else if (behind && has_elapsed(p, p->ring.linked_ms, CURRENT_MS)) {
+        p->ring.current = false;
     }
 }
 
-/* A node that comes back without its watch was switched off, and has led nobody meanwhile. To wait
- * for it would be for ever: Pacemaker starts its server once ours is promoted. */
-static bool rivals_are_here(const struct protocol *p)
+/* Rule 3: a server is current if it is a primary with a lease, or replicates from one. */
+static void update_current(struct protocol *p)
 {
-    return p->ring.rivals &&
-           find_member(p, m, !is_self(p, m) && m->in_group && m->joined_ms >= p->ring.since_ms);
+    const struct protocol_member *primary = protocol_writable_primary(p);
+
+    if (!primary)
+        return;
+    if (!protocol_quorate(p) || !p->server.answered)
+        return;
+    if (!is_self(p, primary))
+        update_replica_current(p, primary);
+    else if (protocol_is_primary(p) && !p->lease.awaits_reports)
+        p->ring.current = true;
 }
 
-void protocol_settle_current(struct protocol *p)
+/*
+ * Returns true if `m` is a peer that joined the present ring with its daemon running. A node that
+ * returns without its daemon was powered off and cannot have been a primary. Waiting for it would
+ * deadlock, because Pacemaker starts its server only after ours is promoted.
+ */
+static bool joined_with_daemon(const struct protocol *p, const struct protocol_member *m)
 {
-    if (rivals_are_here(p))
-        p->ring.current = p->ring.rivals = false;
-    find_current(p);
-    p->ring.knows_history = p->ring.knows_history || p->ring.current;
+    if (is_self(p, m))
+        return false;
+    return m->in_group && m->joined_ms >= p->ring.since_ms;
 }
 
-/* What was told in this ring is old: the others may have had one without us since. */
-void protocol_doubt_told(struct protocol *p, bool same_ring)
+/* Rule 3: updates whether the local server is current and whether this node knows all epochs. */
+void protocol_reconcile_current(struct protocol *p)
 {
-    if (same_ring && !protocol_meets_quorums(p, p->ring.quorum))
-        p->ring.current = false; /* they may have had a quorum without any of ours */
+    if (p->ring.may_have_rivals && find_member(p, m, joined_with_daemon(p, m))) {
+        p->ring.current = false;
+        p->ring.may_have_rivals = false;
+    }
+    update_current(p);
+    if (p->ring.current)
+        p->ring.knows_history = true;
+}
+
+/*
+ * Rule 5: marks all reports as outdated, because the other nodes may have formed a ring without
+ * this one since. `same_ring` is true if corosync has not announced any such change.
+ */
+void protocol_invalidate_reports(struct protocol *p, bool same_ring)
+{
+    /* The others may have had a quorum that included no node of our ring. */
+    if (same_ring && !protocol_intersects_quorums(p, p->ring.quorum))
+        p->ring.current = false;
     p->ring.resend_count++;
     for_each_member (p, m)
         m->fresh = false;
 }
 
 /*
- * By our record it may have taken part in a promotion that nobody here knows of. A server that was
- * last known to hold older data has not; an empty one may have been copied to since.
+ * Rule 3: returns true if `m` may have taken part in a promotion that no node here knows about. A
+ * server with data of an older epoch cannot have, but an empty one may have been synchronized
+ * since.
  */
-static bool may_know_more(const struct protocol *p, const struct protocol_member *m)
+static bool may_know_newer_epoch(const struct protocol *p, const struct protocol_member *m)
 {
-    const struct redis_holder *held = protocol_find_holder(p, m->id);
+    const struct redis_holder *holder = protocol_find_holder(p, m->id);
 
-    return held->node && !held->written_off &&
-           (!held->epoch || held->epoch >= protocol_newest_timeline(p)->epoch);
+    if (!holder->node || holder->written_off)
+        return false;
+    return !holder->epoch || holder->epoch >= newest_epoch(p);
 }
 
 /*
- * Rings that are quorate share a node, but that node may only vote, and know nothing. So either the
- * watches here are of so many nodes that every quorate ring had one of them, or one of them has
- * been in every quorate ring since it last was linked, or all that may know more are here.
+ * Rule 3: quorate rings share a node, but that node may only vote and keep no record. No promotion
+ * can have been missed if the daemons here intersect every quorum, if one of them is current, or if
+ * all nodes that may know more are present.
  */
 uint32_t protocol_missing_watch(const struct protocol *p)
 {
-    uint32_t missing = 0, knowing = 0;
+    uint32_t missing = 0;
+    uint32_t with_history = 0;
 
     for_each_member (p, m)
-        knowing += protocol_is_heard(m) && m->last.knows_history;
-    if (protocol_meets_quorums(p, knowing))
+        if (protocol_has_valid_report(m) && m->last.knows_history)
+            with_history++;
+    if (protocol_intersects_quorums(p, with_history))
         return 0;
     for_each_member (p, m) {
         if (m->fresh && m->last.current)
             return 0;
-        if (!protocol_is_heard(m) && may_know_more(p, m))
+        if (!protocol_has_valid_report(m) && may_know_newer_epoch(p, m))
             missing = m->id;
     }
     return missing;
 }
 
-/* ---- who leads ---- */
+/* ---- The primary ---- */
 
-/* It leads the newest epoch that is known, and nobody has found that to be over. */
 const struct protocol_member *protocol_writable_primary(const struct protocol *p)
 {
     const struct protocol_member *m = p->primary;
-    bool good =
-        m && m->last.epoch > p->record.ended && m->last.epoch >= protocol_newest_timeline(p)->epoch;
 
-    return good ? m : NULL;
+    if (!m || m->last.epoch <= p->record.ended)
+        return NULL;
+    return m->last.epoch >= newest_epoch(p) ? m : NULL;
+}
+
+/* Returns the node that was promoted in the newest epoch, or NULL if it is not known. */
+const struct protocol_member *protocol_last_primary(const struct protocol *p)
+{
+    return protocol_find_member(p, protocol_newest_timeline(p)->primary);
 }
 
 /*
- * A primary whose watch does not run, or has not told yet since it came back: it may well be
- * sound, so nothing is done against it. Its agent's monitor starts the watch again, and Pacemaker
- * knows the node. One that had left the ring and is back without its watch was switched off: to
- * wait for it could make its own start wait for us (Pacemaker starts it after our promote).
+ * Returns true if `m` is in the ring and its daemon can still be expected to report. A node that
+ * rejoined without its daemon was powered off. Waiting for it could deadlock, because Pacemaker
+ * starts its server only after our promotion.
  */
-bool protocol_primary_unknown(const struct protocol *p)
+static bool report_is_outstanding(const struct protocol *p, const struct protocol_member *m)
+{
+    if (!m->in_ring || m->has_reported)
+        return false;
+    if (m->left && !m->in_group)
+        return false;
+    return !protocol_find_holder(p, m->id)->written_off;
+}
+
+/* Returns true if the last report of `m`, or else the record, makes it the newest primary. */
+static bool may_be_primary(const struct protocol *p, const struct protocol_member *m)
 {
     const struct redis_timeline *newest = protocol_newest_timeline(p);
 
-    if (newest->epoch && p->record.ended >= newest->epoch)
+    if (responds_as(&m->last, MEMBER_ROLE_PRIMARY) && m->last.epoch >= newest->epoch)
+        return true;
+    if (!newest->epoch || newest->primary != m->id)
         return false;
-    for_each_member (p, m) {
-        if (!m->in_ring || m->has_reported || (m->left && !m->in_group) ||
-            protocol_find_holder(p, m->id)->written_off)
-            continue;
-        bool led = m->last.role == MEMBER_ROLE_PRIMARY &&
-                   m->last.server == MEMBER_SERVER_RESPONDING && m->last.epoch >= newest->epoch;
-        if (led || (newest->epoch && newest->primary == m->id && (m->in_group || !m->has_state)))
-            return true;
-    }
-    return false;
+    return m->in_group || !m->has_state;
+}
+
+/*
+ * Rule 2: returns true if the primary's daemon is down or has not reported since it restarted. The
+ * server may well be healthy, so no election starts. Its monitor restarts the daemon, and Pacemaker
+ * handles a failure of the node.
+ */
+bool protocol_primary_unknown(const struct protocol *p)
+{
+    if (newest_epoch(p) && p->record.ended >= newest_epoch(p))
+        return false;
+    return find_member(p, m, report_is_outstanding(p, m) && may_be_primary(p, m));
 }
 
 bool protocol_primary_is(const struct protocol *p, enum member_server state)
 {
-    const struct protocol_member *m = protocol_find_member(p, protocol_newest_timeline(p)->primary);
+    const struct protocol_member *m = protocol_last_primary(p);
 
-    return m && m->fresh && m->last.server == state && m->last.role != MEMBER_ROLE_REPLICA;
+    if (!m || !m->fresh)
+        return false;
+    return m->last.server == state && m->last.role != MEMBER_ROLE_REPLICA;
 }
 
-bool protocol_somebody_claims(const struct protocol *p)
+/* Rule 4: returns true if another node has claimed the next epoch in this ring. */
+bool protocol_peer_claims(const struct protocol *p)
 {
-    uint64_t newest = protocol_newest_timeline(p)->epoch;
-
-    return find_member(p, m, !is_self(p, m) && m->fresh && m->last.claim > newest);
+    for_each_member (p, m) {
+        if (is_self(p, m) || !m->fresh)
+            continue;
+        if (m->last.claim > newest_epoch(p))
+            return true;
+    }
+    return false;
 }

@@ -1,95 +1,137 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A quorate ring without a sound primary: every server is sealed, then all are ranked.
+ * An election takes place while a quorate ring has no working primary. All servers are sealed (rule
+ * 2) and then ranked (rule 3). This file prepares the input for rank.c.
  */
 #include "protocol/core/core.h"
 
 #include <string.h>
 
-#define UNWATCHED_MS 30000 /* for a server at work whose watch does not run */
+/* An election waits this long for a running server whose redis-watch is down. */
+#define UNWATCHED_MS 30000
 
 /*
- * A seal that was told before the epoch was over says nothing: its server may have followed the
- * primary again since.
+ * Rule 2: returns true if the position of `m` is final. A replica's seal counts only if it knew
+ * that the epoch had ended, because otherwise it may have reconnected to the primary since.
  */
-static bool seal_counts(const struct protocol *p, const struct protocol_member *m)
+static bool seal_is_valid(const struct protocol *p, const struct protocol_member *m)
 {
-    return m->last.final && (m->last.role == MEMBER_ROLE_PRIMARY ||
-                             m->last.ended >= protocol_newest_timeline(p)->epoch);
+    if (!m->last.final)
+        return false;
+    return m->last.role == MEMBER_ROLE_PRIMARY || m->last.ended >= newest_epoch(p);
 }
 
+/*
+ * Rule 2: returns true if the server of `m` is probably running without its redis-watch, and so may
+ * still acknowledge writes. The agent's next monitor restarts the daemon.
+ */
+static bool is_unwatched(const struct protocol *p, const struct protocol_member *m)
+{
+    if (!m->in_ring || m->left)
+        return false;
+    if (m->fresh || m->last.server != MEMBER_SERVER_RESPONDING)
+        return false;
+    if (m->in_group && has_elapsed(p, m->joined_ms, PROTOCOL_WAIT_MS))
+        return false;
+    return !has_elapsed(p, p->election.since_ms, UNWATCHED_MS);
+}
+
+/* Describes `m` for the ranking. If its server cannot be queried, the epoch file is used. */
 static void make_candidate(const struct protocol *p, const struct protocol_member *m,
                            struct rank_candidate *c)
 {
     const struct redis_timeline *newest = protocol_newest_timeline(p);
-    const struct redis_state_message *last = &m->last;
-    bool works = last->server == MEMBER_SERVER_RESPONDING;
 
-    *c = (struct rank_candidate){.node = m->id,
-                                 .name = m->name,
-                                 .in_ring = m->in_ring,
-                                 .has_reported = protocol_is_heard(m),
-                                 .final = seal_counts(p, m),
-                                 .epoch = last->epoch,
-                                 .last = last};
-    if (!m->fresh || !works) { /* it cannot be asked now: what the record says of it */
-        const struct redis_holder *held = protocol_find_holder(p, m->id);
-        c->written_off = held->written_off;
-        c->epoch = held->epoch;
-        c->awaited = held->epoch > 0;
+    *c = (struct rank_candidate){
+        .node = m->id,
+        .name = m->name,
+        .in_ring = m->in_ring,
+        .has_reported = protocol_has_valid_report(m),
+        .final = seal_is_valid(p, m),
+        .unwatched = is_unwatched(p, m),
+        .epoch = m->last.epoch,
+        .last = &m->last,
+    };
+    if (!m->fresh || m->last.server != MEMBER_SERVER_RESPONDING) {
+        const struct redis_holder *holder = protocol_find_holder(p, m->id);
+
+        c->written_off = holder->written_off;
+        c->epoch = holder->epoch;
+        c->has_recorded_data = holder->epoch > 0;
     }
-    c->last_primary = newest->epoch && newest->primary == m->id && c->epoch == newest->epoch;
-    /* Its server goes on and confirms writes; its monitor starts the watch again. */
-    c->unwatched = m->in_ring && !m->left && !m->fresh && works &&
-                   (!m->in_group || p->now_ms < m->joined_ms + PROTOCOL_WAIT_MS) &&
-                   p->now_ms < p->election.since_ms + UNWATCHED_MS;
+    if (newest->epoch && newest->primary == m->id)
+        c->last_primary = c->epoch == newest->epoch;
 }
 
-static void rank_all(struct protocol *p)
+/* Rule 3: ranks all known nodes and stores the result in the election state. */
+static void rank_members(struct protocol *p)
 {
-    struct rank_input question; /* large, and asked often: no more of it is written than asked */
     const struct redis_timeline *newest = protocol_newest_timeline(p);
+    struct rank_input input; /* Not zeroed, because it is large and this runs for every event. */
 
-    question.count = p->member_count;
-    question.max_lag = p->config.max_lag;
-    question.primary_offset = 0;
-    question.missing = protocol_missing_watch(p);
-    question.waited = p->now_ms >= p->election.since_ms + PROTOCOL_WAIT_MS &&
-                      p->now_ms >= p->ring.since_ms + PROTOCOL_WAIT_MS;
+    input.count = p->member_count;
+    input.max_lag = p->config.max_lag;
+    input.primary_offset = 0;
+    input.missing = protocol_missing_watch(p);
+    input.grace_expired = has_elapsed(p, p->election.since_ms, PROTOCOL_WAIT_MS) &&
+                          has_elapsed(p, p->ring.since_ms, PROTOCOL_WAIT_MS);
     for_each_member (p, m) {
-        make_candidate(p, m, &question.candidate[m - p->member]);
-        if (m->id == newest->primary && m->has_state && m->last.epoch == newest->epoch)
-            question.primary_offset = m->last.offset;
+        bool reported_newest = m->has_state && m->last.epoch == newest->epoch;
+
+        make_candidate(p, m, &input.candidate[m - p->member]);
+        if (m->id == newest->primary && reported_newest)
+            input.primary_offset = m->last.offset;
     }
-    rank_candidates(&question, &p->election.rank);
+    rank_candidates(&input, &p->election.rank);
 }
 
-void protocol_settle_election(struct protocol *p)
+/* Returns true if a force-promote request for the local server no longer applies. */
+static bool force_is_obsolete(const struct protocol *p)
 {
-    bool before = p->election.in_progress;
+    /* The data that the operator chose is gone with the process. */
+    if (p->event.new_process)
+        return true;
+    /* A node that cannot persist an epoch accepts no writes, and would block all the others. */
+    if (p->file.failed_ms)
+        return true;
+    /* The request was fulfilled, or another server has become the primary. */
+    return p->event.in_service && !p->early.promoted;
+}
 
-    /* The operator has what he wanted, or another leads, or the data that he chose are gone. Who
-     * cannot note a promotion takes no writes, and his word would keep all others from it. */
-    if ((p->event.rests && !p->early.promoted) || p->event.process || p->file.failed_ms)
+/* Rule 1: returns true if the ring is quorate and certainly has no working primary. */
+static bool needs_election(const struct protocol *p)
+{
+    if (!protocol_quorate(p) || protocol_writable_primary(p))
+        return false;
+    return !protocol_primary_unknown(p);
+}
+
+/* Rules 2 and 3: starts or ends the election, and updates the ranking while it lasts. */
+void protocol_reconcile_election(struct protocol *p)
+{
+    bool was_in_progress = p->election.in_progress;
+
+    if (force_is_obsolete(p))
         p->election.forced_ms = 0;
-    p->election.in_progress =
-        protocol_quorate(p) && !protocol_writable_primary(p) && !protocol_primary_unknown(p);
+    p->election.in_progress = needs_election(p);
     if (!p->election.in_progress) {
         memset(&p->election.rank, 0, sizeof(p->election.rank));
         return;
     }
-    if (!protocol_is_primary(p) ||
-        p->own.epoch < protocol_newest_timeline(p)->epoch) /* else it is not told yet */
-        protocol_end_epoch(p, protocol_newest_timeline(p)->epoch);
-    if (!before)
+
+    /* The primary of the newest epoch must not end it merely because it has not reported yet. */
+    if (!protocol_is_primary(p) || p->own.epoch < newest_epoch(p))
+        protocol_end_epoch(p, newest_epoch(p));
+    if (!was_in_progress)
         p->election.since_ms = p->now_ms;
-    rank_all(p);
+    rank_members(p);
     if (p->election.rank.verdict == RANK_WAIT) {
-        protocol_wake(p, p->election.since_ms + PROTOCOL_WAIT_MS);
-        protocol_wake(p, p->ring.since_ms + PROTOCOL_WAIT_MS);
+        protocol_wake_at(p, p->election.since_ms + PROTOCOL_WAIT_MS);
+        protocol_wake_at(p, p->ring.since_ms + PROTOCOL_WAIT_MS);
     }
 }
 
+/* Returns the local server's RANK_SCORE_* value, or RANK_SCORE_NEVER if there is no winner. */
 int protocol_own_rank(const struct protocol *p)
 {
     if (!p->election.in_progress || p->election.rank.verdict != RANK_DECIDED)
@@ -97,7 +139,8 @@ int protocol_own_rank(const struct protocol *p)
     return p->election.rank.score[p->self];
 }
 
-void protocol_force(struct protocol *p, bool ours)
+/* Records or clears the operator's force-promote request for the local server. */
+void protocol_set_forced(struct protocol *p, bool forced)
 {
-    p->election.forced_ms = ours ? p->now_ms : 0;
+    p->election.forced_ms = forced ? p->now_ms : 0;
 }

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Epochs: which promotion's data a server holds, who else held them. All of it is in a file
- * (file.c). The epoch of data follows from their replication id alone, never from what a
- * watch remembers: so a server that was restarted with less, or nothing, says so.
+ * Tracks which epoch the data of each node belongs to (rule 3). file.c persists this record.
+ *
+ * The epoch of a dataset is derived from its replication ID and never from what the daemon
+ * remembers. A server that was restarted with less data, or with none, is therefore ranked by what
+ * it really has.
  */
 #include "protocol/core/core.h"
 
 #include <string.h>
 
+/* Returns the newest timeline in `record`, or one with epoch 0 if there is none. */
 const struct redis_timeline *protocol_newest_in(const struct protocol_record *record)
 {
     static const struct redis_timeline none;
+
     return record->timeline_count ? &record->timelines[record->timeline_count - 1] : &none;
 }
 
@@ -20,8 +24,9 @@ const struct redis_timeline *protocol_newest_timeline(const struct protocol *p)
 }
 
 /*
- * A replica that resyncs partially takes the new replication id at once and the data a little
- * later: below the beginning of the timeline it still holds the one before.
+ * Rule 3: returns the epoch of a replication position, or 0 if it belongs to none. In a partial
+ * resynchronization a replica adopts the new replication ID before it has the data, so an offset
+ * below the start of a timeline still belongs to the previous one.
  */
 static uint64_t epoch_of(const struct protocol *p, const struct redis_replid *replid,
                          uint64_t offset)
@@ -35,223 +40,288 @@ static uint64_t epoch_of(const struct protocol *p, const struct redis_replid *re
     return i > 0 ? p->record.timelines[i - 1].epoch : 0;
 }
 
+/* Returns the epoch of the position in the local server's INFO, or 0 if it belongs to none. */
 uint64_t protocol_server_epoch(const struct protocol *p)
 {
     return epoch_of(p, &p->server.snapshot.replid, p->server.snapshot.offset);
 }
 
-/* It was noted before the server was stopped, and all of it has reached the disk since. */
-static bool store_is_exact(const struct protocol *p)
+/* Returns true if the stored position was recorded at a stop that then saved all data. */
+static bool stored_position_is_exact(const struct protocol *p)
 {
-    return p->record.stored.exact &&
-           (!p->server.answered || p->server.snapshot.files == PROTOCOL_FILES_CLEAN);
+    if (!p->record.stored.exact)
+        return false;
+    return !p->server.answered || p->server.snapshot.files == PROTOCOL_FILES_CLEAN;
 }
 
-/* Somebody else started our server as a primary. It is of no epoch, and must not get one from the
- * store: with one it would take writes. */
-static bool is_stray(const struct protocol *p)
+/*
+ * Returns true if the local server is a primary that we are not promoting. If it has no epoch, it
+ * was promoted manually and must not inherit the stored one, which would let it accept writes.
+ */
+static bool is_established_primary(const struct protocol *p)
 {
     return protocol_is_primary(p) && !protocol_is_promoting(p);
 }
 
 /*
- * Before it has loaded, and with AOF even then, a server knows no position; what was stored stands
- * in for it.
+ * Rule 3: returns true if the stored position stands in for the server's own. A server has no
+ * position while it loads, and none at all after loading an append-only file.
  */
-static bool speaks_from_store(const struct protocol *p)
+static bool uses_stored_position(const struct protocol *p)
 {
-    if (is_stray(p))
+    const struct info_snapshot *snapshot = &p->server.snapshot;
+    bool not_loaded_yet = p->server.answered ? snapshot->loading : !p->server.stopping;
+
+    if (is_established_primary(p))
         return false;
-    if (p->server.answered ? p->server.snapshot.loading : !p->server.stopping)
-        return store_is_exact(p); /* stopped cleanly, loads: it will have what it had */
-    return p->server.snapshot.from_aof && !p->server.snapshot.empty && !p->server.live;
+    /* After a clean stop, the server will load exactly what it had. */
+    if (not_loaded_yet)
+        return stored_position_is_exact(p);
+    if (p->server.live)
+        return false;
+    return snapshot->from_aof && !snapshot->empty;
 }
 
+/* Returns true if position `a` is older than `b`, comparing the epoch and then the offset. */
 bool protocol_is_before(const struct protocol_position *a, const struct protocol_position *b)
 {
-    return a->epoch < b->epoch || (a->epoch == b->epoch && a->offset < b->offset);
+    if (a->epoch != b->epoch)
+        return a->epoch < b->epoch;
+    return a->offset < b->offset;
 }
 
 /*
- * Our server has loaded less than what was stored: another folder, an older copy, a file that was
- * cut. How many keys there are says nothing. Once it was linked, or led, its data are those of the
- * cluster. Older builds stored a position of data that were in memory only, and no id with it.
+ * Rule 3: returns true if the server has loaded less than the stored position, for example from the
+ * wrong directory, an old backup or a truncated file. The number of keys is no evidence either way.
  */
-static bool is_below_store(const struct protocol *p, const struct protocol_position *own)
+static bool loaded_less_than_stored(const struct protocol *p, const struct protocol_position *own)
 {
     static const struct redis_replid none;
     const struct protocol_position *stored = &p->record.stored;
     const struct info_snapshot *snapshot = &p->server.snapshot;
-    /* An append only file has no position: its length tells. */
-    bool tells = !snapshot->from_aof || snapshot->files == PROTOCOL_FILES_TRUNCATED;
 
-    if (!p->server.answered || snapshot->loading || is_stray(p) || p->server.live || !tells ||
-        !stored->epoch || redis_replid_equal(&stored->replid, &none))
+    /* A live server has the cluster's data, whatever it loaded. */
+    if (p->server.live || is_established_primary(p))
         return false;
-    /* The epoch of that id may have left the record since. */
+    if (!p->server.answered || snapshot->loading)
+        return false;
+    /* An append-only file has no position, so only its length can reveal a loss. */
+    if (snapshot->from_aof && snapshot->files != PROTOCOL_FILES_TRUNCATED)
+        return false;
+    /* Older builds stored a position without an ID for data that was only in memory. */
+    if (!stored->epoch || redis_replid_equal(&stored->replid, &none))
+        return false;
+    /* The timeline of this ID may have been dropped from the record, so compare offsets only. */
     if (redis_replid_equal(&own->replid, &stored->replid))
         return own->offset < stored->offset;
     return protocol_is_before(own, stored);
 }
 
 /*
- * Nothing of that epoch was written, as far as our data go: they are still those of the one before.
- * Others may have gone on from there without ever hearing of it. One that begins at 0 counts anew,
- * after a start from AOF: its offsets say nothing of the epoch before.
+ * Returns true if a disconnected replica at `offset` has received nothing of `timeline`. A timeline
+ * that begins at 0 restarted the offsets after an AOF load, so they cannot be compared with those
+ * of the previous one.
  */
-static uint64_t drop_void(const struct protocol *p, const struct protocol_position *own)
+static bool has_nothing_of(const struct protocol *p, const struct redis_timeline *timeline,
+                           uint64_t offset)
+{
+    if (p->server.snapshot.link == MEMBER_LINK_UP)
+        return false;
+    return timeline->begin && offset <= timeline->begin;
+}
+
+/*
+ * Rule 3: returns the newest epoch of which a replica has any data. If it has no write of its
+ * nominal epoch, its data is still that of the previous one, and other nodes may have continued
+ * from there without ever learning of the empty epoch.
+ */
+static uint64_t skip_empty_epochs(const struct protocol *p, const struct protocol_position *own)
 {
     const struct protocol_record *record = &p->record;
     size_t i = record->timeline_count;
 
     while (i > 0 && record->timelines[i - 1].epoch > own->epoch)
         i--;
-    while (i > 1 && p->server.snapshot.link != MEMBER_LINK_UP && record->timelines[i - 1].begin &&
-           own->offset <= record->timelines[i - 1].begin)
+    while (i > 1 && has_nothing_of(p, &record->timelines[i - 1], own->offset))
         i--;
-    return i > 0 && own->epoch ? record->timelines[i - 1].epoch : own->epoch;
+    if (i == 0 || !own->epoch)
+        return own->epoch;
+    return record->timelines[i - 1].epoch;
 }
 
 /*
- * A server that begins as a primary, or is made one, has its data under a new id, and tells the one
- * of before. So do its replicas, and it too once it is a replica again. If somebody else did that,
- * the data go on from the epoch of before, once that is over. Whether others have more is for the
- * ranks. 0: they go on from none.
+ * Rule 3: returns the epoch from which manually promoted data continues, or 0 if there is none or
+ * that epoch has not ended yet.
+ *
+ * A server that starts as a primary, or is made one, takes a new replication ID and reports the
+ * previous one as replid2. So do its replicas, and so does the server itself after a demotion.
+ * Whether other servers have more of that epoch is left to the ranking.
  */
-static uint64_t former_epoch(const struct protocol *p)
+static uint64_t replid2_epoch(const struct protocol *p)
 {
     const struct info_snapshot *snapshot = &p->server.snapshot;
-    uint64_t epoch;
+    bool promoted_by_us = protocol_is_promoting(p) && protocol_is_primary(p);
 
-    if ((protocol_is_promoting(p) && protocol_is_primary(p)) || protocol_server_epoch(p))
+    if (promoted_by_us || protocol_server_epoch(p))
         return 0;
-    epoch = epoch_of(p, &snapshot->replid2, snapshot->replid2_offset);
-    return epoch < protocol_newest_timeline(p)->epoch || epoch <= p->record.ended ? epoch : 0;
-}
 
-/* Where a new epoch begins: what our server has from there on belongs to no other one. 0: all that
- * it has, of a primary by hand whose origin nobody knows, or after a start from AOF. */
-uint64_t protocol_begin_of_data(const struct protocol *p)
-{
-    const struct info_snapshot *snapshot = &p->server.snapshot;
-
-    if (protocol_server_epoch(p) || (p->role.is == PROTOCOL_PROMOTING && !snapshot->from_aof))
-        return snapshot->offset;
-    return epoch_of(p, &snapshot->replid2, snapshot->replid2_offset) ? snapshot->replid2_offset : 0;
+    uint64_t epoch = epoch_of(p, &snapshot->replid2, snapshot->replid2_offset);
+    bool ended = epoch < newest_epoch(p) || epoch <= p->record.ended;
+    return ended ? epoch : 0;
 }
 
 /*
- * To be called whenever something changed that the position of our data follows from. Every part
- * asks for it at every event, so it is not worked out anew each time.
+ * Returns the offset at which a new epoch of the local server begins; data after it belongs to no
+ * other epoch. The result is 0 after an AOF load, and for a manually promoted server of unknown
+ * origin.
  */
-void protocol_find_own(struct protocol *p)
+uint64_t protocol_new_epoch_offset(const struct protocol *p)
+{
+    const struct info_snapshot *snapshot = &p->server.snapshot;
+
+    if (protocol_server_epoch(p))
+        return snapshot->offset;
+    if (p->role.is == PROTOCOL_PROMOTING && !snapshot->from_aof)
+        return snapshot->offset;
+    if (epoch_of(p, &snapshot->replid2, snapshot->replid2_offset))
+        return snapshot->replid2_offset;
+    return 0;
+}
+
+/* Rule 3: returns true if data that had certainly reached the disk was not loaded. */
+static bool files_are_missing(const struct protocol *p, const struct protocol_position *own)
+{
+    /* What the server had at a stop that did not complete may never have reached the disk. */
+    if (p->record.stored.exact && p->server.snapshot.files == PROTOCOL_FILES_UNCLEAN)
+        return false;
+    return loaded_less_than_stored(p, own);
+}
+
+/*
+ * Rule 3: recomputes the position of the local data. The result is cached because every module
+ * reads it for every event, so this must be called whenever the INFO snapshot or the record
+ * changes.
+ */
+void protocol_update_position(struct protocol *p)
 {
     struct protocol_position *own = &p->own;
-    uint64_t former = former_epoch(p);
+    uint64_t origin = replid2_epoch(p);
 
     own->replid = p->server.snapshot.replid;
-    own->epoch = former ? former : protocol_server_epoch(p);
-    own->offset = former ? p->server.snapshot.replid2_offset : p->server.snapshot.offset;
+    own->epoch = origin ? origin : protocol_server_epoch(p);
+    own->offset = origin ? p->server.snapshot.replid2_offset : p->server.snapshot.offset;
     own->exact = true;
-    /* What it had when it was stopped may never have reached the disk. */
-    own->files_missing =
-        is_below_store(p, own) &&
-        (!p->record.stored.exact || p->server.snapshot.files != PROTOCOL_FILES_UNCLEAN);
-    if (own->files_missing || (!own->epoch && speaks_from_store(p))) {
+    own->files_missing = files_are_missing(p, own);
+
+    bool needs_stored = !own->epoch && uses_stored_position(p);
+    if (own->files_missing || needs_stored) {
         own->epoch = p->record.stored.epoch;
         own->offset = p->record.stored.offset;
-        own->exact = own->files_missing || store_is_exact(p);
+        own->exact = own->files_missing || stored_position_is_exact(p);
     }
     if (!protocol_is_primary(p))
-        own->epoch = drop_void(p, own);
+        own->epoch = skip_empty_epochs(p, own);
 }
 
 void protocol_mark_record_dirty(struct protocol *p)
 {
     p->record.generation++;
-    protocol_find_own(p);
+    protocol_update_position(p);
 }
 
-/* One that goes on from the one before it, if there is one: its data then count as that one's. Else
- * the oldest. Returns where it was. */
-static size_t drop_timeline(struct protocol_record *record)
+/*
+ * Removes one timeline from a full record and returns its index. A timeline with the same
+ * replication ID as its predecessor is preferred, because its data then counts as the
+ * predecessor's. Otherwise the oldest is removed.
+ */
+static size_t evict_timeline(struct protocol_record *record)
 {
-    size_t at = 1, last = --record->timeline_count;
+    struct redis_timeline *timelines = record->timelines;
+    size_t last = --record->timeline_count;
+    size_t at = 1;
 
-    while (at < last &&
-           !redis_replid_equal(&record->timelines[at].replid, &record->timelines[at - 1].replid))
+    while (at < last && !redis_replid_equal(&timelines[at].replid, &timelines[at - 1].replid))
         at++;
     if (at == last)
         at = 0;
-    memmove(&record->timelines[at], &record->timelines[at + 1],
-            sizeof(record->timelines[0]) * (last - at));
+    memmove(&timelines[at], &timelines[at + 1], sizeof(timelines[0]) * (last - at));
     return at;
 }
 
+/* Inserts a timeline in epoch order, unless it is known already or too old for a full record. */
 void protocol_timeline_add(struct protocol *p, const struct redis_timeline *timeline)
 {
     struct protocol_record *record = &p->record;
     struct redis_timeline *timelines = record->timelines;
     size_t at = record->timeline_count;
 
+    if (!timeline->epoch)
+        return;
     while (at > 0 && timelines[at - 1].epoch > timeline->epoch)
         at--;
-    if (!timeline->epoch || (at > 0 && timelines[at - 1].epoch == timeline->epoch))
+    if (at > 0 && timelines[at - 1].epoch == timeline->epoch)
         return;
     if (record->timeline_count == PROTOCOL_TIMELINES) {
-        if (!at)
+        if (at == 0)
             return;
-        at -= drop_timeline(record) < at;
+        if (evict_timeline(record) < at)
+            at--;
     }
     memmove(&timelines[at + 1], &timelines[at],
-            sizeof(timelines[0]) * (record->timeline_count++ - at));
+            sizeof(timelines[0]) * (record->timeline_count - at));
     timelines[at] = *timeline;
+    record->timeline_count++;
     protocol_mark_record_dirty(p);
 }
 
 const struct redis_holder *protocol_find_holder(const struct protocol *p, uint32_t node)
 {
-    static const struct redis_holder nothing;
+    static const struct redis_holder none;
 
     for (size_t i = 0; i < p->record.holder_count; i++)
         if (p->record.holders[i].node == node)
             return &p->record.holders[i];
-    return &nothing;
+    return &none;
 }
 
 struct redis_holder *protocol_holder_slot(struct protocol_record *record, uint32_t node,
                                           uint64_t epoch)
 {
-    struct redis_holder *oldest = record->holders, *end = record->holders + record->holder_count;
+    struct redis_holder *slot = record->holders;
 
-    for (struct redis_holder *held = record->holders; held < end; held++) {
-        if (held->node == node)
-            return held;
-        if (held->epoch < oldest->epoch)
-            oldest = held;
+    for (size_t i = 0; i < record->holder_count; i++) {
+        struct redis_holder *holder = &record->holders[i];
+
+        if (holder->node == node)
+            return holder;
+        if (holder->epoch < slot->epoch)
+            slot = holder;
     }
     if (record->holder_count < REDIS_MEMBERS_MAX)
-        oldest = &record->holders[record->holder_count++];
-    else if (oldest->epoch >= epoch)
+        slot = &record->holders[record->holder_count++];
+    else if (slot->epoch >= epoch)
         return NULL;
-    *oldest = (struct redis_holder){.node = node};
-    return oldest;
+    *slot = (struct redis_holder){.node = node};
+    return slot;
 }
 
+/* Records the epoch of the data on `node`, and whether the operator has written it off. */
 void protocol_set_holder(struct protocol *p, uint32_t node, uint64_t epoch, bool written_off)
 {
-    struct redis_holder *held = protocol_holder_slot(&p->record, node, epoch);
+    struct redis_holder *holder = protocol_holder_slot(&p->record, node, epoch);
 
-    if (held && (held->epoch != epoch || held->written_off != written_off)) {
-        held->epoch = epoch;
-        held->written_off = written_off;
-        protocol_mark_record_dirty(p);
-    }
+    if (!holder)
+        return;
+    if (holder->epoch == epoch && holder->written_off == written_off)
+        return;
+    holder->epoch = epoch;
+    holder->written_off = written_off;
+    protocol_mark_record_dirty(p);
 }
 
 /*
- * Whoever says so follows its primary no more, nor counts what it confirms. A primary that stays
- * all the same begins a new epoch, in place.
+ * Rule 2: ends `epoch` and all earlier ones permanently. This node will not replicate from their
+ * primary again. A server that remains the primary must begin a new epoch.
  */
 void protocol_end_epoch(struct protocol *p, uint64_t epoch)
 {

@@ -1,95 +1,129 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The epoch file: what it says at the start, when it is written, and the position of a server that
- * keeps none itself.
+ * Decides when the epoch file is written, and tracks the position that the server's data files are
+ * known to have reached (rule 3).
  */
 #include "protocol/core/core.h"
 
-#define KEEP_MS 2000 /* between two stores of a position that the server does not keep */
+#define AOF_CHECKPOINT_MS 2000 /* Interval between stored positions when AOF is enabled */
 
-void protocol_file_loaded(struct protocol *p, const struct protocol_record *record)
+/* Adopts the epoch file that was read at startup. */
+void protocol_on_file_loaded(struct protocol *p, const struct protocol_record *record)
 {
     p->record = *record;
     p->file.loaded = true;
     p->file.on_disk = *record;
 }
 
-void protocol_file_written(struct protocol *p, bool well)
+/* Records the result of writing the epoch file. */
+void protocol_on_file_written(struct protocol *p, bool success)
 {
-    p->file.asked = false;
-    p->file.failed_ms = well ? 0 : p->now_ms;
-    if (well)
+    p->file.write_pending = false;
+    p->file.failed_ms = success ? 0 : p->now_ms;
+    if (success)
         p->file.on_disk = p->file.writing;
 }
 
-static void store(struct protocol *p, struct protocol_position position, bool exact)
+/* Sets the position that the data files are known to have reached. */
+static void set_stored(struct protocol *p, struct protocol_position position, bool exact)
 {
     p->record.stored = position;
     p->record.stored.exact = exact;
     protocol_mark_record_dirty(p);
 }
 
+/* Records that nothing is known about the data files. */
+static void clear_stored(struct protocol *p)
+{
+    set_stored(p, (struct protocol_position){0}, false);
+}
+
+/* Rule 3: stores the final position of a server that is about to be stopped. */
 void protocol_store_position(struct protocol *p)
 {
     const struct protocol_position *stored = &p->record.stored;
     bool exact = p->own.exact;
 
-    /* What its disk once held is still missed; or it was loading, and has written nothing. */
-    if (p->own.files_missing || p->server.snapshot.loading || !p->server.snapshot.is_persistent)
+    if (!p->server.snapshot.is_persistent)
         return;
-    if (stored->epoch != p->own.epoch || stored->exact != exact ||
-        (exact && stored->offset != p->own.offset))
-        store(p, p->own, exact);
+    /* The old position remains valid if files are still missing or the server is still loading. */
+    if (p->own.files_missing || p->server.snapshot.loading)
+        return;
+
+    bool state_changed = stored->epoch != p->own.epoch || stored->exact != exact;
+    bool offset_changed = exact && stored->offset != p->own.offset;
+    if (state_changed || offset_changed)
+        set_stored(p, p->own, exact);
 }
 
 /*
- * What our server held a while ago is on its disk by now: after the end of the next save, or with
- * AOF, which is synced each second, after two of them. After a crash the disk has no less.
+ * Rule 3: advances the stored position to one that has certainly reached the disk, so that the
+ * files have at least that much after a crash. With RDB, that is a position from before the last
+ * completed save. With AOF, which is synced every second, it is the position of two seconds ago.
  */
-static void keep_position(struct protocol *p)
+static void checkpoint_position(struct protocol *p)
 {
     const struct protocol_position *stored = &p->record.stored;
     const struct info_snapshot *snapshot = &p->server.snapshot;
-    const struct protocol_position *text_own = &p->file.next_stored;
-    bool saved = p->file.saved_s && snapshot->saved_s != p->file.saved_s;
+    bool save_completed = p->file.saved_s && snapshot->saved_s != p->file.saved_s;
 
-    if (stored->exact) /* it goes on from there */
-        store(p, *stored, false);
-    if (!snapshot->is_persistent && stored->epoch)
-        store(p, (struct protocol_position){0}, false);
-    if (!snapshot->is_persistent)
+    /* The server is running again, so the position of its last stop is only a lower bound. */
+    if (stored->exact)
+        set_stored(p, *stored, false);
+    if (!snapshot->is_persistent) {
+        if (stored->epoch)
+            clear_stored(p);
         return;
+    }
     p->file.saved_s = snapshot->saved_s;
-    if (snapshot->aof ? p->now_ms < p->file.kept_ms + KEEP_MS : snapshot->saving && !saved)
+    if (snapshot->aof) {
+        if (!has_elapsed(p, p->file.checkpoint_ms, AOF_CHECKPOINT_MS))
+            return;
+    } else if (snapshot->saving && !save_completed) {
         return;
-    if ((snapshot->aof || saved) && protocol_is_before(stored, text_own))
-        store(p, *text_own, false);
-    p->file.kept_ms = p->now_ms;
+    }
+
+    bool durable = snapshot->aof || save_completed;
+    if (durable && protocol_is_before(stored, &p->file.next_stored))
+        set_stored(p, p->file.next_stored, false);
+    p->file.checkpoint_ms = p->now_ms;
     p->file.next_stored = p->own;
+    /* A save that is already running need not contain the present position. */
     if (snapshot->saving)
-        p->file.next_stored.epoch = 0; /* nothing of what it holds now is surely there */
+        p->file.next_stored.epoch = 0;
 }
 
-void protocol_settle_file(struct protocol *p)
+/* Keeps the stored position consistent with the running server. */
+static void update_stored_position(struct protocol *p)
 {
-    bool live = p->server.answered && p->server.live;
+    if (p->event.new_data_file) {
+        p->file.next_stored.epoch = 0;
+        p->file.saved_s = 0;
+    }
+    /* The agent saw this data reach the disk, so it stays missing even after an unclean stop. */
+    if (p->own.files_missing && p->record.stored.exact)
+        set_stored(p, p->record.stored, false);
+    if (!p->server.answered || !p->server.live)
+        return;
+    /* The cluster has continued with older data than the files had. */
+    if (protocol_is_before(&p->own, &p->record.stored))
+        clear_stored(p);
+    if (!p->server.stopping && p->own.epoch)
+        checkpoint_position(p);
+}
 
-    if (p->event.file) /* another process, or another file, keeps the data */
-        p->file.next_stored.epoch = p->file.saved_s = 0;
-    if (p->own.files_missing &&
-        p->record.stored.exact) /* it was on the disk, as the agent has seen */
-        store(p, p->record.stored, false);
-    if (live && protocol_is_before(&p->own, &p->record.stored)) /* the cluster went on with that */
-        store(p, (struct protocol_position){0}, false);
-    if (live && !p->server.stopping && p->own.epoch)
-        keep_position(p);
-    if (p->record.generation == p->file.on_disk.generation)
+/*
+ * Writes the epoch file if the record has changed. Only one write is in progress at a time, however
+ * slow the disk is; the next one includes all changes made meanwhile.
+ */
+void protocol_reconcile_file(struct protocol *p)
+{
+    update_stored_position(p);
+    if (p->record.generation == p->file.on_disk.generation || p->file.write_pending)
         return;
-    if (p->file.failed_ms && p->now_ms < p->file.failed_ms + PROTOCOL_RETRY_MS)
+    if (p->file.failed_ms && !has_elapsed(p, p->file.failed_ms, PROTOCOL_RETRY_MS))
         return;
-    if (p->file.asked)
-        return; /* one write at a time, however slow; the next has all that came meanwhile */
     p->file.writing = p->record;
-    p->file.asked = true;
-    protocol_add(p, PROTOCOL_EFFECT_WRITE_FILE);
+    p->file.write_pending = true;
+    protocol_add_effect(p, PROTOCOL_EFFECT_WRITE_FILE);
 }

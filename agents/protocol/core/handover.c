@@ -1,163 +1,214 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Planned changes: pause, hand the last write over, detach. Nothing is lost, and a demotion never
- * fails for want of catching up: the server then keeps its place in the ranks, with the newest
- * data, and the role comes back to it. An operator's switchover, and how long clients wait in the
- * former primary, are here too.
+ * Planned changes (rule 6): the primary pauses writes, waits for a replica to catch up, and
+ * detaches. No write is lost. A demotion does not fail if no replica catches up: the server then
+ * has the newest data, wins the election and is promoted again.
+ *
+ * This file also tracks the operator's switchover request and decides how long clients stay blocked
+ * on the previous primary.
  */
 #include "protocol/core/core.h"
 
 #include <errno.h>
 
-#define GRACE_MS    100 /* for the other replicas, once one has everything: priority may choose */
-#define HANDOVER_MS 4000
-#define NOBODY_MS   3000 /* for a replica to link up, where none that could take over is linked */
+/* Once one replica has caught up, the others get this long, so that priority can decide. */
+#define GRACE_MS 100
+/* A primary without a suitable replica waits this long for one to connect. */
+#define CONNECT_WAIT_MS 3000
 
-static bool is_under_way(const struct protocol *p)
+#define STEP_DOWN_MS      4000 /* Time limit for a handover that Pacemaker did not request */
+#define DETACH_RESERVE_MS 500  /* Time before the deadline that is reserved for detaching */
+#define OVERRUN_MS        1000 /* Time after the deadline at which the request fails */
+#define POLL_MS           20   /* Interval between checks during a handover */
+
+/* Returns true if the local server is pausing, handing over or detaching. */
+static bool handover_in_progress(const struct protocol *p)
 {
     return p->role.is >= PROTOCOL_PAUSING;
 }
 
-static void finish(struct protocol *p, int result)
+/* Ends the handover and replies to the agent's request, if one is pending. */
+static void finish_handover(struct protocol *p, int result)
 {
-    if (p->handover.awaited)
+    if (p->handover.request_pending)
         protocol_reply(p, result, false);
-    p->handover.awaited = false;
-    if (is_under_way(p))
-        protocol_rest(p);
+    p->handover.request_pending = false;
+    if (handover_in_progress(p))
+        protocol_become_idle(p);
     p->handover.to = 0;
 }
 
-/* `reached`: another has everything. */
-static void detach(struct protocol *p, bool reached)
+/* Enters the last step of a handover. `caught_up` is true if a successor has all the data. */
+static void start_detaching(struct protocol *p, bool caught_up)
 {
-    p->handover.reached = reached;
-    protocol_change(p, PROTOCOL_DETACHING);
+    p->handover.caught_up = caught_up;
+    protocol_transition(p, PROTOCOL_DETACHING);
 }
 
-void protocol_handover_ask(struct protocol *p, enum protocol_request request, uint32_t to,
-                           uint64_t deadline_ms)
+/*
+ * Rule 6: handles a demote or stop request. `to` is the preferred successor, or 0 for any. The
+ * request fails with -ESRCH if the server is down or hung.
+ */
+void protocol_start_handover(struct protocol *p, enum protocol_request request, uint32_t to,
+                             uint64_t deadline_ms)
 {
-    bool busy = is_under_way(p);
+    bool already_started = handover_in_progress(p);
 
     p->handover.request = request;
-    p->handover.awaited = true;
+    p->handover.request_pending = true;
     p->handover.began_ms = p->now_ms;
     p->handover.deadline_ms = deadline_ms;
-    if (!protocol_is_promoting(p) && (protocol_is_claiming(p) || p->claim.awaited))
-        protocol_claim_drop(p);
-    if (!p->server.answered || p->server.state == MEMBER_SERVER_HUNG)
-        finish(p, -ESRCH);
-    else if (busy)
-        return; /* asked again: the same work answers both */
-    else if (protocol_is_promoting(p)) {
-        protocol_claim_drop(p);
-        detach(p, false); /* its order comes after the one that takes the role */
+    if (protocol_wants_promotion(p) && !protocol_is_promoting(p))
+        protocol_abort_claim(p);
+    if (!protocol_server_is_available(p)) {
+        finish_handover(p, -ESRCH);
+        return;
+    }
+    /* The handover in progress serves the new request too. */
+    if (already_started)
+        return;
+
+    if (protocol_is_promoting(p)) {
+        /* The server executes the seal command after the promote command. */
+        protocol_abort_claim(p);
+        start_detaching(p, false);
     } else if (protocol_is_primary(p)) {
         p->handover.to = to;
-        protocol_rest(p); /* it may have been found a moment ago */
-        protocol_change(p, PROTOCOL_PAUSING);
+        /* The role state lags behind if the server has only just been found to be a primary. */
+        protocol_become_idle(p);
+        protocol_transition(p, PROTOCOL_PAUSING);
     } else if (request == PROTOCOL_REQUEST_STOP) {
-        detach(p, p->handover.yields); /* after its demotion */
+        /* A stop that follows a demotion keeps the result of that demotion. */
+        start_detaching(p, p->handover.yields);
     } else {
-        finish(p, 0);
+        finish_handover(p, 0);
     }
 }
 
+/*
+ * Rule 6: returns true if `m` is a connected replica of the local server that may be promoted. If
+ * the handover has a named successor, no other node qualifies.
+ */
 bool protocol_can_take_over(const struct protocol *p, const struct protocol_member *m)
 {
-    return !is_self(p, m) && m->has_reported && (!p->handover.to || p->handover.to == m->id) &&
-           m->last.server == MEMBER_SERVER_RESPONDING && m->last.role == MEMBER_ROLE_REPLICA &&
-           m->last.link == MEMBER_LINK_UP && m->last.priority && m->last.eligible &&
-           m->last.epoch == p->own.epoch;
+    if (is_self(p, m) || !m->has_reported)
+        return false;
+    if (p->handover.to && p->handover.to != m->id)
+        return false;
+    if (!responds_as(&m->last, MEMBER_ROLE_REPLICA) || m->last.link != MEMBER_LINK_UP)
+        return false;
+    if (!m->last.priority || !m->last.eligible)
+        return false;
+    return m->last.epoch == p->own.epoch;
 }
 
-/* Whether anybody could still come to hold what we have: others went on without us, or none is
- * here. */
-static bool is_hopeless(const struct protocol *p)
+/*
+ * Returns true if `m` may still become a successor. A server that is loading or in a full sync is
+ * waited for until the demotion's deadline; one that is merely disconnected only briefly.
+ */
+static bool may_catch_up(const struct protocol *p, const struct protocol_member *m)
+{
+    bool may_connect = !has_elapsed(p, p->handover.began_ms, CONNECT_WAIT_MS);
+
+    if (is_self(p, m) || !m->in_group)
+        return false;
+    if (m->has_reported && !m->last.priority)
+        return false;
+    if (m->last.server == MEMBER_SERVER_LOADING)
+        return true;
+    if (m->last.server == MEMBER_SERVER_RESPONDING)
+        return m->last.link == MEMBER_LINK_SYNCING || may_connect;
+    return m->last.server == MEMBER_SERVER_UNKNOWN && may_connect;
+}
+
+/* Rule 6: returns true if waiting is pointless, because no server can still receive our data. */
+static bool no_successor_possible(const struct protocol *p)
 {
     if (protocol_is_deposed(p) || !protocol_quorate(p))
         return true;
-    for_each_member (p, m) {
-        bool comes =
-            m->last.server == MEMBER_SERVER_LOADING ||
-            (m->last.server == MEMBER_SERVER_RESPONDING && m->last.link == MEMBER_LINK_SYNCING);
-        bool serves = comes || m->last.server == MEMBER_SERVER_RESPONDING ||
-                      m->last.server == MEMBER_SERVER_UNKNOWN;
-        if (is_self(p, m) || !m->in_group || !serves || (m->has_reported && !m->last.priority))
-            continue;
-        if (comes || p->now_ms < p->handover.began_ms + NOBODY_MS)
-            return false; /* the deadline of the demotion is the end of the wait */
-    }
-    return true;
+    return !find_member(p, m, may_catch_up(p, m));
 }
 
-static void check_pausing(struct protocol *p)
+/* Rule 6: waits for the pause to take effect, and records the offset a successor must reach. */
+static void step_pausing(struct protocol *p)
 {
-    if (!protocol_pause_stands(p))
+    if (!protocol_offset_is_frozen(p))
         return;
-    p->handover.final = p->server.snapshot.offset;
+    p->handover.final_offset = p->server.snapshot.offset;
     p->handover.ready_ms = 0;
-    protocol_change(p, PROTOCOL_HANDING_OVER);
+    protocol_transition(p, PROTOCOL_HANDING_OVER);
 }
 
-/* Rule 6. The role is given up once another has everything, or nobody can have it. */
-static void check_handing_over(struct protocol *p)
+/* Rule 6: gives up the primary role once a successor has caught up, or none can. */
+static void step_handing_over(struct protocol *p)
 {
-    size_t able = 0, ready = 0; /* to take over; of them, those who hold everything */
+    size_t successors = 0;
+    size_t caught_up = 0;
 
     for_each_member (p, m) {
-        bool can = protocol_can_take_over(p, m);
-        able += can;
-        ready += can && m->last.offset >= p->handover.final;
+        if (!protocol_can_take_over(p, m))
+            continue;
+        successors++;
+        if (m->last.offset >= p->handover.final_offset)
+            caught_up++;
     }
-    if (ready && !p->handover.ready_ms)
-        p->handover.ready_ms = p->now_ms;
-    if (ready && (ready == able || p->now_ms >= p->handover.ready_ms + GRACE_MS))
-        detach(p, true);
-    else if (!able && p->handover.to)
-        p->handover.to = 0; /* it was to take over, and cannot any more: whoever can */
-    else if (!able && is_hopeless(p))
-        detach(p, false);
+    if (caught_up) {
+        if (!p->handover.ready_ms)
+            p->handover.ready_ms = p->now_ms;
+        if (caught_up == successors || has_elapsed(p, p->handover.ready_ms, GRACE_MS))
+            start_detaching(p, true);
+        return;
+    }
+    if (successors)
+        return;
+    /* If the named successor can no longer take over, any other replica may. */
+    if (p->handover.to)
+        p->handover.to = 0;
+    else if (no_successor_possible(p))
+        start_detaching(p, false);
 }
 
-static void check_detaching(struct protocol *p)
+/* Rule 6: seals the server. Before a stop, it also waits for the position to be persisted. */
+static void step_detaching(struct protocol *p)
 {
     if (!protocol_detach(p))
         return;
-    p->handover.yields = p->handover.reached; /* else ranks bring the role back to the data */
+    p->handover.yields = p->handover.caught_up;
     if (p->handover.request == PROTOCOL_REQUEST_STOP) {
-        protocol_server_stops(p);
+        protocol_mark_stopping(p);
         protocol_store_position(p);
-        if (p->file.on_disk.generation != p->record.generation &&
-            p->now_ms < p->handover.deadline_ms)
+
+        bool persisted = p->file.on_disk.generation == p->record.generation;
+        if (!persisted && p->now_ms < p->handover.deadline_ms)
             return;
     }
-    finish(p, 0);
+    finish_handover(p, 0);
 }
 
-/* Half a second is kept for the detaching itself. */
+/* Detaches shortly before the deadline, and fails with -ETIMEDOUT if even that takes too long. */
 static void check_deadline(struct protocol *p)
 {
-    bool late = p->now_ms + 500 >= p->handover.deadline_ms;
+    bool must_detach = p->now_ms + DETACH_RESERVE_MS >= p->handover.deadline_ms;
 
-    if (late && p->role.is != PROTOCOL_DETACHING)
-        detach(p, false);
-    else if (p->now_ms >= p->handover.deadline_ms + 1000)
-        finish(p, -ETIMEDOUT);
+    if (must_detach && p->role.is != PROTOCOL_DETACHING)
+        start_detaching(p, false);
+    else if (has_elapsed(p, p->handover.deadline_ms, OVERRUN_MS))
+        finish_handover(p, -ETIMEDOUT);
 }
 
-void protocol_move(struct protocol *p, uint32_t to)
+/* Records the operator's request for a switchover to the node `to`. */
+void protocol_on_switchover(struct protocol *p, uint32_t to)
 {
     p->move.to = to;
     p->move.since_ms = p->now_ms;
 }
 
 /*
- * The operator's switchover: scores alone make Pacemaker move the role, and its demotion hands
- * everything over. Where Pacemaker does not follow them, nothing has changed, and nothing is left.
+ * Clears a switchover request that has succeeded or timed out. The request only changes the
+ * promotion scores, and Pacemaker's demotion performs the handover. If Pacemaker does not act on
+ * the scores, nothing needs to be undone.
  */
-static void settle_move(struct protocol *p)
+static void expire_switchover(struct protocol *p)
 {
     const struct protocol_member *primary = protocol_writable_primary(p);
 
@@ -165,82 +216,103 @@ static void settle_move(struct protocol *p)
         return;
     if (primary && primary->last.moving)
         p->move.since_ms = p->now_ms;
-    if ((primary && primary->id == p->move.to) || p->now_ms >= p->move.since_ms + PROTOCOL_MOVE_MS)
+
+    bool succeeded = primary && primary->id == p->move.to;
+    if (succeeded || has_elapsed(p, p->move.since_ms, PROTOCOL_MOVE_MS))
         p->move.to = 0;
     else
-        protocol_wake(p, p->move.since_ms + PROTOCOL_MOVE_MS);
+        protocol_wake_at(p, p->move.since_ms + PROTOCOL_MOVE_MS);
 }
 
-bool protocol_is_moving_away(const struct protocol *p)
+/* Returns true if the operator has requested a switchover to a replica that can take over. */
+bool protocol_switchover_target_ready(const struct protocol *p)
 {
     const struct protocol_member *m = protocol_find_member(p, p->move.to);
 
     return m && protocol_can_take_over(p, m);
 }
 
-/* A replica whose primary waits for it says at once how far it is. */
-static void look_for_mover(struct protocol *p)
+/* Polls the local replica frequently while the primary is waiting for it to catch up. */
+static void poll_for_waiting_primary(struct protocol *p)
 {
-    if (!p->primary || !p->primary->last.moving || p->server.snapshot.role != MEMBER_ROLE_REPLICA)
+    if (!p->primary || !p->primary->last.moving)
         return;
-    protocol_keep_asking(p, 20);
+    if (p->server.snapshot.role == MEMBER_ROLE_REPLICA)
+        protocol_keep_polling(p, POLL_MS);
 }
 
-void protocol_settle_handover(struct protocol *p)
+/* Rule 6: advances the handover through as many states as possible. */
+void protocol_reconcile_handover(struct protocol *p)
 {
     enum protocol_role before;
 
-    if (p->event.process || p->event.rests)
+    if (p->event.new_process || p->event.in_service)
         p->handover.yields = false;
-    settle_move(p);
-    look_for_mover(p);
-    if (!is_under_way(p))
+    expire_switchover(p);
+    poll_for_waiting_primary(p);
+    if (!handover_in_progress(p))
         return;
-    if (!p->server.answered || p->event.process) {
-        finish(p, -ESRCH);
+    if (!p->server.answered || p->event.new_process) {
+        finish_handover(p, -ESRCH);
         return;
     }
     if (p->server.snapshot.rejects_commands) {
-        finish(p, -EPERM);
+        finish_handover(p, -EPERM);
         return;
     }
+
     check_deadline(p);
     do {
         before = p->role.is;
         if (before == PROTOCOL_PAUSING)
-            check_pausing(p);
+            step_pausing(p);
         else if (before == PROTOCOL_HANDING_OVER)
-            check_handing_over(p);
+            step_handing_over(p);
         else if (before == PROTOCOL_DETACHING)
-            check_detaching(p);
+            step_detaching(p);
     } while (p->role.is > before);
-    if (is_under_way(p))
-        protocol_wake(p, p->now_ms + 20);
-}
-
-/* The role is moved away without a request of Pacemaker's. */
-void protocol_step_down(struct protocol *p, uint32_t to)
-{
-    protocol_handover_ask(p, PROTOCOL_REQUEST_DEMOTE, to, p->now_ms + HANDOVER_MS);
-    p->handover.awaited = false;
+    if (handover_in_progress(p))
+        protocol_wake_at(p, p->now_ms + POLL_MS);
 }
 
 /*
- * Clients of a former primary wait in it for the next one. Would they be refused or dropped at
- * once, they came back to it: HAProxy and Sentinel name the next one a moment after it leads.
+ * Rule 6: starts a handover that Pacemaker did not request. `to` is the successor, or 0 to leave
+ * the choice to the election.
  */
-static bool holds_clients(const struct protocol *p)
+void protocol_step_down(struct protocol *p, uint32_t to)
 {
-    return p->handover.yields && p->server.snapshot.link != MEMBER_LINK_SYNCING &&
-           p->now_ms < p->handover.began_ms + PROTOCOL_MOVE_MS;
+    protocol_start_handover(p, PROTOCOL_REQUEST_DEMOTE, to, p->now_ms + STEP_DOWN_MS);
+    p->handover.request_pending = false;
 }
 
-unsigned protocol_role_pauses(const struct protocol *p)
+/*
+ * Rule 6: returns true while a demoted primary keeps its clients blocked. HAProxy and Sentinel
+ * announce the new primary a moment after its promotion, so clients that were refused or
+ * disconnected immediately would only come back here.
+ */
+static bool keeps_clients_blocked(const struct protocol *p)
 {
-    bool planned = protocol_is_primary(p) || protocol_is_claiming(p)
-                       ? is_under_way(p) || protocol_is_interim_primary(p)
-                       : holds_clients(p);
+    if (!p->handover.yields || p->server.snapshot.link == MEMBER_LINK_SYNCING)
+        return false;
+    return !has_elapsed(p, p->handover.began_ms, PROTOCOL_MOVE_MS);
+}
 
-    return (protocol_is_claiming(p) ? PROTOCOL_PAUSE_PROMOTE : 0) |
-           (planned ? PROTOCOL_PAUSE_HANDOVER : 0);
+/* Returns true if writes must be paused for a planned change or on an interim primary. */
+static bool needs_handover_pause(const struct protocol *p)
+{
+    if (protocol_is_primary(p) || protocol_is_claiming(p))
+        return handover_in_progress(p) || protocol_is_interim_primary(p);
+    return keeps_clients_blocked(p);
+}
+
+/* Rules 4 and 6: returns the PROTOCOL_PAUSE_* reasons that follow from the role state. */
+unsigned protocol_role_pause_reasons(const struct protocol *p)
+{
+    unsigned reasons = 0;
+
+    if (protocol_is_claiming(p))
+        reasons |= PROTOCOL_PAUSE_PROMOTE;
+    if (needs_handover_pause(p))
+        reasons |= PROTOCOL_PAUSE_HANDOVER;
+    return reasons;
 }

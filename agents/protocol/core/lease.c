@@ -1,360 +1,497 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * May our server take writes? The lease, the pause while it may not, what happens to a server that
- * does not confirm its pause (SIGSTOP, SIGKILL), and the backstop that it holds itself
- * (min-replicas-to-write). The lease's length is in events.h.
+ * Decides whether the local server may accept writes (rule 5). There are four layers: the lease
+ * itself, CLIENT PAUSE while there is no lease, SIGSTOP and SIGKILL for a server that does not
+ * confirm the pause, and min-replicas-to-write in case this daemon fails.
  */
 #include "protocol/core/core.h"
 
-#define STALL_MS   150 /* tick age from which the links are asked for */
-#define LINKS_MS   100 /* between two questions for the links */
-#define CONFIRM_MS 200 /* for a pause to be confirmed; taken off the lease's end */
+#include <sys/param.h>
 
-/* ---- the lease ---- */
+#define TICK_STALL_MS 150 /* Age of the last tick at which link polling starts */
+#define LINK_POLL_MS  100 /* Interval between link polls */
+#define CONFIRM_MS    200 /* Time allowed for confirming a pause; deducted from the lease */
 
-static void extend(struct protocol *p, uint64_t until_ms)
+/*
+ * With any of these pause reasons, another primary may exist or may soon be promoted. No write may
+ * be executed until the pause is confirmed.
+ */
+#define SPLIT_BRAIN_RISK (PROTOCOL_PAUSE_NO_LEASE | PROTOCOL_PAUSE_STALE_EPOCH)
+
+/* ---- The lease ---- */
+
+/* Extends the lease to `until_ms`, unless it already lasts longer. */
+static void extend_lease(struct protocol *p, uint64_t until_ms)
 {
     if (until_ms > p->lease.until_ms)
         p->lease.until_ms = until_ms;
 }
 
 /*
- * A tick proves that the ring turned when it was sent. It counts only in the ring of the last
- * quorum callback: a cut-off node gets its queued ticks back in its ring of one, before the loss of
- * quorum is told.
+ * Rule 5: renews the lease when CPG delivers our own tick, which proves that the ring was working
+ * when the tick was sent. It counts only in a ring that is known to be quorate: a partitioned node
+ * receives its queued ticks in its single-node ring before it is notified of the loss of quorum.
  */
-void protocol_tick_back(struct protocol *p, uint64_t sent_ms)
+void protocol_on_own_tick(struct protocol *p, uint64_t sent_ms)
 {
-    bool old = p->now_ms >= sent_ms + PROTOCOL_LEASE_MS;
-
-    if (!protocol_quorate(p) || old || sent_ms > p->now_ms)
+    if (!protocol_quorate(p))
+        return;
+    if (has_elapsed(p, sent_ms, PROTOCOL_LEASE_MS) || sent_ms > p->now_ms)
         return;
     p->lease.tick_ms = p->now_ms;
-    extend(p, sent_ms + PROTOCOL_LEASE_MS);
+    extend_lease(p, sent_ms + PROTOCOL_LEASE_MS);
+}
+
+/* Returns true if the last notification reported a quorum, possibly for the previous ring. */
+static bool was_last_quorate(const struct protocol *p)
+{
+    return p->ring.connected && p->ring.quorate;
 }
 
 /*
- * Ticks stall on everybody for seconds while some other node is being declared dead. Links that
- * show a quorum of this ring (not just anybody: two nodes cut off together see each other) say that
- * nobody can form a ring without us meanwhile. They keep a lease, they never give one.
+ * Rule 5: extends the lease based on the knet link status, read at `at_ms`. Ticks stall on all
+ * nodes for seconds while another node is being declared dead. If we have links to so many members
+ * of this ring that the rest is no quorum, no ring can be quorate without us. Links to just any
+ * node are not enough, since two nodes can be partitioned together. Links can extend a lease but
+ * never grant one.
  */
-void protocol_links(struct protocol *p, const struct protocol_members *members, uint64_t at_ms)
+void protocol_on_links(struct protocol *p, const struct protocol_members *members, uint64_t at_ms)
 {
-    size_t seen = 0;
+    bool read_during_lease = at_ms < p->lease.until_ms && at_ms <= p->now_ms;
+    size_t peers = 0;
 
+    if (!was_last_quorate(p) || !read_during_lease)
+        return;
     for (size_t i = 0; i < members->count; i++) {
         const struct protocol_member *m = protocol_find_member(p, members->id[i]);
-        seen += m && m->in_ring && !is_self(p, m);
+
+        if (!m || is_self(p, m))
+            continue;
+        if (m->in_ring)
+            peers++;
     }
-    if (p->ring.on_group && p->ring.quorate && seen && protocol_meets_quorums(p, seen + 1) &&
-        at_ms < p->lease.until_ms && at_ms <= p->now_ms)
-        extend(p, at_ms + PROTOCOL_LEASE_MS);
+    if (peers && protocol_intersects_quorums(p, peers + 1))
+        extend_lease(p, at_ms + PROTOCOL_LEASE_MS);
 }
 
-/* The end of the lease is when writes *are* paused, so pausing begins earlier. */
-bool protocol_lease_holds(const struct protocol *p)
+/*
+ * Rule 5: returns true if the lease is valid. Writes must have stopped by the time it expires, so
+ * it counts as lost CONFIRM_MS earlier.
+ */
+bool protocol_has_lease(const struct protocol *p)
 {
     return p->now_ms + CONFIRM_MS < p->lease.until_ms;
 }
 
-/* A lease is for one who leads, or may come to: a replica beside a sound primary needs no ticks. */
+/* Returns true if the local server is a primary or may become one. Other replicas need no ticks. */
 static bool needs_lease(const struct protocol *p)
 {
-    return protocol_is_primary(p) || p->claim.awaited || protocol_is_claiming(p) ||
-           p->election.in_progress;
+    if (protocol_is_primary(p))
+        return true;
+    return protocol_wants_promotion(p) || p->election.in_progress;
 }
 
-static void settle_tick(struct protocol *p)
+/* Sends a tick every PROTOCOL_TICK_MS while a lease is needed. */
+static void send_ticks(struct protocol *p)
 {
-    if (!p->ring.on_group || !needs_lease(p))
+    if (!p->ring.connected || !needs_lease(p))
         return;
-    if (p->now_ms >= p->lease.tick_sent_ms + PROTOCOL_TICK_MS) {
+    if (has_elapsed(p, p->lease.tick_sent_ms, PROTOCOL_TICK_MS)) {
         p->lease.tick_sent_ms = p->now_ms;
-        protocol_add(p, PROTOCOL_EFFECT_TICK);
+        protocol_add_effect(p, PROTOCOL_EFFECT_TICK);
     }
-    protocol_wake(p, p->lease.tick_sent_ms + PROTOCOL_TICK_MS);
+    protocol_wake_at(p, p->lease.tick_sent_ms + PROTOCOL_TICK_MS);
 }
 
-/* Of the lease that does not hold any more. We may have stood still since. */
-static uint64_t find_end_ms(const struct protocol *p)
+/* Returns when a lost lease ended. That can be long ago if this daemon was stalled. */
+static uint64_t lease_end_ms(const struct protocol *p)
 {
-    return p->lease.until_ms && p->lease.until_ms < p->now_ms ? p->lease.until_ms : p->now_ms;
+    return p->lease.until_ms ? MIN(p->lease.until_ms, p->now_ms) : p->now_ms;
 }
 
-/* While the lease was lost, others may have gone on without us. In the very ring in which it was
- * lost nothing can have happened, unless that took long; in another one everybody is heard first.
+/*
+ * Rule 5: after the loss of a lease, keeps writes paused until all nodes have reported, because
+ * they may have promoted another server. This is unnecessary if the lease returns in the same ring
+ * before another ring could have formed.
  */
-static void settle_unheard(struct protocol *p, bool holds)
+static void track_lease_loss(struct protocol *p, bool has_lease)
 {
-    bool same_ring;
-
-    if (!holds && !p->lease.unheard) {
-        p->lease.unheard = true;
-        p->lease.lost_ms = needs_lease(p) ? find_end_ms(p) : 0;
+    if (!has_lease && !p->lease.awaits_reports) {
+        p->lease.awaits_reports = true;
+        p->lease.lost_ms = needs_lease(p) ? lease_end_ms(p) : 0;
     }
-    /* A corosync that was stopped wakes up in the ring of before, and gives our last ticks back,
-     * before it learns that the others have had one without us for long. */
-    if (p->lease.unheard && p->lease.lost_ms &&
-        p->now_ms >= p->lease.lost_ms + p->config.ring_change_ms) {
-        protocol_doubt_told(p, p->ring.since_ms <= p->lease.lost_ms);
+    if (!p->lease.awaits_reports)
+        return;
+
+    /*
+     * A corosync process that was stopped resumes in its old ring and delivers our last ticks
+     * before it learns that the other nodes formed a new ring long ago.
+     */
+    if (p->lease.lost_ms && has_elapsed(p, p->lease.lost_ms, p->config.ring_change_ms)) {
+        protocol_invalidate_reports(p, p->ring.since_ms <= p->lease.lost_ms);
         p->lease.lost_ms = 0;
     }
-    same_ring = p->lease.lost_ms && p->ring.since_ms <= p->lease.lost_ms;
-    if (holds && p->lease.unheard && (same_ring || protocol_everybody_heard(p)))
-        p->lease.unheard = false;
+    if (!has_lease)
+        return;
+
+    bool same_ring = p->lease.lost_ms && p->ring.since_ms <= p->lease.lost_ms;
+    if (same_ring || protocol_all_reported(p))
+        p->lease.awaits_reports = false;
 }
 
-/* A ring that is too small to be quorate is told of first, and the others count from theirs. */
+/*
+ * Rule 1: returns false as soon as this node cannot be quorate. A ring that is too small is
+ * announced before the quorum notification, and the other nodes count from their own new ring.
+ */
 static bool may_be_quorate(const struct protocol *p)
 {
-    return p->ring.on_group && p->ring.quorate &&
-           (p->ring.count >= p->ring.quorum || p->ring.quorum_number == p->ring.number);
+    if (!was_last_quorate(p))
+        return false;
+    return p->ring.count >= p->ring.quorum || p->ring.quorum_number == p->ring.number;
 }
 
-void protocol_settle_lease(struct protocol *p)
+/* Polls the link status while ticks are not being delivered. */
+static void poll_links_if_stalled(struct protocol *p)
+{
+    if (!has_elapsed(p, p->lease.tick_ms, TICK_STALL_MS)) {
+        protocol_wake_at(p, p->lease.tick_ms + TICK_STALL_MS);
+    } else if (has_elapsed(p, p->lease.links_polled_ms, LINK_POLL_MS)) {
+        p->lease.links_polled_ms = p->now_ms;
+        protocol_add_effect(p, PROTOCOL_EFFECT_POLL_LINKS);
+    }
+}
+
+/* Rule 5: revokes the lease when quorum is lost, and otherwise keeps renewing it. */
+void protocol_reconcile_lease(struct protocol *p)
 {
     if (!may_be_quorate(p))
         p->lease.until_ms = 0;
-    bool holds = protocol_lease_holds(p);
 
-    settle_unheard(p, holds);
-    settle_tick(p);
-    if (!holds || !(protocol_is_primary(p) || protocol_is_claiming(p)))
+    bool has_lease = protocol_has_lease(p);
+    track_lease_loss(p, has_lease);
+    send_ticks(p);
+    if (!has_lease)
         return;
-    protocol_wake(p, p->lease.until_ms - CONFIRM_MS);
-    if (p->now_ms < p->lease.tick_ms + STALL_MS)
-        protocol_wake(p, p->lease.tick_ms + STALL_MS);
-    else if (p->now_ms >= p->lease.links_asked_ms + LINKS_MS) {
-        p->lease.links_asked_ms = p->now_ms;
-        protocol_add(p, PROTOCOL_EFFECT_POLL_LINKS);
+    if (protocol_is_primary(p) || protocol_is_claiming(p)) {
+        protocol_wake_at(p, p->lease.until_ms - CONFIRM_MS);
+        poll_links_if_stalled(p);
     }
 }
 
-/* ---- the pause ---- */
+/* ---- Pausing writes ---- */
 
-/* Others may have gone on, or soon can: no write may come to pass before the pause is confirmed. */
-#define GRAVE (PROTOCOL_PAUSE_LEASE | PROTOCOL_PAUSE_HIGHER | PROTOCOL_PAUSE_UNHEARD)
-
-/* We lead, but not as the one that everybody knows as the leader of the newest timeline. */
-static bool is_overtaken(const struct protocol *p)
+/*
+ * Rules 2 and 5: returns true unless the local primary is known to all nodes as the primary of the
+ * newest epoch, and that epoch has not ended.
+ */
+static bool has_stale_epoch(const struct protocol *p)
 {
-    const struct protocol_member *self = self_of(p);
+    const struct protocol_member *self = local_member(p);
     uint64_t epoch = p->own.epoch;
 
-    if (protocol_is_claiming(p))
+    if (protocol_is_claiming(p) || epoch == 0)
         return true;
-    return epoch == 0 || epoch <= p->record.ended || epoch < protocol_newest_timeline(p)->epoch ||
-           !self->has_state || self->last.role != MEMBER_ROLE_PRIMARY || self->last.epoch != epoch;
+    if (epoch <= p->record.ended || epoch < newest_epoch(p))
+        return true;
+    if (!self->has_state)
+        return true;
+    return self->last.role != MEMBER_ROLE_PRIMARY || self->last.epoch != epoch;
 }
 
-/* `role`: those that follow from what our server is doing. */
-static unsigned pause_reasons(const struct protocol *p, unsigned role)
+/* Rule 5: returns `role_reasons` plus the pause reasons that follow from lease and epoch. */
+static unsigned pause_reasons(const struct protocol *p, unsigned role_reasons)
 {
-    unsigned reasons = role;
+    unsigned reasons = role_reasons;
 
-    if (!protocol_is_primary(p) && !(role & PROTOCOL_PAUSE_PROMOTE))
-        return role;
-    if (!protocol_lease_holds(p))
+    if (!protocol_is_primary(p) && !(role_reasons & PROTOCOL_PAUSE_PROMOTE))
+        return role_reasons;
+    if (!protocol_has_lease(p))
         reasons |= PROTOCOL_PAUSE_LEASE;
-    if (p->lease.unheard)
-        reasons |= PROTOCOL_PAUSE_UNHEARD;
-    if (protocol_is_primary(p) && is_overtaken(p))
-        reasons |= PROTOCOL_PAUSE_HIGHER;
+    if (p->lease.awaits_reports)
+        reasons |= PROTOCOL_PAUSE_AWAITS_REPORTS;
+    if (protocol_is_primary(p) && has_stale_epoch(p))
+        reasons |= PROTOCOL_PAUSE_STALE_EPOCH;
     return reasons;
 }
 
-/* A script refuses what else cannot fail (-BUSY), so an order is repeated until it is confirmed. */
-static void order_setting(struct protocol *p, struct protocol_setting *setting, int value,
-                          enum protocol_effect_kind kind)
+/* Sends the command `kind` to change a server setting, which is unconfirmed until the reply. */
+static void send_setting(struct protocol *p, struct protocol_setting *setting, int value,
+                         enum protocol_effect_kind kind)
 {
+    struct protocol_effect *effect = protocol_add_command(p, kind, 0);
+
+    effect->number = (uint64_t)value;
     setting->value = value;
     setting->confirmed = false;
-    setting->ordered_ms = p->now_ms;
-    struct protocol_effect *effect = protocol_order(p, kind, 0);
-    effect->number = (uint64_t)value;
-    setting->order = effect->order;
+    setting->sent_ms = p->now_ms;
+    setting->sequence = effect->order;
 }
 
-static bool is_due(struct protocol *p, const struct protocol_setting *setting, int value)
+/*
+ * Returns true if `value` must be sent to the server now. Commands are repeated until they are
+ * confirmed, because Redis rejects them with -BUSY while a script is running.
+ */
+static bool setting_is_due(struct protocol *p, const struct protocol_setting *setting, int value)
 {
-    uint64_t again_ms = setting->ordered_ms + PROTOCOL_RETRY_MS;
+    uint64_t retry_ms = setting->sent_ms + PROTOCOL_RETRY_MS;
 
     if (setting->value != value)
         return true;
-    if (!setting->confirmed)
-        protocol_wake(p, again_ms);
-    return !setting->confirmed && p->now_ms >= again_ms;
+    if (setting->confirmed)
+        return false;
+    protocol_wake_at(p, retry_ms);
+    return p->now_ms >= retry_ms;
 }
 
-void protocol_confirmed(struct protocol *p, uint64_t order)
+/* Records that the server has executed the command with this sequence number. */
+void protocol_on_confirmed(struct protocol *p, uint64_t sequence)
 {
-    if (order == p->paused.order)
+    if (sequence == p->paused.sequence)
         p->paused.confirmed = true;
-    if (order == p->replicas.order)
+    if (sequence == p->replicas.sequence)
         p->replicas.confirmed = true;
 }
 
-bool protocol_pause_stands(const struct protocol *p)
+/* Returns true if the pause is confirmed and the known offset was read after it took effect. */
+bool protocol_offset_is_frozen(const struct protocol *p)
 {
-    return protocol_is_paused(p) && p->server.snapshot.order >= p->paused.order;
+    return protocol_is_paused(p) && p->server.snapshot.order >= p->paused.sequence;
 }
 
-/* The watch before us may have paused one that runs. */
-void protocol_pause_forget(struct protocol *p, bool ended)
+/*
+ * Forgets the server's settings, because its process has exited or a new one was found. The pause
+ * state of a running process is unknown, since a previous daemon may have paused it.
+ */
+void protocol_reset_pause(struct protocol *p, bool exited)
 {
-    p->paused = (struct protocol_setting){.value = ended ? 0 : -1, .confirmed = true};
+    p->paused = (struct protocol_setting){.value = exited ? 0 : -1, .confirmed = true};
     p->replicas = (struct protocol_setting){.value = -1};
-    if (ended) /* else it answered before that signal came: SIGCONT is owed */
+    /* A running process may have replied just before our SIGSTOP, and still needs SIGCONT. */
+    if (exited)
         p->pause.stopped = false;
     p->pause.doomed = false;
     p->pause.killed_ms = 0;
 }
 
-/* While we hold the lease nobody can have gone on: their claim would have reached us. */
-static bool others_went_on(const struct protocol *p, uint64_t since_ms)
+/*
+ * Rule 5: returns true if a newer epoch exists, or if the lease has been lost for so long after
+ * `since_ms` that another ring can have formed. While the lease is valid, any competing claim would
+ * have reached us.
+ */
+static bool may_be_superseded(const struct protocol *p, uint64_t since_ms)
 {
-    return p->own.epoch < protocol_newest_timeline(p)->epoch ||
-           ((p->pause.reasons & PROTOCOL_PAUSE_LEASE) &&
-            p->now_ms >= since_ms + p->config.ring_change_ms);
+    if (p->own.epoch < newest_epoch(p))
+        return true;
+    if (!(p->pause.reasons & PROTOCOL_PAUSE_LEASE))
+        return false;
+    return has_elapsed(p, since_ms, p->config.ring_change_ms);
+}
+
+/* Returns true if the command to disconnect clients has not been sent yet, or was lost. */
+static bool client_drop_is_due(const struct protocol *p)
+{
+    if (!p->pause.drop_sequence)
+        return true;
+    if (p->server.snapshot.order >= p->pause.drop_sequence)
+        return false;
+    return has_elapsed(p, p->pause.dropped_ms, PROTOCOL_COMMAND_TIMEOUT_MS);
 }
 
 /*
- * Who waits for the confirmation of an earlier write could still get it from a replica that hung
- * meanwhile, and reads on before it hears of the next primary.
+ * Rule 5: disconnects the clients of a paused primary that may have been superseded. A client
+ * blocked in WAIT could otherwise get its acknowledgement from a replica that was hung and resumes
+ * reading before it learns of the new primary.
  */
-static void end_waits(struct protocol *p)
+static void drop_waiting_clients(struct protocol *p)
 {
-    bool over = others_went_on(p, p->pause.partitioned_ms);
-    bool late = p->server.snapshot.order < p->pause.drop_order &&
-                p->now_ms >= p->pause.dropped_ms + PROTOCOL_LOST_MS;
-
-    if (!(p->pause.reasons & GRAVE)) {
-        p->pause.drop_order = 0;
-    } else if (!over && (p->pause.reasons & PROTOCOL_PAUSE_LEASE)) {
-        protocol_wake(p, p->pause.partitioned_ms + p->config.ring_change_ms);
-    } else if (over && protocol_is_paused(p) && (!p->pause.drop_order || late)) {
+    if (!(p->pause.reasons & SPLIT_BRAIN_RISK)) {
+        p->pause.drop_sequence = 0;
+        return;
+    }
+    if (!may_be_superseded(p, p->pause.partitioned_ms)) {
+        if (p->pause.reasons & PROTOCOL_PAUSE_LEASE)
+            protocol_wake_at(p, p->pause.partitioned_ms + p->config.ring_change_ms);
+        return;
+    }
+    if (protocol_is_paused(p) && client_drop_is_due(p)) {
         p->pause.dropped_ms = p->now_ms;
-        p->pause.drop_order = protocol_order(p, PROTOCOL_EFFECT_DROP_CLIENTS, 0)->order;
+        p->pause.drop_sequence = protocol_add_command(p, PROTOCOL_EFFECT_DROP_CLIENTS, 0)->order;
     }
 }
 
+/* Marks the local server process for SIGKILL, which protocol_reconcile_pause() then sends. */
 void protocol_kill(struct protocol *p)
 {
     p->pause.doomed = true;
 }
 
-/* Its epoch is over, and no other begins before our server is paused (rule 2). */
-static bool is_waited_for(const struct protocol *p)
+/*
+ * Rule 2: returns true if the other nodes will wait for the local primary to pause before they
+ * begin a new epoch, so that no signal is needed.
+ */
+static bool peers_wait_for_pause(const struct protocol *p)
 {
-    return !(p->pause.reasons & (PROTOCOL_PAUSE_LEASE | PROTOCOL_PAUSE_UNHEARD)) &&
-           p->own.epoch >= protocol_newest_timeline(p)->epoch && !protocol_somebody_claims(p) &&
-           p->server.state == MEMBER_SERVER_RESPONDING && !p->server.refused_ms;
+    if (p->pause.reasons & PROTOCOL_PAUSE_NO_LEASE)
+        return false;
+    if (p->own.epoch < newest_epoch(p) || protocol_peer_claims(p))
+        return false;
+    return p->server.state == MEMBER_SERVER_RESPONDING && !p->server.refused_ms;
+}
+
+/* Rule 5: returns true if the local primary must not write but has not confirmed its pause. */
+static bool is_unsafe_primary(const struct protocol *p)
+{
+    if (!(p->pause.reasons & SPLIT_BRAIN_RISK) || !protocol_is_primary(p))
+        return false;
+    if (protocol_is_paused(p) || p->server.state == MEMBER_SERVER_GONE)
+        return false;
+    return !peers_wait_for_pause(p);
+}
+
+/* Sends SIGCONT to a server that this daemon stopped, or that its predecessor may have stopped. */
+static void continue_server(struct protocol *p)
+{
+    bool maybe_stopped = p->server.snapshot.run == PROTOCOL_RUN_UNKNOWN && !p->pause.continued;
+
+    if (!p->pause.stopped && !maybe_stopped)
+        return;
+    p->pause.stopped = false;
+    p->pause.continued = true;
+    protocol_add_effect(p, PROTOCOL_EFFECT_CONTINUE);
+}
+
+/* Sends SIGKILL, and repeats it until the process is gone, because a signal can fail. */
+static void kill_server(struct protocol *p)
+{
+    if (has_elapsed(p, p->pause.killed_ms, PROTOCOL_COMMAND_TIMEOUT_MS)) {
+        p->pause.killed_ms = p->now_ms;
+        protocol_add_effect(p, PROTOCOL_EFFECT_KILL);
+    }
+    protocol_wake_at(p, p->pause.killed_ms + PROTOCOL_COMMAND_TIMEOUT_MS);
 }
 
 /*
- * Rule 5. A long script or a hang keeps the server from pausing while its lease runs out: stop the
- * process. What clients have sent waits in its sockets and would be carried out on waking, so once
- * others can have a ring without us, or have gone on, it must not wake at all.
+ * Rule 5: stops a primary that a long script or a hang keeps from pausing while its lease runs out.
+ * Client requests queue up in its sockets and would be executed when it resumed, so it is killed
+ * once another primary may exist.
  */
-static void stop_server(struct protocol *p)
+static void enforce_pause(struct protocol *p)
 {
-    bool must = (p->pause.reasons & GRAVE) && protocol_is_primary(p) && !protocol_is_paused(p) &&
-                p->server.state != MEMBER_SERVER_GONE && !is_waited_for(p);
-
-    if (!must && !p->pause.doomed) {
-        /* The watch before us may have stopped it, and ended before it could let it go on. */
-        bool inherited = p->server.snapshot.run == PROTOCOL_UNSEEN && !p->pause.continued;
-        if (p->pause.stopped || inherited) {
-            p->pause.stopped = false;
-            p->pause.continued = true;
-            protocol_add(p, PROTOCOL_EFFECT_CONTINUE);
-        }
+    if (p->pause.doomed) {
+        kill_server(p);
         return;
     }
-    if (!p->pause.stopped && !p->pause.doomed) {
-        protocol_wake(p, p->pause.unconfirmed_ms + CONFIRM_MS);
-        if (p->now_ms < p->pause.unconfirmed_ms + CONFIRM_MS)
+    if (!is_unsafe_primary(p)) {
+        continue_server(p);
+        return;
+    }
+    if (!p->pause.stopped) {
+        protocol_wake_at(p, p->pause.unconfirmed_ms + CONFIRM_MS);
+        if (!has_elapsed(p, p->pause.unconfirmed_ms, CONFIRM_MS))
             return;
         p->pause.stopped = true;
-        protocol_add(p, PROTOCOL_EFFECT_STOP);
+        protocol_add_effect(p, PROTOCOL_EFFECT_STOP);
     }
-    /* After a standstill of this machine the ring has time to tell whether it is still there. */
-    uint64_t since_ms = p->pause.partitioned_ms > p->pause.unconfirmed_ms ? p->pause.partitioned_ms
-                                                                          : p->pause.unconfirmed_ms;
-    p->pause.doomed = p->pause.doomed || others_went_on(p, since_ms);
-    if (!p->pause.doomed)
-        return;
-    if (p->now_ms >= p->pause.killed_ms + PROTOCOL_LOST_MS) { /* a signal may fail */
-        p->pause.killed_ms = p->now_ms;
-        protocol_add(p, PROTOCOL_EFFECT_KILL);
+    /*
+     * If the whole machine was stalled, the later time lets corosync show whether the ring
+     * survived.
+     */
+    if (may_be_superseded(p, MAX(p->pause.partitioned_ms, p->pause.unconfirmed_ms))) {
+        protocol_kill(p);
+        kill_server(p);
     }
-    protocol_wake(p, p->pause.killed_ms + PROTOCOL_LOST_MS);
 }
 
-/* Orders the pause, or its end. */
-static void settle_paused(struct protocol *p, unsigned before)
+/*
+ * Pauses or resumes writes as required. Clients that were blocked on a demoted primary are
+ * disconnected before it resumes, so that they reconnect to the new one (rule 6).
+ */
+static void send_pause_command(struct protocol *p, unsigned previous_reasons)
 {
-    bool wanted = p->pause.reasons;
+    bool must_pause = p->pause.reasons != 0;
+    bool was_paused = p->paused.value == 1;
+    bool handed_over = (previous_reasons & PROTOCOL_PAUSE_HANDOVER) && !protocol_is_primary(p);
 
-    if (!is_due(p, &p->paused, wanted))
+    if (!setting_is_due(p, &p->paused, must_pause))
         return;
-    if (wanted && p->paused.value != 1)
-        p->pause.unconfirmed_ms = p->now_ms;
-    if (!wanted && p->paused.value == 1 && (before & PROTOCOL_PAUSE_HANDOVER) &&
-        !protocol_is_primary(p))
-        (void)protocol_order(p, PROTOCOL_EFFECT_DROP_CLIENTS, 0);
-    order_setting(p, &p->paused, wanted, wanted ? PROTOCOL_EFFECT_PAUSE : PROTOCOL_EFFECT_RESUME);
+    if (must_pause) {
+        if (!was_paused)
+            p->pause.unconfirmed_ms = p->now_ms;
+        send_setting(p, &p->paused, 1, PROTOCOL_EFFECT_PAUSE);
+        return;
+    }
+    if (was_paused && handed_over)
+        protocol_add_command(p, PROTOCOL_EFFECT_DROP_CLIENTS, 0);
+    send_setting(p, &p->paused, 0, PROTOCOL_EFFECT_RESUME);
 }
 
-void protocol_settle_pause(struct protocol *p, unsigned role)
+/*
+ * Rule 5: keeps the server paused while there is any reason for it. `role_reasons` is the result of
+ * protocol_role_pause_reasons().
+ */
+void protocol_reconcile_pause(struct protocol *p, unsigned role_reasons)
 {
-    unsigned before = p->pause.reasons, reasons = pause_reasons(p, role);
+    unsigned previous = p->pause.reasons;
+    unsigned reasons = pause_reasons(p, role_reasons);
+    unsigned added = reasons & ~previous;
 
     p->pause.reasons = reasons;
-    if ((reasons & GRAVE) && !(before & GRAVE))
-        p->pause.unconfirmed_ms = p->pause.blocked_ms = p->now_ms;
-    if (!(reasons & GRAVE))
+    if (!(reasons & SPLIT_BRAIN_RISK)) {
         p->pause.blocked_ms = 0;
-    if ((reasons & PROTOCOL_PAUSE_LEASE) && !(before & PROTOCOL_PAUSE_LEASE))
-        p->pause.partitioned_ms = find_end_ms(p);
+    } else if (!(previous & SPLIT_BRAIN_RISK)) {
+        p->pause.blocked_ms = p->now_ms;
+        p->pause.unconfirmed_ms = p->now_ms;
+    }
+    if (added & PROTOCOL_PAUSE_LEASE)
+        p->pause.partitioned_ms = lease_end_ms(p);
+
     if (p->server.answered)
-        settle_paused(p, before);
+        send_pause_command(p, previous);
     if (protocol_is_primary(p))
-        end_waits(p);
-    stop_server(p);
+        drop_waiting_clients(p);
+    enforce_pause(p);
 }
 
-/* ---- the backstop ---- */
+/* ---- min-replicas-to-write ---- */
 
 /*
- * May a primary write with no replica at all? Only while its watch stands by with a lease. So may
- * one whose replicas are merely too busy to acknowledge, as while much is written at once.
+ * Rule 5: returns true if the primary needs min-replicas-to-write 0 and may have it. It needs that
+ * if it has no replicas, or if they are too busy to acknowledge, as under heavy write load. It may
+ * have it only while this daemon has a lease.
  */
-static bool may_write_alone(const struct protocol *p)
+static bool may_write_without_replicas(const struct protocol *p)
 {
-    return !p->claim.awaited && !protocol_is_claiming(p) && !p->lease.unheard &&
-           p->own.epoch == protocol_newest_timeline(p)->epoch &&
-           (p->server.snapshot.replicas_late || !p->server.snapshot.replicas);
+    if (protocol_wants_promotion(p) || p->lease.awaits_reports)
+        return false;
+    if (p->own.epoch != newest_epoch(p))
+        return false;
+    return p->server.snapshot.replicas_late || !p->server.snapshot.replicas;
 }
 
-void protocol_order_min_replicas(struct protocol *p, int replicas)
+/* Sets min-replicas-to-write on the local server. */
+void protocol_set_min_replicas(struct protocol *p, int replicas)
 {
-    order_setting(p, &p->replicas, replicas, PROTOCOL_EFFECT_MIN_REPLICAS);
+    send_setting(p, &p->replicas, replicas, PROTOCOL_EFFECT_MIN_REPLICAS);
 }
 
 /*
- * min-replicas-to-write 1: should this watch die or freeze, a primary that was cut off or deposed
- * stops taking writes by itself as soon as no replica has acknowledged for 2 seconds.
+ * Rule 5: keeps min-replicas-to-write at 1 where possible. If this daemon dies or freezes, a
+ * partitioned or deposed primary then rejects writes by itself once no replica has acknowledged for
+ * 2 seconds.
  */
-void protocol_settle_min_replicas(struct protocol *p)
+void protocol_reconcile_min_replicas(struct protocol *p)
 {
+    /*
+     * During a promotion the server is paused, and claim.c sets the value before the first write.
+     */
     if (protocol_is_promoting(p))
-        return; /* paused; it comes before the first write (claim.c) */
+        return;
     if (!protocol_is_primary(p)) {
         p->replicas.value = -1;
         return;
     }
-    int wanted = may_write_alone(p) ? 0 : 1;
-    if (is_due(p, &p->replicas, wanted))
-        protocol_order_min_replicas(p, wanted);
+
+    int wanted = may_write_without_replicas(p) ? 0 : 1;
+    if (setting_is_due(p, &p->replicas, wanted))
+        protocol_set_min_replicas(p, wanted);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The bytes of a bus message: magic, version, kind, then every field in a fixed order, little
- * endian. Reader and writer walk the same tables.
+ * The wire format of a CPG message: magic, version and kind, followed by all fields in a fixed
+ * order, in little-endian byte order. The encoder and the decoder use the same field tables.
  */
 #include "protocol/core/message.h"
 
@@ -14,105 +14,105 @@
 static const uint8_t magic[2] = {'R', 'H'};
 
 struct field {
-    uint16_t at;           /* in struct redis_message */
-    uint8_t memory, width; /* bytes there, and on the bus */
-    uint8_t last;          /* the highest value that this build knows; 0: any */
+    uint16_t at;         /* Offset in struct redis_message */
+    uint8_t size, width; /* Size in memory and on the wire */
+    uint8_t max;         /* Highest value known to this build; 0 for no limit */
 };
 
-/* The four numbers of a field. */
-#define FIELD(name, width, last)                                                                   \
-    offsetof(struct redis_message, name), sizeof(((struct redis_message *)0)->name), width, last
-#define NUMBER(name)     FIELD(name, sizeof(((struct redis_message *)0)->name), 0)
-#define WORD(name, last) FIELD(state.name, 1, last)
-#define FLAG(name)       FIELD(state.name, 1, 1)
-/* Bytes that mean nothing. Older builds, which may sit on other nodes, want zeros there. */
+/* These macros expand to the members of a struct field. */
+#define FIELD(name, width, max)                                                                    \
+    offsetof(struct redis_message, name), sizeof(((struct redis_message *)0)->name), width, max
+#define NUMBER(name)    FIELD(name, sizeof(((struct redis_message *)0)->name), 0)
+#define ENUM(name, max) FIELD(state.name, 1, max)
+#define FLAG(name)      FIELD(state.name, 1, 1)
+/* Reserved bytes must be zero, because older builds on other nodes still read them. */
 #define UNUSED(width) 0, 0, width, 0
-/* Before the nodes held, and after them. A new field comes last. */
-static const struct field told[] = {{NUMBER(state.ring)},
-                                    {WORD(server, MEMBER_SERVER_RESPONDING)},
-                                    {WORD(role, MEMBER_ROLE_PRIMARY)},
-                                    {WORD(link, MEMBER_LINK_UP)},
-                                    {WORD(suspect_answers, MEMBER_ANSWER_NO)},
-                                    {FLAG(final)},
-                                    {FLAG(writable)},
-                                    {FLAG(current)},
-                                    {FLAG(knows_history)},
-                                    {FLAG(live)},
-                                    {FLAG(exact)},
-                                    {FLAG(empty)},
-                                    {FLAG(eligible)},
-                                    {FLAG(full)},
-                                    {FLAG(yields)},
-                                    {FLAG(forced)},
-                                    {FLAG(early)},
-                                    {FLAG(switchover_target)},
-                                    {FLAG(promote_requested)},
-                                    {UNUSED(1)},
-                                    {FLAG(moving)},
-                                    {NUMBER(state.epoch)},
-                                    {NUMBER(state.replid)},
-                                    {NUMBER(state.offset)},
-                                    {NUMBER(state.priority)},
-                                    {NUMBER(state.memory_capacity)},
-                                    {NUMBER(state.claim)},
-                                    {NUMBER(state.ended)},
-                                    {NUMBER(state.newest.epoch)},
-                                    {NUMBER(state.newest.replid)},
-                                    {NUMBER(state.newest.begin)},
-                                    {NUMBER(state.newest.primary)},
-                                    {NUMBER(state.newest.from)},
-                                    {WORD(newest.cause, REDIS_CAUSE_LAST)},
-                                    {NUMBER(state.newest.unix_s)},
-                                    {NUMBER(state.newest.downtime_ms)},
-                                    {UNUSED(57)},
-                                    {NUMBER(state.suspect)},
-                                    {NUMBER(state.move_to)},
-                                    {UNUSED(24)},
-                                    {FLAG(files_missing)},
-                                    {WORD(display.status, PROTOCOL_STATUS_SEALED)},
-                                    {NUMBER(state.display.since_s)},
-                                    {NUMBER(state.display.served_s)},
-                                    {NUMBER(state.display.until_s)},
-                                    {NUMBER(state.led_epoch)},
-                                    {NUMBER(state.last_offset.offset)},
-                                    {NUMBER(state.last_offset.shared_s)},
-                                    {NUMBER(state.last_offset.last_s)}};
-static const struct field told_later[] = {
+/* These fields precede the list of holders. */
+static const struct field state_fields[] = {{NUMBER(state.ring)},
+                                            {ENUM(server, MEMBER_SERVER_RESPONDING)},
+                                            {ENUM(role, MEMBER_ROLE_PRIMARY)},
+                                            {ENUM(link, MEMBER_LINK_UP)},
+                                            {ENUM(suspect_answers, MEMBER_ANSWER_NO)},
+                                            {FLAG(final)},
+                                            {FLAG(writable)},
+                                            {FLAG(current)},
+                                            {FLAG(knows_history)},
+                                            {FLAG(live)},
+                                            {FLAG(exact)},
+                                            {FLAG(empty)},
+                                            {FLAG(eligible)},
+                                            {FLAG(full)},
+                                            {FLAG(yields)},
+                                            {FLAG(forced)},
+                                            {FLAG(early)},
+                                            {FLAG(switchover_target)},
+                                            {FLAG(promote_requested)},
+                                            {UNUSED(1)},
+                                            {FLAG(moving)},
+                                            {NUMBER(state.epoch)},
+                                            {NUMBER(state.replid)},
+                                            {NUMBER(state.offset)},
+                                            {NUMBER(state.priority)},
+                                            {NUMBER(state.memory_capacity)},
+                                            {NUMBER(state.claim)},
+                                            {NUMBER(state.ended)},
+                                            {NUMBER(state.newest.epoch)},
+                                            {NUMBER(state.newest.replid)},
+                                            {NUMBER(state.newest.begin)},
+                                            {NUMBER(state.newest.primary)},
+                                            {NUMBER(state.newest.from)},
+                                            {ENUM(newest.cause, REDIS_CAUSE_LAST)},
+                                            {NUMBER(state.newest.unix_s)},
+                                            {NUMBER(state.newest.downtime_ms)},
+                                            {UNUSED(57)},
+                                            {NUMBER(state.suspect)},
+                                            {NUMBER(state.move_to)},
+                                            {UNUSED(24)},
+                                            {FLAG(files_missing)},
+                                            {ENUM(display.status, PROTOCOL_STATUS_SEALED)},
+                                            {NUMBER(state.display.since_s)},
+                                            {NUMBER(state.display.served_s)},
+                                            {NUMBER(state.display.until_s)},
+                                            {NUMBER(state.led_epoch)},
+                                            {NUMBER(state.last_offset.offset)},
+                                            {NUMBER(state.last_offset.shared_s)},
+                                            {NUMBER(state.last_offset.last_s)}};
+/* These fields follow the list of holders. New fields must be appended here. */
+static const struct field state_extension_fields[] = {
     {NUMBER(address.host)},         {NUMBER(address.port)},
     {NUMBER(state.keys)},           {NUMBER(state.newest.keys)},
     {NUMBER(state.newest.until_s)}, {NUMBER(state.last_offset.keys)},
     {NUMBER(state.unreachable_ms)}, {FLAG(interim)},
     {FLAG(display.killed)},         {NUMBER(state.loaded_epoch)},
     {NUMBER(state.loaded_offset)}};
-static const struct field tick[] = {{NUMBER(tick_ms)}};
-static const struct field node[] = {{NUMBER(node)}};
+static const struct field tick_fields[] = {{NUMBER(tick_ms)}};
+static const struct field node_fields[] = {{NUMBER(node)}};
 
 struct cursor {
-    uint8_t *out;      /* writing, or NULL */
-    const uint8_t *in; /* reading, or NULL */
+    uint8_t *out;      /* Buffer when encoding, otherwise NULL */
+    const uint8_t *in; /* Buffer when decoding, otherwise NULL */
     size_t size, at;
-    bool may_end; /* here: what an older build does not tell stays 0 */
+    bool optional; /* The message may end here; missing fields remain 0 */
     bool failed;
 };
 
-/* One field at `value`, written or read; of a number the lowest byte comes first. A cursor that
- * failed stays failed. */
+/* Encodes or decodes the field at `value`. Once the cursor has failed, this does nothing. */
 static void walk_field(struct cursor *cursor, const struct field *field, void *value)
 {
-    bool is_turned = __BYTE_ORDER == __BIG_ENDIAN && field->memory <= sizeof(uint64_t);
-    size_t length = field->memory < field->width ? field->memory : field->width;
+    bool swap_bytes = __BYTE_ORDER == __BIG_ENDIAN && field->size <= sizeof(uint64_t);
+    size_t length = field->size < field->width ? field->size : field->width;
 
-    if (cursor->may_end && cursor->at == cursor->size)
+    if (cursor->optional && cursor->at == cursor->size)
         return;
     cursor->failed = cursor->failed || cursor->size - cursor->at < field->width;
     if (cursor->failed)
         return;
     if (cursor->out)
         memset(cursor->out + cursor->at, 0, field->width);
-    else if (field->last && cursor->in[cursor->at] > field->last)
-        length = 0; /* it stays 0 */
+    else if (field->max && cursor->in[cursor->at] > field->max)
+        length = 0; /* An unknown value is decoded as 0. */
     for (size_t i = 0; i < length; i++) {
-        uint8_t *byte = (uint8_t *)value + (is_turned ? field->memory - 1 - i : i);
+        uint8_t *byte = (uint8_t *)value + (swap_bytes ? field->size - 1 - i : i);
         if (cursor->out)
             cursor->out[cursor->at + i] = *byte;
         else
@@ -125,27 +125,28 @@ static void walk_field(struct cursor *cursor, const struct field *field, void *v
     for (size_t i = 0; i < ARRAY_SIZE(fields); i++)                                                \
     walk_field(cursor, &fields[i], (uint8_t *)(message) + fields[i].at)
 
-static void walk_held(struct cursor *cursor, struct redis_state_message *message)
+/* Encodes or decodes the list of holders. */
+static void walk_holders(struct cursor *cursor, struct redis_state_message *message)
 {
-    static const struct field count = {.memory = 1, .width = 1}, id = {.memory = 4, .width = 4},
-                              epoch = {.memory = 8, .width = 8},
-                              flag = {.memory = 1, .width = 1, .last = 1};
-    struct redis_holder left_out = {0}; /* a newer build may tell of more */
-    uint8_t all = message->holder_count;
+    static const struct field count = {.size = 1, .width = 1}, id = {.size = 4, .width = 4},
+                              epoch = {.size = 8, .width = 8},
+                              flag = {.size = 1, .width = 1, .max = 1};
+    struct redis_holder discarded = {0}; /* A newer build may send more entries. */
+    uint8_t total = message->holder_count;
 
-    walk_field(cursor, &count, &all);
-    for (size_t i = 0; i < all; i++) {
-        struct redis_holder *held = i < REDIS_MEMBERS_MAX ? &message->holders[i] : &left_out;
+    walk_field(cursor, &count, &total);
+    for (size_t i = 0; i < total; i++) {
+        struct redis_holder *holder = i < REDIS_MEMBERS_MAX ? &message->holders[i] : &discarded;
 
-        walk_field(cursor, &id, &held->node);
-        walk_field(cursor, &epoch, &held->epoch);
-        walk_field(cursor, &flag, &held->written_off);
+        walk_field(cursor, &id, &holder->node);
+        walk_field(cursor, &epoch, &holder->epoch);
+        walk_field(cursor, &flag, &holder->written_off);
     }
-    message->holder_count = all < REDIS_MEMBERS_MAX ? all : REDIS_MEMBERS_MAX;
+    message->holder_count = total < REDIS_MEMBERS_MAX ? total : REDIS_MEMBERS_MAX;
 }
 
-/* It is put into commands and logs as it is, so anything but a number counts as not known. */
-static void judge_address(struct redis_address *address)
+/* Clears an address that is not numeric, because it is used unquoted in commands and logs. */
+static void sanitize_address(struct redis_address *address)
 {
     const char *host = address->host;
 
@@ -154,23 +155,24 @@ static void judge_address(struct redis_address *address)
         *address = (struct redis_address){.port = 0};
 }
 
+/* Encodes or decodes everything after the header. */
 static void walk_message(struct cursor *cursor, struct redis_message *message)
 {
     switch (message->kind) {
     case REDIS_MESSAGE_STATE:
-        WALK(cursor, told, message);
-        walk_held(cursor, &message->state);
-        cursor->may_end = cursor->in;
-        WALK(cursor, told_later, message);
-        judge_address(&message->address);
+        WALK(cursor, state_fields, message);
+        walk_holders(cursor, &message->state);
+        cursor->optional = cursor->in;
+        WALK(cursor, state_extension_fields, message);
+        sanitize_address(&message->address);
         break;
     case REDIS_MESSAGE_TICK:
-        WALK(cursor, tick, message);
+        WALK(cursor, tick_fields, message);
         break;
     case REDIS_MESSAGE_GIVE_UP:
     case REDIS_MESSAGE_FORCE:
     case REDIS_MESSAGE_MOVE:
-        WALK(cursor, node, message);
+        WALK(cursor, node_fields, message);
         break;
     }
 }

@@ -1,73 +1,87 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The rank of sealed servers: newest epoch, then offset, then what leads() lists. Before that: is
- * every position final, and is the newest data here at all. In doubt nobody leads, and the reason
- * says for whom everybody waits.
+ * Ranks sealed servers by epoch, then by offset, then by the criteria in ranks_higher() (rule 3).
+ * Before that, every position must be final (rule 2) and the newest data must be present. In case
+ * of doubt no server wins, and the result names the node that is being waited for.
  */
 #include "protocol/core/rank.h"
 
 #include <string.h>
 
-#define for_each_candidate(question, c)                                                            \
-    for (const struct rank_candidate *c = (question)->candidate;                                   \
-         c < (question)->candidate + (question)->count; c++)
-/* The node of the first of which `condition` is true; 0: there is none. */
-#define find_node(question, c, condition)                                                          \
+#define for_each_candidate(input, c)                                                               \
+    for (const struct rank_candidate *c = (input)->candidate;                                      \
+         c < (input)->candidate + (input)->count; c++)
+
+/* Evaluates to the node ID of the first candidate that satisfies `condition`, or to 0. */
+#define find_node(input, c, condition)                                                             \
     ({                                                                                             \
         uint32_t found_ = 0;                                                                       \
-        for_each_candidate (question, c)                                                           \
+        for_each_candidate (input, c)                                                              \
             if (!found_ && (condition))                                                            \
                 found_ = c->node;                                                                  \
         found_;                                                                                    \
     })
 
-/* In this ring, and not half-way through a resync. */
-static bool answers(const struct rank_candidate *c)
+/* Returns true if the server is in this ring, responds, and is not in a full sync. */
+static bool is_responding(const struct rank_candidate *c)
 {
-    return c->in_ring && c->has_reported && c->last->server == MEMBER_SERVER_RESPONDING &&
-           c->last->link != MEMBER_LINK_SYNCING;
+    if (!c->in_ring || !c->has_reported)
+        return false;
+    return c->last->server == MEMBER_SERVER_RESPONDING && c->last->link != MEMBER_LINK_SYNCING;
 }
 
-/* Holds data that can be counted. */
-static bool is_here(const struct rank_candidate *c)
+/* Returns true if the server responds and has actually loaded the data that it reports. */
+static bool is_present(const struct rank_candidate *c)
 {
-    return answers(c) && !c->last->files_missing;
+    return is_responding(c) && !c->last->files_missing;
 }
 
-/* Somebody whose data we cannot look at now, though its disk or process may have it. */
-static bool is_out_of_sight(const struct rank_candidate *c)
+/* Returns true if the node is known to have data that cannot be examined at the moment. */
+static bool is_absent_holder(const struct rank_candidate *c)
 {
-    return !is_here(c) && c->awaited && !c->written_off;
+    if (!c->has_recorded_data || c->written_off)
+        return false;
+    return !is_present(c);
 }
 
-static uint64_t top_epoch(const struct rank_input *question)
+/* Returns the highest epoch of which any node, present or absent, has data. */
+static uint64_t top_epoch(const struct rank_input *input)
 {
     uint64_t top = 0;
 
-    for_each_candidate (question, c) {
-        if ((answers(c) || is_out_of_sight(c)) && c->epoch > top)
+    for_each_candidate (input, c) {
+        bool counts = is_responding(c) || is_absent_holder(c);
+
+        if (counts && c->epoch > top)
             top = c->epoch;
     }
     return top;
 }
 
-static bool in_pool(const struct rank_candidate *c, uint64_t top)
+/* Rule 3: returns true if the server can be promoted and has data of the epoch `top`. */
+static bool is_contender(const struct rank_candidate *c, uint64_t top)
 {
-    return is_here(c) && c->last->eligible && c->epoch == top;
+    if (c->epoch != top)
+        return false;
+    return is_present(c) && c->last->eligible;
 }
 
-/* Does a lead over b? Never by anything but data first. A primary that is still there stays: a rule
- * of the operator's may hold the role on its node. */
-static bool leads(const struct rank_candidate *a, const struct rank_candidate *b)
+/* Rule 3: compares two servers of the same epoch. The offset always comes first. */
+static bool ranks_higher(const struct rank_candidate *a, const struct rank_candidate *b)
 {
+    bool a_is_primary = a->last->role == MEMBER_ROLE_PRIMARY;
+    bool b_is_primary = b->last->role == MEMBER_ROLE_PRIMARY;
+
     if (a->last->offset != b->last->offset)
         return a->last->offset > b->last->offset;
-    if ((a->last->role == MEMBER_ROLE_PRIMARY) != (b->last->role == MEMBER_ROLE_PRIMARY))
-        return a->last->role == MEMBER_ROLE_PRIMARY;
-    if (a->last->live != b->last->live) /* a disk may lack the last writes if its node lost power */
+    /* An existing primary stays, because a constraint may tie the role to its node. */
+    if (a_is_primary != b_is_primary)
+        return a_is_primary;
+    /* Data loaded from disk may lack the last writes if the node lost power. */
+    if (a->last->live != b->last->live)
         return a->last->live;
-    if (!a->last->priority != !b->last->priority)
-        return a->last->priority;
+    if ((a->last->priority == 0) != (b->last->priority == 0))
+        return a->last->priority != 0;
     if (a->last->yields != b->last->yields)
         return b->last->yields;
     if (a->last->switchover_target != b->last->switchover_target)
@@ -76,229 +90,321 @@ static bool leads(const struct rank_candidate *a, const struct rank_candidate *b
         return b->last->full;
     if (a->last->priority != b->last->priority)
         return a->last->priority < b->last->priority;
-    int order = strcmp(a->name, b->name);
-    return order ? order < 0 : a->node < b->node;
+
+    int by_name = strcmp(a->name, b->name);
+    return by_name ? by_name < 0 : a->node < b->node;
+}
+
+/* Rule 2: returns true if the server may still acknowledge writes and must be waited for. */
+static bool is_unsealed(const struct rank_input *input, const struct rank_candidate *c)
+{
+    if (!c->in_ring)
+        return false;
+    if (!c->has_reported) {
+        /* Even an empty server may have been synchronized since its daemon died. */
+        if (c->unwatched && !c->written_off)
+            return true;
+        return c->has_recorded_data && !input->grace_expired;
+    }
+    if (c->last->server == MEMBER_SERVER_RESPONDING)
+        return !c->final;
+    if (c->last->server == MEMBER_SERVER_HUNG)
+        return c->last->role != MEMBER_ROLE_PRIMARY && !input->grace_expired;
+    /* A server that is not yet known to be down or hung is waited for until that is known. */
+    return c->last->server == MEMBER_SERVER_UNKNOWN;
 }
 
 /*
- * Rule 2. Every server that could still acknowledge a write to the old primary must be detached
- * before any is ranked; else the one that is ranked second confirms a write that the first does not
- * have. 0, or the node to wait for.
+ * Rule 2: returns a node that must be sealed before the ranking, or 0. Otherwise the second-ranked
+ * server could acknowledge a write to the old primary that the winner does not have.
  */
-static uint32_t find_unsealed(const struct rank_input *question)
+static uint32_t find_unsealed(const struct rank_input *input)
 {
-    for_each_candidate (question, c) {
-        if (!c->in_ring)
+    return find_node(input, c, is_unsealed(input, c));
+}
+
+/*
+ * Returns a node whose data has a different origin from another node's, or 0. Before the first
+ * promotion no dataset has a better claim than another, so the operator must choose between two of
+ * them.
+ */
+static uint32_t find_unrelated_data(const struct rank_input *input)
+{
+    const struct rank_candidate *previous = NULL;
+
+    for_each_candidate (input, c) {
+        if (!is_present(c) || c->last->empty)
             continue;
-        /* An empty server whose watch died may have been copied to since. */
-        if (!c->has_reported &&
-            ((c->awaited && !question->waited) || (c->unwatched && !c->written_off)))
+        if (previous && !redis_replid_equal(&previous->last->replid, &c->last->replid))
             return c->node;
-        if (!c->has_reported)
-            continue;
-        /* Neither gone nor hung by two witnesses: what is not known yet is waited for. */
-        bool unknown = c->last->server == MEMBER_SERVER_UNKNOWN;
-        bool hung = c->last->server == MEMBER_SERVER_HUNG && c->last->role != MEMBER_ROLE_PRIMARY;
-        if (unknown || (c->last->server == MEMBER_SERVER_RESPONDING && !c->final) ||
-            (hung && !question->waited))
-            return c->node;
+        previous = c;
     }
     return 0;
 }
 
 /*
- * Without any promotion on record no server's data belongs to the cluster more than another's. Data
- * beats no data; two kinds of data need the operator. 0, or the node that disagrees.
+ * Rule 3: returns the highest-ranked contender with a known position, or NULL. Before the first
+ * promotion, an empty server counts only if all servers are empty.
  */
-static uint32_t strangers(const struct rank_input *question)
-{
-    const struct rank_candidate *first = NULL;
-
-    for_each_candidate (question, c) {
-        if (!is_here(c) || c->last->empty)
-            continue;
-        if (first && !redis_replid_equal(&first->last->replid, &c->last->replid))
-            return c->node;
-        first = c;
-    }
-    return 0;
-}
-
-static const struct rank_candidate *best_of_pool(const struct rank_input *question, uint64_t top)
+static const struct rank_candidate *best_contender(const struct rank_input *input, uint64_t top)
 {
     const struct rank_candidate *best = NULL;
-    bool data = find_node(question, c, is_here(c) && !c->last->empty);
+    bool any_data = find_node(input, c, is_present(c) && !c->last->empty);
 
-    for_each_candidate (question, c) {
-        /* Without an epoch and without keys it is an empty newcomer. */
-        bool counts = top ? c->last->exact : !c->last->empty || !data;
-        if (in_pool(c, top) && counts && (!best || leads(c, best)))
+    for_each_candidate (input, c) {
+        bool comparable = top ? c->last->exact : !c->last->empty || !any_data;
+
+        if (!is_contender(c, top) || !comparable)
+            continue;
+        if (!best || ranks_higher(c, best))
             best = c;
     }
     return best;
 }
 
-/* A holder of the newest epoch that cannot be looked at now. 0: all are here or written off. */
-static uint32_t absent_holder(const struct rank_input *question, uint64_t top)
+/* Rule 3: returns an absent node with data of the epoch `top` that is not written off, or 0. */
+static uint32_t find_absent_holder(const struct rank_input *input, uint64_t top)
 {
-    return find_node(question, c, is_out_of_sight(c) && c->epoch == top);
+    return find_node(input, c, is_absent_holder(c) && c->epoch == top);
 }
 
-static bool is_blind(const struct rank_input *question, uint64_t top)
+/* Returns true if the offset of any contender is unknown, as it is after an AOF load. */
+static bool has_unknown_offset(const struct rank_input *input, uint64_t top)
 {
-    return find_node(question, c, in_pool(c, top) && !c->last->exact);
+    return find_node(input, c, is_contender(c, top) && !c->last->exact);
 }
 
 /*
- * AOF gives no offset: among those the last primary is preferred, else nobody unasked. NULL: the
- * positions do not tell.
+ * Rule 3: returns the best server when all have loaded their data from disk, or NULL if that cannot
+ * be determined. An append-only file has no offset, so only the last primary can then win without
+ * the operator.
  */
-static const struct rank_candidate *best_of_disks(const struct rank_input *question, uint64_t top)
+static const struct rank_candidate *best_after_restart(const struct rank_input *input, uint64_t top)
 {
-    const struct rank_candidate *best = best_of_pool(question, top), *last = NULL;
+    const struct rank_candidate *best = best_contender(input, top);
+    const struct rank_candidate *last_primary = NULL;
 
-    for_each_candidate (question, c)
-        if (in_pool(c, top) && c->last_primary)
-            last = c;
-    /* Of a last primary whose position is known, everybody else's is at most that or told too. */
-    if (!is_blind(question, top) || (last && last->last->exact))
+    if (!has_unknown_offset(input, top))
         return best;
-    /* Somebody whose position is known may have more than the last primary surely had. */
-    return last && best && best->last->offset > last->last->offset ? NULL : last;
+    for_each_candidate (input, c)
+        if (is_contender(c, top) && c->last_primary)
+            last_primary = c;
+    if (!last_primary)
+        return NULL;
+    /* No unknown offset can exceed the known offset of the last primary. */
+    if (last_primary->last->exact)
+        return best;
+    /* A server with a known offset may have more than the last primary is certain to have. */
+    if (best && best->last->offset > last_primary->last->offset)
+        return NULL;
+    return last_primary;
 }
 
-/* A server that has told, or last told, a position above the winner's and is not dead. */
-static uint32_t known_ahead(const struct rank_input *question, const struct rank_candidate *best)
+/*
+ * Returns true if the data that the node last reported still exists, because its server has not
+ * crashed. A present server that is ahead but has not won rejects commands or is being stopped.
+ */
+static bool still_has_reported_data(const struct rank_candidate *c)
 {
-    for_each_candidate (question, c) {
-        if (c == best || !c->last->exact || c->written_off || c->epoch != best->epoch)
+    if (c->last->server == MEMBER_SERVER_STOPPED || is_present(c))
+        return true;
+    if (!c->in_ring)
+        return false;
+    if (!c->has_reported)
+        return c->has_recorded_data;
+    /* The server is loading what it saved, or its daemon has not connected to it yet. */
+    return c->last->server == MEMBER_SERVER_LOADING || c->last->server == MEMBER_SERVER_UNKNOWN;
+}
+
+/* Rule 3: returns a node that is known to be ahead of `best`, or 0. */
+static uint32_t find_node_ahead(const struct rank_input *input, const struct rank_candidate *best)
+{
+    for_each_candidate (input, c) {
+        if (c == best || c->written_off)
             continue;
-        bool stopped = c->last->server == MEMBER_SERVER_STOPPED;
-        bool silent = c->in_ring && !c->has_reported && c->awaited;
-        /* It loads what it stopped with, or its watch has not reached it yet. */
-        bool loads =
-            c->in_ring && c->has_reported &&
-            (c->last->server == MEMBER_SERVER_LOADING || c->last->server == MEMBER_SERVER_UNKNOWN);
-        /* Whoever is here and ahead, and still not the best, refuses orders or is being stopped. */
-        if ((stopped || silent || loads || is_here(c)) && c->last->offset > best->last->offset)
+        if (!c->last->exact || c->epoch != best->epoch)
+            continue;
+        if (c->last->offset > best->last->offset && still_has_reported_data(c))
             return c->node;
     }
     return 0;
 }
 
-/* Somebody's disk was known to hold more than the best has (NULL: nobody has such data). */
-static uint32_t missing_file(const struct rank_input *question, uint64_t top,
-                             const struct rank_candidate *best)
+/* Rule 3: returns a node whose missing files had more data than `best` (may be NULL), or 0. */
+static uint32_t find_missing_files(const struct rank_input *input, uint64_t top,
+                                   const struct rank_candidate *best)
 {
-    return find_node(question, c,
-                     answers(c) && c->last->files_missing && c->epoch == top &&
-                         (!best || c->last->offset > best->last->offset));
+    for_each_candidate (input, c) {
+        if (!is_responding(c) || !c->last->files_missing)
+            continue;
+        if (c->epoch != top)
+            continue;
+        if (!best || c->last->offset > best->last->offset)
+            return c->node;
+    }
+    return 0;
 }
 
 /*
- * Whoever was left behind does not lead before the last primary, which went on and is away: that
- * node, or 0. Where a current server is here, the best has no less than that one.
+ * Rule 3: returns the absent last primary if it may have continued long after `best` fell behind,
+ * or 0. That is ruled out if a current server is present, since `best` has at least as much.
  */
-static uint32_t went_on(const struct rank_input *question, const struct rank_candidate *best)
+static uint32_t find_advanced_primary(const struct rank_input *input,
+                                      const struct rank_candidate *best)
 {
     uint32_t primary = 0;
 
-    for_each_candidate (question, c) {
+    for_each_candidate (input, c) {
         if (c->epoch != best->epoch || c->written_off)
             continue;
-        if (is_here(c) && c->last->current)
+        if (is_present(c) && c->last->current)
             return 0;
-        if (is_out_of_sight(c) && c->last_primary)
+        if (is_absent_holder(c) && c->last_primary)
             primary = c->node;
     }
     return primary;
 }
 
-/* A server of priority 0 leads only to hand its data on, so there must be somebody who can lead. */
-static bool has_successor(const struct rank_input *question, const struct rank_candidate *best)
+/* Returns true if the server could become a writable primary once it has been synchronized. */
+static bool can_be_successor(const struct rank_candidate *c)
 {
-    return best->last->priority || find_node(question, c,
-                                             answers(c) && c->last->priority &&
-                                                 (c->last->eligible || c->last->files_missing));
+    if (!is_responding(c) || !c->last->priority)
+        return false;
+    return c->last->eligible || c->last->files_missing;
 }
 
-/* Without an epoch an offset says nothing of data of another origin. */
-static bool is_same_data(const struct rank_candidate *a, const struct rank_candidate *b)
+/*
+ * Rule 3: returns true if promoting `best` leads to a writable primary. A server with
+ * replica-priority 0 is only an interim primary and needs a successor.
+ */
+static bool leads_to_writable_primary(const struct rank_input *input,
+                                      const struct rank_candidate *best)
 {
-    return a->last->exact && b->last->exact && a->epoch == b->epoch &&
-           a->last->offset == b->last->offset &&
-           (a->epoch || (a->last->empty && b->last->empty) ||
-            redis_replid_equal(&a->last->replid, &b->last->replid));
+    return best->last->priority || find_node(input, c, can_be_successor(c));
 }
 
-static void decide(const struct rank_input *question, const struct rank_candidate *best,
-                   bool forced, struct rank_result *answer)
+/* Returns true if two servers are known to have identical data. */
+static bool has_same_data(const struct rank_candidate *a, const struct rank_candidate *b)
 {
-    answer->verdict = RANK_DECIDED;
-    answer->winner = (size_t)(best - question->candidate);
-    for_each_candidate (question, c)
-        if (!forced && in_pool(c, best->epoch) && c->last->priority && is_same_data(c, best))
-            answer->score[c - question->candidate] = RANK_SCORE_EQUAL;
-    answer->score[answer->winner] = RANK_SCORE_CHOSEN;
+    bool both_empty = a->last->empty && b->last->empty;
+
+    if (!a->last->exact || !b->last->exact)
+        return false;
+    if (a->epoch != b->epoch || a->last->offset != b->last->offset)
+        return false;
+    if (a->epoch || both_empty)
+        return true;
+    /* Without an epoch, offsets are comparable only under the same replication ID. */
+    return redis_replid_equal(&a->last->replid, &b->last->replid);
 }
 
-/* The operator's word, given to one node that is here. */
-static const struct rank_candidate *find_forced(const struct rank_input *question)
+/* Makes `winner` the result of the ranking. */
+static void set_winner(const struct rank_input *input, const struct rank_candidate *winner,
+                       struct rank_result *result)
 {
-    for_each_candidate (question, c)
-        if (answers(c) && c->last->forced)
+    result->verdict = RANK_DECIDED;
+    result->winner = (size_t)(winner - input->candidate);
+    result->score[result->winner] = RANK_SCORE_CHOSEN;
+}
+
+/* Gives RANK_SCORE_EQUAL to the promotable servers that have the same data as `best`. */
+static void score_equals(const struct rank_input *input, const struct rank_candidate *best,
+                         struct rank_result *result)
+{
+    for_each_candidate (input, c) {
+        bool promotable = is_contender(c, best->epoch) && c->last->priority;
+
+        if (promotable && has_same_data(c, best))
+            result->score[c - input->candidate] = RANK_SCORE_EQUAL;
+    }
+}
+
+/* Returns the responding server for which the operator has run force-promote, or NULL. */
+static const struct rank_candidate *find_forced(const struct rank_input *input)
+{
+    for_each_candidate (input, c)
+        if (is_responding(c) && c->last->forced)
             return c;
     return NULL;
 }
 
-/* Rule 3. Finds the best (NULL: there is none). Why that is not to lead, and whom that is about. */
-static enum rank_reason find_objection(const struct rank_input *question,
-                                       const struct rank_candidate **found, uint32_t *about)
+/* Rule 3: returns why the best available server must not be promoted, or RANK_REASON_NONE. */
+static enum rank_reason check_best(const struct rank_input *input, uint64_t top,
+                                   const struct rank_candidate *best, uint32_t *node)
 {
-    uint64_t top = top_epoch(question);
-    bool live = !top || find_node(question, c, in_pool(c, top) && c->last->live);
-    const struct rank_candidate *best =
-        live ? best_of_pool(question, top) : best_of_disks(question, top);
-
-    *found = best;
-    if (!top && (*about = strangers(question)))
-        return RANK_REASON_UNRELATED_DATA;
-    if ((*about = question->missing) || (!live && (*about = absent_holder(question, top))))
-        return RANK_REASON_HOLDER_ABSENT;
-    if ((*about = missing_file(question, top, best)))
-        return RANK_REASON_FILES_MISSING;
-    if (!best && !live && is_blind(question, top))
-        return RANK_REASON_NO_POSITION;
-    if (!best)
-        *about = absent_holder(question, top);
-    if (!best || !has_successor(question, best))
+    if (!leads_to_writable_primary(input, best))
         return RANK_REASON_NO_CANDIDATE;
-    if ((*about = known_ahead(question, best)))
+    *node = find_node_ahead(input, best);
+    if (*node)
         return RANK_REASON_AHEAD;
-    if (top && (*about = went_on(question, best)))
+    *node = top ? find_advanced_primary(input, best) : 0;
+    if (*node)
         return RANK_REASON_HOLDER_ABSENT;
-    return question->max_lag && best->last->offset + question->max_lag < question->primary_offset
-               ? RANK_REASON_LAG
-               : RANK_REASON_NONE;
+    if (input->max_lag && best->last->offset + input->max_lag < input->primary_offset)
+        return RANK_REASON_LAG;
+    return RANK_REASON_NONE;
 }
 
-void rank_candidates(const struct rank_input *question, struct rank_result *answer)
+/*
+ * Rule 3: stores the best server, or NULL, in `*found`. Returns RANK_REASON_NONE if it may be
+ * promoted. Otherwise returns the reason and stores the node concerned, or 0, in `*node`.
+ */
+static enum rank_reason select_winner(const struct rank_input *input,
+                                      const struct rank_candidate **found, uint32_t *node)
 {
-    const struct rank_candidate *best = find_forced(question);
-    uint32_t unsealed = find_unsealed(question);
+    uint64_t top = top_epoch(input);
+    bool all_restarted = top && !find_node(input, c, is_contender(c, top) && c->last->live);
+    const struct rank_candidate *best =
+        all_restarted ? best_after_restart(input, top) : best_contender(input, top);
 
-    memset(answer, 0, sizeof(*answer));
-    for (size_t i = 0; i < question->count; i++)
-        answer->score[i] = RANK_SCORE_NEVER;
-    if (best && (!unsealed || question->waited)) {
-        decide(question, best, true, answer);
-    } else if (unsealed) {
-        answer->reason = RANK_REASON_NOT_FINAL;
-        answer->about = unsealed;
-    } else {
-        answer->verdict = RANK_BLOCKED;
-        answer->reason = find_objection(question, &best, &answer->about);
-        if (answer->reason == RANK_REASON_NONE)
-            decide(question, best, false, answer);
+    *found = best;
+    *node = top ? 0 : find_unrelated_data(input);
+    if (*node)
+        return RANK_REASON_UNRELATED_DATA;
+
+    *node = input->missing;
+    if (!*node && all_restarted)
+        *node = find_absent_holder(input, top);
+    if (*node)
+        return RANK_REASON_HOLDER_ABSENT;
+
+    *node = find_missing_files(input, top, best);
+    if (*node)
+        return RANK_REASON_FILES_MISSING;
+
+    if (best)
+        return check_best(input, top, best, node);
+    if (all_restarted && has_unknown_offset(input, top))
+        return RANK_REASON_NO_POSITION;
+    *node = find_absent_holder(input, top);
+    return RANK_REASON_NO_CANDIDATE;
+}
+
+void rank_candidates(const struct rank_input *input, struct rank_result *result)
+{
+    const struct rank_candidate *forced = find_forced(input);
+    const struct rank_candidate *best;
+    uint32_t unsealed = find_unsealed(input);
+    bool may_force = !unsealed || input->grace_expired;
+
+    memset(result, 0, sizeof(*result));
+    for (size_t i = 0; i < input->count; i++)
+        result->score[i] = RANK_SCORE_NEVER;
+    if (forced && may_force) {
+        set_winner(input, forced, result);
+        return;
     }
+    if (unsealed) {
+        result->verdict = RANK_WAIT;
+        result->reason = RANK_REASON_NOT_FINAL;
+        result->about = unsealed;
+        return;
+    }
+    result->reason = select_winner(input, &best, &result->about);
+    if (result->reason != RANK_REASON_NONE) {
+        result->verdict = RANK_BLOCKED;
+        return;
+    }
+    score_equals(input, best, result);
+    set_winner(input, best, result);
 }

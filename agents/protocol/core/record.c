@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The epoch file as text, kept beside the data. Its last line tells that none is missing.
+ * The text format of the epoch file, which is stored next to the server's data. The final "end"
+ * line shows that the file is complete. The keywords are part of the format: "over" is the last
+ * ended epoch, and "held" is a holder entry.
  */
 #include "protocol/core/events.h"
 
@@ -9,9 +11,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define HEAD   "redis-ha-epochs"
-#define FORMAT 2
-#define DIGITS (2 * sizeof(struct redis_replid))
+#define MAGIC          "redis-ha-epochs"
+#define FORMAT_VERSION 2
+#define REPLID_DIGITS  (2 * sizeof(struct redis_replid))
 
 const char *const redis_cause_names[] = {
     [REDIS_CAUSE_FIRST] = "first",
@@ -28,18 +30,20 @@ const char *const redis_cause_names[] = {
     [REDIS_CAUSE_KILLED] = "killed",
 };
 
-static void put_replid(FILE *out, const struct redis_replid *replid)
+/* Prints a replication ID as 40 hexadecimal digits. */
+static void print_replid(FILE *out, const struct redis_replid *replid)
 {
     for (size_t i = 0; i < sizeof(replid->byte); i++)
         fprintf(out, "%02x", replid->byte[i]);
 }
 
-static void put_timeline(FILE *out, const struct redis_timeline *timeline)
+/* Prints a "timeline" line. */
+static void print_timeline(FILE *out, const struct redis_timeline *timeline)
 {
     fprintf(out, "timeline %" PRIu64 " %" PRIu32 " %" PRIu64 " %" PRIu32 " %s %" PRIu64 " ",
             timeline->epoch, timeline->primary, timeline->begin, timeline->from,
             redis_cause_names[timeline->cause], timeline->unix_s);
-    put_replid(out, &timeline->replid);
+    print_replid(out, &timeline->replid);
     fprintf(out, " %" PRIu32 " %" PRIu64 " %" PRIu64, timeline->downtime_ms, timeline->keys,
             timeline->until_s);
     fprintf(out, " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", timeline->last_offset.offset,
@@ -55,16 +59,16 @@ char *redis_record_format(const struct protocol_record *record)
 
     if (!out)
         abort();
-    fprintf(out, HEAD " %d\n", FORMAT);
+    fprintf(out, MAGIC " %d\n", FORMAT_VERSION);
     fprintf(out, "generation %" PRIu64 "\n", record->generation);
     fprintf(out, "over %" PRIu64 "\n", record->ended);
     fprintf(out, "served %" PRIu64 "\n", record->served_s);
     fprintf(out, "stored %" PRIu64 " %" PRIu64 " %d 0 ", record->stored.epoch,
             record->stored.offset, record->stored.exact);
-    put_replid(out, &record->stored.replid);
+    print_replid(out, &record->stored.replid);
     fputc('\n', out);
     for (size_t i = 0; i < record->timeline_count; i++)
-        put_timeline(out, &record->timelines[i]);
+        print_timeline(out, &record->timelines[i]);
     for (size_t i = 0; i < record->holder_count; i++)
         fprintf(out, "held %" PRIu32 " %" PRIu64 " %d\n", record->holders[i].node,
                 record->holders[i].epoch, record->holders[i].written_off);
@@ -74,21 +78,22 @@ char *redis_record_format(const struct protocol_record *record)
     return text;
 }
 
-/* 0 for one that only a newer build knows. */
-static enum redis_cause find_cause(const char *word)
+/* Returns the cause with this keyword, or the first one if only a newer build knows it. */
+static enum redis_cause parse_cause(const char *keyword)
 {
     size_t i = ARRAY_SIZE(redis_cause_names) - 1;
 
-    while (i && !str_eq(redis_cause_names[i], word))
+    while (i && !str_eq(redis_cause_names[i], keyword))
         i--;
     return (enum redis_cause)i;
 }
 
-static bool take_timeline(const char *line, struct protocol_record *record)
+/* Parses a "timeline" line. The fields after the replication ID are optional. */
+static bool parse_timeline(const char *line, struct protocol_record *record)
 {
     struct redis_timeline timeline = {0};
     struct redis_timeline *first = record->timelines;
-    char replid[DIGITS + 1], cause[64] = "";
+    char replid[REPLID_DIGITS + 1], cause[64] = "";
 
     if (sscanf(line,
                "timeline %" SCNu64 " %" SCNu32 " %" SCNu64 " %" SCNu32 " %63s %" SCNu64
@@ -101,46 +106,51 @@ static bool take_timeline(const char *line, struct protocol_record *record)
         return false;
     if (redis_replid_parse(replid, &timeline.replid) < 0)
         return false;
-    timeline.cause = find_cause(cause);
-    if (record->timeline_count == PROTOCOL_TIMELINES) /* a newer build keeps more of them */
+    timeline.cause = parse_cause(cause);
+    if (record->timeline_count == PROTOCOL_TIMELINES) /* A newer build may keep more timelines. */
         memmove(first, first + 1, --record->timeline_count * sizeof(*first));
     record->timelines[record->timeline_count++] = timeline;
     return true;
 }
 
-static bool take_held(const char *line, struct protocol_record *record)
+/* Parses a "held" line. Entries beyond REDIS_MEMBERS_MAX are ignored. */
+static bool parse_holder(const char *line, struct protocol_record *record)
 {
-    struct redis_holder held;
+    struct redis_holder holder;
     int written_off;
 
-    if (sscanf(line, "held %" SCNu32 " %" SCNu64 " %d", &held.node, &held.epoch, &written_off) != 3)
+    if (sscanf(line, "held %" SCNu32 " %" SCNu64 " %d", &holder.node, &holder.epoch,
+               &written_off) != 3)
         return false;
-    held.written_off = written_off;
+    holder.written_off = written_off;
     if (record->holder_count < REDIS_MEMBERS_MAX)
-        record->holders[record->holder_count++] = held;
+        record->holders[record->holder_count++] = holder;
     return true;
 }
 
-static bool take_stored(const char *line, struct protocol_record *record)
+/* Parses the "stored" line. The replication ID is optional. */
+static bool parse_stored(const char *line, struct protocol_record *record)
 {
-    char replid[DIGITS + 1];
+    char replid[REPLID_DIGITS + 1];
     int exact, count;
 
     count = sscanf(line, "stored %" SCNu64 " %" SCNu64 " %d %*u %40[0-9a-f]", &record->stored.epoch,
                    &record->stored.offset, &exact, replid);
-    record->stored.exact = count >= 3 && exact;
-    return count >= 3 && (count < 4 || redis_replid_parse(replid, &record->stored.replid) == 0);
+    if (count < 3)
+        return false;
+    record->stored.exact = exact;
+    return count < 4 || redis_replid_parse(replid, &record->stored.replid) == 0;
 }
 
-/* A line of another kind is another build's: it is skipped. */
-static bool take_line(const char *line, struct protocol_record *record)
+/* Returns false if a line is malformed. Unknown keywords come from other builds and are skipped. */
+static bool parse_line(const char *line, struct protocol_record *record)
 {
     if (str_starts(line, "timeline "))
-        return take_timeline(line, record);
+        return parse_timeline(line, record);
     if (str_starts(line, "held "))
-        return take_held(line, record);
+        return parse_holder(line, record);
     if (str_starts(line, "stored "))
-        return take_stored(line, record);
+        return parse_stored(line, record);
     if (str_starts(line, "served "))
         return sscanf(line, "served %" SCNu64, &record->served_s) == 1;
     if (str_starts(line, "over "))
@@ -153,17 +163,17 @@ static bool take_line(const char *line, struct protocol_record *record)
 int redis_record_parse(const char *text, struct protocol_record *record)
 {
     cleanup_free char *copy = xstrdup(text);
-    char *state = NULL, *word = strtok_r(copy, "\n", &state);
+    char *state = NULL, *line = strtok_r(copy, "\n", &state);
     int format;
-    bool understood = word && sscanf(word, HEAD " %d", &format) == 1;
+    bool valid = line && sscanf(line, MAGIC " %d", &format) == 1;
 
     memset(record, 0, sizeof(*record));
-    if (understood && format != FORMAT)
+    if (valid && format != FORMAT_VERSION)
         return -EPROTONOSUPPORT;
-    while (understood && (word = strtok_r(NULL, "\n", &state))) {
-        if (str_eq(word, "end"))
+    while (valid && (line = strtok_r(NULL, "\n", &state))) {
+        if (str_eq(line, "end"))
             return 0;
-        understood = take_line(word, record);
+        valid = parse_line(line, record);
     }
     memset(record, 0, sizeof(*record));
     return -EBADMSG;

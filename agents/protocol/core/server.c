@@ -1,60 +1,73 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Our own server: what its INFO says, and what is known of its process. Failed full copies are
- * counted here; role.c delays the next one.
+ * Tracks the local Redis server: its last INFO snapshot and the state of its process.
  */
 #include "protocol/core/core.h"
 
-/* For a server to end that an agent was to stop. Redis waits up to 10 s for its replicas. */
-#define ENDING_MS 15000
-#define JUST_MS   20 /* an answer this old is one of now */
+/* A server has this long to exit after a stop's deadline. Redis waits up to 10 s for replicas. */
+#define SHUTDOWN_MS 15000
+/* A snapshot of at most this age shows that the server is responsive right now. */
+#define RECENT_MS 20
 
-/* Its disk may be full. Redis would ask again each second, and the primary fork for it. */
-static void note_failed_copy(struct protocol *p, const struct info_snapshot *snapshot)
+/*
+ * Counts consecutive failed full resynchronizations, so that role.c can back off. If the replica's
+ * disk is full, Redis would otherwise retry every second and make the primary fork each time.
+ */
+static void count_failed_sync(struct protocol *p, const struct info_snapshot *snapshot)
 {
-    const struct info_snapshot *before = &p->server.snapshot;
+    const struct info_snapshot *previous = &p->server.snapshot;
+    bool aborted = previous->link == MEMBER_LINK_SYNCING && snapshot->link == MEMBER_LINK_DOWN;
 
     if (snapshot->link == MEMBER_LINK_UP)
         p->full_sync.failed = 0;
-    if (before->link != MEMBER_LINK_SYNCING || snapshot->link != MEMBER_LINK_DOWN ||
-        before->upstream != snapshot->upstream)
+    if (!aborted || previous->upstream != snapshot->upstream)
         return;
     if (p->full_sync.node != snapshot->upstream)
         p->full_sync.failed = 0;
     p->full_sync.node = snapshot->upstream;
-    p->full_sync.tried_ms = p->now_ms;
+    p->full_sync.failed_ms = p->now_ms;
     p->full_sync.failed++;
 }
 
-/* Does it lead, or follow, so that its data are those of the cluster? */
-static void note_live(struct protocol *p, const struct info_snapshot *snapshot)
+/*
+ * Returns true if the server is a primary of a known epoch, or if there is no epoch yet. A server
+ * that was started manually as a primary has only what was on its disk.
+ */
+static bool is_cluster_primary(const struct protocol *p)
 {
-    uint64_t epoch = protocol_server_epoch(p);
-    bool linked = snapshot->role == MEMBER_ROLE_REPLICA && snapshot->link == MEMBER_LINK_UP;
-    /* One that somebody else started as a primary has only what its disk had. */
-    bool leads = snapshot->role == MEMBER_ROLE_PRIMARY && p->file.loaded &&
-                 (epoch || !protocol_newest_timeline(p)->epoch);
-    /* AOF keeps no replication id, so one that belongs to a timeline came over a link. */
-    bool given = snapshot->from_aof && epoch;
-
-    if (given || linked || leads)
-        p->server.live = true;
-    p->event.rests = linked || leads;
+    if (p->server.snapshot.role != MEMBER_ROLE_PRIMARY || !p->file.loaded)
+        return false;
+    return protocol_server_epoch(p) || !newest_epoch(p);
 }
 
+/* Rule 3: marks the server as live once its data is that of the cluster. */
+static void update_live(struct protocol *p, const struct info_snapshot *snapshot)
+{
+    bool linked = snapshot->role == MEMBER_ROLE_REPLICA && snapshot->link == MEMBER_LINK_UP;
+    /* AOF stores no replication ID, so the ID of a known timeline was received from a primary. */
+    bool was_linked = snapshot->from_aof && protocol_server_epoch(p);
+
+    p->event.in_service = linked || is_cluster_primary(p);
+    if (p->event.in_service || was_linked)
+        p->server.live = true;
+}
+
+/* Records an INFO snapshot, and detects whether it comes from a new process. */
 void protocol_on_snapshot(struct protocol *p, const struct info_snapshot *snapshot)
 {
     if (!p->server.answered || p->server.snapshot.run != snapshot->run) {
-        p->event.process = true;
-        p->server.stopping = p->server.live = false;
+        p->event.new_process = true;
+        p->server.stopping = false;
+        p->server.live = false;
     } else {
-        note_failed_copy(p, snapshot);
+        count_failed_sync(p, snapshot);
     }
-    p->event.file = p->event.process || snapshot->aof != p->server.snapshot.aof;
+    p->event.new_data_file = p->event.new_process || snapshot->aof != p->server.snapshot.aof;
     p->server.answered = true;
     p->server.snapshot = *snapshot;
-    if (snapshot->order < p->orders.before) /* their answers will never come */
-        p->server.snapshot.order = p->orders.before;
+    /* Commands that were sent over a previous connection will never get a reply. */
+    if (snapshot->order < p->commands.last_before_reconnect)
+        p->server.snapshot.order = p->commands.last_before_reconnect;
     p->server.snapshot_ms = p->now_ms;
     p->server.refused_ms = 0;
     p->server.silent = false;
@@ -64,118 +77,145 @@ void protocol_on_snapshot(struct protocol *p, const struct info_snapshot *snapsh
         p->server.full_ms = p->now_ms;
     p->server.state = snapshot->loading ? MEMBER_SERVER_LOADING : MEMBER_SERVER_RESPONDING;
     if (!snapshot->loading)
-        note_live(p, snapshot);
+        update_live(p, snapshot);
 }
 
 /*
- * It lives, and does not let us in. A primary goes on as one: as far as its replicas have come, it
- * has come too. Where it has to pause, signals do it.
+ * Records that the server is alive but refuses our connection. A primary keeps its role, and its
+ * offset is assumed to be at least that of its replicas. If it has to pause, signals are used.
  */
-void protocol_refused(struct protocol *p)
+void protocol_on_refusal(struct protocol *p)
 {
     uint64_t since_ms = p->server.refused_ms ? p->server.refused_ms : p->now_ms;
-    const struct redis_timeline *newest = protocol_newest_timeline(p);
-    struct info_snapshot snapshot = p->server.snapshot;
+    struct info_snapshot estimate = p->server.snapshot;
 
     for_each_member (p, m)
-        if (m->last.epoch == newest->epoch && m->last.offset > snapshot.offset)
-            snapshot.offset = m->last.offset;
+        if (m->last.epoch == newest_epoch(p) && m->last.offset > estimate.offset)
+            estimate.offset = m->last.offset;
     if (protocol_is_primary(p))
-        protocol_on_snapshot(p, &snapshot);
+        protocol_on_snapshot(p, &estimate);
     p->server.refused_ms = since_ms;
 }
 
-bool protocol_is_shut(const struct protocol *p)
+/* Returns true if the server is a replica that has refused us for PROTOCOL_WAIT_MS or longer. */
+bool protocol_is_locked_out(const struct protocol *p)
 {
-    return p->server.refused_ms && p->now_ms >= p->server.refused_ms + PROTOCOL_WAIT_MS &&
-           !protocol_is_primary(p);
+    if (!p->server.refused_ms || protocol_is_primary(p))
+        return false;
+    return has_elapsed(p, p->server.refused_ms, PROTOCOL_WAIT_MS);
 }
 
-/* Our server may be a primary that gives this watch no answer, and would carry out on waking what
- * waits in its sockets. It counts as one until it has answered. */
-void protocol_server_loaded(struct protocol *p)
+/* Returns true if the running server process has responded before and is not hung. */
+bool protocol_server_is_available(const struct protocol *p)
+{
+    return p->server.answered && p->server.state != MEMBER_SERVER_HUNG;
+}
+
+/*
+ * Rule 5: after a restart of this daemon, assumes that a server which was the primary still is one
+ * until it responds. It may be hung, and would execute queued writes when it resumed.
+ */
+void protocol_restore_server(struct protocol *p)
 {
     const struct redis_timeline *newest = protocol_newest_timeline(p);
-    bool ended = p->server.state == MEMBER_SERVER_GONE || p->server.state == MEMBER_SERVER_STOPPED;
+    const struct info_snapshot assumed = {
+        .run = PROTOCOL_RUN_UNKNOWN,
+        .eligible = true,
+        .role = MEMBER_ROLE_PRIMARY,
+        .replid = newest->replid,
+        .offset = newest->begin,
+        .priority = p->config.priority,
+    };
 
-    if (p->server.answered || ended || !p->config.was_primary || newest->primary != p->config.self)
+    if (p->server.answered || has_exited(p->server.state))
         return;
-    protocol_on_snapshot(p, &(struct info_snapshot){.run = PROTOCOL_UNSEEN,
-                                                    .eligible = true,
-                                                    .role = MEMBER_ROLE_PRIMARY,
-                                                    .replid = newest->replid,
-                                                    .offset = newest->begin,
-                                                    .priority = p->config.priority});
-    protocol_refused(p);
+    if (!p->config.was_primary || newest->primary != p->config.self)
+        return;
+    protocol_on_snapshot(p, &assumed);
+    protocol_on_refusal(p);
 }
 
-void protocol_silent(struct protocol *p, uint64_t silent_ms)
+/* Marks the server as suspect after half of down_after, so that other nodes start probing it. */
+void protocol_on_silence(struct protocol *p, uint64_t silent_ms)
 {
     p->server.silent = silent_ms * 2 >= p->config.down_after_ms;
 }
 
-/* By the word of two witnesses, or of one that says the opposite now. */
-void protocol_hangs(struct protocol *p, bool hangs)
+/* Declares the server hung, or revokes that and returns to the state of the last snapshot. */
+void protocol_set_hung(struct protocol *p, bool hung)
 {
-    p->server.state = hangs                        ? MEMBER_SERVER_HUNG
-                      : !p->server.answered        ? MEMBER_SERVER_UNKNOWN
-                      : p->server.snapshot.loading ? MEMBER_SERVER_LOADING
-                                                   : MEMBER_SERVER_RESPONDING;
+    if (hung)
+        p->server.state = MEMBER_SERVER_HUNG;
+    else if (!p->server.answered)
+        p->server.state = MEMBER_SERVER_UNKNOWN;
+    else if (p->server.snapshot.loading)
+        p->server.state = MEMBER_SERVER_LOADING;
+    else
+        p->server.state = MEMBER_SERVER_RESPONDING;
 }
 
-void protocol_gone(struct protocol *p)
+/* Records that the server process has exited. */
+void protocol_on_server_exit(struct protocol *p)
 {
     p->server.state = p->server.stopping ? MEMBER_SERVER_STOPPED : MEMBER_SERVER_GONE;
-    p->server.answered = p->server.silent = false;
+    p->server.answered = false;
+    p->server.silent = false;
     p->server.refused_ms = 0;
-    p->config.was_primary = false; /* whatever is started next has led nobody */
+    p->config.was_primary = false; /* The next process will not have been a primary. */
 }
 
-void protocol_ask_server(struct protocol *p, uint64_t every_ms)
+/* Requests an INFO snapshot, unless one was requested within the last `interval_ms`. */
+void protocol_poll_server(struct protocol *p, uint64_t interval_ms)
 {
-    if (p->now_ms >= p->server.asked_ms + every_ms) {
-        p->server.asked_ms = p->now_ms;
-        protocol_add(p, PROTOCOL_EFFECT_POLL_SERVER);
-    }
+    if (!has_elapsed(p, p->server.polled_ms, interval_ms))
+        return;
+    p->server.polled_ms = p->now_ms;
+    protocol_add_effect(p, PROTOCOL_EFFECT_POLL_SERVER);
 }
 
 /*
- * An order that waits in the socket of a server which hangs, or that a script refuses, can only be
- * taken back by killing a server whose memory may be the last copy; so it is given to one that has
- * answered just now.
+ * Returns true if the server has just responded, and otherwise polls it. A promote command that is
+ * stuck in the socket of a hung server, or rejected during a script, can only be revoked by killing
+ * the server, whose memory may be the last copy of the data.
  */
-bool protocol_has_just_answered(struct protocol *p)
+bool protocol_require_recent_snapshot(struct protocol *p)
 {
-    if (p->now_ms <= p->server.snapshot_ms + JUST_MS)
+    if (p->now_ms <= p->server.snapshot_ms + RECENT_MS)
         return true;
-    protocol_ask_server(p, JUST_MS);
+    protocol_poll_server(p, RECENT_MS);
     return false;
 }
 
-void protocol_keep_asking(struct protocol *p, uint64_t every_ms)
+/* Polls the server if that is due, and schedules a wakeup for the next poll. */
+void protocol_keep_polling(struct protocol *p, uint64_t interval_ms)
 {
-    protocol_ask_server(p, every_ms);
-    protocol_wake(p, p->server.asked_ms + every_ms);
+    protocol_poll_server(p, interval_ms);
+    protocol_wake_at(p, p->server.polled_ms + interval_ms);
 }
 
-void protocol_server_lives(struct protocol *p)
+/* Records that the server's data is now that of the cluster. */
+void protocol_mark_live(struct protocol *p)
 {
     p->server.live = true;
 }
 
-void protocol_server_stops(struct protocol *p)
+/* Records that the agent is about to shut the server down. */
+void protocol_mark_stopping(struct protocol *p)
 {
     p->server.stopping = true;
 }
 
-/* It still answers: the agent died before it had ended the server. */
-void protocol_settle_server(struct protocol *p)
+/*
+ * Rule 6: cancels a stop if the server still responds long after the deadline, which means that the
+ * agent died before it shut the server down.
+ */
+void protocol_reconcile_server(struct protocol *p)
 {
-    uint64_t until_ms = p->handover.deadline_ms + ENDING_MS;
+    uint64_t abandoned_ms = p->handover.deadline_ms + SHUTDOWN_MS;
 
     if (!p->server.stopping || !p->server.answered)
         return;
-    if (p->server.snapshot_ms >= until_ms)
+    if (p->server.snapshot_ms >= abandoned_ms)
         p->server.stopping = false;
-    protocol_wake(p, until_ms);
+    protocol_wake_at(p, abandoned_ms);
 }

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What the protocol's machine remembers between two events. Its parts write it; the watch and the
- * simulation read it, to say what state it is in.
+ * The state that the protocol keeps between events, and the queries on it. Only the protocol's
+ * modules modify it, except where stated. redis-watch and the simulation read it.
+ *
+ * Timestamps ending in _ms are on the local monotonic clock, and those ending in _s are Unix time.
+ * Unless stated otherwise, a timestamp or node ID of 0 means none.
  */
 #ifndef RHA_PROTOCOL_CORE_STATE_H
 #define RHA_PROTOCOL_CORE_STATE_H
@@ -9,211 +12,252 @@
 #include "protocol/core/events.h"
 #include "protocol/core/rank.h"
 
-/* What is known of one node. `last` outlives its presence. */
+/* What is known about one node. The entry is kept when the node leaves. */
 struct protocol_member {
     uint32_t id;
     char name[64];
-    bool in_ring, in_group;
-    bool left;          /* the ring, since it was last heard */
-    bool has_reported;  /* since its watch joined */
-    bool fresh;         /* told in the current ring */
-    bool has_state;     /* `last` holds something */
-    uint64_t joined_ms; /* the group of watches */
-    uint64_t left_s;    /* when it left the ring, by the time of day; 0: not known */
-    struct redis_state_message last;
+    bool in_ring;                    /* Member of the corosync ring */
+    bool in_group;                   /* Its redis-watch is in the CPG group */
+    bool left;                       /* Has left the ring since its last state message */
+    bool has_reported;               /* Has sent its state since it joined the group */
+    bool fresh;                      /* Has sent its state in the present ring */
+    bool has_state;                  /* `last` is valid */
+    uint64_t joined_ms;              /* When it joined the group */
+    uint64_t left_s;                 /* When it left the ring */
+    struct redis_state_message last; /* Its most recent state message */
 };
 
+/* The reasons for which writes are paused, as a bit mask. */
 enum protocol_pause {
-    PROTOCOL_PAUSE_LEASE = 1 << 0,    /* the lease ends or ended */
-    PROTOCOL_PAUSE_UNHEARD = 1 << 1,  /* it is back, but not everybody was heard */
-    PROTOCOL_PAUSE_HIGHER = 1 << 2,   /* a higher epoch is known, or ours is none */
-    PROTOCOL_PAUSE_PROMOTE = 1 << 3,  /* the role is being taken */
-    PROTOCOL_PAUSE_HANDOVER = 1 << 4, /* a planned change */
+    PROTOCOL_PAUSE_LEASE = 1 << 0,          /* The lease has expired or is about to */
+    PROTOCOL_PAUSE_AWAITS_REPORTS = 1 << 1, /* Not all nodes have reported since it did */
+    PROTOCOL_PAUSE_STALE_EPOCH = 1 << 2,    /* The server has no epoch, or not the newest */
+    PROTOCOL_PAUSE_PROMOTE = 1 << 3,        /* A promotion is in progress */
+    PROTOCOL_PAUSE_HANDOVER = 1 << 4,       /* A planned change is in progress */
 };
 
-/* What our server is doing. role.c has the table of its changes. From CLAIMING on, states are
- * compared by this order. */
+/*
+ * The role states of the local server; role.c lists the transitions. The order matters: the first
+ * three are idle states, and the others follow the steps of a promotion and then of a handover.
+ */
 enum protocol_role {
-    PROTOCOL_REPLICA, /* a primary, or it is on the way to one */
-    PROTOCOL_SEALED,  /* detached, until somebody leads */
+    PROTOCOL_REPLICA, /* Replicating from a primary, or connecting to one */
+    PROTOCOL_SEALED,  /* Detached until there is a primary */
     PROTOCOL_PRIMARY,
-    PROTOCOL_CLAIMING,     /* our claim is on its way over the bus */
-    PROTOCOL_PREPARING,    /* the claim stands: pause, and wait for the end of the old lease */
-    PROTOCOL_PROMOTING,    /* it is told to take the role, and does, unless that order is lost */
-    PROTOCOL_PERSISTING,   /* it has it: everybody notes its epoch before the first write */
-    PROTOCOL_PAUSING,      /* a planned change: its clients are to wait */
-    PROTOCOL_HANDING_OVER, /* until another has everything */
-    PROTOCOL_DETACHING,    /* it is to become a sealed replica */
+    PROTOCOL_CLAIMING,     /* Waiting for CPG to deliver our claim */
+    PROTOCOL_PREPARING,    /* Pausing, and waiting for the old lease to expire */
+    PROTOCOL_PROMOTING,    /* Waiting for the server to execute REPLICAOF NO ONE */
+    PROTOCOL_PERSISTING,   /* Waiting for the new epoch to be persisted */
+    PROTOCOL_PAUSING,      /* Pausing writes for a planned change */
+    PROTOCOL_HANDING_OVER, /* Waiting for a successor to catch up */
+    PROTOCOL_DETACHING,    /* Becoming a sealed replica */
 };
 
-/* Of our server: as last ordered. */
+/* A setting of the local server, as last sent to it. */
 struct protocol_setting {
-    int value; /* -1: not known */
-    bool confirmed;
-    uint64_t order, ordered_ms;
+    int value;         /* -1 if unknown */
+    bool confirmed;    /* The server has executed the command */
+    uint64_t sequence; /* Sequence number of the command */
+    uint64_t sent_ms;
 };
 
-/* Each part is written by the file that it names alone, and by protocol_init(). */
+/* The state machine. Each part is modified only by protocol_init() and the module named. */
 struct protocol {
     struct protocol_config config;
-    uint64_t now_ms, unix_s;
-    struct protocol_effects *effects; /* of the event under way */
+    uint64_t now_ms; /* Time of the latest event */
+    uint64_t unix_s;
+    struct protocol_effects *effects; /* Valid only during protocol_event() */
+
+    /* What the event being processed has revealed about the local server (server.c). */
     struct {
-        bool process; /* it told of another process of our server; */
-        bool file;    /* of other files that keep its data; */
-        bool rests;   /* that our server leads, or is linked to who does */
+        bool new_process;   /* It is a different process than before */
+        bool new_data_file; /* The process or the persistence mode has changed */
+        bool in_service;    /* It is the cluster's primary or a connected replica */
     } event;
 
-    /* Who is there (cluster.c). */
-    size_t self, member_count;
+    /* Membership (cluster.c). */
+    size_t self; /* Index of the local node in `member` */
+    size_t member_count;
     struct protocol_member member[REDIS_NODES_MAX];
-    const struct protocol_member *primary; /* who tells that it leads; NULL: nobody */
-    uint64_t claimed;                      /* highest epoch that anybody has claimed */
+    const struct protocol_member *primary; /* Reported primary with the highest epoch, or NULL */
+    uint64_t claimed;                      /* Highest epoch claimed by any node */
     struct {
-        uint64_t number, since_ms;
-        uint32_t count, quorum; /* its members; as many as are needed */
-        uint64_t quorum_number; /* of the ring that the last quorum callback was about; 0: none */
-        bool on_group, quorate;
-        uint64_t lost_ms;      /* when the bus was lost */
-        uint32_t resend_count; /* counts up whenever everybody has to tell all again */
-        bool rivals;           /* those who joined it could have had a quorum before */
-        /* Our data are the newest but for a moment, and no promotion can have gone unheard. */
-        bool current;
-        uint64_t linked_ms, linked_offset; /* last seen so, and where */
-        bool knows_history; /* this node was current some time, or had an epoch file when its watch
-                               began */
+        uint64_t number;
+        uint64_t since_ms;      /* When the ring was announced */
+        uint32_t count;         /* Number of members */
+        uint32_t quorum;        /* Smallest number of members that can be quorate */
+        uint64_t quorum_number; /* Ring of the last quorum notification, or 0 */
+        bool connected;         /* The CPG connection is up */
+        bool quorate;           /* Result of the last quorum notification */
+        uint64_t lost_ms;       /* When the CPG connection was lost */
+        uint32_t resend_count;  /* Incremented whenever all nodes must resend their state */
+        bool may_have_rivals;   /* The nodes that joined could have had their own quorum */
+        bool current;           /* The local data is up to date, and no promotion was missed */
+        uint64_t linked_ms;     /* When the local replica was last seen replicating */
+        uint64_t linked_offset; /* Its offset at that time */
+        bool knows_history;     /* Has been current, or started with a complete epoch file */
     } ring;
 
     /*
-     * Which promotion's data everybody holds (epochs.c), and the file that keeps it (file.c). What
-     * is stored is noted by file.c. What only people ask for is the watch's: it writes that in
-     * here, in `next` and in `told`, and nothing is decided by it.
+     * Epochs (epochs.c) and their persistence (file.c). redis-watch sets the informational fields
+     * of `record`, `next` and `outgoing`, on which no decision depends.
      */
-    struct protocol_record record; /* as it should be */
-    struct protocol_position own;  /* of our server's data: protocol_find_own() */
-    struct redis_timeline next;    /* of our server's next promotion: from whom, why, when */
+    struct protocol_record record; /* What the epoch file should contain */
+    struct protocol_position own;  /* Position of the local data */
+    struct redis_timeline next;    /* Informational fields for the next local promotion */
     struct {
-        bool loaded;
-        struct protocol_record writing, on_disk; /* on its way there; as it is there */
-        bool asked;                              /* it is being written */
-        uint64_t failed_ms;
-        struct protocol_position next_stored; /* that is stored next */
-        uint64_t kept_ms, saved_s; /* saved_s: the last save that was seen to end; 0: none yet */
+        bool loaded;                    /* The file has been read */
+        struct protocol_record writing; /* Contents of the write in progress */
+        struct protocol_record on_disk; /* Contents that are known to be on disk */
+        bool write_pending;
+        uint64_t failed_ms;                   /* When the last write failed; 0 if it succeeded */
+        struct protocol_position next_stored; /* Position to store once it is durable */
+        uint64_t checkpoint_ms;               /* When `next_stored` was taken */
+        uint64_t saved_s;                     /* Completion time of the last RDB save seen */
     } file;
 
-    /* Our server (server.c), and the orders that it was given last (effects.c). */
+    /* The local server (server.c). */
     struct {
         enum member_server state;
-        bool answered; /* `digest` is of this process */
+        bool answered; /* `snapshot` is from the running process */
         struct info_snapshot snapshot;
-        uint64_t snapshot_ms, asked_ms; /* when it came, when it was asked for */
-        bool live;                      /* this process was linked, or led, since it started */
-        uint64_t refused_ms;            /* since when it does not let us in; 0 */
-        uint64_t full_ms;               /* since when its disk or memory is full; 0 */
-        bool silent, stopping;
+        uint64_t snapshot_ms; /* When the snapshot arrived */
+        uint64_t polled_ms;   /* When one was last requested */
+        bool live;            /* This process has been a primary or a connected replica */
+        uint64_t refused_ms;  /* Since when it has refused our connection */
+        uint64_t full_ms;     /* Since when its disk or memory has been full */
+        bool silent;          /* It has not responded for half of down_after */
+        bool stopping;        /* The agent is about to shut it down */
     } server;
+
+    /* Sequence numbers of the commands sent to the local server (effects.c). */
     struct {
-        uint64_t last;   /* number */
-        uint64_t before; /* the last that was given over an earlier connection */
-    } orders;
-    struct { /* role.c */
+        uint64_t last;
+        uint64_t last_before_reconnect; /* Last one sent over a previous connection */
+    } commands;
+
+    /* The role state, and the last seal, replicate or promote command (role.c). */
+    struct {
         enum protocol_role is;
-        bool odd; /* it changed as the table does not allow: the simulation ends there */
-        /* The last order to seal, follow or take the role. */
-        uint64_t order, ordered_ms;
+        bool invalid_transition; /* One has occurred; the simulation fails on this */
+        uint64_t sequence;       /* 0 if no command was sent to this process */
+        uint64_t sent_ms;
         enum protocol_effect_kind kind;
-        uint32_t node;
+        uint32_t node; /* Target of a replicate command */
     } role;
-    struct {                   /* of the primary's data to our server (server.c) */
-        uint32_t node, failed; /* from there, in a row */
-        uint64_t tried_ms;
-    } full_sync;
+
+    /* Failed full resynchronizations of the local replica (server.c). */
     struct {
-        uint32_t node; /* whose server we look at for another watch */
-        enum member_answer answer;
-        uint64_t asked_ms;
-        enum member_answer sentinel; /* has a Sentinel an answer from our server? */
+        uint32_t node;      /* The primary concerned */
+        uint32_t failed;    /* Number of consecutive failures */
+        uint64_t failed_ms; /* Time of the last failure */
+    } full_sync;
+
+    /* Hang detection (policy/hang.c). */
+    struct {
+        uint32_t node;             /* The peer whose server we are probing */
+        enum member_answer answer; /* Whether that server responded */
+        uint64_t probed_ms;
+        enum member_answer sentinel; /* Whether the local server responds to Sentinel */
     } witness;
 
-    /* The right to take writes (lease.c). */
+    /* The lease and its enforcement (lease.c). */
     struct {
-        uint64_t until_ms;
-        uint64_t tick_ms, tick_sent_ms; /* last good tick; last sent */
-        uint64_t links_asked_ms;
-        bool unheard;     /* it does not hold, or not everybody was heard since */
-        uint64_t lost_ms; /* when; 0: it was given up, or what was told before is forgotten */
+        uint64_t until_ms;     /* Expiry time */
+        uint64_t tick_ms;      /* When the last valid tick was delivered */
+        uint64_t tick_sent_ms; /* When the last tick was sent */
+        uint64_t links_polled_ms;
+        bool awaits_reports; /* The lease was lost, and not all nodes have reported since */
+        uint64_t lost_ms;    /* When it was lost; 0 if not needed or reports were invalidated */
     } lease;
     struct {
-        unsigned reasons; /* enum protocol_pause */
-        bool stopped, continued;
-        bool doomed; /* its process is to end */
-        uint64_t killed_ms, unconfirmed_ms;
-        uint64_t blocked_ms;     /* since when it may not write, but for a planned change; 0 */
-        uint64_t partitioned_ms; /* since when others may go on without us */
-        uint64_t drop_order, dropped_ms; /* of its clients, when others can have gone on */
+        unsigned reasons;        /* Mask of enum protocol_pause */
+        bool stopped;            /* SIGSTOP is in effect */
+        bool continued;          /* This daemon has sent SIGCONT at least once */
+        bool doomed;             /* The process must be killed */
+        uint64_t killed_ms;      /* When SIGKILL was last sent */
+        uint64_t unconfirmed_ms; /* Since when a pause has been waiting for confirmation */
+        uint64_t blocked_ms;     /* Since when the lease or the epoch has forbidden writes */
+        uint64_t partitioned_ms; /* When the lease ended */
+        uint64_t drop_sequence;  /* Command that disconnects the clients, or 0 */
+        uint64_t dropped_ms;     /* When that command was sent */
     } pause;
-    struct protocol_setting paused, replicas; /* replicas: without which it takes no writes */
+    struct protocol_setting paused;   /* CLIENT PAUSE: 1 or 0 */
+    struct protocol_setting replicas; /* min-replicas-to-write */
 
-    /* Nobody leads: all are sealed and ranked (election.c). */
+    /* The election (election.c). */
     struct {
         bool in_progress;
         uint64_t since_ms;
         struct rank_result rank;
-        uint64_t forced_ms; /* when the operator wanted our server to lead; 0: he does not */
+        uint64_t forced_ms; /* When force-promote was requested for the local server */
     } election;
 
-    /* Taking the role (claim.c), and handing it over (handover.c). */
+    /* The promotion in progress (claim.c). */
     struct {
-        uint64_t epoch, since_ms, deadline_ms;
-        bool awaited; /* the agent waits for an answer */
-        bool fenced;  /* as the agent's request has it */
+        uint64_t epoch;       /* The claimed epoch, or 0 */
+        uint64_t since_ms;    /* When the present phase began */
+        uint64_t deadline_ms; /* Deadline of the agent's request */
+        bool request_pending; /* The agent is waiting for a reply */
+        bool fenced;          /* Pacemaker fenced lost nodes before this request */
     } claim;
+
+    /* The handover in progress, and the operator's switchover request (handover.c). */
     struct {
         enum protocol_request request;
-        uint32_t to;
-        bool awaited; /* the agent waits for an answer */
-        bool reached;
-        bool yields; /* the role was given up with all data handed over */
-        uint64_t began_ms, deadline_ms, ready_ms, final;
+        uint32_t to;          /* The named successor; 0 for any */
+        bool request_pending; /* The agent is waiting for a reply */
+        bool caught_up;       /* A successor has reached `final_offset` */
+        bool yields;          /* The role was given up with all data handed over */
+        uint64_t began_ms;
+        uint64_t deadline_ms;
+        uint64_t ready_ms;     /* When the first successor caught up */
+        uint64_t final_offset; /* Offset of the paused primary */
     } handover;
     struct {
-        uint32_t to; /* whom the operator wants to lead; 0: he moves nothing */
+        uint32_t to; /* The switchover target */
         uint64_t since_ms;
     } move;
 
-    /* Leading before Pacemaker has carried the move out (claim.c). */
+    /* Early promotion (claim.c). */
     struct {
-        bool promoted; /* our server does, and Pacemaker has not given it the role yet */
-        bool interim;  /* nor said that it will, as far as this watch knows: it takes no writes */
+        bool promoted; /* The local server is a primary that Pacemaker has not promoted */
+        bool interim;  /* Pacemaker has not approved that either, so it is read-only */
     } early;
-    struct {                  /* Pacemaker's (early.c) */
-        uint64_t epoch, ring; /* it was asked who leads after this epoch, in this ring */
-        bool lost;            /* it had ended; else an operator moves the role */
-        uint64_t question;    /* the last one's number: an answer to another is out of date */
-        bool allows;          /* it will promote our server */
-        bool stands;          /* and that is no old word */
-        uint64_t answered_ms; /* when it said so */
-        uint64_t barred_ms;   /* since when it will promote nobody while ours does; 0 */
+
+    /* The last query to Pacemaker's scheduler (policy/early_promotion.c). */
+    struct {
+        uint64_t epoch;    /* Newest epoch at the time of the query */
+        uint64_t ring;     /* Ring at the time of the query */
+        bool primary_lost; /* Made after the loss of the primary, not for a switchover */
+        uint64_t query_id;
+        bool will_promote;   /* The scheduler would promote the local server */
+        bool approval_valid; /* That reply is recent and still applies */
+        uint64_t replied_ms;
+        uint64_t barred_ms; /* Since when a constraint has banned the early primary */
     } scheduler;
 
-    /* What goes out (policy/tell.c). */
+    /* The state message as it is now, and as it was last sent (policy/state_message.c). */
     struct redis_state_message outgoing;
-    struct { /* when it was sent last */
+    struct {
         struct redis_state_message outgoing;
         uint64_t at_ms;
-        uint32_t resend_count; /* ring.anew */
+        uint32_t resend_count; /* Value of ring.resend_count at that time */
     } sent;
-    struct { /* to Pacemaker (score.c) */
+
+    /* The promotion score last given to Pacemaker (policy/score.c). */
+    struct {
         bool has_score;
         int score;
-        uint64_t differs_ms; /* since when another score follows from what is known; 0 */
+        uint64_t outdated_ms; /* Since when the computed score has been different */
     } published;
 };
 
-/* Each node that is known. */
+/* Iterates over all known nodes. */
 #define for_each_member(p, m)                                                                      \
     for (__auto_type m = (p)->member; m < (p)->member + (p)->member_count; m++)
-/* The first of which `condition` is true; NULL: there is none. */
+
+/* Evaluates to the first member that satisfies `condition`, or to NULL. */
 #define find_member(p, m, condition)                                                               \
     ({                                                                                             \
         const struct protocol_member *found_ = NULL;                                               \
@@ -223,62 +267,114 @@ struct protocol {
         found_;                                                                                    \
     })
 
-/* From its claim of an epoch to the first write in it. */
+/* Returns true from the claim of an epoch until writes are allowed in it. */
 static inline bool protocol_is_claiming(const struct protocol *protocol)
 {
     return protocol->role.is >= PROTOCOL_CLAIMING && protocol->role.is <= PROTOCOL_PERSISTING;
 }
-/* It was told to take the role, and is not to write yet. */
+
+/* Returns true from the promote command until writes are allowed. */
 static inline bool protocol_is_promoting(const struct protocol *protocol)
 {
     return protocol->role.is == PROTOCOL_PROMOTING || protocol->role.is == PROTOCOL_PERSISTING;
 }
-/* And has confirmed it. */
+
+/* Returns true if a claim is in progress or Pacemaker's promote request is pending. */
+static inline bool protocol_wants_promotion(const struct protocol *protocol)
+{
+    return protocol_is_claiming(protocol) || protocol->claim.request_pending;
+}
+
+/* Returns true if the local server has confirmed that writes are paused. */
 static inline bool protocol_is_paused(const struct protocol *protocol)
 {
     return protocol->paused.value == 1 && protocol->paused.confirmed;
 }
-/* Nothing is under way. */
-static inline bool protocol_is_idle(const struct protocol *protocol)
+
+/* Returns true if a claim or a handover is in progress. */
+static inline bool protocol_is_in_transition(const struct protocol *protocol)
 {
-    return protocol->role.is <= PROTOCOL_PRIMARY && !protocol->claim.awaited;
+    return protocol->role.is > PROTOCOL_PRIMARY;
 }
 
-/* Questions, for everybody. */
-const struct protocol_member *protocol_find_member(const struct protocol *protocol, uint32_t node);
-bool protocol_quorate(const struct protocol *protocol); /* the ring that stands now is */
-/* The node to wait for, as it may know of a promotion that no watch of this ring knows of; or 0. */
-uint32_t protocol_missing_watch(const struct protocol *protocol);
-/* The primary that leads the newest epoch and may write; NULL: there is none. */
-const struct protocol_member *protocol_writable_primary(const struct protocol *protocol);
-/* The last promotion that is known; epoch 0: none. */
-const struct redis_timeline *protocol_newest_timeline(const struct protocol *protocol);
-/* What a node was last known to hold. Its `node` is 0 if nothing is on record. */
-const struct redis_holder *protocol_find_holder(const struct protocol *protocol, uint32_t node);
-/* Where that node's epoch is noted. A full table gives up the node of the oldest epoch for it;
- * NULL: none is older than `epoch`. */
-struct redis_holder *protocol_holder_slot(struct protocol_record *record, uint32_t node,
-                                          uint64_t epoch);
-/* The record has changed: it is to be written. */
-void protocol_mark_record_dirty(struct protocol *protocol);
-/* Our server has the role of primary. */
+/* Returns true if no claim or handover is in progress and no promote request is pending. */
+static inline bool protocol_is_idle(const struct protocol *protocol)
+{
+    return !protocol_is_in_transition(protocol) && !protocol->claim.request_pending;
+}
+
+/* Returns true if the local server's last INFO shows the primary role. */
 static inline bool protocol_is_primary(const struct protocol *protocol)
 {
     return protocol->server.answered && protocol->server.snapshot.role == MEMBER_ROLE_PRIMARY;
 }
-/* It is to have it only until another has its data, and to take no writes meanwhile. */
+
+/*
+ * Pointers returned by the functions below point into the state machine or to constants. They must
+ * not be freed, and what they point to may change with the next event.
+ */
+
+/* Returns the entry for a node ID, or NULL if the node is unknown. */
+const struct protocol_member *protocol_find_member(const struct protocol *protocol, uint32_t node);
+
+/* Returns true if the present ring is known to be quorate (rule 1). */
+bool protocol_quorate(const struct protocol *protocol);
+
+/* Returns an absent node that may know of a promotion unknown to this ring, or 0 (rule 3). */
+uint32_t protocol_missing_watch(const struct protocol *protocol);
+
+/* Returns the primary of the newest epoch, or NULL if there is none or that epoch has ended. */
+const struct protocol_member *protocol_writable_primary(const struct protocol *protocol);
+
+/* Returns the timeline of the last known promotion. Its epoch is 0 if there has been none. */
+const struct redis_timeline *protocol_newest_timeline(const struct protocol *protocol);
+
+/* Returns the recorded epoch of a node's data. The result's `node` is 0 if there is no entry. */
+const struct redis_holder *protocol_find_holder(const struct protocol *protocol, uint32_t node);
+
+/*
+ * Returns the holder entry for `node` in `record`, adding it if necessary. If the table is full,
+ * the entry with the oldest epoch is replaced. Returns NULL if none is older than `epoch`.
+ */
+struct redis_holder *protocol_holder_slot(struct protocol_record *record, uint32_t node,
+                                          uint64_t epoch);
+
+/* Schedules a write of the epoch file. This must be called after every change to the record. */
+void protocol_mark_record_dirty(struct protocol *protocol);
+
+/*
+ * Returns true if the local server is, or would become, a read-only interim primary (rule 3). A
+ * server with the newest data is promoted that way if it has replica-priority 0 or its node cannot
+ * write the epoch file. It steps down as soon as a successor has caught up. After force-promote it
+ * is an ordinary primary.
+ */
 bool protocol_is_interim_primary(const struct protocol *protocol);
-/* Full copies of the primary's data to our server fail again and again: it waits with the next. */
+
+/* Returns true while the local replica backs off after repeated full sync failures. */
 bool protocol_full_sync_is_delayed(const struct protocol *protocol);
-/* A monitor of the Promoted role fails (9): this server leads a timeline that is over. */
+
+/*
+ * Returns true if the local server is the primary of a superseded epoch. Its Promoted monitor then
+ * fails with OCF_FAILED_PROMOTED.
+ */
 bool protocol_is_deposed(const struct protocol *protocol);
-/* Pacemaker is to move the role, or about to. Each change of an attribute has it plan anew. */
+
+/*
+ * Returns true if Pacemaker is moving the Promoted role or is about to. Changing a node attribute
+ * at such a time makes it compute a new transition.
+ */
 bool protocol_role_is_moving(const struct protocol *protocol);
-/* Pacemaker has given our server the role. */
+
+/*
+ * Records that Pacemaker considers the local server promoted, after a promote action or a probe. A
+ * server that can only be an interim primary remains one.
+ */
 void protocol_on_promoted(struct protocol *protocol);
-/* The last primary is so by the word of its own watch, in this ring. */
+
+/* Returns true if the last primary's own daemon has reported this process state in this ring. */
 bool protocol_primary_is(const struct protocol *protocol, enum member_server state);
-/* May clients write to this node's server as far as the protocol is concerned. */
+
+/* Returns true if the protocol allows clients to write to the local server. */
 bool protocol_accepts_writes(const struct protocol *protocol);
 
 #endif

@@ -1,36 +1,57 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A primary that can take no writes, or that no client reaches, gives way to a replica that can.
- * watch/digest.c finds that it is full, watch/unreached.c that it is not reached.
+ * Automatic switchover: a primary whose disk or memory is full, or that clients cannot reach, is
+ * replaced by a replica that can accept writes. redis-watch detects these conditions and reports
+ * them in the `full` field of the INFO snapshot.
  */
 #include "protocol/policy/policy.h"
 
 #include <string.h>
 
-/* Of two with the same data. */
-static bool goes_first(const struct protocol_member *m, const struct protocol_member *than)
+/* Compares two replicas with the same data by replica-priority and then by node name. */
+static bool has_better_priority(const struct protocol_member *a, const struct protocol_member *b)
 {
-    if (m->last.priority != than->last.priority)
-        return m->last.priority < than->last.priority;
-    return strcmp(m->name, than->name) < 0;
+    if (a->last.priority != b->last.priority)
+        return a->last.priority < b->last.priority;
+    return strcmp(a->name, b->name) < 0;
 }
 
 /*
- * Others may be just as full, and need a moment to tell. With a limit of memory no higher than ours
- * they soon would be. An operator's switchover comes first.
+ * Returns true if the local server has been full for long enough that replicas with the same
+ * problem have had time to report it.
+ */
+static bool is_persistently_full(const struct protocol *p)
+{
+    return p->server.full_ms && has_elapsed(p, p->server.full_ms, PROTOCOL_WAIT_MS);
+}
+
+/* Returns true if `m` is not full and would not soon be, because its memory limit is higher. */
+static bool has_more_capacity(const struct protocol *p, const struct protocol_member *m)
+{
+    return !m->last.full && m->last.memory_capacity > p->server.snapshot.memory_capacity;
+}
+
+/*
+ * Returns the node that should replace the local primary, or 0 if there is no need or no suitable
+ * replica. Any replica may replace an interim primary. A switchover requested by the operator takes
+ * precedence.
  */
 uint32_t protocol_auto_switchover_target(const struct protocol *p)
 {
-    const struct protocol_member *first = NULL;
-    bool any = protocol_is_interim_primary(p);
-    bool full = p->server.full_ms && p->now_ms >= p->server.full_ms + PROTOCOL_WAIT_MS;
+    const struct protocol_member *best = NULL;
+    bool interim = protocol_is_interim_primary(p);
 
-    if (!protocol_is_primary(p) || p->move.to || !(any || full))
+    if (!protocol_is_primary(p) || p->move.to)
+        return 0;
+    if (!interim && !is_persistently_full(p))
         return 0;
     for_each_member (p, m) {
-        bool better = !m->last.full && m->last.memory_capacity > p->server.snapshot.memory_capacity;
-        if (protocol_can_take_over(p, m) && (any || better) && (!first || goes_first(m, first)))
-            first = m;
+        bool suitable = interim || has_more_capacity(p, m);
+
+        if (!suitable || !protocol_can_take_over(p, m))
+            continue;
+        if (!best || has_better_priority(m, best))
+            best = m;
     }
-    return first ? first->id : 0;
+    return best ? best->id : 0;
 }

@@ -1,137 +1,228 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Leading early. When the primary's process has ended by itself, or hangs, the chosen server takes
- * the role at once, if Pacemaker's scheduler says that it will promote that server. So it does
- * when Pacemaker has the primary demoted, and then does something else first. Pacemaker's
- * demotion and promotion follow. Should Pacemaker promote another server after all, the early
- * primary hands over to that one: Pacemaker takes it for a replica, and would never demote it.
+ * Early promotion. When the primary has crashed or is hung, the election winner is promoted
+ * immediately, provided that Pacemaker's scheduler predicts that promotion. The same applies when
+ * Pacemaker has demoted the primary but runs other actions before the promotion. Pacemaker's own
+ * demote and promote actions follow later.
+ *
+ * If Pacemaker promotes a different server after all, the early primary hands over to it. Pacemaker
+ * considers the early primary a replica and would never demote it.
  */
 #include "protocol/policy/policy.h"
 
-#define SUCCESSOR_MS 30000 /* for a replica to come to hold our data, as long as a demotion has */
-#define LATE_MS      100   /* from a demotion to the promotion that Pacemaker planned with it */
+/* A barred early primary waits this long, the time of a demotion, for a successor to catch up. */
+#define SUCCESSOR_MS 30000
+/* Pacemaker normally promotes within this time after a demotion in the same transition. */
+#define PROMOTION_DELAY_MS 100
 
 bool protocol_role_is_moving(const struct protocol *p)
 {
     const struct protocol_member *primary = protocol_writable_primary(p);
-    bool early = p->early.promoted || (primary && primary->last.early);
+    bool peer_is_early = primary && primary->last.early;
 
-    return p->move.to || ((early || p->election.in_progress) &&
-                          p->now_ms < p->election.since_ms + PROTOCOL_BARRED_MS);
+    if (p->move.to)
+        return true;
+    if (has_elapsed(p, p->election.since_ms, PROTOCOL_BARRED_MS))
+        return false;
+    return p->election.in_progress || p->early.promoted || peer_is_early;
 }
 
 /*
- * Pacemaker has had the primary demoted, and promotes nobody yet: it may wait until that server is
- * stopped, which takes long with much to save, or started again, if its monitor has failed within
- * the last minutes.
+ * Returns true if Pacemaker has demoted the primary but has not promoted a successor in the usual
+ * time. It may be waiting for that server to stop, which is slow with a large dataset, or to
+ * restart after a recent monitor failure.
  */
 static bool promotion_is_late(struct protocol *p)
 {
-    const struct protocol_member *m = protocol_find_member(p, protocol_newest_timeline(p)->primary);
-    uint64_t late_ms = p->election.since_ms + LATE_MS;
+    const struct protocol_member *m = protocol_last_primary(p);
+    uint64_t late_ms = p->election.since_ms + PROMOTION_DELAY_MS;
 
-    if (!m || !protocol_is_heard(m) || !(m->last.yields || m->last.server == MEMBER_SERVER_STOPPED))
+    if (!m || !protocol_has_valid_report(m))
         return false;
-    protocol_wake(p, late_ms);
+    if (!m->last.yields && m->last.server != MEMBER_SERVER_STOPPED)
+        return false;
+    protocol_wake_at(p, late_ms);
     return p->now_ms >= late_ms;
 }
 
-/* About the end of this epoch, in this ring. */
-static bool is_asked(const struct protocol *p)
+/*
+ * Returns true if the primary's own daemon has reported a crash or hang in this ring. After any
+ * other kind of failure, Pacemaker may have to fence first.
+ */
+static bool primary_has_failed(const struct protocol *p)
 {
-    return p->scheduler.epoch == protocol_newest_timeline(p)->epoch &&
-           p->scheduler.ring == p->ring.number;
+    return protocol_primary_is(p, MEMBER_SERVER_GONE) || protocol_primary_is(p, MEMBER_SERVER_HUNG);
 }
 
-static void ask(struct protocol *p, bool lost)
+/* Returns true if the last scheduler query was made in the present epoch and ring. */
+static bool query_is_current(const struct protocol *p)
 {
-    p->scheduler.epoch = protocol_newest_timeline(p)->epoch;
+    return p->scheduler.epoch == newest_epoch(p) && p->scheduler.ring == p->ring.number;
+}
+
+/* Queries whether Pacemaker would promote the local server. */
+static void query_scheduler(struct protocol *p, bool primary_lost)
+{
+    p->scheduler.epoch = newest_epoch(p);
     p->scheduler.ring = p->ring.number;
-    p->scheduler.lost = lost;
-    p->scheduler.allows = false;
-    protocol_add(p, PROTOCOL_EFFECT_QUERY_SCHEDULER)->number = ++p->scheduler.question;
+    p->scheduler.primary_lost = primary_lost;
+    p->scheduler.will_promote = false;
+    protocol_add_effect(p, PROTOCOL_EFFECT_QUERY_SCHEDULER)->number = ++p->scheduler.query_id;
 }
 
-/* Our server is chosen, and Pacemaker has not asked for it. */
-void protocol_consider_leading(struct protocol *p)
+/* Returns true if the scheduler has recently predicted the local server's promotion. */
+static bool has_scheduler_approval(const struct protocol *p)
 {
-    /* As its own watch saw it, in this ring. After another loss Pacemaker may have to fence first.
-     */
-    bool failed =
-        protocol_primary_is(p, MEMBER_SERVER_GONE) || protocol_primary_is(p, MEMBER_SERVER_HUNG);
-    bool chosen = protocol_own_rank(p) == RANK_SCORE_CHOSEN && !protocol_is_primary(p) &&
-                  !p->claim.awaited && protocol_may_claim(p);
+    if (!p->scheduler.will_promote || !query_is_current(p))
+        return false;
+    return !has_elapsed(p, p->scheduler.replied_ms, PROTOCOL_WAIT_MS);
+}
 
-    p->scheduler.stands = p->scheduler.allows && is_asked(p) &&
-                          p->now_ms < p->scheduler.answered_ms + PROTOCOL_WAIT_MS;
-    if (!chosen)
-        return;
-    if (!protocol_is_interim_primary(p)) {
-        /* Of two nodes each may be quorate alone. Then only fencing ends the lease of a primary
-         * that left, and a promotion that is under way does not wait for that. */
-        if (!protocol_meets_quorums(p, p->ring.quorum))
-            return;
-        /* Pacemaker has asked another node for its promotion. */
-        if (find_member(p, m, !is_self(p, m) && m->fresh && m->last.promote_requested))
-            return;
-        if (!(is_asked(p) && p->scheduler.lost) && !p->scheduler.stands &&
-            protocol_newest_timeline(p)->epoch && (failed || promotion_is_late(p)))
-            ask(p, true);
-        if (!p->scheduler.stands)
-            return;
+/* Returns true if the scheduler should be queried, which happens once per loss of a primary. */
+static bool needs_query(struct protocol *p)
+{
+    bool already_queried = query_is_current(p) && p->scheduler.primary_lost;
+
+    if (already_queried || !newest_epoch(p))
+        return false;
+    return primary_has_failed(p) || promotion_is_late(p);
+}
+
+/* Returns true if Pacemaker has sent a promote request to another node. */
+static bool peer_has_promote_request(const struct protocol *p)
+{
+    for_each_member (p, m) {
+        if (is_self(p, m))
+            continue;
+        if (m->fresh && m->last.promote_requested)
+            return true;
     }
-    if (protocol_lease_holds(p))
-        protocol_promote_early(p);
+    return false;
 }
 
-/* Pacemaker will have the primary demoted for its score. The answer is there by then. */
-void protocol_early_prepare(struct protocol *p)
+/* Returns true if early promotion is safe and approved, and queries the scheduler if needed. */
+static bool early_promotion_is_allowed(struct protocol *p)
 {
-    if (p->server.answered && !protocol_is_primary(p) && protocol_newest_timeline(p)->epoch)
-        ask(p, false);
+    /*
+     * In a two-node cluster each node may be quorate by itself. Only fencing then ends the lease of
+     * an absent primary (rule 5), and an early promotion would not wait for it.
+     */
+    if (!protocol_intersects_quorums(p, p->ring.quorum))
+        return false;
+    if (peer_has_promote_request(p))
+        return false;
+    if (p->scheduler.approval_valid)
+        return true;
+    if (needs_query(p))
+        query_scheduler(p, true);
+    return false;
 }
 
-void protocol_scheduler(struct protocol *p, uint64_t question, bool promotes, bool barred)
+/*
+ * Starts a claim if the local server has won the election and Pacemaker has not requested its
+ * promotion yet. An interim primary accepts no writes and needs no approval.
+ */
+void protocol_consider_early_promotion(struct protocol *p)
+{
+    p->scheduler.approval_valid = has_scheduler_approval(p);
+    if (protocol_own_rank(p) != RANK_SCORE_CHOSEN || protocol_is_primary(p))
+        return;
+    if (p->claim.request_pending || !protocol_may_claim(p))
+        return;
+    if (!protocol_is_interim_primary(p) && !early_promotion_is_allowed(p))
+        return;
+    if (protocol_has_lease(p))
+        protocol_start_claim(p);
+}
+
+/*
+ * Queries the scheduler as soon as the operator names the local server as switchover target, so
+ * that the reply is available by the time Pacemaker has demoted the primary.
+ */
+void protocol_prepare_early_promotion(struct protocol *p)
+{
+    bool is_replica = p->server.answered && !protocol_is_primary(p);
+
+    if (is_replica && newest_epoch(p))
+        query_scheduler(p, false);
+}
+
+/*
+ * Records the scheduler's reply. A reply to an older query is ignored, but `barred`, which means
+ * that a constraint forbids the local server's promotion, arrives without a query.
+ */
+void protocol_on_scheduler(struct protocol *p, uint64_t query_id, bool promotes, bool barred)
 {
     if (!barred)
         p->scheduler.barred_ms = 0;
     else if (p->early.promoted && !p->scheduler.barred_ms)
         p->scheduler.barred_ms = p->now_ms;
-    if (question != p->scheduler.question && !barred)
+    if (query_id != p->scheduler.query_id && !barred)
         return;
-    p->scheduler.allows = promotes && !barred;
-    p->scheduler.answered_ms = p->now_ms;
+    p->scheduler.will_promote = promotes && !barred;
+    p->scheduler.replied_ms = p->now_ms;
 }
 
-/* A primary of Pacemaker's has lost its score by now, and is demoted for that. */
+/*
+ * Returns true if the primary has been unable to write for a second in a stable, quorate ring. A
+ * primary known to Pacemaker would have lost its score by now and be demoted.
+ */
 static bool is_stuck(const struct protocol *p)
 {
-    return protocol_quorate(p) && p->pause.blocked_ms &&
-           p->now_ms >= p->pause.blocked_ms + PROTOCOL_WAIT_MS &&
-           p->now_ms >= p->ring.since_ms + PROTOCOL_WAIT_MS;
+    if (!protocol_quorate(p) || !p->pause.blocked_ms)
+        return false;
+    return has_elapsed(p, p->pause.blocked_ms, PROTOCOL_WAIT_MS) &&
+           has_elapsed(p, p->ring.since_ms, PROTOCOL_WAIT_MS);
 }
 
-void protocol_settle_early(struct protocol *p)
+/*
+ * Rule 5: returns true if the local primary is hung and must be killed, as a demotion would do.
+ * Otherwise it would execute queued writes when it resumed, alongside the new primary.
+ */
+static bool must_kill_hung_primary(const struct protocol *p)
+{
+    if (p->server.state != MEMBER_SERVER_HUNG || !protocol_is_primary(p))
+        return false;
+    return p->early.promoted || protocol_peer_claims(p);
+}
+
+/*
+ * Returns true if the early primary should hand over to `m`, because Pacemaker wants to promote `m`
+ * or will never promote the local server.
+ */
+static bool is_successor(const struct protocol *p, const struct protocol_member *m)
+{
+    if (!m->fresh || !protocol_can_take_over(p, m))
+        return false;
+    return m->last.promote_requested || p->scheduler.barred_ms;
+}
+
+/* Returns true if the early primary must step down even though it has no successor. */
+static bool must_step_down(const struct protocol *p)
+{
+    /* After force-promote, an interim primary is elected again and then accepts writes. */
+    if (p->early.interim && p->outgoing.forced)
+        return true;
+    if (protocol_is_deposed(p) || is_stuck(p))
+        return true;
+    return p->scheduler.barred_ms && has_elapsed(p, p->scheduler.barred_ms, SUCCESSOR_MS);
+}
+
+/* Demotes or kills a primary in the situations in which Pacemaker would not, or not in time. */
+void protocol_reconcile_early_primary(struct protocol *p)
 {
     if (!p->early.promoted)
         p->scheduler.barred_ms = 0;
-    /* As its demotion would. On waking the server would carry out what waits in its sockets, while
-     * another leads. */
-    if (p->server.state == MEMBER_SERVER_HUNG && protocol_is_primary(p) &&
-        (p->early.promoted || protocol_somebody_claims(p))) {
+    if (must_kill_hung_primary(p)) {
         protocol_kill(p);
         return;
     }
     if (!p->early.promoted || !protocol_is_idle(p))
         return;
-    const struct protocol_member *successor =
-        find_member(p, m,
-                    m->fresh && (m->last.promote_requested || p->scheduler.barred_ms) &&
-                        protocol_can_take_over(p, m));
-    /* After `force-promote` the ranks bring the role back, and then it takes writes. */
-    bool forced = p->early.interim && p->outgoing.forced;
 
-    if (successor || forced || protocol_is_deposed(p) || is_stuck(p) ||
-        (p->scheduler.barred_ms && p->now_ms >= p->scheduler.barred_ms + SUCCESSOR_MS))
-        protocol_step_down(p, successor && successor->last.promote_requested ? successor->id : 0);
+    const struct protocol_member *successor = find_member(p, m, is_successor(p, m));
+    if (successor && successor->last.promote_requested)
+        protocol_step_down(p, successor->id);
+    else if (successor || must_step_down(p))
+        protocol_step_down(p, 0);
 }

@@ -1,60 +1,80 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A server hangs if two witnesses say so: its own watch, and another one, or a Sentinel elsewhere.
- * watch/server.c says how long a server may be silent while it loads or works at a slow command.
+ * A server counts as hung only if two witnesses agree: its own redis-watch, and either another
+ * redis-watch or a Sentinel on another node. redis-watch allows for loading and slow commands
+ * before it reports any silence.
  */
 #include "protocol/policy/policy.h"
 
-/* Another watch, or a Sentinel, has looked at our server, and found this. */
-static bool another_says(const struct protocol *p, enum member_answer answer)
+/* Returns true if a Sentinel or another node has probed the local server with this result. */
+static bool witness_reports(const struct protocol *p, enum member_answer answer)
 {
-    return p->witness.sentinel == answer ||
-           find_member(p, m,
-                       m->has_reported && !is_self(p, m) && m->last.suspect == p->config.self &&
-                           m->last.suspect_answers == answer);
+    if (p->witness.sentinel == answer)
+        return true;
+    for_each_member (p, m) {
+        if (is_self(p, m) || !m->has_reported)
+            continue;
+        if (m->last.suspect == p->config.self && m->last.suspect_answers == answer)
+            return true;
+    }
+    return false;
 }
 
 /*
- * No answer. That takes a primary's role away, and a replica out of the ranks, so a second witness
- * must have found the same: the watch's own connection may be what is ill. It must find the same
- * as long as that stands, too, for the server may have come back while our connection has not.
+ * Decides whether a server that has been silent for `silent_ms` is hung. That costs a primary its
+ * role and excludes a replica from the ranking, so a second witness is required: the fault may be
+ * in our own connection. For the same reason, the verdict is revoked when witnesses reach the
+ * server again.
  */
-void protocol_judge_silence(struct protocol *p, uint64_t silent_ms)
+void protocol_detect_hang(struct protocol *p, uint64_t silent_ms)
 {
-    bool second = another_says(p, MEMBER_ANSWER_NO);
-    bool alive = p->server.state != MEMBER_SERVER_GONE && p->server.state != MEMBER_SERVER_STOPPED;
+    bool confirmed = witness_reports(p, MEMBER_ANSWER_NO);
 
     if (p->server.state == MEMBER_SERVER_HUNG) {
-        if (!second && another_says(p, MEMBER_ANSWER_YES))
-            protocol_hangs(p, false);
-    } else if (alive && silent_ms >= p->config.down_after_ms && second) {
-        protocol_hangs(p, true);
+        if (!confirmed && witness_reports(p, MEMBER_ANSWER_YES))
+            protocol_set_hung(p, false);
+        return;
     }
+    if (has_exited(p->server.state))
+        return;
+    if (confirmed && silent_ms >= p->config.down_after_ms)
+        protocol_set_hung(p, true);
 }
 
-void protocol_witness(struct protocol *p, uint32_t of, enum member_answer answer)
+/* Records our probe of the server on `suspect`, or, if that is 0, Sentinel's view of ours. */
+void protocol_on_witness(struct protocol *p, uint32_t suspect, enum member_answer answer)
 {
-    if (!of) {
+    if (!suspect) {
         p->witness.sentinel = answer;
         return;
     }
-    p->witness.node = of;
+    p->witness.node = suspect;
     p->witness.answer = answer;
 }
 
-/* Somebody's watch gets no answer from its server: look from here. */
-void protocol_settle_witness(struct protocol *p)
+/* Returns the first peer that reports its own server as unresponsive, or 0. */
+static uint32_t find_suspect(const struct protocol *p)
 {
-    const struct protocol_member *ill =
-        find_member(p, m, !is_self(p, m) && m->has_reported && m->last.suspect == m->id);
-    uint32_t node = ill ? ill->id : 0;
+    for_each_member (p, m) {
+        if (is_self(p, m))
+            continue;
+        if (m->has_reported && m->last.suspect == m->id)
+            return m->id;
+    }
+    return 0;
+}
 
-    if (p->witness.node != node)
+/* Acts as the second witness by probing a peer's suspect server every PROTOCOL_RETRY_MS. */
+void protocol_reconcile_witness(struct protocol *p)
+{
+    uint32_t suspect = find_suspect(p);
+
+    if (p->witness.node != suspect)
         p->witness.answer = MEMBER_ANSWER_UNKNOWN;
-    else if (!node || p->now_ms < p->witness.asked_ms + PROTOCOL_RETRY_MS)
+    else if (!suspect || !has_elapsed(p, p->witness.probed_ms, PROTOCOL_RETRY_MS))
         return;
-    p->witness.node = node;
-    p->witness.asked_ms = p->now_ms;
-    if (node)
-        protocol_add(p, PROTOCOL_EFFECT_PING_SUSPECT)->node = node;
+    p->witness.node = suspect;
+    p->witness.probed_ms = p->now_ms;
+    if (suspect)
+        protocol_add_effect(p, PROTOCOL_EFFECT_PING_SUSPECT)->node = suspect;
 }

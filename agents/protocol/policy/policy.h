@@ -1,33 +1,33 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * When our server is to lead, or to give the role up, and what Pacemaker hears of it. A policy asks
- * four things of the core: protocol_promote_early(), protocol_step_down(), protocol_hangs(),
- * protocol_kill().
+ * Policies decide when the local server should be promoted or step down, and what is reported to
+ * Pacemaker and to the other nodes. They act on the core through four functions only:
+ * protocol_start_claim(), protocol_step_down(), protocol_set_hung() and protocol_kill(). Each
+ * function below is documented at its definition.
  */
 #ifndef RHA_PROTOCOL_POLICY_H
 #define RHA_PROTOCOL_POLICY_H
 
 #include "protocol/core/core.h"
 
-/* protocol/policy/hang.c: a server that does not answer */
-void protocol_judge_silence(struct protocol *p, uint64_t silent_ms);
-void protocol_witness(struct protocol *p, uint32_t of, enum member_answer answer);
-void protocol_settle_witness(struct protocol *p);
+/* hang.c decides whether an unresponsive server is hung. */
+void protocol_detect_hang(struct protocol *p, uint64_t silent_ms);
+void protocol_on_witness(struct protocol *p, uint32_t suspect, enum member_answer answer);
+void protocol_reconcile_witness(struct protocol *p);
 
-/* protocol/policy/early_promotion.c: leading before Pacemaker has carried the move out */
-void protocol_early_prepare(struct protocol *p); /* an operator moves the role to our server */
-void protocol_scheduler(struct protocol *p, uint64_t question, bool promotes, bool barred);
-void protocol_consider_leading(struct protocol *p);
-void protocol_settle_early(struct protocol *p);
+/* early_promotion.c promotes the election winner before Pacemaker does. */
+void protocol_prepare_early_promotion(struct protocol *p);
+void protocol_on_scheduler(struct protocol *p, uint64_t query_id, bool promotes, bool barred);
+void protocol_consider_early_promotion(struct protocol *p);
+void protocol_reconcile_early_primary(struct protocol *p);
 
-/* protocol/policy/auto_switchover.c: a primary that can take no writes */
-/* Who could take them in its place. 0: nobody, or our server is well. */
+/* auto_switchover.c selects the successor of a primary that cannot accept writes. */
 uint32_t protocol_auto_switchover_target(const struct protocol *p);
 
-/* protocol/policy/score.c: what Pacemaker hears */
-void protocol_settle_score(struct protocol *p);
+/* score.c publishes the promotion score. */
+void protocol_reconcile_score(struct protocol *p);
 
-/* protocol/policy/state_message.c: what the others hear */
-void protocol_settle_state_message(struct protocol *p);
+/* state_message.c sends the local state to the other nodes. */
+void protocol_reconcile_state_message(struct protocol *p);
 
 #endif

@@ -1,172 +1,220 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The message to the others. Nothing is said twice while nothing changes.
+ * Builds the state message for the other nodes and decides when it is sent.
  */
 #include "protocol/policy/policy.h"
 
 #include <string.h>
 
-#define RETELL_MS 5000  /* everything is told again this often */
-#define FORCED_MS 60000 /* the operator's word to lead holds so long */
-#define GATHER_MS 200   /* for what is not urgent: it goes with the next message */
+#define RESEND_MS 5000  /* Interval at which an unchanged state is sent again */
+#define FORCED_MS 60000 /* Lifetime of a force-promote request */
+#define BATCH_MS  200   /* Longest delay of a change that is not urgent */
 
-static void tell_server(const struct protocol *p, struct redis_state_message *told)
+/*
+ * Returns the process state to report. A replica that refuses our connection cannot be sealed. It
+ * is reported as hung, so that the election does not wait for it.
+ */
+static enum member_server reported_server_state(const struct protocol *p)
 {
-    const struct info_snapshot *snapshot = &p->server.snapshot;
-
-    /* Nobody can seal one that is shut, and the others need not wait for that. */
-    told->server = p->server.stopping    ? MEMBER_SERVER_STOPPED
-                   : protocol_is_shut(p) ? MEMBER_SERVER_HUNG
-                                         : p->server.state;
-    told->ended = p->record.ended;
-    /* Older builds do not know `lacks`. */
-    told->eligible =
-        p->server.answered && snapshot->eligible && !p->server.stopping && !p->own.files_missing;
-    told->full = snapshot->full;
-    told->unreachable_ms = snapshot->unreachable_ms;
-    told->priority = p->file.failed_ms ? 0 : snapshot->priority;
-    told->memory_capacity = snapshot->memory_capacity;
-    told->replid = snapshot->replid;
-    told->offset = p->own.offset;
-    told->keys = snapshot->keys;
-    told->epoch = p->own.epoch;
-    told->exact = p->own.exact;
-    told->files_missing = p->own.files_missing;
-    told->loaded_epoch = p->own.files_missing ? protocol_server_epoch(p) : 0;
-    told->loaded_offset = p->own.files_missing ? snapshot->offset : 0;
-    told->empty = snapshot->empty;
-    told->knows_history = p->ring.knows_history;
-    told->live = p->server.answered && p->server.live;
-    told->current = p->ring.current && protocol_quorate(p) && told->live;
-    told->yields = p->handover.yields;
-    told->forced = p->election.forced_ms && p->now_ms < p->election.forced_ms + FORCED_MS;
-}
-
-static void tell_role(const struct protocol *p, struct redis_state_message *told)
-{
-    told->role = p->server.answered     ? p->server.snapshot.role
-                 : p->server.refused_ms ? MEMBER_ROLE_REPLICA /* a primary counts as answering */
-                                        : MEMBER_ROLE_UNKNOWN;
-    told->link = p->server.answered ? p->server.snapshot.link : MEMBER_LINK_UNKNOWN;
-    told->final = told->writable = false;
-    if (!p->server.answered)
-        return;
-    /* While the role is being taken its timeline is not known to anybody: still a sealed server. */
-    bool taking = p->role.is == PROTOCOL_PROMOTING;
-    if (taking)
-        told->role = MEMBER_ROLE_REPLICA;
-    if (told->role == MEMBER_ROLE_PRIMARY) {
-        told->final = protocol_pause_stands(p);
-        told->writable = !protocol_is_paused(p);
-    } else {
-        told->final = protocol_sealed(p) || taking;
-    }
-}
-
-static void tell_records(const struct protocol *p, struct redis_state_message *told)
-{
-    const struct protocol_record *saved = &p->file.on_disk;
-    bool begins = p->role.is == PROTOCOL_PERSISTING; /* the others are to write it down too */
-
-    told->newest = *(begins ? protocol_newest_timeline(p) : protocol_newest_in(saved));
-    told->newest.last_offset = (struct redis_last_offset){0}; /* each node hears of it apart */
-    told->newest.lost = 0;
-    told->holder_count = (uint8_t)saved->holder_count;
-    memcpy(told->holders, saved->holders, sizeof(told->holders));
-}
-
-/* Every field at every time, but for what the watch writes for people. */
-static void compose(struct protocol *p)
-{
-    struct redis_state_message *told = &p->outgoing;
-
-    told->ring = p->ring.number;
-    tell_server(p, told);
-    tell_role(p, told);
-    tell_records(p, told);
-    told->claim = protocol_is_claiming(p) ? p->claim.epoch : 0;
-    told->early = p->early.promoted && protocol_is_primary(p);
-    told->interim = told->early && protocol_is_interim_primary(p);
-    told->promote_requested = p->claim.awaited && p->role.is < PROTOCOL_PRIMARY;
-    told->moving = p->role.is == PROTOCOL_PAUSING || p->role.is == PROTOCOL_HANDING_OVER;
-    told->switchover_target = p->move.to == p->config.self;
-    told->move_to = protocol_auto_switchover_target(p);
-    told->suspect = p->server.silent ? p->config.self : p->witness.node;
-    told->suspect_answers = p->server.silent ? MEMBER_ANSWER_UNKNOWN : p->witness.answer;
-}
-
-/* Byte for byte, offset and keys aside. What follows the nodes held means nothing. */
-static bool differs_but_for_offset(const struct redis_state_message *a,
-                                   const struct redis_state_message *b)
-{
-    size_t at = offsetof(struct redis_state_message, offset),
-           after = at + sizeof(a->offset) + sizeof(a->keys);
-    size_t end =
-        offsetof(struct redis_state_message, holders) + sizeof(a->holders[0]) * a->holder_count;
-    const uint8_t *left = (const uint8_t *)a, *right = (const uint8_t *)b;
-
-    return memcmp(left, right, at) != 0 || memcmp(left + after, right + after, end - after) != 0;
-}
-
-static bool somebody_waits_for_position(const struct protocol *p)
-{
-    return p->outgoing.final || p->outgoing.moving || (p->primary && p->primary->last.moving);
+    if (p->server.stopping)
+        return MEMBER_SERVER_STOPPED;
+    if (protocol_is_locked_out(p))
+        return MEMBER_SERVER_HUNG;
+    return p->server.state;
 }
 
 /*
- * What people ask for can wait, and so can what only the next outage asks for, and what is taken
- * back. Corosync's ring turns at full speed after each message, on every node, and most messages
- * come while another server is about to lead.
+ * Returns true if the server may be promoted. Missing files are covered here too, because older
+ * builds do not know the files_missing flag.
  */
-static bool is_urgent(const struct redis_state_message *now, const struct redis_state_message *said)
+static bool is_eligible(const struct protocol *p)
 {
-    struct redis_state_message urgent = *now;
-
-    urgent.display = said->display;
-    if (now->display.status == PROTOCOL_STATUS_PRIMARY) /* the end of an outage */
-        urgent.display.status = now->display.status;
-    urgent.holder_count = said->holder_count;
-    memcpy(urgent.holders, said->holders, sizeof(urgent.holders));
-    urgent.memory_capacity = said->memory_capacity;
-    urgent.writable = said->writable;
-    urgent.switchover_target = now->switchover_target || said->switchover_target;
-    urgent.moving = (now->moving && now->final) || said->moving;
-    if (!now->final) /* nobody asks whether it was sealed after that */
-        urgent.ended = said->ended;
-    if (now->newest.epoch == said->newest.epoch)
-        urgent.newest = said->newest;
-    return differs_but_for_offset(&urgent, said);
+    if (p->server.stopping || p->own.files_missing)
+        return false;
+    return p->server.answered && p->server.snapshot.eligible;
 }
 
-static bool has_news(struct protocol *p)
+/* Fills in the fields that describe the server and its data. */
+static void fill_server(const struct protocol *p, struct redis_state_message *state)
 {
-    uint64_t due_ms = p->sent.at_ms + GATHER_MS;
+    const struct info_snapshot *snapshot = &p->server.snapshot;
 
-    /* Nothing is lost on the bus; should something be, it must not stay lost. */
-    if (p->sent.resend_count != p->ring.resend_count || !p->sent.at_ms ||
-        p->now_ms >= p->sent.at_ms + RETELL_MS)
+    state->server = reported_server_state(p);
+    state->ended = p->record.ended;
+    state->eligible = is_eligible(p);
+    state->full = snapshot->full;
+    state->unreachable_ms = snapshot->unreachable_ms;
+    state->priority = p->file.failed_ms ? 0 : snapshot->priority;
+    state->memory_capacity = snapshot->memory_capacity;
+    state->replid = snapshot->replid;
+    state->offset = p->own.offset;
+    state->keys = snapshot->keys;
+    state->epoch = p->own.epoch;
+    state->exact = p->own.exact;
+    state->files_missing = p->own.files_missing;
+    state->loaded_epoch = p->own.files_missing ? protocol_server_epoch(p) : 0;
+    state->loaded_offset = p->own.files_missing ? snapshot->offset : 0;
+    state->empty = snapshot->empty;
+    state->knows_history = p->ring.knows_history;
+    state->live = p->server.answered && p->server.live;
+    state->current = state->live && p->ring.current && protocol_quorate(p);
+    state->yields = p->handover.yields;
+    state->forced = p->election.forced_ms && !has_elapsed(p, p->election.forced_ms, FORCED_MS);
+}
+
+/* Rule 2: fills in the server's role and whether its position is final. */
+static void fill_role(const struct protocol *p, struct redis_state_message *state)
+{
+    state->final = false;
+    state->writable = false;
+    if (!p->server.answered) {
+        /* A primary that refuses connections counts as responding, so this must be a replica. */
+        state->role = p->server.refused_ms ? MEMBER_ROLE_REPLICA : MEMBER_ROLE_UNKNOWN;
+        state->link = MEMBER_LINK_UNKNOWN;
+        return;
+    }
+    state->role = p->server.snapshot.role;
+    state->link = p->server.snapshot.link;
+    if (p->role.is == PROTOCOL_PROMOTING) {
+        /* No node knows the new timeline yet, so the server still appears as a sealed replica. */
+        state->role = MEMBER_ROLE_REPLICA;
+        state->final = true;
+    } else if (state->role == MEMBER_ROLE_PRIMARY) {
+        state->final = protocol_offset_is_frozen(p);
+        state->writable = !protocol_is_paused(p);
+    } else {
+        state->final = protocol_is_sealed(p);
+    }
+}
+
+/*
+ * Rule 4: fills in what the epoch file on disk contains. A new primary announces its timeline
+ * before that is on disk, so that all nodes persist it in parallel.
+ */
+static void fill_record(const struct protocol *p, struct redis_state_message *state)
+{
+    const struct protocol_record *on_disk = &p->file.on_disk;
+
+    if (p->role.is == PROTOCOL_PERSISTING)
+        state->newest = *protocol_newest_timeline(p);
+    else
+        state->newest = *protocol_newest_in(on_disk);
+    /* Each node determines these two values for itself. */
+    state->newest.last_offset = (struct redis_last_offset){0};
+    state->newest.lost = 0;
+    state->holder_count = (uint8_t)on_disk->holder_count;
+    memcpy(state->holders, on_disk->holders, sizeof(state->holders));
+}
+
+/* Updates all fields of the outgoing message except those that redis-watch sets for display. */
+static void build_message(struct protocol *p)
+{
+    struct redis_state_message *state = &p->outgoing;
+
+    state->ring = p->ring.number;
+    fill_server(p, state);
+    fill_role(p, state);
+    fill_record(p, state);
+    state->claim = protocol_is_claiming(p) ? p->claim.epoch : 0;
+    state->early = p->early.promoted && protocol_is_primary(p);
+    state->interim = state->early && protocol_is_interim_primary(p);
+    state->promote_requested = p->claim.request_pending && p->role.is < PROTOCOL_PRIMARY;
+    state->moving = p->role.is == PROTOCOL_PAUSING || p->role.is == PROTOCOL_HANDING_OVER;
+    state->switchover_target = p->move.to == p->config.self;
+    state->move_to = protocol_auto_switchover_target(p);
+    state->suspect = p->server.silent ? p->config.self : p->witness.node;
+    state->suspect_answers = p->server.silent ? MEMBER_ANSWER_UNKNOWN : p->witness.answer;
+}
+
+/* Compares two messages bytewise, ignoring `offset`, `keys` and unused holder entries. */
+static bool differs_except_offset(const struct redis_state_message *a,
+                                  const struct redis_state_message *b)
+{
+    size_t skip_from = offsetof(struct redis_state_message, offset);
+    size_t skip_to = skip_from + sizeof(a->offset) + sizeof(a->keys);
+    size_t end =
+        offsetof(struct redis_state_message, holders) + sizeof(a->holders[0]) * a->holder_count;
+    const uint8_t *left = (const uint8_t *)a;
+    const uint8_t *right = (const uint8_t *)b;
+
+    if (memcmp(left, right, skip_from) != 0)
         return true;
-    if (p->outgoing.offset != p->sent.outgoing.offset &&
-        (somebody_waits_for_position(p) || p->now_ms >= p->sent.at_ms + PROTOCOL_STATE_INTERVAL_MS))
-        return true;
-    if (!differs_but_for_offset(&p->outgoing, &p->sent.outgoing))
+    return memcmp(left + skip_to, right + skip_to, end - skip_to) != 0;
+}
+
+/*
+ * Returns true if a changed offset must be sent now. It is sent immediately while an election or a
+ * handover depends on it, and otherwise at a fixed interval.
+ */
+static bool offset_is_due(const struct protocol *p)
+{
+    if (p->outgoing.offset == p->sent.outgoing.offset)
         return false;
-    if (p->now_ms >= due_ms || is_urgent(&p->outgoing, &p->sent.outgoing))
+    if (p->outgoing.final || p->outgoing.moving)
         return true;
-    protocol_wake(p, due_ms);
+    if (p->primary && p->primary->last.moving)
+        return true;
+    return has_elapsed(p, p->sent.at_ms, PROTOCOL_STATE_INTERVAL_MS);
+}
+
+/*
+ * Returns true if `state` differs from `sent` in a field that other nodes are waiting for. Display
+ * fields, fields that matter only after an outage, and flags that were cleared can be batched.
+ * Every message makes the corosync token rotate at full speed on all nodes, and most messages are
+ * sent during a failover.
+ */
+static bool has_urgent_change(const struct redis_state_message *state,
+                              const struct redis_state_message *sent)
+{
+    struct redis_state_message urgent = *state;
+
+    urgent.display = sent->display;
+    /* This status marks the end of write downtime. */
+    if (state->display.status == PROTOCOL_STATUS_PRIMARY)
+        urgent.display.status = state->display.status;
+    urgent.holder_count = sent->holder_count;
+    memcpy(urgent.holders, sent->holders, sizeof(urgent.holders));
+    urgent.memory_capacity = sent->memory_capacity;
+    urgent.writable = sent->writable;
+    urgent.switchover_target = state->switchover_target || sent->switchover_target;
+    urgent.moving = sent->moving || (state->moving && state->final);
+    /* The ended epoch is urgent only because it validates a seal. */
+    if (!state->final)
+        urgent.ended = sent->ended;
+    if (state->newest.epoch == sent->newest.epoch)
+        urgent.newest = sent->newest;
+    return differs_except_offset(&urgent, sent);
+}
+
+/* Returns true if the message must be sent now, and schedules a wakeup for batched changes. */
+static bool message_is_due(struct protocol *p)
+{
+    uint64_t batch_end_ms = p->sent.at_ms + BATCH_MS;
+
+    if (!p->sent.at_ms || p->sent.resend_count != p->ring.resend_count)
+        return true;
+    /* CPG does not lose messages, so the periodic resend is only a safeguard. */
+    if (has_elapsed(p, p->sent.at_ms, RESEND_MS) || offset_is_due(p))
+        return true;
+    if (!differs_except_offset(&p->outgoing, &p->sent.outgoing))
+        return false;
+    if (p->now_ms >= batch_end_ms || has_urgent_change(&p->outgoing, &p->sent.outgoing))
+        return true;
+    protocol_wake_at(p, batch_end_ms);
     return false;
 }
 
-void protocol_settle_state_message(struct protocol *p)
+/* Updates the outgoing state message and sends it if that is due. */
+void protocol_reconcile_state_message(struct protocol *p)
 {
-    compose(p);
-    if (!p->ring.on_group) {
+    build_message(p);
+    if (!p->ring.connected) {
         p->sent.at_ms = 0;
         return;
     }
-    if (!has_news(p))
+    if (!message_is_due(p))
         return;
-    protocol_add(p, PROTOCOL_EFFECT_SEND_STATE);
+    protocol_add_effect(p, PROTOCOL_EFFECT_SEND_STATE);
     p->sent.outgoing = p->outgoing;
     p->sent.at_ms = p->now_ms;
     p->sent.resend_count = p->ring.resend_count;
