@@ -44,7 +44,7 @@ def commands(document, heading):
     return found
 
 
-def shown(document, heading):
+def sample_output(document, heading):
     """What a program prints, as the document shows it below that heading: its blocks without a language."""
     text = (TOP / document).read_text()
     section = re.search(rf"^#+ {re.escape(heading)}\n(.*?)(?=^#|\Z)", text, re.M | re.S)
@@ -63,7 +63,7 @@ def _is_command(span):
     return len(words) > 1 and (words[0] in PROGRAMS or words[0].startswith(PATHS))
 
 
-def written(document, command):
+def inline_command(document, command):
     """The command, if the document has it between backticks."""
     if command not in inline(document):
         raise ValueError(f"{document}: does not tell of `{command}`")

@@ -124,7 +124,7 @@ def with_users(node, lines):
 
 
 def test_rights_in_the_documents_suffice_for_a_start(node):
-    """tests/cluster/test_users.py has what comes after."""
+    """tests/cluster/test_acl_users.py has what comes after."""
     text = ElementTree.fromstring(node().must("meta-data").output).findtext("parameters/parameter[@name='auth_file']/longdesc")
     assert [line.strip() for line in text.splitlines() if line.startswith("    user ")] == USERS[:4]
     one = with_users(node, USERS[:2])

@@ -137,7 +137,7 @@ def cut(system):
 def haproxy_crash(system):
     """Crash of HAProxy: `kill -9` of all its processes at the floating address"""
     with recorded(system) as record:
-        place = system.seed.where_floating()
+        place = system.seed.vip_node()
         record.fault(lambda: system.seed.signal(place, "haproxy"))
         record.until_back()
         record.until_settled()
@@ -153,7 +153,7 @@ FAULTS = {fault.__name__.replace("_", "-"): fault
 def haproxy_at_the_client(system):
     """The example's haproxy.cfg where the application runs: it reaches each node that the client reaches."""
     text = re.sub(r"^ +(stats socket|log /dev/log) .*\n", "", system.example.text("haproxy.cfg"), flags=re.M)
-    text = text.replace("/etc/redis-ha/auth", str(system.example.folder / "auth"))
+    text = text.replace("/etc/redis-ha/auth", str(system.example.directory / "auth"))
     config = system.folder / "client.cfg"
     config.touch(mode=0o600)
     config.write_text(text)

@@ -51,7 +51,7 @@ class Recording:
 
     def until_settled(self):
         """Until the servers that run are well; if not, it shows in what is lost and whether writes come back."""
-        self._wait(lambda: self.system.trouble() is None, "all is well")
+        self._wait(lambda: self.system.health_problem() is None, "all is well")
         self.go_on(GO_ON)
 
     def _wait(self, condition, why):

@@ -72,7 +72,7 @@ class Standalone(System):
         names = [node.name for node in self.lab.nodes if node.address in named]
         return names[0] if len(named) == len(names) == 1 else None
 
-    def trouble(self):
+    def health_problem(self):
         primary = self.primary()
         if primary is None:
             return "the Sentinels do not agree who is primary"
@@ -82,7 +82,7 @@ class Standalone(System):
             if (node.name != primary and self.seed.processes(node.name, "redis-server")
                     and not self.seed.is_linked(node.name, primary)):
                 return f"Redis on {node.name} is not linked to {primary}"
-        self.seed.through_floating("SET", "probe:healthy", "1")
+        self.seed.via_vip("SET", "probe:healthy", "1")
         return None
 
     def _all_are_known(self):
@@ -101,7 +101,7 @@ class Standalone(System):
         return True
 
     def _wait_healthy(self):
-        self.lab.wait(lambda: self.trouble() is None and self._all_are_known(), HEALTHY_WITHIN,
+        self.lab.wait(lambda: self.health_problem() is None and self._all_are_known(), HEALTHY_WITHIN,
                       "one primary, two linked replicas, known to every Sentinel", every=0.3)
 
     def switchover(self):
@@ -110,11 +110,11 @@ class Standalone(System):
         self.seed.sentinel(asked, "FAILOVER", MASTER)
 
     def move_address(self, name):
-        floating = f"{self.example.floating}/24"
+        floating = f"{self.example.vip}/24"
         for node in self.lab.nodes_on():
             verb = "replace" if node.name == name else "del"
             node.run(["ip", "address", verb, floating, "dev", "eth0"], check=node.name == name)
-        self.lab.client.run(["ip", "neigh", "flush", "to", self.example.floating], check=False)
+        self.lab.client.run(["ip", "neigh", "flush", "to", self.example.vip], check=False)
 
     def restore(self):
         self.wake()

@@ -8,7 +8,7 @@ decides, and how.
 import os
 
 from cluster.example import Example
-from cluster.seed import Seed
+from cluster.harness import Cluster
 from lab import Lab
 
 DOWN_AFTER = 1000        # ms, for everything that has such a setting
@@ -22,7 +22,7 @@ class System:
 
     name = title = None
     bare = False             # a lab without corosync and Pacemaker
-    seed_class = Seed
+    seed_class = Cluster
 
     def __init__(self, lab, folder):
         folder.mkdir()
@@ -44,7 +44,7 @@ class System:
         """Name of the node whose server clients are to write to; None where that is not certain."""
         raise NotImplementedError
 
-    def trouble(self):
+    def health_problem(self):
         """What is not as it should be, among the servers that run; None when all is well."""
         raise NotImplementedError
 

@@ -5,11 +5,11 @@ README's has HAProxy behind it; that of `ocf:heartbeat:redis` has Pacemaker move
 """
 
 from cluster.example import REDIS
-from cluster.follow import follow
-from cluster.seed import Seed
+from cluster.setup_steps import run_setup
+from cluster.harness import Cluster
 from documents import commands
 
-from .with_pacemaker import Clustered, HeartbeatSeed
+from .with_pacemaker import Clustered, HeartbeatCluster
 
 HEARTBEAT = """set -e
 pcs stonith create fence-lab fence_lab pcmk_reboot_action=off pcmk_host_list="n1 n2 n3"
@@ -21,7 +21,7 @@ pcs constraint order promote redis-clone then start floating-ip
 """
 
 
-class ReadmeSeed(Seed):
+class ReadmeCluster(Cluster):
     writes_port = REDIS
     clones = ("redis-clone", "haproxy-clone")
 
@@ -29,11 +29,11 @@ class ReadmeSeed(Seed):
 class Readme(Clustered):
     name, title = "readme", "README's cluster"
     agent = "redis-ha:redis"
-    seed_class = ReadmeSeed
+    seed_class = ReadmeCluster
 
     def deploy(self):
         (command,) = commands("docs/tutorial.md", "4. Configure Redis")
-        made = follow(self.lab, command)
+        made = run_setup(self.lab, command)
         self.example.password = made.password
         self.example.password_file.write_text(f"{made.password}\n")
         self.healthy()
@@ -41,13 +41,13 @@ class Readme(Clustered):
     def healthy(self):
         self.seed.wait_healthy()
         self.seed.settle()
-        self.seed.remember()
+        self.seed.record_baseline()
 
     def switchover(self):
         self.lab.node("n1").run(["redis-ha", "switchover", self.seed.replicas()[0]])
 
 
-class AddressSeed(HeartbeatSeed):
+class AddressSeed(HeartbeatCluster):
     writes_port = REDIS
     reads_port = None
     clones = ()  # a server that failed stays stopped
@@ -63,7 +63,7 @@ class HeartbeatAddress(Readme):
             node.run(f"sed -i 's/^bind .*/bind * -::*/' /etc/redis/redis.conf; "
                      f"printf 'requirepass %s\\nmasterauth %s\\n' {self.example.password} {self.example.password}"
                      " >>/etc/redis/redis.conf")
-        self.lab.node("n1").run(HEARTBEAT.format(address=self.example.floating))
+        self.lab.node("n1").run(HEARTBEAT.format(address=self.example.vip))
         self.healthy()
 
     def prepare(self):

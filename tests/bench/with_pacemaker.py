@@ -5,7 +5,7 @@ text. Cluster properties, fencing, HAProxy and the floating address stay the exa
 
 import re
 
-from cluster.seed import Seed
+from cluster.harness import Cluster
 
 from . import monitor
 from .system import DOWN_AFTER, System
@@ -31,19 +31,19 @@ class Clustered(System):
         self.example.deploy("pcs")
         self.seed.wait_healthy()
         self.seed.settle()
-        self.seed.remember()
+        self.seed.record_baseline()
 
     def primary(self):
         return self.seed.promoted()
 
-    def trouble(self):
-        return self.seed.trouble()
+    def health_problem(self):
+        return self.seed.health_problem()
 
     def switchover(self):
         self.seed.pcs("resource", self.move, "redis-clone", self.seed.replicas()[0], "--promoted")
 
     def move_address(self, name):
-        self.seed.move_floating_to(name)
+        self.seed.move_vip_to(name)
 
     def restore(self):
         self.wake()
@@ -52,7 +52,7 @@ class Clustered(System):
             if not node.is_on:
                 node.power_on()
         self.lab.wait_online()
-        for section, text in self.seed.deployed.items():  # a move may have left a constraint
+        for section, text in self.seed.baseline.items():  # a move may have left a constraint
             self.lab.node("n1").run(["cibadmin", "--replace", "--scope", section, "--xml-pipe"], input=text)
         self.seed.cleanup()
         self.seed.wait_healthy()
@@ -118,7 +118,7 @@ pcs -f "$cib" resource promotable redis redis-clone meta notify=true interleave=
 """
 
 
-class HeartbeatSeed(Seed):
+class HeartbeatCluster(Cluster):
     """Replicas follow a node's name, not its address."""
 
     clones = ("redis-clone", "haproxy-clone")
@@ -131,7 +131,7 @@ class Heartbeat(Clustered):
     name, title = "heartbeat", "heartbeat:redis"
     agent = "heartbeat:redis"
     threshold = 5  # failures until Redis leaves a node, as in the example
-    seed_class = HeartbeatSeed
+    seed_class = HeartbeatCluster
     # Its fixed scores would take the role back as soon as the constraint is gone, so pcs refuses `move`.
     move = "move-with-constraint"
 
@@ -140,7 +140,7 @@ class Heartbeat(Clustered):
         return replace_section(script, "sentinel", "")
 
 
-class MovingSeed(HeartbeatSeed):
+class MovingSeed(HeartbeatCluster):
     """A server that failed stays stopped; Redis need not run on every node."""
 
     clones = ("haproxy-clone",)

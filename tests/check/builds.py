@@ -61,13 +61,13 @@ def as_documented():
     commands = documents.commands(GUIDE, "Building and testing")
     with copy() as top:
         root = top / "installed"
-        added = [documents.written(GUIDE, command) for command in (
+        added = [documents.inline_command(GUIDE, command) for command in (
             "make check TESTS=tests/unit/test_param", "make install DESTDIR=DIR", "tests/check/run --list",
             "make docs", "make update-reference")]
         found = shell(top, "gcc", *commands, *added, DESTDIR=str(root))
         if not found and not files_below(root):
             return ["make install: nothing is installed"]
-        found = found or shell(top, "gcc", documents.written(GUIDE, "make uninstall"), DESTDIR=str(root))
+        found = found or shell(top, "gcc", documents.inline_command(GUIDE, "make uninstall"), DESTDIR=str(root))
         return found or [f"make uninstall: {path.relative_to(root)} is left" for path in files_below(root)]
 
 
@@ -75,14 +75,14 @@ def in_a_folder_of_its_own():
     """With clang, and the tests too."""
     with copy() as top:
         return shell(top, "clang", "./autogen.sh",
-                     documents.written(GUIDE, "mkdir out && cd out && ../configure && make"),
+                     documents.inline_command(GUIDE, "mkdir out && cd out && ../configure && make"),
                      "make -C out check TESTS=")
 
 
 def distcheck():
     with copy() as top:
         return shell(top, "gcc", "./autogen.sh", "./configure",
-                     documents.written(GUIDE, "make distcheck") + " TESTS=tests/unit/test_param")
+                     documents.inline_command(GUIDE, "make distcheck") + " TESTS=tests/unit/test_param")
 
 
 def rpm():
@@ -90,8 +90,8 @@ def rpm():
     for program, package in (("rpmbuild", "rpm"), ("checkmodule", "checkpolicy"), ("semodule_package", "semodule-utils")):
         tools.need(program, package)
     with copy() as top:
-        packages = documents.written(GUIDE, "rpmbuild -tb redis-ha-agents-*.tar.xz")
-        found = shell(top, "gcc", "./autogen.sh", "./configure", documents.written(GUIDE, "make dist"),
+        packages = documents.inline_command(GUIDE, "rpmbuild -tb redis-ha-agents-*.tar.xz")
+        found = shell(top, "gcc", "./autogen.sh", "./configure", documents.inline_command(GUIDE, "make dist"),
                       f"{packages} --nodeps --nocheck --define '_topdir {top}/rpmbuild'")
         made = {path.name.rsplit("-", 2)[0] for path in top.glob("rpmbuild/RPMS/*/*.rpm")}
         return found or [f"rpmbuild: no package {name}" for name in {"redis-ha-agents", "redis-ha-agents-selinux"} - made]

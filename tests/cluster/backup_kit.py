@@ -9,8 +9,8 @@ from contextlib import contextmanager
 from types import SimpleNamespace
 
 from cluster.example import REDIS
-from cluster.follow import follow
-from cluster.seed import Seed
+from cluster.setup_steps import run_setup
+from cluster.harness import Cluster
 from documents import commands
 from valkey import SERVER
 
@@ -35,7 +35,7 @@ def show(name, words, done):
     return done
 
 
-class Cluster(Seed):
+class BackupCluster(Cluster):
     writes_port, reads_port = REDIS, None
     clones = ("redis-clone", "haproxy-clone")
 
@@ -73,11 +73,11 @@ class Cluster(Seed):
 
     def fill(self, count, salt=""):
         """Writes keys of 1 kB that hardly compress."""
-        self.served("EVAL", FILL, 0, count, salt)
+        self.via_vip_retrying("EVAL", FILL, 0, count, salt)
         self.wait_replicated()
 
     def set_state(self, value):
-        self.served("SET", "state", value)
+        self.via_vip_retrying("SET", "state", value)
         self.wait_replicated()
 
     def states(self):
@@ -92,14 +92,14 @@ class Cluster(Seed):
         self.set_state("spoilt")
         return f"{BACKUPS}/{self.files(name)[-1]}"
 
-    def kept_files(self, name):
+    def preserved_files(self, name):
         return self.node(name).output(f"find {DATA} -path '*/before-restore*' -name '*.rdb'").split()
 
-    def ask_file(self, name, path, *words):
+    def query_file(self, name, path, *words):
         return self.node(name).output(["sh", "-c", ASK_FILE, "sh", path, *words])
 
-    def kept_values(self, name, key="state"):
-        return [self.ask_file(name, path, "GET", key) for path in self.kept_files(name)]
+    def preserved_values(self, name, key="state"):
+        return [self.query_file(name, path, "GET", key) for path in self.preserved_files(name)]
 
     def settings(self):
         """Returns each server's settings, except those that change with its role."""
@@ -140,7 +140,7 @@ class Cluster(Seed):
         self.settle()
         self.wait(lambda: self.promoted() == "n1" or self.command("n1", "switchover", "n1").returncode == 0,
                   90, "n1 is primary")
-        self.served("FLUSHALL")
+        self.via_vip_retrying("FLUSHALL")
         self.fill(200)
         self.wait(lambda: self.node("n1").output("redis-ha"), 90, "the cluster is OK")
 
@@ -148,11 +148,11 @@ class Cluster(Seed):
 def assert_round_trip(cluster):
     """Backs up and restores any cluster whose nodes are n1 to n3."""
     cluster.wait_healthy()
-    cluster.served("SET", "state", "good")
+    cluster.via_vip_retrying("SET", "state", "good")
     cluster.wait_replicated()
     node = cluster.node("n1")
     node.run(["redis-ha", "backup", BACKUPS], timeout=LONG)
-    cluster.served("SET", "state", "spoilt")
+    cluster.via_vip_retrying("SET", "state", "spoilt")
     said = node.output(f"redis-ha restore {BACKUPS}/*.rdb", input="restore\n", timeout=LONG)
     assert "not verified" not in said
     assert [cluster.redis(name, "GET", "state") for name in NODES] == ["good"] * 3
@@ -160,10 +160,10 @@ def assert_round_trip(cluster):
     cluster.cleanup()
 
 
-def deploy_readme_cluster(lab):
+def deploy_backup_cluster(lab):
     (command,) = commands("docs/how-to/setup.md", "With HAProxy")
     for node in lab.nodes:
         node.run(f"mkdir -p {DATA}; mount -t tmpfs -o size=64m,mode=750,uid=$(id -u {SERVER}),"
                  f"gid=$(id -g {SERVER}) tmpfs {DATA}")
-    made = follow(lab, command)
-    return Cluster(lab, SimpleNamespace(floating=made.address, password=made.password))
+    made = run_setup(lab, command)
+    return BackupCluster(lab, SimpleNamespace(vip=made.address, password=made.password))

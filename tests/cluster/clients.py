@@ -28,7 +28,7 @@ class SentinelClient:
         self.process.kill()
         self.process.wait()
 
-    def look(self):
+    def poll(self):
         """Takes in what it has told since: (sent, answered, server), and failures with why."""
         with open(self.path) as told:
             told.seek(self._read)
@@ -52,7 +52,7 @@ class SentinelClient:
         """Whether a write that it sent after that moment was taken by that server."""
         if self.process.poll() is not None:
             raise AssertionError(f"{self.name} has ended: exit {self.process.returncode}")
-        return any(sent >= since and where == server for sent, _, where in reversed(self.look().writes[-500:]))
+        return any(sent >= since and where == server for sent, _, where in reversed(self.poll().writes[-500:]))
 
     def first_after(self, server, moment):
         return next((answered for _, answered, where in self.writes if where == server and answered >= moment), None)
@@ -68,5 +68,5 @@ class SentinelClient:
         return [number for start in range(0, len(numbers), 1000) for number in self._gone(numbers[start:start + 1000])]
 
     def _gone(self, numbers):
-        found = self.cluster.served("MGET", *(f"{self.key}:{number}" for number in numbers)).split("\n")
+        found = self.cluster.via_vip_retrying("MGET", *(f"{self.key}:{number}" for number in numbers)).split("\n")
         return [number for number, value in zip(numbers, found + [""] * len(numbers)) if value != str(number)]

@@ -20,10 +20,10 @@ TESTS = Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS), str(TESTS / "check")]
 
 import builds  # noqa: E402 - the path must be known first
-from cluster.backup_kit import deploy_readme_cluster  # noqa: E402
+from cluster.backup_kit import deploy_backup_cluster  # noqa: E402
 from cluster.example import REDIS, Example  # noqa: E402
-from cluster.package import add_news, build  # noqa: E402
-from cluster.seed import Seed  # noqa: E402
+from cluster.package import add_future_fields, build  # noqa: E402
+from cluster.harness import Cluster  # noqa: E402
 from demo.play import deploy  # noqa: E402
 from demo.screen import Screen  # noqa: E402
 from documents import commands  # noqa: E402
@@ -34,7 +34,7 @@ from waits import PATIENCE  # noqa: E402
 # An upgrade from Debian 12 needs one.
 collect_ignore = [] if 'VERSION_ID="12"' in Path("/etc/os-release").read_text() else ["test_upgrade.py"]
 
-FORMER = "5a65aad"  # the release before this one: a commit or tag. tests/former has what it writes
+PREVIOUS_RELEASE = "5a65aad"  # the release before this one: a commit or tag. tests/former has what it writes
 
 TOLD = pytest.StashKey()
 READ = pytest.StashKey()  # how old the oldest read of each observed scenario was: s
@@ -68,19 +68,19 @@ def new_lab(config, name, nodes=3, **options):
 
 
 @contextmanager
-def seed(config, name, **options):
+def undeployed_cluster(config, name, **options):
     """A lab, and the example with its addresses; not deployed."""
     folder = tempfile.mkdtemp(prefix=f"redis-ha-{name}-")
     try:
         with new_lab(config, name, **options) as lab:
-            yield Seed(lab, Example(lab, folder))
+            yield Cluster(lab, Example(lab, folder))
     finally:
         shutil.rmtree(folder)
 
 
 @pytest.fixture(scope="module")
-def bare_seed(pytestconfig):
-    with seed(pytestconfig, "bare") as made:
+def bare_cluster(pytestconfig):
+    with undeployed_cluster(pytestconfig, "bare") as made:
         yield made
 
 
@@ -104,9 +104,9 @@ def built_of(commit, folder):
 
 
 @pytest.fixture
-def former_package(pytestconfig, tmp_path):
+def previous_package(pytestconfig, tmp_path):
     """Of the release that nodes may still have."""
-    return pytestconfig.getoption("--former-package") or built_of(FORMER, tmp_path)
+    return pytestconfig.getoption("--former-package") or built_of(PREVIOUS_RELEASE, tmp_path)
 
 
 @pytest.fixture
@@ -116,18 +116,18 @@ def next_package(pytestconfig):
         yield given
         return
     with builds.copy() as clone:
-        add_news(clone)
+        add_future_fields(clone)
         yield build(clone)
 
 
 @pytest.fixture(scope="module")
 def _backup_site(pytestconfig):
     with new_lab(pytestconfig, "backup") as lab:
-        yield deploy_readme_cluster(lab)
+        yield deploy_backup_cluster(lab)
 
 
 @pytest.fixture
-def site(_backup_site):
+def backup_cluster(_backup_site):
     """README's cluster for the tests of backup and restore. See backup_kit.py."""
     _backup_site.reset()
     return _backup_site
@@ -136,7 +136,7 @@ def site(_backup_site):
 @pytest.fixture
 def machines(pytestconfig):
     """Three of them, without a cluster and without our agents."""
-    with seed(pytestconfig, "readme", bare=True, install_dir=None) as made:
+    with undeployed_cluster(pytestconfig, "readme", bare=True, install_dir=None) as made:
         yield made
 
 
@@ -151,7 +151,7 @@ class Stage:
             self.close()
             self.lab = new_lab(self.config, "pcs")
             self.cluster = deploy(Screen(), self.lab)
-            self.cluster.remember()
+            self.cluster.record_baseline()
         self.config.stash[PASSED] = False
         return self.cluster
 
@@ -213,7 +213,7 @@ def rewrites(cluster, name):
     return {info["aof_rewrite_in_progress"], info["aof_rewrite_scheduled"]}
 
 
-def keep(cluster, kind):
+def set_persistence(cluster, kind):
     """Every server keeps its data so, now and at its next start."""
     appendonly, save = PERSISTENCE[kind]
     for node in cluster.lab.nodes:
@@ -230,13 +230,13 @@ def keep(cluster, kind):
 
 @pytest.fixture
 def persistence(unfenced):
-    yield lambda kind: keep(unfenced, kind)
+    yield lambda kind: set_persistence(unfenced, kind)
     unfenced.wait_healthy()
-    keep(unfenced, "RDB")
+    set_persistence(unfenced, "RDB")
 
 
 @pytest.fixture
-def outsider(cluster):
+def external_replica(cluster):
     """Address of a read replica of the primary on the client's machine, outside the cluster, of priority 100."""
     primary = cluster.wait_healthy()
     passwords = re.findall("^(?:requirepass|masterauth) .*\n", cluster.example.text("redis.conf"), re.M)
@@ -252,7 +252,7 @@ def outsider(cluster):
 
 
 @pytest.fixture
-def tell(request):
+def report_figure(request):
     """tell(LINE): a figure for the end of the report, whether the scenario passes or not."""
     def note(line):
         request.config.stash.setdefault(TOLD, []).append(line)
@@ -271,7 +271,7 @@ def pytest_terminal_summary(terminalreporter, config):
 
 
 @pytest.fixture
-def instant():
+def random_delay():
     """instant(FROM, TO): a random time in seconds; a failure shows what was drawn."""
     def draw(least, most):
         drawn = random.uniform(least, most)
@@ -287,7 +287,7 @@ def pytest_runtest_makereport(item, call):
     report = outcome.get_result()
     if report.when == "call" or report.failed:
         item.config.stash[PASSED] = report.passed
-    lab = next((item.funcargs[name].lab for name in ("cluster", "bare_seed", "machines", "packaged", "site")
+    lab = next((item.funcargs[name].lab for name in ("cluster", "bare_cluster", "machines", "packaged", "backup_cluster")
                 if name in item.funcargs), None)
     if report.failed and lab and call.excinfo and not getattr(call.excinfo.value, "dump", None):
         parent = item.config.getoption("--evidence") or tempfile.gettempdir()

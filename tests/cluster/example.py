@@ -16,9 +16,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 import documents  # noqa: E402 - the path must be known first
 from valkey import SERVER  # noqa: E402
 
-FOLDER = documents.TOP / "crm-examples" / "three-nodes"
+EXAMPLE_DIR = documents.TOP / "crm-examples" / "three-nodes"
 GUIDE = "crm-examples/three-nodes/README.md"
-COPY = "/tmp/three-nodes"  # of the folder, on the node that the cluster is configured from
+NODE_COPY = "/tmp/three-nodes"  # of the folder, on the node that the cluster is configured from
 PRIORITIES = {"n1": 100, "n2": 150, "n3": 200}
 WRITES, READS, REDIS, SENTINEL = 6380, 6381, 6379, 26379
 WATCH_LOG = "/run/redis-ha/redis/redis/watch.log"
@@ -48,37 +48,37 @@ class Example:
     """The example with a lab's values in it, in `folder`, which the caller removes."""
 
     def __init__(self, lab, folder):
-        self.lab, self.folder = lab, Path(folder)
-        self.floating = lab.node("n1").address.removesuffix("1") + "100"
+        self.lab, self.directory = lab, Path(folder)
+        self.vip = lab.node("n1").address.removesuffix("1") + "100"
         self.password = "change-me"
-        self.password_file = self.folder / "password"
+        self.password_file = self.directory / "password"
         self._edit()
 
     def _edit(self):
         """What a user does with his copy of the folder."""
-        shutil.copytree(FOLDER, self.folder, dirs_exist_ok=True)
-        mine = {"192.0.2.10": self.floating, **{f"192.0.2.1{i}": self.lab.node(f"n{i}").address for i in (1, 2, 3)}}
-        if ":" in self.floating:
+        shutil.copytree(EXAMPLE_DIR, self.directory, dirs_exist_ok=True)
+        mine = {"192.0.2.10": self.vip, **{f"192.0.2.1{i}": self.lab.node(f"n{i}").address for i in (1, 2, 3)}}
+        if ":" in self.vip:
             mine["cidr_netmask=24"] = "cidr_netmask=64"
-        table = self.folder / "site.sed"
+        table = self.directory / "site.sed"
         table.write_text(re.sub(r"^s/(.*)/(.*)/g$",
                                 lambda line: f"s/{line[1]}/{mine.get(line[2], line[2])}/g",
                                 table.read_text(), flags=re.M))
-        self.change_password(subprocess.check_output(documents.written(GUIDE, "openssl rand -base64 24").split(),
+        self.change_password(subprocess.check_output(documents.inline_command(GUIDE, "openssl rand -base64 24").split(),
                                                      text=True).strip())
         if SERVER == "valkey":
             self._run("Use Valkey instead of Redis")
         for name in FENCING:
-            (self.folder / name).write_text(with_fencing(self.text(name), name))
+            (self.directory / name).write_text(with_fencing(self.text(name), name))
 
     def _run(self, title):
         for command in documents.commands(GUIDE, title):
-            subprocess.run(command, shell=True, cwd=self.folder, check=True)
+            subprocess.run(command, shell=True, cwd=self.directory, check=True)
 
     def change_password(self, new):
         """What is installed from now on has that one, and so has every client of the tests."""
         auth = self.text("auth").replace(f"password {self.password}\n", f"password {new}\n")
-        for path, text in ((self.folder / "auth", auth), (self.password_file, f"{new}\n")):
+        for path, text in ((self.directory / "auth", auth), (self.password_file, f"{new}\n")):
             path.touch(mode=0o600)
             path.write_text(text)
         self.password = new
@@ -93,7 +93,7 @@ class Example:
         return text
 
     def text(self, name):
-        return (self.folder / name).read_text()
+        return (self.directory / name).read_text()
 
     def install(self, node):
         """The files of one node, with owner and mode as README's table has them."""
@@ -106,9 +106,9 @@ class Example:
         for node in self.lab.nodes:
             self.install(node)
         commands = {"pcs": documents.commands(GUIDE, "Deploy"),
-                    "crmsh": [documents.written(GUIDE, "crm configure load update cluster.crm")]}
+                    "crmsh": [documents.inline_command(GUIDE, "crm configure load update cluster.crm")]}
         first = self.lab.node("n1")
         for name in FENCING:
-            first.write(f"{COPY}/{name}", self.text(name))
+            first.write(f"{NODE_COPY}/{name}", self.text(name))
         for command in commands[tool]:
-            first.run(f"cd {COPY} && {command}", timeout=300)
+            first.run(f"cd {NODE_COPY} && {command}", timeout=300)

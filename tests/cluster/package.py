@@ -23,7 +23,7 @@ NEWS = {
 }
 
 
-def add_news(folder):
+def add_future_fields(folder):
     """To the source there."""
     for name, edits in NEWS.items():
         path = Path(folder, name)
@@ -50,7 +50,7 @@ def install(node, package, command=None):
     node.run(f"cd /tmp && {command} && rm {package.name}", timeout=120)
 
 
-def later(package, folder):
+def with_higher_version(package, folder):
     """The same programs as a later build."""
     subprocess.run(["dpkg-deb", "--raw-extract", package, folder / "later"], check=True)
     control = Path(folder, "later/DEBIAN/control")

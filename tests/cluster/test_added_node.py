@@ -10,9 +10,9 @@ import re
 
 import pytest
 
-from cluster.conftest import seed
-from cluster.follow import by_ssh, follow
-from cluster.test_readme import ANSWERS, LONGEST, as_debian_leaves_it, everywhere, step_1, type_in
+from cluster.conftest import undeployed_cluster
+from cluster.setup_steps import run_with_fake_ssh, run_setup
+from cluster.test_tutorial import PROMPT_INPUT, COMMAND_TIMEOUT, apply_debian_defaults, on_all_nodes, step_1, run_documented
 from documents import commands
 
 
@@ -21,25 +21,25 @@ class Grown:
 
     def __init__(self, lab):
         self.lab, self.n1 = lab, lab.node("n1")
-        everywhere(lab, as_debian_leaves_it)
-        everywhere(lab, step_1)
+        on_all_nodes(lab, apply_debian_defaults)
+        on_all_nodes(lab, step_1)
         for command in commands("docs/tutorial.md", "3. Create the cluster"):
-            type_in(self.n1, command)
+            run_documented(self.n1, command)
         lab.wait_online(["n1", "n2", "n3"])
-        self.password = follow(lab, commands("docs/tutorial.md", "4. Configure Redis")[0]).password
+        self.password = run_setup(lab, commands("docs/tutorial.md", "4. Configure Redis")[0]).password
         self.wait_followed(2)
         n4 = lab.node("n4")
         *copies, listen, server, reload, auth, add = (command.replace("192.0.2.14", n4.address)
                                                       for command in commands("docs/how-to/nodes.md", "Add a node"))
         n4.run("rm -r /etc/redis-ha /etc/redis/redis.conf /etc/haproxy/haproxy.cfg")  # follow() gave it all
         for copy in copies:
-            by_ssh(lab, "n1", copy)
+            run_with_fake_ssh(lab, "n1", copy)
         n4.run(listen)
         for node in lab.nodes:
             node.run(server)
         self.n1.run(reload)
-        self.n1.run(auth, input=ANSWERS["passwd hacluster"], timeout=LONGEST)
-        type_in(self.n1, add)
+        self.n1.run(auth, input=PROMPT_INPUT["passwd hacluster"], timeout=COMMAND_TIMEOUT)
+        run_documented(self.n1, add)
         self.n1.run(["pcs", "stonith", "update", "fence-lab", "pcmk_host_list=n1 n2 n3 n4"])
         self.wait_followed(3)
 
@@ -54,7 +54,7 @@ class Grown:
 
     def lead(self, name, host, port=6379):
         """Done is said when somebody follows it; then all do, where it is."""
-        said = self.n1.run(["redis-ha", "switchover", name], timeout=LONGEST)
+        said = self.n1.run(["redis-ha", "switchover", name], timeout=COMMAND_TIMEOUT)
         assert "Done." in said.stdout, said
         assert int(re.search(r"connected_slaves:(\d)", self.redis(host, "INFO", "replication", port=port))[1]) >= 1
         self.wait_followed(3)
@@ -62,15 +62,15 @@ class Grown:
     def restarted(self, name, change):
         """Changes something while Redis is stopped there."""
         node = self.lab.node(name)
-        self.n1.run(["pcs", "node", "standby", name, "--wait=60"], timeout=LONGEST)
+        self.n1.run(["pcs", "node", "standby", name, "--wait=60"], timeout=COMMAND_TIMEOUT)
         change(node)
-        self.n1.run(["pcs", "node", "unstandby", name, "--wait=60"], timeout=LONGEST)
+        self.n1.run(["pcs", "node", "unstandby", name, "--wait=60"], timeout=COMMAND_TIMEOUT)
         self.wait_followed(3)
 
 
 @pytest.fixture(scope="module")
 def grown(pytestconfig):
-    with seed(pytestconfig, "grown", nodes=4, bare=True) as made:
+    with undeployed_cluster(pytestconfig, "grown", nodes=4, bare=True) as made:
         yield Grown(made.lab)
 
 
@@ -99,7 +99,7 @@ def test_a_switchover_after_which_nobody_follows_is_not_done(grown):
         for name in others:
             grown.redis(grown.lab.node(name).address, "CONFIG", "SET", "masterauth", password)
     change("wrong")
-    said = grown.n1.run(["redis-ha", "switchover", target], check=False, timeout=LONGEST)
+    said = grown.n1.run(["redis-ha", "switchover", target], check=False, timeout=COMMAND_TIMEOUT)
     assert said.returncode == 2 and "no replica follows it" in said.stderr and "Done." not in said.stdout, said
     change(grown.password)
     grown.wait_followed(3)

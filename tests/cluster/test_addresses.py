@@ -13,7 +13,7 @@ import time
 import pytest
 
 from cluster.example import WRITES
-from documents import TOP, commands, written
+from documents import TOP, commands, inline_command
 
 FOLDER = TOP / "crm-examples" / "addresses"
 GUIDE = "crm-examples/addresses/README.md"
@@ -26,13 +26,13 @@ BROKEN = "listen broken\n    bogus keyword\n"
 
 def deploy(cluster, tool):
     first = cluster.node("n1")
-    mine = cluster.example.floating.rpartition(".")[0] + ".11"
+    mine = cluster.example.vip.rpartition(".")[0] + ".11"
     for name in FILES:
         text, count = re.subn(r"192\.0\.2\.3", mine, (FOLDER / name).read_text())
         assert count > 0
         first.write(f"{COPY}/{name}", text)
     by = {"pcs": commands(GUIDE, "Deploy"),
-          "crmsh": [written(GUIDE, "crm configure load update addresses.crm")]}
+          "crmsh": [inline_command(GUIDE, "crm configure load update addresses.crm")]}
     for command in by[tool]:
         first.run(f"cd {COPY} && {command}", timeout=LONGEST)
     return {name: f"{mine}{home[1:]}" for name, home in HOMES.items()}
@@ -55,7 +55,7 @@ def addressed(cluster, request):
 def where(cluster):
     """address's resource -> node"""
     return {each.get("id"): each.find("node").get("name")
-            for each in cluster.view().iterfind("resources/resource[@active='true']") if each.get("id") in HOMES}
+            for each in cluster.crm_mon().iterfind("resources/resource[@active='true']") if each.get("id") in HOMES}
 
 
 def stand(cluster, places):
@@ -88,7 +88,7 @@ def test_any_two_of_three_haproxies_die_and_all_addresses_serve(addressed, obser
     for name in dead:
         die(addressed, name)
     stand(addressed, dict.fromkeys(HOMES, living))
-    addressed.wait(lambda: addressed.where_floating() == living, 60, "so does the floating one")
+    addressed.wait(lambda: addressed.vip_node() == living, 60, "so does the floating one")
     observed.wait_writes_after(time.monotonic(), 30)
     for name in dead:
         revive(addressed, name)

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from .conftest import new_lab
-from .test_layouts import Shape, confirm
+from .test_layouts import Layout, write_confirmed
 
 LIBRARY = "/usr/lib/broken_attrd_ipc.so"
 
@@ -30,8 +30,8 @@ def status_of(lab, name):
 def test_scores_and_statuses_reach_pacemaker_without_the_private_ipc(pytestconfig, tmp_path, function):
     with new_lab(pytestconfig, "attrd") as lab:
         break_ipc(lab, function, tmp_path)
-        shape = Shape(lab, 3)
-        old = confirm(lab, shape, "kept")
+        shape = Layout(lab, 3)
+        old = write_confirmed(lab, shape, "kept")
         lab.node(old).run("kill -KILL $(pidof redis-server)")
         new = lab.wait(lambda: (name := shape.writable()) != old and name, 60, "another server accepts writes")
         lab.wait(lambda: 'value="primary"' in status_of(lab, new), 30, "its status is published")

@@ -11,10 +11,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from cluster.conftest import seed
-from documents import commands, shown
+from cluster.conftest import undeployed_cluster
+from documents import commands, sample_output
 
-from .test_operator import words
+from .test_cli_operations import normalized_tokens
 
 GUIDE, BACKUP = "docs/how-to/backup.md", "Create a backup"
 FOLDER = "/var/backups/redis"
@@ -44,11 +44,11 @@ def test_a_backup_is_made_while_clients_write(cluster, observed, back_up):
     [command] = commands(GUIDE, BACKUP)
     cluster.wait_healthy()
     servers = cluster.server_processes()
-    cluster.served("SET", "kept", "in the backup")
+    cluster.via_vip_retrying("SET", "kept", "in the backup")
     cluster.wait_replicated()
     for name in ("n1", "n2"):
         said = cluster.node(name).output(command, timeout=120)
-        assert set(words(without_paths(shown(GUIDE, BACKUP)[0]))) <= set(words(said)), said
+        assert set(normalized_tokens(without_paths(sample_output(GUIDE, BACKUP)[0]))) <= set(normalized_tokens(said)), said
     [made] = files(cluster, "n2")
     assert made in said and re.fullmatch(r".+-redis-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ-\d+keys-\w{8}[.]rdb", made)
     assert cluster.node("n2").output(["stat", "-c", "%a %U", f"{FOLDER}/{made}"]) == "600 root"
@@ -81,7 +81,7 @@ def test_a_backup_that_fails_deletes_nothing(cluster, back_up):
     node.run(f"mkdir -p {FOLDER}; mount -t tmpfs -o size=8k none {FOLDER}")
     node.run(["touch", f"{FOLDER}/redis-2020-01-01T00-00-00.rdb", f"{FOLDER}/redis-2020-01-02T00-00-00.rdb"])
     before = files(cluster, "n1")
-    cluster.served("EVAL", "for i = 1, 2000 do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
+    cluster.via_vip_retrying("EVAL", "for i = 1, 2000 do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
     cluster.wait_replicated()
     done = back_up("n1", "--keep", "1")
     assert done.returncode == 1 and "No space left" in done.stderr and files(cluster, "n1") == before, done
@@ -113,11 +113,11 @@ def backup(cluster, back_up):
     """backup(NODE): the path of one that has `state` as "good"; now it is "spoilt"."""
     def make(name):
         cluster.wait_healthy()
-        cluster.served("SET", "state", "good")
+        cluster.via_vip_retrying("SET", "state", "good")
         cluster.wait_replicated()
         cluster.node(name).run(["rm", "-rf", FOLDER])
         assert back_up(name).returncode == 0
-        cluster.served("SET", "state", "spoilt")
+        cluster.via_vip_retrying("SET", "state", "spoilt")
         cluster.wait_replicated()
         return f"{FOLDER}/{files(cluster, name)[0]}"
     return make
@@ -134,26 +134,26 @@ def large(unfenced, persistence, pytestconfig):
             unfenced.redis(node.name, "CONFIG", "SET", "rdbcompression", "no")
             node.write(CONF, f"{node.read(CONF)}\nrdbcompression no\n", 0o640, "root:redis")
         for first in range(0, size, 100):
-            unfenced.served("EVAL", "for i = ARGV[1], ARGV[2] do redis.call('SETRANGE', 'large:' .. i, 999999, 'x') end return 1", 0,
+            unfenced.via_vip_retrying("EVAL", "for i = ARGV[1], ARGV[2] do redis.call('SETRANGE', 'large:' .. i, 999999, 'x') end return 1", 0,
                             first + 1, min(first + 100, size))
         unfenced.wait_replicated()
         return size
     yield fill
-    unfenced.served("FLUSHALL")
+    unfenced.via_vip_retrying("FLUSHALL")
     unfenced.wait_replicated()
     for node in unfenced.lab.nodes:
         node.run(f"rm -rf /var/lib/redis/before-restore* {FOLDER}")
 
 
 @pytest.mark.parametrize("kind", ["RDB", "AOF"])
-def test_all_go_back_to_a_backup_while_clients_write(unfenced, large, backup, tell, kind):
+def test_all_go_back_to_a_backup_while_clients_write(unfenced, large, backup, report_figure, kind):
     """Typed on a replica's node, then on the primary's."""
     size = large(kind)
     for primary in ("n2", "n1"):
         unfenced.move_primary_to(primary)
         with unfenced.observer() as observer:
             observer.wait_writes_after(0, 30)
-            path, before = backup("n1"), unfenced.configured()
+            path, before = backup("n1"), unfenced.configuration()
             verdict = observer.finish()
         assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
         gap = verdict.longest_gap("plain")
@@ -171,9 +171,9 @@ def test_all_go_back_to_a_backup_while_clients_write(unfenced, large, backup, te
         assert times[lost] - times[lost - 1] == verdict.longest_gap("confirmed"), "all from before is gone, and nothing since"
         assert verdict.two_at_once == []
         assert states(unfenced) == ["good"] * 3
-        assert int(unfenced.served("DBSIZE")) >= size
-        assert unfenced.configured() == before
-        tell(f"{size} MB, {kind}: longest gap of a writer during the backup {gap:.2f} s, and the restore: "
+        assert int(unfenced.via_vip_retrying("DBSIZE")) >= size
+        assert unfenced.configuration() == before
+        report_figure(f"{size} MB, {kind}: longest gap of a writer during the backup {gap:.2f} s, and the restore: "
              f"{verdict.longest_gap('plain'):.1f} s")
     kept = unfenced.node("n1").output("ls /var/lib/redis/before-restore*").split()
     assert "/var/lib/redis/before-restore-2:" in kept
@@ -186,8 +186,8 @@ def test_a_restore_is_named_while_it_lasts(cluster, backup):
         cluster.wait(lambda: "redis-ha is at work on n1." in cluster.node("n2").run(["redis-ha"], check=False).stdout, 60,
                      "n2 says who restores", every=0)
         assert done.result().returncode == 0
-    documented = without_paths(shown(GUIDE, "Restore a backup")[0])
-    assert set(words(documented)) - set(words(done.result().stdout)) == {"restore"}, "only the typed answer is missing"
+    documented = without_paths(sample_output(GUIDE, "Restore a backup")[0])
+    assert set(normalized_tokens(documented)) - set(normalized_tokens(done.result().stdout)) == {"restore"}, "only the typed answer is missing"
     told = cluster.node("n2").output("redis-ha history").splitlines()[1]
     assert "an operator chose the data" in told
     cluster.wait_healthy()
@@ -196,25 +196,25 @@ def test_a_restore_is_named_while_it_lasts(cluster, backup):
 def test_a_backup_of_one_cluster_starts_another(cluster, backup, pytestconfig, tmp_path):
     """The other one has another password, and nothing yet."""
     path = backup("n1")
-    keys = int(cluster.served("DBSIZE"))
+    keys = int(cluster.via_vip_retrying("DBSIZE"))
     shutil.copy(f"/proc/{cluster.node('n1').pid}/root{path}", tmp_path / "backup.rdb")
-    with seed(pytestconfig, "other") as other:
+    with undeployed_cluster(pytestconfig, "other") as other:
         other.example.deploy("pcs")
         other.wait_healthy()
         shutil.copy(tmp_path / "backup.rdb", f"/proc/{other.node('n1').pid}/root/tmp")
         assert restore(other, "n1", "/tmp/backup.rdb").returncode == 0
         assert other.wait_healthy() == "n1"
         assert states(other) == ["good"] * 3
-        assert int(other.served("DBSIZE")) >= keys - 1  # of one that looks for health
+        assert int(other.via_vip_retrying("DBSIZE")) >= keys - 1  # of one that looks for health
 
 
-def test_a_restore_that_is_killed_leaves_the_old_data_or_the_new(cluster, backup, instant, pytestconfig):
+def test_a_restore_that_is_killed_leaves_the_old_data_or_the_new(cluster, backup, random_delay, pytestconfig):
     path, began = backup("n1"), time.monotonic()
     assert restore(cluster, "n1", path).returncode == 0
     lasts = time.monotonic() - began
     for _ in range(pytestconfig.getoption("--events")):
         path = backup("n1")
-        cluster.node("n1").run(["timeout", "-s", "KILL", f"{instant(0, lasts):.3f}", "redis-ha", "restore", path],
+        cluster.node("n1").run(["timeout", "-s", "KILL", f"{random_delay(0, lasts):.3f}", "redis-ha", "restore", path],
                                input="restore\n", check=False, timeout=60)
         cluster.wait_healthy(240)
         cluster.wait_replicated()

@@ -18,86 +18,86 @@ RESTORE_STEPS = {
 }
 
 
-def crash(site, name):
+def crash(backup_cluster, name):
     """Kills the server of a node, as soon as there is one."""
-    site.node(name).run("until p=$(pidof redis-server); do sleep 0.01; done; kill -KILL $p", timeout=60)
+    backup_cluster.node(name).run("until p=$(pidof redis-server); do sleep 0.01; done; kill -KILL $p", timeout=60)
 
 
-def inject(site, fault, step, pid):
+def inject(backup_cluster, fault, step, pid):
     is_stopped = step in ("start", "promoted", "sync")
     if fault in ("KILL", "TERM"):
-        site.node("n2").run(["kill", f"-{fault}", pid])
+        backup_cluster.node("n2").run(["kill", f"-{fault}", pid])
     elif fault == "disk":
-        site.fill_disk("n2")
+        backup_cluster.fill_disk("n2")
     elif fault == "replica-disk":
-        site.fill_disk("n3")
+        backup_cluster.fill_disk("n3")
     elif fault == "link":
-        site.node("n2").drop(REDIS)
+        backup_cluster.node("n2").drop(REDIS)
     elif fault == "crash" and step == "start":  # The server starts only when the command continues.
-        site.node("n2").run(["kill", "-CONT", pid])
-        crash(site, "n2")
+        backup_cluster.node("n2").run(["kill", "-CONT", pid])
+        crash(backup_cluster, "n2")
     elif fault == "crash":
-        crash(site, "n2" if is_stopped else "n1")
+        crash(backup_cluster, "n2" if is_stopped else "n1")
     else:
-        crash(site, "n3")
+        crash(backup_cluster, "n3")
 
 
 CASES = [(fault, step) for fault in ("KILL", "TERM", "disk", "crash", "link") for step in RESTORE_STEPS]
 
 
 @pytest.mark.parametrize("fault, step", [*CASES, ("replica-disk", "sync"), ("replica-crash", "sync")])
-def test_a_fault_during_a_restore(site, fault, step):
-    site.fill(3000)
-    path, settings = site.make_backup("n2"), site.settings()
-    done = site.command_with_fault("n2", ["restore", path], RESTORE_STEPS[step],
-                                   lambda pid: inject(site, fault, step, pid))
+def test_a_fault_during_a_restore(backup_cluster, fault, step):
+    backup_cluster.fill(3000)
+    path, settings = backup_cluster.make_backup("n2"), backup_cluster.settings()
+    done = backup_cluster.command_with_fault("n2", ["restore", path], RESTORE_STEPS[step],
+                                   lambda pid: inject(backup_cluster, fault, step, pid))
     if done.returncode == 0:
-        assert site.states() == ["good"] * 3
-    site.lab.clear()
+        assert backup_cluster.states() == ["good"] * 3
+    backup_cluster.lab.clear()
     for name in NODES:
-        site.node(name).run(["rm", "-f", f"{DATA}/filler"])
+        backup_cluster.node(name).run(["rm", "-f", f"{DATA}/filler"])
     if fault == "KILL":
-        site.expire_constraint()
-    site.wait_healthy()
-    site.wait_replicated()
-    (state,) = set(site.states())
+        backup_cluster.expire_constraint()
+    backup_cluster.wait_healthy()
+    backup_cluster.wait_replicated()
+    (state,) = set(backup_cluster.states())
     if done.returncode == 0:
         assert state == "good" and "Restore complete" in done.stdout
     elif done.returncode == 1:
-        assert state == "spoilt" and "othing was changed" in done.stdout and not site.kept_files("n2")
+        assert state == "spoilt" and "othing was changed" in done.stdout and not backup_cluster.preserved_files("n2")
     elif done.returncode == 2:
         assert state == "spoilt" and "Rolled back" in done.stdout
     else:
         assert fault == "KILL" and state in ("good", "spoilt")
     if state == "good" or done.returncode == 2:
-        (saved,) = (file for file in site.kept_files("n2") if file in done.stdout)
-        assert site.ask_file("n2", saved, "GET", "state") == "spoilt"
-    assert int(site.served("DBSIZE")) > 3000 and site.settings() == settings
-    assert len(site.processes("n2", "redis-server")) == 1, "no scratch server is left"
+        (saved,) = (file for file in backup_cluster.preserved_files("n2") if file in done.stdout)
+        assert backup_cluster.query_file("n2", saved, "GET", "state") == "spoilt"
+    assert int(backup_cluster.via_vip_retrying("DBSIZE")) > 3000 and backup_cluster.settings() == settings
+    assert len(backup_cluster.processes("n2", "redis-server")) == 1, "no scratch server is left"
 
 
 @pytest.mark.parametrize("fault", ["KILL", "TERM", "disk", "crash", "link"])
 @pytest.mark.parametrize("step", ["Copying the dataset", "Verifying"])
-def test_a_fault_during_a_backup(site, fault, step):
+def test_a_fault_during_a_backup(backup_cluster, fault, step):
     """The command runs on n1, and its source is n2."""
-    node = site.node("n1")
+    node = backup_cluster.node("n1")
     node.run(f"mkdir -p {BACKUPS}; mount -t tmpfs -o size=32m tmpfs {BACKUPS}")
-    site.fill(3000)
-    old = site.make_backup()
-    faults = {"disk": lambda pid: site.fill_disk("n1", BACKUPS), "crash": lambda pid: crash(site, "n2"),
-              "link": lambda pid: site.node("n2").drop(REDIS)}
-    done = site.command_with_fault("n1", ["backup", BACKUPS, "--keep", "1"], step,
+    backup_cluster.fill(3000)
+    old = backup_cluster.make_backup()
+    faults = {"disk": lambda pid: backup_cluster.fill_disk("n1", BACKUPS), "crash": lambda pid: crash(backup_cluster, "n2"),
+              "link": lambda pid: backup_cluster.node("n2").drop(REDIS)}
+    done = backup_cluster.command_with_fault("n1", ["backup", BACKUPS, "--keep", "1"], step,
                                    faults.get(fault, lambda pid: node.run(["kill", f"-{fault}", pid])))
     node.run(["rm", "-f", f"{BACKUPS}/filler"])
-    found = [f"{BACKUPS}/{name}" for name in site.files("n1") if name.endswith(".rdb")]
-    states = [site.ask_file("n1", path, "GET", "state") for path in found]
+    found = [f"{BACKUPS}/{name}" for name in backup_cluster.files("n1") if name.endswith(".rdb")]
+    states = [backup_cluster.query_file("n1", path, "GET", "state") for path in found]
     if done.returncode == 0:
         assert states == ["spoilt"] and found[0] in done.stdout
     elif fault == "KILL":
         assert states in (["good"], ["good", "spoilt"], ["spoilt"])
     else:
         assert done.returncode == 1 and found == [old] and "No backup was" in done.stdout
-    site.lab.clear()
-    site.wait_healthy()
-    assert site.command("n1", "backup", BACKUPS, "--keep", "1").returncode == 0
-    assert len(site.files("n1")) == 1, "the next backup removes what a killed one left"
+    backup_cluster.lab.clear()
+    backup_cluster.wait_healthy()
+    assert backup_cluster.command("n1", "backup", BACKUPS, "--keep", "1").returncode == 0
+    assert len(backup_cluster.files("n1")) == 1, "the next backup removes what a killed one left"

@@ -5,24 +5,24 @@ import re
 import shutil
 from pathlib import Path
 
-from cluster.backup_kit import BACKUPS, NODES, Cluster
-from cluster.conftest import seed
+from cluster.backup_kit import BACKUPS, NODES, BackupCluster
+from cluster.conftest import undeployed_cluster
 from valkey import SERVER, named
 
 PREFIX = "/var/server"
 
 
-class OpenCluster(Cluster):
+class OpenCluster(BackupCluster):
     clones = ("redis-clone",)
 
     def _cli(self, host, port, words, password=False):
         return super()._cli(host, port, words, password=False)
 
-    def through_floating(self, *words, port=None):
+    def via_vip(self, *words, port=None):
         return self.redis(self.promoted() or "n1", *words)
 
-    def _floating_trouble(self):
-        self.through_floating("SET", "probe:healthy", "1")
+    def _vip_problem(self):
+        self.via_vip("SET", "probe:healthy", "1")
 
 
 def pytest_generate_tests(metafunc):
@@ -44,14 +44,14 @@ def deploy(made, server):
 
 
 def test_backup_and_restore_without_a_password(pytestconfig, server):
-    with seed(pytestconfig, "open") as made:
+    with undeployed_cluster(pytestconfig, "open") as made:
         cluster = deploy(made, server)
         primary = cluster.wait_healthy()
         has_field_ttls = "hexpire" in cluster.redis(primary, "COMMAND", "INFO", "hexpire")
-        cluster.served("SET", "volatile", "value", "EX", 3600)
-        cluster.served("HSET", "hash", "field", "value")
+        cluster.via_vip_retrying("SET", "volatile", "value", "EX", 3600)
+        cluster.via_vip_retrying("HSET", "hash", "field", "value")
         if has_field_ttls:
-            cluster.served("HEXPIRE", "hash", 3600, "FIELDS", 1, "field")
+            cluster.via_vip_retrying("HEXPIRE", "hash", 3600, "FIELDS", 1, "field")
         cluster.wait(lambda: cluster.node("n1").output("redis-ha"), 90, "the cluster is OK")
         path = cluster.make_backup()
         assert cluster.files("n1") == [path.removeprefix(f"{BACKUPS}/")]

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 import pytest
 
 from cluster.example import REDIS
-from cluster.from_setup import WITHOUT_HAPROXY, cluster_from_setup, output_of
+from cluster.setup_cluster import WITHOUT_HAPROXY, cluster_from_setup, output_of
 
 CONF = "/etc/redis/redis.conf"
 FOREIGN = "is not configured for Redis"
@@ -24,7 +24,7 @@ def accepts_writes(cluster, address):
 @contextmanager
 def web_service(cluster):
     """A group of an address and a service is colocated with the primary. Yields the address."""
-    address = cluster.example.floating.removesuffix("100") + "130"
+    address = cluster.example.vip.removesuffix("100") + "130"
     cluster.pcs("resource", "create", "web-ip", "ocf:heartbeat:IPaddr2", f"ip={address}", "cidr_netmask=24", "--group", "web")
     cluster.pcs("resource", "create", "web-server", "ocf:pacemaker:Dummy", "--group", "web")
     cluster.pcs("constraint", "colocation", "add", "web", "with", "Promoted", "redis-clone")
@@ -106,6 +106,6 @@ def test_the_address_of_setup_without_haproxy_is_bound_and_no_other(pytestconfig
             cluster.redis(node.name, "CONFIG", "SET", "bind", f"127.0.0.1 {node.address}")
         with web_service(cluster) as address:
             cluster.node("n1").run("redis-ha switchover", timeout=120)
-            cluster.wait(lambda: accepts_writes(cluster, cluster.example.floating), 60, "the virtual IP works")
+            cluster.wait(lambda: accepts_writes(cluster, cluster.example.vip), 60, "the virtual IP works")
             wait_for_verdict(cluster, address)
             wait_for_status(cluster, "OK Clients can write")

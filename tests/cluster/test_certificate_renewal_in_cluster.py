@@ -8,20 +8,20 @@ import pytest
 
 from certificates import Authority, renewal
 from cluster.example import REDIS
-from cluster.from_setup import cluster_from_setup, output_of
-from cluster.test_tls import FILES, FOLDER, MAKE, NODES, Encrypted
+from cluster.setup_cluster import cluster_from_setup, output_of
+from cluster.test_tls import FILES, TLS_DIR, MAKE, NODES, TlsCluster
 
 
 @pytest.fixture(scope="module")
 def encrypted(pytestconfig):
     """This is the cluster of `redis-ha setup --address`, converted as docs/how-to/tls.md says."""
     with cluster_from_setup(pytestconfig, "renewal") as plain:
-        cluster = Encrypted(plain.lab, plain.example)
+        cluster = TlsCluster(plain.lab, plain.example)
         cluster.writes_port, cluster.clones = plain.writes_port, plain.clones
-        cluster.typed(["n1"], "1. Create the certificates", which=MAKE)
+        cluster.run_section(["n1"], "1. Create the certificates", which=MAKE)
         cluster.share_certificates()
         cluster.pcs("resource", "disable", "redis-clone", "--wait")
-        cluster.typed(NODES, "3. Update the configuration files")
+        cluster.run_section(NODES, "3. Update the configuration files")
         cluster.pcs("resource", "enable", "redis-clone")
         cluster.reload_haproxy("tls")
         cluster.wait_healthy()
@@ -33,14 +33,14 @@ def encrypted(pytestconfig):
 def authority(encrypted, tmp_path):
     made = Authority(tmp_path)
     for name in ("ca.crt", "ca.key"):
-        (tmp_path / name).write_text(encrypted.node("n1").read(f"{FOLDER}/{name}"))
+        (tmp_path / name).write_text(encrypted.node("n1").read(f"{TLS_DIR}/{name}"))
     return made
 
 
 def install(cluster, chain, key):
     for node in cluster.lab.nodes:
-        node.write(f"{FOLDER}/{FILES[1]}", chain)
-        node.write(f"{FOLDER}/{FILES[2]}", key, 0o640, "root:redis")
+        node.write(f"{TLS_DIR}/{FILES[1]}", chain)
+        node.write(f"{TLS_DIR}/{FILES[2]}", key, 0o640, "root:redis")
 
 
 def subjects(cluster):
@@ -64,8 +64,8 @@ def test_a_faulty_renewal_is_refused_and_a_corrected_one_is_loaded(encrypted, au
                    or sum("refused for Redis and HAProxy" in text for text in warnings(encrypted)) == len(NODES),
                    90, "every node has a verdict")
     assert (workers(encrypted), subjects(encrypted)) == (before, served)
-    assert encrypted.through_floating("SET", "written", fault) == "OK"
-    assert output_of(encrypted, "n1", "redis-ha check").count(f"{FOLDER}/redis.crt fails as a") == len(NODES)
+    assert encrypted.via_vip("SET", "written", fault) == "OK"
+    assert output_of(encrypted, "n1", "redis-ha check").count(f"{TLS_DIR}/redis.crt fails as a") == len(NODES)
     assert "Clients can write" in output_of(encrypted, "n1", "redis-ha")
     restart = encrypted.node("n1").run("redis-ha restart", check=False, timeout=120)
     assert restart.returncode != 0 and "certificates that were refused" in restart.stderr
@@ -77,6 +77,6 @@ def test_a_faulty_renewal_is_refused_and_a_corrected_one_is_loaded(encrypted, au
     encrypted.wait(lambda: all(pids - before[name] for name, pids in workers(encrypted).items()), 90, "HAProxy has reloaded")
     encrypted.wait(lambda: not warnings(encrypted), 60, "the warnings are gone")
     assert subjects(encrypted) == {"subject=CN = renewed"} or subjects(encrypted) == {"subject=CN=renewed"}
-    assert encrypted.served("GET", "written") == fault
+    assert encrypted.via_vip_retrying("GET", "written") == fault
     assert "refused" not in output_of(encrypted, "n1", "redis-ha check")
     encrypted.cleanup()

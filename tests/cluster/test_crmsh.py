@@ -21,30 +21,30 @@ def run_by_hand(cluster, name, *words):
     node.run(["setpriv", "--reuid=redis", "--regid=redis", "--init-groups", *RUN_BY_HAND, *words])
 
 
-def test_the_crmsh_example_adopts_the_running_primary_and_fails_over(bare_seed):
-    run_by_hand(bare_seed, "n2", "--replicaof", "no", "one")
-    bare_seed.wait(lambda: bare_seed.redis("n2", "SET", "old", "data") == "OK", 10, "Redis takes writes")
-    run_by_hand(bare_seed, "n3", "--replicaof", "n2", "6379")
-    bare_seed.wait(lambda: bare_seed.info("n3")["master_link_status"] == "up", 30, "the replica is linked")
-    pids = bare_seed.pid("n2"), bare_seed.pid("n3")
+def test_the_crmsh_example_adopts_the_running_primary_and_fails_over(bare_cluster):
+    run_by_hand(bare_cluster, "n2", "--replicaof", "no", "one")
+    bare_cluster.wait(lambda: bare_cluster.redis("n2", "SET", "old", "data") == "OK", 10, "Redis takes writes")
+    run_by_hand(bare_cluster, "n3", "--replicaof", "n2", "6379")
+    bare_cluster.wait(lambda: bare_cluster.info("n3")["master_link_status"] == "up", 30, "the replica is linked")
+    pids = bare_cluster.pid("n2"), bare_cluster.pid("n3")
 
-    bare_seed.example.deploy("crmsh")
+    bare_cluster.example.deploy("crmsh")
 
-    assert bare_seed.wait_healthy() == "n2"
-    assert (bare_seed.pid("n2"), bare_seed.pid("n3")) == pids, "the servers were adopted, not started again"
-    adopted = bare_seed.node("n2").read(WATCH_LOG)[:STAMP]
-    assert bare_seed.lasting_failures() == []
-    assert bare_seed.redis("n2", "CONFIG", "GET", "replica-priority").split()[1] == "0", "Sentinel is not to promote it"
+    assert bare_cluster.wait_healthy() == "n2"
+    assert (bare_cluster.pid("n2"), bare_cluster.pid("n3")) == pids, "the servers were adopted, not started again"
+    adopted = bare_cluster.node("n2").read(WATCH_LOG)[:STAMP]
+    assert bare_cluster.persistent_failures() == []
+    assert bare_cluster.redis("n2", "CONFIG", "GET", "replica-priority").split()[1] == "0", "Sentinel is not to promote it"
 
-    with bare_seed.observer() as observer:
+    with bare_cluster.observer() as observer:
         observer.wait_writes_after(0, 30)
-        bare_seed.kill_redis("n2")
-        new = bare_seed.wait_promoted_elsewhere("n2")
+        bare_cluster.kill_redis("n2")
+        new = bare_cluster.wait_promoted_elsewhere("n2")
         observer.wait_writes_after(time.monotonic(), 30)
-        assert bare_seed.wait_healthy() == new
-        assert bare_seed.through_floating("GET", "old") == "data"
+        assert bare_cluster.wait_healthy() == new
+        assert bare_cluster.via_vip("GET", "old") == "data"
         verdict = observer.finish()
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
     # For the crash it was detached in any case.
-    detached = bare_seed.logged("n3", WATCH_LOG, "sealing")[0][:STAMP]
+    detached = bare_cluster.log_lines("n3", WATCH_LOG, "sealing")[0][:STAMP]
     assert detached > adopted, "the primary kept its replica until it was adopted"

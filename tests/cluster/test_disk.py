@@ -16,7 +16,7 @@ from lab.frost import frozen
 
 DATA = "/var/lib/redis"
 FULL = f"free space in {DATA}"
-SMALL = f"mount -t tmpfs -o size=4m,uid=$(id -u redis),gid=$(id -g redis) tmpfs {DATA}"
+MOUNT_SMALL_DISK = f"mount -t tmpfs -o size=4m,uid=$(id -u redis),gid=$(id -g redis) tmpfs {DATA}"
 LOOP = f"""set -e
 for number in 0 1 2 3 4 5 6 7; do mknod /dev/loop$number b 7 $number; done
 mknod /dev/loop-control c 10 237
@@ -85,20 +85,20 @@ def fill(cluster):
     """Random data, until the primary refuses writes."""
     cluster.wait(lambda: "MISCONF" in cluster.lab.client.run(
         ["sh", "-c", 'head -c 500000 /dev/urandom | redis-cli -h "$1" -p 6380 -x SET "$(date +%N)"', "sh",
-         cluster.example.floating], env={"REDISCLI_AUTH": cluster.example.password}, check=False).stdout, 60,
+         cluster.example.vip], env={"REDISCLI_AUTH": cluster.example.password}, check=False).stdout, 60,
         "the primary refuses writes")
 
 
 def test_a_primary_whose_disk_is_full_gives_the_role_to_one_that_can_save(cluster, primary_on, others, observed):
     """As long as there is none it stays, and clients read from it."""
-    old = primary_on(SMALL)
+    old = primary_on(MOUNT_SMALL_DISK)
     pid, (other, heir) = cluster.pid(old), others(old)
     wait_saved(cluster, old, "ok")
     fill(cluster)
-    cluster.wait(lambda: (cluster.reason(old, "monitor") or "").startswith(FULL), 60, "crm_mon tells")
+    cluster.wait(lambda: (cluster.exit_reason(old, "monitor") or "").startswith(FULL), 60, "crm_mon tells")
     cluster.wait_attributes("redis-status", {other: "replica", heir: "replica", old: "paused"})
     cluster.wait_attributes("haproxy-status", dict.fromkeys((old, other, heir), "up"))
-    assert cluster.promoted() == old and cluster.through_floating("EXISTS", "none") == "0"
+    assert cluster.promoted() == old and cluster.via_vip("EXISTS", "none") == "0"
 
     may_fork(cluster, heir, 1000)
     wait_saved(cluster, heir, "ok")
@@ -114,12 +114,12 @@ def test_a_node_whose_disk_hangs_is_fenced_and_holds_up_nobody(cluster, primary_
     cluster.wait(lambda: cluster.info(old, "persistence")["aof_rewrite_in_progress"] == "0", 60, "it has an AOF")
 
     def asked():
-        return sum(event.get("target") == old for event in cluster.view().iterfind("fence_history/fence_event"))
+        return sum(event.get("target") == old for event in cluster.crm_mon().iterfind("fence_history/fence_event"))
     before = asked()
     with frozen(f"/proc/{cluster.node(old).pid}/root{DATA}"):
         observed.wait_writes_after(time.monotonic(), 30)
         cluster.wait(lambda: asked() > before, 30, f"{old} is to be fenced")
-        assert "hangs in the kernel" in cluster.reason(old, "stop")
+        assert "hangs in the kernel" in cluster.exit_reason(old, "stop")
     cluster.lab.wait_online()
     cluster.wait(lambda: cluster.was_fenced(old), 60, f"{old} was fenced")
 

@@ -30,7 +30,7 @@ def test_a_hang_that_ends_in_time_moves_nothing(cluster, observed):
     assert cluster.pid(old) == pid
 
 
-def test_a_command_that_takes_long_moves_nothing(cluster, observed, tell):
+def test_a_command_that_takes_long_moves_nothing(cluster, observed, report_figure):
     """Six seconds of work, in which the server answers nobody."""
     old = cluster.wait_healthy()
     pid = cluster.pid(old)
@@ -45,17 +45,17 @@ def test_a_command_that_takes_long_moves_nothing(cluster, observed, tell):
     while took <= 4:  # what else the machine does changes
         times = round(times * 6 / took)
         took = count(times)
-    tell(f"a transaction took {took:.1f} s")
+    report_figure(f"a transaction took {took:.1f} s")
     cluster.redis(old, "DEL", "probe:big")
     assert cluster.wait_healthy() == old
     assert cluster.pid(old) == pid
 
 
-def test_the_hung_primary_wakes_while_another_is_being_promoted(cluster, observed, instant):
+def test_the_hung_primary_wakes_while_another_is_being_promoted(cluster, observed, random_delay):
     """The old primary wakes before the promotion of another server, or just after."""
     old = cluster.wait_healthy()
     cluster.node(old).run(["sh", "-c", 'kill -STOP "$1"; sleep "$2"; kill -CONT "$1" 2>/dev/null || true',
-                           "sh", str(cluster.pid(old)), f"{instant(1.9, 2.6):.3f}"])
+                           "sh", str(cluster.pid(old)), f"{random_delay(1.9, 2.6):.3f}"])
 
 
 def test_a_server_that_crashes_again_and_again_is_told_and_holds_up_nobody(cluster, observed):
@@ -66,8 +66,8 @@ def test_a_server_that_crashes_again_and_again_is_told_and_holds_up_nobody(clust
         cluster.kill_redis(flaky)
         cluster.wait_promoted_elsewhere(flaky)
 
-    cluster.wait(lambda: re.search(r"crashed \d times", cluster.reason(flaky, "monitor") or ""), 30, "it is told")
-    assert cluster.reason(flaky, "demote") is None
+    cluster.wait(lambda: re.search(r"crashed \d times", cluster.exit_reason(flaky, "monitor") or ""), 30, "it is told")
+    assert cluster.exit_reason(flaky, "demote") is None
     assert cluster.wait_healthy() != flaky
 
 
@@ -111,10 +111,10 @@ def test_attributes_outlive_the_controller(cluster):
 
 def test_a_primary_that_was_killed_and_has_nothing_on_its_disk_empties_nobody(cluster, observed):
     old = cluster.wait_healthy()
-    cluster.through_floating("SET", "kept", "by the replicas")
+    cluster.via_vip("SET", "kept", "by the replicas")
     cluster.node(old).run(["sh", "-c", "rm -f /var/lib/redis/dump.rdb"])
     cluster.kill_redis(old)
 
     cluster.wait_promoted_elsewhere(old)
     cluster.wait_healthy()
-    assert cluster.through_floating("GET", "kept") == "by the replicas"
+    assert cluster.via_vip("GET", "kept") == "by the replicas"

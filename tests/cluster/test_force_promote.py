@@ -10,20 +10,20 @@ import re
 import pytest
 
 from .terminal import GIVE_UP, Terminal, confirm_all
-from .test_files import all_off_and_on
-from .test_outage import wait_noted
+from .test_missing_data_files import power_cycle_all
+from .test_full_outage import wait_offset_persisted
 
 DUMP = "/var/lib/redis/dump.rdb"
 NODES = ("n1", "n2", "n3")
 
 
 def grow_to(cluster, keys):
-    cluster.served("EVAL", f"for i = 1, {keys} do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
+    cluster.via_vip_retrying("EVAL", f"for i = 1, {keys} do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
     cluster.wait_replicated()
 
 
 def start_empty(cluster):
-    cluster.served("FLUSHALL")
+    cluster.via_vip_retrying("FLUSHALL")
     cluster.wait_replicated()
 
 
@@ -33,7 +33,7 @@ def save(cluster, name):
     for _ in range(2):  # The watch notices a save by its time, which has whole seconds.
         cluster.wait(lambda last=saved: cluster.redis(name, "SAVE") and cluster.redis(name, "LASTSAVE") != last, 30, "it has saved")
         saved = cluster.redis(name, "LASTSAVE")
-    wait_noted(cluster, name, offset)
+    wait_offset_persisted(cluster, name, offset)
 
 
 def lose_newest_file(cluster, replacement, keys_on_n3=200):
@@ -53,7 +53,7 @@ def lose_newest_file(cluster, replacement, keys_on_n3=200):
     grow_to(cluster, 300)
     save(cluster, "n1")
     cluster.node("n1").run(f"{replacement}; rm -f {DUMP}.old")
-    all_off_and_on(cluster)
+    power_cycle_all(cluster)
 
 
 def wait_for_advice(cluster, name="n1"):
@@ -108,7 +108,7 @@ def test_an_older_file_counts_for_what_it_holds(unfenced):
     assert command == "redis-ha force-promote n3"
     offsets = [int(offset) for offset in re.findall(r"^. n\d +waits +\d+ +\d+:(\d+)", status, re.M)]
     assert len(offsets) == 3 and offsets == sorted(set(offsets))
-    unfenced.wait(lambda: command in (unfenced.reason("n2", "monitor") or ""), 90, "crm_mon gives the same advice")
+    unfenced.wait(lambda: command in (unfenced.exit_reason("n2", "monitor") or ""), 90, "crm_mon gives the same advice")
 
     refused = unfenced.node("n2").run("redis-ha force-promote n2 --give-up n1", check=False)
     assert refused.returncode == 1 and "n3 has 250 keys" in refused.stdout, refused

@@ -17,9 +17,9 @@ import time
 
 import pytest
 
-from cluster.seed import HAPROXY_CFG
-from cluster.test_cuts import heal
-from cluster.test_outage import fall
+from cluster.harness import HAPROXY_CFG
+from cluster.test_partitions import heal_partition
+from cluster.test_full_outage import power_off_in_turn
 from demo.play import Demo
 from demo.screen import Screen
 
@@ -33,7 +33,7 @@ def test_the_example_stands_and_outlives_a_crash(cluster):
     cluster.wait_attributes("redis-status", {**dict.fromkeys(NODES, "replica"), primary: "primary"})
     cluster.wait_attributes("haproxy-status", dict.fromkeys(NODES, "up"))
     cluster.wait_attributes("sentinel-status", dict.fromkeys(NODES, "ok"))
-    assert cluster.lasting_failures() == []
+    assert cluster.persistent_failures() == []
     assert Demo(Screen(), cluster).play()
 
 
@@ -58,7 +58,7 @@ def test_a_replica_that_was_held_back_is_not_promoted(cluster, observed):
     """However good its priority. The address stands elsewhere, so that clients reach the others."""
     primary = cluster.move_primary_to("n3")
     behind, fresh = "n1", "n2"
-    cluster.move_floating_to(fresh)
+    cluster.move_vip_to(fresh)
     cluster.node(behind).drop(cluster.redis_port)
     mark = int(cluster.info(behind)["slave_repl_offset"])
     cluster.wait(lambda: int(cluster.info(fresh)["slave_repl_offset"]) > mark, 60, f"{fresh} has more than {behind}")
@@ -84,7 +84,7 @@ def test_a_primary_that_is_cut_off_stops_before_another_takes_writes(unfenced, o
     old = unfenced.wait_healthy()
     unfenced.node(old).cut()
     unfenced.wait_promoted_elsewhere(old)
-    heal(unfenced, observed)
+    heal_partition(unfenced, observed)
 
 
 def test_a_planned_move_loses_nothing_at_all(cluster, observed):
@@ -107,38 +107,38 @@ def test_standby_of_the_primarys_node_loses_nothing_at_all(cluster, observed):
 def test_all_nodes_were_off_and_nobody_leads_before_the_newest_data_is_back(unfenced):
     """n1 was the last one on, so it may have writes that the others lack."""
     unfenced.wait_healthy()
-    newest = fall(unfenced, ("n2", "n3", "n1"))
+    newest = power_off_in_turn(unfenced, ("n2", "n3", "n1"))
     for name in ("n2", "n3"):
         unfenced.node(name).power_on()
     unfenced.lab.wait_online(["n2", "n3"])
-    unfenced.wait(lambda: "n1" in (unfenced.reason("n3", "monitor") or ""), 60, "crm_mon tells that they wait for n1")
+    unfenced.wait(lambda: "n1" in (unfenced.exit_reason("n3", "monitor") or ""), 60, "crm_mon tells that they wait for n1")
     assert unfenced.promoted() is None
 
     unfenced.node("n1").power_on()
     unfenced.wait_healthy()
-    assert unfenced.served("GET", "newest") == newest
+    assert unfenced.via_vip_retrying("GET", "newest") == newest
 
 
 def test_every_sentinel_names_the_primary_and_none_promotes(cluster, observed):
     promoted = cluster.promotions_by_sentinel()
     old = cluster.wait_healthy()
-    cluster.wait_sentinels_name(old)
+    cluster.wait_sentinels_report(old)
 
     cluster.kill_redis(old)
-    cluster.wait_sentinels_name(cluster.wait_promoted_elsewhere(old))
+    cluster.wait_sentinels_report(cluster.wait_promoted_elsewhere(old))
     cluster.wait_healthy()
     assert cluster.promotions_by_sentinel() == promoted
 
 
 def told_of_haproxy(cluster, node):
     """What crm_mon shows of HAProxy there, beside its name."""
-    return [reason or "" for name, operation, _, reason in cluster.failures(helpers=True)
+    return [reason or "" for name, operation, _, reason in cluster.failures(deep_monitors=True)
             if name == node and operation.startswith("haproxy_")]
 
 
 def test_a_reload_of_haproxy_costs_no_connection_and_a_broken_file_changes_nothing(cluster):
-    place = cluster.where_floating()
-    with cluster.patient_haproxy() as config, cluster.visits() as clients:
+    place = cluster.vip_node()
+    with cluster.relaxed_haproxy_checks() as config, cluster.visits() as clients:
         clients.wait_served()
         cluster.reload_haproxy("2")
         clients.wait_served()
@@ -161,7 +161,7 @@ def test_maintenance_mode_touches_no_server(cluster):
     primary, before = cluster.wait_healthy(), cluster.server_processes()
     with cluster.maintenance():
         cluster.wait(lambda: cluster.managed() == set(), 60, "nothing is managed")
-        cluster.served("SET", "written", "under maintenance")
+        cluster.via_vip_retrying("SET", "written", "under maintenance")
     cluster.wait(lambda: {"redis", "sentinel", "haproxy"} <= cluster.managed(), 60, "all is managed")
 
     assert cluster.wait_healthy() == primary

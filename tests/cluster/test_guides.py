@@ -8,7 +8,7 @@ import re
 
 import pytest
 
-from cluster.readme_cluster import readme_cluster
+from cluster.setup_cluster import tutorial_cluster
 from documents import commands
 
 TUTORIAL = "docs/tutorial.md"
@@ -21,15 +21,15 @@ KEYS = 200
 
 
 @pytest.fixture(scope="module")
-def site(pytestconfig):
-    with readme_cluster(pytestconfig, "guides") as cluster:
+def backup_cluster(pytestconfig):
+    with tutorial_cluster(pytestconfig, "guides") as cluster:
         yield cluster
 
 
-def run(site, *lines, node="n1"):
+def run(backup_cluster, *lines, node="n1"):
     """Runs documented commands in one shell with the lab's virtual IP, and returns their output."""
-    script = "\n".join(["set -e", *lines]).replace(DOCUMENTED_ADDRESS, site.address)
-    return site.shell(node, script).stdout
+    script = "\n".join(["set -e", *lines]).replace(DOCUMENTED_ADDRESS, backup_cluster.address)
+    return backup_cluster.shell(node, script).stdout
 
 
 def confirmed(restore_command):
@@ -37,109 +37,109 @@ def confirmed(restore_command):
     return f"echo restore | {restore_command}"
 
 
-def wait_until_ok(site):
-    site.wait(lambda: site.status()["state"] == "ok", 180, "redis-ha reports OK", every=0.5)
+def wait_until_ok(backup_cluster):
+    backup_cluster.wait(lambda: backup_cluster.status()["state"] == "ok", 180, "redis-ha reports OK", every=0.5)
 
 
-def accepts_writes(site, node):
+def accepts_writes(backup_cluster, node):
     """Returns true if the server acknowledges a write. A paused primary does not reply at all."""
-    return site.shell(node, f"timeout 2 redis-cli -h {site.node(node).address} SET probe 1",
+    return backup_cluster.shell(node, f"timeout 2 redis-cli -h {backup_cluster.node(node).address} SET probe 1",
                       check=False).stdout == "OK\n"
 
 
-def test_readme_setup_and_first_write(site):
+def test_readme_setup_and_first_write(backup_cluster):
     setup, *first_write = commands("README.md", "Set up a cluster")
     assert [setup] == commands(TUTORIAL, "4. Configure Redis")
-    wait_until_ok(site)
-    reply, status, *_ = run(site, "unset REDISCLI_AUTH", *first_write).splitlines()
+    wait_until_ok(backup_cluster)
+    reply, status, *_ = run(backup_cluster, "unset REDISCLI_AUTH", *first_write).splitlines()
     assert reply == "OK"
     assert status.startswith("OK ")
 
 
-def test_tutorial_key_survives_a_failover(site):
-    site.redis(None, "DEL", "greeting")
-    output = run(site, "unset REDISCLI_AUTH", *commands(TUTORIAL, "5. Write a key"))
+def test_tutorial_key_survives_a_failover(backup_cluster):
+    backup_cluster.redis(None, "DEL", "greeting")
+    output = run(backup_cluster, "unset REDISCLI_AUTH", *commands(TUTORIAL, "5. Write a key"))
     assert output.split() == ["OK", "hello"]
-    site.wait(lambda: all(site.redis(name, "GET", "greeting") == "hello" for name in site.names),
+    backup_cluster.wait(lambda: all(backup_cluster.redis(name, "GET", "greeting") == "hello" for name in backup_cluster.names),
               60, "the key is replicated")
 
-    previous = site.wait_healthy()
-    run(site, *commands(TUTORIAL, "7. Trigger a failover"), node=previous)
-    site.wait(lambda: site.status()["primary"] not in (None, previous), 60, "a replica is promoted")
-    primary = site.wait_healthy()
+    previous = backup_cluster.wait_healthy()
+    run(backup_cluster, *commands(TUTORIAL, "7. Trigger a failover"), node=previous)
+    backup_cluster.wait(lambda: backup_cluster.status()["primary"] not in (None, previous), 60, "a replica is promoted")
+    primary = backup_cluster.wait_healthy()
 
-    value, *history = run(site, *commands(TUTORIAL, "8. Verify the result")).splitlines()
+    value, *history = run(backup_cluster, *commands(TUTORIAL, "8. Verify the result")).splitlines()
     assert value == "hello"
     assert any(previous in line and primary in line for line in history)
 
 
-def test_sizing_commands(site):
-    site.wait_healthy()
-    memory = run(site, *commands(SIZING, "Memory"))
+def test_sizing_commands(backup_cluster):
+    backup_cluster.wait_healthy()
+    memory = run(backup_cluster, *commands(SIZING, "Memory"))
     assert re.findall(r"^(\w+)_human:", memory, re.M) == ["used_memory", "used_memory_peak", "maxmemory"]
 
-    offsets = run(site, *commands(SIZING, "Replication backlog"))
+    offsets = run(backup_cluster, *commands(SIZING, "Replication backlog"))
     first, second = map(int, re.findall(r"^master_repl_offset:(\d+)", offsets, re.M))
     assert second >= first
 
-    run(site, *commands(SIZING, "Stop timeout"))
-    assert 'timeout="300s"' in run(site, """cibadmin -Q --xpath '//primitive[@id="redis"]//op[@name="stop"]'""")
+    run(backup_cluster, *commands(SIZING, "Stop timeout"))
+    assert 'timeout="300s"' in run(backup_cluster, """cibadmin -Q --xpath '//primitive[@id="redis"]//op[@name="stop"]'""")
 
 
-def test_flushall_recovery_from_a_backup(site):
-    site.wait_healthy()
-    site.write("backed-up", KEYS)
-    run(site, f"redis-ha backup {BACKUPS} --keep 1")
-    site.redis(None, "FLUSHALL")
-    site.wait(lambda: all(site.count(name, "") == 0 for name in site.names), 60, "all servers are empty")
-    run(site, f"redis-ha backup {BACKUPS} --keep 1")
+def test_flushall_recovery_from_a_backup(backup_cluster):
+    backup_cluster.wait_healthy()
+    backup_cluster.write("backed-up", KEYS)
+    run(backup_cluster, f"redis-ha backup {BACKUPS} --keep 1")
+    backup_cluster.redis(None, "FLUSHALL")
+    backup_cluster.wait(lambda: all(backup_cluster.count(name, "") == 0 for name in backup_cluster.names), 60, "all servers are empty")
+    run(backup_cluster, f"redis-ha backup {BACKUPS} --keep 1")
 
     list_backups, restore = commands(FLUSHALL, "Recover from a backup")
-    [good] = [name for name in run(site, list_backups).split() if "-0keys-" not in name]
-    run(site, confirmed(restore.replace("FILE", good)))
+    [good] = [name for name in run(backup_cluster, list_backups).split() if "-0keys-" not in name]
+    run(backup_cluster, confirmed(restore.replace("FILE", good)))
 
-    site.wait_healthy()
-    assert [site.count(name, "backed-up") for name in site.names] == [KEYS] * 3
+    backup_cluster.wait_healthy()
+    assert [backup_cluster.count(name, "backed-up") for name in backup_cluster.names] == [KEYS] * 3
 
 
-def test_flushall_recovery_from_the_append_only_file(site):
-    site.wait_healthy()
-    site.configure("appendonly yes")
-    site.set_everywhere("appendonly", "yes")
+def test_flushall_recovery_from_the_append_only_file(backup_cluster):
+    backup_cluster.wait_healthy()
+    backup_cluster.configure("appendonly yes")
+    backup_cluster.set_everywhere("appendonly", "yes")
 
     def is_logging(name):
-        info = site.info(name)
+        info = backup_cluster.info(name)
         return info["aof_rewrite_in_progress"] == info["aof_rewrite_scheduled"] == "0"
 
-    site.wait(lambda: all(map(is_logging, site.names)), 60, "the first AOF is written")
-    site.write("logged", KEYS)
-    site.redis(None, "FLUSHALL")
-    site.write("later", 1)
+    backup_cluster.wait(lambda: all(map(is_logging, backup_cluster.names)), 60, "the first AOF is written")
+    backup_cluster.write("logged", KEYS)
+    backup_cluster.redis(None, "FLUSHALL")
+    backup_cluster.write("later", 1)
 
     create, enter, copy, find, truncate, start, count, save, restore = commands(
         FLUSHALL, "Recover from the append-only file")
-    file, offset, _ = run(site, create, enter, copy, find).splitlines()[-1].split(":")
-    run(site, enter, truncate.replace("OFFSET", offset).replace("FILE", file), start)
-    site.wait(lambda: run(site, enter, count), 60, "the temporary server has loaded the file")
-    run(site, enter, save, confirmed(restore))
+    file, offset, _ = run(backup_cluster, create, enter, copy, find).splitlines()[-1].split(":")
+    run(backup_cluster, enter, truncate.replace("OFFSET", offset).replace("FILE", file), start)
+    backup_cluster.wait(lambda: run(backup_cluster, enter, count), 60, "the temporary server has loaded the file")
+    run(backup_cluster, enter, save, confirmed(restore))
 
-    site.wait_healthy()
-    assert [site.count(name, "logged") for name in site.names] == [KEYS] * 3
-    assert site.count(None, "later") == 0
+    backup_cluster.wait_healthy()
+    assert [backup_cluster.count(name, "logged") for name in backup_cluster.names] == [KEYS] * 3
+    assert backup_cluster.count(None, "later") == 0
 
 
-def test_maintenance_mode_allows_writes_until_the_cluster_is_stopped(site):
-    primary = site.wait_healthy()
-    servers = site.run_ids()
-    run(site, *commands(MAINTENANCE, "Enter maintenance mode"))
-    site.wait(lambda: "maintenance" in site.shell("n1", "redis-ha", check=False).stdout.lower(),
+def test_maintenance_mode_allows_writes_until_the_cluster_is_stopped(backup_cluster):
+    primary = backup_cluster.wait_healthy()
+    servers = backup_cluster.run_ids()
+    run(backup_cluster, *commands(MAINTENANCE, "Enter maintenance mode"))
+    backup_cluster.wait(lambda: "maintenance" in backup_cluster.shell("n1", "redis-ha", check=False).stdout.lower(),
               60, "redis-ha reports maintenance mode", every=0.5)
-    assert accepts_writes(site, primary)
+    assert accepts_writes(backup_cluster, primary)
 
-    run(site, "pcs cluster stop --force", node=primary)
-    site.wait(lambda: not accepts_writes(site, primary), 60, "the primary pauses writes")
+    run(backup_cluster, "pcs cluster stop --force", node=primary)
+    backup_cluster.wait(lambda: not accepts_writes(backup_cluster, primary), 60, "the primary pauses writes")
 
-    run(site, "pcs cluster start --wait", node=primary)
-    run(site, *commands(MAINTENANCE, "Leave maintenance mode"))
-    site.wait(lambda: accepts_writes(site, site.wait_healthy()), 120, "writes resume")
-    assert site.run_ids()[site.wait_healthy()] in servers.values()
+    run(backup_cluster, "pcs cluster start --wait", node=primary)
+    run(backup_cluster, *commands(MAINTENANCE, "Leave maintenance mode"))
+    backup_cluster.wait(lambda: accepts_writes(backup_cluster, backup_cluster.wait_healthy()), 120, "writes resume")
+    assert backup_cluster.run_ids()[backup_cluster.wait_healthy()] in servers.values()

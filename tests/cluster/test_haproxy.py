@@ -9,7 +9,7 @@
 import pytest
 
 from .example import HAPROXY_LOG, WRITES
-from .test_told import Listeners
+from .test_client_disconnect import PassiveClients
 
 NODES = ("n1", "n2", "n3")
 GUESTS = 20
@@ -17,25 +17,25 @@ GUESTS = 20
 
 @pytest.fixture
 def patient(cluster):
-    with cluster.patient_haproxy():
+    with cluster.relaxed_haproxy_checks():
         yield cluster
 
 
-def test_answers_under_way_arrive_when_the_address_moves(patient, tell):
+def test_answers_under_way_arrive_when_the_address_moves(patient, report_figure):
     """By hand, and because its node goes to standby. The primary stays where it is."""
     primary = patient.wait_healthy()
     first, second = [name for name in NODES if name != primary]
-    patient.move_floating_to(first)
+    patient.move_vip_to(first)
     with patient.visits(guests=GUESTS) as clients:
         clients.wait_served()
-        patient.move_floating_to(second)
+        patient.move_vip_to(second)
         clients.wait_served()
         patient.pcs("node", "standby", second)
-        patient.wait(lambda: patient.where_floating() not in (None, second), 60, f"the address leaves {second}")
+        patient.wait(lambda: patient.vip_node() not in (None, second), 60, f"the address leaves {second}")
         clients.wait_served()
         told = clients.finish()
     patient.pcs("node", "unstandby", second)
-    tell(f"two planned moves of the floating address, {GUESTS} lasting connections: {told['guests']};"
+    report_figure(f"two planned moves of the floating address, {GUESTS} lasting connections: {told['guests']};"
          f" new connections: {told['visitors']}")
     # Without `transparent` in haproxy.cfg each move costs one connection in twenty an answer.
     assert told["guests"].get("lost", 0) <= 1
@@ -45,11 +45,11 @@ def test_answers_under_way_arrive_when_the_address_moves(patient, tell):
 def test_clients_that_only_wait_hear_that_the_address_has_moved(cluster):
     """The primary stays, and so does the HAProxy that they are connected to."""
     cluster.wait_healthy()
-    old = cluster.where_floating()
+    old = cluster.vip_node()
     cluster.wait(lambda: "Whether" not in cluster.node(old).output("redis-ha"), 90, "the nodes know the clients' way")
-    listeners = Listeners(cluster.lab, cluster.example.floating, cluster.example.password, WRITES)
-    cluster.move_floating_to(next(name for name in NODES if name != old))
-    cluster.wait(lambda: not listeners.deaf(), 10, "all have heard")
+    listeners = PassiveClients(cluster.lab, cluster.example.vip, cluster.example.password, WRITES)
+    cluster.move_vip_to(next(name for name in NODES if name != old))
+    cluster.wait(lambda: not listeners.still_connected(), 10, "all have heard")
 
 
 def test_a_client_gets_the_answer_of_a_long_script(cluster):
@@ -57,13 +57,13 @@ def test_a_client_gets_the_answer_of_a_long_script(cluster):
     # 5 to 6 s on any machine. Sentinel has a script killed that has not written yet.
     script = ("redis.call('SET', 'written', 1) local last = redis.call('TIME')[1] + 5"
               " repeat for i = 1, 1e6 do end until tonumber(redis.call('TIME')[1]) > last return 'done'")
-    place, before = cluster.where_floating(), cluster.logged_everywhere(HAPROXY_LOG, "haproxy-status=degraded")
-    assert cluster.through_floating("EVAL", script, 0) == "done"
-    assert (cluster.wait_healthy(), cluster.where_floating()) == (primary, place)
-    assert cluster.logged_everywhere(HAPROXY_LOG, "haproxy-status=degraded") == before, "that could move the address"
+    place, before = cluster.vip_node(), cluster.log_lines_by_node(HAPROXY_LOG, "haproxy-status=degraded")
+    assert cluster.via_vip("EVAL", script, 0) == "done"
+    assert (cluster.wait_healthy(), cluster.vip_node()) == (primary, place)
+    assert cluster.log_lines_by_node(HAPROXY_LOG, "haproxy-status=degraded") == before, "that could move the address"
 
 
-def test_a_replica_that_was_cut_off_is_read_no_more(cluster, tell):
+def test_a_replica_that_was_cut_off_is_read_no_more(cluster, report_figure):
     """The HAProxy on the replica's node still reaches the replica. Writes go through the HAProxy of another node."""
     primary = cluster.wait_healthy()
     lonely = next(name for name in NODES if name != primary)
@@ -74,13 +74,13 @@ def test_a_replica_that_was_cut_off_is_read_no_more(cluster, tell):
         cluster.lab.clear()
         clients.wait_served()
         told = clients.finish()
-    tell(f"reads from a replica that was cut off: {told['oldest_read_s']:.1f} s old at most (documented: 6 s)")
+    report_figure(f"reads from a replica that was cut off: {told['oldest_read_s']:.1f} s old at most (documented: 6 s)")
     cluster.wait_healthy()
 
 
 def test_reads_go_to_replicas(cluster):
     primary = cluster.wait_healthy()
-    cluster.through_floating("SET", "read-me", "here")
+    cluster.via_vip("SET", "read-me", "here")
 
     replicas = {cluster.run_id(name) for name in ("n1", "n2", "n3") if name != primary}
     # A new connection each time, so that every server HAProxy chooses from has its turn.

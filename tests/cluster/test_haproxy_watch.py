@@ -18,7 +18,7 @@ UP = dict.fromkeys(("n1", "n2", "n3"), "up")
 
 def said(cluster, name, words):
     """How often the watches of that node have said so."""
-    return len(cluster.logged(name, HAPROXY_LOG, words))
+    return len(cluster.log_lines(name, HAPROXY_LOG, words))
 
 
 def signal(cluster, name, program, signal="KILL"):
@@ -38,12 +38,12 @@ def is_monitored(cluster, name):
 def test_haproxy_dies_and_hangs_at_the_floating_address(cluster, observed):
     cluster.wait_attributes("haproxy-status", UP)
     for fault in ("KILL", "STOP"):
-        signal(cluster, cluster.where_floating(), "haproxy", fault)
+        signal(cluster, cluster.vip_node(), "haproxy", fault)
         observed.wait_writes_after(time.monotonic(), 60)
         cluster.wait_healthy()
         cluster.wait_attributes("haproxy-status", UP)
-        assert cluster.lasting_failures() == []
-    where = cluster.where_floating()
+        assert cluster.persistent_failures() == []
+    where = cluster.vip_node()
     assert not said(cluster, where, "Pacemaker was told")
     for _ in range(20):  # until it ends a fourth time within a minute
         if said(cluster, where, "Pacemaker was told"):
@@ -56,23 +56,23 @@ def test_haproxy_dies_and_hangs_at_the_floating_address(cluster, observed):
 
 
 def test_the_watch_and_the_attribute_manager_come_back(cluster):
-    name = cluster.where_floating()
+    name = cluster.vip_node()
     haproxy = cluster.processes(name, "haproxy")
     question = ["attrd_updater", "--query", "--name=haproxy-status", f"--node={name}"]
     for program in ("haproxy-watch", "pacemaker-attrd"):
         signal(cluster, name, program)
         cluster.wait(lambda: 'value="up"' in cluster.node(name).output(question), 30, "the attribute is back")
     assert cluster.processes(name, "haproxy") == haproxy
-    assert cluster.lasting_failures() == []
+    assert cluster.persistent_failures() == []
 
 
 def test_what_an_operator_stops_in_maintenance_mode_is_no_failure(cluster):
-    name, words = cluster.where_floating(), "Pacemaker is not told"
+    name, words = cluster.vip_node(), "Pacemaker is not told"
     before = said(cluster, name, words)
     with cluster.maintenance():
         cluster.wait(lambda: not is_monitored(cluster, name), 60, "Pacemaker has cancelled its monitors")
         cluster.signal(name, "haproxy")
         cluster.wait(lambda: said(cluster, name, words) > before, 30, "the watch knows, and keeps it to itself")
-        assert cluster.lasting_failures() == []
+        assert cluster.persistent_failures() == []
     cluster.wait_healthy()
     cluster.wait_attributes("haproxy-status", UP)

@@ -7,14 +7,14 @@ host name.
 
 import pytest
 
-from .conftest import seed
+from .conftest import undeployed_cluster
 from .example import WATCH_LOG
-from .seed import HAPROXY_CFG, RELOAD
+from .harness import HAPROXY_CFG, RELOAD
 
 
 @pytest.fixture(scope="module")
 def modern(pytestconfig):
-    with seed(pytestconfig, "ipv6", ipv6=True, named=False) as made:
+    with undeployed_cluster(pytestconfig, "ipv6", ipv6=True, named=False) as made:
         made.example.deploy("crmsh")
         made.wait_healthy()
         yield made
@@ -22,24 +22,24 @@ def modern(pytestconfig):
 
 def test_another_server_is_promoted(modern):
     old = modern.wait_healthy()
-    modern.through_floating("SET", "kept", "here")
+    modern.via_vip("SET", "kept", "here")
     modern.wait_replicated()
     modern.kill_redis(old)
     new = modern.wait_promoted_elsewhere(old)
     assert modern.wait_healthy() == new
-    assert modern.through_floating("GET", "kept") == "here"
-    assert modern.logged(old, WATCH_LOG, f"{new} leads epoch"), "it knows the others by Pacemaker's names"
+    assert modern.via_vip("GET", "kept") == "here"
+    assert modern.log_lines(old, WATCH_LOG, f"{new} leads epoch"), "it knows the others by Pacemaker's names"
 
 
 def test_the_address_leaves_an_haproxy_that_listens_elsewhere(modern):
     """Its servers are usable, and clients are refused."""
-    name = modern.where_floating()
+    name = modern.vip_node()
     node = modern.node(name)
     text = node.read(HAPROXY_CFG)
     node.write(HAPROXY_CFG, text.replace("bind :::6380 v4v6", "bind :6380").replace("bind :::6381 v4v6", "bind :6381"), 0o600)
     modern.node("n1").run(RELOAD)
     modern.wait(lambda: modern.attributes("haproxy-status")[name] == "degraded", 60, "its status says so")
-    modern.wait(lambda: modern.where_floating() not in (None, name), 60, "the address is where clients are served")
+    modern.wait(lambda: modern.vip_node() not in (None, name), 60, "the address is where clients are served")
     modern.wait_healthy()
-    modern.wait(lambda: any(modern.example.floating in (reason or "") for *_, reason in modern.failures(helpers=True)), 60,
+    modern.wait(lambda: any(modern.example.vip in (reason or "") for *_, reason in modern.failures(deep_monitors=True)), 60,
                 "crm_mon shows why")

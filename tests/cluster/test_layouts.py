@@ -18,7 +18,7 @@ PORT = "6379"
 CONF = f"bind * -::*\nprotected-mode no\nport {PORT}\ndir /var/lib/redis\nsave 3600 1\n"
 
 
-class Shape:
+class Layout:
     """A cluster with Redis on its first `servers` nodes, without fencing; `members` are the nodes that it has. Redis.conf
     has `more`, and on the nodes in `own` that."""
 
@@ -37,7 +37,7 @@ class Shape:
                       f"pcs constraint location redis-clone avoids {node.name}=INFINITY")
         first.run("pcs resource enable redis")
 
-    def ask(self, name, *words):
+    def query(self, name, *words):
         """The answer of a node's server; None if there is none, or an error."""
         try:
             said = self.lab.client.output(["timeout", "0.5", "redis-cli", "-e", "-h", self.lab.node(name).address,
@@ -48,18 +48,18 @@ class Shape:
 
     def writable(self):
         """Who takes writes."""
-        return next((name for name in self.servers if self.ask(name, "SET", "last", "written") == "OK"), None)
+        return next((name for name in self.servers if self.query(name, "SET", "last", "written") == "OK"), None)
 
     def linked(self, primary):
-        return (self.ask(primary, "INFO", "replication") or "").count("state=online")
+        return (self.query(primary, "INFO", "replication") or "").count("state=online")
 
 
-def confirm(lab, shape, value):
+def write_confirmed(lab, shape, value):
     """The primary, when every server has the value."""
     primary = lab.wait(shape.writable, 60, "somebody takes writes")
     lab.wait(lambda: shape.linked(primary) == len(shape.servers) - 1, 60, "all replicas are linked")
-    shape.ask(primary, "SET", "confirmed", value)
-    lab.wait(lambda: all(shape.ask(name, "GET", "confirmed") == value for name in shape.servers), 30, "all have it")
+    shape.query(primary, "SET", "confirmed", value)
+    lab.wait(lambda: all(shape.query(name, "GET", "confirmed") == value for name in shape.servers), 30, "all have it")
     return primary
 
 
@@ -68,45 +68,45 @@ def refused_for(shape, primary):
     now = last = time.monotonic()
     end, longest = now + 10, 0.0
     while now < end:
-        if shape.ask(primary, "SET", "last", "alone") == "OK":
+        if shape.query(primary, "SET", "last", "alone") == "OK":
             longest, last = max(longest, time.monotonic() - last), time.monotonic()
         now = time.monotonic()
     return max(longest, now - last)
 
 
 @pytest.mark.parametrize("nodes, servers", [(3, 2), (5, 2), (5, 3), (7, 3)])
-def test_the_others_go_on(pytestconfig, tell, nodes, servers):
+def test_the_others_go_on(pytestconfig, report_figure, nodes, servers):
     with new_lab(pytestconfig, "shape", nodes=nodes) as lab:
-        shape = Shape(lab, servers)
-        primary = confirm(lab, shape, "kept")
+        shape = Layout(lab, servers)
+        primary = write_confirmed(lab, shape, "kept")
         began = time.monotonic()
         lab.node(primary).power_off()
         heir = lab.wait(shape.writable, 60, "another one takes writes", every=0.02)
-        tell(f"{nodes} nodes, Redis on {servers}: writes were back {time.monotonic() - began:.1f} s after the power-off")
+        report_figure(f"{nodes} nodes, Redis on {servers}: writes were back {time.monotonic() - began:.1f} s after the power-off")
         assert heir != primary
-        assert shape.ask(heir, "GET", "confirmed") == "kept"
+        assert shape.query(heir, "GET", "confirmed") == "kept"
 
 
 @pytest.mark.parametrize("standby", [False, True])
-def test_a_lone_primary_goes_on_and_is_replaced_by_who_came_back(pytestconfig, tell, standby):
+def test_a_lone_primary_goes_on_and_is_replaced_by_who_came_back(pytestconfig, report_figure, standby):
     with new_lab(pytestconfig, "shape") as lab:
-        shape = Shape(lab, 2, standby)
-        primary = confirm(lab, shape, "first")
+        shape = Layout(lab, 2, standby)
+        primary = write_confirmed(lab, shape, "first")
         replica = next(name for name in shape.servers if name != primary)
         lab.node(replica).power_off()
-        tell(f"the only replica's node without power: the primary took no writes for {refused_for(shape, primary):.1f} s")
+        report_figure(f"the only replica's node without power: the primary took no writes for {refused_for(shape, primary):.1f} s")
         lab.node(replica).power_on()
-        assert confirm(lab, shape, "second") == primary
+        assert write_confirmed(lab, shape, "second") == primary
         lab.node(primary).power_off()
         assert lab.wait(shape.writable, 60, "the replica takes over") == replica
-        assert shape.ask(replica, "GET", "confirmed") == "second"
+        assert shape.query(replica, "GET", "confirmed") == "second"
 
 
 @pytest.mark.parametrize("servers", [2, 3])
 def test_a_primary_refuses_writes_where_the_user_wants_more_replicas(pytestconfig, servers):
     with new_lab(pytestconfig, "shape") as lab:
-        shape = Shape(lab, servers, more=f"min-replicas-to-write {servers - 1}\n")
-        primary = confirm(lab, shape, "first")
+        shape = Layout(lab, servers, more=f"min-replicas-to-write {servers - 1}\n")
+        primary = write_confirmed(lab, shape, "first")
         replica = next(name for name in shape.servers if name != primary)
         lab.node(replica).power_off()
         ask = f"attrd_updater --query --name redis-status --node {primary}"
@@ -114,19 +114,19 @@ def test_a_primary_refuses_writes_where_the_user_wants_more_replicas(pytestconfi
                  "it refuses writes, and its status says so")
 
 
-def test_a_lone_server_comes_back_with_its_data(pytestconfig, tell):
+def test_a_lone_server_comes_back_with_its_data(pytestconfig, report_figure):
     with new_lab(pytestconfig, "shape", nodes=3) as lab:
-        shape = Shape(lab, 1)
+        shape = Layout(lab, 1)
         lab.wait(shape.writable, 60, "it takes writes alone")
-        shape.ask("n1", "SET", "kept", "here")
-        assert shape.ask("n1", "SAVE") == "OK"
+        shape.query("n1", "SET", "kept", "here")
+        assert shape.query("n1", "SAVE") == "OK"
         lab.node("n1").power_off()
         lab.wait(lambda: lab.online("n2") == ["n2", "n3"], 30, "the others miss it")
         began = time.monotonic()
         lab.node("n1").power_on()
         lab.wait(shape.writable, 60, "it takes writes again")
-        tell(f"3 nodes, Redis on 1: writes were back {time.monotonic() - began:.1f} s after the power-on")
-        assert shape.ask("n1", "GET", "kept") == "here"
+        report_figure(f"3 nodes, Redis on 1: writes were back {time.monotonic() - began:.1f} s after the power-on")
+        assert shape.query("n1", "GET", "kept") == "here"
 
 
 DEVICE = """provider: corosync_votequorum
@@ -152,43 +152,43 @@ def vote_by_device(lab):
     for node in members:
         node.write("/etc/corosync/corosync.conf", conf.replace("provider: corosync_votequorum\n", DEVICE))
         node.cluster_start()
-        join_device(node)
+        join_quorum_device(node)
     lab.wait_online([node.name for node in members])
 
 
-def join_device(node):
+def join_quorum_device(node):
     """The device's daemon ends if corosync does not answer yet."""
     answers = "timeout 60 sh -c 'until corosync-cmapctl totem >/dev/null 2>&1; do sleep 0.2; done'"
     node.popen(["sh", "-c", f"mkdir -p /run/corosync-qdevice; {answers}; exec corosync-qdevice -f"])
 
 
-def test_two_nodes_with_a_quorum_device(pytestconfig, tell):
+def test_two_nodes_with_a_quorum_device(pytestconfig, report_figure):
     """Either is lost. The other one has the device's vote."""
     with new_lab(pytestconfig, "device") as lab:
         vote_by_device(lab)
-        shape = Shape(lab, 2, members=2)
+        shape = Layout(lab, 2, members=2)
         for value in ("first", "second"):
-            primary = confirm(lab, shape, value)
+            primary = write_confirmed(lab, shape, value)
             began = time.monotonic()
             lab.node(primary).power_off()
             heir = lab.wait(shape.writable, 60, "the other one takes writes", every=0.02)
-            tell(f"two nodes and a quorum device: writes were back {time.monotonic() - began:.1f} s after the power-off")
+            report_figure(f"two nodes and a quorum device: writes were back {time.monotonic() - began:.1f} s after the power-off")
             assert heir != primary
-            assert shape.ask(heir, "GET", "confirmed") == value
+            assert shape.query(heir, "GET", "confirmed") == value
             lab.node(primary).power_on()
-            join_device(lab.node(primary))
+            join_quorum_device(lab.node(primary))
 
 
 def test_the_device_let_the_other_node_go_on_alone(pytestconfig):
     """The former primary does not know what was written there, and waits for that node."""
     with new_lab(pytestconfig, "alone") as lab:
         vote_by_device(lab)
-        shape = Shape(lab, 2, members=2)
+        shape = Layout(lab, 2, members=2)
         lab.nodes[0].run("pcs property set no-quorum-policy=freeze")  # so that the former primary keeps its data in memory
-        former = confirm(lab, shape, "first")
+        former = write_confirmed(lab, shape, "first")
         other = next(name for name in shape.servers if name != former)
         lab.node(former).cut()
-        lab.wait(lambda: shape.ask(other, "SET", "confirmed", "second") == "OK", 60, "the other one takes writes")
+        lab.wait(lambda: shape.query(other, "SET", "confirmed", "second") == "OK", 60, "the other one takes writes")
         lab.node(other).run(["redis-cli", "SAVE"])
         lab.node(other).power_off()
         lab.heal()
@@ -196,6 +196,6 @@ def test_the_device_let_the_other_node_go_on_alone(pytestconfig):
         lab.wait(lambda: f"{other} may have newer data" in lab.node(former).read(log), 60, "the former primary waits")
         assert shape.writable() is None
         lab.node(other).power_on()
-        join_device(lab.node(other))
+        join_quorum_device(lab.node(other))
         heir = lab.wait(shape.writable, 60, "somebody takes writes")
-        assert shape.ask(heir, "GET", "confirmed") == "second"
+        assert shape.query(heir, "GET", "confirmed") == "second"

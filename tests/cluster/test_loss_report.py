@@ -12,7 +12,7 @@ import time
 
 import pytest
 
-from .test_files import is_within
+from .test_missing_data_files import is_within
 
 CRASH, POWER_FAILURE = "crash", "power failure"
 
@@ -36,7 +36,7 @@ def report(cluster, name):
 @pytest.mark.parametrize("fault, lag_s", [(POWER_FAILURE, 0), (CRASH, 0), (CRASH, 5)])
 def test_lost_writes_are_within_the_reported_period(unfenced, fault, lag_s):
     old = unfenced.wait_healthy()
-    unfenced.served("DEL", "unreplicated")
+    unfenced.via_vip_retrying("DEL", "unreplicated")
     unfenced.wait_replicated()
     unfenced.node(old).drop(unfenced.redis_port)
     unfenced.redis(old, "INCR", "unreplicated")

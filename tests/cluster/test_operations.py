@@ -15,7 +15,7 @@ import time
 
 from documents import commands
 
-from .follow import by_ssh
+from .setup_steps import run_with_fake_ssh
 
 NODES = ("n1", "n2", "n3")
 PASSWORDS, NEW_AUTH = "docs/how-to/passwords.md", "/etc/redis-ha/auth.new"
@@ -24,7 +24,7 @@ ANY_TEXT = r"Ab/cd+ef==  &$HOME 'it' `id` \x41 %[x] #" + ' "so'
 
 def test_disable_stops_every_server_and_enable_brings_the_data_back(cluster):
     cluster.wait_healthy()
-    cluster.through_floating("SET", "kept", "over a full stop")
+    cluster.via_vip("SET", "kept", "over a full stop")
 
     cluster.pcs("resource", "disable", "redis-clone")
     cluster.wait(lambda: cluster.roles() == {}, 60, "Redis is stopped everywhere")
@@ -32,7 +32,7 @@ def test_disable_stops_every_server_and_enable_brings_the_data_back(cluster):
 
     cluster.pcs("resource", "enable", "redis-clone")
     cluster.wait_healthy()
-    assert cluster.through_floating("GET", "kept") == "over a full stop"
+    assert cluster.via_vip("GET", "kept") == "over a full stop"
 
 
 def test_a_changed_down_after_reaches_every_watch_and_restarts_nothing(cluster):
@@ -49,7 +49,7 @@ def test_a_changed_down_after_reaches_every_watch_and_restarts_nothing(cluster):
 
     cluster.settle()
     assert (cluster.server_processes(), [cluster.processes(name, "redis-watch") for name in NODES]) == before
-    assert cluster.lasting_failures() == []
+    assert cluster.persistent_failures() == []
 
 
 def test_crm_mon_never_says_green_while_a_replica_is_not_linked(cluster):
@@ -58,7 +58,7 @@ def test_crm_mon_never_says_green_while_a_replica_is_not_linked(cluster):
     cluster.node(lost).drop(cluster.redis_port)
 
     cluster.wait_attributes("redis-status", {lost: "disconnected", linked: "replica", primary: "primary"})
-    reason = cluster.wait(lambda: cluster.reason(lost, "monitor"), 30, f"crm_mon tells of {lost}")
+    reason = cluster.wait(lambda: cluster.exit_reason(lost, "monitor"), 30, f"crm_mon tells of {lost}")
     assert f"{cluster.node(primary).address}:6379" in reason
     assert cluster.example.password not in reason
 
@@ -66,7 +66,7 @@ def test_crm_mon_never_says_green_while_a_replica_is_not_linked(cluster):
     cluster.wait_attributes("redis-status", {lost: "replica", linked: "replica", primary: "primary"})
     cluster.cleanup()  # Pacemaker keeps the result that told of it until then
     cluster.settle()
-    assert cluster.lasting_failures() == []
+    assert cluster.persistent_failures() == []
 
 
 def test_a_move_does_not_wait_for_a_pacemaker_that_does_something_else_first(cluster):
@@ -86,7 +86,7 @@ def test_a_move_does_not_wait_for_a_pacemaker_that_does_something_else_first(clu
     try:
         cluster.node(target).run(["redis-ha", "switchover", target])
         assert cluster.info(target)["role"] == "master"
-        assert cluster.served("SET", "while", "it stands still") == "OK"
+        assert cluster.via_vip_retrying("SET", "while", "it stands still") == "OK"
         assert held.wait(10) == 0
         assert cluster.promoted() != target
     finally:
@@ -105,7 +105,7 @@ def give_new_password(cluster):
     typed(cluster, ["n1"], "1. Generate a new password", which=slice(2))
     auth = re.sub("(?m)^password .*", lambda _: f"password {ANY_TEXT}", cluster.node("n1").read(NEW_AUTH))
     cluster.node("n1").write(NEW_AUTH, auth, 0o600)
-    by_ssh(cluster.lab, "n1", commands(PASSWORDS, "1. Generate a new password")[-1])
+    run_with_fake_ssh(cluster.lab, "n1", commands(PASSWORDS, "1. Generate a new password")[-1])
     assert typed(cluster, ["n1"], "2. Add it to every server").split() == ["OK"] * 6
     rewritten = f"user default on #{hashlib.sha256(cluster.example.password.encode()).hexdigest()} ~* &* +@all"
     for name in NODES:  # as after a CONFIG REWRITE: what `requirepass` says counts no more
@@ -132,5 +132,5 @@ def test_the_password_changes_under_writers_and_servers_that_start_later_are_fol
     cluster.kill_redis(primary)
     new = cluster.wait_promoted_elsewhere(primary)
     cluster.wait_healthy()
-    cluster.wait_sentinels_name(new)
+    cluster.wait_sentinels_report(new)
     cluster.wait_attributes("sentinel-status", dict.fromkeys(NODES, "ok"), 60)

@@ -12,7 +12,7 @@ from bench.with_address import Readme
 
 from .conftest import new_lab
 from .example import WATCH_LOG
-from .test_early import leads_by_itself, scheduler_stands_still, wait_named
+from .test_early_promotion import wait_early_promotion, scheduler_frozen, wait_successor_scheduled
 from .test_remedies import ACTION, remedy, run_as_printed
 
 OPEN, WAITING, ALERTS = "/run/gate-is-open", "/run/gate-is-waiting", "/tmp/alerts"
@@ -66,7 +66,7 @@ def readme(_readme):
     on_all(seed, f"touch {OPEN}")
     first = seed.lab.nodes_on()[0]
     first.run(NO_OP_DEFAULTS)
-    first.run("cibadmin --replace --scope constraints --xml-pipe", input=seed.deployed["constraints"])
+    first.run("cibadmin --replace --scope constraints --xml-pipe", input=seed.baseline["constraints"])
     _readme.restore()
 
 
@@ -136,7 +136,7 @@ ORDERS = {
 def test_no_successor_accepts_writes_before_an_action_that_is_ordered_first(readme, order, fault):
     run(readme, *ORDERS[order])
     readme.settle()
-    old = wait_named(readme)
+    old = wait_successor_scheduled(readme)
     on_all(readme, f"rm {OPEN}")
     fault(readme, old)
 
@@ -162,10 +162,10 @@ def wait_until_quiet(seed):
 
 
 def assert_promoted_early(seed, fault=crash):
-    old = wait_named(seed)
-    with scheduler_stands_still(seed):
+    old = wait_successor_scheduled(seed)
+    with scheduler_frozen(seed):
         fault(seed, old)
-        new = leads_by_itself(seed, old)
+        new = wait_early_promotion(seed, old)
     assert seed.wait_promoted_elsewhere(old) == new
     return old
 
@@ -192,13 +192,13 @@ def test_the_score_is_not_delayed_if_no_replica_can_be_promoted_early(readme):
     readme.settle()  # If the gate moved after the order exists, Pacemaker would repeat the promotion.
     run(readme, f"""{create} '<rsc_order id="first" first="gate" then="database" then-action="promote"/>'""")
     readme.settle()
-    old = wait_named(readme)
+    old = wait_successor_scheduled(readme)
     timeout = "no monitor has reported the failure in time"
-    before = readme.logged_everywhere(WATCH_LOG, timeout)
+    before = readme.log_lines_by_node(WATCH_LOG, timeout)
     crash(readme, old)
     readme.wait_promoted_elsewhere(old)
     readme.wait(lambda: fail_count(readme, old) and alerts(readme, old), 30, "the crash is counted and alerted")
-    after = readme.logged_everywhere(WATCH_LOG, timeout)
+    after = readme.log_lines_by_node(WATCH_LOG, timeout)
     run(readme, "pcs constraint delete place first", "pcs tag delete database")
     assert after == before
 
@@ -208,20 +208,20 @@ def test_the_score_is_not_delayed_if_no_replica_can_be_promoted_early(readme):
 def test_early_promotion_is_switched_off_and_on_in_a_running_cluster(readme):
     def configure(value):
         pids = readme.server_processes()
-        before = readme.logged_everywhere(WATCH_LOG, f"early_promotion {value}")
+        before = readme.log_lines_by_node(WATCH_LOG, f"early_promotion {value}")
         readme.pcs("resource", "update", "redis", f"early_promotion={value}", "--force")
         readme.wait(lambda: all(len(lines) > len(before[node]) for node, lines
-                                in readme.logged_everywhere(WATCH_LOG, f"early_promotion {value}").items()),
+                                in readme.log_lines_by_node(WATCH_LOG, f"early_promotion {value}").items()),
                     30, "every watch has reloaded the parameter")
         readme.settle()
         assert readme.server_processes() == pids
 
-    readme.forget_probes()
+    readme.clear_probe_history()
     configure("false")
-    old = wait_named(readme)
-    with scheduler_stands_still(readme):
+    old = wait_successor_scheduled(readme)
+    with scheduler_frozen(readme):
         crash(readme, old)
-        readme.wait(lambda: any(readme.logged_everywhere(WATCH_LOG, "early_promotion is false").values()),
+        readme.wait(lambda: any(readme.log_lines_by_node(WATCH_LOG, "early_promotion is false").values()),
                     30, "the successor has decided to wait")
         assert primaries(readme, but=old) == []
     readme.wait_promoted_elsewhere(old)
@@ -257,7 +257,7 @@ def set_in_op_defaults(seed, value):
 @pytest.mark.parametrize("configure, value, fault", [
     (set_in_op, "block", crash), (set_in_op_defaults, "block", hang), (set_in_meta_attributes, "block", crash)])
 def test_nothing_is_recovered_until_the_operator_acts(readme, configure, value, fault):
-    readme.served("SET", "kept", value)
+    readme.via_vip_retrying("SET", "kept", value)
     readme.wait_replicated()
     old = readme.wait_healthy()
     configure(readme, value)
@@ -274,7 +274,7 @@ def test_nothing_is_recovered_until_the_operator_acts(readme, configure, value, 
         readme.signal(old, "redis-server")  # Otherwise the probe fails too, and op_defaults blocks again.
     run_as_printed(readme, commands, old)
     readme.wait_healthy()
-    assert readme.served("GET", "kept") == value
+    assert readme.via_vip_retrying("GET", "kept") == value
 
 
 @pytest.mark.parametrize("fault", [crash, hang])
@@ -283,10 +283,10 @@ def test_on_fail_ignore_lets_pacemaker_move_the_role(readme, fault):
     readme.settle()
     old = readme.wait_healthy()
     refusal = "neither demote nor restart"
-    before = readme.logged_everywhere(WATCH_LOG, refusal)
+    before = readme.log_lines_by_node(WATCH_LOG, refusal)
     fault(readme, old)
     new = readme.wait_promoted_elsewhere(old, 60)
-    assert len(readme.logged_everywhere(WATCH_LOG, refusal)[new]) > len(before[new])
+    assert len(readme.log_lines_by_node(WATCH_LOG, refusal)[new]) > len(before[new])
     readme.wait(lambda: fail_count(readme, old) and alerts(readme, old), 30, "the failure is counted and alerted")
     assert readme.wait_healthy() == new
 
@@ -304,7 +304,7 @@ def test_on_fail_standby_puts_the_node_in_standby(readme):
     crash(readme, old)
     readme.wait_promoted_elsewhere(old, 60)
     readme.wait(lambda: old not in readme.roles("haproxy-clone"), 30, f"HAProxy has left {old} too")
-    assert readme.view().find(f"nodes/node[@name='{old}']").get("standby_onfail") == "true"
+    assert readme.crm_mon().find(f"nodes/node[@name='{old}']").get("standby_onfail") == "true"
 
 
 def test_on_fail_fence_fences_the_node_before_the_promotion(readme):
@@ -327,9 +327,9 @@ def test_on_fail_restart_allows_early_promotion(readme):
 
 @pytest.mark.parametrize("fault", [crash, hang])
 def test_a_failure_is_counted_once_and_disturbs_nothing(readme, fault):
-    old = wait_named(readme)
+    old = wait_successor_scheduled(readme)
     fault(readme, old)
-    new = leads_by_itself(readme, old)
+    new = wait_early_promotion(readme, old)
     readme.wait(lambda: fail_count(readme, old) and alerts(readme, old), 30, "the failure is counted and alerted")
     assert readme.wait_healthy() == new
     pids = readme.server_processes()
@@ -345,7 +345,7 @@ def test_a_failure_is_counted_once_and_disturbs_nothing(readme, fault):
 
 def test_the_commands_need_no_cleanup_after_a_crash(readme):
     def crash_primary():
-        old = wait_named(readme)
+        old = wait_successor_scheduled(readme)
         count = fail_count(readme, old)
         crash(readme, old)
         readme.wait(lambda: fail_count(readme, old) > count, 30, "the crash is counted")
@@ -356,22 +356,22 @@ def test_the_commands_need_no_cleanup_after_a_crash(readme):
         result = readme.lab.nodes[0].run("redis-ha check", check=False)
         return result.returncode, sorted(line for line in result.stdout.splitlines() if "cleanup" in line)
 
-    readme.served("SET", "state", "saved")
+    readme.via_vip_retrying("SET", "state", "saved")
     readme.wait_replicated()
     before = findings()
     node = crash_primary()
     assert findings() == before
     node.run("mkdir -p /tmp/backups && redis-ha backup /tmp/backups", timeout=90)
     node.run(["redis-ha", "switchover", node.name], timeout=90)
-    readme.served("SET", "state", "changed")
+    readme.via_vip_retrying("SET", "state", "changed")
     node.run("redis-ha restore /tmp/backups/*.rdb", input="restore\n", timeout=180)
-    assert readme.served("GET", "state") == "saved"
+    assert readme.via_vip_retrying("GET", "state") == "saved"
     crash_primary().run("redis-ha restart", input="restart\n", timeout=240)
     readme.wait(lambda: status(readme)["state"] == "ok", 30, "redis-ha says OK")
 
 
 def test_a_recovered_crash_is_not_given_as_the_cause_of_a_later_stop(readme):
-    old = wait_named(readme)
+    old = wait_successor_scheduled(readme)
     crash(readme, old)
     readme.wait(lambda: "9" in alerts(readme, old), 30, "the monitor has reported the crash")
     new = readme.wait_healthy()
@@ -385,7 +385,7 @@ def test_a_recovered_crash_is_not_given_as_the_cause_of_a_later_stop(readme):
 def test_an_earlier_degraded_result_does_not_swallow_the_alert(readme):
     edit_monitor(readme, FAST_MONITOR)
     readme.settle()
-    old = wait_named(readme)
+    old = wait_successor_scheduled(readme)
     # A replica that is promoted while it is degraded leaves such a file for its Unpromoted monitor.
     readme.node(old).run("for s in $(seq 20); do echo earlier >/run/redis-ha/redis/redis/reason-${s}000; done")
     crash(readme, old)
@@ -398,7 +398,7 @@ def test_an_earlier_degraded_result_does_not_swallow_the_alert(readme):
 
 def test_the_failure_expires_without_a_restart(readme):
     readme.pcs("resource", "meta", "redis-clone", "failure-timeout=10s")
-    old = wait_named(readme)
+    old = wait_successor_scheduled(readme)
     crash(readme, old)
     readme.wait(lambda: fail_count(readme, old), 30, "the crash is counted")
     new, pids = readme.wait_healthy(), readme.server_processes()

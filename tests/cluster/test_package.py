@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The package: an upgrade below a cluster that runs, a removal, and what either leaves. README's steps with it are
-test_readme's.
+test_tutorial's.
 """
 
 import filecmp
@@ -13,9 +13,9 @@ import subprocess
 import pytest
 
 import builds
-from cluster.conftest import new_lab, seed
+from cluster.conftest import new_lab, undeployed_cluster
 from cluster.example import EPOCHS
-from cluster.package import install, later
+from cluster.package import install, with_higher_version
 from documents import commands
 
 COMPANIONS = ("redis-watch", "sentinel-feed", "haproxy-watch")
@@ -28,7 +28,7 @@ LISTS = ("/var/cache/", "/var/lib/apt/", "/var/lib/dpkg/", "/var/log/")
 @pytest.fixture(scope="module")
 def packaged(pytestconfig, package):
     """The example, with agents that came by the package."""
-    with seed(pytestconfig, "package", install_dir=None) as made:
+    with undeployed_cluster(pytestconfig, "package", install_dir=None) as made:
         for node in made.lab.nodes:
             install(node, package)
         made.example.deploy("pcs")
@@ -88,7 +88,7 @@ def test_autopkgtest_is_content(pytestconfig, package):
 
 
 def test_an_upgrade_touches_nothing_that_runs(packaged, package, tmp_path):
-    cluster, newer = packaged, later(package, tmp_path)
+    cluster, newer = packaged, with_higher_version(package, tmp_path)
     cluster.settle()
     before = running(cluster)
     assert all(before.values())
@@ -142,23 +142,23 @@ def step(cluster, name, package, command=None):
     assert set(found) == set(COMPANIONS) and not any(path.endswith(" (deleted)") for path in found.values()), found
 
 
-def test_each_build_beside_the_one_before(pytestconfig, former_package, next_package):
+def test_each_build_beside_the_one_before(pytestconfig, previous_package, next_package):
     """From the former release to one that says more than this one, and back, node by node, under writers."""
     [back] = commands("docs/how-to/upgrade.md", "Upgrade or downgrade the agents")
-    with seed(pytestconfig, "former", install_dir=None) as cluster:
+    with undeployed_cluster(pytestconfig, "former", install_dir=None) as cluster:
         for node in cluster.lab.nodes:
-            install(node, former_package)
+            install(node, previous_package)
         cluster.example.deploy("pcs")
         cluster.wait_healthy()
-        cluster.served("EVAL", "for i = 1, 2000 do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
+        cluster.via_vip_retrying("EVAL", "for i = 1, 2000 do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
         with cluster.observer() as observer:
             observer.wait_writes_after(0, 30)
-            for package, command in ((next_package, None), (former_package, back)):
+            for package, command in ((next_package, None), (previous_package, back)):
                 for node in cluster.lab.nodes:
                     step(cluster, node.name, package, command)
             verdict = observer.finish()
         assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
-        assert int(cluster.served("DBSIZE")) >= 2000
+        assert int(cluster.via_vip_retrying("DBSIZE")) >= 2000
 
 
 def test_an_archive_of_sos_has_what_support_needs_and_no_password(packaged):

@@ -7,7 +7,7 @@ import re
 
 from .conftest import new_lab
 from .example import WATCH_LOG
-from .test_layouts import Shape, confirm, join_device
+from .test_layouts import Layout, write_confirmed, join_quorum_device
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
 LMS_DEVICE = """provider: corosync_votequorum
@@ -32,7 +32,7 @@ def use_lms_device(lab):
     for node in members:
         node.write(COROSYNC_CONF, conf.replace("provider: corosync_votequorum\n", LMS_DEVICE))
         node.cluster_start()
-        join_device(node)
+        join_quorum_device(node)
     lab.wait_online([node.name for node in members])
 
 
@@ -40,13 +40,13 @@ def test_two_of_three_nodes_wait_for_the_one_that_the_device_let_continue(pytest
     """With algorithm=lms, two nodes are no majority: the third may have accepted writes alone."""
     with new_lab(pytestconfig, "lms", nodes=4) as lab:
         use_lms_device(lab)
-        shape = Shape(lab, 3, members=3)
+        shape = Layout(lab, 3, members=3)
         lab.nodes[0].run("pcs property set no-quorum-policy=freeze")  # The servers keep running without quorum.
-        primary = confirm(lab, shape, "first")
+        primary = write_confirmed(lab, shape, "first")
         survivor, other = (name for name in shape.servers if name != primary)
         for name in (other, primary):
             lab.node(name).cut()
-        lab.wait(lambda: shape.ask(survivor, "SET", "confirmed", "second") == "OK", 90, "the last node accepts writes")
+        lab.wait(lambda: shape.query(survivor, "SET", "confirmed", "second") == "OK", 90, "the last node accepts writes")
         lab.node(survivor).run(["redis-cli", "SAVE"])
         lab.node(survivor).power_off()
         # The device refuses its vote to a new partition as long as it believes in the old one.
@@ -60,14 +60,14 @@ def test_two_of_three_nodes_wait_for_the_one_that_the_device_let_continue(pytest
         assert shape.writable() is None
 
         lab.node(survivor).power_on()
-        join_device(lab.node(survivor))
-        assert shape.ask(lab.wait(shape.writable, 90, "a server accepts writes"), "GET", "confirmed") == "second"
+        join_quorum_device(lab.node(survivor))
+        assert shape.query(lab.wait(shape.writable, 90, "a server accepts writes"), "GET", "confirmed") == "second"
 
 
 def test_a_change_of_expected_votes_reaches_the_running_watch(pytestconfig):
     with new_lab(pytestconfig, "expected") as lab:
-        shape = Shape(lab, 3)
-        primary = confirm(lab, shape, "kept")
+        shape = Layout(lab, 3)
+        primary = write_confirmed(lab, shape, "kept")
         node = lab.node(primary)
         node.run("corosync-quorumtool -e 5", check=False)  # Its exit code also says whether the node is quorate.
         lab.wait(lambda: "a quorum needs at least 3 of 3 nodes" in node.read(WATCH_LOG), 30, "the watch has the new quorum")

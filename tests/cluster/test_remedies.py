@@ -11,13 +11,13 @@ import re
 import pytest
 
 from .conftest import new_lab
-from .follow import by_ssh
+from .setup_steps import run_with_fake_ssh
 from .terminal import Terminal
-from .test_causes import DAMAGE, MOVE_AWAY, until_said
-from .test_files import bring_back, hide
+from .test_diagnosis import DAMAGE, MOVE_AWAY, wait_for_status
+from .test_missing_data_files import restore_data_dir, hide_data_dir
 from .test_force_promote import assert_serves, grow_to, save, start_empty
-from .test_layouts import PORT, Shape, confirm
-from .test_outage import start_with_different_origins, wait_noted
+from .test_layouts import PORT, Layout, write_confirmed
+from .test_full_outage import start_with_different_origins, wait_offset_persisted
 
 KEYS = 200
 ACTION, ALTERNATIVE = "Do now", "Or else"
@@ -53,14 +53,14 @@ def run_as_printed(cluster, commands, name="n2"):
 
 def follow_advice(cluster, label, *texts):
     """Waits until redis-ha on n2 says all of the texts, and runs the remedy under the label."""
-    return run_as_printed(cluster, remedy(until_said(cluster, "n2", "DOWN", *texts), label))
+    return run_as_printed(cluster, remedy(wait_for_status(cluster, "n2", "DOWN", *texts), label))
 
 
 def force_as_advised(cluster, label, target, keys, *texts):
     output = follow_advice(cluster, label, f"{target} has the most data ({keys} key", *texts)
     assert f"promotes {target} with {keys} key" in output
     cluster.wait(lambda: cluster.promoted() == target, 30, f"{target} is promoted")
-    assert int(cluster.served("DBSIZE")) == keys
+    assert int(cluster.via_vip_retrying("DBSIZE")) == keys
     return output
 
 
@@ -96,7 +96,7 @@ def wait_for_n1(cluster):
     """n2 and n3 have restarted, and wait for n1, which is off and has 100 keys more."""
     lose_power_with_newer_data_on_n1(cluster, KEYS + 100)
     power_on(cluster, "n2", "n3")
-    until_said(cluster, "n2", "All wait for n1.")
+    wait_for_status(cluster, "n2", "All wait for n1.")
 
 
 # Pacemaker does not promote a server.
@@ -157,7 +157,7 @@ def test_a_rule_requires_a_host_that_is_gone(filled, label):
     gone = filled.node("n1").address.removesuffix("1") + "77"
     filled.pcs("resource", "create", "ping", "ocf:pacemaker:ping", f"host_list={gone}", "dampen=1s", "attempts=1", "clone")
     filled.pcs(*"constraint location redis-clone rule id=guard role=Promoted score=-INFINITY pingd lt 1".split())
-    commands = remedy(until_said(filled, "n2", "DOWN", "host_list=HOST"), label)
+    commands = remedy(wait_for_status(filled, "n2", "DOWN", "host_list=HOST"), label)
     run_as_printed(filled, [command.replace("HOST", filled.lab.client.address) for command in commands])
     assert_serves(filled, KEYS)
     filled.node("n1").run("pcs constraint delete guard; pcs resource delete ping --force")
@@ -173,10 +173,10 @@ def test_the_cluster_is_stopped(filled):
     for name in ("n3", "n2", "n1"):
         filled.node(name).cluster_stop(120)
     for name in ("n1", "n2", "n3"):
-        status = until_said(filled, name, "systemctl start corosync pacemaker")
+        status = wait_for_status(filled, name, "systemctl start corosync pacemaker")
         run_as_printed(filled, remedy(status, ACTION), name)
     assert_serves(filled, KEYS)
-    by_ssh(filled.lab, "n3", *remedy(status, "Ask there"))
+    run_with_fake_ssh(filled.lab, "n3", *remedy(status, "Ask there"))
 
 
 def test_the_primary_fails_with_on_fail_block(filled):
@@ -197,7 +197,7 @@ def test_pacemaker_does_not_respond(filled):
     filled.pcs("resource", "disable", "redis-clone", "--wait=60")
     filled.signal("n2", "pacemaker-based", "STOP")
     try:
-        status = until_said(filled, "n2", "systemctl status pacemaker")
+        status = wait_for_status(filled, "n2", "systemctl status pacemaker")
         assert "active" in run_as_printed(filled, remedy(status, ACTION))
     finally:
         filled.signal("n2", "pacemaker-based", "CONT")
@@ -223,7 +223,7 @@ def test_the_remedies_of_check(filled, cause, text):
     if "maintenance" in cause:
         filled.settle()
         filled.kill_redis("n1")
-    until_said(filled, "n2", "DOWN")
+    wait_for_status(filled, "n2", "DOWN")
     run_as_printed(filled, filled.wait(remedies, 60, "check names the cause"))
     assert_serves(filled, KEYS)
 
@@ -244,7 +244,7 @@ def test_pacemaker_does_not_run_on_the_awaited_node(filled):
     filled.node("n1").run("systemctl disable pacemaker")
     wait_for_n1(filled)
     filled.node("n1").power_on()
-    status = until_said(filled, "n2", "Pacemaker does not run on n1")
+    status = wait_for_status(filled, "n2", "Pacemaker does not run on n1")
     run_as_printed(filled, remedy(status, ACTION), "n1")
     filled.node("n1").run("systemctl enable pacemaker")
     assert_serves(filled, KEYS + 100)
@@ -259,7 +259,7 @@ def test_the_awaited_node_is_shutting_down(filled):
     power_on(filled, "n1")
     filled.settle()
     with filled.node("n1").popen(["systemctl", "stop", "pacemaker"]):
-        status = until_said(filled, "n2", "n1 is stopping")
+        status = wait_for_status(filled, "n2", "n1 is stopping")
     filled.node("n2").run("pcs resource clear redis-clone")
     run_as_printed(filled, remedy(status, ACTION), "n1")
     assert_serves(filled, KEYS + 100)
@@ -280,7 +280,7 @@ def test_redis_fails_to_start_on_the_awaited_node(filled):
     filled.pcs("resource", "disable", "redis-clone", "--wait=60")
     filled.node("n1").run(DAMAGE["RDB"])
     filled.pcs("resource", "enable", "redis-clone")
-    status = until_said(filled, "n2", "DOWN", "Redis does not run on n1: move the files")
+    status = wait_for_status(filled, "n2", "DOWN", "Redis does not run on n1: move the files")
     filled.node("n1").run(MOVE_AWAY)
     run_as_printed(filled, remedy(status, ACTION))
     assert_serves(filled, KEYS)
@@ -315,11 +315,11 @@ def test_the_cluster_has_a_second_redis(filled):
 def test_a_volume_is_mounted_again(filled):
     lose_power_with_newer_data_on_n1(filled, KEYS + 100)
     filled.node("n1").power_on()
-    hide(filled, ["n1"])  # Redis does not start there before the others are back.
+    hide_data_dir(filled, ["n1"])  # Redis does not start there before the others are back.
     power_on(filled, "n2", "n3")
-    stop, start = remedy(until_said(filled, "n2", "The files of n1 held more"), ACTION)
+    stop, start = remedy(wait_for_status(filled, "n2", "The files of n1 held more"), ACTION)
     run_as_printed(filled, [stop])
-    bring_back(filled, ["n1"])
+    restore_data_dir(filled, ["n1"])
     run_as_printed(filled, [start])
     assert_serves(filled, KEYS + 100)
 
@@ -333,7 +333,7 @@ def test_the_newest_data_are_on_a_server_that_rejects_commands(filled):
     filled.redis("n1", "EVAL", "for i = 1, 100 do redis.call('SET', 'late' .. i, i) end", 0)
     filled.wait(lambda: filled.redis("n3", "DBSIZE") == str(KEYS + 100), 30, "n3 has them")
     filled.kill_redis("n1")
-    until_said(filled, "n2", "All wait for n3.")
+    wait_for_status(filled, "n2", "All wait for n3.")
     filled.lab.clear()
     output = force_as_advised(filled, ALTERNATIVE, "n2", KEYS)
     assert f"n3 has {KEYS + 100} keys" in output
@@ -353,7 +353,7 @@ def test_append_only_files_have_no_position(unfenced, persistence):
     persistence("AOF")
     fill(unfenced).node("n2").power_off()
     grow_to(unfenced, KEYS + 100)
-    wait_noted(unfenced, "n3", unfenced.offset("n3"))
+    wait_offset_persisted(unfenced, "n3", unfenced.offset("n3"))
     unfenced.node("n3").power_off()
     unfenced.node("n1").run("rm -rf /var/lib/redis-ha /var/lib/redis/*")
     unfenced.node("n1").power_off()
@@ -366,9 +366,9 @@ def test_the_replicas_lag_and_the_primary_cannot_be_fenced(cluster):
     fill(cluster).pcs("stonith", "disable", "fence-lab")
     cluster.node("n1").drop(cluster.redis_port)
     cluster.redis("n1", "SET", "unreplicated", "x" * 100000)
-    until_said(cluster, "n2", " kB ")
+    wait_for_status(cluster, "n2", " kB ")
     cluster.node("n1").power_off()
-    until_said(cluster, "n2", "All wait for n1.", "If n1 is surely off")
+    wait_for_status(cluster, "n2", "All wait for n1.", "If n1 is surely off")
     force_as_advised(cluster, ALTERNATIVE, "n2", KEYS)
     cluster.lab.clear()
     power_on(cluster, "n1")
@@ -379,7 +379,7 @@ def test_the_replicas_lag_and_the_primary_cannot_be_fenced(cluster):
 def test_force_promote_is_refused_until_fencing_is_confirmed(cluster):
     fill(cluster).pcs("stonith", "disable", "fence-lab")
     cluster.node("n1").power_off()
-    until_said(cluster, "n2", "n1 cannot be fenced.")
+    wait_for_status(cluster, "n2", "n1 cannot be fenced.")
     refusal = cluster.node("n2").run("redis-ha force-promote n2", check=False)
     assert refusal.returncode == 1
     run_as_printed(cluster, [refusal.stderr.splitlines()[-1].strip()])
@@ -393,15 +393,15 @@ def test_every_replica_lags_by_more_than_max_lag(filled):
     """The replicas stay connected, but their links are too slow for the last 20 MB."""
     filled.pcs("resource", "update", "redis", "max_lag=100000")
     filled.settle()
-    filled.served("SET", "key-large", "x")
+    filled.via_vip_retrying("SET", "key-large", "x")
     filled.wait_replicated()
     n1 = filled.node("n1")
     n1.run(["nft", "-f", "-"], input=f"""table inet slow {{ chain out {{ type filter hook output priority 0;
         oifname != lo tcp sport {filled.redis_port} meta length > 500 limit rate over 500 kbytes/second burst 200 kbytes drop; }}; }}""")
     filled.redis("n1", "-r", 2000, "SET", "key-large", "x" * 10000)
-    until_said(filled, "n2", " MB ")
+    wait_for_status(filled, "n2", " MB ")
     n1.power_off()
-    status = until_said(filled, "n2", "DOWN", "max_lag")
+    status = wait_for_status(filled, "n2", "DOWN", "max_lag")
     assert f"with {KEYS + 1} keys" in run_as_printed(filled, remedy(status, ACTION))
     power_on(filled, "n1")
     n1.run("nft delete table inet slow", check=False)
@@ -415,10 +415,10 @@ def test_every_replica_lags_by_more_than_max_lag(filled):
 def interim(pytestconfig):
     """n1 is the primary, and n3 has priority 0."""
     with new_lab(pytestconfig, "interim") as lab:
-        shape = Shape(lab, 3, own={"n3": "replica-priority 0\n"})
-        if confirm(lab, shape, "first") != "n1":
+        shape = Layout(lab, 3, own={"n3": "replica-priority 0\n"})
+        if write_confirmed(lab, shape, "first") != "n1":
             lab.wait(lambda: lab.node("n1").run("redis-ha switchover n1", check=False).returncode == 0, 60, "n1 is primary")
-            confirm(lab, shape, "second")
+            write_confirmed(lab, shape, "second")
         yield shape
 
 
@@ -434,13 +434,13 @@ def await_interim_primary(shape, *texts):
 
 def write_without_n2(shape):
     shape.lab.node("n2").drop(PORT)
-    assert shape.ask("n1", "SET", "last write", "kept") == "OK"
-    shape.lab.wait(lambda: shape.ask("n3", "GET", "last write") == "kept", 30, "n3 has the write")
+    assert shape.query("n1", "SET", "last write", "kept") == "OK"
+    shape.lab.wait(lambda: shape.query("n3", "GET", "last write") == "kept", 30, "n3 has the write")
 
 
 def assert_last_write_is_served(shape):
     primary = shape.lab.wait(shape.writable, 90, "a primary accepts writes")
-    assert primary != "n3" and shape.ask(primary, "GET", "last write") == "kept"
+    assert primary != "n3" and shape.query(primary, "GET", "last write") == "kept"
 
 
 def test_the_interim_primary_waits_for_a_node_without_cluster_services(interim):
@@ -471,7 +471,7 @@ def test_the_interim_primary_waits_for_a_replica_with_a_wrong_setting(interim):
         node.run("echo PCSD_WORKER_COUNT=2 >>/etc/default/pcsd; echo hacluster:secret | chpasswd; systemctl start pcsd")
     lab.wait(lambda: lab.node("n3").run("pcs host auth -u hacluster -p secret n1 n2 n3", check=False).returncode == 0,
              90, "pcs is authenticated")
-    assert interim.ask("n2", "CONFIG", "SET", "masterauth", "wrong") == "OK"
+    assert interim.query("n2", "CONFIG", "SET", "masterauth", "wrong") == "OK"
     write_without_n2(interim)
     lab.node("n1").power_off()
     lab.clear()

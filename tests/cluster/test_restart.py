@@ -9,7 +9,7 @@ import re
 
 import pytest
 
-from cluster.conftest import keep
+from cluster.conftest import set_persistence
 from documents import commands
 from observer.resp import fields
 from valkey import named
@@ -31,10 +31,10 @@ LINES = [pytest.param("appendonly {other}", marks=pytest.mark.gate), *PLACES, *L
 @pytest.fixture(params=["RDB", "AOF"])
 def kept(cluster, request):
     """How the servers keep their data until the test changes that. Once its line is taken back, all keys are served."""
-    keep(cluster, request.param)
+    set_persistence(cluster, request.param)
     yield request.param
     assert is_served(cluster)
-    keep(cluster, "RDB")
+    set_persistence(cluster, "RDB")
     for node in cluster.lab.nodes:
         node.run(["rm", "-rf", OTHER, USERS])
         cluster.example.install(node)
@@ -50,7 +50,7 @@ def conf(cluster):
             added = "\n".join([*lines, ""]).format(address=node.address)
             node.write(CONF, f"{before[node.name]}\n{added}", 0o640, "root:redis")
     cluster.wait_healthy()
-    cluster.served("EVAL", f"for i = 1, {KEYS} do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
+    cluster.via_vip_retrying("EVAL", f"for i = 1, {KEYS} do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
     cluster.wait_replicated()
     yield write
     write()
@@ -90,7 +90,7 @@ def keep_in_memory(cluster, conf):
     conf('save ""')
     restart(cluster)
     cluster.wait_healthy()
-    cluster.served("SET", "kept", "in memory")
+    cluster.via_vip_retrying("SET", "kept", "in memory")
     cluster.wait_replicated()
 
 
@@ -103,7 +103,7 @@ def test_a_line_was_changed_on_all_nodes(cluster, kept, conf, line):
     conf(line.replace("{other}", {"RDB": "yes", "AOF": "no"}[kept]))
     if "password" not in reached:  # of which each monitor tells
         cluster.settle()
-        assert cluster.lasting_failures(expected="a restart would change it") == [], "the servers are found where they listen"
+        assert cluster.persistent_failures(expected="a restart would change it") == [], "the servers are found where they listen"
     restart(cluster)
     if line in PLACES:
         cluster.wait(lambda: is_served(cluster) or is_named(cluster, PLACES[line]), 90, "the keys are served, or the line is named")
@@ -155,7 +155,7 @@ def test_the_documented_change_of_the_port(cluster, conf):
             n1.run(f"pcs resource update haproxy reload_token={name} && crm_resource --wait", timeout=120)
             n1.run(["redis-ha", "restart", name], timeout=120)
         assert is_served(cluster, port=6400)
-        assert cluster.served("SET", "written", "later") == "OK"
+        assert cluster.via_vip_retrying("SET", "written", "later") == "OK"
     finally:
         for node in cluster.lab.nodes:
             node.write(haproxy_cfg, before[node.name])
@@ -163,7 +163,7 @@ def test_the_documented_change_of_the_port(cluster, conf):
 
 
 def test_an_empty_database_is_told_with_its_cause(cluster, conf):
-    cluster.served("FLUSHALL")  # else the last file has keys
+    cluster.via_vip_retrying("FLUSHALL")  # else the last file has keys
     keep_in_memory(cluster, conf)
     restart(cluster)
     cluster.wait_healthy()
@@ -181,7 +181,7 @@ def test_saves_are_switched_on(cluster, conf):
     conf("save 3600 1")
     restart(cluster)
     cluster.wait_healthy()
-    assert cluster.served("GET", "kept") == "in memory"
+    assert cluster.via_vip_retrying("GET", "kept") == "in memory"
 
 
 def test_a_port_that_running_servers_were_told(cluster, conf):
@@ -208,7 +208,7 @@ def test_units_that_ran_beside_the_cluster(cluster, conf):
     conf("port 6400")
     for node in cluster.lab.nodes:
         node.run("systemctl start redis-server")
-    cluster.served("SET", "written", "later")
+    cluster.via_vip_retrying("SET", "written", "later")
     cluster.wait_replicated()
     restart(cluster)
     cluster.wait(lambda: is_served(cluster, port=6400), 90, "the cluster's servers have all keys")
@@ -224,4 +224,4 @@ def test_another_password_before_the_restart(cluster, conf):
     cluster.wait(lambda: cluster.node("n1").output("crm_mon -1rf").count("WRONGPASS") == len(servers), 90,
                  "a monitor of each has said so")
     assert [cluster.run_id(node.name) for node in cluster.lab.nodes] == servers
-    assert cluster.served("GET", "kept") == "in memory"
+    assert cluster.via_vip_retrying("GET", "kept") == "in memory"

@@ -13,7 +13,7 @@ import subprocess
 import pytest
 
 from cluster.conftest import new_lab
-from cluster.readme_cluster import DATA, ReadmeCluster
+from cluster.setup_cluster import DATA, TutorialCluster
 
 KEYS = 500
 GATE = "/tmp/gate"
@@ -105,7 +105,7 @@ def shared(pytestconfig):
     with new_lab(pytestconfig, "restart-faults") as lab:
         for node in lab.nodes:
             node.run(SMALL_DISK)
-        yield ReadmeCluster(lab)
+        yield TutorialCluster(lab)
 
 
 def recover(readme):

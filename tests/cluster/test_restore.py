@@ -14,9 +14,9 @@ from valkey import SERVER
 GOOD, SPOILT = ["good"] * 3, ["spoilt"] * 3
 
 
-def make_file(site, options, *command):
+def make_file(backup_cluster, options, *command):
     """Returns the path on n1 of an RDB file from a server with other settings."""
-    site.node("n1").run(f"""set -e; mkdir -p {BACKUPS}; cd {BACKUPS}
+    backup_cluster.node("n1").run(f"""set -e; mkdir -p {BACKUPS}; cd {BACKUPS}
         redis-server --port 0 --unixsocket s --save '' {options} >/dev/null &
         until redis-cli -s s PING; do sleep 0.05; done
         redis-cli -s s {' '.join(command)}; redis-cli -s s SHUTDOWN SAVE; wait""")
@@ -24,8 +24,8 @@ def make_file(site, options, *command):
 
 
 @pytest.fixture
-def little_memory(site):
-    node = site.node("n1")
+def little_memory(backup_cluster):
+    node = backup_cluster.node("n1")
     node.write("/tmp/meminfo", "MemTotal: 100000 kB\nMemFree: 1000 kB\nMemAvailable: 1000 kB\n")
     node.run("mount --bind /tmp/meminfo /proc/meminfo")
     yield
@@ -34,140 +34,140 @@ def little_memory(site):
 
 # The previous dataset
 
-def test_every_acknowledged_write_is_in_the_saved_dataset(site):
+def test_every_acknowledged_write_is_in_the_saved_dataset(backup_cluster):
     """The writer never reconnects, so all its writes are from before the restore."""
-    path, settings, configured = site.make_backup("n2"), site.settings(), site.configured()
+    path, settings, configured = backup_cluster.make_backup("n2"), backup_cluster.settings(), backup_cluster.configuration()
     script = ("import redis, sys\nc = redis.Connection(sys.argv[1], password=sys.argv[2]); n = 0\n"
               "try:\n while True:\n  c.send_command('INCR', 'counter'); n = c.read_response()\n"
               "except redis.RedisError: print(n)")
-    with site.lab.client.popen(["/usr/bin/python3", "-c", script, site.host_of("n1"), site.example.password],
+    with backup_cluster.lab.client.popen(["/usr/bin/python3", "-c", script, backup_cluster.host_of("n1"), backup_cluster.example.password],
                                stdout=subprocess.PIPE, text=True) as writer:
-        site.wait(lambda: site.redis("n1", "GET", "counter"), 30, "the client writes")
-        done = site.command("n2", "restore", path)
+        backup_cluster.wait(lambda: backup_cluster.redis("n1", "GET", "counter"), 30, "the client writes")
+        done = backup_cluster.command("n2", "restore", path)
         last = writer.communicate(timeout=60)[0].strip()
-    assert done.returncode == 0 and site.states() == GOOD and "Warning" not in done.stdout
-    (saved,) = (file for file in site.kept_files("n2") if file in done.stdout)
-    assert site.ask_file("n2", saved, "GET", "counter") == last
-    assert (site.settings(), site.configured()) == (settings, configured)
-    assert sorted(site.files("n2", DATA)) == ["before-restore", "dump.rdb"]
+    assert done.returncode == 0 and backup_cluster.states() == GOOD and "Warning" not in done.stdout
+    (saved,) = (file for file in backup_cluster.preserved_files("n2") if file in done.stdout)
+    assert backup_cluster.query_file("n2", saved, "GET", "counter") == last
+    assert (backup_cluster.settings(), backup_cluster.configuration()) == (settings, configured)
+    assert sorted(backup_cluster.files("n2", DATA)) == ["before-restore", "dump.rdb"]
 
 
-def test_an_overwrite_during_the_pause_is_noticed(site):
+def test_an_overwrite_during_the_pause_is_noticed(backup_cluster):
     """The number of keys stays the same."""
-    path = site.make_backup("n2")
+    path = backup_cluster.make_backup("n2")
     overwrite = (f"printf 'CLIENT UNPAUSE\\nSET state latest\\n' |"
-                 f" REDISCLI_AUTH={site.example.password} redis-cli -h {site.host_of('n1')}")
-    done = site.command_with_fault("n2", ["restore", path], "Copying the dataset",
-                                   lambda pid: site.node("n1").run(overwrite))
+                 f" REDISCLI_AUTH={backup_cluster.example.password} redis-cli -h {backup_cluster.host_of('n1')}")
+    done = backup_cluster.command_with_fault("n2", ["restore", path], "Copying the dataset",
+                                   lambda pid: backup_cluster.node("n1").run(overwrite))
     assert done.returncode == 1 and "did not stay paused" in done.stdout
-    assert site.served("GET", "state") == "latest"
+    assert backup_cluster.via_vip_retrying("GET", "state") == "latest"
 
 
-def test_writes_after_a_lost_pause_are_kept_in_the_files_of_the_primary(site):
+def test_writes_after_a_lost_pause_are_kept_in_the_files_of_the_primary(backup_cluster):
     """The link fails after the backup, and returns when the primary has stopped."""
-    path = site.make_backup("n2")
-    node = site.node("n2")
+    path = backup_cluster.make_backup("n2")
+    node = backup_cluster.node("n2")
     node.write("/usr/local/sbin/cibadmin", """#!/bin/sh
 case "$*" in *'operation="ne"'*) touch /tmp/stopping; until [ -e /tmp/go ]; do sleep 0.05; done;; esac
 exec /usr/sbin/cibadmin "$@"
 """, 0o755)
     try:
         with ThreadPoolExecutor(1) as pool:
-            running = pool.submit(site.command, "n2", "restore", path)
-            site.wait(lambda: node.run("ls /tmp/stopping"), 60, "the backup is complete")
+            running = pool.submit(backup_cluster.command, "n2", "restore", path)
+            backup_cluster.wait(lambda: node.run("ls /tmp/stopping"), 60, "the backup is complete")
             node.drop(REDIS)
-            site.wait(lambda: site.redis("n1", "SET", "state", "latest") == "OK", 30, "the pause expires")
+            backup_cluster.wait(lambda: backup_cluster.redis("n1", "SET", "state", "latest") == "OK", 30, "the pause expires")
             node.run("touch /tmp/go")
-            site.wait(lambda: not site.processes("n1", "redis-server"), 60, "the primary has stopped")
-            site.lab.clear()
+            backup_cluster.wait(lambda: not backup_cluster.processes("n1", "redis-server"), 60, "the primary has stopped")
+            backup_cluster.lab.clear()
             done = running.result()
     finally:
         node.run("rm -f /usr/local/sbin/cibadmin /tmp/stopping /tmp/go")
     assert done.returncode == 0 and "may lack the last writes" in done.stdout
-    assert site.states() == GOOD and site.kept_values("n1") == ["latest"]
+    assert backup_cluster.states() == GOOD and backup_cluster.preserved_values("n1") == ["latest"]
 
 
-def test_a_disk_without_room_for_the_previous_dataset_is_refused(site):
-    site.fill(5000)
-    path = site.make_backup()
-    site.set_state("saved")
-    site.redis("n1", "SAVE")
-    site.set_state("spoilt")
-    size = int(site.node("n1").output(["stat", "-c", "%s", path]))
-    site.node("n1").run(f"mount -o remount,size={size * 5 // 2} {DATA}")
-    servers = site.server_processes()
-    done = site.command("n1", "restore", path)
+def test_a_disk_without_room_for_the_previous_dataset_is_refused(backup_cluster):
+    backup_cluster.fill(5000)
+    path = backup_cluster.make_backup()
+    backup_cluster.set_state("saved")
+    backup_cluster.redis("n1", "SAVE")
+    backup_cluster.set_state("spoilt")
+    size = int(backup_cluster.node("n1").output(["stat", "-c", "%s", path]))
+    backup_cluster.node("n1").run(f"mount -o remount,size={size * 5 // 2} {DATA}")
+    servers = backup_cluster.server_processes()
+    done = backup_cluster.command("n1", "restore", path)
     assert done.returncode == 1 and "space" in done.stderr
-    assert site.states() == SPOILT and site.server_processes() == servers
-    assert site.files("n1", DATA) == ["dump.rdb"]
-    assert site.served("SET", "writes", "resume") == "OK"
+    assert backup_cluster.states() == SPOILT and backup_cluster.server_processes() == servers
+    assert backup_cluster.files("n1", DATA) == ["dump.rdb"]
+    assert backup_cluster.via_vip_retrying("SET", "writes", "resume") == "OK"
 
 
-def test_the_previous_dataset_comes_from_the_primary_and_not_from_a_stale_replica(site):
-    path = site.make_backup("n2")
-    site.redis("n2", "CONFIG", "SET", "masterauth", "wrong")
-    site.redis("n2", "CLIENT", "KILL", "TYPE", "master")
-    site.served("SET", "state", "latest")
-    assert site.command("n2", "restore", path).returncode == 0
-    assert site.states() == GOOD and "latest" in site.kept_values("n2")
+def test_the_previous_dataset_comes_from_the_primary_and_not_from_a_stale_replica(backup_cluster):
+    path = backup_cluster.make_backup("n2")
+    backup_cluster.redis("n2", "CONFIG", "SET", "masterauth", "wrong")
+    backup_cluster.redis("n2", "CLIENT", "KILL", "TYPE", "master")
+    backup_cluster.via_vip_retrying("SET", "state", "latest")
+    assert backup_cluster.command("n2", "restore", path).returncode == 0
+    assert backup_cluster.states() == GOOD and "latest" in backup_cluster.preserved_values("n2")
 
 
-def test_another_replica_without_a_link_is_refused_with_a_remedy(site):
-    path = site.make_backup("n2")
-    site.redis("n3", "CONFIG", "SET", "masterauth", "wrong")
-    site.redis("n3", "CLIENT", "KILL", "TYPE", "master")
-    done = site.command("n2", "restore", path)
+def test_another_replica_without_a_link_is_refused_with_a_remedy(backup_cluster):
+    path = backup_cluster.make_backup("n2")
+    backup_cluster.redis("n3", "CONFIG", "SET", "masterauth", "wrong")
+    backup_cluster.redis("n3", "CLIENT", "KILL", "TYPE", "master")
+    done = backup_cluster.command("n2", "restore", path)
     try:
         assert done.returncode == 1 and "to continue" not in done.stdout
-        site.node("n2").run(done.stderr.splitlines()[-1], timeout=60)
-        site.wait(lambda: not site.processes("n3", "redis-server"), 60, "n3 has stopped")
-        assert site.command("n2", "restore", path).returncode == 0
+        backup_cluster.node("n2").run(done.stderr.splitlines()[-1], timeout=60)
+        backup_cluster.wait(lambda: not backup_cluster.processes("n3", "redis-server"), 60, "n3 has stopped")
+        assert backup_cluster.command("n2", "restore", path).returncode == 0
     finally:
-        site.pcs("node", "unstandby", "n3")
-    site.wait_healthy()
-    assert site.states() == GOOD
+        backup_cluster.pcs("node", "unstandby", "n3")
+    backup_cluster.wait_healthy()
+    assert backup_cluster.states() == GOOD
 
 
-def test_a_node_that_cannot_reach_the_primary_refuses(site):
-    path, settings = site.make_backup("n2"), site.settings()
-    site.node("n2").drop(REDIS)
-    done = site.command("n2", "restore", path)
-    assert done.returncode == 1 and site.states() == SPOILT and site.settings() == settings
+def test_a_node_that_cannot_reach_the_primary_refuses(backup_cluster):
+    path, settings = backup_cluster.make_backup("n2"), backup_cluster.settings()
+    backup_cluster.node("n2").drop(REDIS)
+    done = backup_cluster.command("n2", "restore", path)
+    assert done.returncode == 1 and backup_cluster.states() == SPOILT and backup_cluster.settings() == settings
 
 
 # Success and rollback
 
-def test_a_crash_before_the_replicas_have_synced_is_not_reported_as_success(site):
-    path = site.make_backup()
-    with site.configured_with("repl-diskless-sync-delay 5", ["n1"]), ThreadPoolExecutor(1) as pool:
-        running = pool.submit(site.command, "n1", "restore", path)
-        site.wait(lambda: site.redis("n1", "GET", "state") == "good" and site.info("n1")["role"] == "master",
+def test_a_crash_before_the_replicas_have_synced_is_not_reported_as_success(backup_cluster):
+    path = backup_cluster.make_backup()
+    with backup_cluster.configured_with("repl-diskless-sync-delay 5", ["n1"]), ThreadPoolExecutor(1) as pool:
+        running = pool.submit(backup_cluster.command, "n1", "restore", path)
+        backup_cluster.wait(lambda: backup_cluster.redis("n1", "GET", "state") == "good" and backup_cluster.info("n1")["role"] == "master",
                   120, "n1 is primary with the backup")
-        site.kill_redis("n1")
+        backup_cluster.kill_redis("n1")
         done = running.result()
     assert done.returncode == 2 and "the cluster serves the previous dataset" in done.stderr
-    assert site.states() == SPOILT
+    assert backup_cluster.states() == SPOILT
 
 
-def test_a_file_that_does_not_load_is_refused_before_anything_stops(site):
-    site.set_state("spoilt")
-    path, servers = make_file(site, "--databases 32", "-n 20 SET a b"), site.server_processes()
-    done = site.command("n1", "restore", path)
+def test_a_file_that_does_not_load_is_refused_before_anything_stops(backup_cluster):
+    backup_cluster.set_state("spoilt")
+    path, servers = make_file(backup_cluster, "--databases 32", "-n 20 SET a b"), backup_cluster.server_processes()
+    done = backup_cluster.command("n1", "restore", path)
     assert done.returncode == 1 and "databases" in done.stderr
-    assert site.states() == SPOILT and site.server_processes() == servers
-    assert not [name for name in site.files("n1", DATA) if name != "dump.rdb"]
+    assert backup_cluster.states() == SPOILT and backup_cluster.server_processes() == servers
+    assert not [name for name in backup_cluster.files("n1", DATA) if name != "dump.rdb"]
 
 
 @pytest.mark.parametrize("line", ["loadmodule /nonexistent.so", "no-such-directive yes"])
-def test_a_configuration_that_does_not_start_is_refused(site, line):
-    path, servers = site.make_backup(), site.server_processes()
-    with site.configured_with(line, ["n1"]):
-        assert site.command("n1", "restore", path).returncode == 1
-    assert site.states() == SPOILT and site.server_processes() == servers
+def test_a_configuration_that_does_not_start_is_refused(backup_cluster, line):
+    path, servers = backup_cluster.make_backup(), backup_cluster.server_processes()
+    with backup_cluster.configured_with(line, ["n1"]):
+        assert backup_cluster.command("n1", "restore", path).returncode == 1
+    assert backup_cluster.states() == SPOILT and backup_cluster.server_processes() == servers
 
 
-def test_a_module_with_a_relative_path_is_loaded_by_the_scratch_server(site):
-    node, path = site.node("n1"), site.make_backup()
+def test_a_module_with_a_relative_path_is_loaded_by_the_scratch_server(backup_cluster):
+    node, path = backup_cluster.node("n1"), backup_cluster.make_backup()
     node.run(f"mkdir {DATA}/modules && cc -shared -fPIC -x c -o {DATA}/modules/empty.so -", input="""
         int RedisModule_OnLoad(void **context) {
             void (*set_name)(void *, const char *, int, int);
@@ -177,23 +177,23 @@ def test_a_module_with_a_relative_path_is_loaded_by_the_scratch_server(site):
         }""", timeout=60)
     try:
         for module, is_verified in (("./modules/empty.so", True), ("../redis/modules/empty.so", False)):
-            with site.configured_with(f"loadmodule {module}", ["n1"]):
-                said = site.command("n1", "restore", path, answer="").stdout
+            with backup_cluster.configured_with(f"loadmodule {module}", ["n1"]):
+                said = backup_cluster.command("n1", "restore", path, answer="").stdout
             assert "to continue" in said and ("not verified" not in said) == is_verified
-        assert site.files("n1", f"{DATA}/modules") == ["empty.so"]
+        assert backup_cluster.files("n1", f"{DATA}/modules") == ["empty.so"]
     finally:
         node.run(f"rm -r {DATA}/modules")
 
 
-def test_without_memory_the_file_is_not_verified_and_a_failure_is_rolled_back(site, little_memory):
-    site.set_state("spoilt")
-    path = make_file(site, "--databases 32", "-n 20 SET a b")
-    declined = site.command("n1", "restore", path, answer="no\n")
+def test_without_memory_the_file_is_not_verified_and_a_failure_is_rolled_back(backup_cluster, little_memory):
+    backup_cluster.set_state("spoilt")
+    path = make_file(backup_cluster, "--databases 32", "-n 20 SET a b")
+    declined = backup_cluster.command("n1", "restore", path, answer="no\n")
     assert declined.returncode == 1 and "not verified" in declined.stdout
     assert "Loading the file" not in declined.stdout
-    done = site.command("n1", "restore", path)
+    done = backup_cluster.command("n1", "restore", path)
     assert done.returncode == 2 and "the cluster serves the previous dataset" in done.stderr
-    assert site.states() == SPOILT and site.served("SET", "writes", "resume") == "OK"
+    assert backup_cluster.states() == SPOILT and backup_cluster.via_vip_retrying("SET", "writes", "resume") == "OK"
 
 
 @pytest.mark.parametrize("name, line, cause", [
@@ -203,45 +203,45 @@ def test_without_memory_the_file_is_not_verified_and_a_failure_is_rolled_back(si
     ("n1", "unixsocket /root/redis.sock", "unixsocket"),
     ("n2", "cluster-enabled yes", "cluster-enabled"),
 ], ids=["foreign address", "loopback only", "log file", "socket", "cluster mode"])
-def test_a_node_where_redis_would_not_start_is_refused_before_anything_stops(site, name, line, cause):
+def test_a_node_where_redis_would_not_start_is_refused_before_anything_stops(backup_cluster, name, line, cause):
     """The scratch server has no port, socket or log file, so it notices none of these."""
-    path, servers = site.make_backup(name), site.server_processes()
-    with site.configured_with(line.format(host=site.host_of(name)), [name]):
-        done = site.command(name, "restore", path)
+    path, servers = backup_cluster.make_backup(name), backup_cluster.server_processes()
+    with backup_cluster.configured_with(line.format(host=backup_cluster.host_of(name)), [name]):
+        done = backup_cluster.command(name, "restore", path)
     assert done.returncode == 1 and "would not start" in done.stderr and cause in done.stderr
-    assert site.server_processes() == servers and site.states() == SPOILT
+    assert backup_cluster.server_processes() == servers and backup_cluster.states() == SPOILT
 
 
 @pytest.mark.parametrize("name", ["n2", "n1"], ids=["replica", "primary"])
-def test_the_printed_remedy_works_if_redis_conf_breaks_during_the_restore(site, name):
-    path = site.make_backup(name)
-    bind = f"bind 127.0.0.1 {site.host_of(name)} 203.0.113.99"
+def test_the_printed_remedy_works_if_redis_conf_breaks_during_the_restore(backup_cluster, name):
+    path = backup_cluster.make_backup(name)
+    bind = f"bind 127.0.0.1 {backup_cluster.host_of(name)} 203.0.113.99"
     with ExitStack() as broken:
-        done = site.command_with_fault(name, ["restore", path], "Pausing writes",
-                                       lambda _: broken.enter_context(site.configured_with(bind, [name])))
+        done = backup_cluster.command_with_fault(name, ["restore", path], "Pausing writes",
+                                       lambda _: broken.enter_context(backup_cluster.configured_with(bind, [name])))
         assert done.returncode == 2 and "The rollback failed" in done.stdout
         (printed,) = [line for line in done.stdout.splitlines() if line.startswith("redis-ha force-promote")]
         _, *remedy = printed.split()
         target = remedy[1]
-        site.wait_attributes("redis-status", {other: "down" if other == name else "waiting" for other in NODES}, 60)
-        site.wait(lambda: site.command(target, *remedy, "--give-up", name).returncode == 0, 60, "the remedy works")
-        assert [site.redis(other, "GET", "state") for other in NODES if other != name] == ["spoilt"] * 2
-    site.pcs("resource", "cleanup")
-    site.wait_healthy()
-    assert site.states() == SPOILT
+        backup_cluster.wait_attributes("redis-status", {other: "down" if other == name else "waiting" for other in NODES}, 60)
+        backup_cluster.wait(lambda: backup_cluster.command(target, *remedy, "--give-up", name).returncode == 0, 60, "the remedy works")
+        assert [backup_cluster.redis(other, "GET", "state") for other in NODES if other != name] == ["spoilt"] * 2
+    backup_cluster.pcs("resource", "cleanup")
+    backup_cluster.wait_healthy()
+    assert backup_cluster.states() == SPOILT
 
 
-def test_a_rule_that_forbids_the_promotion_is_found_before_anything_stops(site):
-    path, servers = site.make_backup("n2"), site.server_processes()
-    site.node("n1").run(["cibadmin", "--create", "--scope", "constraints", "--xml-text", """
+def test_a_rule_that_forbids_the_promotion_is_found_before_anything_stops(backup_cluster):
+    path, servers = backup_cluster.make_backup("n2"), backup_cluster.server_processes()
+    backup_cluster.node("n1").run(["cibadmin", "--create", "--scope", "constraints", "--xml-text", """
         <rsc_location id="not-n2" rsc="redis-clone"><rule id="not-n2-rule" role="Promoted" score="-INFINITY">
         <expression id="not-n2-name" attribute="#uname" operation="eq" value="n2"/></rule></rsc_location>"""])
     try:
-        done = site.command("n2", "restore", path)
-        assert "to continue" in site.command("n3", "restore", site.make_backup("n3"), answer="").stdout
+        done = backup_cluster.command("n2", "restore", path)
+        assert "to continue" in backup_cluster.command("n3", "restore", backup_cluster.make_backup("n3"), answer="").stdout
     finally:
-        site.pcs("constraint", "delete", "not-n2")
-    assert done.returncode == 1 and "not-n2" in done.stderr and site.server_processes() == servers
+        backup_cluster.pcs("constraint", "delete", "not-n2")
+    assert done.returncode == 1 and "not-n2" in done.stderr and backup_cluster.server_processes() == servers
 
 
 @pytest.mark.parametrize("hangup, step, code, states", [
@@ -249,153 +249,153 @@ def test_a_rule_that_forbids_the_promotion_is_found_before_anything_stops(site):
     ("default", "Stopping Redis", 2, SPOILT),
     ("default", "is primary and accepts", 0, GOOD),
 ], ids=["nohup", "early", "late"])
-def test_a_hangup_interrupts_only_before_the_promotion_and_without_nohup(site, hangup, step, code, states):
-    done = site.command_with_fault("n1", ["restore", site.make_backup()], step,
-                                   lambda pid: site.node("n1").run(["kill", "-HUP", pid]), hangup)
-    assert (done.returncode, site.states()) == (code, states)
+def test_a_hangup_interrupts_only_before_the_promotion_and_without_nohup(backup_cluster, hangup, step, code, states):
+    done = backup_cluster.command_with_fault("n1", ["restore", backup_cluster.make_backup()], step,
+                                   lambda pid: backup_cluster.node("n1").run(["kill", "-HUP", pid]), hangup)
+    assert (done.returncode, backup_cluster.states()) == (code, states)
 
 
-def test_a_dataset_above_maxmemory_gets_a_warning(site):
-    site.fill(3000)
-    path = site.make_backup()
-    with site.configured_with("maxmemory 2mb\nmaxmemory-policy allkeys-lru", ["n1"]):
-        assert "exceeds maxmemory" in site.command("n1", "restore", path, answer="").stdout
+def test_a_dataset_above_maxmemory_gets_a_warning(backup_cluster):
+    backup_cluster.fill(3000)
+    path = backup_cluster.make_backup()
+    with backup_cluster.configured_with("maxmemory 2mb\nmaxmemory-policy allkeys-lru", ["n1"]):
+        assert "exceeds maxmemory" in backup_cluster.command("n1", "restore", path, answer="").stdout
 
 
-def test_a_cluster_without_persistence_is_restored(site):
-    path = site.make_backup()
-    with site.configured_with('save ""'):
+def test_a_cluster_without_persistence_is_restored(backup_cluster):
+    path = backup_cluster.make_backup()
+    with backup_cluster.configured_with('save ""'):
         for name in NODES:
-            site.redis(name, "CONFIG", "SET", "save", "")
-        assert site.command("n1", "restore", path).returncode == 0
-        assert site.states() == GOOD and "spoilt" in site.kept_values("n1")
-        assert [site.redis(name, "CONFIG", "GET", "save") for name in NODES] == ["save"] * 3
-    assert site.command("n1", "restart").returncode == 0
+            backup_cluster.redis(name, "CONFIG", "SET", "save", "")
+        assert backup_cluster.command("n1", "restore", path).returncode == 0
+        assert backup_cluster.states() == GOOD and "spoilt" in backup_cluster.preserved_values("n1")
+        assert [backup_cluster.redis(name, "CONFIG", "GET", "save") for name in NODES] == ["save"] * 3
+    assert backup_cluster.command("n1", "restart").returncode == 0
 
 
 # Redis is down
 
-def damage(site, names):
+def damage(backup_cluster, names):
     """Leaves Redis down on these nodes, with files that it cannot load and an empty /run."""
-    site.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
+    backup_cluster.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
     for name in names:
-        site.node(name).run(f"echo damaged on {name} >{DATA}/dump.rdb;"
+        backup_cluster.node(name).run(f"echo damaged on {name} >{DATA}/dump.rdb;"
                             " rm -r /run/redis-ha/redis /run/redis-ha/status")
-    site.pcs("resource", "enable", "redis-clone")
-    site.wait(lambda: all(site.reason(name, "start") for name in names), 90, "the starts have failed")
-    site.settle()
+    backup_cluster.pcs("resource", "enable", "redis-clone")
+    backup_cluster.wait(lambda: all(backup_cluster.exit_reason(name, "start") for name in names), 90, "the starts have failed")
+    backup_cluster.settle()
 
 
-def test_a_restore_works_when_no_server_can_start_and_keeps_all_files(site):
-    path = site.make_backup("n2")
-    damage(site, NODES)
-    done = site.command("n2", "restore", path)
-    assert done.returncode == 0 and site.states() == GOOD
+def test_a_restore_works_when_no_server_can_start_and_keeps_all_files(backup_cluster):
+    path = backup_cluster.make_backup("n2")
+    damage(backup_cluster, NODES)
+    done = backup_cluster.command("n2", "restore", path)
+    assert done.returncode == 0 and backup_cluster.states() == GOOD
     for name in NODES:
         assert f"files of {name} are in {DATA}/before-restore." in done.stdout
-        assert site.node(name).read(f"{DATA}/before-restore/dump.rdb") == f"damaged on {name}\n"
+        assert backup_cluster.node(name).read(f"{DATA}/before-restore/dump.rdb") == f"damaged on {name}\n"
 
 
-def test_backup_and_restore_work_when_redis_is_down_on_this_node_only(site):
-    site.set_state("good")
-    site.pcs("resource", "ban", "redis-clone", "n3", "--wait=90", timeout=120)
-    site.node("n3").run(f"echo damaged >{DATA}/dump.rdb; rm -r /run/redis-ha/redis /run/redis-ha/status")
+def test_backup_and_restore_work_when_redis_is_down_on_this_node_only(backup_cluster):
+    backup_cluster.set_state("good")
+    backup_cluster.pcs("resource", "ban", "redis-clone", "n3", "--wait=90", timeout=120)
+    backup_cluster.node("n3").run(f"echo damaged >{DATA}/dump.rdb; rm -r /run/redis-ha/redis /run/redis-ha/status")
     try:
-        assert site.command("n3", "backup", BACKUPS).returncode == 0
-        path = f"{BACKUPS}/{site.files('n3')[0]}"
-        site.served("SET", "state", "spoilt")
-        banned = site.command("n3", "restore", path)
+        assert backup_cluster.command("n3", "backup", BACKUPS).returncode == 0
+        path = f"{BACKUPS}/{backup_cluster.files('n3')[0]}"
+        backup_cluster.via_vip_retrying("SET", "state", "spoilt")
+        banned = backup_cluster.command("n3", "restore", path)
     finally:
-        site.pcs("resource", "clear", "redis-clone")
+        backup_cluster.pcs("resource", "clear", "redis-clone")
     assert banned.returncode == 1 and "cli-ban-redis-clone-on-n3" in banned.stderr
-    site.wait(lambda: site.reason("n3", "start"), 90, "the start has failed")
-    site.settle()
-    done = site.command("n3", "restore", path)
-    assert done.returncode == 0 and site.states() == GOOD
-    (saved,) = (file for file in site.kept_files("n3") if file in done.stdout)
-    assert site.ask_file("n3", saved, "GET", "state") == "spoilt"
+    backup_cluster.wait(lambda: backup_cluster.exit_reason("n3", "start"), 90, "the start has failed")
+    backup_cluster.settle()
+    done = backup_cluster.command("n3", "restore", path)
+    assert done.returncode == 0 and backup_cluster.states() == GOOD
+    (saved,) = (file for file in backup_cluster.preserved_files("n3") if file in done.stdout)
+    assert backup_cluster.query_file("n3", saved, "GET", "state") == "spoilt"
 
 
-def test_a_disabled_resource_is_enabled_after_confirmation(site):
-    path = site.make_backup()
-    site.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
-    done = site.command("n1", "restore", path)
+def test_a_disabled_resource_is_enabled_after_confirmation(backup_cluster):
+    path = backup_cluster.make_backup()
+    backup_cluster.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
+    done = backup_cluster.command("n1", "restore", path)
     if done.returncode:
-        site.pcs("resource", "enable", "redis-clone")
-    assert done.returncode == 0 and "will enable it" in done.stdout and site.states() == GOOD
-    assert [site.kept_values(name) for name in NODES] == [["spoilt"]] * 3
+        backup_cluster.pcs("resource", "enable", "redis-clone")
+    assert done.returncode == 0 and "will enable it" in done.stdout and backup_cluster.states() == GOOD
+    assert [backup_cluster.preserved_values(name) for name in NODES] == [["spoilt"]] * 3
 
 
-def test_an_interrupted_restore_waits_until_the_other_nodes_have_kept_their_files(site):
-    path = site.make_backup()
-    site.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
-    done = site.command_with_fault("n1", ["restore", path], "is primary and accepts",
-                                   lambda pid: site.node("n1").run(["kill", "-TERM", pid]))
+def test_an_interrupted_restore_waits_until_the_other_nodes_have_kept_their_files(backup_cluster):
+    path = backup_cluster.make_backup()
+    backup_cluster.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
+    done = backup_cluster.command_with_fault("n1", ["restore", path], "is primary and accepts",
+                                   lambda pid: backup_cluster.node("n1").run(["kill", "-TERM", pid]))
     assert done.returncode == 2 and "did not confirm" not in done.stdout
-    assert [site.kept_values(name) for name in NODES] == [["spoilt"]] * 3
+    assert [backup_cluster.preserved_values(name) for name in NODES] == [["spoilt"]] * 3
 
 
-def test_an_expired_request_moves_no_files(site):
-    site.node("n1").run(["cibadmin", "--create", "--scope", "constraints", "--xml-text", """
+def test_an_expired_request_moves_no_files(backup_cluster):
+    backup_cluster.node("n1").run(["cibadmin", "--create", "--scope", "constraints", "--xml-text", """
         <rsc_location id="redis-restart" rsc="redis-clone">
         <rule id="redis-restart-rule" score="-INFINITY" boolean-op="and" role="Promoted">
         <expression id="redis-restart-set-aside-1" attribute="#uname" operation="ne" value="n1"/>
         <date_expression id="redis-restart-by-n1" operation="lt" end="2020-01-01T00:00:00Z"/>
         </rule></rsc_location>"""])
     try:
-        site.pcs("resource", "ban", "redis-clone", "n3", "--wait=90", timeout=120)
-        site.pcs("resource", "clear", "redis-clone")
-        site.wait_healthy()
+        backup_cluster.pcs("resource", "ban", "redis-clone", "n3", "--wait=90", timeout=120)
+        backup_cluster.pcs("resource", "clear", "redis-clone")
+        backup_cluster.wait_healthy()
     finally:
-        site.expire_constraint()
-    assert not site.kept_files("n3")
+        backup_cluster.expire_constraint()
+    assert not backup_cluster.preserved_files("n3")
 
 
-def test_a_failure_while_redis_is_down_puts_the_files_back(site, little_memory):
-    site.set_state("spoilt")
-    path = make_file(site, "--databases 32", "-n 20 SET a b")
-    site.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
-    checksum = site.node("n1").output(f"cksum {DATA}/dump.rdb")
+def test_a_failure_while_redis_is_down_puts_the_files_back(backup_cluster, little_memory):
+    backup_cluster.set_state("spoilt")
+    path = make_file(backup_cluster, "--databases 32", "-n 20 SET a b")
+    backup_cluster.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
+    checksum = backup_cluster.node("n1").output(f"cksum {DATA}/dump.rdb")
     try:
-        done = site.command("n1", "restore", path)
+        done = backup_cluster.command("n1", "restore", path)
         assert done.returncode == 2 and "in place again" in done.stderr
-        assert site.node("n1").output(f"cksum {DATA}/dump.rdb") == checksum
-        assert "Stopped" in site.configured()["resources"] and not site.roles()
+        assert backup_cluster.node("n1").output(f"cksum {DATA}/dump.rdb") == checksum
+        assert "Stopped" in backup_cluster.configuration()["resources"] and not backup_cluster.roles()
     finally:
-        site.pcs("resource", "cleanup")
-        site.pcs("resource", "enable", "redis-clone")
-    site.wait_healthy()
-    assert site.states() == SPOILT
+        backup_cluster.pcs("resource", "cleanup")
+        backup_cluster.pcs("resource", "enable", "redis-clone")
+    backup_cluster.wait_healthy()
+    assert backup_cluster.states() == SPOILT
 
 
-def test_a_killed_restore_can_be_repeated_at_once(site):
-    path = site.make_backup()
-    site.command_with_fault("n1", ["restore", path], "Stopping Redis", lambda pid: site.node("n1").run(
+def test_a_killed_restore_can_be_repeated_at_once(backup_cluster):
+    path = backup_cluster.make_backup()
+    backup_cluster.command_with_fault("n1", ["restore", path], "Stopping Redis", lambda pid: backup_cluster.node("n1").run(
         f"kill -CONT {pid}; while pidof redis-server; do sleep 0.01; done; kill -KILL {pid}"))
-    site.wait(lambda: site.command("n1", "restore", path).returncode == 0, 45, "the restore succeeds")
-    assert site.states() == GOOD and "spoilt" in site.kept_values("n1")
+    backup_cluster.wait(lambda: backup_cluster.command("n1", "restore", path).returncode == 0, 45, "the restore succeeds")
+    assert backup_cluster.states() == GOOD and "spoilt" in backup_cluster.preserved_values("n1")
 
 
 # Settings and privileges
 
-def test_an_interrupted_restore_changes_no_setting(site):
+def test_an_interrupted_restore_changes_no_setting(backup_cluster):
     """The command is killed as soon as its constraint bans all nodes."""
-    path, settings = site.make_backup(), site.settings()
-    site.node("n1").write("/usr/local/sbin/cibadmin", """#!/bin/sh
+    path, settings = backup_cluster.make_backup(), backup_cluster.settings()
+    backup_cluster.node("n1").write("/usr/local/sbin/cibadmin", """#!/bin/sh
 case "$*" in *'operation="ne"'*) kill -KILL $PPID; exit 1;; esac
 exec /usr/sbin/cibadmin "$@"
 """, 0o755)
     try:
-        assert site.command("n1", "restore", path).returncode not in (0, 1, 2)
+        assert backup_cluster.command("n1", "restore", path).returncode not in (0, 1, 2)
     finally:
-        site.node("n1").run("rm /usr/local/sbin/cibadmin")
-        site.expire_constraint()
-    assert site.settings() == settings and site.served("SET", "writes", "resume") == "OK"
+        backup_cluster.node("n1").run("rm /usr/local/sbin/cibadmin")
+        backup_cluster.expire_constraint()
+    assert backup_cluster.settings() == settings and backup_cluster.via_vip_retrying("SET", "writes", "resume") == "OK"
 
 
-def test_root_opens_the_file_once_and_does_not_run_redis_programs(site):
-    path = site.make_backup()
-    node = site.node("n1")
+def test_root_opens_the_file_once_and_does_not_run_redis_programs(backup_cluster):
+    path = backup_cluster.make_backup()
+    node = backup_cluster.node("n1")
     node.run(["strace", "-f", "-y", "-s", "200", "-o", "/tmp/trace", "-e", "trace=execve,setresuid,openat,bind",
               "redis-ha", "restore", path], input="no\n", check=False, timeout=120)
     lines = node.read("/tmp/trace").splitlines()
@@ -410,23 +410,23 @@ def test_root_opens_the_file_once_and_does_not_run_redis_programs(site):
 
 
 @pytest.mark.parametrize("link", ["ln -s /root-only/x.rdb x.rdb", "ln -s /root-only d", "hard"])
-def test_a_link_of_another_user_does_not_reveal_a_file_of_root(site, link):
-    node, own = site.node("n1"), f"{BACKUPS}/theirs"
+def test_a_link_of_another_user_does_not_reveal_a_file_of_root(backup_cluster, link):
+    node, own = backup_cluster.node("n1"), f"{BACKUPS}/theirs"
     secret = f"{BACKUPS}/root-only"
-    node.run(f"p={site.make_backup()}; chmod 755 {BACKUPS}; mkdir -m 700 {secret}; mv $p {secret}/x.rdb;"
+    node.run(f"p={backup_cluster.make_backup()}; chmod 755 {BACKUPS}; mkdir -m 700 {secret}; mv $p {secret}/x.rdb;"
              f" install -d -o redis {own}")
     if link == "hard":
         node.run(f"ln {secret}/x.rdb {own}/x.rdb")
     else:
         node.run(f"cd {own} && runuser -u {SERVER} -- {link.replace('/root-only', secret)}")
-    done = site.command("n1", "restore", f"{own}/d/x.rdb" if link.endswith(" d") else f"{own}/x.rdb")
-    assert done.returncode == 1 and "Permission denied" in done.stderr and site.states() == SPOILT
+    done = backup_cluster.command("n1", "restore", f"{own}/d/x.rdb" if link.endswith(" d") else f"{own}/x.rdb")
+    assert done.returncode == 1 and "Permission denied" in done.stderr and backup_cluster.states() == SPOILT
 
 
-def test_files_in_another_users_directory_can_be_restored(site):
-    node, path = site.node("n1"), site.make_backup()
+def test_files_in_another_users_directory_can_be_restored(backup_cluster):
+    node, path = backup_cluster.node("n1"), backup_cluster.make_backup()
     node.run(f"cd {BACKUPS}; chown backup .; install -o backup -m 600 {path} own.rdb;"
              " runuser -u backup -- ln -s own.rdb latest.rdb; mkfifo fifo.rdb")
     for name in (path, f"{BACKUPS}/latest.rdb"):
-        assert "to continue" in site.command("n1", "restore", name, answer="no\n").stdout
-    assert "not a regular file" in site.command("n1", "restore", f"{BACKUPS}/fifo.rdb").stderr
+        assert "to continue" in backup_cluster.command("n1", "restore", name, answer="no\n").stdout
+    assert "not a regular file" in backup_cluster.command("n1", "restore", f"{BACKUPS}/fifo.rdb").stderr

@@ -17,12 +17,12 @@ import pytest
 
 from cluster.conftest import new_lab
 from cluster.example import REDIS, WRITES
-from cluster.follow import HOME, add, follow, readers_address
+from cluster.setup_steps import SETUP_DIR, extend_setup, run_setup, read_only_vip
 from documents import TOP, commands
 from observer import Observer
 
 GUIDE = "docs/how-to/setup.md"
-WHOLE, SMALLEST = "With HAProxy", "Without HAProxy"
+WITH_HAPROXY, WITHOUT_HAPROXY = "With HAProxy", "Without HAProxy"
 
 
 def status(lab):
@@ -31,11 +31,11 @@ def status(lab):
 
 
 @pytest.mark.parametrize("title, nodes, crmsh", [
-    (WHOLE, 2, True), (WHOLE, 3, False), (SMALLEST, 2, False), (SMALLEST, 3, True), ("With Sentinel", 3, False), ("Two Redis servers", 3, False)])
-def test_what_setup_prints_takes_writes_and_survives_a_crash(pytestconfig, tmp_path, tell, title, nodes, crmsh):
+    (WITH_HAPROXY, 2, True), (WITH_HAPROXY, 3, False), (WITHOUT_HAPROXY, 2, False), (WITHOUT_HAPROXY, 3, True), ("With Sentinel", 3, False), ("Two Redis servers", 3, False)])
+def test_what_setup_prints_takes_writes_and_survives_a_crash(pytestconfig, tmp_path, report_figure, title, nodes, crmsh):
     (command,) = commands(GUIDE, title)
     with new_lab(pytestconfig, "setup", nodes=nodes) as lab:
-        made = follow(lab, command.replace(" setup ", " setup --crmsh ") if crmsh else command)
+        made = run_setup(lab, command.replace(" setup ", " setup --crmsh ") if crmsh else command)
         password = tmp_path / "password"
         password.write_text(f"{made.password}\n")
         servers = {node.name: (node.address, REDIS) for node in lab.nodes if f"--voter {node.name}" not in command}
@@ -46,7 +46,7 @@ def test_what_setup_prints_takes_writes_and_survives_a_crash(pytestconfig, tmp_p
             lab.wait(lambda: status(lab)["primary"] not in (None, old), 60, "another node leads, and all is well")
             observer.wait_writes_after(time.monotonic(), 30)
             verdict = observer.finish()
-        tell(f"{title}, {nodes} nodes: no write for {verdict.longest_gap('plain'):.2f} s after a crash")
+        report_figure(f"{title}, {nodes} nodes: no write for {verdict.longest_gap('plain'):.2f} s after a crash")
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
 
 
@@ -63,10 +63,10 @@ def refuses_folders_of_others(node):
 
 def test_haproxy_and_sentinel_are_added_while_clients_write(pytestconfig, tmp_path):
     """At port 6379 of the address. In the end it has left the primary's node."""
-    (smallest,), (more,) = commands(GUIDE, SMALLEST), commands(GUIDE, "Add components to a running cluster")
+    (smallest,), (more,) = commands(GUIDE, WITHOUT_HAPROXY), commands(GUIDE, "Add components to a running cluster")
     with new_lab(pytestconfig, "setup") as lab:
         refuses_folders_of_others(lab.node("n1"))
-        made = follow(lab, smallest)
+        made = run_setup(lab, smallest)
         password = tmp_path / "password"
         password.write_text(f"{made.password}\n")
         servers = {node.name: (node.address, REDIS) for node in lab.nodes}
@@ -74,51 +74,51 @@ def test_haproxy_and_sentinel_are_added_while_clients_write(pytestconfig, tmp_pa
         before = lab.node("n1").output("pidof redis-server")
         with Observer(lab.client, (made.address, REDIS), servers, password, patience=lab.patience) as observer:
             observer.wait_writes_after(0, 30)
-            add(lab, more)
+            extend_setup(lab, more)
             lab.wait(lambda: "3 HAProxies are up" in " ".join(lab.node("n1").output("redis-ha").split()), 90, "they are there")
             observer.wait_writes_after(time.monotonic(), 30)
             verdict = observer.finish()
         assert (verdict.lost_acknowledged, verdict.errors) == ([], {"plain": {}, "confirmed": {}})
         with Observer(lab.client, (made.address, WRITES), servers, password, patience=lab.patience) as observer:
             observer.wait_writes_after(0, 30)
-            add(lab, more)
+            extend_setup(lab, more)
             lab.node("n1").run(["redis-ha", "switchover"], timeout=60)
             observer.wait_writes_after(time.monotonic(), 30)
             assert observer.finish().lost_acknowledged == []
         assert lab.node("n1").output("pidof redis-server") == before
-        again = lab.node("n1").run(f"cd {HOME} && redis-ha setup --haproxy --sentinel", check=False)
+        again = lab.node("n1").run(f"cd {SETUP_DIR} && redis-ha setup --haproxy --sentinel", check=False)
         assert again.returncode == 1 and "nothing to add" in again.stderr
 
 
-def reads_come_to(lab, password, port=REDIS):
+def role_at_read_only_vip(lab, password, port=REDIS):
     """The role of the server that answers a client at the readers' address; LabError if none does."""
-    return lab.client.output(["timeout", "2", "redis-cli", "--no-auth-warning", "-a", password, "-h", readers_address(lab.node("n1")),
+    return lab.client.output(["timeout", "2", "redis-cli", "--no-auth-warning", "-a", password, "-h", read_only_vip(lab.node("n1")),
                               "-p", str(port), "ROLE"]).split()[0]
 
 
 @pytest.mark.parametrize("crmsh", [False, True], ids=["new-by-pcs", "added-by-crmsh"])
 def test_reads_come_to_a_replica_and_else_to_the_primary(pytestconfig, crmsh):
-    (smallest,), (command,) = commands(GUIDE, SMALLEST), commands(GUIDE, "With a read-only address")
+    (smallest,), (command,) = commands(GUIDE, WITHOUT_HAPROXY), commands(GUIDE, "With a read-only address")
     with new_lab(pytestconfig, "readers") as lab:
         first = lab.node("n1")
 
         def refusal(options):
-            done = first.run(f"cd {HOME} && redis-ha setup {options}", check=False)
+            done = first.run(f"cd {SETUP_DIR} && redis-ha setup {options}", check=False)
             assert (done.returncode, done.stdout, done.stderr.count("\n")) == (1, "", 1), done
             return done.stderr
-        made = follow(lab, smallest if crmsh else command)
+        made = run_setup(lab, smallest if crmsh else command)
         if crmsh:
-            add(lab, command.replace(" setup ", " setup --crmsh "))
+            extend_setup(lab, command.replace(" setup ", " setup --crmsh "))
         primary = lab.wait(lambda: status(lab)["primary"], 90, "clients can write, and all is well")
         replicas = [node.name for node in lab.nodes if node.name != primary]
-        lab.wait(lambda: reads_come_to(lab, made.password) == "slave", 60, "reads come to a replica")
+        lab.wait(lambda: role_at_read_only_vip(lab, made.password) == "slave", 60, "reads come to a replica")
         first.run(["pcs", "node", "standby", *replicas])
-        lab.wait(lambda: reads_come_to(lab, made.password) == "master", 60, "reads come to the primary")
+        lab.wait(lambda: role_at_read_only_vip(lab, made.password) == "master", 60, "reads come to the primary")
         first.run(["pcs", "node", "unstandby", *replicas])
-        lab.wait(lambda: reads_come_to(lab, made.password) == "slave", 60, "reads come to a replica again")
+        lab.wait(lambda: role_at_read_only_vip(lab, made.password) == "slave", 60, "reads come to a replica again")
         assert lab.wait(lambda: status(lab)["primary"], 90, "all is well") == primary
         assert "readers-ip" not in first.run("redis-ha check", check=False).stdout
-        assert "nothing to add" in refusal(f"--readers {readers_address(first)}/24")
+        assert "nothing to add" in refusal(f"--readers {read_only_vip(first)}/24")
         assert "another resource uses" in refusal(f"--readers {made.address}/24")
         assert "port 6381" in refusal("--haproxy --readers 192.0.2.20/24")
 
@@ -158,7 +158,7 @@ def test_others_in_the_cluster_notice_nothing(pytestconfig, tmp_path, crmsh):
     with new_lab(pytestconfig, "guest") as lab:
         lab.node("n1").run(f"set -e{OTHERS}", timeout=180)
         before = configured(lab)
-        made = follow(lab, command.replace(" setup ", " setup --crmsh ") if crmsh else command)
+        made = run_setup(lab, command.replace(" setup ", " setup --crmsh ") if crmsh else command)
         password = tmp_path / "password"
         password.write_text(f"{made.password}\n")
         servers = {node.name: (node.address, REDIS) for node in lab.nodes}
@@ -173,7 +173,7 @@ def test_others_in_the_cluster_notice_nothing(pytestconfig, tmp_path, crmsh):
         after = configured(lab)
         assert before == {part: {name: after[part].get(name) for name in of} for part, of in before.items()}
         assert (after["properties"].keys(), after["defaults"]) == (before["properties"].keys(), before["defaults"])
-        again = lab.node("n1").run(f"cd {HOME} && redis-ha setup --haproxy --sentinel", check=False)
+        again = lab.node("n1").run(f"cd {SETUP_DIR} && redis-ha setup --haproxy --sentinel", check=False)
         assert again.returncode == 1 and "nothing to add" in again.stderr
 
 

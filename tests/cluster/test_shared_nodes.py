@@ -14,7 +14,7 @@ import pytest
 
 from documents import commands
 
-from .follow import HOME, add
+from .setup_steps import SETUP_DIR, extend_setup
 
 PORT = 6390
 CONFIG = "/etc/redis/sentinel.conf"
@@ -26,8 +26,8 @@ def second(cluster):
     """Another clone, made as docs/operations.md says, and promoted where the first is; the node's name."""
     (command,) = commands("docs/how-to/setup.md", "Add a second Redis instance")
     primary = cluster.wait_healthy()
-    cluster.node("n1").run(["mkdir", "-p", HOME])
-    add(cluster.lab, command)
+    cluster.node("n1").run(["mkdir", "-p", SETUP_DIR])
+    extend_setup(cluster.lab, command)
     try:
         cluster.wait(lambda: sorted(cluster.attributes("second-status").values()) == ["primary", "replica", "replica"], 60,
                      "the second has a primary and linked replicas")
@@ -97,7 +97,7 @@ def test_one_of_a_nodes_watches_ticks_for_all(cluster, second):
 
 def test_a_copied_redis_conf_takes_no_data_from_the_first(cluster, second):
     """Somebody forgot the line `dir`; and both are stopped, and started at once."""
-    cluster.served("SET", "mine", "kept")
+    cluster.via_vip_retrying("SET", "mine", "kept")
     wrong = "sed -i 's,^dir .*,dir /var/lib/redis,' /etc/redis/second.conf"
     right = "sed -i 's,^dir .*,dir /var/lib/redis-second,' /etc/redis/second.conf"
     cluster.pcs("resource", "disable", "second-clone", "redis-clone", "--wait=60")
@@ -109,7 +109,7 @@ def test_a_copied_redis_conf_takes_no_data_from_the_first(cluster, second):
                                  node.output("crm_mon -1rf --exclude=none; true") for node in cluster.lab.nodes[:1]), 60,
                      "the second says whose data these are")
         cluster.wait_healthy()
-        assert cluster.served("GET", "mine") == "kept"
+        assert cluster.via_vip_retrying("GET", "mine") == "kept"
     finally:
         for node in cluster.lab.nodes:
             node.run(right)
@@ -136,11 +136,11 @@ def test_a_sentinel_added_to_two_redis_wants_to_know_which(cluster, second):
     finally:
         cluster.pcs("resource", "delete", "another")
     cluster.pcs("resource", "restart", "sentinel-clone")
-    cluster.wait_sentinels_name(second)
+    cluster.wait_sentinels_report(second)
 
 
 def test_setup_gives_the_second_a_sentinel_of_its_own(cluster, second):
-    add(cluster.lab, f"redis-ha setup --second second:{PORT} --sentinel >more.sh")
+    extend_setup(cluster.lab, f"redis-ha setup --second second:{PORT} --sentinel >more.sh")
     try:
         address = ["redis-cli", "-p", "26390", "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster"]
         cluster.wait(lambda: cluster.node("n1").output(address).split() == [cluster.host_of(second), str(PORT)], 60,
@@ -165,6 +165,6 @@ def test_one_sentinel_a_node_is_told_of_the_moves_of_both(cluster, second):
                          f"{node.name}'s Sentinel is let in by the second, and finds the others there")
         cluster.pcs("resource", "move", "second-clone", other, "--promoted")
         cluster.wait(lambda: said() == {(cluster.host_of(other), str(PORT))}, 60, "each Sentinel names the second's new primary")
-        cluster.wait_sentinels_name(second)
+        cluster.wait_sentinels_report(second)
     finally:
         cluster.pcs("resource", "update", "sentinel", "config=")

@@ -19,7 +19,7 @@ import pytest
 
 from .clients import PROGRAMS, SentinelClient
 from .example import REDIS, SENTINEL_LOG, WATCH_LOG
-from .test_feed import agree, sentinel_killed, sentinel_stopped
+from .test_sentinel_attributes import wait_attributes_match_sentinels, sentinel_killed, sentinel_stopped
 
 AHEAD = 1.0  # s; a line of a log is written after what it tells, and its writer may have to wait for a processor
 # What a Sentinel logs that promotes a server, or turns one around.
@@ -87,12 +87,12 @@ class Book:
         self.named, self.fought = set(), set()
 
     def gather(self):
-        for told in self.cluster.logged_everywhere(WATCH_LOG, " leads epoch ").values():
+        for told in self.cluster.log_lines_by_node(WATCH_LOG, " leads epoch ").values():
             for line in told:
                 leader, epoch = line.split()[-4], int(line.split()[-1])
                 known = (logged_at(line), f"{self.cluster.host_of(leader)}:{REDIS}")
                 self.promoted[epoch] = min(known, self.promoted.get(epoch, known))
-        for name, told in self.cluster.logged_everywhere(SENTINEL_LOG, "+switch-master", *FOUGHT).items():
+        for name, told in self.cluster.log_lines_by_node(SENTINEL_LOG, "+switch-master", *FOUGHT).items():
             for line in told:
                 words = line.split()
                 moment = _moment(" ".join(words[1:5]), "%d %b %Y %H:%M:%S")
@@ -150,7 +150,7 @@ class Soak:
         self.clients = [SentinelClient(cluster, program, [PROGRAMS / program], folder) for program in CLIENTS]
         self.count, self.again = {}, {name: [] for name in CLIENTS}
         self.wait_clients(self.first, self.book.begun)
-        agree(cluster)
+        wait_attributes_match_sentinels(cluster)
 
     def end(self):
         for client in self.clients:
@@ -169,9 +169,9 @@ class Soak:
         print(f"{began:.3f} {event.__name__}, {old} leads", flush=True)
         event(self.cluster, old)
         new = self.cluster.wait_healthy()
-        self.cluster.wait_sentinels_name(new)
+        self.cluster.wait_sentinels_report(new)
         self.wait_clients(self.server(new), time.time())
-        agree(self.cluster)
+        wait_attributes_match_sentinels(self.cluster)
         self.book.gather()
         self.cluster.cleanup()
         self._note(event, self.server(old), self.server(new), began)
@@ -183,7 +183,7 @@ class Soak:
                 self.again[client.name].append(client.first_after(new, began) - began)
 
     def stale(self):
-        return {client.name: self.book.stale(client.look(), self.first) for client in self.clients}
+        return {client.name: self.book.stale(client.poll(), self.first) for client in self.clients}
 
     def summary(self):
         yield ", ".join(f"{count} {name}" for name, count in sorted(self.count.items()))
@@ -200,7 +200,7 @@ def soak(cluster, tmp_path):
     made.end()
 
 
-def test_clients_that_ask_sentinel_follow_pacemaker(soak, pytestconfig, tell):
+def test_clients_that_ask_sentinel_follow_pacemaker(soak, pytestconfig, report_figure):
     events = [KINDS[number % len(KINDS)] for number in range(pytestconfig.getoption("--events"))]
     random.shuffle(events)
     try:
@@ -208,6 +208,6 @@ def test_clients_that_ask_sentinel_follow_pacemaker(soak, pytestconfig, tell):
             soak.play(event)
     finally:
         for line in soak.summary():
-            tell(line)
+            report_figure(line)
     assert soak.book.fought == set()
     assert soak.stale() == {name: [] for name in CLIENTS}

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from cluster.readme_cluster import DATA, STOP_TIMEOUT, readme_cluster
+from cluster.setup_cluster import DATA, STOP_TIMEOUT, tutorial_cluster
 from documents import commands
 
 KEYS = 1000
@@ -14,7 +14,7 @@ KEYS = 1000
 
 @pytest.fixture(scope="module")
 def shared(pytestconfig):
-    with readme_cluster(pytestconfig, "stop-timeout") as made:
+    with tutorial_cluster(pytestconfig, "stop-timeout") as made:
         yield made
 
 

@@ -13,49 +13,49 @@ import time
 import pytest
 
 from cluster.backup_kit import assert_round_trip
-from cluster.conftest import seed
+from cluster.conftest import undeployed_cluster
 from cluster.example import REDIS, SENTINEL
-from cluster.follow import by_ssh
-from cluster.seed import Seed
+from cluster.setup_steps import run_with_fake_ssh
+from cluster.harness import Cluster
 from documents import commands
 
-from .test_ways import SHUT, says, wait_all_came_through
+from .test_endpoint_probe import DROP_ADDRESS, wait_status_contains, wait_all_probes_succeeded
 
 GUIDE = "docs/how-to/tls.md"
-FOLDER = "/etc/redis-tls"
+TLS_DIR = "/etc/redis-tls"
 FILES = ("ca.crt", "redis.crt", "redis.crt.key")
 MAKE, RENEW = slice(7), slice(3, 7)  # of step 1, which then copies the files
 NODES = ("n1", "n2", "n3")
 
 
-class Encrypted(Seed):
+class TlsCluster(Cluster):
     """The example, asked by TLS."""
 
     def __init__(self, lab, example):
         super().__init__(lab, example)
-        self.certificates = example.folder / "tls"
+        self.certificates = example.directory / "tls"
         self.certificates.mkdir()
 
-    def typed(self, names, title, which=slice(None)):
+    def run_section(self, names, title, which=slice(None)):
         """What stands below that title, typed on those nodes."""
-        lines = "\n".join(["set -eu", *commands(GUIDE, title)[which]]).replace("192.0.2.10", self.example.floating)
+        lines = "\n".join(["set -eu", *commands(GUIDE, title)[which]]).replace("192.0.2.10", self.example.vip)
         for name in names:
             self.node(name).run(lines, timeout=300, env={"REDISCLI_AUTH": self.example.password})
 
     def share_certificates(self):
         """n1 has made them; the other nodes and the client get them."""
-        by_ssh(self.lab, "n1", commands(GUIDE, "1. Create the certificates")[-1])
+        run_with_fake_ssh(self.lab, "n1", commands(GUIDE, "1. Create the certificates")[-1])
         for name in FILES:
-            (self.certificates / name).write_text(self.node("n1").read(f"{FOLDER}/{name}"))
+            (self.certificates / name).write_text(self.node("n1").read(f"{TLS_DIR}/{name}"))
 
-    def shown(self, name):
+    def served_serials(self, name):
         """The certificates of a node's Redis and Sentinel, by their serial numbers."""
         return [self.node(name).run(f"openssl s_client -connect {self.node(name).address}:{port} </dev/null 2>&1"
                                     " | openssl x509 -noout -serial", check=False).stdout for port in (REDIS, SENTINEL)]
 
-    def have(self, serial):
+    def all_serve_serial(self, serial):
         """Whether each Redis and each Sentinel shows that certificate."""
-        return all(self.shown(name) == [serial] * 2 for name in NODES)
+        return all(self.served_serials(name) == [serial] * 2 for name in NODES)
 
     def _cli(self, host, port, words, password=True):
         files = [part for option, name in zip(("--cacert", "--cert", "--key"), FILES)
@@ -70,43 +70,43 @@ class Encrypted(Seed):
 
 @pytest.fixture(scope="module")
 def encrypted(pytestconfig):
-    with seed(pytestconfig, "tls") as plain:
+    with undeployed_cluster(pytestconfig, "tls") as plain:
         plain.example.deploy("pcs")
         plain.wait_healthy()
-        plain.served("SET", "kept", "from before")
-        cluster = Encrypted(plain.lab, plain.example)
-        cluster.typed(["n1"], "1. Create the certificates", which=MAKE)
+        plain.via_vip_retrying("SET", "kept", "from before")
+        cluster = TlsCluster(plain.lab, plain.example)
+        cluster.run_section(["n1"], "1. Create the certificates", which=MAKE)
         cluster.share_certificates()
-        cluster.typed(["n1"], "2. Stop Redis and Sentinel")
-        cluster.typed(NODES, "3. Update the configuration files")
-        cluster.typed(["n1"], "4. Start the servers")
+        cluster.run_section(["n1"], "2. Stop Redis and Sentinel")
+        cluster.run_section(NODES, "3. Update the configuration files")
+        cluster.run_section(["n1"], "4. Start the servers")
         cluster.wait_healthy()
         yield cluster
 
 
 def all_is_well(cluster, primary):
     """No Sentinel remembers a peer at its former plain port either."""
-    cluster.wait_sentinels_name(primary)
-    cluster.wait(lambda: set(cluster.sentinels_say("num-other-sentinels").values()) == {"2"}, 60, "each has two peers")
+    cluster.wait_sentinels_report(primary)
+    cluster.wait(lambda: set(cluster.sentinel_master_field("num-other-sentinels").values()) == {"2"}, 60, "each has two peers")
     cluster.wait_attributes("redis-status", {**dict.fromkeys(NODES, "replica"), primary: "primary"})
     cluster.wait_attributes("sentinel-status", dict.fromkeys(NODES, "ok"), 60)
     cluster.wait_attributes("haproxy-status", dict.fromkeys(NODES, "up"), 60)
 
 
 def test_redis_ha_tries_the_clients_way_by_tls(encrypted):
-    primary, address = encrypted.wait_healthy(), encrypted.example.floating
-    holder = encrypted.where_floating()
-    wait_all_came_through(encrypted)
-    encrypted.node(holder).run("nft -f -", input=SHUT.format(address))
+    primary, address = encrypted.wait_healthy(), encrypted.example.vip
+    holder = encrypted.vip_node()
+    wait_all_probes_succeeded(encrypted)
+    encrypted.node(holder).run("nft -f -", input=DROP_ADDRESS.format(address))
     try:
-        says(encrypted, primary, "DOWN Clients cannot write", f"nobody reaches {address}")
+        wait_status_contains(encrypted, primary, "DOWN Clients cannot write", f"nobody reaches {address}")
     finally:
         encrypted.node(holder).run("nft delete table ip shut")
 
 
 def test_a_cluster_of_tls_alone_fails_over_moves_and_gets_new_certificates(encrypted):
     first = encrypted.wait_healthy()
-    assert encrypted.served("GET", "kept") == "from before"
+    assert encrypted.via_vip_retrying("GET", "kept") == "from before"
     all_is_well(encrypted, first)
     with encrypted.observer() as observer:
         observer.wait_writes_after(0, 30)
@@ -120,15 +120,15 @@ def test_a_cluster_of_tls_alone_fails_over_moves_and_gets_new_certificates(encry
         all_is_well(encrypted, third)
 
         before = encrypted.server_processes()
-        former = encrypted.shown("n2")
-        encrypted.typed(["n1"], "1. Create the certificates", which=RENEW)
-        encrypted.node("n2").write(f"{FOLDER}/redis.crt", encrypted.node("n1").read(f"{FOLDER}/redis.crt"))
+        former = encrypted.served_serials("n2")
+        encrypted.run_section(["n1"], "1. Create the certificates", which=RENEW)
+        encrypted.node("n2").write(f"{TLS_DIR}/redis.crt", encrypted.node("n1").read(f"{TLS_DIR}/redis.crt"))
         encrypted.wait(lambda: "redis.crt.key: key values mismatch" in " ".join(
             encrypted.node("n3").run("redis-ha check", check=False, timeout=60).stdout.split()), 60, "the half of a pair is told")
-        assert encrypted.shown("n2") == former
+        assert encrypted.served_serials("n2") == former
         encrypted.share_certificates()
-        serial = encrypted.node("n1").run(f"openssl x509 -noout -serial -in {FOLDER}/redis.crt").stdout
-        encrypted.wait(lambda: encrypted.have(serial), 60, "each Redis and each Sentinel has it")
+        serial = encrypted.node("n1").run(f"openssl x509 -noout -serial -in {TLS_DIR}/redis.crt").stdout
+        encrypted.wait(lambda: encrypted.all_serve_serial(serial), 60, "each Redis and each Sentinel has it")
         encrypted.wait(lambda: all(set(encrypted.processes(*key)) - set(pids) for key, pids in before.items()
                                    if key[1] == "haproxy"), 60, "each HAProxy has another worker")
         encrypted.cleanup()

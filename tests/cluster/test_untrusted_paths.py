@@ -6,8 +6,8 @@ import re
 
 import pytest
 
-from cluster.follow import HOME
-from cluster.readme_cluster import CONF, readme_cluster
+from cluster.setup_steps import SETUP_DIR
+from cluster.setup_cluster import CONF, tutorial_cluster
 from documents import commands
 
 ROOTS = "/etc/only-for-root"
@@ -25,7 +25,7 @@ DOCUMENTED = [
 
 @pytest.fixture(scope="module")
 def shared(pytestconfig):
-    with readme_cluster(pytestconfig, "untrusted") as made:
+    with tutorial_cluster(pytestconfig, "untrusted") as made:
         made.make_primary("n2")
         yield made
 
@@ -71,9 +71,9 @@ def test_the_remedy_appends_to_the_real_file(readme):
 
 @pytest.mark.parametrize("target", [ROOTS, SECRET])
 def test_install_sh_replaces_a_link(readme, target):
-    readme.shell("n1", f"cd {HOME} && redis-ha setup --second cache:6390 >second.sh")
+    readme.shell("n1", f"cd {SETUP_DIR} && redis-ha setup --second cache:6390 >second.sh")
     link_as_redis(readme, "/etc/redis/cache.conf", target)
-    readme.shell("n1", f"sh {HOME}/files/install.sh")
+    readme.shell("n1", f"sh {SETUP_DIR}/files/install.sh")
     assert_untouched(readme)
     assert readme.node("n1").output("stat -c '%F %U %a' /etc/redis/cache.conf") == "regular file root 640"
 
@@ -98,6 +98,6 @@ def test_no_verb_reads_what_redis_conf_names(readme, setting):
         readme.node("n1").write(CONF, f"{readme.conf}\n{setting} {path}\n", 0o640, "root:redis")
     for verb in ("status --all", "status --json", "check --all", "history", "metrics", "switchover --dry-run",
                  "restart n1 --run true", "setup --second other:6391"):
-        done = readme.shell("n1", f"cd {HOME} && redis-ha {verb}", check=False)
+        done = readme.shell("n1", f"cd {SETUP_DIR} && redis-ha {verb}", check=False)
         assert "of-root" not in done.stdout + done.stderr
     assert_untouched(readme)

@@ -15,7 +15,7 @@ from documents import TOP
 def start_recipe(cluster, key):
     """Runs the documented recipe on the client's machine. It exits with 0 once the write is confirmed."""
     [recipe] = re.findall(r"^```python\n(.*?)^```$", (TOP / "docs/how-to/clients.md").read_text(), re.M | re.S)
-    client = f"redis.Redis({cluster.example.floating!r}, {cluster.writes_port}, password=input(), socket_timeout=5)"
+    client = f"redis.Redis({cluster.example.vip!r}, {cluster.writes_port}, password=input(), socket_timeout=5)"
     program = f"{recipe}\nset_confirmed({client}, {key!r}, 'confirmed', timeout=120)"
     with cluster.example.password_file.open() as password:
         return cluster.lab.client.popen(["/usr/bin/python3", "-c", program], stdin=password)
@@ -24,11 +24,11 @@ def start_recipe(cluster, key):
 @pytest.mark.parametrize("reconnects_first", [False, True], ids=["crash", "broken connection, then crash"])
 def test_the_documented_recipe_is_safe_where_a_repeated_wait_is_not(cluster, reconnects_first):
     old = cluster.wait_healthy()
-    cluster.move_floating_to(old)  # The HAProxy there still reaches the primary when the other nodes do not.
-    cluster.served("DEL", "naive", "recipe")
+    cluster.move_vip_to(old)  # The HAProxy there still reaches the primary when the other nodes do not.
+    cluster.via_vip_retrying("DEL", "naive", "recipe")
     cluster.wait_replicated()
     cluster.node(old).drop(cluster.redis_port)
-    assert cluster.served("SET", "naive", "acknowledged") == "OK"
+    assert cluster.via_vip_retrying("SET", "naive", "acknowledged") == "OK"
     with start_recipe(cluster, "recipe") as client:
         cluster.wait(lambda: cluster.redis(old, "GET", "recipe"), 30, "the recipe has written")
         if reconnects_first:
@@ -41,8 +41,8 @@ def test_the_documented_recipe_is_safe_where_a_repeated_wait_is_not(cluster, rec
         cluster.lab.clear()
         assert client.wait(150) == 0
     cluster.wait_healthy()
-    assert cluster.served("GET", "recipe") == "confirmed"
-    assert int(cluster.served("WAIT", 1, 10000)) >= 1 and cluster.served("GET", "naive") == ""
+    assert cluster.via_vip_retrying("GET", "recipe") == "confirmed"
+    assert int(cluster.via_vip_retrying("WAIT", 1, 10000)) >= 1 and cluster.via_vip_retrying("GET", "naive") == ""
 
 
 @pytest.mark.parametrize("document", ["README.md", "docs/concepts/guarantees.md", "docs/how-to/clients.md"])

@@ -14,8 +14,8 @@ from contextlib import contextmanager
 import pytest
 
 from cluster.example import REDIS, WRITES
-from cluster.from_setup import cluster_from_setup
-from cluster.seed import HAPROXY_CFG, STATS_SOCKET
+from cluster.setup_cluster import cluster_from_setup
+from cluster.harness import HAPROXY_CFG, STATS_SOCKET
 
 ATTEMPTS = 300  # This is how many writes the client tries in each phase of a test.
 
@@ -186,7 +186,7 @@ def test_a_rogue_server_in_place_of_the_last_primary_gets_no_writes(readme):
 def test_a_users_own_configuration_is_protected_from_its_first_connection(readme):
     name, original = readme.replicas()[-1], readme.node("n1").read(HAPROXY_CFG)
     servers = "\n".join(f"    server redis_{node.name} {node.address}:{REDIS} check inter 1s" for node in readme.lab.nodes)
-    own = OWN_CONFIG.format(vip=readme.example.floating, password=readme.example.password, servers=servers)
+    own = OWN_CONFIG.format(vip=readme.example.vip, password=readme.example.password, servers=servers)
     try:
         with standby(readme, name) as active, rogue_server(readme, name) as rogue_keys, writing(readme) as writer:
             for node in readme.lab.nodes:
@@ -208,9 +208,9 @@ def test_a_failover_succeeds_without_haproxy_watch(readme):
             readme.signal(node.name, "haproxy-watch")
         readme.kill_redis(old)
         new = readme.wait_promoted_elsewhere(old)
-        readme.wait(lambda: all(readme.usable(node.name, "writes") == {new} for node in readme.lab.nodes), 30,
+        readme.wait(lambda: all(readme.usable_servers(node.name, "writes") == {new} for node in readme.lab.nodes), 30,
                     "every HAProxy uses the new primary")
-        assert readme.served("SET", "written", "without the helper") == "OK"
+        assert readme.via_vip_retrying("SET", "written", "without the helper") == "OK"
         assert not any(readme.processes(node.name, "haproxy-watch") for node in readme.lab.nodes)
     finally:
         readme.pcs("resource", "meta", "haproxy-clone", "maintenance=")

@@ -5,7 +5,7 @@ The gate plays it first, and goes on with the cluster that it deployed.
 """
 
 from cluster.example import WRITES, Example
-from cluster.seed import Seed
+from cluster.harness import Cluster
 
 from .timeline import Timeline
 
@@ -20,7 +20,7 @@ def deploy(screen, lab):
         lab.up()
     folder = lab.folder.path / "example"
     folder.mkdir()
-    cluster = Seed(lab, Example(lab, folder))
+    cluster = Cluster(lab, Example(lab, folder))
     with screen.step("deploy", "crm-examples/three-nodes, by its pcs script"):
         cluster.example.deploy("pcs")
     with screen.step("start", "one primary, two replicas that follow it"):
@@ -53,7 +53,7 @@ class Demo:
 
     def _break(self, observer, old):
         """Kills the primary and tells what happens until all is well again."""
-        with self.screen.step("write", f"two clients at {self.cluster.example.floating}:{WRITES}"):
+        with self.screen.step("write", f"two clients at {self.cluster.example.vip}:{WRITES}"):
             self.cluster.wait(lambda: observer.report()["writers"]["confirmed"]["confirmed"] >= WARM_UP, 30,
                            f"{WARM_UP} writes are confirmed by a replica")
         self.screen.line()
@@ -73,7 +73,7 @@ class Demo:
         new, when = self.timeline.promoted
         return (all(observer.state.get(node.name) == "replica" for node in self.lab.nodes
                     if node.name != new)
-                and observer.has_written_after(when) and self.cluster.trouble() is None)
+                and observer.has_written_after(when) and self.cluster.health_problem() is None)
 
     def _judge(self, verdict):
         confirmed = len(verdict.lost_confirmed)
@@ -94,7 +94,7 @@ class Demo:
     def how_to_look_around(self):
         lab, name = "tests/lab/lab", self.lab.name
         password = f"REDISCLI_AUTH=$(sudo cat {self.cluster.example.password_file})"
-        floating = self.cluster.example.floating
+        floating = self.cluster.example.vip
         for text in (
                 "The cluster is left up. As root:", "",
                 f"  {lab} on --name {name} n1 crm_mon -1rA         what Pacemaker says",

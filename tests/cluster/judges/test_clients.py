@@ -67,7 +67,7 @@ def clients(cluster, tmp_path, pytestconfig):
         client.end()
 
 
-def test_clients_follow_the_primary_through_fifty_moves(cluster, clients, tell):
+def test_clients_follow_the_primary_through_fifty_moves(cluster, clients, report_figure):
     random.seed(SEED)
     for _ in range(MOVES):
         event, old, began = random.choice([crash, moved_by_pcs, moved_by_redis_ha]), cluster.wait_healthy(), time.time()
@@ -84,7 +84,7 @@ def test_clients_follow_the_primary_through_fifty_moves(cluster, clients, tell):
 
     for client in clients:
         client.end()
-        client.look()
-        tell(f"{client.name} {version(client.name)}: {len(client.confirmed)} confirmed writes, {MOVES} moves; without one for"
+        client.poll()
+        report_figure(f"{client.name} {version(client.name)}: {len(client.confirmed)} confirmed writes, {MOVES} moves; without one for"
              f" {statistics.median(client.pauses()):.1f} s (median), {max(client.pauses()):.1f} s at most")
     assert {client.name: client.lost() for client in clients} == {client.name: [] for client in clients}

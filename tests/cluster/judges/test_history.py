@@ -89,14 +89,14 @@ def without(element, operations):
     return [*most, (action, called, answered, kind, " ".join(set(value.split()) - {element}))]
 
 
-def test_every_history_can_be_explained(unfenced, tmp_path, tell):
+def test_every_history_can_be_explained(unfenced, tmp_path, report_figure):
     cluster, path = unfenced, tmp_path / "history.edn"
     random.seed(SEED)
     events = [(crash, hang, cut, switchover)[number % 4] for number in range(EVENTS)]
     random.shuffle(events)
     cluster.wait_healthy()
     with open(path, "w") as out:
-        program = cluster.lab.client.popen([PROGRAMS / "set_history", f"{cluster.example.floating}:{WRITES}",
+        program = cluster.lab.client.popen([PROGRAMS / "set_history", f"{cluster.example.vip}:{WRITES}",
                                             cluster.example.password_file], stdin=subprocess.PIPE, stdout=out)
         for event in events:
             time.sleep(random.uniform(0, 2))
@@ -113,6 +113,6 @@ def test_every_history_can_be_explained(unfenced, tmp_path, tell):
     confirmed = next(value for action, _, _, kind, value in found["0"] if (action, kind) == ("add", "ok"))
     assert judge([without(confirmed, found["0"])]) == ["unsat"], "the judge misses a lost write"
     told = [kind for operations in found.values() for _, _, _, kind, _ in operations]
-    tell(f"{len(told)} operations on {len(found)} sets through {EVENTS} events: {told.count('ok')} confirmed, "
+    report_figure(f"{len(told)} operations on {len(found)} sets through {EVENTS} events: {told.count('ok')} confirmed, "
          f"{told.count('info')} in doubt, {told.count('fail')} refused; {subprocess.getoutput('z3 --version')}; {path}")
     assert dict(zip(found, judge(found.values()))) == dict.fromkeys(found, "sat")

@@ -57,7 +57,7 @@ def judge(cluster, source, log):
     skipped = [word for pattern in SKIPPED for word in ("--skiptest", pattern)]
     # Lists are left out for the same reason as "Blocking": such a test may hang.
     # The tests of pauses count blocked clients, and a pause blocks each Sentinel's hello too.
-    command = ["./runtest", "--host", cluster.example.floating, "--port", str(WRITES), "--durable",
+    command = ["./runtest", "--host", cluster.example.vip, "--port", str(WRITES), "--durable",
                "--tags", TAGS, "--skipunit", "unit/type/list", "--skipunit", "unit/pause", *skipped]
     with open(log, "w") as out:
         process = cluster.lab.client.popen(["env", "-C", source, *command], stdin=subprocess.DEVNULL, stdout=out,
@@ -85,11 +85,11 @@ def open_cluster(cluster):
 
 
 @pytest.mark.skipif(SERVER != "redis", reason="SKIPPED is of Redis's suite; Valkey's ends in other places")
-def test_redis_passes_its_own_suite_before_and_after_a_move(open_cluster, tmp_path, tell):
+def test_redis_passes_its_own_suite_before_and_after_a_move(open_cluster, tmp_path, report_figure):
     primary = open_cluster.wait_healthy()
     source, version = source_of_redis(tmp_path)
     for name in (primary, open_cluster.replicas()[0]):
         open_cluster.move_primary_to(name)
         passed, failed = judge(open_cluster, source, tmp_path / f"{name}.log")
-        tell(f"Redis's suite {version}, {name} leads: {passed} passed, {len(failed)} failed")
+        report_figure(f"Redis's suite {version}, {name} leads: {passed} passed, {len(failed)} failed")
         assert failed == [] and passed > 1000
