@@ -47,7 +47,7 @@ def inject_fault(proxy, spawn, until, request):
         master = proxy.agent.recorded_pid()
         os.kill(proxy.worker, signal.SIGKILL)
         until(lambda: not ocf.is_alive(master), "the master exits")
-        return [str(master), "without being stopped"]
+        return [str(master), "exited unexpectedly"]
 
     found = {each.__name__: each for each in (port_in_use, bad_file, foreign_record, no_worker, killed_worker)}
     return lambda fault: found[fault]()

@@ -101,7 +101,7 @@ def test_killed(sentinel, until):
     pid = sentinel.agent.recorded_pid()
     kill(until, pid)
     reason = sentinel.agent.must("monitor", ocf.NOT_RUNNING, interval=5000).reason
-    assert str(pid) in reason and "without being stopped" in reason
+    assert str(pid) in reason and "exited unexpectedly" in reason
     sentinel.agent.must("start")
     sentinel.agent.must("monitor")
 
