@@ -219,7 +219,7 @@ static const char *describe_file_error(int rc)
     case EISDIR:
         return "is a directory; expected a file";
     case EINVAL:
-        return "is not a regular file";
+        return "is a special file; expected a regular file";
     default:
         return strerror(-rc);
     }

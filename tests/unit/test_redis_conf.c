@@ -211,7 +211,7 @@ static void unreadable_file_is_named(void **state)
     assert_rejected(absent, -ENOENT, "@: No such file or directory");
     assert_rejected(scratch_dir, -EISDIR, "@: is a directory; expected a file");
     assert_int_equal(mkfifo(fifo, 0600), 0);
-    assert_rejected(fifo, -EINVAL, "@: is not a regular file");
+    assert_rejected(fifo, -EINVAL, "@: is a special file; expected a regular file");
     assert_int_equal(chmod(scratch_dir, 0755), 0);
     assert_int_equal(chmod(locked, 0), 0);
     pid = fork();
