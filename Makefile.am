@@ -324,14 +324,14 @@ unit_headers = tests/unit/agent_call.h tests/unit/protocol_machine.h tests/unit/
 
 # Fuzz targets, each with a main of its own. A sample of each is a test; docs/dev/building.md has more.
 fuzz_targets = tests/fuzz/fuzz_data_files tests/fuzz/fuzz_haproxy_answer tests/fuzz/fuzz_haproxy_conf \
-	tests/fuzz/fuzz_last_words tests/fuzz/fuzz_leader tests/fuzz/fuzz_message tests/fuzz/fuzz_redis_answer \
+	tests/fuzz/fuzz_log_parser tests/fuzz/fuzz_announcement tests/fuzz/fuzz_message tests/fuzz/fuzz_redis_answer \
 	tests/fuzz/fuzz_redis_conf tests/fuzz/fuzz_redis_info tests/fuzz/fuzz_selfcheck tests/fuzz/fuzz_sentinel_conf \
 	tests/fuzz/fuzz_sentinel_feed
 tests_fuzz_fuzz_data_files_SOURCES = tests/fuzz/fuzz_data_files.c tests/fuzz/replay.h
 tests_fuzz_fuzz_haproxy_answer_SOURCES = tests/fuzz/fuzz_haproxy_answer.c tests/fuzz/replay.h
 tests_fuzz_fuzz_haproxy_conf_SOURCES = tests/fuzz/fuzz_haproxy_conf.c tests/fuzz/replay.h
-tests_fuzz_fuzz_last_words_SOURCES = tests/fuzz/fuzz_last_words.c tests/fuzz/replay.h
-tests_fuzz_fuzz_leader_SOURCES = tests/fuzz/fuzz_leader.c tests/fuzz/replay.h
+tests_fuzz_fuzz_log_parser_SOURCES = tests/fuzz/fuzz_log_parser.c tests/fuzz/replay.h
+tests_fuzz_fuzz_announcement_SOURCES = tests/fuzz/fuzz_announcement.c tests/fuzz/replay.h
 tests_fuzz_fuzz_message_SOURCES = tests/fuzz/fuzz_message.c tests/fuzz/replay.h
 tests_fuzz_fuzz_redis_answer_SOURCES = tests/fuzz/fuzz_redis_answer.c tests/fuzz/replay.h
 tests_fuzz_fuzz_redis_conf_SOURCES = tests/fuzz/fuzz_redis_conf.c tests/fuzz/replay.h

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Agents against real servers on this machine, without a cluster. Every instance has a name, a
-folder and ports of its own, and ends with its test."""
+"""Fixtures for testing the agents against real servers on this machine, without a cluster. Each resource has its
+own name, directory and ports, and is removed after its test."""
 
 import itertools
 import os
@@ -15,7 +15,7 @@ import pytest
 
 sys.path[:0] = [str(folder) for folder in Path(__file__).resolve().parents[:2]]
 
-# The path must be known first; then the fixtures of each agent's tests.
+# These imports depend on the path above. They also register the fixtures of each agent.
 import waits  # noqa: E402
 from haproxy_kit import echo, proxy  # noqa: E402
 from ocf import RUN_DIR, STATE_DIR, Agent  # noqa: E402
@@ -37,7 +37,7 @@ def pytest_configure(config):
 
 
 def pytest_unconfigure():
-    """The folders above those of the instances go, unless somebody else has something there."""
+    """Removes the parents of the resources' directories, unless something else is using them."""
     for top in (RUN_DIR, STATE_DIR):
         for path in (*top.glob("*"), top):
             with suppress(OSError):
@@ -46,12 +46,12 @@ def pytest_unconfigure():
 
 @pytest.fixture
 def agent():
-    """agent(NAME, INSTANCE=None, **PARAMS): a resource; call it with an action. Its server is ended
-    and its files are removed after the test."""
+    """agent(NAME, INSTANCE=None, **PARAMS) returns a resource, which is called with an action. Its server is
+    stopped and its files are removed after the test."""
     made = []
 
     def make(name, instance=None, **params):
-        if SERVER == "valkey" and name in PROGRAMS:  # Redis may be installed too, and would go before
+        if SERVER == "valkey" and name in PROGRAMS:  # The agent would prefer Redis if both are installed.
             params = {"binary": named(PROGRAMS[name]), **params}
         made.append(Agent(name, instance or f"t{os.getpid()}-{next(numbers)}", params))
         return made[-1]
@@ -63,7 +63,7 @@ def agent():
 
 @pytest.fixture
 def folder():
-    """A folder that servers under any user can get through to."""
+    """A temporary directory that every user can enter."""
     path = Path(tempfile.mkdtemp(prefix="redis-ha-test-"))
     path.chmod(0o755)
     yield path
@@ -72,13 +72,14 @@ def folder():
 
 @pytest.fixture
 def port():
-    """port(): a TCP port that nobody has, another one at each call."""
+    """port() returns an unused TCP port, a different one on each call."""
     return unused_port
 
 
 @pytest.fixture
 def spawn(folder):
-    """spawn(ARGV...): starts a program as another hand would; it is killed after the test, and then its folder goes."""
+    """spawn(ARGV...) starts a program outside the agent's control. It is killed after the test, before the
+    temporary directory is removed."""
     started = []
 
     def start(*argv, **options):
@@ -95,8 +96,8 @@ def spawn(folder):
 
 @pytest.fixture
 def empty_run(spawn, until, folder):
-    """empty_run(AGENT): that agent finds /run as a boot leaves it; returns the folder. Its server has to be stopped by
-    the test."""
+    """empty_run(AGENT) gives that agent an empty /run, as after a boot, and returns its path. The test has to stop
+    the server itself."""
     def make(one):
         keeper = spawn("unshare", "--mount", "sh", "-c",
                        f"mount -t tmpfs -o mode=755 none /run && touch {folder}/mounted && exec sleep infinity")
@@ -108,5 +109,5 @@ def empty_run(spawn, until, folder):
 
 @pytest.fixture
 def until():
-    """until(CONDITION, WHY): see waits.py."""
+    """until(CONDITION, DESCRIPTION) polls with a deadline; see waits.py."""
     return waits.until

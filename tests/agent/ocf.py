@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs an agent's actions as Pacemaker's executor does, but without a cluster: an environment in,
-an exit code, an exit reason and a log out."""
+"""Runs an agent's actions the way Pacemaker's executor does, but without a cluster. The input is an environment,
+and the result is an exit code, an exit reason and a log."""
 
 import os
 import shutil
@@ -16,10 +16,10 @@ STATE_DIR = Path("/var/lib/redis-ha")
 SUCCESS, ERR_GENERIC, ERR_ARGS, ERR_UNIMPLEMENTED, ERR_PERM, ERR_INSTALLED, ERR_CONFIGURED, NOT_RUNNING = range(8)
 RUNNING_PROMOTED, FAILED_PROMOTED, DEGRADED, DEGRADED_PROMOTED = 8, 9, 190, 191
 
-STANDSTILL_S = 20  # how long a busy machine may keep an action from ending by its deadline
+STANDSTILL_S = 20  # A loaded machine may delay an action by this much beyond its timeout.
 
 
-INSTALLED = Path(os.environ.get("RHA_INSTALL_DIR", TOP / "build/root"))  # what `make install DESTDIR=` wrote
+INSTALLED = Path(os.environ.get("RHA_INSTALL_DIR", TOP / "build/root"))  # The DESTDIR of `make install`.
 
 
 def agent_path(name):
@@ -27,13 +27,13 @@ def agent_path(name):
 
 
 def resident_path(name):
-    """A companion's program, with sanitizers where there is such a build."""
+    """Returns the path of a helper daemon, preferring a build with sanitizers."""
     sanitized = TOP / "build/sanitized/agents" / name
     return sanitized if sanitized.is_file() else INSTALLED / "usr/libexec/redis-ha" / name
 
 
 def open_copy(name, folder):
-    """The agent where any user gets at it: a clone may lie in a home that is closed to others."""
+    """Copies the agent to where every user can run it. The source tree may be in a private home directory."""
     return shutil.copy2(agent_path(name), folder)
 
 
@@ -41,23 +41,23 @@ def open_copy(name, folder):
 class Result:
     action: str
     code: int
-    output: str  # standard output
-    log: str     # standard error
+    output: str  # Standard output.
+    log: str     # Standard error.
 
     @property
     def reason(self):
-        """The exit reason as Pacemaker reads it: the last one given; None: none was."""
+        """The last exit reason that the agent printed, which is the one that Pacemaker uses, or None."""
         reasons = [line for line in self.log.splitlines() if line.startswith("ocf-exit-reason:")]
         return reasons[-1].removeprefix("ocf-exit-reason:") if reasons else None
 
 
 class Agent:
-    """One resource: call it with an action's name."""
+    """One resource. Calling it runs an action."""
 
     def __init__(self, name, instance, params):
         self.name, self.instance, self.params = name, instance, params
-        self.extra = {}  # variables of the environment in each run
-        self.inside = []  # a command that runs the agent elsewhere, such as nsenter
+        self.extra = {}  # Environment variables for every action.
+        self.inside = []  # A command prefix, such as nsenter.
         self.run_dir = RUN_DIR / name / instance
         self.state_dir = STATE_DIR / name / instance
 
@@ -72,7 +72,7 @@ class Agent:
             **{f"OCF_RESKEY_{key}": str(value) for key, value in values.items()}, **self.extra, **extra}
 
     def begin(self, action, *, level=0, interval=None, timeout_ms=20000, extra=(), **params):
-        """The action as a process that runs while the test goes on; for finish()."""
+        """Starts the action in the background, and returns the process for finish()."""
         return subprocess.Popen([*self.inside, agent_path(self.name), action], text=True, stdin=subprocess.DEVNULL,
                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                 env=self.environment(params, level, interval, timeout_ms, dict(extra)))
@@ -83,30 +83,30 @@ class Agent:
         except subprocess.TimeoutExpired:
             process.kill()
             output, log = process.communicate()
-            raise AssertionError(f"{self.name} {action} did not end within {timeout_s} s: {log}") from None
+            raise AssertionError(f"{self.name} {action} did not exit within {timeout_s} s: {log}") from None
         return Result(action, process.returncode, output, log)
 
     def __call__(self, action, *, timeout_ms=20000, **options):
-        """Runs it. Keywords that are not options of begin() are parameters for this one run; None
-        takes one away. It must end by itself in the time that it was given."""
+        """Runs the action, which must return within its timeout. Keywords that are not options of begin() override
+        parameters for this call, and None unsets one."""
         return self.finish(self.begin(action, timeout_ms=timeout_ms, **options), action,
                            timeout_ms / 1000 + STANDSTILL_S)
 
     def must(self, action, code=SUCCESS, **options):
-        """Runs it and wants that exit code; shows what it said otherwise."""
+        """Runs the action and asserts its exit code. A failure shows the agent's log."""
         result = self(action, **options)
         assert result.code == code, f"{self.name} {action}: {result.code}, expected {code}\n{result.log}"
         return result
 
     def recorded_pid(self):
-        """The server's process that the agent knows; None: none."""
+        """Returns the pid that the agent has recorded for the server, or None."""
         try:
             return int((self.run_dir / "process").read_text().split()[0])
         except FileNotFoundError:
             return None
 
     def clean_up(self):
-        """Ends its server, by the agent and, should that fail, by process, and forgets it."""
+        """Stops the server, killing it if the agent fails to, and removes the resource's state."""
         pid = self.recorded_pid()
         try:
             self("stop")
@@ -120,7 +120,7 @@ class Agent:
 
 
 def status(pid):
-    """/proc/PID/status as a dict; {} where there is no such process."""
+    """Returns /proc/PID/status as a dict, which is empty if there is no such process."""
     try:
         text = Path(f"/proc/{pid}/status").read_text()
     except (FileNotFoundError, ProcessLookupError):
@@ -129,9 +129,9 @@ def status(pid):
 
 
 def is_alive(pid):
-    """Whether the process runs. After the end of its first thread the other threads still have its sockets."""
-    said = status(pid)
-    return said.get("State", "Z")[0] not in "ZX" or int(said.get("Threads", "1")) > 1
+    """Returns whether any thread is running. The sockets stay open until the last thread has exited."""
+    fields = status(pid)
+    return fields.get("State", "Z")[0] not in "ZX" or int(fields.get("Threads", "1")) > 1
 
 
 def children(pid):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A Redis resource of a test: its configuration, its agent, its server and a client's view of it; alone,
-or on a node of a cluster of which only the environment is there."""
+"""Fixtures for a Redis resource: its configuration, agent and server, and client access to it. The resource either
+runs standalone, or in a simulated cluster that consists only of the environment and stub tools."""
 
 import os
 import pwd
@@ -16,12 +16,12 @@ from observer.resp import Connection, Refused, fields
 from valkey import SERVER, named
 
 REDIS = named("/usr/bin/redis-server")
-PATIENCE = "60s"  # down_after where no test is about silence: a busy machine is no server that hangs
+LONG_DOWN_AFTER = "60s"  # Keeps a loaded machine from being mistaken for a hung server.
 SLOW_LOADING = ("key-load-delay 10000", "loading-process-events-interval-bytes 1024")
 
 
-# No cluster runs under these tests: what the agent tells the attribute manager is written down, and
-# nothing is known of what it asks, unless a test says what the answer is.
+# This stub replaces Pacemaker's tools. It records attribute updates, and fails queries unless a test has
+# provided a result.
 RECORDER = """#!/bin/sh
 case " $* " in
 *" --query "*"-address'"*)
@@ -35,8 +35,8 @@ printf '%s\\n' "$*" >>'{record}'
 """
 
 
-def cluster_around(folder, record):
-    """What makes an action believe that it runs on node n1 of a cluster: its environment."""
+def fake_cluster_environment(folder, record):
+    """Returns the environment in which an action appears to run on node n1 of a cluster."""
     tools = folder / "tools"
     tools.mkdir()
     for name in ("attrd_updater", "cibadmin"):
@@ -46,14 +46,14 @@ def cluster_around(folder, record):
 
 
 def attribute_values(record, name):
-    """What was written, in order; "" where it was deleted."""
+    """Returns the values written to an attribute, in order. A deletion is an empty string."""
     lines = record.read_text().splitlines() if record.exists() else []
-    told = (line.split()[1] for line in lines if line.split()[0] == f"--name={name}")
-    return ["" if word == "--delete" else word.removeprefix("--update=") for word in told]
+    options = (line.split()[1] for line in lines if line.split()[0] == f"--name={name}")
+    return ["" if option == "--delete" else option.removeprefix("--update=") for option in options]
 
 
 class Redis:
-    """One resource. `conf` holds lines that come after, and so go before, those of write()."""
+    """One resource. The lines in `conf` are appended to the defaults of write(), and so override them."""
 
     def __init__(self, agent, folder, port, conf, params):
         self.folder, self.port = folder, port
@@ -63,7 +63,7 @@ class Redis:
         self.conf = list(conf)
         self.config = folder / "redis.conf"
         self.write()
-        self.agent = agent("redis", **{"config": self.config, "down_after": PATIENCE, **params})
+        self.agent = agent("redis", **{"config": self.config, "down_after": LONG_DOWN_AFTER, **params})
         self.must = self.agent.must
         self.attributes_file = folder / "attributes"
 
@@ -74,7 +74,7 @@ class Redis:
         self.config.chmod(0o644)
 
     def monitor(self, code=ocf.SUCCESS, **options):
-        """A recurring one."""
+        """Runs a recurring monitor."""
         return self.must("monitor", code, **{"interval": 10000, **options})
 
     def probe(self, code, **options):
@@ -92,9 +92,9 @@ class Redis:
         finally:
             connection.close()
 
-    def call(self, *words, password=None):
+    def call(self, *args, password=None):
         with self.client(password) as client:
-            return client.call(*words)
+            return client.call(*args)
 
     def info(self, password=None):
         return fields(self.call("INFO", password=password))
@@ -108,23 +108,23 @@ class Redis:
             trial.settimeout(30)
             return trial.connect_ex(("127.0.0.1", self.port)) == 0
 
-    def hand_started(self, spawn, *words, binary=REDIS, cwd="/", **options):
-        """The server as another hand starts it."""
-        return spawn(binary, self.config, *words, cwd=cwd, **options)
+    def start_unmanaged(self, spawn, *args, binary=REDIS, cwd="/", **options):
+        """Starts the server without the agent."""
+        return spawn(binary, self.config, *args, cwd=cwd, **options)
 
-    # ---- in a cluster ----
+    # ---- In a simulated cluster ----
 
     def attribute(self, name):
-        """What was written last: its value, "" where it was deleted, None where nothing was written."""
+        """Returns the last value written, an empty string after a deletion, or None if it was never written."""
         values = attribute_values(self.attributes_file, name)
         return values[-1] if values else None
 
-    def answer_of_attributes(self, value):
-        """Whichever attribute is asked for."""
+    def set_attribute_value(self, value):
+        """Makes queries of the address attribute return this value."""
         Path(f"{self.attributes_file}.answer").write_text(f'<nvpair id="a" name="redis-address" value="{value}"/>\n')
 
-    def fault_of_attributes(self, code):
-        """From now on the tools fail with that exit code when an attribute is asked for; None: they work again."""
+    def set_attribute_error(self, code):
+        """Makes attribute queries fail with this exit code, or work again if it is None."""
         path = Path(f"{self.attributes_file}.fault")
         path.unlink(missing_ok=True)
         if code is not None:
@@ -142,7 +142,8 @@ class Redis:
 
 @pytest.fixture
 def redis(folder, agent, port):
-    """redis(*CONF, **PARAMS): a resource by hand, without a cluster. Its folder goes after its server."""
+    """redis(*CONF, **PARAMS) returns a standalone resource. Its directory is removed after its server has
+    stopped."""
     def make(*conf, at=None, **params):
         number = at or port()
         return Redis(agent, folder / str(number), number, conf, params)
@@ -150,7 +151,7 @@ def redis(folder, agent, port):
 
 
 def promoted(redis, *conf, **params):
-    """A resource of the fixture `redis`, started and promoted."""
+    """Creates a resource with the `redis` fixture, starts it and promotes it."""
     one = redis(*conf, **params)
     one.must("start")
     one.must("promote")
@@ -159,10 +160,10 @@ def promoted(redis, *conf, **params):
 
 @pytest.fixture
 def node(redis, folder):
-    """node(*CONF, **PARAMS): an instance of a promotable clone on a node of its own."""
+    """node(*CONF, **PARAMS) returns an instance of a promotable clone on its own simulated node."""
     def make(*conf, clone=True, **params):
         made = redis(*conf, **{"address": "127.0.0.1", **params})
-        made.agent.extra = cluster_around(made.folder, made.attributes_file)
+        made.agent.extra = fake_cluster_environment(made.folder, made.attributes_file)
         if clone:
             made.agent.extra.update(OCF_RESKEY_CRM_meta_clone="0", OCF_RESKEY_CRM_meta_promoted_max="1")
         return made
@@ -171,7 +172,7 @@ def node(redis, folder):
 
 @pytest.fixture
 def pair(node, until):
-    """A primary and its linked replica, instances of a promotable clone, made so as redis-watch would."""
+    """Creates two clone instances, and makes them a primary and its replica as redis-watch would."""
     def make(*conf, password=None, **params):
         one, two = node(*conf, **params), node(*conf, **params)
         for each in (one, two):
@@ -186,7 +187,7 @@ def pair(node, until):
 
 @pytest.fixture
 def busy(spawn, until):
-    """busy(REDIS): keeps a server in a script; gives back a function that ends it."""
+    """busy(REDIS) runs an endless script on the server, and returns a function that kills it."""
     def keep(server):
         server.call("CONFIG", "SET", "busy-reply-threshold", "50")
         spawn("redis-cli", "-p", server.port, "EVAL", "while true do end", 0)
@@ -197,7 +198,7 @@ def busy(spawn, until):
 
 @pytest.fixture
 def full():
-    """full(REDIS): takes all connections of a server; gives back a function that frees some."""
+    """full(REDIS) exhausts the server's maxclients, and returns a function that raises the limit again."""
     holders = []
 
     def take(server):
@@ -211,7 +212,7 @@ def full():
 
 
 def fill_slow_disk(one):
-    """A resource with SLOW_LOADING has data on its disk that its next start loads for some 20 s."""
+    """Saves a dataset that takes a resource with SLOW_LOADING about 20 s to load."""
     one.must("start")
     one.call("REPLICAOF", "NO", "ONE")
     one.call("EVAL", "for i = 1, 2000 do redis.call('SET', 'key' .. i, i) end", 0)
@@ -221,7 +222,7 @@ def fill_slow_disk(one):
 
 def freeze(until, pid):
     os.kill(pid, signal.SIGSTOP)
-    until(lambda: ocf.status(pid).get("State", "Z")[0] == "T", "the process stands still")
+    until(lambda: ocf.status(pid).get("State", "Z")[0] == "T", "the process is stopped")
 
 
 def kill(until, pid):
@@ -238,7 +239,7 @@ def is_busy(redis):
 
 
 def command_lines():
-    """The command lines of all processes, as any user can read them."""
+    """Yields the command lines of all processes, which any user can read."""
     for path in Path("/proc").glob("[0-9]*/cmdline"):
         try:
             yield path.read_bytes().replace(b"\0", b" ").decode(errors="replace")

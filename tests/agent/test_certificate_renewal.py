@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The monitors of HAProxy and Sentinel test renewed certificates before they load them.
 
-The agents leave changed files alone for ten seconds. To wait only once, each test runs one resource
+The agents ignore changed files for ten seconds. To wait only once, each test runs one resource
 per kind of fault, side by side.
 """
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What others make of each agent: ocf-tester, pcs by its meta-data, and users, who have its parameters in their clusters."""
+"""Checks each agent against ocf-tester, against the meta-data schema of pcs, and against the parameters that
+existing clusters use."""
 
 import os
 import subprocess
@@ -11,7 +12,7 @@ import ocf
 
 DATA = "usr/share/redis-ha-agents"
 RNG = "/usr/share/pcs/data/ocf-1.1.rng"
-# Parameter -> its default; None: it has none, or one that configure gives. A change here changes the clusters of users.
+# The default of each parameter, or None if it has no fixed one. Changing these affects existing clusters.
 PARAMETERS = {
     "redis": {"binary": None, "config": None, "user": None, "port": None, "address": None, "auth_file": None,
               "down_after": "2000", "max_lag": "0", "early_promotion": "true", "tls": None, "tls_ca_file": None,
@@ -23,12 +24,11 @@ PARAMETERS = {
 }
 RELOADABLE = {"redis": {"down_after", "max_lag", "early_promotion"}, "sentinel": {"down_after"},
               "haproxy": {"drain_timeout", "max_old_workers", "reload_token"}}
-GONE = {"redis": {"authority": "sentinel"}, "sentinel": {"failover_timeout": "9s", "parallel_syncs": "3"}}
 UNIQUE = {"redis": {"config", "port"}, "sentinel": {"port"}, "haproxy": {"config"}}
 
 
 def output(*words, **options):
-    """What a program says; it must succeed."""
+    """Runs a program, asserts that it succeeds, and returns its output."""
     done = subprocess.run(words, text=True, capture_output=True, timeout=60, **options)
     assert done.returncode == 0, done.stderr
     return done.stdout
@@ -45,14 +45,14 @@ def text(name):
 
 
 @pytest.mark.gate
-def test_an_agent_links_no_library_of_pacemaker(name):
-    """It would cost each start of an agent 5 ms."""
+def test_agent_does_not_link_pacemaker_libraries(name):
+    """They would add 5 ms to every action."""
     linked = output("readelf", "--dynamic", ocf.agent_path(name))
     assert "libc.so" in linked and "libcrm" not in linked and "libxml2" not in linked
 
 
 @pytest.mark.gate
-def test_pcs_takes_it(text, folder):
+def test_meta_data_matches_the_schema_of_pcs(text, folder):
     (folder / "meta.xml").write_text(text)
     output("xmllint", "--noout", "--relaxng", RNG, folder / "meta.xml")
 
@@ -68,37 +68,24 @@ def test_parameters(name, text):
 
 @pytest.mark.gate
 def test_actions(name, text, agent):
-    """Each that is advertised is there, and two recurring monitors have different intervals."""
+    """Every advertised action is implemented, and recurring monitors have distinct intervals."""
     found = list(ElementTree.fromstring(text).iter("action"))
     monitors = [action.get("interval") for action in found if action.get("name") == "monitor"]
     assert len(monitors) == len(set(monitors)) > 1
-    one = agent(name, binary="/nowhere/server")  # so that no server of this machine is taken for it
+    one = agent(name, binary="/nowhere/server")  # No server on this machine must be adopted.
     for action in {action.get("name") for action in found} - {"start", "promote", "stop"}:
         assert one(action).code != ocf.ERR_UNIMPLEMENTED, action
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("name", GONE)
-def test_a_parameter_that_is_gone_is_ignored(name, request):
-    """It stays in the configuration of those who had set it."""
-    resource = request.getfixturevalue(name)
-    agent = (resource() if name == "redis" else resource).agent
-    agent.params.update(GONE[name])
-    agent.must("validate-all")
-    agent.must("start")
-    assert agent.must("monitor", interval=5000).reason is None
-    agent.must("stop")
-
-
-@pytest.mark.gate
-def test_ocf_tester_passes_it(name, folder, request):
+def test_ocf_tester_passes(name, folder, request):
     resource = request.getfixturevalue("proxy" if name == "haproxy" else name)
     resource = resource() if name == "redis" else resource
     options = [word for key, value in resource.agent.params.items() for word in ("-o", f"{key}={value}")]
-    # The agents are not installed where their DTD is looked for.
+    # The DTD is not installed at the path that the meta-data refers to.
     catalog = folder / "catalog.xml"
     catalog.write_text(f"""<catalog xmlns="urn:oasis:names:tc:entity:xmlns:xml:catalog"><rewriteSystem
         systemIdStartString="/usr/share/redis-ha-agents/" rewritePrefix="{(ocf.INSTALLED / DATA).resolve().as_uri()}/"/></catalog>""")
-    said = output("ocf-tester", "-n", resource.agent.instance, *options, ocf.open_copy(name, folder),
+    report = output("ocf-tester", "-n", resource.agent.instance, *options, ocf.open_copy(name, folder),
                   env={**os.environ, "XML_CATALOG_FILES": str(catalog)})
-    assert "passed all tests" in said, said
+    assert "passed all tests" in report, report

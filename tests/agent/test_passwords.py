@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The example's files with passwords of all kinds, written as its README tells; docs/how-to/passwords.md is followed on real
-nodes by tests/cluster."""
+"""Tests the example files with passwords that contain special characters, set as the example's README describes.
+tests/cluster follows the password how-to on real nodes."""
 
 import shutil
 import socket
@@ -18,7 +18,7 @@ PASSWORDS = ["Ab/cd+ef==", "R&D $HOME ${PATH} $(id) `id`", "it's \"so\"", "back\
 
 @pytest.fixture(params=PASSWORDS)
 def example(request, folder):
-    """The edited copy, and its password."""
+    """Returns an edited copy of the example, and its password."""
     shutil.copytree(EXAMPLE / "three-nodes", folder, dirs_exist_ok=True)
     auth = folder / "auth"
     auth.write_text(auth.read_text().replace("change-me", request.param))
@@ -28,7 +28,7 @@ def example(request, folder):
 
 
 def usable(path, backend):
-    """Servers of that backend that are up."""
+    """Returns the servers of that backend that are UP."""
     with socket.socket(socket.AF_UNIX) as stats:
         stats.connect(str(path))
         stats.sendall(f"show servers state {backend}\n".encode())
@@ -36,7 +36,7 @@ def usable(path, backend):
     return [row[3] for row in rows if row and row[5] != "0"]
 
 
-def test_any_password_is_redis_s_and_haproxy_s(example, port, spawn, until):
+def test_redis_and_haproxy_accept_any_password(example, port, spawn, until):
     folder, password = example
     number, stats = port(), folder / "stats"
     spawn("redis-server", folder / "redis.conf", "--port", number, "--dir", folder, "--logfile", "", "--replicaof", "no", "one")
@@ -55,4 +55,4 @@ def test_any_password_is_redis_s_and_haproxy_s(example, port, spawn, until):
     config.write_text(text)
     spawn("haproxy", "-db", "-f", config)
     until(stats.exists, "HAProxy runs")
-    until(lambda: usable(stats, "writes") == ["n1"], "it finds that server, and no other")
+    until(lambda: usable(stats, "writes") == ["n1"], "only that server is UP")

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""ocf:redis-ha:redis as an instance of a promotable clone whose redis-watch does not run, since no corosync
-does: it degrades, says so, and promotes nobody."""
+"""Tests the agent as an instance of a promotable clone without redis-watch, which cannot run because there is no
+corosync. The agent must report that, and must not promote."""
 
 import pytest
 
@@ -9,7 +9,7 @@ from redis_kit import freeze, kill
 
 
 @pytest.mark.gate
-def test_start_follows_nobody_and_is_nothing_to_sentinel(node):
+def test_start_creates_a_detached_replica_that_sentinel_cannot_promote(node):
     one = node()
     one.must("start")
     info = one.info()
@@ -21,9 +21,10 @@ def test_start_follows_nobody_and_is_nothing_to_sentinel(node):
     assert (one.score, one.status) == ("", "down")
 
 
-def test_the_users_settings_outlive_a_rewrite_of_the_configuration(node):
-    """CONFIG REWRITE writes the 0 that holds Sentinel, and the 1 that guards a primary whose watch is dead. A user's own
-    0 comes alone, and his own 2 counts. A lone primary would never write again for a 1 that he does not want."""
+def test_user_settings_survive_config_rewrite(node):
+    """CONFIG REWRITE persists the priority of 0 that restrains Sentinel, and the min-replicas-to-write of 1 that
+    protects a primary without redis-watch. A priority of 0 without repl-backlog-ttl 0 is the user's own, as is any
+    other replica count. An unwanted count of 1 would block all writes to a primary without replicas."""
     one = node("slave-priority 150")
     ours = ["replica-priority 0", "repl-backlog-ttl 0"]
     for lines, priority, replicas in (
@@ -34,13 +35,13 @@ def test_the_users_settings_outlive_a_rewrite_of_the_configuration(node):
         one.conf = lines
         one.write()
         one.must("start")
-        noted = [int((one.agent.state_dir / name).read_text()) for name in ("priority", "min-replicas")]
-        assert noted == [priority, replicas], lines
+        saved = [int((one.agent.state_dir / name).read_text()) for name in ("priority", "min-replicas")]
+        assert saved == [priority, replicas], lines
         one.must("stop")
 
 
 @pytest.mark.gate
-def test_nobody_is_promoted_without_a_watch(node):
+def test_promotion_requires_redis_watch(node):
     one = node()
     one.must("start")
     assert "redis-watch" in one.must("promote", ocf.ERR_GENERIC).reason[:128]
@@ -48,25 +49,26 @@ def test_nobody_is_promoted_without_a_watch(node):
 
 
 @pytest.mark.parametrize("clone", [True, False])
-def test_a_remote_node_has_no_corosync_which_a_promotable_server_needs(node, clone):
-    """Pacemaker gives such a node, or a bundle, its name for an id. That comes first: the port is wrong as well."""
+def test_promotable_clone_is_rejected_on_a_remote_node(node, clone):
+    """On a remote node or in a bundle, the node ID equals the name. That error takes precedence over the invalid
+    port."""
     one = node("port 0" if clone else "", clone=clone)
     one.agent.extra["OCF_RESKEY_CRM_meta_on_node_uuid"] = "n1"
     one.probe(ocf.NOT_RUNNING)
     if clone:
-        assert "needs a full cluster node" in one.must("start", ocf.ERR_INSTALLED).reason[:128]
+        assert "cannot run on remote nodes" in one.must("start", ocf.ERR_INSTALLED).reason[:128]
     else:
         one.must("start")
 
 
-def test_watch_is_kept_with_the_value_that_it_had(node):
-    """The agent launches redis-watch with the last good value while the parameter is bad."""
+def test_redis_watch_keeps_the_last_valid_parameters(node):
+    """While a parameter is invalid, the agent starts redis-watch with its last valid value."""
     one = node(down_after=3000)
     one.must("start")
     params = one.agent.run_dir / "watch.params"
     before = params.read_text()
     assert "down_after 3000\n" in before
-    assert "redis-watch does not run" in one.monitor(ocf.DEGRADED, down_after="soon").log
+    assert "redis-watch is not running" in one.monitor(ocf.DEGRADED, down_after="soon").log
     assert params.read_text() == before
     params.unlink()
     one.monitor(ocf.DEGRADED, down_after="soon")
@@ -75,11 +77,11 @@ def test_watch_is_kept_with_the_value_that_it_had(node):
     assert params.read_text() == before
 
 
-# ---- demotion ----
+# ---- Demotion ----
 
 
 @pytest.mark.gate
-def test_demotion_leaves_a_replica_of_nobody_with_all_its_data(pair, until):
+def test_demotion_leaves_a_detached_replica_with_all_data(pair, until):
     one, _ = pair()
     with one.client() as client:
         for number in range(1000):
@@ -90,12 +92,12 @@ def test_demotion_leaves_a_replica_of_nobody_with_all_its_data(pair, until):
 
 
 @pytest.mark.gate
-def test_demotion_of_a_hung_primary_puts_a_replica_in_its_place(pair, until):
+def test_demotion_restarts_a_hung_primary_as_a_replica(pair, until):
     one, _ = pair()
     hung = one.pid
     freeze(until, hung)
     one.must("demote", down_after=300)
-    assert not ocf.is_alive(hung), "what waits in its sockets must not be carried out when it wakes"
+    assert not ocf.is_alive(hung), "it must not execute queued writes when it resumes"
     assert one.role == "slave" and one.pid != hung
 
 
@@ -106,8 +108,8 @@ def crash_as_primary(one, until):
 
 
 @pytest.mark.gate
-def test_a_monitor_makes_up_for_a_demotion_that_never_came(node, until):
-    """Pacemaker forgets the promotion with the next reload-agent, and may take the server for demoted already."""
+def test_monitor_runs_a_demotion_that_pacemaker_skipped(node, until):
+    """After a reload-agent, Pacemaker forgets the promotion and may assume that the server is already demoted."""
     one = node()
     one.must("start")
     crash_as_primary(one, until)
@@ -116,8 +118,8 @@ def test_a_monitor_makes_up_for_a_demotion_that_never_came(node, until):
 
 
 @pytest.mark.gate
-def test_a_crash_is_mended_but_not_again_and_again(node, until):
-    """What Pacemaker is never told, its migration-threshold cannot count."""
+def test_demotion_stops_restarting_after_repeated_crashes(node, until):
+    """migration-threshold can only count failures that are reported to Pacemaker."""
     one = node()
     one.must("start")
     for _ in range(2):
@@ -128,12 +130,12 @@ def test_a_crash_is_mended_but_not_again_and_again(node, until):
 
     one.must("stop")
     one.must("start")
-    one.probe(ocf.SUCCESS)  # as crm_resource --cleanup has it done
+    one.probe(ocf.SUCCESS)  # crm_resource --cleanup causes a probe.
     crash_as_primary(one, until)
     one.must("demote")
 
 
-# ---- the replication user of auth_file ----
+# ---- The replication user of auth_file ----
 
 
 def password_file(folder):
@@ -143,7 +145,7 @@ def password_file(folder):
     return auth
 
 
-def test_replication_password_of_auth_file_outlives_a_crash(pair, folder, until):
+def test_replication_password_is_set_again_after_a_crash(pair, folder, until):
     one, _ = pair("requirepass secret", auth_file=password_file(folder), password="secret")
     kill(until, one.pid)
     one.monitor(ocf.FAILED_PROMOTED)
@@ -153,19 +155,19 @@ def test_replication_password_of_auth_file_outlives_a_crash(pair, folder, until)
 
 def test_adopted_replica_gets_the_replication_password(node, folder, spawn, until):
     two = node("requirepass secret", auth_file=password_file(folder))
-    two.hand_started(spawn, "--replicaof", "127.0.0.1", "1")
-    until(two.is_open, "the server answers")
+    two.start_unmanaged(spawn, "--replicaof", "127.0.0.1", "1")
+    until(two.is_open, "the server responds")
     two.probe(ocf.SUCCESS)
     assert two.call("CONFIG", "GET", "masterauth", password="secret")[1] == "secret"
 
 
-def test_an_adopted_server_that_refuses_the_agent_is_noted_by_its_own_address(node, spawn, until):
-    """Its redis-watch and Sentinel take the address from that note."""
+def test_address_of_an_adopted_server_is_saved_even_if_it_denies_access(node, spawn, until):
+    """redis-watch and Sentinel read the address from that state file."""
     one = node("requirepass secret", address="127.0.0.5")
     one.conf.append(f"pidfile {one.folder}/pid")
     one.write()
-    one.hand_started(spawn, "--requirepass", "another")
-    until(one.is_open, "the server answers")
+    one.start_unmanaged(spawn, "--requirepass", "another")
+    until(one.is_open, "the server responds")
     until(lambda: (one.folder / "pid").exists() and (one.folder / "pid").read_text(), "it wrote its pid file")
     one.probe(ocf.SUCCESS)
     assert (one.agent.run_dir / "endpoint").read_text().startswith(f"127.0.0.5 {one.port} ")

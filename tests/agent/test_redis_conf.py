@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""redis.conf as people have it: what Redis refuses in it is told by file and line, and what would make a promotion fail
-is found at `start`, and named."""
+"""Tests the agent with real-world redis.conf files. A line that Redis rejects is reported with its file and number,
+and a setting that would break a promotion is reported by `start`."""
 
 import re
 import shutil
@@ -13,24 +13,24 @@ import ocf
 from documents import TOP
 from valkey import SERVER
 
-FIRST = 128  # bytes of a reason that Pacemaker shows
+REASON_MAX = 128  # Pacemaker shows this many bytes of an exit reason.
 USERS = re.findall(r"^user \S+ on .*$", (TOP / "docs/how-to/acl-users.md").read_text(), re.M)
-RIGHTS = [(line, right) for line in USERS[:2] for right in re.findall(r" ([~+]\S+)", line)
-          if right != "+sync"]  # for redis-ha backup alone
+ACL_RULES = [(line, rule) for line in USERS[:2] for rule in re.findall(r" ([~+]\S+)", line)
+          if rule != "+sync"]  # Only redis-ha backup needs SYNC.
 
 
-def refused(one, *words, code=ocf.ERR_ARGS):
+def refused(one, *texts, code=ocf.ERR_ARGS):
     result = one.must("start", code)
-    for word in words:
-        assert str(word) in result.reason[:FIRST], result.reason
+    for text in texts:
+        assert str(text) in result.reason[:REASON_MAX], result.reason
     assert not one.is_open() and one.pid is None
     return result
 
 
-# ---- what Redis itself refuses ----
+# ---- Errors that Redis reports ----
 
 
-def test_refused_line_of_an_included_file_is_told_by_that_file(redis):
+def test_invalid_line_in_an_included_file_is_reported_with_that_file(redis):
     one = redis()
     more = one.folder / "more.conf"
     more.write_text("# ours\nmaxmemory 100mb # not too much\n")
@@ -39,20 +39,20 @@ def test_refused_line_of_an_included_file_is_told_by_that_file(redis):
     assert refused(one).reason == f"config: {more} line 2: wrong number of arguments"
 
 
-def test_what_redis_says_before_it_gives_up_is_told(redis):
+def test_startup_error_from_the_log_is_reported(redis):
     refused(redis("bind 192.0.2.55"), "192.0.2.55", "Cannot assign", code=ocf.ERR_GENERIC)
     refused(redis("loadmodule /nowhere.so"), "/nowhere.so", "No such file", code=ocf.ERR_GENERIC)
 
 
-def test_log_beside_the_data_is_read(redis):
+def test_log_file_relative_to_the_data_directory_is_read(redis):
     one = redis("logfile redis.log", "loadmodule /nowhere.so")
     refused(one, "/nowhere.so", code=ocf.ERR_GENERIC)
     assert (one.folder / "redis.log").exists()
 
 
 @pytest.mark.parametrize("rule", ["+get badword", "badword +get", "-nosuch"])
-def test_passwords_of_users_are_not_told(redis, rule):
-    """Redis quotes the word before the wrong one."""
+def test_acl_errors_do_not_leak_passwords(redis, rule):
+    """Redis quotes the rule that precedes the invalid one."""
     one, other = redis(f"user ada on >hunter2 {rule}"), redis()
     users = other.folder / "users.acl"
     users.write_text(f"user ada on >hunter2 {rule}\n")
@@ -60,60 +60,60 @@ def test_passwords_of_users_are_not_told(redis, rule):
     other.write()
     for each in (one, other):
         log = each.agent("start").log
-        assert "ended" in log or "line" in log or "users.acl:1" in log
+        assert "exited" in log or "line" in log or "users.acl:1" in log
         assert "hunter2" not in log
 
 
-# ---- what Redis takes, and no replica or promotion can do with ----
+# ---- Settings that Redis accepts, but that break replication or promotion ----
 
 
-@pytest.mark.parametrize("lines, words", [
+@pytest.mark.parametrize("lines, texts", [
     (['requirepass ""'], ["no password"]),
     (["requirepass x", "user default on nopass ~* +@all"], ["no password"]),
     (["cluster-enabled YES"], ["cluster-enabled yes", "expected no"])])
-def test_configuration_that_suits_no_replica(node, lines, words):
+def test_configuration_that_prevents_replication_is_rejected(node, lines, texts):
     one = node("protected-mode Yes", *lines)
-    refused(one, *words)
+    refused(one, *texts)
     assert one.must("validate-all", ocf.ERR_ARGS)
 
 
-def test_aclfile_puts_requirepass_out_of_force(node):
+def test_aclfile_overrides_requirepass(node):
     one = node("protected-mode yes", "requirepass secret", "masterauth secret")
     users = one.folder / "users.acl"
     users.write_text("user ada on >pw ~* +@all\n")
     one.conf.append(f"aclfile {users}")
     one.write()
-    refused(one, "replicas are refused", "`user default`")
+    refused(one, "replicas would be rejected", "`user default`")
     users.write_text("user default on >secret ~* &* +@all\n")
     one.must("start")
 
 
-def test_no_is_no_in_any_case(node):
+def test_boolean_settings_are_case_insensitive(node):
     node("protected-mode NO").must("start")
 
 
 @pytest.mark.parametrize("lines", [
     ["requirepass a"], ["requirepass a", "masterauth b"], ['requirepass ""', "masterauth a"],
     ["user default on >a ~* &* +@all", "user copy on >c +psync +replconf", "masteruser copy", "masterauth a"]])
-def test_password_by_which_no_replica_gets_in(node, lines):
-    refused(node(*lines), "masterauth must be ", "replicas are refused: ")
+def test_wrong_masterauth_is_rejected(node, lines):
+    refused(node(*lines), "masterauth must match ", "replicas cannot authenticate: ")
 
 
 @pytest.mark.parametrize("command", ["REPLICAOF", "CLIENT", "CONFIG", "PSYNC"])
 @pytest.mark.parametrize("name", ['""', "secret-name"])
-def test_command_without_its_name(node, command, name):
-    refused(node(f"rename-command {command} {name}"), f"take `rename-command {command}` out of redis.conf",
+def test_renamed_required_command_is_rejected(node, command, name):
+    refused(node(f"rename-command {command} {name}"), f"remove `rename-command {command}` from redis.conf",
             "ERR unknown command")
 
 
-def test_command_that_no_change_of_role_needs_may_have_another_name(node):
+def test_other_commands_may_be_renamed(node):
     one = node('rename-command SHUTDOWN ""', "rename-command FLUSHALL secret-name")
     one.must("start")
     one.must("stop")
 
 
 def with_users(node, lines):
-    """A server whose agent and whose replicas have these users."""
+    """Returns a resource whose agent and replicas authenticate as these ACL users."""
     one = node("user default off", *(line.replace("HASH", sha256(b"secret").hexdigest()) for line in lines), "masteruser copy",
                "masterauth secret")
     auth = one.folder / "auth"
@@ -123,8 +123,8 @@ def with_users(node, lines):
     return one
 
 
-def test_rights_in_the_documents_suffice_for_a_start(node):
-    """tests/cluster/test_acl_users.py has what comes after."""
+def test_documented_acl_permissions_are_sufficient_to_start(node):
+    """tests/cluster/test_acl_users.py covers the operations after the start."""
     text = ElementTree.fromstring(node().must("meta-data").output).findtext("parameters/parameter[@name='auth_file']/longdesc")
     assert [line.strip() for line in text.splitlines() if line.startswith("    user ")] == USERS[:4]
     one = with_users(node, USERS[:2])
@@ -132,15 +132,15 @@ def test_rights_in_the_documents_suffice_for_a_start(node):
     assert "NOPERM" not in one.agent("monitor", interval=10000).log
 
 
-@pytest.mark.parametrize("line, right", RIGHTS, ids=lambda value: value.split()[1 if " " in value else 0])
-def test_right_that_is_missing(node, line, right):
-    """None of those in the documents can be left out."""
-    one = with_users(node, [each.replace(f" {right}", "") if each == line else each for each in USERS[:2]])
-    refused(one, f"give user {line.split()[1]} ", right, "NOPERM")
+@pytest.mark.parametrize("line, rule", ACL_RULES, ids=lambda value: value.split()[1 if " " in value else 0])
+def test_missing_acl_permission_is_reported(node, line, rule):
+    """Every documented permission is required."""
+    one = with_users(node, [each.replace(f" {rule}", "") if each == line else each for each in USERS[:2]])
+    refused(one, "[acl-missing ", f"user={line.split()[1]} ", rule, "NOPERM")
 
 
-def test_a_password_that_was_hashed_is_asked_for(node):
-    """As ACL SAVE leaves an aclfile."""
+def test_hashed_password_requires_auth_file(node):
+    """ACL SAVE replaces the passwords in an aclfile with hashes."""
     one = node("masterauth secret")
     users = one.folder / "users"
     users.write_text("user default on >secret ~* &* +@all\n")
@@ -149,26 +149,27 @@ def test_a_password_that_was_hashed_is_asked_for(node):
     one.write()
     one.must("start")
     one.call("ACL", "SAVE", password="secret")
-    assert "set the parameter auth_file" in one.monitor(ocf.DEGRADED).reason[:FIRST]
+    assert "set the parameter auth_file" in one.monitor(ocf.DEGRADED).reason[:REASON_MAX]
     one.must("stop")
-    assert "set the parameter auth_file" in one.must("start", ocf.ERR_GENERIC).reason[:FIRST]
+    assert "set the parameter auth_file" in one.must("start", ocf.ERR_GENERIC).reason[:REASON_MAX]
 
 
-def test_clients_without_dangerous_commands_need_users_beside_them(node):
-    refused(node("user default on >a ~* &* +@all -@dangerous", "masterauth a"), "give user default +info", "NOPERM")
+def test_default_user_without_dangerous_commands_is_not_sufficient(node):
+    refused(node("user default on >a ~* &* +@all -@dangerous", "masterauth a"), "[acl-missing user=default rules=+info]", "NOPERM")
 
 
-def test_server_that_was_adopted_without_rights_is_left_alone(node, spawn, until):
-    """Its redis-watch would stop a primary that it cannot pause. It is launched once it can."""
+def test_redis_watch_is_not_started_until_permissions_are_granted(node, spawn, until):
+    """redis-watch would terminate an adopted primary that it cannot pause."""
     one = node("user default on nopass ~* &* +@all -client|pause")
-    server = one.hand_started(spawn)
-    until(one.is_open, "the server answers")
+    server = one.start_unmanaged(spawn)
+    until(one.is_open, "the server responds")
     one.probe(ocf.RUNNING_PROMOTED)
     for _ in range(2):
         result = one.monitor(ocf.DEGRADED_PROMOTED)
-        assert "give user default +client|pause: NOPERM" in result.reason[:FIRST]
+        assert result.reason.startswith("[acl-missing user=default rules=+client|pause]")
+        assert "NOPERM" in result.reason[:REASON_MAX]
         assert one.score == 1 and "redis-watch" not in result.log
-    assert "+client|pause" in one.must("promote", ocf.ERR_GENERIC).reason[:FIRST]
+    assert "+client|pause" in one.must("promote", ocf.ERR_GENERIC).reason[:REASON_MAX]
     assert one.pid == server.pid and one.role == "master"
     one.call("ACL", "SETUSER", "default", "+client|pause")
-    assert "redis-watch does not run" in one.agent("monitor", interval=10000).log
+    assert "redis-watch is not running" in one.agent("monitor", interval=10000).log

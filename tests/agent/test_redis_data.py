@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A server that another hand started has its data after the first restart by the agent, or the agent says before
-that it would not."""
+"""A server that was started outside the cluster keeps its data when the agent first restarts it, or the agent warns
+in advance that it would not."""
 
 import shutil
 
@@ -10,14 +10,14 @@ import ocf
 from valkey import SERVER
 
 
-def test_server_of_another_user_is_adopted_by_the_parameter(redis, spawn, until):
-    """As by a unit with another `User=`."""
+def test_server_of_another_user_is_adopted_if_user_is_set(redis, spawn, until):
+    """This happens with a systemd unit that has a different `User=`."""
     one = redis(user="games")
     shutil.chown(one.folder, "games")
     one.folder.chmod(0o700)
     one.config = one.config.rename(one.folder.with_suffix(".conf"))
-    server = one.hand_started(spawn, user="games")
-    until(one.is_open, "the server answers")
+    server = one.start_unmanaged(spawn, user="games")
+    until(one.is_open, "the server responds")
     one.call("SET", "kept", "here")
     one.call("SAVE")
     one.probe(ocf.RUNNING_PROMOTED, config=one.config)
@@ -27,17 +27,17 @@ def test_server_of_another_user_is_adopted_by_the_parameter(redis, spawn, until)
     assert one.call("GET", "kept") == "here"
 
 
-@pytest.mark.parametrize("words, line", [
+@pytest.mark.parametrize("args, line", [
     (("--dbfilename", "mine.rdb"), "dbfilename mine.rdb"), (("--appendonly", "yes"), "appendonly yes"),
     ((), "dir {folder}/data")])
-def test_says_that_a_restart_would_load_other_data(redis, spawn, until, words, line):
-    """Options of a unit, and the folder in which somebody typed `redis-server`."""
+def test_monitor_warns_that_a_restart_would_load_other_data(redis, spawn, until, args, line):
+    """The location may come from the options of a unit, or from the directory in which `redis-server` was run."""
     one = redis()
     (one.folder / "data").mkdir()
-    if not words:
+    if not args:
         one.config.write_text(one.config.read_text().replace(f"dir {one.folder}\n", ""))
-    one.hand_started(spawn, *words, cwd=one.folder / "data", user=SERVER)
-    until(one.is_open, "the server answers")
+    one.start_unmanaged(spawn, *args, cwd=one.folder / "data", user=SERVER)
+    until(one.is_open, "the server responds")
     one.probe(ocf.RUNNING_PROMOTED)
     assert one.monitor(ocf.RUNNING_PROMOTED).reason is None
     reason = one.monitor(ocf.DEGRADED_PROMOTED, level=10, interval=15000).reason

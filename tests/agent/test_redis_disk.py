@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""ocf:redis-ha:redis beside a server that cannot save its data, and so takes no writes."""
+"""Tests the agent with a server that rejects writes because it cannot save its data."""
 
 import pytest
 
@@ -9,26 +9,26 @@ from observer.resp import Refused
 
 @pytest.fixture
 def unsaved(pair, until):
-    """A primary and its replica after a save that failed, since they may not write into their folders."""
+    """A primary and its replica whose last save failed because their data directories are read-only."""
     both = pair("save 3600 1")
     for one in both:
-        until(lambda one=one: one.info()["rdb_bgsave_in_progress"] == "0", "no copy to the replica is under way")
+        until(lambda one=one: one.info()["rdb_bgsave_in_progress"] == "0", "no full sync is in progress")
         one.folder.chmod(0o555)
         one.call("BGSAVE")
         until(lambda one=one: one.info()["rdb_last_bgsave_status"] == "err", "the save has failed")
     return both
 
 
-def test_a_server_that_cannot_save_says_so_whatever_its_role(unsaved, until):
+def test_failed_save_is_reported_in_both_roles(unsaved, until):
     primary, replica = unsaved
     with pytest.raises(Refused, match="MISCONF"):
         primary.call("SET", "key", "value")
     for one, code in ((primary, ocf.DEGRADED_PROMOTED), (replica, ocf.DEGRADED)):
         reason = one.monitor(code).reason
-        assert reason.startswith("let user ") and f" write to {one.folder} (Permission" in reason
+        assert reason.startswith("[save-denied]") and f" write to {one.folder}: Permission" in reason
         one.folder.chmod(0o755)
-        if one is primary:  # Redis has not tried again, and the disk is not full
-            assert one.monitor(code).reason.startswith("see its log for why")
+        if one is primary:  # Redis has not retried yet, and the disk is not full.
+            assert one.monitor(code).reason.startswith("[save-failed]")
         one.call("BGSAVE")
         until(lambda one=one: one.info()["rdb_last_bgsave_status"] == "ok", "the save has succeeded")
     primary.monitor(ocf.RUNNING_PROMOTED)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""ocf:redis-ha:redis beside a server that is dead, but whose port is still taken: the kernel writes its core dump,
-gives its memory back, or waits for a disk. A dump of this size takes a second or more, so that each action meets it."""
+"""Tests the agent with a dead server that still holds its port, because the kernel is writing its core dump,
+freeing its memory or waiting for a disk. A dump of this size takes at least a second, so the actions overlap with
+it."""
 
 import os
 import signal
@@ -18,7 +19,7 @@ SIZE = 400_000_000
 
 
 class Watch(socketserver.StreamRequestHandler):
-    """Says what redis-watch says while the role moves."""
+    """Replies as redis-watch does while the role is moving."""
 
     def handle(self):
         self.rfile.readline()
@@ -27,7 +28,7 @@ class Watch(socketserver.StreamRequestHandler):
 
 @pytest.fixture
 def watched(node):
-    """An instance of a promotable clone that was promoted, with a redis-watch that has answers only."""
+    """A promoted clone instance with a stub in place of redis-watch."""
     one = node()
     one.must("start")
     one.call("REPLICAOF", "NO", "ONE")
@@ -40,7 +41,7 @@ def watched(node):
 
 @pytest.fixture
 def freeze(until):
-    """freeze(PID): as with a disk that hangs, no signal ends it before it thaws."""
+    """freeze(PID) simulates a hung disk: no signal can terminate the process until it is thawed."""
     group = Path(f"/sys/fs/cgroup/freezer/redis-ha-test-{os.getpid()}")
     if not group.parent.is_dir():
         pytest.skip("no cgroups of version 1 here")
@@ -49,7 +50,7 @@ def freeze(until):
     def stop(pid):
         (group / "cgroup.procs").write_text(str(pid))
         (group / "freezer.state").write_text("FROZEN")
-        until(lambda: (group / "freezer.state").read_text() == "FROZEN\n", "it stands still")
+        until(lambda: (group / "freezer.state").read_text() == "FROZEN\n", "the process is frozen")
     yield stop
     (group / "freezer.state").write_text("THAWED")
     until(lambda: not (group / "cgroup.procs").read_text(), "it is gone")
@@ -61,8 +62,8 @@ def is_dying(pid):
 
 
 def crash(one, until):
-    """Its process is dumping core afterwards, which an operator has allowed. SIGQUIT, since Redis has a handler for the
-    others."""
+    """Makes the server dump core, as it would if an operator had enabled that. SIGQUIT is used because Redis
+    handles the other fatal signals."""
     for key in ("one", "other"):
         one.call("SETRANGE", key, SIZE, "x")
     pid = one.pid
@@ -72,24 +73,24 @@ def crash(one, until):
     return pid
 
 
-def test_a_dying_primary_is_demoted_at_once_and_comes_back_as_a_replica(watched, until):
+def test_dying_primary_is_demoted_immediately_and_restarted_as_a_replica(watched, until):
     pid = crash(watched, until)
     if not is_dying(pid):
         pytest.skip("this machine writes no core dumps")
     watched.must("demote")
     dying = is_dying(pid)
     watched.monitor()
-    assert dying and watched.pid == pid, "nothing waited for its end"
+    assert dying and watched.pid == pid, "no action waited for the process to exit"
 
     until(lambda: not ocf.is_alive(pid), "it is gone")
     watched.monitor()
-    until(watched.is_open, "the next one answers")
+    until(watched.is_open, "the new server responds")
     assert watched.role == "slave"
     assert (watched.agent.run_dir / "crashes").read_text().count("\n") == 1
 
 
-def test_a_dying_server_is_stopped_and_holds_up_the_next_start_only(watched, until):
-    """A stop has less time here than the dump takes."""
+def test_dying_server_delays_the_next_start_but_not_the_stop(watched, until):
+    """The stop timeout is shorter than the core dump takes."""
     pid = crash(watched, until)
     watched.must("stop", timeout_ms=1000)
     watched.probe(ocf.NOT_RUNNING)
@@ -97,18 +98,18 @@ def test_a_dying_server_is_stopped_and_holds_up_the_next_start_only(watched, unt
     assert watched.pid != pid and watched.role == "slave"
 
 
-def test_one_that_no_signal_ends_is_told_and_not_waited_for(watched, freeze, until):
-    """It is dead, so the role moves at once. Then Pacemaker is to fence the node: a stop fails long before its time is
-    up."""
+def test_unkillable_server_is_reported_without_waiting(watched, freeze, until):
+    """The server is dead, so the role moves immediately. The stop then fails long before its timeout, so that
+    Pacemaker fences the node."""
     pid = watched.pid
     freeze(pid)
     os.kill(pid, signal.SIGKILL)
     watched.must("demote")
-    said = []
+    results = []
 
     def fails():
-        said[:] = [watched.agent("monitor", interval=10000)]
-        return said[0].code == ocf.ERR_GENERIC
-    until(fails, "a monitor tells")
-    assert f"pid {pid}, does not end" in said[0].reason
+        results[:] = [watched.agent("monitor", interval=10000)]
+        return results[0].code == ocf.ERR_GENERIC
+    until(fails, "a monitor reports the failure")
+    assert f"(pid {pid}) does not exit" in results[0].reason
     assert "hangs in the kernel" in watched.must("stop", ocf.ERR_GENERIC, timeout_ms=600000).reason

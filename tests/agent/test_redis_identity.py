@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Whose server is it? ocf:redis-ha:redis adopts what runs its program at its port, and leaves alone
-whatever else is there."""
+"""Tests how the agent identifies its server. It adopts a process that runs its executable on its port, and does not
+touch any other."""
 
 import os
 import shutil
@@ -17,31 +17,31 @@ from valkey import named
 
 @pytest.fixture
 def other_redis(folder):
-    """Another program that happens to be a Redis: a copy of the binary."""
+    """A copy of the executable, which counts as a different program."""
     copy = folder / "other-redis"
     shutil.copy(REDIS, copy)
     return copy
 
 
 @pytest.fixture
-def mute(port):
-    """The port of a program that takes connections and never says a word."""
+def unresponsive_port(port):
+    """The port of a program that accepts connections but never responds."""
     with socket.socket() as one:
         one.bind(("127.0.0.1", port()))
         one.listen()
         yield one.getsockname()[1]
 
 
-# ---- adoption ----
+# ---- Adoption ----
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("role, words, code", [
+@pytest.mark.parametrize("role, args, code", [
     ("master", (), ocf.RUNNING_PROMOTED), ("slave", ("--replicaof", "127.0.0.1", "9"), ocf.SUCCESS)])
-def test_running_server_is_adopted_with_its_role(redis, spawn, until, role, words, code):
+def test_running_server_is_adopted_with_its_role(redis, spawn, until, role, args, code):
     one = redis()
-    server = one.hand_started(spawn, *words)
-    until(one.is_open, "the server answers")
+    server = one.start_unmanaged(spawn, *args)
+    until(one.is_open, "the server responds")
     one.probe(code)
     assert one.pid == server.pid and one.role == role
     one.monitor(code)
@@ -51,12 +51,12 @@ def test_running_server_is_adopted_with_its_role(redis, spawn, until, role, word
     assert server.wait(30) == 0
 
 
-def test_frozen_server_of_our_pidfile_at_our_port_is_ours(redis, spawn, until):
+def test_frozen_server_is_identified_by_pid_file_and_port(redis, spawn, until):
     one = redis()
     one.conf.append(f"pidfile {one.folder}/pid")
     one.write()
-    server = one.hand_started(spawn)
-    until(one.is_open, "the server answers")
+    server = one.start_unmanaged(spawn)
+    until(one.is_open, "the server responds")
     until(lambda: (one.folder / "pid").exists() and (one.folder / "pid").read_text(), "it wrote its pid file")
     freeze(until, server.pid)
     result = one.probe(ocf.ERR_GENERIC, down_after=200)
@@ -66,14 +66,14 @@ def test_frozen_server_of_our_pidfile_at_our_port_is_ours(redis, spawn, until):
 
 
 @pytest.mark.gate
-def test_pidfile_alone_is_no_proof(redis, spawn, until):
-    """Somebody's own Redis, whose configuration was copied for the resource with another port."""
+def test_pid_file_alone_does_not_identify_a_server(redis, spawn, until):
+    """The resource uses a copy of an unrelated server's configuration, with a different port."""
     theirs, one = redis(), redis()
     for each in (theirs, one):
         each.conf.append(f"pidfile {theirs.folder}/pid")
         each.write()
-    server = theirs.hand_started(spawn)
-    until(theirs.is_open, "their server answers")
+    server = theirs.start_unmanaged(spawn)
+    until(theirs.is_open, "their server responds")
     until(lambda: (theirs.folder / "pid").exists(), "it wrote its pid file")
     one.probe(ocf.NOT_RUNNING)
     one.must("stop")
@@ -97,10 +97,10 @@ def test_server_of_another_instance_is_not_taken_over(redis):
 
 
 @pytest.mark.parametrize("state", ["busy", "full"])
-def test_server_that_tells_nothing_is_adopted_for_what_it_is(redis, spawn, until, request, state):
+def test_busy_or_full_server_is_adopted(redis, spawn, until, request, state):
     one = redis()
-    server = one.hand_started(spawn)
-    until(one.is_open, "the server answers")
+    server = one.start_unmanaged(spawn)
+    until(one.is_open, "the server responds")
     end_state = request.getfixturevalue(state)(one)
     one.probe(ocf.SUCCESS)
     assert server.poll() is None
@@ -109,14 +109,14 @@ def test_server_that_tells_nothing_is_adopted_for_what_it_is(redis, spawn, until
     assert one.pid == server.pid
 
 
-# ---- not ours ----
+# ---- Foreign processes ----
 
 
 @pytest.mark.gate
-def test_foreign_redis_is_left_alone(redis, spawn, until, other_redis):
+def test_foreign_redis_is_not_touched(redis, spawn, until, other_redis):
     one = redis()
-    server = one.hand_started(spawn, binary=other_redis)
-    until(one.is_open, "the server answers")
+    server = one.start_unmanaged(spawn, binary=other_redis)
+    until(one.is_open, "the server responds")
     one.probe(ocf.NOT_RUNNING)
     one.monitor(ocf.NOT_RUNNING)
     result = one.must("start", ocf.ERR_GENERIC)
@@ -128,10 +128,10 @@ def test_foreign_redis_is_left_alone(redis, spawn, until, other_redis):
 
 
 @pytest.mark.parametrize("same_program", [False, True])
-def test_foreign_redis_that_lets_nobody_in_is_left_alone(redis, spawn, until, other_redis, same_program):
+def test_foreign_redis_that_denies_access_is_not_touched(redis, spawn, until, other_redis, same_program):
     one = redis()
-    server = one.hand_started(spawn, "--requirepass", "theirs", binary=REDIS if same_program else other_redis)
-    until(one.is_open, "the server answers")
+    server = one.start_unmanaged(spawn, "--requirepass", "theirs", binary=REDIS if same_program else other_redis)
+    until(one.is_open, "the server responds")
     one.probe(ocf.NOT_RUNNING)
     result = one.must("start", ocf.ERR_GENERIC)
     assert str(server.pid) in result.reason[:128]
@@ -140,45 +140,45 @@ def test_foreign_redis_that_lets_nobody_in_is_left_alone(redis, spawn, until, ot
 
 
 @pytest.mark.parametrize("state", ["busy", "full"])
-def test_foreign_redis_that_tells_nothing_is_left_alone(redis, spawn, until, other_redis, request, state):
+def test_busy_or_full_foreign_redis_is_not_touched(redis, spawn, until, other_redis, request, state):
     one = redis()
-    server = one.hand_started(spawn, binary=other_redis)
-    until(one.is_open, "the server answers")
+    server = one.start_unmanaged(spawn, binary=other_redis)
+    until(one.is_open, "the server responds")
     request.getfixturevalue(state)(one)
     one.probe(ocf.NOT_RUNNING)
     one.must("stop")
     assert server.poll() is None
 
 
-def test_sentinel_at_our_port_is_no_server(redis, spawn, until):
+def test_sentinel_on_the_port_is_not_adopted(redis, spawn, until):
     one = redis()
     (one.folder / "sentinel.conf").write_text(f"port {one.port}\n")
     sentinel = spawn(REDIS, one.folder / "sentinel.conf", "--sentinel", cwd=one.folder)
-    until(one.is_open, "Sentinel answers")
+    until(one.is_open, "Sentinel responds")
     one.probe(ocf.NOT_RUNNING)
     one.must("stop")
     assert sentinel.poll() is None
 
 
-def test_mute_program_at_our_port_is_not_ours(redis, mute):
-    one = redis(at=mute, down_after=200)
+def test_unresponsive_program_on_the_port_is_not_adopted(redis, unresponsive_port):
+    one = redis(at=unresponsive_port, down_after=200)
     one.probe(ocf.NOT_RUNNING)
     assert str(os.getpid()) in one.must("start", ocf.ERR_GENERIC).reason[:128]
     one.must("stop")
 
 
-def test_address_of_another_machine_is_not_ours(redis):
-    """Our address has gone elsewhere with its interface: nobody listens here, so nothing runs here."""
+def test_server_bound_to_a_nonlocal_address_is_stopped(redis):
+    """The address has moved away with its interface. Nothing listens locally, so the resource is not running."""
     one = redis("bind 192.0.2.1", down_after=200)
     one.probe(ocf.NOT_RUNNING)
     one.must("stop")
 
 
-def test_running_server_is_not_exchanged_for_another_at_a_changed_port(redis, spawn, until):
-    """The configuration was edited under the running server, and its new port is somebody's."""
+def test_changed_port_does_not_switch_to_another_server(redis, spawn, until):
+    """redis.conf is edited while the server runs, and another server is using the new port."""
     one, theirs = redis(), redis()
-    other = theirs.hand_started(spawn)
-    until(theirs.is_open, "their server answers")
+    other = theirs.start_unmanaged(spawn)
+    until(theirs.is_open, "their server responds")
     one.must("start")
     pid = one.pid
     one.conf.append(f"port {theirs.port}")
@@ -190,15 +190,15 @@ def test_running_server_is_not_exchanged_for_another_at_a_changed_port(redis, sp
         one.must("stop")
         assert not ocf.is_alive(pid) and other.poll() is None
     finally:
-        if ocf.is_alive(pid):  # no record names it any more
+        if ocf.is_alive(pid):  # The fixture cannot clean it up without a record.
             ocf.end(pid)
 
 
-# ---- the record of a process ----
+# ---- The process record ----
 
 
 @pytest.mark.gate
-def test_record_of_a_pid_that_passed_on(redis, spawn):
+def test_reused_pid_is_not_mistaken_for_the_server(redis, spawn):
     one = redis()
     one.must("start")
     ours = one.pid
@@ -214,7 +214,7 @@ def test_record_of_a_pid_that_passed_on(redis, spawn):
     assert not ocf.is_alive(ours)
 
 
-def test_record_that_cannot_be_read_is_not_taken_for_a_stopped_server(redis):
+def test_unreadable_record_is_not_mistaken_for_a_stopped_server(redis):
     one = redis()
     one.must("start")
     pid = one.pid
@@ -229,20 +229,20 @@ def test_record_that_cannot_be_read_is_not_taken_for_a_stopped_server(redis):
     assert all(result.code == ocf.ERR_GENERIC and str(record) in result.reason for result in results)
 
 
-# ---- without good parameters ----
+# ---- Invalid parameters ----
 
 
 @pytest.mark.gate
-def test_stop_with_a_bad_port_touches_nobody_at_the_default_one(redis, spawn, until):
-    """In a network of its own, where somebody's Redis has port 6379."""
+def test_stop_with_an_invalid_port_ignores_the_default_port(redis, spawn, until):
+    """The test runs in a network namespace in which an unrelated Redis has port 6379."""
     one = redis()
     with_network = [spawn("unshare", "--net", "sh", "-c",
                           "ip link set lo up && exec redis-server --port 6379 --save '' --dir /tmp")]
     inside = ["nsenter", "--net", "--target", str(with_network[0].pid)]
 
-    def answers():
+    def responds():
         return ocf.subprocess.run([*inside, named("redis-cli"), "PING"], capture_output=True, text=True).stdout == "PONG\n"
-    until(answers, "their server answers")
+    until(responds, "their server responds")
     for config in (None, one.config, one.folder / "missing"):
         for action, expected in (("stop", ocf.SUCCESS), ("monitor", ocf.NOT_RUNNING)):
             environment = one.agent.environment({"port": "sixthousand", "config": config}, 0, None, 20000, {})
@@ -250,11 +250,11 @@ def test_stop_with_a_bad_port_touches_nobody_at_the_default_one(redis, spawn, un
                                       capture_output=True, text=True, timeout=20)
             assert done.returncode == expected, done.stderr
             assert "port" in done.stderr
-    assert answers()
+    assert responds()
 
 
 @pytest.mark.gate
-def test_stop_with_bad_parameters_ends_what_start_began(redis):
+def test_stop_works_with_invalid_parameters(redis):
     one = redis()
     one.must("start")
     pid = one.pid
@@ -262,7 +262,7 @@ def test_stop_with_bad_parameters_ends_what_start_began(redis):
     assert not ocf.is_alive(pid)
 
 
-def test_stop_without_the_configuration_ends_what_start_began(redis):
+def test_stop_works_without_the_configuration_file(redis):
     one = redis()
     one.must("start")
     pid = one.pid
@@ -272,8 +272,8 @@ def test_stop_without_the_configuration_ends_what_start_began(redis):
 
 
 @pytest.mark.gate
-def test_refused_is_not_stopped(redis, until):
-    """Our own server, whose password somebody changed."""
+def test_server_that_denies_access_is_degraded_and_can_be_stopped(redis, until):
+    """The password of the resource's own server is changed at run time."""
     one = redis()
     one.must("start")
     one.call("CONFIG", "SET", "requirepass", "new")

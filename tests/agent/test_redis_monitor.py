@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What a monitor of ocf:redis-ha:redis answers, for each state that a server can be in, and what it tells
-the cluster of it."""
+"""Tests the monitor's result and the node attributes for each state of the server."""
 
 import os
 import signal
@@ -19,34 +18,34 @@ def test_primary_and_linked_replica(pair):
     one.monitor(ocf.RUNNING_PROMOTED, level=10)
     two.monitor(level=10)
     assert (one.status, two.status) == ("primary", "replica")
-    assert one.score == two.score == "-INFINITY", "nobody is promoted without a watch"
+    assert one.score == two.score == "-INFINITY", "no server may be promoted without redis-watch"
 
 
 @pytest.mark.gate
-def test_attributes_are_written_when_they_change_only(pair):
+def test_attributes_are_written_only_when_they_change(pair):
     one, two = pair()
     for each, code in ((one, ocf.RUNNING_PROMOTED), (two, ocf.SUCCESS)):
         each.monitor(code)
-        told = each.attributes_file.read_text()
+        before = each.attributes_file.read_text()
         each.monitor(code)
         each.monitor(code, level=10)
-        assert each.attributes_file.read_text() == told
+        assert each.attributes_file.read_text() == before
 
 
 @pytest.mark.gate
-def test_crashed_primary_loses_its_score_before_it_is_told(node, spawn, until):
+def test_crashed_primary_loses_its_promotion_score(node, spawn, until):
     one = node()
-    one.hand_started(spawn)
-    until(one.is_open, "the server answers")
+    one.start_unmanaged(spawn)
+    until(one.is_open, "the server responds")
     one.probe(ocf.RUNNING_PROMOTED)
-    assert one.score == 1, "one that is found keeps its role until its watch knows the others"
+    assert one.score == 1, "an adopted primary keeps its role until redis-watch has contacted the other nodes"
     kill(until, one.pid)
     one.monitor(ocf.FAILED_PROMOTED)
     assert one.score == "-INFINITY" and one.status == "down"
 
 
 @pytest.mark.gate
-def test_silent_server(redis, until):
+def test_unresponsive_server(redis, until):
     one = promoted(redis)
     freeze(until, one.pid)
     result = one.monitor(ocf.FAILED_PROMOTED, down_after=200)
@@ -55,8 +54,8 @@ def test_silent_server(redis, until):
     one.monitor(ocf.RUNNING_PROMOTED)
 
 
-def test_refusing_server(pair):
-    """Its clients have the password. To restart it would cost what it has in memory only."""
+def test_server_that_denies_access(pair):
+    """Clients still have the password, and a restart would lose unsaved data."""
     one, two = pair()
     for each, code, status in ((one, ocf.DEGRADED_PROMOTED, "primary"), (two, ocf.DEGRADED, "replica")):
         each.call("CONFIG", "SET", "requirepass", "changed")
@@ -78,8 +77,8 @@ def test_busy_server(pair, busy):
 
 
 @pytest.mark.gate
-def test_server_without_a_free_connection(pair, full):
-    """The server answers with an error, so it is alive. Its role is taken to be the last known one."""
+def test_server_at_maxclients(pair, full):
+    """The server responds with an error, so it is alive. Its last known role is reported."""
     one, two = pair()
     scores, pids = (one.score, two.score), (one.pid, two.pid)
     for each, code, found, status in ((one, ocf.DEGRADED_PROMOTED, ocf.RUNNING_PROMOTED, "primary"),
@@ -98,43 +97,43 @@ def test_server_without_a_free_connection(pair, full):
     two.monitor()
 
 
-def test_replica_of_nobody(node, until):
+def test_detached_replica(node, until):
     one = node()
     one.must("start")
     one.monitor()
-    result = until(lambda: (answer := one.agent("monitor", interval=10000)).code and answer, "its first moments are over")
-    assert result.code == ocf.DEGRADED and "follows nobody" in result.reason[:128]
+    result = until(lambda: (result := one.agent("monitor", interval=10000)).code and result, "the grace period has passed")
+    assert result.code == ocf.DEGRADED and "is detached" in result.reason[:128]
     assert one.status == "waiting" and one.score == "-INFINITY"
 
 
-def test_replica_whose_password_is_refused(pair, until):
+def test_replica_with_a_wrong_password(pair, until):
     one, two = pair()
     with one.client() as client:
         client.call("CONFIG", "SET", "requirepass", "changed")
         client.call("CLIENT", "KILL", "TYPE", "replica")
     until(lambda: int(two.info().get("master_link_down_since_seconds", "-1")) >= 5,
-          "the link has been down for longer than a change of primary takes")
-    # Refused, Redis falls back to SYNC, and for the moment of that try it says that a sync is under way. Between two
-    # reasons a monitor succeeds.
-    result = until(lambda: (answer := two.agent("monitor", interval=10000)).code == ocf.DEGRADED
-                   and answer.reason.startswith("no link") and answer, "a monitor falls between two tries")
+          "the link has been down for longer than a failover takes")
+    # After the rejection Redis falls back to SYNC, and briefly reports a sync in progress. A monitor also succeeds
+    # once whenever the reason changes.
+    result = until(lambda: (result := two.agent("monitor", interval=10000)).code == ocf.DEGRADED
+                   and result.reason.startswith("[replica-auth-failed]") and result, "a monitor runs between two attempts")
     assert str(one.port) in result.reason[:128] and "masterauth" in result.reason[:128]
     assert two.status == "disconnected"
 
 
 def test_link_to_a_frozen_primary_is_stale(pair, until):
-    """Redis calls it up for a minute."""
+    """Redis itself reports the link as up for a minute."""
     one, two = pair("repl-ping-replica-period 1")
     freeze(until, one.pid)
-    until(lambda: int(two.info()["master_last_io_seconds_ago"]) > 4, "the link is silent")
+    until(lambda: int(two.info()["master_last_io_seconds_ago"]) > 4, "the link is idle")
     assert two.info()["master_link_status"] == "up"
-    two.monitor()  # the primary has down_after to answer
-    assert "not a word from the primary" in two.monitor(ocf.DEGRADED, down_after="2s").reason
+    two.monitor()  # The primary is tolerated for down_after.
+    assert "no traffic from the primary" in two.monitor(ocf.DEGRADED, down_after="2s").reason
     two.monitor(ocf.DEGRADED, level=10, down_after="2s")
     os.kill(one.pid, signal.SIGCONT)
 
 
-def test_primary_that_takes_no_writes(redis):
+def test_primary_that_rejects_writes(redis):
     one = promoted(redis)
     one.call("CONFIG", "SET", "min-replicas-to-write", "3")
     one.monitor(ocf.RUNNING_PROMOTED)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Bad parameters of ocf:redis-ha:redis: one line that names parameter, value and expectation, the exit code
-of the specification, and nothing changed. Passwords: used, and shown nowhere."""
+"""An invalid parameter results in one line with its name, its value and what was expected, and in the exit code
+that the OCF specification requires. Nothing is changed. Passwords are used but never shown."""
 
 import os
 import subprocess
@@ -11,15 +11,16 @@ import ocf
 from redis_kit import command_lines, promoted
 from valkey import named
 
-FIRST = 128  # bytes of a reason that Pacemaker shows
+REASON_MAX = 128  # Pacemaker shows this many bytes of an exit reason.
 
 
-def refused(one, code, *words, **params):
-    """start and validate-all end with that code, and say all of the words; stop goes on."""
+def refused(one, code, *texts, **params):
+    """Asserts that start and validate-all fail with that code and mention all `texts`, and that stop still
+    succeeds."""
     for action in ("validate-all", "start"):
         result = one.must(action, code, **params)
-        for word in words:
-            assert str(word) in result.reason[:FIRST], result.reason
+        for text in texts:
+            assert str(text) in result.reason[:REASON_MAX], result.reason
         assert "\n" not in result.reason
     assert not one.is_open()
     one.probe(ocf.NOT_RUNNING, **params)
@@ -29,7 +30,7 @@ def refused(one, code, *words, **params):
 @pytest.mark.gate
 @pytest.mark.parametrize("name, value, code", [
     ("port", "sixthousand", ocf.ERR_CONFIGURED),
-    ("down_after", "soon", ocf.ERR_ARGS),  # with ERR_CONFIGURED for one node Pacemaker stops all servers
+    ("down_after", "soon", ocf.ERR_ARGS),  # ERR_CONFIGURED on one node would make Pacemaker stop all servers.
     ("binary", "/nowhere/redis", ocf.ERR_INSTALLED), ("binary", "/etc/passwd", ocf.ERR_INSTALLED),
     ("config", "/nowhere/redis.conf", ocf.ERR_INSTALLED), ("config", "/etc", ocf.ERR_ARGS),
     ("user", "nobody-at-all", ocf.ERR_INSTALLED),
@@ -38,7 +39,7 @@ def test_bad_parameter(redis, name, value, code):
     refused(redis(), code, f"{name}:", value, **{name: value})
 
 
-def test_configuration_that_is_a_pipe_is_not_waited_for(redis, folder):
+def test_fifo_as_configuration_does_not_block(redis, folder):
     os.mkfifo(folder / "pipe")
     refused(redis(), ocf.ERR_ARGS, "config:", folder / "pipe", "expected", config=folder / "pipe")
 
@@ -53,7 +54,7 @@ def test_no_tcp_port_and_no_socket(redis):
     refused(redis("port 0"), ocf.ERR_ARGS, "port:", "0", "unixsocket", "expected")
 
 
-# ---- a bad value while the server runs ----
+# ---- An invalid value while the server is running ----
 
 
 @pytest.mark.gate
@@ -62,10 +63,10 @@ def test_bad_reloadable_value_does_no_harm(redis):
     one.must("start")
     pid = one.pid
     result = one.must("reload-agent", **bad)
-    assert all(word in result.reason for word in ("not reloaded", "max_lag:", "much", "expected"))
+    assert all(text in result.reason for text in ("not reloaded", "max_lag:", "much", "expected"))
     for code in (ocf.DEGRADED, ocf.DEGRADED_PROMOTED):
         result = one.monitor(code, **bad)
-        assert all(word in result.reason[:FIRST] for word in ("max_lag:", "much", "expected"))
+        assert all(text in result.reason[:REASON_MAX] for text in ("max_lag:", "much", "expected"))
         one.must("promote", **bad)
     assert one.pid == pid and one.role == "master"
     one.must("demote", **bad)
@@ -74,24 +75,24 @@ def test_bad_reloadable_value_does_no_harm(redis):
 
 
 def test_running_server_is_adopted_with_a_bad_reloadable_value(redis, spawn, until):
-    """Not found, it would be started, which is refused."""
+    """Otherwise Pacemaker would try to start it, which would fail."""
     one = redis()
-    server = one.hand_started(spawn)
-    until(one.is_open, "the server answers")
+    server = one.start_unmanaged(spawn)
+    until(one.is_open, "the server responds")
     one.probe(ocf.NOT_RUNNING, tls="perhaps")
     one.probe(ocf.RUNNING_PROMOTED, max_lag="much")
     assert one.pid == server.pid
 
 
-def test_reload_does_not_look_at_files(redis):
-    """Files are read at the next start. Pacemaker stops a server whose reload has failed."""
+def test_reload_does_not_validate_files(redis):
+    """The files are only needed at the next start, and Pacemaker stops a server whose reload fails."""
     one = redis()
     one.must("start")
     one.config.chmod(0o600)
     one.must("reload-agent", max_lag="1m")
 
 
-# ---- what replicas on other nodes need ----
+# ---- Requirements of replicas on other nodes ----
 
 
 def test_clone_without_a_tcp_port(node, folder):
@@ -100,11 +101,11 @@ def test_clone_without_a_tcp_port(node, folder):
 
 @pytest.mark.gate
 def test_clone_that_binds_loopback_only(node):
-    refused(node(address="192.0.2.7"), ocf.ERR_ARGS, "config:", "bind 127.0.0.1", "expected 192.0.2.7")
+    refused(node(address="192.0.2.7"), ocf.ERR_ARGS, "config:", "bind 127.0.0.1", "expected it to include 192.0.2.7")
 
 
-def test_address_may_be_a_name(node):
-    """Who connects to it later cannot wait for DNS."""
+def test_address_may_be_a_host_name(node):
+    """The name is resolved at the start, because the helper daemons cannot wait for DNS."""
     one = node(address="localhost")
     one.conf.append("bind localhost")
     one.write()
@@ -112,51 +113,51 @@ def test_address_may_be_a_name(node):
     assert one.call("CONFIG", "GET", "replica-announce-ip")[1] in ("127.0.0.1", "::1")
 
 
-DISCONNECTED = 102  # exit code of Pacemaker's tools
+DISCONNECTED = 102  # An exit code of Pacemaker's tools.
 
 
-def test_address_of_the_node_attribute_overrides(node):
+def test_node_attribute_overrides_the_address(node):
     one = node(address="127.0.0.9")
     one.conf.append("bind 127.0.0.1 127.0.0.7")
     one.write()
-    one.answer_of_attributes("127.0.0.7")
+    one.set_attribute_value("127.0.0.7")
     one.must("start")
     assert one.call("CONFIG", "GET", "replica-announce-ip")[1] == "127.0.0.7"
 
 
-def test_address_that_cannot_be_asked_for_is_not_guessed(node):
+def test_start_fails_if_the_address_attribute_cannot_be_queried(node):
     one = node()
-    one.fault_of_attributes(DISCONNECTED)
+    one.set_attribute_error(DISCONNECTED)
     result = one.must("start", ocf.ERR_GENERIC, timeout_ms=4000)
-    assert f"{one.agent.instance}-address" in result.reason[:FIRST] and "n1" in result.reason[:FIRST]
+    assert f"{one.agent.instance}-address" in result.reason[:REASON_MAX] and "n1" in result.reason[:REASON_MAX]
     assert not one.is_open()
     one.must("stop")
 
 
-def test_attributes_that_can_be_asked_for_again(node, until):
+def test_attribute_query_is_retried(node, until):
     one = node()
-    one.fault_of_attributes(DISCONNECTED)
+    one.set_attribute_error(DISCONNECTED)
     start = one.agent.begin("start")
-    until((one.agent.run_dir).is_dir, "it has begun")
-    one.fault_of_attributes(None)
+    until((one.agent.run_dir).is_dir, "the action has started")
+    one.set_attribute_error(None)
     assert one.agent.finish(start).code == ocf.SUCCESS
 
 
-def test_node_without_corosync_needs_to_be_told_its_address(node):
-    """The server would announce 127.0.0.1 to the other nodes."""
+def test_clone_without_corosync_needs_an_explicit_address(node):
+    """The server would otherwise announce 127.0.0.1 to the other nodes."""
     one = node(address=None)
     result = one.must("start", ocf.ERR_GENERIC, timeout_ms=4000)
-    assert "address" in result.reason[:FIRST] and f"{one.agent.instance}-address" in result.reason[:FIRST]
+    assert "address" in result.reason[:REASON_MAX] and f"{one.agent.instance}-address" in result.reason[:REASON_MAX]
     assert not one.is_open()
     plain = node(address=None, clone=False)
     plain.must("start")
 
 
-def test_clone_whose_replicas_would_be_refused(node):
-    refused(node("protected-mode yes"), ocf.ERR_ARGS, "config:", "no password", "protected-mode no")
+def test_clone_in_protected_mode_without_a_password_is_rejected(node):
+    refused(node("protected-mode yes"), ocf.ERR_ARGS, "config:", "replicas would be rejected", "requirepass", "protected-mode no")
 
 
-def test_password_of_auth_file_is_a_password(node, folder):
+def test_protected_mode_with_a_password_is_accepted(node, folder):
     auth(folder, "password secret\n")
     node("protected-mode yes", "requirepass secret", auth_file=folder / "auth").must("validate-all")
 
@@ -185,10 +186,10 @@ def test_password_of_the_default_user(redis):
     one.monitor(ocf.RUNNING_PROMOTED)
 
 
-# ---- secrets ----
+# ---- Secrets ----
 
 
-def test_a_line_that_is_refused_is_not_shown(redis, folder):
+def test_invalid_line_is_not_quoted(redis, folder):
     one, path = redis('requirepass "hunter2'), auth(folder, "hunter2\n")
     refused(one, ocf.ERR_ARGS, "config:", one.config, "quotes")
     refused(redis(), ocf.ERR_ARGS, "auth_file:", f"{path} line 1", "expected", auth_file=path)
@@ -198,15 +199,15 @@ def test_a_line_that_is_refused_is_not_shown(redis, folder):
 @pytest.mark.gate
 @pytest.mark.parametrize("in_file", [True, False])
 def test_no_password_is_shown(node, folder, until, in_file):
-    words = {"requirepass": "hunter2-client", "masterauth": "hunter2-replica", "masteruser": "hunter2-user"}
-    conf = [f"{key} {value}" for key, value in words.items()]
+    secrets = {"requirepass": "hunter2-client", "masterauth": "hunter2-replica", "masteruser": "hunter2-user"}
+    conf = [f"{key} {value}" for key, value in secrets.items()]
     params = {}
     if in_file:
         auth(folder, "password hunter2-client\nreplication_username hunter2-user\n"
                      "replication_password hunter2-replica\n")
         params = {"auth_file": folder / "auth"}
         conf = conf[:1]
-    conf.append(f"user {words['masteruser']} on >{words['masterauth']} +replconf +psync")
+    conf.append(f"user {secrets['masteruser']} on >{secrets['masterauth']} +replconf +psync")
     one, two = node(*conf, **params), node(*conf, **params)
     seen, logs = [], []
     for each, action, options in (
@@ -229,33 +230,33 @@ def test_no_password_is_shown(node, folder, until, in_file):
     assert not any("hunter2" in line for line in [*seen, *logs])
 
 
-# ---- an answer that is missing: on this node, at this moment, and nothing is wrong ----
+# ---- Transient errors, which must not be reported as configuration errors ----
 
 
 NO_NETWORK = ("unshare", "--net")
 
 
 @pytest.mark.gate
-def test_name_that_cannot_be_looked_up_is_no_wrong_setting(node):
-    """DNS is away on all nodes at once; a hard error would last longer than that."""
+def test_dns_failure_is_a_soft_error(node):
+    """DNS can fail on all nodes at once, and a hard error would outlast the outage."""
     one = node(address="n3.dc1.example")
     one.agent.inside = NO_NETWORK
-    refused(one, ocf.ERR_GENERIC, "address:", "n3.dc1.example", "looked up")
+    refused(one, ocf.ERR_GENERIC, "address:", "n3.dc1.example", "cannot resolve")
 
 
-def test_name_in_bind_that_cannot_be_looked_up(node):
+def test_dns_failure_in_bind_is_a_soft_error(node):
     one = node("bind n3.dc1.example", address="192.0.2.7")
     one.agent.inside = NO_NETWORK
-    refused(one, ocf.ERR_GENERIC, "config:", "bind n3.dc1.example", "looked up")
+    refused(one, ocf.ERR_GENERIC, "config:", "bind n3.dc1.example", "cannot resolve")
 
 
 @pytest.mark.parametrize("name", ["config", "auth_file"])
-def test_file_that_the_disk_does_not_give(redis, name):
-    """Reading that one fails with an input/output error. Root alone may open it."""
+def test_io_error_is_a_soft_error(redis, name):
+    """Reading /proc/self/mem fails with an I/O error. Only root can open it."""
     refused(redis(user="root"), ocf.ERR_GENERIC, "/proc/self/mem", "Input/output error", **{name: "/proc/self/mem"})
 
 
-def test_log_that_a_full_disk_does_not_take(redis, folder):
+def test_full_log_disk_is_a_soft_error(redis, folder):
     one, disk = redis(f"logfile {folder}/full/log"), folder / "full"
     disk.mkdir()
     subprocess.run(["mount", "-t", "tmpfs", "-o", "nr_inodes=1,mode=777", "test", disk], check=True)

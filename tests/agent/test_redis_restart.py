@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A line of redis.conf was changed while the server ran. After the restart all keys are served, or `start` names the
-line, and they are served once that line is as before."""
+"""Tests restarts after redis.conf was changed under a running server. Either all keys are served afterwards, or
+`start` names the setting, and they are served once it has been reverted."""
 
 import os
 import shutil
@@ -15,7 +15,7 @@ from waits import until
 
 KEYS = 2000
 RDB, AOF, BOTH = ("save 3600 1",), ("appendonly yes",), ("save 3600 1", "appendonly yes")
-KEPT = pytest.mark.parametrize("kept", [RDB, AOF, BOTH], ids=["rdb", "aof", "both"])
+EACH_PERSISTENCE = pytest.mark.parametrize("persistence", [RDB, AOF, BOTH], ids=["rdb", "aof", "both"])
 
 
 def fill(one, keys=KEYS):
@@ -23,7 +23,7 @@ def fill(one, keys=KEYS):
 
 
 def change(one, *lines):
-    """The last line of a key counts."""
+    """Appends lines, which override earlier ones, and returns the previous contents."""
     before = one.config.read_text()
     one.config.write_text(before + "\n".join(lines).format(folder=one.folder) + "\n")
     return before
@@ -35,7 +35,7 @@ def restart(one):
 
 
 def keys(one, password=None):
-    until(lambda: one.info(password)["loading"] == "0", "the data are loaded")
+    until(lambda: one.info(password)["loading"] == "0", "the dataset is loaded")
     return one.call("DBSIZE", password=password)
 
 
@@ -44,7 +44,7 @@ def setting(one, name):
 
 
 def settle(one, value):
-    """What `appendonly` says is in force, and on the disk, some time after the start."""
+    """Runs monitors until the configured `appendonly` is in effect and the AOF has been written."""
     def settled():
         one.agent("monitor", interval=10000)
         info = one.info()
@@ -52,13 +52,13 @@ def settle(one, value):
     until(settled, f"aof_enabled is {value}")
 
 
-# ---- how the data are kept ----
+# ---- Persistence mode ----
 
 
 @pytest.mark.gate
 @pytest.mark.parametrize("before, after", [("no", "yes"), ("yes", "no")])
 @pytest.mark.parametrize("save", ["save 3600 1", 'save ""'], ids=["save", "nosave"])
-def test_append_only_file_is_switched_over(redis, before, after, save):
+def test_appendonly_can_be_toggled(redis, before, after, save):
     one = promoted(redis, save, f"appendonly {before}")
     fill(one)
     if before == "no":
@@ -74,8 +74,8 @@ def test_append_only_file_is_switched_over(redis, before, after, save):
         one.call("SAVE")
 
 
-def test_old_append_only_file_does_not_come_back(redis):
-    """It was switched off long ago, and its folder is still there."""
+def test_stale_aof_is_not_loaded(redis):
+    """The AOF was disabled long ago, but its directory still exists."""
     one = promoted(redis, *BOTH)
     fill(one, 10)
     one.conf[-1] = "appendonly no"
@@ -90,8 +90,8 @@ def test_old_append_only_file_does_not_come_back(redis):
     assert restart(one).code == ocf.SUCCESS and keys(one) == KEYS
 
 
-def test_append_only_file_that_was_switched_on_by_hand_counts(redis):
-    """By CONFIG SET and in redis.conf, as Redis's own documents have it; then all ends at once."""
+def test_aof_enabled_at_run_time_is_loaded_after_a_crash(redis):
+    """The AOF is enabled with CONFIG SET and in redis.conf, as the Redis documentation describes."""
     one = promoted(redis, *RDB)
     fill(one, 10)
     one.call("SAVE")
@@ -106,15 +106,15 @@ def test_append_only_file_that_was_switched_on_by_hand_counts(redis):
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("before, said, after", [
+@pytest.mark.parametrize("before, config_set, after", [
     ('save ""', None, "save 3600 1"), ('save ""', None, "appendonly yes"),
     ("save 3600 1", ("save", ""), None), ("appendonly yes", ("appendonly", "no"), None)])
-def test_what_redis_conf_wants_kept_is_saved(redis, before, said, after):
-    """The running server would keep nothing, or no longer: by its old settings, or by CONFIG SET."""
+def test_stop_saves_if_redis_conf_expects_persistence(redis, before, config_set, after):
+    """The running server has persistence disabled, either since its start or by CONFIG SET."""
     one = promoted(redis, before)
     fill(one, 10)
-    if said:
-        one.call("CONFIG", "SET", *said)
+    if config_set:
+        one.call("CONFIG", "SET", *config_set)
     fill(one)
     if after:
         change(one, after)
@@ -124,8 +124,8 @@ def test_what_redis_conf_wants_kept_is_saved(redis, before, said, after):
 
 @pytest.mark.gate
 @pytest.mark.parametrize("what", ["folder", "files"])
-def test_no_older_file_is_loaded_where_the_newer_one_cannot_be_read(redis, what):
-    """A backup that was brought back by root, as root's."""
+def test_older_file_is_not_loaded_if_the_newer_is_unreadable(redis, what):
+    """This happens when root restores a backup without changing its owner."""
     one = promoted(redis, *BOTH)
     fill(one, 10)
     one.call("SAVE")
@@ -145,7 +145,7 @@ def test_no_older_file_is_loaded_where_the_newer_one_cannot_be_read(redis, what)
     assert keys(one) == KEYS
 
 
-def test_reason_says_why_the_data_cannot_be_read(redis):
+def test_exit_reason_explains_an_unreadable_data_file(redis):
     one = promoted(redis, *RDB)
     one.must("stop")
     shutil.chown(one.folder / "dump.rdb", "root")
@@ -153,10 +153,10 @@ def test_reason_says_why_the_data_cannot_be_read(redis):
     assert "Permission denied" in one.must("start", ocf.ERR_GENERIC).reason[:128]
 
 
-@pytest.mark.parametrize("kept, name", [(AOF, "appendonlydir/appendonly.aof.1.incr.aof"), (RDB, "dump.rdb")], ids=["aof", "rdb"])
-def test_damaged_files_are_to_be_moved_away(node, kept, name):
-    """Others have the data. Redis's own advice would delete what follows the damage."""
-    one = node(*kept)
+@pytest.mark.parametrize("persistence, name", [(AOF, "appendonlydir/appendonly.aof.1.incr.aof"), (RDB, "dump.rdb")], ids=["aof", "rdb"])
+def test_corrupt_files_are_to_be_moved_aside(node, persistence, name):
+    """Other nodes have the data. Redis's own advice would discard everything after the corruption."""
+    one = node(*persistence)
     one.must("start")
     one.call("REPLICAOF", "NO", "ONE")
     fill(one)
@@ -164,16 +164,16 @@ def test_damaged_files_are_to_be_moved_away(node, kept, name):
     data = bytearray((one.folder / name).read_bytes())
     data[len(data) // 2:len(data) // 2 + 20] = b"?" * 20
     (one.folder / name).write_bytes(data)
-    answer = one.agent("start")
-    if not answer.code:  # it still loads
-        until(lambda: not ocf.is_alive(one.pid), "the server gives up")
-        answer = one.monitor(ocf.NOT_RUNNING)
-    assert answer.reason.startswith(f"move the files in {one.folder} away")
-    assert one.agent("demote").reason in (None, answer.reason)  # Pacemaker shows the last action that failed
+    result = one.agent("start")
+    if not result.code:  # The server is still loading.
+        until(lambda: not ocf.is_alive(one.pid), "the server exits")
+        result = one.monitor(ocf.NOT_RUNNING)
+    assert result.reason.startswith(f"move the files in {one.folder} elsewhere")
+    assert one.agent("demote").reason in (None, result.reason)  # Pacemaker shows only the last failure.
 
 
-def test_a_monitor_switches_it_on_where_the_start_did_not(redis):
-    """The agent was killed after it had started the server."""
+def test_monitor_enables_the_aof_if_start_could_not(redis):
+    """The server is still loading when `start` returns."""
     one = promoted(redis, *RDB, "key-load-delay 5000", "loading-process-events-interval-bytes 1024")
     fill(one)
     change(one, "appendonly yes")
@@ -183,10 +183,10 @@ def test_a_monitor_switches_it_on_where_the_start_did_not(redis):
     assert keys(one) == KEYS
 
 
-@KEPT
-def test_a_server_has_no_fewer_databases_than_its_files(redis, kept):
-    """Redis would put what the append only files have of the others into the wrong one."""
-    one = promoted(redis, *kept)
+@EACH_PERSISTENCE
+def test_number_of_databases_is_not_reduced(redis, persistence):
+    """Redis would replay the AOF entries of the missing databases into the wrong one."""
+    one = promoted(redis, *persistence)
     fill(one)
     one.call("EVAL", "redis.call('SELECT', 9) return redis.call('SET', 'key1', 'of 9')", 0)
     change(one, "databases 4")
@@ -196,7 +196,7 @@ def test_a_server_has_no_fewer_databases_than_its_files(redis, kept):
         assert one.call("EVAL", "redis.call('SELECT', 9) return redis.call('GET', 'key1')", 0) == "of 9"
 
 
-# ---- where they are ----
+# ---- Data location ----
 
 
 PLACES = [("dir {folder}/other", "dir {folder}"), ("dbfilename other.rdb", "dbfilename dump.rdb"),
@@ -204,24 +204,24 @@ PLACES = [("dir {folder}/other", "dir {folder}"), ("dbfilename other.rdb", "dbfi
           ("appenddirname other", "appenddirname appendonlydir")]
 
 
-@KEPT
-@pytest.mark.parametrize("line, right", PLACES, ids=["dir", "dbfilename", "appendfilename", "appenddirname"])
-def test_data_are_not_left_behind(redis, kept, line, right):
-    one = promoted(redis, *kept)
+@EACH_PERSISTENCE
+@pytest.mark.parametrize("line, original", PLACES, ids=["dir", "dbfilename", "appendfilename", "appenddirname"])
+def test_changed_location_does_not_abandon_the_data(redis, persistence, line, original):
+    one = promoted(redis, *persistence)
     (one.folder / "other").mkdir()
     shutil.chown(one.folder / "other", one.folder.owner())
     fill(one)
     before = change(one, line)
-    answer = restart(one)
-    if answer.code:
-        assert answer.code == ocf.ERR_ARGS and one.pid is None
-        assert f"`{right.format(folder=one.folder)}`" in answer.reason[:128] and str(one.config) in answer.reason
+    result = restart(one)
+    if result.code:
+        assert result.code == ocf.ERR_ARGS and one.pid is None
+        assert f"`{original.format(folder=one.folder)}`" in result.reason[:128] and str(one.config) in result.reason
         one.config.write_text(before)
         one.must("start")
     assert keys(one) == KEYS
 
 
-def test_data_that_were_moved_or_copied_are_taken(redis):
+def test_moved_or_copied_data_is_loaded(redis):
     one = promoted(redis, *RDB)
     fill(one)
     one.must("stop")
@@ -238,8 +238,8 @@ def test_data_that_were_moved_or_copied_are_taken(redis):
         one.must("stop")
 
 
-def test_data_of_the_former_user_are_not_left_behind(redis):
-    """As after a move from redis to valkey, whose folder is another."""
+def test_data_of_the_previous_user_is_not_abandoned(redis):
+    """This happens in a migration from Redis to Valkey, which has a different data directory."""
     one = redis(*RDB, "dir {0}/old", 'logfile ""')
     for name, user in (("old", SERVER), ("new", "games")):
         (one.folder / name).mkdir(0o700)
@@ -256,8 +256,8 @@ def test_data_of_the_former_user_are_not_left_behind(redis):
 
 
 @pytest.mark.gate
-def test_volume_that_is_not_mounted(redis):
-    """A server without a redis-watch would lead with no data, and save that."""
+def test_start_fails_if_the_data_volume_is_not_mounted(redis):
+    """Without redis-watch, the server would become an empty primary and save that."""
     one = promoted(redis, *RDB)
     fill(one)
     one.must("stop")
@@ -273,8 +273,8 @@ def test_volume_that_is_not_mounted(redis):
     one.must("start")
 
 
-def test_data_that_are_kept_need_a_folder(redis):
-    """Without `dir` it is the one in which the server is started: no save would succeed there."""
+def test_persistence_requires_a_data_directory(redis):
+    """Without `dir`, Redis uses its working directory, where it cannot write."""
     one = redis()
     text = one.config.read_text().replace(f"dir {one.folder}\n", "")
     one.config.write_text(text.replace('save ""\n', ""))
@@ -283,8 +283,8 @@ def test_data_that_are_kept_need_a_folder(redis):
     one.must("start")
 
 
-def test_folder_within_the_one_before(redis):
-    """redis.conf has `dir`, and a file that it includes has another, relative one."""
+def test_relative_dir_in_an_included_file(redis):
+    """A relative `dir` is resolved against the previous one."""
     one = redis(*RDB)
     for name in ("sub", "sub/sub"):
         (one.folder / name).mkdir()
@@ -298,32 +298,32 @@ def test_folder_within_the_one_before(redis):
 
 
 @pytest.mark.gate
-def test_folder_that_only_the_server_was_told_of(redis):
+def test_dir_changed_with_config_set_is_detected(redis):
     one = promoted(redis, *RDB, "enable-protected-configs yes")
     other = one.folder / "other"
     other.mkdir()
     shutil.chown(other, one.folder.owner())
     one.call("CONFIG", "SET", "dir", other)
     fill(one)
-    answer = restart(one)
-    assert answer.code == ocf.ERR_ARGS and f"`dir {other}`" in answer.reason
+    result = restart(one)
+    assert result.code == ocf.ERR_ARGS and f"`dir {other}`" in result.reason
     change(one, f"dir {other}")
     one.must("start")
     assert keys(one) == KEYS
 
 
-# ---- how the server is reached ----
+# ---- Address, port and credentials ----
 
 
 LISTENS = [pytest.param("port {port}", marks=pytest.mark.gate), "bind 127.0.0.2", "requirepass new\nmasterauth new",
            "user default on >new ~* &* +@all", "aclfile {folder}/users"]
 
 
-@KEPT
+@EACH_PERSISTENCE
 @pytest.mark.parametrize("line", LISTENS)
-def test_running_server_is_found_where_it_listens(redis, port, kept, line):
-    """It is asked to save, and has the time that it takes."""
-    one = promoted(redis, *kept, "rdb-key-save-delay 1500", "bind 127.0.0.1 127.0.0.2")
+def test_running_server_is_found_after_redis_conf_changed(redis, port, persistence, line):
+    """The server must be shut down cleanly, with enough time to save."""
+    one = promoted(redis, *persistence, "rdb-key-save-delay 1500", "bind 127.0.0.1 127.0.0.2")
     fill(one)
     (one.folder / "users").write_text("user default on >new ~* &* +@all\n")
     one.conf.remove("bind 127.0.0.1 127.0.0.2")
@@ -356,8 +356,8 @@ def test_server_without_a_port_is_found_at_its_socket(redis, port, line):
 @pytest.mark.gate
 @pytest.mark.parametrize("name, value", [("port", "{port}"), ("bind", "127.0.0.2")])
 @pytest.mark.parametrize("param", [False, True], ids=["conf", "parameter"])
-def test_running_server_is_found_where_it_was_told_to_listen(redis, port, name, value, param):
-    """By CONFIG SET. Its clients stay, and it is asked to save when it is stopped."""
+def test_running_server_is_found_after_config_set(redis, port, name, value, param):
+    """Its clients stay connected, and it is shut down cleanly."""
     one = redis("save 3600 1")
     one.agent.params["port"] = one.port if param else None
     one.must("start")
@@ -372,7 +372,7 @@ def test_running_server_is_found_where_it_was_told_to_listen(redis, port, name, 
     assert keys(one) == KEYS
 
 
-def test_reason_says_that_redis_conf_is_gone(redis):
+def test_exit_reason_names_a_missing_redis_conf(redis):
     one = redis("requirepass x", "masterauth x")
     one.must("start")
     one.config.unlink()
@@ -380,8 +380,8 @@ def test_reason_says_that_redis_conf_is_gone(redis):
 
 
 @pytest.mark.gate
-def test_refused_shutdown_is_repeated(redis):
-    """Redis does not end before its first append only file is written."""
+def test_rejected_shutdown_is_retried(redis):
+    """Redis does not exit until its first AOF has been written."""
     one = promoted(redis, 'save ""', "rdb-key-save-delay 1500")
     fill(one)
     one.call("CONFIG", "SET", "appendonly", "yes")
@@ -392,7 +392,7 @@ def test_refused_shutdown_is_repeated(redis):
 
 
 @pytest.mark.parametrize("lines", [["port {port}"], ["appendonly yes"], ["dir {folder}/other"]])
-def test_deep_monitor_says_what_a_restart_would_change(redis, port, lines):
+def test_deep_monitor_reports_what_a_restart_would_change(redis, port, lines):
     one = promoted(redis, *RDB)
     os.mkdir(one.folder / "other")
     change(one, *(line.format(port=port(), folder=one.folder) for line in lines))
@@ -400,14 +400,14 @@ def test_deep_monitor_says_what_a_restart_would_change(redis, port, lines):
     assert lines[0].split()[0] in reason and str(one.config) in reason
 
 
-# ---- two resources, one file ----
+# ---- File conflicts between servers ----
 
 
 SHARED = [("dbfilename", "dir"), ("appenddirname", "dir"), ("aclfile", "aclfile"), ("unixsocket", "unixsocket")]
 
 
 def copied(redis, one, port, *lines):
-    """Another resource by a copy of redis.conf: only the port is another, and those lines."""
+    """Returns another resource whose redis.conf is a copy with a different port and these extra lines."""
     other = redis()
     other.port = port()
     other.config.write_text("\n".join([one.config.read_text(), f"port {other.port}", *lines]) + "\n")
@@ -416,7 +416,7 @@ def copied(redis, one, port, *lines):
 
 @pytest.mark.gate
 @pytest.mark.parametrize("what, key", SHARED)
-def test_second_owner_is_refused(redis, port, what, key):
+def test_file_of_another_resource_is_rejected(redis, port, what, key):
     one = redis(*BOTH, "aclfile {0}/users", "unixsocket {0}/socket")
     one.conf = [line.format(one.folder) for line in one.conf]
     one.write()
@@ -425,21 +425,21 @@ def test_second_owner_is_refused(redis, port, what, key):
     own = {"dbfilename": "dbfilename other.rdb", "appenddirname": "appenddirname other",
            "aclfile": 'aclfile ""', "unixsocket": 'unixsocket ""'}
     other = copied(redis, one, port, *(line for name, line in own.items() if name != what))
-    answer = other.must("start", ocf.ERR_ARGS)
-    assert f"resource {one.agent.instance} " in answer.reason and f"`{key} " in answer.reason
-    assert str(other.config) in answer.reason and other.pid is None
+    result = other.must("start", ocf.ERR_ARGS)
+    assert f"resource {one.agent.instance} " in result.reason and f"`{key} " in result.reason
+    assert str(other.config) in result.reason and other.pid is None
     other.config.write_text(other.config.read_text() + own[what] + "\n")
     other.must("start")
     assert one.monitor().reason is None
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("way", ["link", "mount"])
-def test_second_owner_by_another_path_is_refused(redis, port, folder, way):
+@pytest.mark.parametrize("alias", ["link", "mount"])
+def test_file_of_another_resource_is_recognized_under_another_path(redis, port, folder, alias):
     one = redis(*RDB)
     one.must("start")
     other = folder / "other"
-    if way == "link":
+    if alias == "link":
         other.symlink_to(one.folder)
     else:
         other.mkdir()
@@ -447,25 +447,25 @@ def test_second_owner_by_another_path_is_refused(redis, port, folder, way):
     try:
         result = copied(redis, one, port, f"dir {other}").agent("start")
     finally:
-        if way == "mount":
+        if alias == "mount":
             subprocess.run(["umount", "--lazy", other], check=True)
     assert result.code == ocf.ERR_ARGS and f"resource {one.agent.instance} " in result.reason
 
 
 @pytest.mark.gate
 @pytest.mark.parametrize("role", ["replica", "primary"])
-def test_server_that_ran_beside_ours_is_not_adopted(redis, port, spawn, role):
-    """The port in redis.conf was changed, and the distribution's unit restarted, as configuration management does."""
+def test_unmanaged_server_with_stale_data_is_not_adopted(redis, port, spawn, role):
+    """Configuration management has changed the port in redis.conf and restarted the distribution's unit."""
     one = promoted(redis, *RDB)
     fill(one, 10)
     one.call("SAVE")
     fill(one)
     one.port = port()
     change(one, f"port {one.port}")
-    unit = one.hand_started(spawn, *(["--replicaof", "127.0.0.1", "1"] if role == "replica" else []), user=SERVER)
-    until(one.is_open, "the unit's server answers")
+    unit = one.start_unmanaged(spawn, *(["--replicaof", "127.0.0.1", "1"] if role == "replica" else []), user=SERVER)
+    until(one.is_open, "the unit's server responds")
     result = restart(one)
-    if role == "primary":  # somebody may have written to it
+    if role == "primary":  # Clients may have written to it.
         assert result.code == ocf.ERR_GENERIC and f"`kill -9 {unit.pid}`" in result.reason[:128]
         one.must("stop")
         assert unit.poll() is None
@@ -476,52 +476,53 @@ def test_server_that_ran_beside_ours_is_not_adopted(redis, port, spawn, role):
     assert keys(one) == KEYS
 
 
-@pytest.mark.parametrize("whose", ["somebody's", "ours"])
-def test_replica_that_is_older_than_ours_and_may_have_other_data_is_left_alone(redis, port, spawn, whose):
-    """Somebody's, at the port that our resource is given by mistake. Or it has our files, but a primary of its own,
-    whose last copy it may be."""
+@pytest.mark.parametrize("owner", ["unrelated", "shares-files"])
+def test_older_replica_that_may_have_other_data_is_not_killed(redis, port, spawn, owner):
+    """The replica is either unrelated, and the resource was given its port by mistake, or it shares our files but
+    has its own primary, whose last copy it may hold."""
     one = promoted(redis, *RDB)
     fill(one)
-    theirs, primary = (redis(), 1) if whose == "somebody's" else (copied(redis, one, port), 2)
-    other = theirs.hand_started(spawn, "--replicaof", "127.0.0.1", primary, user=SERVER)
-    until(theirs.is_open, "their server answers")
+    theirs, primary = (redis(), 1) if owner == "unrelated" else (copied(redis, one, port), 2)
+    other = theirs.start_unmanaged(spawn, "--replicaof", "127.0.0.1", primary, user=SERVER)
+    until(theirs.is_open, "their server responds")
     change(one, f"port {theirs.port}")
     result = restart(one)
     assert result.code == ocf.ERR_GENERIC and str(other.pid) in result.reason[:128]
     assert other.poll() is None
 
 
-def test_server_of_another_resource_is_left_alone(redis, node):
-    """It follows nobody, as long as nobody leads. Ours was given a copy of its redis.conf."""
+def test_server_of_another_resource_is_not_killed(redis, node):
+    """That server is detached because it has no primary yet, and our resource was given a copy of its
+    redis.conf."""
     one, other = promoted(redis, *RDB), node(*RDB)
     other.must("start")
     fill(one)
     one.must("stop")
     one.config.write_text(other.config.read_text())
     result = one.must("start", ocf.ERR_GENERIC)
-    assert f"set another port: process {other.pid} " in result.reason[:128] and ocf.is_alive(other.pid)
+    assert f"set a different port: process {other.pid} " in result.reason[:128] and ocf.is_alive(other.pid)
 
 
 @pytest.mark.gate
-def test_server_of_a_unit_has_the_same_files(redis, port, spawn):
-    """It was started with a copy of our redis.conf: before ours, or beside it."""
+def test_unmanaged_server_with_the_same_files_is_reported(redis, port, spawn):
+    """It was started with a copy of our redis.conf, before or after our server."""
     one = redis(*RDB, "pidfile {0}/pid")
     one.conf[-1] = one.conf[-1].format(one.folder)
     one.write()
     copy = copied(redis, one, port)
 
     def start_unit():
-        unit = copy.hand_started(spawn, user=SERVER)
+        unit = copy.start_unmanaged(spawn, user=SERVER)
         until(lambda: (one.folder / "pid").exists() and (one.folder / "pid").read_text() == f"{unit.pid}\n", "it runs")
         return unit
     unit = start_unit()
-    assert f"`kill {unit.pid}`, or set another dir" in one.must("start", ocf.ERR_ARGS).reason
+    assert f"`kill {unit.pid}`, or set a different dir" in one.must("start", ocf.ERR_ARGS).reason
     unit.kill()
     unit.wait()
     one.must("start")
     assert one.monitor(level=10, interval=15000).reason is None
     unit = start_unit()
-    assert f"`kill {unit.pid}`, or set another dir" in one.monitor(ocf.DEGRADED, level=10, interval=15000).reason
+    assert f"`kill {unit.pid}`, or set a different dir" in one.monitor(ocf.DEGRADED, level=10, interval=15000).reason
 
 
 def test_shared_log_is_a_warning(redis, port):
@@ -529,22 +530,23 @@ def test_shared_log_is_a_warning(redis, port):
     one.must("start")
     other = copied(redis, one, port, "dbfilename other.rdb")
     result = other.must("start")
-    assert f"resource {one.agent.instance} has the same `logfile" in result.log
+    assert f"resource {one.agent.instance} also uses `logfile" in result.log
 
 
 def test_files_count_as_saved_until_the_next_server_has_loaded_them(redis):
-    """So says the note for redis-watch. Else older files that are there after a crash would count as all there is."""
+    """redis-watch relies on this state file. Otherwise stale files that remain after a crash would be considered
+    complete."""
     one = promoted(redis, *RDB, "key-load-delay 1000", "loading-process-events-interval-bytes 1024")
     fill(one)
-    note = one.agent.run_dir / "stored"
+    stored = one.agent.run_dir / "stored"
     assert restart(one).code == ocf.SUCCESS
-    saved = note.read_text()
+    saved = stored.read_text()
     assert one.info()["loading"] == "1"
     kill(until, one.pid)
     one.must("start")
-    assert note.read_text() == saved
+    assert stored.read_text() == saved
     assert keys(one) == KEYS
     freeze(until, one.pid)
     one.must("stop")
     one.must("start")
-    assert note.read_text() != saved
+    assert stored.read_text() != saved

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""ocf:redis-ha:redis stops a server in each state that it can be in: it never says so before it is true,
-and takes no more time, and no more of the data, than it must."""
+"""Tests `stop` for each state of the server. It succeeds only once the server is gone, and costs no more time or
+data than necessary."""
 
 import os
 import socket
@@ -14,43 +14,44 @@ import ocf
 from redis_kit import SLOW_LOADING, fill_slow_disk, freeze, is_busy, promoted
 
 
-class Conversation(socketserver.BaseRequestHandler):
-    """Between an agent and its server, word by word: one command, one answer."""
+class Relay(socketserver.BaseRequestHandler):
+    """Forwards commands and replies between the agent and its server, one at a time."""
 
     def handle(self):
         with closing(socket.create_connection(self.server.to)) as server, suppress(OSError):
             while command := self.request.recv(65536):
                 if b"SHUTDOWN" in command.upper():
-                    self.server.ends += 1
-                    if self.server.ends == 1:
+                    self.server.shutdowns += 1
+                    if self.server.shutdowns == 1:
                         return
                 server.sendall(command)
-                if not (answer := server.recv(1 << 20)):
+                if not (reply := server.recv(1 << 20)):
                     return
-                self.request.sendall(answer)
+                self.request.sendall(reply)
 
 
 @contextmanager
 def drops_the_first_shutdown(one, port):
-    """A port at which that server answers, but where a connection is gone as soon as it is told to end."""
-    relay = socketserver.ThreadingTCPServer(("127.0.0.1", port), Conversation)
-    relay.daemon_threads, relay.to, relay.ends = True, ("127.0.0.1", one.port), 0
+    """Proxies the server on `port`, but closes the connection that sends the first SHUTDOWN."""
+    relay = socketserver.ThreadingTCPServer(("127.0.0.1", port), Relay)
+    relay.daemon_threads, relay.to, relay.shutdowns = True, ("127.0.0.1", one.port), 0
     threading.Thread(target=relay.serve_forever, daemon=True).start()
     yield relay
     relay.shutdown()
     relay.server_close()
 
 
-def test_a_connection_that_was_dropped_before_the_stop_is_made_again(redis, port):
-    """Sentinel ends all clients of a server that it gives another role: that is no sign of the server's end."""
+def test_stop_reconnects_after_a_dropped_connection(redis, port):
+    """Sentinel disconnects all clients of a server whose role it changes, so a closed connection does not prove an
+    exit."""
     one = promoted(redis)
     pid, other = one.pid, port()
-    note = one.agent.run_dir / "endpoint"
-    note.write_text(note.read_text().replace(str(one.port), str(other)))
+    endpoint = one.agent.run_dir / "endpoint"
+    endpoint.write_text(endpoint.read_text().replace(str(one.port), str(other)))
     with drops_the_first_shutdown(one, other) as relay:
         log = one.must("stop", timeout_ms=60000).log
     assert not ocf.is_alive(pid)
-    assert relay.ends >= 2 and "TERM" not in log
+    assert relay.shutdowns >= 2 and "TERM" not in log
 
 
 @pytest.mark.gate
@@ -62,8 +63,8 @@ def test_data_is_saved_as_configured(redis):
     assert one.call("GET", "kept") == "yes"
 
 
-def test_slow_save_is_waited_for_where_shutdown_may_not_be_said(redis):
-    """TERM saves too, and takes as long."""
+def test_slow_save_is_awaited_if_shutdown_is_renamed(redis):
+    """SIGTERM also saves, and takes just as long."""
     one = promoted(redis, "save 900 1", "rdb-key-save-delay 30000", "rename-command SHUTDOWN ''")
     for number in range(100):
         one.call("SET", f"key{number}", "x")
@@ -82,8 +83,8 @@ redis.call('SET', 'last', 'yes')
 """
 
 
-def test_server_in_a_script_may_end_it(redis, spawn, until):
-    """SCRIPT KILL does not end a script that has written. This one runs for 5 to 6 s."""
+def test_running_script_is_allowed_to_finish(redis, spawn, until):
+    """SCRIPT KILL cannot stop a script that has written. This one runs for 5 to 6 s."""
     one = promoted(redis, "save 900 1", "busy-reply-threshold 50")
     spawn("redis-cli", "-p", one.port, "EVAL", SCRIPT, 0)
     until(lambda: is_busy(one), "the server is in the script")
@@ -94,31 +95,31 @@ def test_server_in_a_script_may_end_it(redis, spawn, until):
     assert one.call("MGET", "first", "last") == ["yes", "yes"]
 
 
-def test_server_in_a_long_command_may_end_it(redis, spawn, until):
-    """It gives no answer meanwhile, not even BUSY, and yet it does not hang."""
+def test_slow_command_is_allowed_to_finish(redis, spawn, until):
+    """The server does not respond, not even with BUSY, but it is not hung."""
     one = promoted(redis, "save 900 1", "busy-reply-threshold 0")
     client = spawn("redis-cli", "-p", one.port, "EVAL", SCRIPT, 0)
-    until(lambda: one.agent("monitor", interval=10000, down_after=200).code != ocf.RUNNING_PROMOTED, "the server is silent")
+    until(lambda: one.agent("monitor", interval=10000, down_after=200).code != ocf.RUNNING_PROMOTED, "the server is unresponsive")
     one.must("stop", down_after=200)
     assert client.wait(30) is not None
     one.must("start")
     assert one.call("MGET", "first", "last") == ["yes", "yes"]
 
 
-def test_server_that_cannot_save_is_stopped_all_the_same(redis):
+def test_server_that_cannot_save_is_still_stopped(redis):
     one = promoted(redis, "save 900 1")
     one.call("SET", "a", "1")
     one.folder.chmod(0o555)
     os.chown(one.folder, 0, 0)
     pid = one.pid
     stop = one.agent.begin("stop", timeout_ms=600000)
-    assert one.agent.finish(stop, "stop", 60).code == ocf.SUCCESS, "no time is lost on a save that failed"
+    assert one.agent.finish(stop, "stop", 60).code == ocf.SUCCESS, "the stop must not wait after a failed save"
     assert not ocf.is_alive(pid)
 
 
 @pytest.mark.gate
-def test_server_without_a_free_connection(redis, full):
-    """SHUTDOWN needs a connection. SIGTERM does not, and saves too."""
+def test_server_at_maxclients(redis, full):
+    """SHUTDOWN needs a connection. SIGTERM does not, and also saves."""
     one = promoted(redis, "save 900 1")
     one.call("SET", "kept", "yes")
     full(one)
@@ -130,7 +131,8 @@ def test_server_without_a_free_connection(redis, full):
 
 
 def test_loading_server(node):
-    """`start` returns while the server loads. `promote` fails until the data are loaded, and `stop` leaves the RDB file alone."""
+    """`start` returns while the server is loading, `promote` fails until it has finished, and `stop` does not
+    modify the RDB file."""
     one = node(*SLOW_LOADING)
     fill_slow_disk(one)
     one.must("start")

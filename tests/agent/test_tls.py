@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Redis and Sentinel that speak TLS alone and want certificates of all clients. What the agents need to know of it
-stands in redis.conf."""
+"""Tests Redis and Sentinel when they accept only TLS and require client certificates. The agents take the TLS
+settings from redis.conf."""
 
 import os
 import socket
@@ -16,14 +16,14 @@ from sentinel_kit import note
 
 @pytest.fixture
 def authority(folder, monkeypatch):
-    """Signs for every server; every client of the test has a certificate of it."""
+    """A CA that signs all server certificates, and the certificate that the test's clients present."""
     made = Authority(folder)
     monkeypatch.setattr(Connection, "tls", context(made.file, made.sign("client")))
     return made
 
 
 def lines(authority, port, name="server"):
-    """Of redis.conf."""
+    """Returns the TLS settings for redis.conf."""
     crt, key = authority.sign(name)
     return ("port 0", f"tls-port {port}", "tls-replication yes", f"tls-cert-file {crt}", f"tls-key-file {key}",
             f"tls-ca-cert-file {authority.file}")
@@ -31,12 +31,12 @@ def lines(authority, port, name="server"):
 
 @pytest.fixture
 def encrypted(redis, port, authority):
-    """A resource of which redis.conf alone says that it speaks TLS."""
+    """A resource for which TLS is enabled in redis.conf only."""
     number = port()
     return redis(*lines(authority, number), at=number)
 
 
-def speaks_plain(port):
+def accepts_plaintext(port):
     with socket.create_connection(("127.0.0.1", port), timeout=30) as plain:
         plain.sendall(b"PING\r\n")
         try:
@@ -46,10 +46,10 @@ def speaks_plain(port):
 
 
 @pytest.mark.gate
-def test_what_redis_conf_says_is_enough(encrypted):
+def test_tls_settings_in_redis_conf_are_sufficient(encrypted):
     encrypted.must("validate-all")
     encrypted.must("start")
-    assert not speaks_plain(encrypted.port)
+    assert not accepts_plaintext(encrypted.port)
     encrypted.monitor()
     encrypted.must("promote")
     encrypted.monitor(ocf.RUNNING_PROMOTED, level=10)
@@ -57,8 +57,8 @@ def test_what_redis_conf_says_is_enough(encrypted):
     encrypted.must("stop")
 
 
-def test_a_key_that_cannot_be_read_is_not_the_fault_of_who_has_the_port_at_another_address(encrypted):
-    """HAProxy, at the floating address."""
+def test_unreadable_key_is_not_blamed_on_a_listener_at_another_address(encrypted):
+    """HAProxy listens on the same port of the virtual IP."""
     [key] = [line.split()[1] for line in encrypted.conf if line.startswith("tls-key-file")]
     with socket.socket() as haproxy:
         haproxy.bind(("127.0.0.2", encrypted.port))
@@ -72,7 +72,7 @@ def test_a_key_that_cannot_be_read_is_not_the_fault_of_who_has_the_port_at_anoth
 
 
 def test_server_is_found_at_another_port(encrypted, port):
-    """It was told to listen there while it ran, and at a plain port too."""
+    """CONFIG SET has moved the TLS port and opened a non-TLS port as well."""
     encrypted.must("start")
     pid = encrypted.pid
     encrypted.call("CONFIG", "SET", "port", port())
@@ -82,28 +82,28 @@ def test_server_is_found_at_another_port(encrypted, port):
     assert encrypted.pid == pid
 
 
-def test_the_parameter_makes_a_plain_port_one_of_tls(redis, authority):
+def test_tls_parameter_turns_the_port_into_a_tls_port(redis, authority):
     crt, key = authority.sign("server")
     one = redis(f"tls-cert-file {crt}", f"tls-key-file {key}", tls="true", tls_ca_file=authority.file)
-    one.must("start", ocf.ERR_GENERIC)  # a server that wants certificates of its clients needs a CA
+    one.must("start", ocf.ERR_GENERIC)  # A server that requires client certificates needs a CA.
     one.conf.append(f"tls-ca-cert-file {authority.file}")
     one.write()
     one.must("start")
     one.monitor()
-    assert one.role == "slave" and not speaks_plain(one.port)
+    assert one.role == "slave" and not accepts_plaintext(one.port)
 
 
-def test_no_plain_port_is_opened_against_the_file(redis, encrypted, port, folder):
+def test_plaintext_port_is_never_opened_if_redis_conf_disables_it(redis, encrypted, port, folder):
     other = port()
-    encrypted.must("start", port=other)  # there, by TLS
-    assert not speaks_plain(other) and not encrypted.is_open()
+    encrypted.must("start", port=other)  # That port uses TLS.
+    assert not accepts_plaintext(other) and not encrypted.is_open()
     encrypted.must("stop", port=other)
     reason = redis("port 0", f"unixsocket {folder}/socket").must("start", ocf.ERR_ARGS, port=other).reason
     assert reason.startswith(f"port: {other}, but") and "expected `port" in reason
 
 
-def test_a_server_is_found_where_it_listens_whatever_the_file_says_since(redis, encrypted, authority, port, monkeypatch):
-    """From one TLS port to another, and from a plain one to TLS."""
+def test_running_server_is_found_after_the_tls_port_changed(redis, encrypted, authority, port, monkeypatch):
+    """redis.conf changes from one TLS port to another, and from a non-TLS port to a TLS port."""
     encrypted.conf.append("save 900 1")
     encrypted.write()
     for one, before in ((encrypted, Connection.tls), (redis("save 900 1"), None)):
@@ -123,16 +123,16 @@ def test_a_server_is_found_where_it_listens_whatever_the_file_says_since(redis, 
         assert one.call("GET", "kept") == "yes"
 
 
-def test_a_plain_port_where_replicas_speak_tls_is_refused(node, port, authority):
-    """They would never be linked."""
+def test_plaintext_port_with_tls_replication_is_rejected(node, port, authority):
+    """The replicas could never connect."""
     secure = port()
     one = node(*lines(authority, secure)[1:])
     reason = one.must("start", ocf.ERR_ARGS).reason
-    assert reason.startswith(f"port: {one.port} is plain") and f"expected port={secure}" in reason
+    assert reason.startswith(f"port: {one.port} is not a TLS port") and f"expected port={secure}" in reason
     one.must("start", port=secure)
 
 
-def test_replicas_link_by_tls(node, port, authority, until):
+def test_replication_uses_tls(node, port, authority, until):
     one, two = (node(*lines(authority, number), at=number) for number in (port(), port()))
     for each in (one, two):
         each.must("start")
@@ -143,7 +143,7 @@ def test_replicas_link_by_tls(node, port, authority, until):
 
 def test_unusable_certificates_are_named(encrypted, folder):
     assert "/nowhere/ca" in encrypted.must("validate-all", ocf.ERR_ARGS, tls_ca_file="/nowhere/ca").reason[:128]
-    reason = encrypted.must("start", ocf.ERR_ARGS, tls_cert_file=folder / "server.crt").reason  # it holds no key
+    reason = encrypted.must("start", ocf.ERR_ARGS, tls_cert_file=folder / "server.crt").reason  # The file has no key.
     assert reason.startswith("TLS: key") and "server.crt" in reason[:128]
     (folder / "server.key").chmod(0o600)
     reason = encrypted.must("start", ocf.ERR_ARGS).reason
@@ -151,8 +151,8 @@ def test_unusable_certificates_are_named(encrypted, folder):
     assert not encrypted.is_open()
 
 
-def test_certificates_change_while_it_runs_and_nothing_is_restarted(encrypted, authority, folder, monkeypatch):
-    """All of them, the CA too. Until the server has its new one, agent and server do not accept each other."""
+def test_certificates_can_be_replaced_without_a_restart(encrypted, authority, folder, monkeypatch):
+    """The CA is replaced too. Until the server has loaded the new files, it and the agent reject each other."""
     encrypted.must("start")
     encrypted.must("promote")
     pid = encrypted.pid
@@ -171,87 +171,87 @@ def test_certificates_change_while_it_runs_and_nothing_is_restarted(encrypted, a
     assert encrypted.role == "master" and encrypted.pid == pid
 
 
-def note_of(one, redis_id):
-    """What the redis agent has noted for Sentinel's, as another resource."""
+def copy_state_files(one, redis_id):
+    """Copies the state files that the Sentinel agent reads to the Redis resource that it monitors."""
     note(redis_id, one.port)
     for name in ("auth", "tls"):
         (ocf.RUN_DIR / "redis" / redis_id / name).write_text((one.agent.run_dir / name).read_text())
 
 
 def certificate_at(port):
-    """The name in it."""
+    """Returns the common name of the certificate that the port presents."""
     with Connection.tls.wrap_socket(socket.create_connection(("127.0.0.1", port), timeout=30)) as client:
         return dict(pair for pairs in client.getpeercert()["subject"] for pair in pairs)["commonName"]
 
 
-def test_sentinel_speaks_tls_where_redis_does(encrypted, sentinel, redis_id):
-    """With its agent, with Redis, and with its clients."""
+def test_sentinel_uses_tls_if_redis_does(encrypted, sentinel, redis_id):
+    """This applies to its connections with the agent, with Redis and with clients."""
     encrypted.must("start")
     encrypted.must("promote")
-    note_of(encrypted, redis_id)
+    copy_state_files(encrypted, redis_id)
     sentinel.agent.must("start")
     for _ in range(2):
-        assert not speaks_plain(sentinel.port)
+        assert not accepts_plaintext(sentinel.port)
         sentinel.agent.must("monitor", interval=5000)
         assert sentinel.names() == encrypted.port
         sentinel.agent.must("stop")
         sentinel.agent.must("start")
 
 
-def test_sentinel_that_began_before_redis_speaks_tls_soon(encrypted, sentinel, redis_id):
-    """Pacemaker starts both at once."""
+def test_sentinel_started_before_redis_switches_to_tls(encrypted, sentinel, redis_id):
+    """Pacemaker starts both at the same time."""
     encrypted.must("start")
     encrypted.must("promote")
     note(redis_id, encrypted.port)
     sentinel.agent.must("start")
-    assert speaks_plain(sentinel.port)
-    note_of(encrypted, redis_id)
+    assert accepts_plaintext(sentinel.port)
+    copy_state_files(encrypted, redis_id)
     sentinel.agent("monitor", interval=5000)
-    assert not speaks_plain(sentinel.port)
+    assert not accepts_plaintext(sentinel.port)
     assert sentinel.names() == encrypted.port
 
 
-def test_sentinels_own_tls_lines_count_before_redis_ones(encrypted, sentinel, redis_id, authority, folder):
+def test_tls_settings_of_sentinel_override_those_of_redis(encrypted, sentinel, redis_id, authority, folder):
     crt, key = authority.sign("sentinel")
     config = folder / "sentinel.conf"
     config.write_text(f"port 0\ntls-port {sentinel.port}\ntls-cert-file {crt}\ntls-key-file {key}\n"
                       f"tls-ca-cert-file {authority.file}\n")
     encrypted.must("start")
-    note_of(encrypted, redis_id)
+    copy_state_files(encrypted, redis_id)
     sentinel.agent.must("start", config=config)
     assert certificate_at(sentinel.port) == "sentinel"
     config.unlink()
     sentinel.agent.must("monitor", config=config, interval=5000)
 
 
-def replace(folder, end, source):
-    """One file of the server's pair, in the way of an operator who copies it."""
-    (folder / f"server.{end}").write_bytes((folder / f"{source}.{end}").read_bytes())
+def replace(folder, suffix, source):
+    """Overwrites the server's certificate or key in place, as an operator would with cp."""
+    (folder / f"server.{suffix}").write_bytes((folder / f"{source}.{suffix}").read_bytes())
 
 
-def test_sentinel_takes_over_replaced_files_once_they_fit(encrypted, sentinel, redis_id, authority, folder, until):
+def test_sentinel_loads_replaced_files_once_they_are_valid(encrypted, sentinel, redis_id, authority, folder, until):
     encrypted.must("start")
-    note_of(encrypted, redis_id)
+    copy_state_files(encrypted, redis_id)
     sentinel.agent.must("start")
     pid = sentinel.agent.recorded_pid()
     authority.sign("next")
-    Authority(folder, "another").sign("stranger")
-    for source, ends, why in (("next", ["crt"], "server.key: key values mismatch"),
-                              ("stranger", ["crt", "key"], "server.crt fails as a server certificate")):
-        for end in ends:
-            replace(folder, end, source)
-        until(lambda why=why: why in (sentinel.agent("monitor", interval=5000).reason or ""), f"told: {why}")
+    Authority(folder, "another").sign("untrusted")
+    for source, suffixes, why in (("next", ["crt"], "server.key: key values mismatch"),
+                              ("untrusted", ["crt", "key"], "server.crt fails as a server certificate")):
+        for suffix in suffixes:
+            replace(folder, suffix, source)
+        until(lambda why=why: why in (sentinel.agent("monitor", interval=5000).reason or ""), f"the monitor reports: {why}")
         assert sentinel.agent.recorded_pid() == pid and certificate_at(sentinel.port) == "server"
-    for end in ("crt", "key"):
-        replace(folder, end, "next")
+    for suffix in ("crt", "key"):
+        replace(folder, suffix, "next")
     until(lambda: sentinel.agent("monitor", interval=5000).reason is None and certificate_at(sentinel.port) == "next",
-          "Sentinel shows the new one")
+          "Sentinel presents the new certificate")
     pid = sentinel.agent.recorded_pid()
     sentinel.agent.must("monitor", interval=5000)
     assert sentinel.agent.recorded_pid() == pid
 
 
-def test_haproxy_takes_over_replaced_files_once_they_fit(proxy, echo, authority, folder, until):
+def test_haproxy_loads_replaced_files_once_they_are_valid(proxy, echo, authority, folder, until):
     crt, key = authority.sign("server")
     key.rename(f"{crt}.key")
     proxy.write(f"listen tls\n    bind 127.0.0.1:{proxy.pick_port()} ssl crt {crt}\n", server=echo)
@@ -262,12 +262,12 @@ def test_haproxy_takes_over_replaced_files_once_they_fit(proxy, echo, authority,
     with proxy.connect() as client:
         authority.sign("next")
         replace(folder, "crt", "next")
-        reason = until(lambda: proxy.agent("monitor", interval=5000).reason, "the half of a pair is told")
+        reason = until(lambda: proxy.agent("monitor", interval=5000).reason, "the monitor reports the mismatched pair")
         assert "server.crt" in reason and "not reloaded" in reason
         assert proxy.worker == worker and certificate_at(port) == "server"
         (folder / "next.key").replace(f"{crt}.key")
         until(lambda: proxy.agent("monitor", interval=5000).code == ocf.SUCCESS and certificate_at(port) == "next",
-              "HAProxy shows the new one")
+              "HAProxy presents the new certificate")
         assert talks(client)
     worker = proxy.worker
     proxy.agent.must("monitor", interval=5000)

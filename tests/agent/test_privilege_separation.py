@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Root obeys nobody else. Whoever may write redis.conf, the data, a pid file or a socket, or listens at a port of ours,
-gets no file, no folder, no password and no program of root's by it, and keeps no action from ending."""
+"""Tests privilege separation. A user who can write redis.conf, the data, a pid file or a socket, or who listens on
+one of our ports, must not gain access to root's files, passwords or programs, and must not be able to block an
+action."""
 
 import os
 import pwd
@@ -22,10 +23,10 @@ from valkey import SERVER
 NOBODY = "nobody"
 SECRET = "requirepass of-root\n"
 
-# Takes every connection at a port or a unix socket, and writes down what it hears.
+# This program accepts every connection on a port or a Unix socket, and records what it receives.
 LISTENER = """
 import os, socket, sys
-place, mode, heard = sys.argv[1], int(sys.argv[2]), open(sys.argv[3], "wb", buffering=0)
+place, mode, received = sys.argv[1], int(sys.argv[2]), open(sys.argv[3], "wb", buffering=0)
 if place.isdigit():
     listener = socket.create_server(("127.0.0.1", int(place)))
 else:
@@ -33,12 +34,12 @@ else:
     listener.bind(place)
     os.chmod(place, mode)
     listener.listen()
-heard.write(b"listens.")
+received.write(b"listens.")
 while True:
     connection, _ = listener.accept()
     connection.settimeout(0.5)
     try:
-        heard.write(connection.recv(4096))
+        received.write(connection.recv(4096))
         connection.sendall(b"+OK\\r\\n")
     except OSError:
         pass
@@ -47,20 +48,21 @@ while True:
 
 @pytest.fixture
 def listener(folder, spawn, until):
-    """listener(PLACE, USER): a program of that user at a port or a socket; returns what it has heard."""
+    """listener(PLACE, USER) listens on a port or socket as that user. It returns a function that gives the data
+    received."""
     def listen(place, user=NOBODY, mode=0o666):
-        heard = folder / "heard"
-        heard.touch()
-        shutil.chown(heard, user)
-        spawn(sys.executable, "-c", LISTENER, place, mode, heard, user=user, cwd="/")
-        until(heard.read_text, "it listens")
-        return lambda: heard.read_text().removeprefix("listens.")
+        received = folder / "received"
+        received.touch()
+        shutil.chown(received, user)
+        spawn(sys.executable, "-c", LISTENER, place, mode, received, user=user, cwd="/")
+        until(received.read_text, "it listens")
+        return lambda: received.read_text().removeprefix("listens.")
     return listen
 
 
 @pytest.fixture
 def secret(folder):
-    """A file that only root may read, in the form of a configuration."""
+    """A configuration file that only root can read."""
     path = folder / "secret"
     path.write_text(SECRET)
     path.chmod(0o600)
@@ -71,19 +73,19 @@ def is_untouched(secret):
     return secret.owner() == "root" and secret.stat().st_mode & 0o777 == 0o600 and secret.read_text() == SECRET
 
 
-def folder_of(user, path):
+def directory_of(user, path):
     path.mkdir()
     shutil.chown(path, user)
     return path
 
 
-# ---- paths that redis.conf names ----
+# ---- Paths that redis.conf names ----
 
 
 @pytest.mark.gate
 @pytest.mark.parametrize("line", ["pidfile /run/{}/x", "unixsocket /run/{}/x", "unixsocket /run/../var/lib/{}/x",
                                   "pidfile /var/run/{}/deeper/x"])
-def test_no_folder_is_made_that_redis_conf_names(redis, line):
+def test_directories_named_in_redis_conf_are_not_created(redis, line):
     name = f"redis-ha-test-{os.getpid()}"
     one = redis(line.format(name))
     one.agent("start")
@@ -93,7 +95,7 @@ def test_no_folder_is_made_that_redis_conf_names(redis, line):
     assert not made
 
 
-def test_the_distributions_folder_is_made_after_a_boot(redis, empty_run):
+def test_distribution_run_directory_is_created_after_a_boot(redis, empty_run):
     one = redis(f"unixsocket /run/{SERVER}/server.sock")
     made = empty_run(one.agent) / SERVER
     one.must("start")
@@ -101,9 +103,9 @@ def test_the_distributions_folder_is_made_after_a_boot(redis, empty_run):
     one.must("stop")
 
 
-def test_no_folder_is_made_behind_a_link(proxy, folder):
-    """HAProxy's configuration is root's, but the folder of its sockets is its user's."""
-    roots, run = folder_of("root", folder / "roots"), folder_of(NOBODY, Path("/run") / f"redis-ha-test-{os.getpid()}")
+def test_no_directory_is_created_through_a_symlink(proxy, folder):
+    """HAProxy's configuration belongs to root, but the directory of its sockets belongs to its user."""
+    roots, run = directory_of("root", folder / "roots"), directory_of(NOBODY, Path("/run") / f"redis-ha-test-{os.getpid()}")
     (run / "sub").symlink_to(roots)
     proxy.socket = run / "sub/deeper/stats"
     proxy.write()
@@ -113,30 +115,30 @@ def test_no_folder_is_made_behind_a_link(proxy, folder):
 
 
 @pytest.mark.gate
-def test_haproxys_user_is_not_asked_how_haproxy_is(proxy, folder, listener):
-    """He may put a socket of his own in the place of HAProxy's, and name any process there."""
-    proxy.socket = folder_of(NOBODY, folder / "theirs") / "stats"
+def test_stats_socket_of_an_unprivileged_user_is_not_queried(proxy, folder, listener):
+    """That user can replace HAProxy's socket with one that reports an arbitrary process."""
+    proxy.socket = directory_of(NOBODY, folder / "theirs") / "stats"
     proxy.write()
     proxy.agent.must("start", reload_token="1")
     proxy.socket.unlink()
-    heard = listener(proxy.socket)
+    received = listener(proxy.socket)
     proxy.agent.must("monitor", level=10, interval=5000, reload_token="1")
     proxy.agent.must("stop")
-    assert heard() == ""
+    assert received() == ""
 
 
 @pytest.mark.gate
-def test_nothing_is_sent_to_a_socket_of_others(redis, folder, listener):
-    """A server without a TCP port: redis.conf says where its socket is."""
-    path = folder_of(NOBODY, folder / "others") / "sock"
+def test_nothing_is_sent_to_another_users_socket(redis, folder, listener):
+    """For a server without a TCP port, the path of the socket comes from redis.conf."""
+    path = directory_of(NOBODY, folder / "others") / "sock"
     path.parent.chmod(0o755)
     one = redis("port 0", f"unixsocket {path}", "requirepass ours")
-    heard = listener(path)
+    received = listener(path)
     one.agent("monitor", interval=0, down_after=500)
-    assert heard() == ""
+    assert received() == ""
 
 
-# ---- files that others can write ----
+# ---- Files that others can write ----
 
 
 def link(path, roots):
@@ -159,14 +161,14 @@ def huge_file(path, _):
 
 
 def deep_pattern(path, _):
-    """Of some 10**9 folders."""
+    """Returns a glob that matches about 10**9 directories."""
     for number in range(8):
         (path.parent / str(number)).symlink_to(".")
     return "[0-9]/" * 10 + "none"
 
 
 def state_of(folder):
-    """Whose each file is, when it was changed, and when it was read."""
+    """Returns the owner, mode, modification time and access time of each file."""
     found = [(path, path.lstat()) for path in (folder, *folder.iterdir())]
     return [(path, st.st_uid, st.st_mode, st.st_mtime, path.is_file() and st.st_atime) for path, st in found]
 
@@ -175,9 +177,9 @@ def state_of(folder):
 @pytest.mark.parametrize("put", [link, fifo, foreign_folder, huge_file, deep_pattern])
 @pytest.mark.parametrize("key", ["dir", "dbfilename", "logfile", "pidfile", "aclfile", "unixsocket", "include", "appenddirname",
                                  "tls-ca-cert-file", "tls-ca-cert-dir", "tls-cert-file", "tls-key-file"])
-def test_what_redis_conf_names_holds_nobody_and_is_not_read_by_root(redis, folder, port, listener, key, put):
-    """While the server runs, its user writes the line, and puts something else where it leads."""
-    number, lines, roots = port(), [], folder_of("root", folder / "roots")
+def test_path_in_redis_conf_cannot_block_or_be_read_as_root(redis, folder, port, listener, key, put):
+    """While the server is running, its user adds the setting and puts a malicious file at that path."""
+    number, lines, roots = port(), [], directory_of("root", folder / "roots")
     if key == "unixsocket":
         lines = ["port 0", f"unixsocket {folder}/{number}/sock"]
     elif key.startswith("tls"):
@@ -187,8 +189,8 @@ def test_what_redis_conf_names_holds_nobody_and_is_not_read_by_root(redis, folde
                  f"tls-key-file {private}"]
     (roots / "secret").write_text(SECRET)
     (roots / "secret").chmod(0o600)
-    os.utime(roots / "secret", (0, 0))  # so that the kernel notes when it is read
-    heard = listener(roots / "socket", "root", 0o600)
+    os.utime(roots / "secret", (0, 0))  # With relatime, only an old access time is updated by a read.
+    received = listener(roots / "socket", "root", 0o600)
     before = state_of(roots)
     one = redis(*lines, at=number)
     one.must("start")
@@ -196,15 +198,15 @@ def test_what_redis_conf_names_holds_nobody_and_is_not_read_by_root(redis, folde
     one.conf.append(f"{key} {name if key.endswith('name') else one.folder / name}")
     one.write()
     for action, interval in (("monitor", 10000), ("stop", None), ("monitor", 0), ("start", None), ("stop", None)):
-        result = one.agent(action, interval=interval, timeout_ms=10000)  # it has to end in that time
+        result = one.agent(action, interval=interval, timeout_ms=10000)  # It must not exceed the timeout.
         assert "of-root" not in result.output + result.log
         assert action != "start" or result.code == ocf.SUCCESS or str(one.folder) in result.reason
-    assert heard() == "" and state_of(roots) == before
+    assert received() == "" and state_of(roots) == before
 
 
 @pytest.mark.parametrize("name", ["appendonly.aof.manifest", "appendonly.aof.1.incr.aof", "appendonly.aof.1.base.rdb"])
 @pytest.mark.parametrize("target", ["fifo", "/dev/ptmx"])
-def test_what_is_no_file_holds_nobody_in_the_place_of_data(redis, name, target):
+def test_special_file_in_place_of_data_does_not_block(redis, name, target):
     one = redis("appendonly yes")
     one.must("start")
     one.must("stop")
@@ -236,7 +238,7 @@ def many_lines(one):
 
 @pytest.mark.gate
 @pytest.mark.parametrize("make", [many_files, much_text, many_lines])
-def test_includes_without_end(redis, make):
+def test_excessive_includes_are_rejected(redis, make):
     one = redis()
     one.conf.append(make(one).format(one.folder))
     one.write()
@@ -246,21 +248,21 @@ def test_includes_without_end(redis, make):
 
 
 @pytest.mark.gate
-def test_a_link_in_redis_conf_shows_nothing_of_roots(redis, secret, listener):
-    """Root's own password would go to whoever listens at the port."""
+def test_included_symlink_does_not_expose_root_files(redis, secret, listener):
+    """Root's password would otherwise be sent to whatever is listening on the port."""
     one = redis()
     link = one.folder / "link.conf"
     link.symlink_to(secret)
     one.conf.append(f"include {link}")
     one.write()
-    heard = listener(one.port, SERVER)
+    received = listener(one.port, SERVER)
     one.agent("monitor", interval=0)
-    assert "of-root" not in heard()
+    assert "of-root" not in received()
     assert str(link) in one.must("start", ocf.ERR_ARGS).reason
 
 
 @pytest.mark.gate
-def test_a_link_in_sentinels_folder_leads_nowhere(sentinel, secret):
+def test_symlink_in_the_sentinel_directory_is_not_followed(sentinel, secret):
     sentinel.agent.must("start")
     sentinel.agent.must("stop")
     sentinel.file.unlink()
@@ -271,14 +273,14 @@ def test_a_link_in_sentinels_folder_leads_nowhere(sentinel, secret):
 
 
 def test_a_link_as_sentinels_config_is_not_copied(sentinel, secret, folder):
-    config = folder_of(SERVER, folder / "etc") / "sentinel.conf"
+    config = directory_of(SERVER, folder / "etc") / "sentinel.conf"
     config.symlink_to(secret)
     result = sentinel.agent("start", config=config)
     assert is_untouched(secret) and str(config) in result.reason
     assert not sentinel.file.exists() or "of-root" not in sentinel.file.read_text()
 
 
-# ---- The verbs of redis-ha, and commands that root is told to run ----
+# ---- The verbs of redis-ha, and commands that the documentation recommends ----
 
 
 def redis_ha(*words, **how):
@@ -293,22 +295,22 @@ def link_of(user, path, target):
 
 @pytest.mark.parametrize("below", ["", "deeper"])
 def test_metrics_are_not_written_through_another_users_link(folder, below):
-    roots = folder_of("root", folder / "roots")
+    roots = directory_of("root", folder / "roots")
     (roots / "deeper").mkdir()
-    collector = link_of(NOBODY, folder_of(NOBODY, folder / "prometheus") / "node-exporter", roots)
+    collector = link_of(NOBODY, directory_of(NOBODY, folder / "prometheus") / "node-exporter", roots)
     done = redis_ha("metrics", "--output", collector / below / "redis-ha.prom")
     assert done.returncode == 1 and list(roots.rglob("*.prom*")) == []
 
 
 def test_metrics_replace_a_link_in_another_users_directory(folder, secret):
-    output = link_of(NOBODY, folder_of(NOBODY, folder / "node-exporter") / "redis-ha.prom", secret)
+    output = link_of(NOBODY, directory_of(NOBODY, folder / "node-exporter") / "redis-ha.prom", secret)
     assert redis_ha("metrics", "--output", output).returncode == 0
     assert is_untouched(secret) and not output.is_symlink() and "redis_ha_state" in output.read_text()
 
 
 @pytest.mark.parametrize("kind", ["symlink", "hard link", "directory link", "fifo"])
 def test_append_config_writes_only_to_a_regular_file(folder, secret, kind):
-    path = folder_of(SERVER, folder / "etc") / secret.name
+    path = directory_of(SERVER, folder / "etc") / secret.name
     if kind == "symlink":
         link_of(SERVER, path, secret)
     elif kind == "hard link":
@@ -322,7 +324,7 @@ def test_append_config_writes_only_to_a_regular_file(folder, secret, kind):
 
 
 def test_append_config_appends_whole_lines_and_keeps_the_owner(folder):
-    path = folder_of(SERVER, folder / "etc") / "redis.conf"
+    path = directory_of(SERVER, folder / "etc") / "redis.conf"
     path.write_text("port 1")
     assert redis_ha("append-config", "port 2", "--file", path).returncode == 0
     assert redis_ha("append-config", "--file", path, input="port 3\nport 4\n").returncode == 0
@@ -330,19 +332,19 @@ def test_append_config_appends_whole_lines_and_keeps_the_owner(folder):
     assert path.read_text() == "port 1\nport 2\nport 3\nport 4\n" and path.owner() == "root"
 
 
-def test_an_auth_file_is_not_read_through_a_link_of_redis(redis, folder, listener):
-    """Redis's user would get the password of another resource."""
+def test_auth_file_is_not_read_through_a_symlink_of_the_redis_user(redis, folder, listener):
+    """That user would otherwise obtain the password of another resource."""
     other = folder / "other"
     other.write_text("password of-root\n")
     other.chmod(0o600)
-    one = redis(auth_file=link_of(SERVER, folder_of(SERVER, folder / "etc") / "auth", other), down_after=500)
-    heard = listener(one.port, SERVER)
+    one = redis(auth_file=link_of(SERVER, directory_of(SERVER, folder / "etc") / "auth", other), down_after=500)
+    received = listener(one.port, SERVER)
     one.agent("monitor", interval=0)
-    assert "of-root" not in heard()
+    assert "of-root" not in received()
 
 
-def test_root_is_not_told_to_change_the_owner_of_what_redis_names(redis, folder):
-    auth = link_of(SERVER, folder_of(SERVER, folder / "etc") / "auth", "/etc/passwd")
+def test_exit_reason_never_suggests_chown_of_an_untrusted_path(redis, folder):
+    auth = link_of(SERVER, directory_of(SERVER, folder / "etc") / "auth", "/etc/passwd")
     for one in (redis(auth_file=auth), redis("dir /etc", 'logfile ""')):
         assert not re.search("chown|chmod", one.agent("start").reason)
 
@@ -360,14 +362,14 @@ def test_documented_commands_use_the_directories_of_redis_only_as_that_user():
     assert unsafe == []
 
 
-# ---- who the server runs as ----
+# ---- The server's user ----
 
 
 @pytest.mark.gate
 @pytest.mark.parametrize("owner", ["games", "root"])
-def test_the_owner_of_the_data_is_no_parameter(redis, folder, owner):
-    """`dir /var/lib/pacemaker/cib` would make a server of Pacemaker's own user."""
-    data = folder_of(owner, folder / "data")
+def test_user_is_not_derived_from_the_data_directory(redis, folder, owner):
+    """Otherwise `dir /var/lib/pacemaker/cib` would start a server as Pacemaker's own user."""
+    data = directory_of(owner, folder / "data")
     one = redis(f"dir {data}", 'logfile ""')
     result = one.must("start", ocf.ERR_ARGS)
     assert str(data) in result.reason and f"user {SERVER}" in result.reason
@@ -377,55 +379,55 @@ def test_the_owner_of_the_data_is_no_parameter(redis, folder, owner):
         assert ocf.status(one.pid)["Uid"].split()[0] == str(data.stat().st_uid)
 
 
-# ---- whose process it is ----
+# ---- Process ownership ----
 
 
 @pytest.mark.gate
-def test_the_password_is_for_our_server_only(redis, listener, folder):
+def test_password_is_sent_only_to_our_server(redis, listener, folder):
     auth = folder / "auth"
     auth.write_text("password ours\nsentinel_password ours\n")
     auth.chmod(0o600)
     one = redis(auth_file=auth, down_after=500)
-    heard = listener(one.port)
+    received = listener(one.port)
     one.probe(ocf.NOT_RUNNING)
     assert str(one.port) in one.must("start", ocf.ERR_GENERIC).reason
-    assert heard() == ""
+    assert received() == ""
 
 
-def test_sentinels_agent_shows_the_password_to_our_server_only(sentinel, redis_id, redis_port, listener, folder, port):
+def test_sentinel_agent_sends_the_password_only_to_our_server(sentinel, redis_id, redis_port, listener, folder, port):
     auth = folder / "auth"
     auth.write_text("password ours\n")
     auth.chmod(0o600)
     note(redis_id, redis_port("--requirepass", "ours", "--masterauth", "ours"))
     sentinel.agent.must("start", auth_file=auth)
     other = port()
-    heard = listener(other)
+    received = listener(other)
     note(redis_id, other)
     sentinel.agent("monitor", interval=5000, auth_file=auth)
-    assert heard() == ""
+    assert received() == ""
 
 
-def test_sentinels_password_is_for_our_sentinel_only(sentinel, listener, folder):
+def test_sentinel_password_is_sent_only_to_our_sentinel(sentinel, listener, folder):
     auth = folder / "auth"
     auth.write_text("password ours\nsentinel_password ours\n")
     auth.chmod(0o600)
-    heard = listener(sentinel.port)
+    received = listener(sentinel.port)
     sentinel.agent("monitor", interval=0, auth_file=auth)
     sentinel.agent("start", auth_file=auth)
-    assert heard() == ""
+    assert received() == ""
 
 
 @pytest.mark.gate
 @pytest.mark.parametrize("named", [False, True])
 def test_a_server_of_another_user_is_not_adopted(redis, folder, spawn, until, named):
-    """Our program, our configuration, our port; and our pid file may name it."""
+    """The process has our executable, configuration and port, and may even be named in our pid file."""
     one = redis()
     if named:
         one.conf.append(f"pidfile {one.folder}/pid")
         one.write()
-    data = folder_of(NOBODY, folder / "data")
-    server = one.hand_started(spawn, "--dir", data, "--logfile", "", "--pidfile", data / "pid", user=NOBODY)
-    until(one.is_open, "the server answers")
+    data = directory_of(NOBODY, folder / "data")
+    server = one.start_unmanaged(spawn, "--dir", data, "--logfile", "", "--pidfile", data / "pid", user=NOBODY)
+    until(one.is_open, "the server responds")
     if named:
         (one.folder / "pid").write_text(f"{server.pid}\n")
     one.probe(ocf.NOT_RUNNING)
@@ -435,16 +437,17 @@ def test_a_server_of_another_user_is_not_adopted(redis, folder, spawn, until, na
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("answers", [True, False])
-def test_an_haproxy_of_another_user_is_not_adopted(proxy, folder, spawn, until, answers):
-    """Root would run `haproxy -c` with its environment: this one has the linker write a file."""
-    theirs = folder_of(NOBODY, folder / "theirs")
+@pytest.mark.parametrize("responds", [True, False])
+def test_an_haproxy_of_another_user_is_not_adopted(proxy, folder, spawn, until, responds):
+    """Root would run `haproxy -c` with that process's environment, which here makes the dynamic linker write a
+    file."""
+    theirs = directory_of(NOBODY, folder / "theirs")
     proxy.socket = theirs / "stats"
     proxy.write()
     process = spawn("haproxy", "-W", "-db", "-f", proxy.file, user=NOBODY, cwd="/",
                     env={"PATH": "/usr/sbin:/usr/bin", "LD_DEBUG": "libs", "LD_DEBUG_OUTPUT": f"{theirs}/debug"})
     until(lambda: proxy.socket.exists() and proxy.worker, "HAProxy serves")
-    if not answers:
+    if not responds:
         proxy.socket.unlink()
     proxy.agent.must("monitor", ocf.NOT_RUNNING, interval=0)
     proxy.agent("monitor", interval=10000, level=10)
@@ -457,18 +460,18 @@ def test_an_haproxy_of_another_user_is_not_adopted(proxy, folder, spawn, until, 
 def test_redis_started_by_root_or_its_user_is_adopted(redis, spawn, until):
     for user in ("root", SERVER):
         one = redis()
-        server = one.hand_started(spawn, user=user, binary=REDIS)
-        until(one.is_open, "the server answers")
+        server = one.start_unmanaged(spawn, user=user, binary=REDIS)
+        until(one.is_open, "the server responds")
         one.probe(ocf.RUNNING_PROMOTED)
         assert one.pid == server.pid
         one.must("stop")
 
 
-# ---- what a server may do ----
+# ---- The server's privileges ----
 
 
 @pytest.mark.gate
-def test_redis_can_gain_no_rights_and_leaves_no_core(redis):
+def test_redis_cannot_gain_privileges_or_dump_core(redis):
     one = redis()
     one.must("start")
     status, limits = ocf.status(one.pid), Path(f"/proc/{one.pid}/limits").read_text()

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""ocf:redis-ha:redis by hand and in ocf-tester, where no cluster is: a server's life from start to stop,
-and what becomes of its role on the way."""
+"""Tests the life cycle of a server and its role changes, mostly without a cluster, as when the agent is run by hand
+or by ocf-tester."""
 
 import socket
 import threading
@@ -14,28 +14,28 @@ from observer.resp import Connection, Refused, fields
 
 
 class Watcher(threading.Thread):
-    """A client that tries to write from the first moment on, and notes each role that it is told."""
+    """A client that keeps trying to write from the moment the port opens, and records each role that it sees."""
 
     def __init__(self, port):
         super().__init__()
-        self.port, self.roles, self.written, self.answers, self.wanted = port, set(), 0, 0, True
+        self.port, self.roles, self.written, self.replies, self.running = port, set(), 0, 0, True
 
     def run(self):
-        while self.wanted:
+        while self.running:
             with suppress(OSError), closing(Connection(("127.0.0.1", self.port), None, 1, 1)) as connection:
-                while self.wanted:
+                while self.running:
                     with suppress(Refused):
                         connection.call("SET", "written", "1")
                         self.written += 1
                     self.roles.add(fields(connection.call("INFO", "replication"))["role"])
-                    self.answers += 1
+                    self.replies += 1
 
     def __enter__(self):
         self.start()
         return self
 
     def __exit__(self, *_):
-        self.wanted = False
+        self.running = False
         self.join()
 
 
@@ -63,14 +63,14 @@ def test_life_cycle(redis):
 
 
 @pytest.mark.gate
-def test_server_is_a_replica_from_its_first_instruction(redis, until):
+def test_server_never_accepts_writes_while_starting(redis, until):
     one = redis(*SLOW_LOADING, "key-load-delay 100")
     fill_slow_disk(one)
     with Watcher(one.port) as watcher:
         one.must("start")
-        until(lambda: one.info()["loading"] == "0", "all is loaded")
-        seen = watcher.answers
-        until(lambda: watcher.answers > seen, "the client was answered after that")
+        until(lambda: one.info()["loading"] == "0", "the dataset is loaded")
+        seen = watcher.replies
+        until(lambda: watcher.replies > seen, "the client has received another reply")
     assert watcher.roles == {"slave"} and watcher.written == 0
 
 
@@ -102,18 +102,18 @@ def test_a_demoted_server_refuses_writes(redis):
 
 
 @pytest.mark.gate
-def test_crashed_primary_is_told_once_as_failed_and_demoted_to_a_replica(redis, until):
+def test_crashed_primary_is_reported_once_and_restarted_as_a_replica(redis, until):
     one = promoted(redis)
     pid = one.pid
     kill(until, pid)
     result = one.monitor(ocf.FAILED_PROMOTED)
-    assert str(pid) in result.reason and "died" in result.reason
+    assert str(pid) in result.reason and "exited unexpectedly" in result.reason
     one.must("demote")
     assert one.role == "slave" and one.pid != pid
     one.monitor()
 
 
-def test_crashed_primary_whose_configuration_is_gone_is_not_brought_back(redis, until):
+def test_crashed_primary_is_not_restarted_without_a_valid_configuration(redis, until):
     one = promoted(redis)
     pid = one.pid
     kill(until, pid)
@@ -123,10 +123,10 @@ def test_crashed_primary_whose_configuration_is_gone_is_not_brought_back(redis, 
     assert not one.is_open()
 
 
-def test_nothing_is_changed_where_there_is_no_server(redis):
+def test_actions_on_a_stopped_resource_start_nothing(redis):
     one = redis()
     assert one.must("promote", ocf.ERR_GENERIC).reason
-    one.must("demote")  # Pacemaker does that after a start that failed, and shows the last failure
+    one.must("demote")  # Pacemaker demotes after a failed start, and shows only the last failure.
     one.must("notify")
     assert not one.is_open() and one.pid is None
 
@@ -152,7 +152,7 @@ def test_server_that_listens_on_ipv6_only(redis):
     one.must("stop")
 
 
-def test_configuration_in_pieces_with_a_role_in_it(redis):
+def test_included_file_may_set_a_role_and_a_password(redis):
     one = redis()
     (one.folder / "more.conf").write_text("requirepass piece\nreplicaof 127.0.0.1 9\ndaemonize yes\n")
     one.conf.append(f"include {one.folder}/more.conf")
@@ -167,7 +167,7 @@ def test_configuration_in_pieces_with_a_role_in_it(redis):
 
 
 @pytest.mark.gate
-def test_configuration_that_the_server_refuses_is_told_by_its_line(redis):
+def test_invalid_configuration_is_reported_with_its_line(redis):
     one = redis("maxmemory-policy sometimes")
     line = one.config.read_text().splitlines().index("maxmemory-policy sometimes") + 1
     result = one.must("start", ocf.ERR_ARGS)
@@ -175,7 +175,7 @@ def test_configuration_that_the_server_refuses_is_told_by_its_line(redis):
     one.monitor(ocf.NOT_RUNNING)
 
 
-def test_reason_of_a_server_that_writes_into_a_log_file(redis):
+def test_exit_reason_ignores_old_log_entries(redis):
     one = redis()
     (one.folder / "log").write_text("1:M 01 Jan 2026 10:00:00.000 # something of last year\n")
     (one.folder / "log").chmod(0o666)
@@ -186,17 +186,17 @@ def test_reason_of_a_server_that_writes_into_a_log_file(redis):
     one.monitor(ocf.NOT_RUNNING)
 
 
-def test_started_server_that_refuses_its_agent_is_ended_again(redis, folder):
+def test_new_server_that_denies_access_is_stopped_again(redis, folder):
     one = redis("requirepass right", auth_file=folder / "auth")
     (folder / "auth").write_text("password wrong\n")
     (folder / "auth").chmod(0o600)
     result = one.must("start", ocf.ERR_GENERIC)
-    assert "ended again" in result.reason[:128] and "WRONGPASS" in result.reason[:128]
+    assert "started but is unusable" in result.reason[:128] and "WRONGPASS" in result.reason[:128]
     assert not one.is_open() and one.pid is None
 
 
-def test_script_in_place_of_the_program_is_refused(redis, folder):
-    """The process of a script is its interpreter, so its program would not prove that the server is ours."""
+def test_wrapper_script_is_rejected(redis, folder):
+    """The process of a script does not have it as its executable, so the agent could not identify the server."""
     script = folder / "redis-server"
     script.write_text('#!/bin/sh\nexec redis-server "$@"\n')
     script.chmod(0o755)
@@ -206,15 +206,15 @@ def test_script_in_place_of_the_program_is_refused(redis, folder):
     assert not one.is_open()
 
 
-# ---- plain in a cluster: Pacemaker promotes nothing ----
+# ---- A plain resource, which Pacemaker never promotes ----
 
 
 def announced(one):
     return [one.call("CONFIG", "GET", f"replica-announce-{what}")[1] for what in ("ip", "port")]
 
 
-def test_what_redis_conf_announces_stays(node):
-    """The servers are reached through a NAT or a proxy, which the user knows."""
+def test_configured_replica_announce_settings_are_kept(node):
+    """The user may know that the servers are reached through NAT or a proxy."""
     one = node("replica-announce-ip 127.0.0.5", "slave-announce-port 7005")
     one.must("start")
     assert announced(one) == ["127.0.0.5", "7005"]
@@ -231,12 +231,13 @@ def test_plain_resource_has_the_role_of_its_configuration(node):
 
 
 @pytest.mark.parametrize("adopted", [False, True])
-def test_plain_resource_leads_though_its_configuration_has_it_follow_nobody(node, spawn, until, adopted):
-    """So that a server which systemd starts is no primary. A probe finds it where Pacemaker may not want it."""
+def test_plain_resource_is_promoted_if_configured_as_detached(node, spawn, until, adopted):
+    """The setting keeps a server that systemd starts from being a primary. A probe must not promote it, because
+    Pacemaker may not want it on that node."""
     one = node("replicaof 127.0.0.1 1", clone=False)
     if adopted:
-        one.hand_started(spawn)
-        until(one.is_open, "the server answers")
+        one.start_unmanaged(spawn)
+        until(one.is_open, "the server responds")
         one.probe(ocf.SUCCESS)
         assert one.role == "slave"
         one.monitor()
@@ -246,7 +247,7 @@ def test_plain_resource_leads_though_its_configuration_has_it_follow_nobody(node
     one.must("stop")
 
 
-def test_plain_resource_follows_whom_its_configuration_names(node):
+def test_plain_resource_replicates_from_its_configured_primary(node):
     other = node(clone=False)
     one = node(f"replicaof 127.0.0.1 {other.port}", clone=False)
     one.must("start")
