@@ -45,7 +45,8 @@ struct ocf_context helper_context(const char *agent, const char *instance, const
                                 .state_dir = xasprintf("%s/%s/%s", RHA_STATE_DIR, agent, instance)};
 }
 
-/* Returns the second part of the helper's program name, which is also the base name of its files.
+/*
+ * Returns the second part of the helper's program name, which is also the base name of its files.
  */
 static const char *name_of(const struct ocf_context *context)
 {

@@ -44,7 +44,8 @@ struct ocf_context helper_context(const char *agent, const char *instance, const
  */
 int helper_params_read(const struct ocf_context *context, const struct param *table, void *params);
 
-/* Formats the parameters that are set, for the helper's parameter file. The caller frees the text.
+/*
+ * Formats the parameters that are set, for the helper's parameter file. The caller frees the text.
  */
 char *helper_params_text(const struct param *table, const void *params);
 

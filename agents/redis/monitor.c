@@ -236,7 +236,8 @@ static enum ocf_exit check_server(const struct redis_server *server, struct redi
     return redis_monitor_result(&input, reason);
 }
 
-/* Degrades the result `rc` of a healthy server if a restart would fail or would change its setup.
+/*
+ * Degrades the result `rc` of a healthy server if a restart would fail or would change its setup.
  */
 static enum ocf_exit check_restart(const struct redis_server *server, const struct redis_view *view,
                                    enum ocf_exit rc, char **reason)
@@ -326,7 +327,8 @@ static bool should_defer_report(const struct redis_server *server, const struct 
     return watch->state == REDIS_WATCH_MOVING && !redis_flag_is_set(server, REDIS_FLAG_PROMOTED);
 }
 
-/* A demotion that restarts a crashed server does not wait for it, and so cannot send credentials.
+/*
+ * A demotion that restarts a crashed server does not wait for it, and so cannot send credentials.
  */
 static void complete_restart(const struct redis_server *server, struct redis_view *view)
 {

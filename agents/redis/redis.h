@@ -38,7 +38,8 @@ enum ocf_exit redis_launch_and_wait(const struct redis_server *server, struct de
  */
 char *redis_corruption_advice(const struct redis_server *server);
 
-/* Returns the end of the server's log, or of its output if it has no log file. The caller frees it.
+/*
+ * Returns the end of the server's log, or of its output if it has no log file. The caller frees it.
  */
 char *redis_log_tail(const struct redis_server *server);
 
@@ -137,13 +138,16 @@ struct redis_monitor_input {
     const char *corruption_advice; /* From redis_corruption_advice(), or NULL. */
     const char *write_error;       /* Why a primary rejected the test write, or NULL. */
     const char *save_error;        /* Why the server cannot save its data, or NULL. */
-    /* From redis_log_link_error() for a replica or redis_log_aborted_sync() for a primary, or NULL.
+    /*
+     * From redis_log_link_error() for a replica or redis_log_aborted_sync() for a primary, or NULL.
      */
     const char *log;
 };
 
-/* Returns the exit code. *reason is the exit reason, which the caller frees, or NULL if it has
- * none. */
+/*
+ * Returns the exit code. *reason is the exit reason, which the caller frees, or NULL if it has
+ * none.
+ */
 enum ocf_exit redis_monitor_result(const struct redis_monitor_input *input, char **reason);
 
 /*

@@ -15,7 +15,7 @@
 
 #define START_POLL_MS 3
 #define LOG_TAIL      16384 /* Bytes at the end of the log that are searched for errors. */
-#define NOFILE        10032 /* The default maxclients, plus the 32 descriptors that Redis reserves. */
+#define NOFILE        10032 /* The default maxclients, plus 32 for Redis itself. */
 
 /* Adds the part of the command line that precedes the options of redis_data_prepare(). */
 static void add_base_options(const struct redis_server *server, struct strlist *command)
@@ -209,8 +209,10 @@ enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id
     if (outcome)
         return outcome;
     add_role_options(server, &command);
-    /* Only the distribution's directory is created, since users other than root can edit
-     * redis.conf. */
+    /*
+     * Only the distribution's directory is created, since users other than root can edit
+     * redis.conf.
+     */
     server_make_run_dir(server_is_valkey(server->binary) ? "/run/valkey" : "/run/redis", user);
     (void)file_remove(output);
     rc = proc_start(&(struct proc_spec){.argv = (const char *const *)command.item,

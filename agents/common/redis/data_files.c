@@ -97,7 +97,8 @@ char *redis_data_owner(const struct redis_server *server, bool may_be_shared)
     return redis_find_file_conflict(server, &configured, may_be_shared);
 }
 
-/* Updates *running with CONFIG GET. Returns false if that fails, for example if access is denied.
+/*
+ * Updates *running with CONFIG GET. Returns false if that fails, for example if access is denied.
  */
 static bool query_settings(const struct redis_server *server, const struct redis_view *view,
                            struct strlist *running)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Keeps the measurement of the last background save. The state file has one line:
- * "ENDED DURATION BYTES FORKS".
+ * Keeps the measurement of the last background save. The state file has one line: "ENDED DURATION
+ * BYTES FORKS".
  */
 #include "common/redis/last_save.h"
 

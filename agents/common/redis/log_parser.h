@@ -10,13 +10,6 @@
 #include <stdint.h>
 #include <time.h>
 
-/* In an exit reason: what follows it is from the server's own log. */
-#define REDIS_SAYS ". Redis says: "
-/* At the end of that of a server whose last save has failed. */
-#define REDIS_UNSAVED "Redis cannot save its data, so it refuses writes"
-/* In that of a primary which cuts replicas off: redis_log_aborted_sync(). */
-#define REDIS_CUTS "client-output-buffer-limit replica "
-
 /*
  * Returns the reason why the server exited, as one line without passwords, or NULL if `log` is
  * empty. `log` is the server's output or log, and is modified. `config` is the redis.conf that the

@@ -269,7 +269,8 @@ static bool may_block(const char *path)
     return S_ISFIFO(st.st_mode);
 }
 
-/* Returns a file that the server would open and may block on, or NULL. The caller frees the path.
+/*
+ * Returns a file that the server would open and may block on, or NULL. The caller frees the path.
  */
 static char *find_fifo(const struct redis_server *server)
 {

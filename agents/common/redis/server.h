@@ -23,7 +23,8 @@
 
 /* The ways in which the resource can be used. */
 enum redis_mode {
-    /* The agent is run by hand or by ocf-tester. The server is a detached replica until promoted.
+    /*
+     * The agent is run by hand or by ocf-tester. The server is a detached replica until promoted.
      */
     REDIS_MODE_STANDALONE,
     /* The resource is a primitive that is not cloned. The server's role comes from redis.conf. */

@@ -95,8 +95,10 @@ size_t redis_crashes_count(const struct redis_server *server);
 /* Records a crash that was just detected, and returns the new count. */
 size_t redis_crashes_add(const struct redis_server *server);
 
-/* Returns the exit reason for a crash loop, or NULL if there are too few crashes. The caller frees
- * it. */
+/*
+ * Returns the exit reason for a crash loop, or NULL if there are too few crashes. The caller frees
+ * it.
+ */
 char *redis_crashes_reason(size_t crashes);
 
 /*
