@@ -8,6 +8,7 @@
 
 #include "common/process.h"
 #include "common/redis/state_files.h"
+#include "findings/findings.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <signal.h>
@@ -158,8 +159,12 @@ static enum ocf_exit check_started(const struct redis_server *server, const stru
     rc = proc_terminate(id, SIGTERM, 500, deadline_in(1000));
     if (!rc)
         server_forget(server->context);
-    if (missing)
-        return ocf_fail(OCF_ERR_ARGS, "config: %s", missing);
+    if (missing) {
+        /* The tag of a finding is only recognized at the start of the reason. */
+        bool is_tagged = finding_reason_is(missing, FINDING_ACL_PERMISSION_MISSING);
+
+        return ocf_fail(OCF_ERR_ARGS, "%s%s", is_tagged ? "" : "config: ", missing);
+    }
     return ocf_fail(OCF_ERR_GENERIC, "the server started but is unusable%s: %s",
                     rc ? " and cannot be stopped" : "",
                     view->problem ? view->problem : "timed out waiting for a response");

@@ -136,7 +136,8 @@ def test_documented_acl_permissions_are_sufficient_to_start(node):
 def test_missing_acl_permission_is_reported(node, line, rule):
     """Every documented permission is required."""
     one = with_users(node, [each.replace(f" {rule}", "") if each == line else each for each in USERS[:2]])
-    refused(one, "[acl-missing ", f"user={line.split()[1]} ", rule, "NOPERM")
+    result = refused(one, rule, "NOPERM")
+    assert result.reason.startswith(f"[acl-missing user={line.split()[1]} ")
 
 
 def test_hashed_password_requires_auth_file(node):
