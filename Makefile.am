@@ -150,34 +150,34 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/redis/stop.c \
 	agents/common/redis/stored.c agents/common/redis/stored.h \
 	agents/common/redis/tls_copies.c agents/common/redis/tls_copies.h \
-	agents/watch/addresses.c \
-	agents/watch/agent.c \
-	agents/watch/alone.c \
-	agents/watch/unreached.c \
-	agents/watch/backlog.c \
-	agents/watch/certificates.c \
-	agents/watch/config.c \
-	agents/watch/corosync.c \
-	agents/watch/digest.c \
-	agents/watch/early.c \
-	agents/watch/epochs.c \
-	agents/watch/explain.c \
-	agents/watch/haproxy_fallback.c \
-	agents/watch/failure.c \
-	agents/watch/history.c agents/watch/history.h \
-	agents/watch/leader.c \
-	agents/watch/nodes.c \
-	agents/watch/order.c \
-	agents/watch/process.c \
-	agents/watch/report.c \
-	agents/watch/risk.c \
-	agents/watch/server.c \
-	agents/watch/status.c \
-	agents/watch/ticks.c \
-	agents/watch/vips.c \
-	agents/watch/ways.c \
-	agents/watch/witness.c \
-	agents/watch/watch.h \
+	agents/watch/api/agent_socket.c \
+	agents/watch/api/explain.c \
+	agents/watch/api/report_socket.c \
+	agents/watch/clients/addresses.c \
+	agents/watch/clients/endpoint_probes.c \
+	agents/watch/clients/isolation.c \
+	agents/watch/clients/reachability.c \
+	agents/watch/clients/vips.c \
+	agents/watch/cluster/config.c \
+	agents/watch/cluster/membership.c \
+	agents/watch/cluster/settings.c \
+	agents/watch/cluster/ticks.c \
+	agents/watch/core/history.c agents/watch/core/history.h \
+	agents/watch/core/node_map.c \
+	agents/watch/core/watch.h \
+	agents/watch/monitor/backlog.c \
+	agents/watch/monitor/certificates.c \
+	agents/watch/monitor/poller.c \
+	agents/watch/monitor/snapshot.c \
+	agents/watch/pacemaker/attributes.c \
+	agents/watch/pacemaker/early_promotion.c \
+	agents/watch/pacemaker/epochs.c \
+	agents/watch/pacemaker/failure.c \
+	agents/watch/routing/announcements.c \
+	agents/watch/routing/haproxy_fallback.c \
+	agents/watch/server/commands.c \
+	agents/watch/server/process.c \
+	agents/watch/server/witness.c \
 	agents/sentinel/file.c \
 	agents/sentinel/takeover.c \
 	agents/sentinel/params.c \
@@ -233,7 +233,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/verbs/write_pause.c agents/cli/verbs/write_pause.h
 agents_haproxy_haproxy_watch_SOURCES = agents/haproxy/watch.c
 agents_sentinel_sentinel_feed_SOURCES = agents/sentinel/feed.c
-agents_watch_redis_watch_SOURCES = agents/watch/watch.c
+agents_watch_redis_watch_SOURCES = agents/watch/main.c
 
 dist_pkgdata_DATA = lib/ocf/resource-agent.dtd agents/cli/sos/redis_ha.py
 # The templates of `redis-ha setup`.
@@ -317,7 +317,7 @@ unit_tests = \
 	tests/unit/test_transition \
 	tests/unit/test_util \
 	tests/unit/test_watch_failure \
-	tests/unit/test_watch_order \
+	tests/unit/test_watch_commands \
 	tests/unit/test_strlist
 
 unit_headers = tests/unit/agent_call.h tests/unit/protocol_machine.h tests/unit/sample_agent.h tests/unit/scratch.h tests/unit/server_run.h

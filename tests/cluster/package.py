@@ -14,7 +14,7 @@ from documents import commands
 NEWS = {
     "configure.ac": [(r"(AC_INIT\(\[redis-ha-agents\], \[)", r"\g<1>9.")],
     "agents/protocol/core/message.c": [(r"(struct field told_later\[\] = .*?\})(\};)", r"\1, {NUMBER(told.ring)}\2")],
-    "agents/watch/corosync.c": [(r"(    int length = redis_message_encode\(message, .*\n)",
+    "agents/watch/cluster/membership.c": [(r"(    int length = redis_message_encode\(message, .*\n)",
                                  r'\1\n    if (message->kind == REDIS_MESSAGE_TELL)\n        (void)bus_send(bus, "RH\\012\\143later", 9);')],
     "agents/protocol/core/record.c": [(r'(PRIu64)( "\\n")', r'\1 " later"\2'), (r'(fputs\(")(end)', r"\1later 9\\n\2")],
     "agents/common/redis/report.c": [(r'(PRIu64)( "\\n)', r'\1 " later"\2'), (r"\\nend", r"\\nlater 9\\nend")],

@@ -3,7 +3,7 @@
  * An address leaves this machine, here a network of its own, and a client that came by it hears of
  * that though it sends nothing. Only root can make such a network.
  */
-#include "watch/watch.h"
+#include "watch/core/watch.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,7 +3,7 @@
  * Which monitor may report a crash of the primary. In a cluster the order in which the monitors run
  * cannot be chosen, so the module's neighbours are replaced here.
  */
-#include "watch/watch.h"
+#include "watch/core/watch.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -19,7 +19,7 @@ static int published_score;
 #define watch_status_write_score(score) (published_score = (score))
 #define watch_process_check(watch)      ((void)0)
 #define watch_process_is_draining()     false
-#include "watch/failure.c" // NOLINT(bugprone-suspicious-include)
+#include "watch/pacemaker/failure.c" // NOLINT(bugprone-suspicious-include)
 
 static void only_the_most_frequent_monitor_reports(void **state)
 {

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * haproxy-watch blocks every server except the primary. If it is dead or hangs during a failover,
+ * the new primary would stay blocked until Pacemaker's next monitor restarts it. So redis-watch
+ * checks shortly after each promotion, and unblocks the primary in the local HAProxy if necessary.
+ */
+#include "watch/core/watch.h"
+
+#include "common/blocked.h"
+#include "common/state_file.h"
+#include "config.h"
+#include "lib/base/log.h"
+#include <glob.h>
+#include <string.h>
+
+#define DELAY_MS   200 /* A healthy haproxy-watch needs a few milliseconds. */
+#define HAPROXY_MS 1000
+
+struct haproxy_fallback {
+    const char *resource;
+    struct loop_timer *timer;
+    struct worker *worker;
+    uint64_t epoch;
+    char primary[ANNOUNCEMENT_NAME_SIZE];
+    char releasing[ANNOUNCEMENT_NAME_SIZE]; /* This copy of `primary` belongs to the worker's
+                                               thread. */
+};
+
+static int release_run(void *data)
+{
+    const struct haproxy_fallback *fallback = data;
+    glob_t directories = {0};
+
+    (void)glob(HAPROXY_RUN_DIRS "*", GLOB_ONLYDIR, NULL, &directories);
+    for (size_t i = 0; i < directories.gl_pathc; i++) {
+        const char *run_dir = directories.gl_pathv[i];
+
+        if (blocked_release(run_dir, fallback->resource, fallback->releasing,
+                            deadline_in(HAPROXY_MS)) > 0)
+            log_warning("haproxy-watch of %s did not react to the promotion, so redis-watch has "
+                        "unblocked %s in HAProxy",
+                        run_dir + strlen(HAPROXY_RUN_DIRS), fallback->releasing);
+    }
+    globfree(&directories);
+    return 0;
+}
+
+static void release_done(void *data, int rc)
+{
+}
+
+static void on_timer(void *data)
+{
+    struct haproxy_fallback *fallback = data;
+
+    if (worker_busy(fallback->worker)) {
+        loop_timer_start(fallback->timer, DELAY_MS);
+        return;
+    }
+    memcpy(fallback->releasing, fallback->primary, sizeof(fallback->releasing));
+    (void)worker_start(fallback->worker, release_run, release_done);
+}
+
+void haproxy_fallback_on_message(struct haproxy_fallback *fallback, const char *text)
+{
+    struct announcement news;
+
+    if (resignation_read(text, strlen(text), news.resource, &news.epoch)) {
+        if (str_eq(news.resource, fallback->resource) && news.epoch >= fallback->epoch)
+            loop_timer_stop(fallback->timer);
+        return;
+    }
+    if (announcement_read(text, strlen(text), &news))
+        return;
+    if (!str_eq(news.resource, fallback->resource) || news.epoch < fallback->epoch)
+        return;
+    fallback->epoch = news.epoch;
+    memcpy(fallback->primary, news.server[0].node, sizeof(fallback->primary));
+    loop_timer_start(fallback->timer, DELAY_MS);
+}
+
+struct haproxy_fallback *haproxy_fallback_open(struct loop *loop, const char *resource)
+{
+    struct haproxy_fallback *fallback = xcalloc(1, sizeof(*fallback));
+
+    fallback->resource = resource;
+    fallback->timer = loop_timer_new(loop, on_timer, fallback);
+    fallback->worker = worker_new(loop, fallback);
+    return fallback;
+}
