@@ -150,34 +150,37 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/redis/stop.c \
 	agents/common/redis/stored.c agents/common/redis/stored.h \
 	agents/common/redis/tls_copies.c agents/common/redis/tls_copies.h \
-	agents/watch/api/agent_socket.c \
-	agents/watch/api/explain.c \
-	agents/watch/api/report_socket.c \
-	agents/watch/clients/addresses.c \
-	agents/watch/clients/endpoint_probes.c \
-	agents/watch/clients/isolation.c \
-	agents/watch/clients/reachability.c \
-	agents/watch/clients/vips.c \
-	agents/watch/cluster/config.c \
-	agents/watch/cluster/membership.c \
-	agents/watch/cluster/settings.c \
-	agents/watch/cluster/ticks.c \
+	agents/watch/api/agent_socket.c agents/watch/api/agent_socket.h \
+	agents/watch/api/decision_log.c agents/watch/api/decision_log.h \
+	agents/watch/api/explain.c agents/watch/api/explain.h \
+	agents/watch/api/report_socket.c agents/watch/api/report_socket.h \
+	agents/watch/clients/addresses.c agents/watch/clients/addresses.h \
+	agents/watch/clients/endpoint_probes.c agents/watch/clients/endpoint_probes.h \
+	agents/watch/clients/endpoints.c agents/watch/clients/endpoints.h \
+	agents/watch/clients/isolation.c agents/watch/clients/isolation.h \
+	agents/watch/clients/local_vips.c agents/watch/clients/local_vips.h \
+	agents/watch/clients/reachability.c agents/watch/clients/reachability.h \
+	agents/watch/clients/vips.c agents/watch/clients/vips.h \
+	agents/watch/cluster/config.c agents/watch/cluster/config.h \
+	agents/watch/cluster/membership.c agents/watch/cluster/membership.h \
+	agents/watch/cluster/settings.c agents/watch/cluster/settings.h \
+	agents/watch/cluster/ticks.c agents/watch/cluster/ticks.h \
 	agents/watch/core/history.c agents/watch/core/history.h \
-	agents/watch/core/node_map.c \
+	agents/watch/core/node_map.c agents/watch/core/node_map.h \
 	agents/watch/core/watch.h \
-	agents/watch/monitor/backlog.c \
-	agents/watch/monitor/certificates.c \
-	agents/watch/monitor/poller.c \
-	agents/watch/monitor/snapshot.c \
-	agents/watch/pacemaker/attributes.c \
-	agents/watch/pacemaker/early_promotion.c \
-	agents/watch/pacemaker/epochs.c \
-	agents/watch/pacemaker/failure.c \
-	agents/watch/routing/announcements.c \
-	agents/watch/routing/haproxy_fallback.c \
-	agents/watch/server/commands.c \
-	agents/watch/server/process.c \
-	agents/watch/server/witness.c \
+	agents/watch/monitor/backlog.c agents/watch/monitor/backlog.h \
+	agents/watch/monitor/certificates.c agents/watch/monitor/certificates.h \
+	agents/watch/monitor/poller.c agents/watch/monitor/poller.h \
+	agents/watch/monitor/snapshot.c agents/watch/monitor/snapshot.h \
+	agents/watch/pacemaker/attributes.c agents/watch/pacemaker/attributes.h \
+	agents/watch/pacemaker/early_promotion.c agents/watch/pacemaker/early_promotion.h \
+	agents/watch/pacemaker/epochs.c agents/watch/pacemaker/epochs.h \
+	agents/watch/pacemaker/failure.c agents/watch/pacemaker/failure.h \
+	agents/watch/routing/announcements.c agents/watch/routing/announcements.h \
+	agents/watch/routing/haproxy_fallback.c agents/watch/routing/haproxy_fallback.h \
+	agents/watch/server/commands.c agents/watch/server/commands.h \
+	agents/watch/server/process.c agents/watch/server/process.h \
+	agents/watch/server/witness.c agents/watch/server/witness.h \
 	agents/sentinel/file.c \
 	agents/sentinel/takeover.c \
 	agents/sentinel/params.c \
@@ -400,7 +403,9 @@ AM_DISTCHECK_CONFIGURE_FLAGS = --with-ocf-root='$$dc_install_base/lib/ocf'
 # Tests, examples and documents go into a release whole; what Python and a build left beside them
 # does not.
 folders = lib/base lib/process lib/loop lib/ocf lib/corosync lib/pacemaker lib/redis \
-	agents/common agents/common/redis agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/watch agents/sentinel agents/haproxy \
+	agents/watch agents/watch/api agents/watch/clients agents/watch/cluster agents/watch/core agents/watch/monitor \
+	agents/watch/pacemaker agents/watch/routing agents/watch/server \
+	agents/common agents/common/redis agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/sentinel agents/haproxy \
 	agents/cli agents/cli/support agents/cli/templates agents/cli/text agents/cli/verbs
 EXTRA_DIST = $(unit_headers) $(folders:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
 	.github mkdocs.yml tests/site \

@@ -1,20 +1,37 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * redis-watch INSTANCE NODE: the resident companion of ocf:redis-ha:redis, which launches, asks and
- * ends it. Each part (watch/core/watch.h) brings its events to watch_event(). The protocol answers with
- * effects, and the parts carry them out.
+ * redis-watch INSTANCE NODE is the helper daemon of ocf:redis-ha:redis, which starts, queries and
+ * stops it. This file opens the modules, passes their events to the protocol, and dispatches the
+ * protocol's effects to them.
  */
-#include "watch/core/watch.h"
-
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/process/proc.h"
+#include "watch/api/agent_socket.h"
+#include "watch/api/decision_log.h"
+#include "watch/api/report_socket.h"
+#include "watch/clients/addresses.h"
+#include "watch/clients/isolation.h"
+#include "watch/clients/reachability.h"
+#include "watch/cluster/config.h"
+#include "watch/cluster/membership.h"
+#include "watch/cluster/ticks.h"
+#include "watch/core/node_map.h"
+#include "watch/monitor/certificates.h"
+#include "watch/monitor/poller.h"
+#include "watch/monitor/snapshot.h"
+#include "watch/pacemaker/attributes.h"
+#include "watch/pacemaker/early_promotion.h"
+#include "watch/pacemaker/epochs.h"
+#include "watch/pacemaker/failure.h"
+#include "watch/routing/announcements.h"
+#include "watch/server/commands.h"
+#include "watch/server/process.h"
+#include "watch/server/witness.h"
 #include <string.h>
 #include <time.h>
 
-static struct loop_timer *wake; /* gives the protocol the event that it asked for */
-
-static void carry_out_effect(struct watch *watch, const struct protocol_effect *effect)
+static void apply_effect(struct watch *watch, const struct protocol_effect *effect)
 {
     switch (effect->kind) {
     case PROTOCOL_EFFECT_SEAL:
@@ -24,105 +41,122 @@ static void carry_out_effect(struct watch *watch, const struct protocol_effect *
     case PROTOCOL_EFFECT_RESUME:
     case PROTOCOL_EFFECT_MIN_REPLICAS:
     case PROTOCOL_EFFECT_DROP_CLIENTS:
-        watch_order(watch, effect);
-        watch_snapshot_ask_anew(watch); /* the INFO under way was asked before this order */
+        commands_execute(watch->commands, effect);
+        snapshots_refresh(watch->snapshots); /* An outstanding INFO predates this command. */
         break;
     case PROTOCOL_EFFECT_STOP:
     case PROTOCOL_EFFECT_CONTINUE:
     case PROTOCOL_EFFECT_KILL:
-        watch_process_signal(watch, effect->kind);
+        process_monitor_signal(watch->process_monitor, effect->kind);
         break;
     case PROTOCOL_EFFECT_POLL_SERVER:
-        (void)watch_snapshot_ask(watch);
+        (void)snapshots_request(watch->snapshots);
         break;
     case PROTOCOL_EFFECT_POLL_LINKS:
-        watch_corosync_ask_links();
+        membership_poll_links(watch->membership);
         break;
     case PROTOCOL_EFFECT_PING_SUSPECT:
-        watch_witness_ask(watch, effect->node);
+        witness_ping(watch->witness, effect->node);
         break;
     case PROTOCOL_EFFECT_QUERY_SCHEDULER:
-        watch_early_ask(watch, effect->number);
+        early_promotion_query(watch->early_promotion, effect->number);
         break;
     case PROTOCOL_EFFECT_WRITE_FILE:
-        watch_epochs_write_file(watch);
+        epoch_store_write(watch->epoch_store);
         break;
     case PROTOCOL_EFFECT_SEND_STATE:
-        watch_corosync_tell(watch);
+        membership_send_state(watch->membership);
         break;
     case PROTOCOL_EFFECT_TICK:
-        watch_tick();
+        ticks_send(watch->ticks);
         break;
     case PROTOCOL_EFFECT_SCORE:
-        watch_failure_set_score(watch, effect->score);
+        failure_reporter_set_score(watch->failure_reporter, effect->score);
         break;
     case PROTOCOL_EFFECT_REPLY:
-        watch_agent_reply(watch, effect);
+        agent_socket_reply(watch->agent_socket, effect);
         break;
     }
 }
 
-static void take_event(struct watch *watch, struct protocol_event *event)
+static void schedule_wakeup(struct watch *watch, uint64_t now_ms, uint64_t wake_ms)
+{
+    int64_t delay_ms = PROTOCOL_STATE_INTERVAL_MS;
+
+    if (wake_ms != UINT64_MAX)
+        delay_ms = (int64_t)(wake_ms - now_ms);
+    loop_timer_start(watch->wake_timer, delay_ms > 0 ? delay_ms : 1);
+}
+
+static void dispatch_event(struct watch *watch, struct protocol_event *event)
 {
     struct protocol_effects effects;
-    int64_t left;
 
     event->now_ms = (uint64_t)clock_ms();
     event->unix_s = (uint64_t)time(NULL);
     protocol_event(&watch->protocol, event, &effects);
+
     history_update(&watch->history, &watch->protocol);
-    watch_status_update(watch);
-    watch_failure_update(watch);
-    watch_log_changes(watch);
-    /* Before the effects: one may bring an event at once, which sets the timer to its own time. */
-    left = effects.wake_ms == UINT64_MAX ? PROTOCOL_STATE_INTERVAL_MS
-                                         : (int64_t)(effects.wake_ms - event->now_ms);
-    loop_timer_start(wake, left > 0 ? left : 1);
+    attributes_update_status(watch->attributes);
+    failure_reporter_update(watch->failure_reporter);
+    decision_log_update(watch->decision_log);
+
+    /* An effect can raise a nested event, whose later wakeup time must not be overwritten. */
+    schedule_wakeup(watch, event->now_ms, effects.wake_ms);
     for (size_t i = 0; i < effects.count; i++)
-        carry_out_effect(watch, &effects.effect[i]);
-    watch_leader_update(watch);
-    watch_epochs_update(watch);
-    watch_corosync_update(watch);
-    watch_early_update(watch);
+        apply_effect(watch, &effects.effect[i]);
+
+    announcer_update(watch->announcer);
+    epoch_store_update(watch->epoch_store);
+    membership_update(watch->membership);
+    early_promotion_update(watch->early_promotion);
 }
 
-static void wake_protocol(void *data)
+static void on_wake_timer(void *watch)
 {
-    watch_event(data, &(struct protocol_event){.kind = PROTOCOL_EVENT_WAKE});
+    watch_signal_event(watch, PROTOCOL_EVENT_WAKE);
 }
 
-static int open_parts(void *data)
+/* No module raises an event before the loop runs, so all handles are set by the first one. */
+static int open_modules(void *data)
 {
     struct watch *watch = data;
-    const char *part = "the cluster's nodes";
-    int rc = watch_config_open(watch);
+    int rc = watch_config_load(watch);
 
-    if (!rc) {
-        part = "the agents' socket";
-        rc = watch_agent_open(watch);
-    }
     if (rc) {
-        log_error("redis-watch cannot run: %s: %s", part, strerror(-rc));
+        log_error("redis-watch cannot start: could not read the node list: %s", strerror(-rc));
         return rc;
     }
-    wake = loop_timer_new(watch->loop, wake_protocol, watch);
-    watch_nodes_open(watch);
-    watch_status_open(watch);
-    watch_failure_open(watch);
-    watch_witness_open(watch);
-    watch_server_open(watch);
-    watch_certificates_open(watch);
-    watch_early_open(watch);
-    watch_corosync_open(watch);
-    watch_ticks_open(watch);
-    watch_leader_open(watch);
-    watch_report_open(watch);
-    return watch_epochs_open(watch);
+    rc = agent_socket_open(watch, &watch->agent_socket);
+    if (rc) {
+        log_error("redis-watch cannot start: could not open its socket: %s", strerror(-rc));
+        return rc;
+    }
+    watch->wake_timer = loop_timer_new(watch->loop, on_wake_timer, watch);
+    watch->decision_log = decision_log_open(watch);
+    watch->node_map = node_map_open(watch);
+    watch->commands = commands_open(watch);
+    watch->attributes = attributes_open(watch);
+    watch->failure_reporter = failure_reporter_open(watch);
+    watch->witness = witness_open(watch);
+    watch->process_monitor = process_monitor_open(watch);
+    watch->isolation = isolation_open();
+    watch->reachability = reachability_open();
+    watch->snapshots = snapshots_open(watch);
+    watch->poller = poller_open(watch);
+    watch->certificate_monitor = certificate_monitor_open(watch);
+    watch->early_promotion = early_promotion_open(watch);
+    watch->membership = membership_open(watch);
+    watch->ticks = ticks_open(watch);
+    watch->announcer = announcer_open(watch);
+    watch->report_socket = report_socket_open(watch);
+    return epoch_store_open(watch, &watch->epoch_store);
 }
 
 int main(int argc, char **argv)
 {
-    static struct watch watch = {.event = take_event};
+    /* This is static because a blocked worker thread may still use it after main() returns. */
+    static struct watch watch = {.dispatch = dispatch_event};
     int rc;
 
     if (!helper_init(argc, argv, "redis", &watch.context))
@@ -130,10 +164,12 @@ int main(int argc, char **argv)
     if (helper_params_read(&watch.context, redis_param_table, &watch.params) < 0)
         return 1;
     redis_server_open(&watch.server, &watch.context, &watch.params);
-    rc = helper_run(&watch.loop, open_parts, &watch);
-    if (watch.begins_anew) { /* in the same process, since the agent knows its id */
+    rc = helper_run(&watch.loop, open_modules, &watch);
+    if (watch.must_restart) {
+        /* The restart keeps the process ID, which the agent has recorded. */
         rc = proc_exec(RHA_LIBEXEC_DIR "/redis-watch", argv);
-        log_error("redis-watch could not begin anew: %s", strerror(-rc));
+        log_error("redis-watch could not restart: %s", strerror(-rc));
     }
+    address_monitor_close(watch.address_monitor);
     return rc ? 1 : 0;
 }

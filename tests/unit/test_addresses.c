@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * An address leaves this machine, here a network of its own, and a client that came by it hears of
- * that though it sends nothing. Only root can make such a network.
+ * Tests that an idle client's connection is reset when its address is removed from the node. The
+ * test needs its own network namespace, which only root can create.
  */
-#include "watch/core/watch.h"
+#include "watch/clients/addresses.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -34,7 +34,7 @@ static void ip(const char *object, const char *verb, const char *what)
     run_clear(&result);
 }
 
-static void count(struct watch *unused)
+static void count_change(void *unused)
 {
     changes++;
 }
@@ -49,11 +49,11 @@ static int make_network(void **state)
     has_network = run_program(up, deadline_in(10000), &result) == 0 && result.exit_code == 0;
     run_clear(&result);
     watch.loop = loop_new();
-    watch.process.pid = getpid();
-    return watch_addresses_open(&watch, count);
+    watch.local.process.pid = getpid();
+    return address_monitor_open(&watch, count_change, NULL, &watch.address_monitor);
 }
 
-/* A client of that address, and the server's end of its connection. */
+/* Connects a client to ADDRESS, and returns both sockets of the connection. */
 static void connect_client(int *client, int *server)
 {
     struct sockaddr_in self = {.sin_family = AF_INET}, other = self;
@@ -85,7 +85,7 @@ static void run_for(int64_t ms)
     loop_timer_free(end);
 }
 
-static void a_client_hears_that_its_address_has_left(void **state)
+static void removing_an_address_resets_its_clients(void **state)
 {
     cleanup_close int client = -1, server = -1;
     char byte;
@@ -96,7 +96,7 @@ static void a_client_hears_that_its_address_has_left(void **state)
     ip("address", "add", ADDRESS);
     connect_client(&client, &server);
 
-    /* It came back at once, as when its resource is restarted. */
+    /* An address that returns at once, as when its resource is restarted, keeps its clients. */
     ip("address", "del", ADDRESS);
     ip("address", "add", ADDRESS);
     run_for(50);
@@ -112,7 +112,7 @@ static void a_client_hears_that_its_address_has_left(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_client_hears_that_its_address_has_left)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(removing_an_address_resets_its_clients)};
 
     return cmocka_run_group_tests_name("addresses", tests, make_network, NULL);
 }

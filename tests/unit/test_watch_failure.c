@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Which monitor may report a crash of the primary. In a cluster the order in which the monitors run
- * cannot be chosen, so the module's neighbours are replaced here.
+ * Tests which monitor may report a crash of the primary. A cluster test cannot control the order in
+ * which monitors run, so this test replaces the module's dependencies with stubs.
  */
-#include "watch/core/watch.h"
+#include "watch/pacemaker/attributes.h"
+#include "watch/server/process.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,27 +17,28 @@
 
 static int published_score;
 
-#define watch_status_write_score(score) (published_score = (score))
-#define watch_process_check(watch)      ((void)0)
-#define watch_process_is_draining()     false
+#define attributes_set_score(attributes, score) (published_score = (score))
+#define process_monitor_check(monitor)          ((void)0)
+#define process_monitor_is_draining(monitor)    false
 #include "watch/pacemaker/failure.c" // NOLINT(bugprone-suspicious-include)
 
 static void only_the_most_frequent_monitor_reports(void **state)
 {
     static struct watch watch;
+    struct failure_reporter *reporter;
 
     watch.loop = loop_new();
-    watch_failure_open(&watch);
-    watch.failure->interval_ms = FAST_MS;
-    watch.failure->state = FAILURE_AWAITS_SUCCESSOR;
-    watch_failure_set_score(&watch, RANK_SCORE_NEVER);
-    assert_int_equal(watch_failure_advise(&watch, DEEP_MS), REDIS_FAILURE_SKIP);
-    assert_int_equal(watch_failure_advise(&watch, FAST_MS), REDIS_FAILURE_WAIT);
+    reporter = failure_reporter_open(&watch);
+    reporter->interval_ms = FAST_MS;
+    reporter->state = FAILURE_AWAITS_SUCCESSOR;
+    failure_reporter_set_score(reporter, RANK_SCORE_NEVER);
+    assert_int_equal(failure_reporter_advise(reporter, DEEP_MS), REDIS_FAILURE_SKIP);
+    assert_int_equal(failure_reporter_advise(reporter, FAST_MS), REDIS_FAILURE_WAIT);
 
-    watch.failure->state = FAILURE_AWAITS_MONITOR;
-    assert_int_equal(watch_failure_advise(&watch, DEEP_MS), REDIS_FAILURE_SKIP);
+    reporter->state = FAILURE_AWAITS_MONITOR;
+    assert_int_equal(failure_reporter_advise(reporter, DEEP_MS), REDIS_FAILURE_SKIP);
     assert_int_equal(published_score, 0);
-    assert_int_equal(watch_failure_advise(&watch, FAST_MS), REDIS_FAILURE_REPORT);
+    assert_int_equal(failure_reporter_advise(reporter, FAST_MS), REDIS_FAILURE_REPORT);
     assert_int_equal(published_score, RANK_SCORE_NEVER);
 }
 

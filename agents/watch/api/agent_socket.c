@@ -1,186 +1,230 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The socket at which agents ask the watch, by the lines that common/redis/watch_client.h lists.
- * The protocol takes one request at a time. A ping is always answered at once. The operator's
- * give-up, force and move are checked here.
+ * Parses the requests on the control socket. A promote, demote or stop is passed to the protocol,
+ * which handles one at a time and replies later. All other requests get an immediate reply.
+ *
+ * A reply begins with "done" or "refused". The agent appends the text after "refused" to its exit
+ * reason.
  */
-#include "watch/core/watch.h"
+#include "watch/api/agent_socket.h"
 
 #include "lib/base/clock.h"
+#include "watch/api/decision_log.h"
+#include "watch/cluster/config.h"
+#include "watch/cluster/membership.h"
+#include "watch/core/node_map.h"
+#include "watch/pacemaker/failure.h"
+#include "watch/server/commands.h"
 #include <inttypes.h>
 #include <string.h>
 
-static void answer_ping(struct watch *watch, struct request *caller)
-{
-    char why[REQUEST_LINE_SIZE / 2];
-    enum redis_watch_state state = watch_state(watch, why, sizeof(why));
-    const char *refused = watch_refusal_text();
-    cleanup_free char *line = NULL;
+#define REASON_SIZE (REQUEST_LINE_SIZE / 2)
 
-    if (refused && state < REDIS_WATCH_HUNG) {
-        state = REDIS_WATCH_REJECTING;
-        snprintf(why, sizeof(why), "%s", refused);
-    }
-    line = xasprintf("done %s %s", redis_watch_state_names[state], why);
-    request_reply(caller, line);
-}
+/* These tags identify the requests that wait for the protocol. */
+#define TAG_DEMOTE_OR_STOP 1
+#define TAG_PROMOTE        2
 
-/* Answers `failure INTERVAL_MS`. Returns false if the line is another request. */
-static bool answer_failure(struct watch *watch, struct request *caller, const char *line)
-{
-    cleanup_free char *answer = NULL;
-    int64_t interval_ms;
-
-    if (sscanf(line, "failure %" SCNd64, &interval_ms) != 1)
-        return false;
-    answer =
-        xasprintf("done %s", redis_failure_advice_names[watch_failure_advise(watch, interval_ms)]);
-    request_reply(caller, answer);
-    return true;
-}
-
-static struct request_server *callers;
+struct agent_socket {
+    struct watch *watch;
+    struct request_server *server;
+};
 
 static const struct {
-    const char *word;
+    const char *keyword;
     enum protocol_request request;
-} requests[] = {
+} agent_actions[] = {
     {"promote", PROTOCOL_REQUEST_PROMOTE},
     {"demote", PROTOCOL_REQUEST_DEMOTE},
     {"stop", PROTOCOL_REQUEST_STOP},
 };
 
-/* The marks of an agent that waits for the answer. */
-#define WAITS          1
-#define WAITS_FOR_ROLE 2
+struct operator_command {
+    const char *keyword;
+    enum redis_message_kind kind; /* 0 if the command only checks its precondition. */
+    bool needs_watch;             /* Whether the node's watch must be running, or must not be. */
+};
 
-/* `WORD MS`. false: it is no such request. */
-static bool take_agent_request(struct watch *watch, struct request *caller, const char *line)
-{
-    struct protocol_event event = {.kind = PROTOCOL_EVENT_REQUEST};
-    char word[32];
-    int64_t ms;
-
-    if (sscanf(line, "%31s %" SCNd64, word, &ms) != 2)
-        return false;
-    for (size_t i = 0; i < ARRAY_SIZE(requests); i++) {
-        if (!str_eq(word, requests[i].word))
-            continue;
-        event.request = requests[i].request;
-        event.deadline_ms = (uint64_t)(clock_ms() + ms);
-        event.fenced = watch->is_fenced;
-        request_set_tag(caller, event.request == PROTOCOL_REQUEST_PROMOTE ? WAITS_FOR_ROLE : WAITS);
-        watch_event(watch, &event);
-        return true;
-    }
-    return false;
-}
-
-/* `kind` 0: only a question. `must_run`: the node's redis-watch is on the bus; else it is not. */
-static const struct {
-    const char *word;
-    enum redis_message_kind kind;
-    bool must_run;
-} orders[] = {
+static const struct operator_command operator_commands[] = {
     {"give-up", REDIS_MESSAGE_GIVE_UP, false},
     {"force", REDIS_MESSAGE_FORCE, true},
     {"move", REDIS_MESSAGE_MOVE, true},
     {"runs", 0, true},
 };
 
-/* The answer. Caller frees. */
-static char *take_order(struct watch *watch, size_t i, const char *name)
+static void handle_ping(struct watch *watch, struct request *request)
 {
-    const struct node *node = nodes_find(&watch->nodes, name);
-    int64_t id = 0;
-    int rc = 0;
+    char reason[REASON_SIZE];
+    enum redis_watch_state state = decision_log_state(watch->decision_log, reason, sizeof(reason));
+    const char *rejection = commands_last_rejection(watch->commands);
+    cleanup_free char *reply = NULL;
 
-    if (!node && parse_int64(name, 1, UINT32_MAX, &id) < 0)
-        return xasprintf("refused %s is no node of this cluster", name);
-    id = node ? node->id : id;
-    if (!protocol_quorate(&watch->protocol))
-        return xstrdup("refused this partition has no quorum");
-    const struct protocol_member *m = protocol_find_member(&watch->protocol, (uint32_t)id);
-    if ((m && m->in_group) != orders[i].must_run)
-        return xasprintf("refused %s is %s", name,
-                         orders[i].must_run ? "not running Redis now"
-                                            : "running Redis: stop it first");
-    if (orders[i].kind)
-        rc = watch_corosync_order(orders[i].kind, (uint32_t)id);
-    return rc ? xasprintf("refused corosync takes no message: %s", strerror(-rc)) : xstrdup("done");
-}
-
-/*
- * `WORD NODE` of the operator's. A node is named, or is its number, since one that was taken out of
- * the cluster has no name any more. NULL: it is no such request. Caller frees.
- */
-static char *take_operators_request(struct watch *watch, const char *line)
-{
-    size_t length = strcspn(line, " ");
-
-    for (size_t i = 0; i < ARRAY_SIZE(orders); i++) {
-        if (line[length] && strlen(orders[i].word) == length && str_starts(line, orders[i].word))
-            return take_order(watch, i, line + length + 1);
+    if (rejection && state < REDIS_WATCH_HUNG) {
+        state = REDIS_WATCH_REJECTING;
+        snprintf(reason, sizeof(reason), "%s", rejection);
     }
-    return NULL;
+    reply = xasprintf("done %s %s", redis_watch_state_names[state], reason);
+    request_reply(request, reply);
 }
 
-/* sentinel-feed wants them to ask Sentinel again. false: they are right here. */
-static bool drop_clients(struct watch *watch)
+static void handle_reload(struct watch *watch, struct request *request)
 {
-    if (protocol_is_primary(&watch->protocol))
+    if (watch_config_reload(watch) == 0)
+        request_reply(request, "done");
+    else
+        request_reply(request, "refused redis-watch cannot read its parameters; see its log");
+}
+
+/* sentinel-feed has a replica's clients disconnected, so that they query Sentinel again. */
+static void handle_drop(struct watch *watch, struct request *request)
+{
+    if (protocol_is_primary(&watch->protocol)) {
+        request_reply(request, "refused the local server is primary");
+        return;
+    }
+    commands_execute(watch->commands,
+                     &(struct protocol_effect){.kind = PROTOCOL_EFFECT_DROP_CLIENTS});
+    request_reply(request, "done");
+}
+
+/* Handles `failure INTERVAL_MS`. Returns false if the line is a different request. */
+static bool handle_failure(struct watch *watch, struct request *request, const char *line)
+{
+    cleanup_free char *reply = NULL;
+    enum redis_failure_advice advice;
+    int64_t interval_ms;
+
+    if (sscanf(line, "failure %" SCNd64, &interval_ms) != 1)
         return false;
-    watch_order(watch, &(struct protocol_effect){.kind = PROTOCOL_EFFECT_DROP_CLIENTS});
+    advice = failure_reporter_advise(watch->failure_reporter, interval_ms);
+    reply = xasprintf("done %s", redis_failure_advice_names[advice]);
+    request_reply(request, reply);
     return true;
 }
 
-static void line_came(void *data, struct request *caller, const char *line)
+/* Handles `ACTION TIMEOUT_MS`. Returns false if the line is a different request. */
+static bool handle_agent_action(struct watch *watch, struct request *request, const char *line)
+{
+    struct protocol_event event = {.kind = PROTOCOL_EVENT_REQUEST};
+    char keyword[32];
+    int64_t timeout_ms;
+
+    if (sscanf(line, "%31s %" SCNd64, keyword, &timeout_ms) != 2)
+        return false;
+    for (size_t i = 0; i < ARRAY_SIZE(agent_actions); i++) {
+        if (!str_eq(keyword, agent_actions[i].keyword))
+            continue;
+        event.request = agent_actions[i].request;
+        event.deadline_ms = (uint64_t)(clock_ms() + timeout_ms);
+        event.fenced = watch->has_fencing;
+        request_set_tag(request, event.request == PROTOCOL_REQUEST_PROMOTE ? TAG_PROMOTE
+                                                                           : TAG_DEMOTE_OR_STOP);
+        watch_event(watch, &event);
+        return true;
+    }
+    return false;
+}
+
+/*
+ * Validates an operator's command and sends it to all watches. `name` may be a node ID, because a
+ * node that was removed from the cluster no longer has a name. The caller frees the reply.
+ */
+static char *run_operator_command(struct watch *watch, const struct operator_command *command,
+                                  const char *name)
+{
+    const struct node *node = nodes_find(&watch->nodes, name);
+    const struct protocol_member *member;
+    bool has_watch;
+    int64_t id = 0;
+    int rc = 0;
+
+    if (node)
+        id = node->id;
+    else if (parse_int64(name, 1, UINT32_MAX, &id) < 0)
+        return xasprintf("refused %s is not a node of this cluster", name);
+    if (!protocol_quorate(&watch->protocol))
+        return xstrdup("refused this partition has no quorum");
+
+    member = protocol_find_member(&watch->protocol, (uint32_t)id);
+    has_watch = member && member->in_group;
+    if (command->needs_watch && !has_watch)
+        return xasprintf("refused %s is not running Redis", name);
+    if (!command->needs_watch && has_watch)
+        return xasprintf("refused %s is running Redis; stop it first", name);
+
+    if (command->kind)
+        rc = membership_send_request(watch->membership, command->kind, (uint32_t)id);
+    if (rc)
+        return xasprintf("refused could not send a message through corosync: %s", strerror(-rc));
+    return xstrdup("done");
+}
+
+/* Handles `COMMAND NODE`. Returns false if the line is a different request. */
+static bool handle_operator_command(struct watch *watch, struct request *request, const char *line)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(operator_commands); i++) {
+        const struct operator_command *command = &operator_commands[i];
+        size_t length = strlen(command->keyword);
+        cleanup_free char *reply = NULL;
+
+        if (!str_starts(line, command->keyword) || line[length] != ' ')
+            continue;
+        reply = run_operator_command(watch, command, line + length + 1);
+        request_reply(request, reply);
+        return true;
+    }
+    return false;
+}
+
+static void on_request(void *data, struct request *request, const char *line)
 {
     struct watch *watch = data;
-    cleanup_free char *answer = NULL;
 
     if (str_starts(line, "ping"))
-        answer_ping(watch, caller);
+        handle_ping(watch, request);
     else if (str_eq(line, "reload"))
-        request_reply(caller, watch_config_reload(watch) == 0
-                                  ? "done"
-                                  : "refused its parameters cannot be read; see its log");
+        handle_reload(watch, request);
     else if (str_eq(line, "drop"))
-        request_reply(caller, drop_clients(watch) ? "done" : "refused the server here leads");
-    else if ((answer = take_operators_request(watch, line)))
-        request_reply(caller, answer);
-    else if (!answer_failure(watch, caller, line) && !take_agent_request(watch, caller, line))
-        request_reply(caller, "refused this watch does not know that request; is it older than the "
-                              "agent?");
+        handle_drop(watch, request);
+    else if (!handle_operator_command(watch, request, line) &&
+             !handle_failure(watch, request, line) && !handle_agent_action(watch, request, line))
+        request_reply(request, "refused unknown request; redis-watch may be older than the agent");
 }
 
-/* "refused WHY". An agent's exit reason ends with WHY. Caller frees. */
-static char *refusal(const struct watch *watch)
+/* Returns the reply to an action that the protocol has refused. The caller frees it. */
+static char *format_refusal(const struct watch *watch)
 {
-    const struct protocol_member *leader = protocol_writable_primary(&watch->protocol);
-    char why[REQUEST_LINE_SIZE / 2];
+    const struct protocol_member *primary = protocol_writable_primary(&watch->protocol);
+    const char *rejection = commands_last_rejection(watch->commands);
+    char reason[REASON_SIZE];
 
-    if (watch_refusal_unfits() && watch_refusal_text())
-        return xasprintf("refused %s", watch_refusal_text());
-    (void)watch_state(watch, why, sizeof(why));
-    if (!*why && leader)
-        return xasprintf("refused %s leads", watch_node_name(watch, leader->id));
-    return xasprintf("refused %s",
-                     *why ? why : "not all that is needed came in time; see the watch's log");
+    if (rejection && !commands_server_is_eligible(watch->commands))
+        return xasprintf("refused %s", rejection);
+    (void)decision_log_state(watch->decision_log, reason, sizeof(reason));
+    if (*reason)
+        return xasprintf("refused %s", reason);
+    if (primary)
+        return xasprintf("refused %s is primary", node_map_name(watch->node_map, primary->id));
+    return xstrdup("refused the role change timed out; see the log of redis-watch");
 }
 
-void watch_agent_reply(const struct watch *watch, const struct protocol_effect *effect)
+void agent_socket_reply(struct agent_socket *agents, const struct protocol_effect *effect)
 {
-    cleanup_free char *text = effect->result == 0 ? xstrdup("done") : refusal(watch);
-    struct request *caller = request_find(callers, effect->to_promote ? WAITS_FOR_ROLE : WAITS);
+    struct request *request =
+        request_find(agents->server, effect->to_promote ? TAG_PROMOTE : TAG_DEMOTE_OR_STOP);
+    cleanup_free char *reply = NULL;
 
-    if (caller)
-        request_reply(caller, text);
+    if (!request)
+        return;
+    reply = effect->result == 0 ? xstrdup("done") : format_refusal(agents->watch);
+    request_reply(request, reply);
 }
 
-int watch_agent_open(struct watch *watch)
+int agent_socket_open(struct watch *watch, struct agent_socket **result)
 {
+    struct agent_socket *agents = xcalloc(1, sizeof(*agents));
     cleanup_free char *path = helper_path(&watch->context, "sock");
 
-    return request_server_open(watch->loop, path, line_came, watch, &callers);
+    *result = agents;
+    agents->watch = watch;
+    return request_server_open(watch->loop, path, on_request, watch, &agents->server);
 }

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The kernel tells which address has come to this node, and which has left it (rtnetlink(7)).
+ * Resets client connections when their virtual IP moves to another node.
  *
- * Clients who came by one that leaves would not hear of that: one that waits for a message, or is
- * idle, sends nothing that the next node could refuse. So their connections are reset. That happens
- * as soon as another node answers at the address, since a client that connects to an address which
- * is nowhere tries again after a second only. Copies of the connections keep them open meanwhile,
- * whatever becomes of the server. HAProxy's clients are reset a second later: it can still send the
- * answers that are under way.
+ * An idle or subscribed client would not notice the move, because it sends nothing that the new
+ * node could reject. The reset is delayed until another node responds at the address: a client that
+ * reconnects while the address is unassigned retries only after a second. Meanwhile, duplicates of
+ * the server's sockets keep the connections open even if the server exits. HAProxy's clients are
+ * reset a second later, since HAProxy can still deliver replies that are in flight.
  */
-#include "watch/core/watch.h"
+#include "watch/clients/addresses.h"
 
 #include "common/process.h"
 #include "lib/base/log.h"
@@ -20,113 +19,122 @@
 #include <linux/rtnetlink.h>
 #include <string.h>
 
-#define HELD_MAX 512  /* connections; what is more is reset at once */
-#define NEXT_MS  1000 /* for another node to answer there */
+#define RETAINED_MAX        512 /* Any further connections are reset immediately. */
+#define TAKEOVER_TIMEOUT_MS 1000
 
-static struct {
+struct address_monitor {
     struct watch *watch;
-    watch_change_fn *changed;
-    int news;                       /* the kernel's */
-    char address[INET6_ADDRSTRLEN]; /* that has left last */
-    int held[HELD_MAX];             /* the connections that had come there */
-    size_t held_count;
-    int next; /* our own connection to whoever has the address now */
-    struct loop_watch *answer;
-    struct loop_timer *late, *answered;
-} addresses;
+    loop_fn on_change;
+    void *data;
+    int netlink_fd;
+    struct loop_watch *netlink_watch;
 
-/* `back`: the address is, and so is their way. */
-static void let_go(bool back)
+    char removed[INET6_ADDRSTRLEN]; /* The address that was removed last. */
+    int retained[RETAINED_MAX];     /* Duplicates of the server's connections at that address. */
+    size_t retained_count;
+    int takeover_fd; /* A connection attempt that completes when another node has the address. */
+    struct loop_watch *takeover_watch;
+    struct loop_timer *takeover_timer, *haproxy_timer;
+};
+
+/* Resets the retained connections, or leaves them intact if their address has returned. */
+static void release_connections(struct address_monitor *monitor, bool has_returned)
 {
-    if (addresses.held_count == 0)
+    if (monitor->retained_count == 0)
         return;
-    log_notice("%s %s; connections that had come there: %zu", addresses.address,
-               back ? "is back" : "has left this node", addresses.held_count);
-    loop_timer_stop(addresses.late);
-    loop_watch_free(steal_pointer(&addresses.answer));
-    close(addresses.next);
-    while (addresses.held_count > 0) {
-        int fd = addresses.held[--addresses.held_count];
+    log_notice("%s %s; client connections to it: %zu", monitor->removed,
+               has_returned ? "has returned" : "has left this node", monitor->retained_count);
+    loop_timer_stop(monitor->takeover_timer);
+    loop_watch_free(steal_pointer(&monitor->takeover_watch));
+    close(monitor->takeover_fd);
+    while (monitor->retained_count > 0) {
+        int fd = monitor->retained[--monitor->retained_count];
 
-        if (back)
+        if (has_returned)
             close(fd);
         else
             connection_abort(fd);
     }
 }
 
-static void end_all(void)
+static void reset_redis_clients(void *monitor)
 {
-    let_go(false);
+    release_connections(monitor, false);
 }
 
-static void next_answered(void *data)
+/* The connections belong to HAProxy's workers, including those from before a reload. */
+static void reset_haproxy_clients(void *data)
 {
-    end_all();
+    const struct address_monitor *monitor = data;
+    const struct ocf_context haproxy = {.run_dir = monitor->watch->clients.haproxy_run_dir};
+    pid_t workers[HAPROXY_WORKERS_MAX];
+    struct proc_id master;
+
+    if (!haproxy.run_dir || server_recorded(&haproxy, &master) != PROC_ALIVE)
+        return;
+    if (address_is_local(monitor->removed))
+        return;
+    for (size_t i = proc_children(master.pid, workers, ARRAY_SIZE(workers)); i-- > 0;)
+        (void)connections_take(workers[i], monitor->removed, NULL, 0);
 }
 
-/* Begins to connect to where that connection had come. An error is seen when it is waited for. */
-static int connect_to_next(int held)
+/* Starts connecting to the local address of a socket. Errors show up when the result is polled. */
+static int connect_to_address_of(int socket_fd)
 {
     struct sockaddr_storage address = {0};
     socklen_t size = sizeof(address);
     int fd;
 
-    (void)getsockname(held, (struct sockaddr *)&address, &size);
+    (void)getsockname(socket_fd, (struct sockaddr *)&address, &size);
     fd = socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     (void)connect(fd, (struct sockaddr *)&address, size);
     return fd;
 }
 
-/* Its workers have them, those from before a reload too. */
-static void end_haproxys(void *data)
+static void on_address_removed(struct address_monitor *monitor, const char *address)
 {
-    const struct ocf_context haproxy = {.run_dir = addresses.watch->clients.haproxy};
-    pid_t workers[WATCH_WORKERS_MAX];
-    struct proc_id master;
+    pid_t server = monitor->watch->local.process.pid;
 
-    if (!haproxy.run_dir || server_recorded(&haproxy, &master) != PROC_ALIVE ||
-        address_is_local(addresses.address))
+    /* Only one address is tracked at a time, so finish with the previous one. */
+    reset_redis_clients(monitor);
+    if (loop_timer_is_running(monitor->haproxy_timer))
+        reset_haproxy_clients(monitor);
+
+    loop_timer_start(monitor->haproxy_timer, TAKEOVER_TIMEOUT_MS);
+    snprintf(monitor->removed, sizeof(monitor->removed), "%s", address);
+    if (server)
+        monitor->retained_count =
+            connections_take(server, address, monitor->retained, RETAINED_MAX);
+    if (monitor->retained_count == 0)
         return;
-    for (size_t i = proc_children(master.pid, workers, ARRAY_SIZE(workers)); i-- > 0;)
-        (void)connections_take(workers[i], addresses.address, NULL, 0);
+    monitor->takeover_fd = connect_to_address_of(monitor->retained[0]);
+    (void)loop_watch_new(monitor->watch->loop, monitor->takeover_fd, POLLOUT, reset_redis_clients,
+                         monitor, &monitor->takeover_watch);
+    loop_timer_start(monitor->takeover_timer, TAKEOVER_TIMEOUT_MS);
 }
 
-static void address_left(const char *address)
+/* On a point-to-point interface, IFA_ADDRESS is the peer's address and IFA_LOCAL the local one. */
+static void parse_address(const struct nlmsghdr *message, char address[INET6_ADDRSTRLEN])
 {
-    pid_t server = addresses.watch->process.pid;
-
-    end_all(); /* who had come by another one */
-    if (loop_timer_is_running(addresses.answered))
-        end_haproxys(NULL);
-    loop_timer_start(addresses.answered, NEXT_MS);
-    snprintf(addresses.address, sizeof(addresses.address), "%s", address);
-    addresses.held_count = server ? connections_take(server, address, addresses.held, HELD_MAX) : 0;
-    if (addresses.held_count == 0)
-        return;
-    addresses.next = connect_to_next(addresses.held[0]);
-    (void)loop_watch_new(addresses.watch->loop, addresses.next, POLLOUT, next_answered, NULL,
-                         &addresses.answer);
-    loop_timer_start(addresses.late, NEXT_MS);
-}
-
-/* Where an interface has a peer's address too, its own one is IFA_LOCAL. */
-static void read_address(const struct nlmsghdr *message, char address[INET6_ADDRSTRLEN])
-{
-    const struct ifaddrmsg *head = NLMSG_DATA(message);
+    const struct ifaddrmsg *header = NLMSG_DATA(message);
     int left = (int)IFA_PAYLOAD(message);
 
     *address = '\0';
-    for (const struct rtattr *part = IFA_RTA(head); RTA_OK(part, left); part = RTA_NEXT(part, left))
-        if (part->rta_type == IFA_LOCAL || (part->rta_type == IFA_ADDRESS && !*address))
-            inet_ntop(head->ifa_family, RTA_DATA(part), address, INET6_ADDRSTRLEN);
+    for (const struct rtattr *attr = IFA_RTA(header); RTA_OK(attr, left);
+         attr = RTA_NEXT(attr, left)) {
+        bool is_fallback = attr->rta_type == IFA_ADDRESS && !*address;
+
+        if (attr->rta_type == IFA_LOCAL || is_fallback)
+            inet_ntop(header->ifa_family, RTA_DATA(attr), address, INET6_ADDRSTRLEN);
+    }
 }
 
-static void news_came(void *data)
+static void on_netlink_readable(void *data)
 {
+    struct address_monitor *monitor = data;
     _Alignas(struct nlmsghdr) char bytes[16384];
-    ssize_t length = recv(addresses.news, bytes, sizeof(bytes), 0);
-    ssize_t left = length < 0 ? 0 : length; /* or news were lost */
+    ssize_t length = recv(monitor->netlink_fd, bytes, sizeof(bytes), 0);
+    ssize_t left = length < 0 ? 0 : length; /* An error means that messages were dropped. */
 
     for (const struct nlmsghdr *message = (const struct nlmsghdr *)bytes; NLMSG_OK(message, left);
          message = NLMSG_NEXT(message, left)) {
@@ -134,28 +142,48 @@ static void news_came(void *data)
 
         if (message->nlmsg_type != RTM_DELADDR && message->nlmsg_type != RTM_NEWADDR)
             continue;
-        read_address(message, address);
+        parse_address(message, address);
         if (message->nlmsg_type == RTM_DELADDR)
-            address_left(address);
-        else if (str_eq(address, addresses.address))
-            let_go(true);
+            on_address_removed(monitor, address);
+        else if (str_eq(address, monitor->removed))
+            release_connections(monitor, true);
     }
-    addresses.changed(addresses.watch);
+    monitor->on_change(monitor->data);
 }
 
-int watch_addresses_open(struct watch *watch, watch_change_fn *changed)
+int address_monitor_open(struct watch *watch, loop_fn on_change, void *data,
+                         struct address_monitor **result)
 {
-    struct sockaddr_nl self = {.nl_family = AF_NETLINK,
-                               .nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR | RTMGRP_LINK};
-    struct loop_watch *unused;
+    struct sockaddr_nl groups = {.nl_family = AF_NETLINK,
+                                 .nl_groups =
+                                     RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR | RTMGRP_LINK};
+    struct address_monitor *monitor = xcalloc(1, sizeof(*monitor));
 
-    addresses.watch = watch;
-    addresses.changed = changed;
-    addresses.answered = loop_timer_new(watch->loop, end_haproxys, NULL);
-    addresses.late = loop_timer_new(watch->loop, next_answered, NULL);
-    addresses.news = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
-    if (addresses.news < 0 || bind(addresses.news, (struct sockaddr *)&self, sizeof(self)))
+    *result = monitor;
+    monitor->watch = watch;
+    monitor->on_change = on_change;
+    monitor->data = data;
+    monitor->haproxy_timer = loop_timer_new(watch->loop, reset_haproxy_clients, monitor);
+    monitor->takeover_timer = loop_timer_new(watch->loop, reset_redis_clients, monitor);
+    monitor->netlink_fd =
+        socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
+    if (monitor->netlink_fd < 0)
         return -errno;
-    atexit(end_all); /* the server may end before another node answers, and this program with it */
-    return loop_watch_new(watch->loop, addresses.news, POLLIN, news_came, NULL, &unused);
+    if (bind(monitor->netlink_fd, (struct sockaddr *)&groups, sizeof(groups)))
+        return -errno;
+    return loop_watch_new(watch->loop, monitor->netlink_fd, POLLIN, on_netlink_readable, monitor,
+                          &monitor->netlink_watch);
+}
+
+void address_monitor_close(struct address_monitor *monitor)
+{
+    if (!monitor)
+        return;
+    reset_redis_clients(monitor);
+    loop_timer_free(monitor->takeover_timer);
+    loop_timer_free(monitor->haproxy_timer);
+    loop_watch_free(monitor->netlink_watch);
+    if (monitor->netlink_fd >= 0)
+        close(monitor->netlink_fd);
+    free(monitor);
 }

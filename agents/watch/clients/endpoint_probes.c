@@ -1,537 +1,455 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The clients' way to the primary. Every node connects to the floating addresses, as a client does,
- * and tells the others what came of it: when redis-ha asks, and some seconds after a change of the
- * primary. One of them does so each minute. The primary's watch makes its server listen on
- * the addresses that are configured for Redis (vips.c).
+ * Runs endpoint probes and collects the results of all nodes.
  *
- * The CIB, which is root's, names these addresses. What other nodes tell is only passed on to
- * redis-ha: nobody connects to an address because of it. No password is sent.
+ * Every node probes when a round is requested, and a few seconds after a promotion. The coordinator
+ * also probes once a minute. A probe connects as a client would, but sends no password. Addresses
+ * in other nodes' results are only passed on to redis-ha, and are never connected to.
  */
-#include "watch/core/watch.h"
+#include "watch/clients/endpoint_probes.h"
 
 #include "common/announcement.h"
-#include "common/process.h"
 #include "common/state_file.h"
 #include "config.h"
+#include "lib/base/clock.h"
 #include "lib/base/log.h"
-#include "lib/base/strlist.h"
-#include "lib/corosync/cpg_group.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"
+#include "watch/clients/addresses.h"
+#include "watch/clients/local_vips.h"
+#include "watch/core/node_map.h"
 #include <errno.h>
-#include <glob.h>
 #include <string.h>
 #include <time.h>
 
-#define WORD      "redis-ha-try"
-#define QUESTION  WORD " 1 %s"
-#define ASKERS    3     /* redis-ha, alone.c and unreached.c */
-#define WAYS_MAX  12    /* of clients, and to other servers, that this node tries */
-#define AGAIN_MS  60000 /* between two tries that nobody has asked for */
-#define FIRST_MS  1000  /* to the first look for the addresses */
-#define FIND_MS   10000 /* for such a look */
-#define SETTLE_MS 5000  /* after a promotion, until the addresses have followed */
-#define ANSWER_MS 1500  /* one lost SYN, which is repeated after a second, is no alarm */
+/* The wire format of the request for a probe round. */
+#define ROUND_REQUEST_KEYWORD "redis-ha-try"
+#define ROUND_REQUEST_FORMAT  ROUND_REQUEST_KEYWORD " 1 %s"
 
-struct way {
-    struct report_endpoint_probe told; /* what this node tells of it */
-    bool follows_role;                 /* else it leads to an HAProxy, */
-    bool is_plain;                     /* which may speak TLS to the servers alone */
-    bool may_bind;                     /* The address is configured for Redis. */
-    struct redis_async *connection;
-};
+#define WAITERS_MAX           3
+#define PERIODIC_PROBE_MS     60000
+#define FIRST_DISCOVERY_MS    1000
+#define DISCOVERY_INTERVAL_MS 5000 /* It also gives the VIPs time to move after a promotion. */
+#define PROBE_TIMEOUT_MS      1500 /* This tolerates one lost SYN, which is resent after 1 s. */
+#define ROUND_TIMEOUT_MS      (REPORT_PROBE_MS - 200)
 
-struct endpoints {
-    size_t own; /* the first are the clients'; the others are servers of other nodes */
-    size_t count;
-    struct way way[2 * WAYS_MAX];
-    char haproxy[REPORT_NAME_SIZE]; /* the resource behind some of them; "" */
-    int64_t stamp;                  /* of the CIB that has them; -1: not known */
-};
-
-static struct {
+struct endpoint_probes {
     struct watch *watch;
-    struct cpg_group *group; /* of all companions */
+    struct cpg_group *group;
+    struct endpoint_list endpoints;
+    struct local_vips local_vips;
+
+    /* Discovery. */
     struct worker *worker;
-    struct loop_timer *find, *patience;
-    bool is_due;     /* this node is to try all */
-    int64_t next_ms; /* when one node is */
-    struct endpoints known;
-    struct endpoints found;        /* the thread's, while it runs */
-    int port;                      /* for it: of this node's server */
-    struct watch_vips vips;        /* These also belong to the thread while it runs. */
-    size_t pending;                /* tries under way */
-    int missing;                   /* nodes that have yet to answer that */
-    watch_tried_fn *tried[ASKERS]; /* who waits for them; NULL */
-    bool is_met, others_meet;      /* a server: by this node or here; and elsewhere by others */
-} endpoints;
+    struct loop_timer *discovery_timer;
+    struct endpoint_discovery discovery; /* This belongs to the worker's thread while it runs. */
 
-/* ---- which there are ---- */
+    /* This node's probes. */
+    bool is_probe_due;        /* This node probes after the next discovery. */
+    int64_t next_periodic_ms; /* When the coordinator probes next. */
+    size_t running_probes;
 
-static void add_way(struct endpoints *found, const char *host, int port, bool follows_role)
+    /* The current round. */
+    struct loop_timer *round_timer;
+    int awaited_nodes; /* Unsolicited results make this negative. */
+    probe_round_fn *waiters[WAITERS_MAX];
+    bool local_link_works;  /* A connection between this node and another has succeeded. */
+    bool remote_link_works; /* A connection between two other nodes has succeeded. */
+};
+
+/* ---- This node's probes ---- */
+
+/* HAProxy may have ports for other services, so only those where Redis has responded are sent. */
+static void send_results(const struct endpoint_probes *probes)
 {
-    struct way *way = &found->way[found->count++];
-
-    *way = (struct way){.follows_role = follows_role, .told.port = port};
-    snprintf(way->told.host, sizeof(way->told.host), "%.63s", host);
-}
-
-static void add_ways(struct endpoints *found, const struct strlist *addresses, int port,
-                     bool follows_role)
-{
-    for (size_t i = 0; i < addresses->count && found->count < WAYS_MAX; i++)
-        add_way(found, addresses->item[i], port, follows_role);
-}
-
-/* The HAProxy of the cluster that leads to this Redis alone, as its companion has noted. Else one
- * that runs, and has found no Redis of which it knows. *master has a pid of 0 unless it runs. */
-static void find_haproxy(const char *redis, char id[REPORT_NAME_SIZE], struct proc_id *master)
-{
-    glob_t directories = {0};
-    int best = 0;
-
-    (void)glob(HAPROXY_RUN_DIRS "*", GLOB_ONLYDIR, NULL, &directories);
-    for (size_t i = 0; i < directories.gl_pathc; i++) {
-        const struct ocf_context haproxy = {.run_dir = directories.gl_pathv[i]};
-        cleanup_free char *serves = state_file_read(haproxy.run_dir, SERVED_RESOURCES_FILE);
-        struct proc_id one;
-        bool runs = server_recorded(&haproxy, &one) == PROC_ALIVE;
-        int rank = str_eq(serves, redis) ? 2 + runs : !serves && runs;
-
-        if (rank <= best)
-            continue;
-        best = rank;
-        *master = runs ? one : (struct proc_id){0};
-        snprintf(id, REPORT_NAME_SIZE, "%s", haproxy.run_dir + strlen(HAPROXY_RUN_DIRS));
-    }
-    globfree(&directories);
-}
-
-/* At each port where its newest worker listens here. On other nodes they are the same. */
-static void add_ways_by_haproxy(struct endpoints *found, const struct strlist *addresses,
-                                pid_t master)
-{
-    cleanup_listeners struct listeners all = {0};
-    pid_t workers[WATCH_WORKERS_MAX];
-    size_t count = proc_children(master, workers, ARRAY_SIZE(workers));
-
-    if (!count || listeners_read(&all))
-        return;
-    listeners_keep(&all, workers[count - 1]);
-    for (size_t i = 0; i < all.count; i++)
-        add_ways(found, addresses, all.listener[i].port, false);
-}
-
-/* On a thread. 0, or -errno of Pacemaker's tools. */
-static int find_run(void *data)
-{
-    static struct strlist theirs; /* as the CIB had them at that stamp */
-    struct deadline deadline = deadline_in(FIND_MS);
-    const struct watch *watch = data;
-    struct endpoints *found = &endpoints.found;
-    struct proc_id master = {0};
-    char haproxy[REPORT_NAME_SIZE] = "";
-    int64_t stamp = cib_change_stamp();
-    int rc = 0, risk;
-
-    find_haproxy(watch->context.instance, haproxy, &master);
-    if (stamp != found->stamp || !str_eq(haproxy, found->haproxy)) {
-        strlist_clear(&theirs);
-        risk = watch_risk_look(watch, deadline);
-        rc = watch_vips_query(&endpoints.vips, watch->context.instance, deadline);
-        if (!rc && *haproxy)
-            rc = cib_addresses_of(haproxy, false, deadline, &theirs);
-        found->stamp = rc || risk ? -1 : stamp;
-        memcpy(found->haproxy, haproxy, sizeof(haproxy));
-    }
-    found->count = 0;
-    watch_vips_classify(&endpoints.vips);
-    add_ways(found, &endpoints.vips.configured, endpoints.port, true);
-    for (size_t i = 0; i < found->count; i++)
-        found->way[i].may_bind = true;
-    add_ways(found, &endpoints.vips.covered, endpoints.port, true);
-    if (theirs.count && master.pid)
-        add_ways_by_haproxy(found, &theirs, master.pid);
-    found->own = found->count;
-    return rc;
-}
-
-/* ---- the local server has to listen there ---- */
-
-static void listen_answered(void *data, const struct redis_reply *answer)
-{
-    if (answer->rc)
-        log_error("clients are refused at the floating address. See `redis-ha`: the server "
-                  "does not take another `bind` now: %s",
-                  answer->text ? answer->text : strerror(-answer->rc));
-}
-
-/* Redis opens its sockets anew, and keeps its connections. An address with a `-` does no harm while
- * it is elsewhere. */
-static void bind_told(void *data, const struct redis_reply *answer)
-{
-    const char *bind = answer->rc ? NULL : redis_field(answer->words, "bind");
-    cleanup_strlist struct strlist words = {0};
+    const struct ocf_context *context = &probes->watch->context;
+    struct report results = {0};
     cleanup_free char *text = NULL;
 
-    strlist_split(bind ? bind : "", &words);
-    for (size_t i = 0; i < endpoints.known.own; i++) {
-        cleanup_free char *word = xasprintf("-%s", endpoints.known.way[i].told.host);
+    snprintf(results.resource, sizeof(results.resource), "%.63s", context->instance);
+    snprintf(results.node, sizeof(results.node), "%.63s", context->node);
+    for (size_t i = 0; i < probes->endpoints.count; i++) {
+        const struct endpoint *endpoint = &probes->endpoints.endpoint[i];
+        struct report_endpoint_probe *result;
 
-        if (endpoints.known.way[i].may_bind && !strlist_contains(&words, word) &&
-            !strlist_contains(&words, word + 1))
-            strlist_add(&words, steal_pointer(&word));
-    }
-    text = strlist_join((const char *const *)words.item, " ", " ");
-    if (bind)
-        (void)watch_command(data, listen_answered, NULL,
-                            (const char *const[]){"CONFIG", "SET", "bind", text, NULL});
-}
-
-/* An address comes to the primary after the role. Redis that is to listen at certain addresses
- * alone has no socket there until it is told to open one. A new address of IPv6 can be used a
- * little later only, and the kernel tells of it again. */
-static void look_for_arrivals(struct watch *watch)
-{
-    bool leads = protocol_is_primary(&watch->protocol), is_awaited = false, is_refused = false;
-
-    for (size_t i = 0; i < endpoints.known.own; i++) {
-        const struct way *way = &endpoints.known.way[i];
-
-        if (!way->follows_role)
+        if (!endpoint->is_direct && !endpoint->probe.open_s)
             continue;
-        bool has_come = leads && address_is_local(way->told.host);
-        is_awaited = is_awaited || !has_come;
-        if (has_come && way->may_bind && !port_is_open(way->told.host, way->told.port))
-            is_refused = true;
+        result = &results.endpoints[results.endpoint_count++];
+        *result = endpoint->probe;
+        memcpy(result->node, results.node, sizeof(results.node));
     }
-    if (is_refused)
-        (void)watch_command(watch, bind_told, watch,
-                            (const char *const[]){"CONFIG", "GET", "bind", NULL});
-    if (watch->history.is_out_of_reach == is_awaited)
-        return;
-    watch->history.is_out_of_reach = is_awaited;
-    watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_WAKE});
+    text = report_write(&results);
+    (void)cpg_group_send(probes->group, text, strlen(text)); /* The round has a timeout. */
 }
 
-/* The kernel has told of a change, or the CIB has. */
-static void look_at_addresses(struct watch *watch)
+static void finish_probe(struct endpoint_probes *probes)
 {
-    struct watch_clients *clients = &watch->clients;
-    char host[REDIS_HOST_SIZE];
-    bool is_here = false;
-    int port;
+    if (--probes->running_probes == 0)
+        send_results(probes);
+}
 
-    watch->is_unplugged = watch_address_of(watch, watch->protocol.config.self, host, &port) == 0 &&
-                          address_is_unplugged(host) && address_is_local(host);
-    clients->follow_role = false;
-    clients->are_unplugged = endpoints.known.own;
-    for (const struct way *way = endpoints.known.way;
-         way < endpoints.known.way + endpoints.known.own; way++) {
-        clients->follow_role = clients->follow_role || way->follows_role;
-        clients->are_unplugged = clients->are_unplugged && address_is_unplugged(way->told.host);
-        is_here = is_here || address_is_local(way->told.host);
+/* Returns the positive errno to report for the result of a connection, or 0 for success. */
+static int probe_error(const struct endpoint *endpoint, int rc)
+{
+    /* An HAProxy that has no primary closes the connection, possibly during the TLS handshake. */
+    if (rc == -EKEYREJECTED && !endpoint->is_direct)
+        return ECONNRESET;
+    /* A server that rejects the client has responded. */
+    return redis_client_was_refused(rc) ? 0 : -rc;
+}
+
+static void start_probe(struct endpoint_probes *probes, struct endpoint *endpoint);
+
+static void on_probe_done(void *data, int rc, const char *error)
+{
+    struct endpoint *endpoint = data;
+    struct endpoint_probes *probes = endpoint->prober;
+    struct report_endpoint_probe *probe = &endpoint->probe;
+    bool used_frontend_tls =
+        probes->watch->server.uses_tls && !endpoint->is_direct && !endpoint->is_plaintext;
+
+    redis_async_free(steal_pointer(&endpoint->connection));
+    probe->error = probe_error(endpoint, rc);
+    if (rc ==
+        -ENOKEY) /* This node's certificate is at fault, so the endpoint's state is unknown. */
+        probe->open_s = 0;
+
+    if (!probe->error) {
+        /* A connection to a local VIP does not prove that clients can reach it. */
+        if (!endpoint->is_direct || !address_is_local(probe->host))
+            probe->open_s = (uint64_t)time(NULL);
+    } else if (!probe->open_s) {
+        /* Until a frontend has responded, probes alternate between TLS and plaintext. */
+        endpoint->is_plaintext = used_frontend_tls;
+        if (used_frontend_tls && rc != -ETIMEDOUT)
+            start_probe(probes, endpoint);
     }
-    if (is_here != (clients->came_ms != 0)) {
-        clients->came_ms = is_here ? clock_ms() : 0;
-        clients->was_reached = false;
-    }
-    look_for_arrivals(watch);
+    finish_probe(probes);
 }
 
-/* ---- a try ---- */
-
-/* Something else than Redis has answered at that port of HAProxy: it is left in peace. */
-static bool is_no_redis(const struct way *way)
+static void start_probe(struct endpoint_probes *probes, struct endpoint *endpoint)
 {
-    return way->told.error == EPROTO && !way->told.open_s;
-}
-
-/* An HAProxy has ports that lead elsewhere, so only where clients once came through counts. */
-static void tell(const struct watch *watch)
-{
-    struct report told = {0};
-    cleanup_free char *text = NULL;
-
-    snprintf(told.resource, sizeof(told.resource), "%.63s", watch->context.instance);
-    snprintf(told.node, sizeof(told.node), "%.63s", watch->context.node);
-    for (size_t i = 0; i < endpoints.known.count; i++) {
-        const struct way *way = &endpoints.known.way[i];
-
-        if (!way->follows_role && !way->told.open_s)
-            continue;
-        told.endpoints[told.endpoint_count] = way->told;
-        memcpy(told.endpoints[told.endpoint_count++].node, told.node, sizeof(told.node));
-    }
-    text = report_write(&told);
-    (void)cpg_group_send(endpoints.group, text, strlen(text)); /* who waits for it has a deadline */
-}
-
-static void try_way(const struct watch *watch, struct way *way);
-
-static void take_result(void *data, int rc, const char *text)
-{
-    struct way *way = data;
-    bool is_tls = endpoints.watch->server.uses_tls && !way->follows_role && !way->is_plain;
-
-    redis_async_free(steal_pointer(&way->connection));
-    way->told.error = redis_client_was_refused(rc) ? 0 : -rc; /* a refusal is an answer */
-    /* An HAProxy without a primary hangs up, and may do so in the middle of a handshake. */
-    if (rc == -EKEYREJECTED && !way->follows_role)
-        way->told.error = ECONNRESET;
-    if (rc == -ENOKEY) /* this node's certificate is at fault: nothing is known of the way */
-        way->told.open_s = 0;
-    if (way->told.error && !way->told.open_s)
-        way->is_plain = is_tls;
-    if (!way->told.error && !(way->follows_role && address_is_local(way->told.host)))
-        way->told.open_s = (uint64_t)time(NULL);
-    if (is_tls && way->is_plain && rc != -ETIMEDOUT)
-        try_way(endpoints.watch, way);
-    if (--endpoints.pending == 0)
-        tell(endpoints.watch);
-}
-
-static void try_way(const struct watch *watch, struct way *way)
-{
-    static const struct redis_tls_files no_files;
-    static const struct redis_async_events events = {.down = take_result};
-    struct redis_endpoint endpoint = {.host = way->told.host, .port = way->told.port};
+    static const struct redis_tls_files no_certificates;
+    static const struct redis_async_events events = {.down = on_probe_done};
+    const struct watch *watch = probes->watch;
+    struct redis_endpoint target = {.host = endpoint->probe.host, .port = endpoint->probe.port};
     int rc;
 
-    if (watch->server.uses_tls && way->follows_role)
-        endpoint.tls = &no_files;
-    else if (watch->server.uses_tls && !way->is_plain)
-        endpoint.tls = &watch->server.tls_files;
-    rc = redis_async_open(watch->loop, &endpoint, ANSWER_MS, &events, way, &way->connection);
-
-    endpoints.pending++;
+    if (watch->server.uses_tls) {
+        if (endpoint->is_direct)
+            target.tls = &no_certificates;
+        else if (!endpoint->is_plaintext)
+            target.tls = &watch->server.tls_files;
+    }
+    endpoint->prober = probes;
+    rc = redis_async_open(watch->loop, &target, PROBE_TIMEOUT_MS, &events, endpoint,
+                          &endpoint->connection);
+    probes->running_probes++;
     if (rc)
-        take_result(way, rc, "");
+        on_probe_done(endpoint, rc, "");
 }
 
-static void find_servers(const struct watch *watch)
+/* Replaces the entries after the client endpoints with the servers of the other nodes. */
+static void add_peer_servers(struct endpoint_probes *probes)
 {
-    char host[REDIS_HOST_SIZE];
-    int port;
+    const struct watch *watch = probes->watch;
+    struct endpoint_list *list = &probes->endpoints;
 
-    endpoints.known.count = endpoints.known.own;
+    list->count = list->client_count;
     for_each_member (&watch->protocol, m) {
-        if (m->in_group && m->id != watch->protocol.config.self &&
-            endpoints.known.count < ARRAY_SIZE(endpoints.known.way) &&
-            watch_address_of(watch, m->id, host, &port) == 0)
-            add_way(&endpoints.known, host, port, true);
+        char host[REDIS_HOST_SIZE];
+        int port;
+
+        if (!m->in_group || m->id == watch->protocol.config.self)
+            continue;
+        if (list->count == ARRAY_SIZE(list->endpoint))
+            break;
+        if (node_map_get_address(watch->node_map, m->id, host, &port) == 0)
+            endpoint_list_add(list, host, port, true);
     }
 }
 
-static void try_all(const struct watch *watch)
+/* Returns true if another protocol has responded on this port. It is not probed again. */
+static bool is_other_service(const struct endpoint *endpoint)
 {
-    if (endpoints.pending)
+    return endpoint->probe.error == EPROTO && !endpoint->probe.open_s;
+}
+
+static void probe_all(struct endpoint_probes *probes)
+{
+    if (probes->running_probes)
         return;
-    find_servers(watch);
-    endpoints.pending = 1; /* so that none is the last before all have begun */
-    for (size_t i = 0; i < endpoints.known.count; i++)
-        if (!is_no_redis(&endpoints.known.way[i]))
-            try_way(watch, &endpoints.known.way[i]);
-    if (--endpoints.pending == 0)
-        tell(watch);
+    add_peer_servers(probes);
+    probes->running_probes = 1; /* This prevents sending the results before all have started. */
+    for (size_t i = 0; i < probes->endpoints.count; i++) {
+        if (!is_other_service(&probes->endpoints.endpoint[i]))
+            start_probe(probes, &probes->endpoints.endpoint[i]);
+    }
+    finish_probe(probes);
 }
 
-/* ---- when ---- */
+/* ---- Discovery ---- */
 
-static const struct way *find_known(const struct report_endpoint_probe *way)
+/* Adopts the discovered endpoints, keeping earlier results. Returns true if one of them is new. */
+static bool adopt_endpoints(struct endpoint_probes *probes)
 {
-    for (size_t i = 0; i < endpoints.known.own; i++)
-        if (str_eq(endpoints.known.way[i].told.host, way->host) &&
-            endpoints.known.way[i].told.port == way->port)
-            return &endpoints.known.way[i];
-    return NULL;
-}
+    struct endpoint_list *found = &probes->discovery.found;
+    bool has_new = false;
 
-static void report_foreign_addresses(struct report *report, const struct strlist *addresses)
-{
-    report->foreign_count = 0;
-    for (size_t i = 0; i < addresses->count && i < ARRAY_SIZE(report->foreign); i++)
-        snprintf(report->foreign[report->foreign_count++], sizeof(report->foreign[0]), "%s",
-                 addresses->item[i]);
-}
+    for (size_t i = 0; i < found->count; i++) {
+        struct endpoint *endpoint = &found->endpoint[i];
+        const struct endpoint *known = endpoint_list_find(&probes->endpoints, &endpoint->probe);
+        bool may_bind = endpoint->may_bind;
 
-static void find_done(void *data, int rc)
-{
-    struct watch *watch = data;
-    bool is_due = endpoints.is_due;
-
-    watch_risk_tell(watch);
-    if (rc || endpoints.pending)
-        return;
-    for (size_t i = 0; i < endpoints.found.count; i++) {
-        const struct way *known = find_known(&endpoints.found.way[i].told);
-        bool may_bind = endpoints.found.way[i].may_bind;
-
-        is_due = is_due || !known;
         if (known)
-            endpoints.found.way[i] = *known;
-        endpoints.found.way[i].may_bind = may_bind;
+            *endpoint = *known;
+        else
+            has_new = true;
+        endpoint->may_bind = may_bind;
     }
-    report_foreign_addresses(&watch->known, &endpoints.vips.foreign);
-    endpoints.known = endpoints.found;
-    endpoints.is_due = false;
-    memcpy(watch->known.haproxy, endpoints.known.haproxy, sizeof(watch->known.haproxy));
-    free(watch->clients.haproxy);
-    watch->clients.haproxy =
-        *endpoints.known.haproxy ? xasprintf(HAPROXY_RUN_DIRS "%s", endpoints.known.haproxy) : NULL;
-    look_at_addresses(watch);
-    if (is_due)
-        try_all(watch);
+    probes->endpoints = *found;
+    return has_new;
 }
 
-/* Nothing tells of a change in the CIB, nor of an HAProxy that has started or listens elsewhere. */
-static void find_anew(void *data)
+static void publish_discovery(struct endpoint_probes *probes)
 {
-    bool is_time = clock_ms() >= endpoints.next_ms;
+    const struct strlist *foreign = &probes->discovery.vips.foreign;
+    const char *haproxy = probes->endpoints.haproxy;
+    struct report *report = &probes->watch->diagnostics;
+    struct client_access *clients = &probes->watch->clients;
 
-    loop_timer_start(endpoints.find, SETTLE_MS);
-    if (worker_busy(endpoints.worker))
+    report->foreign_count = 0;
+    for (size_t i = 0; i < foreign->count && i < ARRAY_SIZE(report->foreign); i++)
+        snprintf(report->foreign[report->foreign_count++], sizeof(report->foreign[0]), "%s",
+                 foreign->item[i]);
+    memcpy(report->haproxy, haproxy, sizeof(report->haproxy));
+    free(clients->haproxy_run_dir);
+    clients->haproxy_run_dir = *haproxy ? xasprintf(HAPROXY_RUN_DIRS "%s", haproxy) : NULL;
+}
+
+static int run_discovery(void *data)
+{
+    struct endpoint_probes *probes = data;
+
+    return endpoint_discovery_run(&probes->discovery, probes->watch);
+}
+
+static void on_discovery_done(void *data, int rc)
+{
+    struct endpoint_probes *probes = data;
+    bool should_probe = probes->is_probe_due;
+
+    cluster_settings_apply(&probes->discovery.settings, probes->watch);
+    if (rc || probes->running_probes)
         return;
-    if (is_time) {
-        endpoints.next_ms = clock_ms() + AGAIN_MS;
-        endpoints.is_due = endpoints.is_due || watch_is_first(&endpoints.watch->protocol);
-    }
-    endpoints.port = endpoints.watch->server.port;
-    endpoints.vips.config = endpoints.watch->server.config;
-    endpoints.vips.privileges = endpoints.watch->server.privileges;
-    endpoints.vips.server = endpoints.watch->process.pid;
-
-    /* A foreign address becomes one of Redis when the operator adds it to redis.conf. */
-    bool may_have_changed =
-        endpoints.vips.foreign.count || cib_change_stamp() != endpoints.known.stamp;
-
-    if (is_time || endpoints.is_due || !endpoints.known.own || may_have_changed)
-        (void)worker_start(endpoints.worker, find_run, find_done);
+    if (adopt_endpoints(probes))
+        should_probe = true;
+    probes->is_probe_due = false;
+    publish_discovery(probes);
+    local_vips_update(&probes->local_vips);
+    if (should_probe)
+        probe_all(probes);
 }
 
-/* ---- what the others say ---- */
-
-static void end_asking(void *data)
+static bool may_endpoints_have_changed(const struct endpoint_probes *probes)
 {
-    loop_timer_stop(endpoints.patience);
-    for (size_t i = 0; i < ASKERS; i++) {
-        watch_tried_fn *tried = endpoints.tried[i];
+    if (!probes->endpoints.client_count)
+        return true;
+    /* A foreign address becomes a client endpoint when the operator adds it to redis.conf. */
+    if (probes->discovery.vips.foreign.count)
+        return true;
+    return cib_change_stamp() != probes->endpoints.cib_stamp;
+}
 
-        endpoints.tried[i] = NULL;
-        if (tried)
-            tried(data, endpoints.others_meet && !endpoints.is_met);
+/* No event reports a change in the CIB, or an HAProxy that has started or changed its ports. */
+static void on_discovery_timer(void *data)
+{
+    struct endpoint_probes *probes = data;
+    bool is_period_over = clock_ms() >= probes->next_periodic_ms;
+
+    loop_timer_start(probes->discovery_timer, DISCOVERY_INTERVAL_MS);
+    if (worker_busy(probes->worker))
+        return;
+    if (is_period_over) {
+        probes->next_periodic_ms = clock_ms() + PERIODIC_PROBE_MS;
+        if (watch_is_coordinator(probes->watch))
+            probes->is_probe_due = true;
+    }
+    endpoint_discovery_prepare(&probes->discovery, probes->watch);
+    if (is_period_over || probes->is_probe_due || may_endpoints_have_changed(probes))
+        (void)worker_start(probes->worker, run_discovery, on_discovery_done);
+}
+
+/* ---- Rounds ---- */
+
+static void start_round(struct endpoint_probes *probes)
+{
+    struct watch *watch = probes->watch;
+
+    watch->diagnostics.endpoint_count = 0;
+    watch->clients.vip_is_reachable = false;
+    watch->clients.primary_responds = false;
+    watch->clients.haproxy_is_stalled = false;
+    watch->clients.failed_nodes = 0;
+    probes->local_link_works = false;
+    probes->remote_link_works = false;
+    probes->awaited_nodes = 0;
+    for_each_member (&watch->protocol, m)
+        probes->awaited_nodes += m->in_group;
+    probe_all(probes);
+}
+
+static void finish_round(void *data)
+{
+    struct endpoint_probes *probes = data;
+    bool is_isolated = probes->remote_link_works && !probes->local_link_works;
+
+    loop_timer_stop(probes->round_timer);
+    for (size_t i = 0; i < WAITERS_MAX; i++) {
+        probe_round_fn *on_done = probes->waiters[i];
+
+        probes->waiters[i] = NULL;
+        if (on_done)
+            on_done(probes->watch, is_isolated);
     }
 }
 
-/* False: that is no server's address. */
-static bool is_server(struct watch *watch, const char *node,
-                      const struct report_endpoint_probe *way)
+/* Records that a node has connected to the server on node `target`. */
+static void record_server_link(struct endpoint_probes *probes, bool is_from_self, uint32_t target)
 {
+    struct watch *watch = probes->watch;
     const struct protocol_member *primary = protocol_writable_primary(&watch->protocol);
-    uint32_t id = watch_node_at(watch, way->host, way->port);
-    bool is_ours = id == watch->protocol.config.self || str_eq(node, watch->context.node);
 
-    if (id == WATCH_STRANGER || way->error)
-        return id != WATCH_STRANGER;
-    *(is_ours ? &endpoints.is_met : &endpoints.others_meet) = true;
-    watch->clients.primary_answers |= is_ours && primary && primary->id == id;
-    return true;
+    if (!is_from_self && target != watch->protocol.config.self) {
+        probes->remote_link_works = true;
+        return;
+    }
+    probes->local_link_works = true;
+    if (primary && primary->id == target)
+        watch->clients.primary_responds = true;
 }
 
-/* Whether another node has come to an address that is on this one. A refusal comes from here. */
-static void count_witness(struct watch_clients *clients, const struct report *told, bool is_self)
+/* Records whether a node has connected to the VIPs that are on this node. */
+static void record_vip_results(struct endpoint_probes *probes, const struct report *results,
+                               bool is_from_self)
 {
-    bool has_missed = false;
+    struct client_access *clients = &probes->watch->clients;
+    bool is_unsolicited = probes->awaited_nodes <= 0;
+    bool has_failed = false;
 
-    if (endpoints.missing <= 0 &&
-        !is_self) /* nobody has asked: it is newer than what the others told */
-        clients->is_reached = false;
-    for (const struct report_endpoint_probe *way = told->endpoints;
-         way < told->endpoints + told->endpoint_count; way++) {
-        const struct way *known = find_known(way);
+    /* A result outside a round supersedes the older results of the other nodes. */
+    if (is_unsolicited && !is_from_self)
+        clients->vip_is_reachable = false;
+    if (!clients->vip_arrived_ms)
+        return;
+    for (size_t i = 0; i < results->endpoint_count; i++) {
+        const struct report_endpoint_probe *probe = &results->endpoints[i];
+        const struct endpoint *endpoint = endpoint_list_find(&probes->endpoints, probe);
 
-        if (!clients->came_ms || !known || !address_is_local(way->host))
+        if (!endpoint || !address_is_local(probe->host))
             continue;
-        if (is_self) {
-            clients->is_jammed |= !known->follows_role && way->error;
-            continue;
+        if (is_from_self) {
+            if (probe->error && !endpoint->is_direct)
+                clients->haproxy_is_stalled = true;
+        } else if (!probe->error) {
+            clients->vip_was_reachable = true;
+            clients->vip_is_reachable = true;
+        } else if (probe->error == ETIMEDOUT || probe->error == EHOSTUNREACH) {
+            has_failed = true; /* A refused connection does not count, since it got this far. */
         }
-        clients->was_reached |= !way->error;
-        clients->is_reached |= !way->error;
-        has_missed |= way->error == ETIMEDOUT || way->error == EHOSTUNREACH;
     }
-    clients->missed += has_missed;
+    if (has_failed)
+        clients->failed_nodes++;
 }
 
-static void take_told(struct watch *watch, const struct report *told)
+/* Replaces a node's earlier results. Only those for client endpoints are kept for redis-ha. */
+static void on_results(struct endpoint_probes *probes, const struct report *results)
 {
-    struct report *heard = &watch->known; /* since all were asked last */
-    size_t text_own = 0;
+    struct watch *watch = probes->watch;
+    struct report *stored = &watch->diagnostics;
+    bool is_from_self = str_eq(results->node, watch->context.node);
+    size_t count = 0;
 
-    for (size_t i = 0; i < heard->endpoint_count; i++)
-        if (!str_eq(heard->endpoints[i].node, told->node))
-            heard->endpoints[text_own++] = heard->endpoints[i];
-    for (size_t i = 0; i < told->endpoint_count && text_own < ARRAY_SIZE(heard->endpoints); i++)
-        if (!is_server(watch, told->node, &told->endpoints[i]))
-            heard->endpoints[text_own++] = told->endpoints[i];
-    heard->endpoint_count = text_own;
-    count_witness(&watch->clients, told, str_eq(told->node, watch->context.node));
-    if (--endpoints.missing == 0)
-        end_asking(watch);
+    for (size_t i = 0; i < stored->endpoint_count; i++) {
+        if (!str_eq(stored->endpoints[i].node, results->node))
+            stored->endpoints[count++] = stored->endpoints[i];
+    }
+    for (size_t i = 0; i < results->endpoint_count && count < ARRAY_SIZE(stored->endpoints); i++) {
+        const struct report_endpoint_probe *probe = &results->endpoints[i];
+        uint32_t target = node_map_lookup(watch->node_map, probe->host, probe->port);
+
+        if (target == NODE_ID_FOREIGN)
+            stored->endpoints[count++] = *probe;
+        else if (!probe->error)
+            record_server_link(probes, is_from_self, target);
+    }
+    stored->endpoint_count = count;
+    record_vip_results(probes, results, is_from_self);
+    if (--probes->awaited_nodes == 0)
+        finish_round(probes);
 }
 
-void watch_ways_hear(struct watch *watch, const char *text)
+/* The primary has moved or was restarted, so the endpoints are probed once they have settled. */
+static void on_announcement(struct endpoint_probes *probes)
 {
-    struct announcement news;
-    struct report told;
+    local_vips_check_arrival(&probes->local_vips);
+    probes->is_probe_due = true;
+    loop_timer_start(probes->discovery_timer,
+                     probes->endpoints.client_count ? DISCOVERY_INTERVAL_MS : FIRST_DISCOVERY_MS);
+}
 
-    if (request_matches(text, WORD, watch->context.instance)) {
-        watch->known.endpoint_count = 0;
-        endpoints.missing = 0;
-        endpoints.is_met = endpoints.others_meet = false;
-        watch->clients.is_reached = watch->clients.primary_answers = watch->clients.is_jammed =
-            false;
-        watch->clients.missed = 0;
-        for_each_member (&watch->protocol, m)
-            endpoints.missing += m->in_group;
-        try_all(watch);
-    } else if (report_read(text, &told) == 0 && str_eq(told.resource, watch->context.instance)) {
-        take_told(watch, &told);
-    } else if (announcement_read(text, strlen(text), &news) == 0 &&
-               str_eq(news.resource, watch->context.instance)) {
-        look_for_arrivals(watch);
-        endpoints.is_due = true; /* another server leads, or another process */
-        loop_timer_start(endpoints.find, endpoints.known.own ? SETTLE_MS : FIRST_MS);
+void endpoint_probes_on_message(struct endpoint_probes *probes, const char *text)
+{
+    const char *resource = probes->watch->context.instance;
+    struct announcement announcement;
+    struct report results;
+
+    if (request_matches(text, ROUND_REQUEST_KEYWORD, resource)) {
+        start_round(probes);
+    } else if (report_read(text, &results) == 0 && str_eq(results.resource, resource)) {
+        on_results(probes, &results);
+    } else if (announcement_read(text, strlen(text), &announcement) == 0) {
+        if (str_eq(announcement.resource, resource))
+            on_announcement(probes);
     }
 }
 
-void watch_ways_ask(struct watch *watch, watch_tried_fn *tried)
+void endpoint_probes_request(struct endpoint_probes *probes, probe_round_fn *on_done)
 {
-    cleanup_free char *question = xasprintf(QUESTION, watch->context.instance);
-    size_t i = 0;
+    cleanup_free char *request = xasprintf(ROUND_REQUEST_FORMAT, probes->watch->context.instance);
+    size_t slot = 0;
+    int rc;
 
-    while (endpoints.tried[i] && endpoints.tried[i] != tried)
-        i++;
-    endpoints.tried[i] = tried;
-    loop_timer_start(endpoints.patience, cpg_group_send(endpoints.group, question, strlen(question))
-                                             ? 0
-                                             : REPORT_PROBE_MS - 200);
+    while (probes->waiters[slot] && probes->waiters[slot] != on_done)
+        slot++;
+    probes->waiters[slot] = on_done;
+    rc = cpg_group_send(probes->group, request, strlen(request));
+    loop_timer_start(probes->round_timer, rc ? 0 : ROUND_TIMEOUT_MS);
 }
 
-void watch_ways_open(struct watch *watch, struct cpg_group *group)
+static void on_addresses_changed(void *local_vips)
 {
-    int rc = watch_addresses_open(watch, look_at_addresses);
+    local_vips_update(local_vips);
+}
 
+struct endpoint_probes *endpoint_probes_open(struct watch *watch, struct cpg_group *group)
+{
+    struct endpoint_probes *probes = xcalloc(1, sizeof(*probes));
+    int rc;
+
+    probes->watch = watch;
+    probes->group = group;
+    probes->local_vips = (struct local_vips){.watch = watch, .endpoints = &probes->endpoints};
+    probes->discovery.found.cib_stamp = -1;
+    rc = address_monitor_open(watch, on_addresses_changed, &probes->local_vips,
+                              &watch->address_monitor);
     if (rc)
-        log_warning("the kernel tells of no address, so clients will not hear that theirs has "
-                    "left: %s",
+        log_warning("cannot monitor IP addresses: %s; clients will not be disconnected when a "
+                    "virtual IP moves",
                     strerror(-rc));
-    endpoints.watch = watch;
-    endpoints.found.stamp = -1;
-    endpoints.group = group;
-    endpoints.worker = worker_new(watch->loop, watch);
-    endpoints.find = loop_timer_new(watch->loop, find_anew, watch);
-    loop_timer_start(endpoints.find, FIRST_MS);
-    endpoints.patience = loop_timer_new(watch->loop, end_asking, watch);
+    probes->worker = worker_new(watch->loop, probes);
+    probes->discovery_timer = loop_timer_new(watch->loop, on_discovery_timer, probes);
+    probes->round_timer = loop_timer_new(watch->loop, finish_round, probes);
+    loop_timer_start(probes->discovery_timer, FIRST_DISCOVERY_MS);
+    return probes;
 }

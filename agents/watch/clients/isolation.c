@@ -9,24 +9,31 @@
  * that lets clients through moves nothing, since they write. Nobody has to be asked where the
  * kernel says that the server's interface has lost its carrier.
  */
-#include "watch/core/watch.h"
+#include "watch/clients/isolation.h"
 
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "watch/clients/endpoint_probes.h"
+#include "watch/server/commands.h"
 
 #define SETTLE_MS 1500  /* for what was on its way when the replicas fell silent */
 #define SURE_MS   3000  /* from then on, until the nodes are asked */
 #define AGAIN_MS  10000 /* between two such questions */
 #define REST_S    600   /* between two primaries that are replaced for silence */
 
-static struct {
+struct isolation {
     int64_t cut_ms;   /* since when no replica has been heard; 0: one is */
     int64_t changes;  /* of the data, at the last look */
     bool is_written;  /* they have become more since: clients come through */
     int64_t asked_ms; /* the nodes */
     pid_t pid;        /* the server that counts as silent */
     int64_t until_ms; /* until then */
-} alone;
+};
+
+struct isolation *isolation_open(void)
+{
+    return xcalloc(1, sizeof(struct isolation));
+}
 
 static void judge(struct watch *watch, bool is_cut_off)
 {
@@ -34,50 +41,52 @@ static void judge(struct watch *watch, bool is_cut_off)
     bool is_second =
         newest->cause == REDIS_CAUSE_HUNG && watch->protocol.unix_s < newest->unix_s + REST_S;
 
-    if (!is_cut_off || !alone.cut_ms || !protocol_is_primary(&watch->protocol) || is_second ||
-        alone.is_written)
+    if (!is_cut_off || !watch->isolation->cut_ms || !protocol_is_primary(&watch->protocol) ||
+        is_second || watch->isolation->is_written)
         return;
     log_error(
         "no other machine reaches the server here, and no client writes: another has to lead");
-    alone.pid = watch->process.pid;
-    alone.until_ms = clock_ms() + AGAIN_MS;
-    watch->heard_ms = alone.cut_ms;
-    watch_disconnect(watch);
+    watch->isolation->pid = watch->local.process.pid;
+    watch->isolation->until_ms = clock_ms() + AGAIN_MS;
+    watch->local.last_response_ms = watch->isolation->cut_ms;
+    commands_disconnect(watch->commands);
 }
 
-void watch_alone_note(struct watch *watch, const struct redis_info *info, bool is_followed)
+void isolation_on_info(struct watch *watch, const struct redis_info *info, bool is_followed)
 {
     const struct protocol *p = &watch->protocol;
     int64_t now = clock_ms();
     size_t others = 0;
-    int64_t settle_ms = watch->is_unplugged ? 1 : SETTLE_MS; /* nothing is on its way */
+    int64_t settle_ms = watch->local.has_no_carrier ? 1 : SETTLE_MS; /* nothing is on its way */
 
-    if (!protocol_is_primary(p) || (is_followed && !watch->is_unplugged)) {
-        alone.cut_ms = 0;
+    if (!protocol_is_primary(p) || (is_followed && !watch->local.has_no_carrier)) {
+        watch->isolation->cut_ms = 0;
         return;
     }
-    if (!alone.cut_ms)
-        alone.cut_ms = now;
-    alone.is_written =
-        now >= alone.cut_ms + settle_ms && (alone.is_written || info->changes > alone.changes);
-    alone.changes = info->changes;
+    if (!watch->isolation->cut_ms)
+        watch->isolation->cut_ms = now;
+    watch->isolation->is_written =
+        now >= watch->isolation->cut_ms + settle_ms &&
+        (watch->isolation->is_written || info->changes > watch->isolation->changes);
+    watch->isolation->changes = info->changes;
     /* If corosync went by the same cable, the lease is over by then. */
-    if (watch->is_unplugged && now > alone.cut_ms + PROTOCOL_LEASE_MS &&
+    if (watch->local.has_no_carrier && now > watch->isolation->cut_ms + PROTOCOL_LEASE_MS &&
         protocol_accepts_writes(p)) {
-        alone.cut_ms -= p->config.down_after_ms;
+        watch->isolation->cut_ms -= p->config.down_after_ms;
         judge(watch, true);
         return;
     }
     for_each_member (p, m)
         others += m->in_group && m->id != p->config.self;
-    if (others < 2 || alone.is_written || now < alone.cut_ms + SURE_MS ||
-        now < alone.asked_ms + AGAIN_MS)
+    if (others < 2 || watch->isolation->is_written || now < watch->isolation->cut_ms + SURE_MS ||
+        now < watch->isolation->asked_ms + AGAIN_MS)
         return;
-    alone.asked_ms = now;
-    watch_ways_ask(watch, judge);
+    watch->isolation->asked_ms = now;
+    endpoint_probes_request(watch->endpoint_probes, judge);
 }
 
-bool watch_is_alone(const struct watch *watch)
+bool isolation_is_active(const struct watch *watch)
 {
-    return watch->process.pid == alone.pid && clock_ms() < alone.until_ms;
+    return watch->local.process.pid == watch->isolation->pid &&
+           clock_ms() < watch->isolation->until_ms;
 }

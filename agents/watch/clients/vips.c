@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Decides which of the virtual IPs that are colocated with the primary belong to Redis. A
- * colocation alone proves nothing: the address may be the public one of a web service.
+ * Classifies the virtual IPs that are colocated with the primary.
  *
  * An address is configured for Redis if the CIB declares it (cib_declared_addresses_of()), or if
  * `bind` in redis.conf lists it. Only such an address is ever added to the running server's `bind`.
  * If no address is declared, one that the server already covers with a wildcard is monitored too.
  */
-#include "watch/core/watch.h"
+#include "watch/clients/vips.h"
 
 #include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"
 #include <string.h>
 
-int watch_vips_query(struct watch_vips *vips, const char *resource, struct deadline deadline)
+int vip_list_query(struct vip_list *vips, const char *resource, struct deadline deadline)
 {
     int rc;
 
@@ -40,7 +39,7 @@ static bool has_dropped_wildcard(pid_t server, const char *address)
     return listeners.count > 0;
 }
 
-static struct strlist *category_of(struct watch_vips *vips, const struct redis_conf *conf,
+static struct strlist *category_of(struct vip_list *vips, const struct redis_conf *conf,
                                    const char *address)
 {
     if (strlist_contains(&vips->declared, address) || redis_conf_bind_lists(conf, address))
@@ -50,7 +49,7 @@ static struct strlist *category_of(struct watch_vips *vips, const struct redis_c
     return has_dropped_wildcard(vips->server, address) ? &vips->foreign : &vips->covered;
 }
 
-void watch_vips_classify(struct watch_vips *vips)
+void vip_list_classify(struct vip_list *vips)
 {
     cleanup_redis_conf struct redis_conf *conf = NULL;
     cleanup_free char *problem = NULL;

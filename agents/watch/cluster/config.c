@@ -1,46 +1,62 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What the protocol is told before its first event, and by a reload.
+ * Configures the protocol at startup and on a reload.
  */
-#include "watch/core/watch.h"
+#include "watch/cluster/config.h"
 
 #include "lib/base/log.h"
+#include "lib/corosync/votes.h"
 #include "lib/pacemaker/cib.h"
+#include "watch/cluster/membership.h"
 #include <errno.h>
 
-#define NAMES_MS 2000 /* for the names of nodes that corosync does not name */
+#define CIB_TIMEOUT_MS 2000 /* The CIB supplies node names that corosync.conf lacks. */
 
-static void set_reloadable(struct protocol_config *config, const struct redis_params *params)
+static void apply_reloadable_params(struct protocol_config *config,
+                                    const struct redis_params *params)
 {
     config->down_after_ms = (uint32_t)params->down_after_ms;
     config->max_lag = (uint64_t)params->max_lag_bytes;
 }
 
-int watch_config_open(struct watch *watch)
+static int load_nodes(struct watch *watch)
+{
+    struct votes votes;
+    int rc = nodes_read(&watch->nodes);
+
+    if (rc)
+        return rc;
+    rc = votes_read(&watch->nodes, &votes);
+    if (rc)
+        return rc;
+    rc = cib_name_nodes(&watch->nodes, deadline_in(CIB_TIMEOUT_MS));
+    if (rc)
+        return rc;
+    if (watch->nodes.local >= watch->nodes.count)
+        return -ENOENT;
+    watch->smallest_quorum = votes_smallest_quorum(&votes);
+    log_info("a quorum needs at least %u of %zu nodes", watch->smallest_quorum, watch->nodes.count);
+    return 0;
+}
+
+int watch_config_load(struct watch *watch)
 {
     struct protocol_config config = {.was_primary = redis_process_was_primary(&watch->server),
                                      .was_promoted_early = redis_was_promoted_early(&watch->server),
                                      .priority = (uint32_t)watch->server.priority,
-                                     .current_ring = watch_corosync_current_ring(watch)};
-    struct votes votes;
-    int rc = nodes_read(&watch->nodes);
+                                     .current_ring = membership_read_persisted_ring(watch)};
+    const struct nodes *nodes = &watch->nodes;
+    int rc = load_nodes(watch);
 
-    if (!rc)
-        rc = votes_read(&watch->nodes, &votes);
-    if (!rc)
-        rc = cib_name_nodes(&watch->nodes, deadline_in(NAMES_MS));
-    if (rc || watch->nodes.local >= watch->nodes.count)
-        return rc ? rc : -ENOENT;
-    watch->smallest_quorum = votes_smallest_quorum(&votes);
-    log_info("a quorum needs at least %u of %zu nodes", watch->smallest_quorum, watch->nodes.count);
-    set_reloadable(&config, &watch->params);
-    config.self = watch->nodes.node[watch->nodes.local].id;
-    config.ring_change_ms = watch->nodes.ring_change_ms;
-    for (size_t i = 0; i < watch->nodes.count; i++) {
-        config.nodes[i].id = watch->nodes.node[i].id;
-        snprintf(config.nodes[i].name, sizeof(config.nodes[i].name), "%.63s",
-                 watch->nodes.node[i].name);
-        config.node_count = i + 1;
+    if (rc)
+        return rc;
+    apply_reloadable_params(&config, &watch->params);
+    config.self = nodes->node[nodes->local].id;
+    config.ring_change_ms = nodes->ring_change_ms;
+    config.node_count = nodes->count;
+    for (size_t i = 0; i < nodes->count; i++) {
+        config.nodes[i].id = nodes->node[i].id;
+        snprintf(config.nodes[i].name, sizeof(config.nodes[i].name), "%.63s", nodes->node[i].name);
     }
     protocol_init(&watch->protocol, &config);
     return 0;
@@ -48,17 +64,17 @@ int watch_config_open(struct watch *watch)
 
 int watch_config_reload(struct watch *watch)
 {
-    struct redis_params fresh = {0};
-    int rc = helper_params_read(&watch->context, redis_param_table, &fresh);
+    struct redis_params params = {0};
+    int rc = helper_params_read(&watch->context, redis_param_table, &params);
 
     if (rc)
         return rc;
-    set_reloadable(&watch->protocol.config, &fresh);
-    watch->params.early_promotion = fresh.early_promotion;
+    apply_reloadable_params(&watch->protocol.config, &params);
+    watch->params.early_promotion = params.early_promotion;
     (void)redis_server_reload(&watch->server);
-    log_notice("from now on down_after is %lld ms, max_lag %lld bytes, early_promotion %s",
-               (long long)fresh.down_after_ms, (long long)fresh.max_lag_bytes,
-               fresh.early_promotion ? "true" : "false");
-    watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_WAKE});
+    log_notice("reloaded parameters: down_after is %lld ms, max_lag %lld bytes, early_promotion %s",
+               (long long)params.down_after_ms, (long long)params.max_lag_bytes,
+               params.early_promotion ? "true" : "false");
+    watch_signal_event(watch, PROTOCOL_EVENT_WAKE);
     return 0;
 }

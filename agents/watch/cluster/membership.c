@@ -1,62 +1,65 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Corosync: messages between the watches and who is in their group, the quorum, and the links to
- * other nodes.
+ * Exchanges messages with the other watches of this resource, and tracks the ring and the quorum.
  */
-#include "watch/core/watch.h"
+#include "watch/cluster/membership.h"
 
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
-#include "lib/corosync/cpg_group.h"
 #include "lib/corosync/quorum.h"
+#include "watch/core/node_map.h"
+#include "watch/pacemaker/attributes.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 
-#define AGAIN_MS 10 /* until a refused message is offered again */
+#define SEND_RETRY_MS     10
+#define CURRENT_RING_FILE "current" /* In the run directory. */
 
-static struct {
+struct membership {
+    struct watch *watch;
     struct cpg_group *group;
-    struct loop_timer *told_again;
-    struct worker *links; /* reading them hangs with corosync */
-    uint64_t noted_ring;  /* in the note `current` */
+    struct loop_timer *resend_timer;
+    uint64_t persisted_ring; /* The contents of CURRENT_RING_FILE, or UINT64_MAX at startup. */
     struct protocol_members ring;
+    struct worker *links_worker; /* Reading the links blocks if corosync hangs. */
 
-    /* The thread's, while it runs. */
-    uint64_t asked_ms; /* the reading is not older than that */
-    bool reached[NODES_MAX];
-} corosync;
+    /* These belong to the worker's thread while it runs. */
+    uint64_t links_read_ms; /* The reading is no older than this. */
+    bool is_linked[NODES_MAX];
+};
 
-int watch_send(struct cpg_group *group, const struct redis_message *message)
+int send_protocol_message(struct cpg_group *group, const struct redis_message *message)
 {
     uint8_t bytes[REDIS_MESSAGE_SIZE];
     int length = redis_message_encode(message, bytes, sizeof(bytes));
 
-    return length < 0 ? length : cpg_group_send(group, bytes, (size_t)length);
+    if (length < 0)
+        return length;
+    return cpg_group_send(group, bytes, (size_t)length);
 }
 
-/* ---- the watches of this resource on all nodes ---- */
+/* ---- The ring and the group ---- */
 
-/* Notes in which ring this watch knows of every promotion, so that a watch which begins in this
- * very ring knows that nothing has happened. */
-void watch_corosync_update(const struct watch *watch)
+/* A watch that restarts within the persisted ring knows that it has not missed a promotion. */
+void membership_update(struct membership *membership)
 {
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = &membership->watch->protocol;
     uint64_t ring = p->ring.current && protocol_quorate(p) ? p->ring.number : 0;
     cleanup_free char *path = NULL;
     cleanup_free char *text = NULL;
 
-    if (ring == corosync.noted_ring)
+    if (ring == membership->persisted_ring)
         return;
-    path = xasprintf("%s/current", watch->context.run_dir);
+    path = xasprintf("%s/" CURRENT_RING_FILE, membership->watch->context.run_dir);
     text = xasprintf("%" PRIu64 "\n", ring);
     if (file_write_atomic(path, text, 0600) == 0)
-        corosync.noted_ring = ring;
+        membership->persisted_ring = ring;
 }
 
-uint64_t watch_corosync_current_ring(const struct watch *watch)
+uint64_t membership_read_persisted_ring(const struct watch *watch)
 {
-    cleanup_free char *text = state_file_read(watch->context.run_dir, "current");
+    cleanup_free char *text = state_file_read(watch->context.run_dir, CURRENT_RING_FILE);
 
     return text ? strtoull(text, NULL, 10) : 0;
 }
@@ -67,166 +70,185 @@ static void add_members(struct protocol_members *members, const uint32_t *nodes,
         members->id[members->count++] = nodes[i];
 }
 
-static void lost_group(void *data, int rc)
+static void on_group_lost(void *data, int rc)
 {
-    log_warning("the bus is lost: %s; a primary here takes no writes until it is back",
+    struct membership *membership = data;
+
+    log_warning("lost the connection to the CPG group: %s; a primary on this node will not accept "
+                "writes until it is restored",
                 strerror(-rc));
-    watch_event(data, &(struct protocol_event){.kind = PROTOCOL_EVENT_GROUP_LOST});
+    watch_signal_event(membership->watch, PROTOCOL_EVENT_GROUP_LOST);
 }
 
-static void ring_changed(void *data, uint64_t ring, const uint32_t *nodes, size_t count)
+static void on_ring_changed(void *data, uint64_t ring, const uint32_t *nodes, size_t count)
 {
-    struct watch *watch = data;
+    struct membership *membership = data;
+    struct watch *watch = membership->watch;
     struct protocol_event event = {.kind = PROTOCOL_EVENT_RING};
-    struct protocol_members *members = &event.members, before = corosync.ring;
+    struct protocol_members previous = membership->ring;
 
-    members->ring = ring;
-    /* 1 with two_node: Pacemaker has the other node fenced before it promotes a server. */
-    members->quorum = watch->smallest_quorum;
-    add_members(members, nodes, count);
-    corosync.ring = *members;
-    log_info("ring %llx of %zu nodes", (unsigned long long)ring, count);
+    event.members.ring = ring;
+    /* This is 1 with two_node, where Pacemaker fences the other node before it promotes. */
+    event.members.quorum = watch->smallest_quorum;
+    add_members(&event.members, nodes, count);
+    membership->ring = event.members;
+    log_info("ring %" PRIx64 " of %zu nodes", ring, count);
     watch_event(watch, &event);
-    /* In its first ring this watch has just started, not a node. A busy machine makes corosync form
-     * the same ring again and again. */
-    if (before.count && memcmp(before.id, corosync.ring.id, sizeof(before.id)) != 0)
-        watch_status_repeat();
+
+    /*
+     * Attributes are at risk only if a node has joined or left. That is not the case in the first
+     * ring that this watch sees, or when corosync forms the same ring repeatedly under load.
+     */
+    if (previous.count && memcmp(previous.id, membership->ring.id, sizeof(previous.id)) != 0)
+        attributes_start_refresh(watch->attributes);
 }
 
-static void group_changed(void *data, const uint32_t *nodes, size_t count)
+static void on_group_changed(void *data, const uint32_t *nodes, size_t count)
 {
+    struct membership *membership = data;
     struct protocol_event event = {.kind = PROTOCOL_EVENT_GROUP};
 
     add_members(&event.members, nodes, count);
-    watch_event(data, &event);
+    watch_event(membership->watch, &event);
 }
 
-static void take_operators_word(struct watch *watch, struct protocol_event *event)
-{
-    const char *node = watch_node_name(watch, event->message.node);
+/* ---- Messages ---- */
 
-    if (event->message.kind == REDIS_MESSAGE_FORCE)
-        log_notice("an operator wants %s to lead, whatever that loses", node);
-    else if (event->message.kind == REDIS_MESSAGE_MOVE)
-        log_notice("an operator moves the role of primary to %s", node);
-    else
-        log_notice("an operator gives up the data of %s", node);
-    watch_event(watch, event);
-}
-
-static void message_came(void *data, struct cpg_group_member from, const void *bytes, size_t length)
+static void on_message(void *data, struct cpg_group_member from, const void *bytes, size_t length)
 {
+    struct membership *membership = data;
+    struct node_map *map = membership->watch->node_map;
     struct protocol_event event = {.kind = PROTOCOL_EVENT_MESSAGE, .node = from.node};
+    const struct redis_message *message = &event.message;
     int rc = redis_message_decode(bytes, length, &event.message);
 
     if (rc) {
-        log_debug("a message of node %u is not understood: %s", from.node, strerror(-rc));
+        log_debug("could not decode a message from node %u: %s", from.node, strerror(-rc));
         return;
     }
-    switch (event.message.kind) {
+    switch (message->kind) {
     case REDIS_MESSAGE_STATE:
-        watch_node_told(data, from.node, &event.message.address);
-        watch_event(data, &event);
+        node_map_set_address(map, from.node, &message->address);
         break;
     case REDIS_MESSAGE_GIVE_UP:
+        log_notice("operator request: discard the data of %s", node_map_name(map, message->node));
+        break;
     case REDIS_MESSAGE_FORCE:
+        log_notice("operator request: promote %s even if data is lost",
+                   node_map_name(map, message->node));
+        break;
     case REDIS_MESSAGE_MOVE:
-        take_operators_word(data, &event);
+        log_notice("operator request: switch over to %s", node_map_name(map, message->node));
         break;
-    case REDIS_MESSAGE_TICK: /* they have a group of their own */
-        break;
+    case REDIS_MESSAGE_TICK: /* Ticks have their own group. */
+    default:
+        return;
     }
+    watch_event(membership->watch, &event);
 }
 
-void watch_corosync_tell(const struct watch *watch)
+void membership_send_state(struct membership *membership)
 {
+    const struct watch *watch = membership->watch;
     struct redis_message message = {.kind = REDIS_MESSAGE_STATE,
                                     .address.port = (uint32_t)watch->server.port,
                                     .state = watch->protocol.outgoing};
 
     snprintf(message.address.host, sizeof(message.address.host), "%.63s", watch->server.address);
-    if (watch_send(corosync.group, &message) == -EAGAIN)
-        loop_timer_start(corosync.told_again, AGAIN_MS);
+    if (send_protocol_message(membership->group, &message) == -EAGAIN)
+        loop_timer_start(membership->resend_timer, SEND_RETRY_MS);
 }
 
-static void resend_told(void *data)
+static void on_resend_timer(void *membership)
 {
-    watch_corosync_tell(data);
+    membership_send_state(membership);
 }
 
-int watch_corosync_order(enum redis_message_kind kind, uint32_t node)
+int membership_send_request(struct membership *membership, enum redis_message_kind kind,
+                            uint32_t node)
 {
     const struct redis_message message = {.kind = kind, .node = node};
 
-    return watch_send(corosync.group, &message);
+    return send_protocol_message(membership->group, &message);
 }
 
-/* ---- quorum and links ---- */
+/* ---- The quorum and the links ---- */
 
-static void quorum_changed(void *data, const struct quorum_view *view)
+static void on_quorum_changed(void *data, const struct quorum_view *view)
 {
-    log_info("ring %llx is %squorate; %zu of %zu nodes came along", (unsigned long long)view->ring,
-             view->quorate ? "" : "not ", view->along, view->count);
-    watch_event(data, &(struct protocol_event){.kind = PROTOCOL_EVENT_QUORUM,
-                                               .ring = view->ring,
-                                               .yes = view->quorate,
-                                               .along = (uint32_t)view->along,
-                                               .joined = (uint32_t)(view->count - view->along)});
-    watch_nodes_look(); /* one may have joined */
+    struct membership *membership = data;
+    struct protocol_event event = {.kind = PROTOCOL_EVENT_QUORUM,
+                                   .ring = view->ring,
+                                   .yes = view->quorate,
+                                   .along = (uint32_t)view->along,
+                                   .joined = (uint32_t)(view->count - view->along)};
+
+    log_info("ring %llx is %squorate; %zu of %zu nodes were in the previous ring",
+             (unsigned long long)view->ring, view->quorate ? "" : "not ", view->along, view->count);
+    watch_event(membership->watch, &event);
+    node_map_check(membership->watch->node_map); /* A new node may have joined. */
 }
 
-/* The ring may have lost its quorum since the last answer. */
-static void quorum_unknown(void *data, int rc)
+/* The ring may have lost its quorum since the last notification, so it counts as inquorate. */
+static void on_quorum_unknown(void *data, int rc)
 {
-    struct watch *watch = data;
+    struct membership *membership = data;
+    struct watch *watch = membership->watch;
 
-    log_warning("whether this node is quorate is not known: %s", strerror(-rc));
+    log_warning("cannot determine whether this node has quorum: %s", strerror(-rc));
     watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_QUORUM,
                                                 .ring = watch->protocol.ring.number,
                                                 .yes = false});
 }
 
-static int links_run(void *data)
+/* This runs on the worker's thread. */
+static int read_links(void *data)
 {
-    const struct watch *watch = data;
+    struct membership *membership = data;
 
-    corosync.asked_ms = (uint64_t)clock_ms();
-    return nodes_connected(&watch->nodes, corosync.reached);
+    membership->links_read_ms = (uint64_t)clock_ms();
+    return nodes_connected(&membership->watch->nodes, membership->is_linked);
 }
 
-static void links_done(void *data, int rc)
+static void on_links_read(void *data, int rc)
 {
-    struct protocol_event event = {.kind = PROTOCOL_EVENT_LINKS, .at_ms = corosync.asked_ms};
-    struct watch *watch = data;
+    struct membership *membership = data;
+    const struct nodes *nodes = &membership->watch->nodes;
+    struct protocol_event event = {.kind = PROTOCOL_EVENT_LINKS,
+                                   .at_ms = membership->links_read_ms};
 
     if (rc)
-        return; /* the protocol takes no answer for links that are down */
-    for (size_t i = 0; i < watch->nodes.count; i++)
-        if (corosync.reached[i])
-            add_members(&event.members, &watch->nodes.node[i].id, 1);
-    watch_event(watch, &event);
+        return; /* Without a reading, the protocol assumes that the links are down. */
+    for (size_t i = 0; i < nodes->count; i++) {
+        if (membership->is_linked[i])
+            add_members(&event.members, &nodes->node[i].id, 1);
+    }
+    watch_event(membership->watch, &event);
 }
 
-void watch_corosync_ask_links(void)
+void membership_poll_links(struct membership *membership)
 {
-    (void)worker_start(corosync.links, links_run, links_done);
+    (void)worker_start(membership->links_worker, read_links, on_links_read);
 }
 
-void watch_corosync_open(struct watch *watch)
+struct membership *membership_open(struct watch *watch)
 {
-    static const struct quorum_events quorum_events = {.change = quorum_changed,
-                                                       .unknown = quorum_unknown};
-    static const struct cpg_group_events cpg_group_events = {
-        .down = lost_group,
-        .ring = ring_changed,
-        .members = group_changed,
-        .message = message_came,
+    static const struct quorum_events quorum_events = {.change = on_quorum_changed,
+                                                       .unknown = on_quorum_unknown};
+    static const struct cpg_group_events group_events = {
+        .down = on_group_lost,
+        .ring = on_ring_changed,
+        .members = on_group_changed,
+        .message = on_message,
     };
-    cleanup_free char *group = xasprintf("redis-ha/%s", watch->context.instance);
+    struct membership *membership = xcalloc(1, sizeof(*membership));
+    cleanup_free char *group_name = xasprintf("redis-ha/%s", watch->context.instance);
 
-    corosync.told_again = loop_timer_new(watch->loop, resend_told, watch);
-    corosync.noted_ring = UINT64_MAX;
-    corosync.links = worker_new(watch->loop, watch);
-    quorum_open(watch->loop, &quorum_events, watch);
-    corosync.group = cpg_group_open(watch->loop, group, &cpg_group_events, watch);
+    membership->watch = watch;
+    membership->resend_timer = loop_timer_new(watch->loop, on_resend_timer, membership);
+    membership->persisted_ring = UINT64_MAX;
+    membership->links_worker = worker_new(watch->loop, membership);
+    quorum_open(watch->loop, &quorum_events, membership);
+    membership->group = cpg_group_open(watch->loop, group_name, &group_events, membership);
+    return membership;
 }

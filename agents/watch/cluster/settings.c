@@ -1,79 +1,49 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The node attribute `<redis>-warning`: settings of the cluster by which writes may be lost
- * (common/risk.c finds them), as long as they are so. And whether lost nodes are fenced, and by
- * which address the others reach the server here. ways.c has them looked at.
+ * Reads the cluster's settings and applies them to the watch. clients/endpoint_probes.c triggers
+ * this whenever the CIB has changed.
  */
-#include "watch/core/watch.h"
+#include "watch/cluster/settings.h"
 
-#include "common/address.h"
 #include "common/risk.h"
 #include "lib/base/log.h"
+#include "watch/cluster/membership.h"
+#include "watch/pacemaker/attributes.h"
 
-static struct {
-    char address[REDIS_ADDRESS_SIZE];
-    char *text;
-    bool is_fenced;
-    int rc;
-} risk; /* the thread's, while it looks */
-
-/* These are the parts of the attribute. Each is NULL if there is nothing to warn about. */
-static struct {
-    char *settings, *certificates;
-} warnings;
-
-static void publish_warnings(const struct watch *watch)
-{
-    cleanup_strlist struct strlist parts = {0};
-    cleanup_free char *text = NULL;
-
-    if (warnings.settings)
-        strlist_add(&parts, xstrdup(warnings.settings));
-    if (warnings.certificates)
-        strlist_add(&parts, xstrdup(warnings.certificates));
-    text = strlist_join((const char *const *)parts.item, "; ", "; ");
-    watch_status_warn(watch, parts.count ? text : NULL);
-}
-
-void watch_risk_set_certificate_refusal(const struct watch *watch, const char *text)
-{
-    if (!text && !warnings.certificates)
-        return;
-    free(warnings.certificates);
-    warnings.certificates = xstrdup(text);
-    publish_warnings(watch);
-}
-
-int watch_risk_look(const struct watch *watch, struct deadline deadline)
+int cluster_settings_read(struct cluster_settings *settings, const struct watch *watch,
+                          struct deadline deadline)
 {
     struct ocf_context context = watch->context;
-    cleanup_free char *problem = NULL;
+    cleanup_free char *error = NULL;
 
     context.deadline = deadline;
-    risk.address[0] = '\0';
-    free(risk.text);
-    (void)node_address(&context, watch->params.address, risk.address, sizeof(risk.address),
-                       &problem);
-    risk.rc = cluster_risk(context.deadline, &risk.text, &risk.is_fenced);
-    return risk.rc;
+    settings->address[0] = '\0';
+    free(steal_pointer(&settings->warning));
+    (void)node_address(&context, watch->params.address, settings->address,
+                       sizeof(settings->address), &error);
+    settings->rc = cluster_risk(deadline, &settings->warning, &settings->has_fencing);
+    return settings->rc;
 }
 
-void watch_risk_tell(struct watch *watch)
+static void update_address(struct watch *watch, const char address[REDIS_ADDRESS_SIZE])
 {
     struct redis_server *server = &watch->server;
 
-    watch->is_fenced = risk.is_fenced;
-    if (!risk.rc) {
-        free(warnings.settings);
-        warnings.settings = xstrdup(risk.text);
-        publish_warnings(watch);
-    }
-    /* A server that does not listen there is left where the others reach it. */
-    if (!*risk.address || str_eq(risk.address, server->address) || !server->conf ||
-        redis_conf_bind(server->conf, risk.address) != REDIS_BIND_COVERED)
+    if (!*address || str_eq(address, server->address))
         return;
-    log_notice("the other nodes reach this server at %s from now on", risk.address);
-    snprintf(server->address, sizeof(server->address), "%s", risk.address);
+    /* A server that does not listen on the new address keeps the one that works. */
+    if (!server->conf || redis_conf_bind(server->conf, address) != REDIS_BIND_COVERED)
+        return;
+    log_notice("advertising %s as the new address of this server", address);
+    snprintf(server->address, sizeof(server->address), "%s", address);
     (void)redis_save_endpoint(server);
-    watch_corosync_tell(watch);
+    membership_send_state(watch->membership);
+}
+
+void cluster_settings_apply(const struct cluster_settings *settings, struct watch *watch)
+{
+    watch->has_fencing = settings->has_fencing;
+    if (!settings->rc)
+        attributes_set_warning(watch->attributes, WARNING_CLUSTER_SETTINGS, settings->warning);
+    update_address(watch, settings->address);
 }

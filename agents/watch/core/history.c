@@ -1,169 +1,214 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What `redis-ha history` shows of each promotion: its cause, what was lost, how long writes were
- * off. The server's status (primary, syncing, ...) is found here too; status.c writes it.
+ * Derives the cause, the data loss and the write downtime of each promotion from the protocol's
+ * state. It also derives the local server's status, which pacemaker/attributes.c publishes.
  */
 #include "watch/core/history.h"
 
-/* The time of the last write is noted this often: after a full outage nothing else tells it. */
-#define SERVED_S 10
-#define BRIEF_S  10 /* an interruption that is no news: any failover interrupts each replica */
+/* Write availability is persisted this often, since nothing else records it for a full outage. */
+#define PERSIST_INTERVAL_S 10
+/* A shorter interruption does not reset a status's age. Every failover interrupts each replica. */
+#define TRANSIENT_S 10
 /* The offset in a state message is at most this old: one poll, plus PROTOCOL_STATE_INTERVAL_MS. */
 #define OFFSET_AGE_S 2
-
-/* ---- the service ---- */
-
-/* Who takes writes, as the bus has it. */
-static const struct protocol_member *find_writer(const struct protocol *p)
-{
-    const struct protocol_member *m = protocol_writable_primary(p);
-
-    return m && m->last.display.status == PROTOCOL_STATUS_PRIMARY ? m : NULL;
-}
-
-uint64_t history_served_s(const struct protocol *p)
-{
-    uint64_t last_s = p->record.served_s;
-
-    for_each_member (p, m)
-        if (m->last.display.served_s > last_s)
-            last_s = m->last.display.served_s;
-    return last_s;
-}
-
-/* How long the last writer has been silent at least. Corosync says that a node is gone when its
- * time has run out. */
-static uint64_t find_silence_ms(const struct history *h, const struct protocol *p)
-{
-    const struct protocol_member *m = protocol_find_member(p, h->writer);
-    uint64_t silence_ms = 0;
-
-    if (m && !m->in_ring)
-        silence_ms = p->config.ring_change_ms;
-    else if (m && m->last.server == MEMBER_SERVER_HUNG)
-        silence_ms = p->config.down_after_ms;
-    else if (m && m->last.unreachable_ms)
-        silence_ms = m->last.unreachable_ms + PROTOCOL_WAIT_MS;
-    return silence_ms < p->now_ms ? silence_ms : 0;
-}
-
-/* After a full outage only the time of day is left. */
-static uint64_t find_outage_ms(const struct history *h, const struct protocol *p)
-{
-    uint64_t served_s = history_served_s(p);
-
-    if (h->lost_ms)
-        return p->now_ms - h->lost_ms;
-    return served_s && served_s < p->unix_s ? (p->unix_s - served_s) * 1000 : 0;
-}
+/* Redis adds a PING to the replication stream periodically. Any write is longer than a PING. */
+#define PING_BYTES      14
+#define PING_INTERVAL_S 10
 
 static struct redis_timeline *find_timeline(struct protocol *p, uint64_t epoch)
 {
-    for (size_t i = 0; i < p->record.timeline_count; i++)
+    for (size_t i = 0; i < p->record.timeline_count; i++) {
         if (p->record.timelines[i].epoch == epoch)
             return &p->record.timelines[i];
+    }
     return NULL;
 }
 
-/* Our server takes writes again. The promotion's outage is over when clients reach it. */
-static void note_outage(struct history *h, struct protocol *p)
+/* ---- Write availability ---- */
+
+/* Returns the member that accepts writes according to its last state message, or NULL. */
+static const struct protocol_member *find_writable_member(const struct protocol *p)
+{
+    const struct protocol_member *m = protocol_writable_primary(p);
+
+    if (!m || m->last.display.status != PROTOCOL_STATUS_PRIMARY)
+        return NULL;
+    return m;
+}
+
+uint64_t history_last_writable_s(const struct protocol *p)
+{
+    uint64_t latest_s = p->record.served_s;
+
+    for_each_member (p, m) {
+        if (m->last.display.served_s > latest_s)
+            latest_s = m->last.display.served_s;
+    }
+    return latest_s;
+}
+
+/*
+ * Returns how long the last primary had been failing, at least, before that was detected. Corosync,
+ * for example, reports a lost node only after its timeouts have expired.
+ */
+static uint64_t detection_delay_ms(const struct history *h, const struct protocol *p)
+{
+    const struct protocol_member *m = protocol_find_member(p, h->last_writable_node);
+    uint64_t delay_ms = 0;
+
+    if (!m)
+        return 0;
+    if (!m->in_ring)
+        delay_ms = p->config.ring_change_ms;
+    else if (m->last.server == MEMBER_SERVER_HUNG)
+        delay_ms = p->config.down_after_ms;
+    else if (m->last.unreachable_ms)
+        delay_ms = m->last.unreachable_ms + PROTOCOL_WAIT_MS;
+    return delay_ms < p->now_ms ? delay_ms : 0;
+}
+
+/* Returns the duration of the current outage, or 0 if it is unknown. */
+static uint64_t outage_duration_ms(const struct history *h, const struct protocol *p)
+{
+    uint64_t writable_s = history_last_writable_s(p);
+
+    if (h->lost_ms)
+        return p->now_ms - h->lost_ms;
+    /* After an outage of the whole cluster, only the persisted wall-clock time is left. */
+    if (!writable_s || writable_s >= p->unix_s)
+        return 0;
+    return (p->unix_s - writable_s) * 1000;
+}
+
+/*
+ * Records the downtime of the promotion after which the local server accepts writes. The outage
+ * lasts until clients can reach the server, so this waits for the virtual IP.
+ */
+static void record_downtime(struct history *h, struct protocol *p)
 {
     struct redis_timeline *newest = (struct redis_timeline *)protocol_newest_timeline(p);
-    uint64_t ms = h->off ? find_outage_ms(h, p) : 0;
+    uint64_t duration_ms = h->writes_unavailable ? outage_duration_ms(h, p) : 0;
 
-    if (ms)
-        h->back_ms = p->now_ms - ms;
-    if (!h->back_ms || h->is_out_of_reach)
+    if (duration_ms)
+        h->pending_outage_ms = p->now_ms - duration_ms;
+    if (!h->pending_outage_ms || h->is_out_of_reach)
         return;
-    ms = p->now_ms - h->back_ms;
-    h->back_ms = 0;
+    duration_ms = p->now_ms - h->pending_outage_ms;
+    h->pending_outage_ms = 0;
     if (newest->primary != p->config.self || newest->downtime_ms)
         return;
-    newest->downtime_ms = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
+    newest->downtime_ms = duration_ms < UINT32_MAX ? (uint32_t)duration_ms : UINT32_MAX;
     protocol_mark_record_dirty(p);
 }
 
-/* Should all lose their power, it is known how far the last primary came. */
-static void note_served(struct history *h, struct protocol *p, const struct protocol_member *writer)
+/* Tracks a remote primary's offset, so that it is known even if all nodes lose power. */
+static void track_remote_offset(struct protocol *p, const struct protocol_member *primary)
 {
-    struct redis_timeline *timeline = find_timeline(p, writer->last.epoch);
-    uint64_t served_s = p->unix_s - p->unix_s % SERVED_S;
-    bool ours = writer->id == p->config.self;
+    struct redis_timeline *timeline = find_timeline(p, primary->last.epoch);
 
-    if (ours)
-        note_outage(h, p);
-    h->off = false;
+    if (!timeline || primary->last.offset <= timeline->last_offset.offset)
+        return;
+    timeline->last_offset = (struct redis_last_offset){.offset = primary->last.offset,
+                                                       .keys = primary->last.keys,
+                                                       .shared_s = timeline->last_offset.shared_s,
+                                                       .last_s = p->unix_s};
+}
+
+static void record_available(struct history *h, struct protocol *p,
+                             const struct protocol_member *primary)
+{
+    uint64_t rounded_s = p->unix_s - p->unix_s % PERSIST_INTERVAL_S;
+
+    if (primary->id == p->config.self)
+        record_downtime(h, p);
+    else
+        track_remote_offset(p, primary);
+    h->writes_unavailable = false;
     h->lost_ms = 0;
-    h->writer = writer->id;
-    if (timeline && !ours && writer->last.offset > timeline->last_offset.offset)
-        timeline->last_offset =
-            (struct redis_last_offset){.offset = writer->last.offset,
-                                       .keys = writer->last.keys,
-                                       .shared_s = timeline->last_offset.shared_s,
-                                       .last_s = p->unix_s};
-    if (served_s <= p->record.served_s)
+    h->last_writable_node = primary->id;
+    if (rounded_s <= p->record.served_s)
         return;
-    p->record.served_s = served_s;
+    p->record.served_s = rounded_s;
     protocol_mark_record_dirty(p);
 }
 
-/* Its watch is missed a moment before its node: then it was lost earlier than it first seemed. The
- * time goes into the file with whatever is written next, as the end of an epoch is: a write of its
- * own would hold that up. */
-static void note_lost(struct history *h, struct protocol *p)
+/*
+ * Records the start of an outage. The start can move to an earlier time, because a lost node's
+ * watch leaves the CPG group just before the node leaves the ring.
+ *
+ * The record is not marked dirty. An extra write would delay the one that persists the end of the
+ * epoch, which saves this time as well.
+ */
+static void record_unavailable(struct history *h, struct protocol *p)
 {
-    uint64_t silence_ms = find_silence_ms(h, p);
+    uint64_t delay_ms = detection_delay_ms(h, p);
+    uint64_t start_ms = p->now_ms - delay_ms;
 
-    h->off = true;
-    if (!h->writer || (h->lost_ms && h->lost_ms <= p->now_ms - silence_ms))
+    h->writes_unavailable = true;
+    if (!h->last_writable_node)
         return;
-    h->lost_ms = p->now_ms - silence_ms;
-    p->record.served_s = p->unix_s - silence_ms / 1000;
+    if (h->lost_ms && h->lost_ms <= start_ms)
+        return;
+    h->lost_ms = start_ms;
+    p->record.served_s = p->unix_s - delay_ms / 1000;
 }
 
-/* ---- our server ---- */
+/* ---- The status of the local server ---- */
 
-static enum protocol_status find_status(const struct protocol *p)
+static enum protocol_status primary_status(const struct protocol *p)
 {
     const struct info_snapshot *snapshot = &p->server.snapshot;
-    bool refuses = snapshot->lacks_replicas || (snapshot->full && !snapshot->unreachable_ms);
+    /* A server that is unreachable for clients is marked as full, but would accept writes. */
+    bool is_out_of_space = snapshot->full && !snapshot->unreachable_ms;
+
+    if (snapshot->lacks_replicas || is_out_of_space)
+        return PROTOCOL_STATUS_PAUSED;
+    return protocol_accepts_writes(p) ? PROTOCOL_STATUS_PRIMARY : PROTOCOL_STATUS_PAUSED;
+}
+
+static enum protocol_status local_status(const struct protocol *p)
+{
+    const struct info_snapshot *snapshot = &p->server.snapshot;
 
     if (!p->server.answered)
         return PROTOCOL_STATUS_DOWN;
     if (p->server.state == MEMBER_SERVER_LOADING)
         return PROTOCOL_STATUS_LOADING;
     if (protocol_is_primary(p))
-        return protocol_accepts_writes(p) && !refuses ? PROTOCOL_STATUS_PRIMARY
-                                                      : PROTOCOL_STATUS_PAUSED;
+        return primary_status(p);
     if (snapshot->upstream == 0)
         return PROTOCOL_STATUS_SEALED;
     if (snapshot->link == MEMBER_LINK_SYNCING || snapshot->awaits_full_sync)
         return PROTOCOL_STATUS_SYNCING;
-    return snapshot->link == MEMBER_LINK_UP ? PROTOCOL_STATUS_REPLICA
-                                            : PROTOCOL_STATUS_DISCONNECTED;
+    if (snapshot->link == MEMBER_LINK_UP)
+        return PROTOCOL_STATUS_REPLICA;
+    return PROTOCOL_STATUS_DISCONNECTED;
 }
 
-static bool is_same(const struct standing *a, const struct standing *b)
+static bool is_same_status(const struct status_period *a, const struct status_period *b)
 {
     return a->status == b->status && a->run == b->run;
 }
 
-/* To lead and to follow last. What comes between is no news unless it lasts, too. */
-static void note_standing(struct history *h, const struct protocol *p)
+/*
+ * Tracks the status and its age. Primary and replica are stable at once, and any other status after
+ * TRANSIENT_S. A server that returns to its stable status keeps the original start time.
+ */
+static void track_status(struct history *h, const struct protocol *p)
 {
-    struct standing seen = {
-        .status = find_status(p), .run = p->server.snapshot.run, .since_s = p->unix_s};
-    bool lasts = seen.status == PROTOCOL_STATUS_PRIMARY || seen.status == PROTOCOL_STATUS_REPLICA;
-    bool found = lasts && !h->standing.run; /* it was so before this watch began */
+    struct status_period now = {
+        .status = local_status(p), .run = p->server.snapshot.run, .since_s = p->unix_s};
+    bool is_stable = now.status == PROTOCOL_STATUS_PRIMARY || now.status == PROTOCOL_STATUS_REPLICA;
+    bool predates_watch = is_stable && !h->standing.run;
 
-    if (found)
-        seen.since_s = 0;
-    else if (is_same(&seen, &h->steady))
-        seen.since_s = h->steady.since_s;
-    if (!is_same(&seen, &h->standing))
-        h->standing = seen;
-    if (lasts || p->unix_s >= h->standing.since_s + BRIEF_S)
-        h->steady = h->standing;
+    if (predates_watch)
+        now.since_s = 0;
+    else if (is_same_status(&now, &h->stable))
+        now.since_s = h->stable.since_s;
+    if (!is_same_status(&now, &h->standing))
+        h->standing = now;
+    if (is_stable || p->unix_s >= h->standing.since_s + TRANSIENT_S)
+        h->stable = h->standing;
 }
 
 /*
@@ -173,7 +218,7 @@ static void note_standing(struct history *h, const struct protocol *p)
  */
 static void track_replication(struct history *h, const struct protocol *p)
 {
-    const struct protocol_member *primary = find_writer(p);
+    const struct protocol_member *primary = find_writable_member(p);
     struct primary_sample *sample = &h->sample;
 
     if (sample->epoch != p->own.epoch)
@@ -192,10 +237,10 @@ static void track_replication(struct history *h, const struct protocol *p)
 }
 
 /*
- * Returns the time up to which the local server's data have every write, or 0 if that is unknown,
- * or if the server is the primary or replicates from it.
+ * Returns the time up to which the local server's data have every write. Returns 0 if that is
+ * unknown, or if the server is the primary or replicates from it.
  */
-static uint64_t find_until_s(struct history *h, const struct protocol *p)
+static uint64_t update_recovery_point(struct history *h, const struct protocol *p)
 {
     const struct info_snapshot *snapshot = &p->server.snapshot;
 
@@ -213,130 +258,154 @@ static uint64_t find_until_s(struct history *h, const struct protocol *p)
     return snapshot->link == MEMBER_LINK_UP ? 0 : h->complete_s;
 }
 
-/* ---- what a promotion lost ---- */
+/* ---- Data loss ---- */
 
-/* Bytes of the PING that Redis itself writes into the stream each ten seconds. No write is as
- * short. */
-#define PING   14
-#define PING_S 10
-
-/* Of two primaries that both went on, the one that won began a new epoch in place: it has nothing
- * of the epoch before. */
-static bool began_beside(const struct protocol_record *record, size_t at)
+/*
+ * Returns true if this timeline continues an older one than its predecessor. That happens when the
+ * winner of a split-brain starts a new epoch in place; it then has none of the loser's epoch.
+ */
+static bool bypasses_previous_timeline(const struct protocol_record *record, size_t index)
 {
-    for (size_t i = at; i-- > 0;)
-        if (redis_replid_equal(&record->timelines[i].replid, &record->timelines[at].replid))
-            return i + 1 < at;
+    for (size_t i = index; i-- > 0;) {
+        if (redis_replid_equal(&record->timelines[i].replid, &record->timelines[index].replid))
+            return i + 1 < index;
+    }
     return false;
 }
 
-uint64_t history_lost(const struct protocol_record *record, size_t at)
+uint64_t history_lost(const struct protocol_record *record, size_t index)
 {
-    const struct redis_timeline *next = &record->timelines[at];
-    const struct redis_last_offset *reach;
-    uint64_t text_own = next->begin, pings = 1;
+    const struct redis_timeline *timeline = &record->timelines[index];
+    const struct redis_timeline *previous;
+    const struct redis_last_offset *last;
+    uint64_t retained_offset = timeline->begin;
+    uint64_t pings = 1;
 
-    if (!at || !next->begin) /* a server that was started from AOF counts from 0 */
+    /* A server that was started from an AOF counts from 0, so its offset cannot be compared. */
+    if (!index || !timeline->begin)
         return 0;
-    if (began_beside(record, at))
-        text_own = next[-1].begin;
-    reach = &next[-1].last_offset;
-    if (next->until_s && reach->last_s > next->until_s)
-        pings += (reach->last_s - next->until_s) / PING_S + 1;
-    return reach->offset > text_own + pings * PING ? reach->offset - text_own : 0;
+    previous = &record->timelines[index - 1];
+    last = &previous->last_offset;
+    if (bypasses_previous_timeline(record, index))
+        retained_offset = previous->begin;
+    if (timeline->until_s && last->last_s > timeline->until_s)
+        pings += (last->last_s - timeline->until_s) / PING_INTERVAL_S + 1;
+    if (last->offset <= retained_offset + pings * PING_BYTES)
+        return 0;
+    return last->offset - retained_offset;
 }
 
-/* The farthest that anybody knows of counts. */
-static void note_reach(struct protocol *p, uint64_t epoch, const struct redis_last_offset *reach)
+static bool is_further(const struct redis_last_offset *a, const struct redis_last_offset *b)
+{
+    if (a->offset != b->offset)
+        return a->offset > b->offset;
+    return a->last_s > b->last_s;
+}
+
+/* Keeps the highest last offset that any node has reported for an epoch. */
+static void merge_last_offset(struct protocol *p, uint64_t epoch,
+                              const struct redis_last_offset *reported)
 {
     struct redis_timeline *known = find_timeline(p, epoch);
 
-    if (!known || reach->offset < known->last_offset.offset ||
-        (reach->offset == known->last_offset.offset && reach->last_s <= known->last_offset.last_s))
+    if (!known || !is_further(reported, &known->last_offset))
         return;
-    known->last_offset = *reach;
+    known->last_offset = *reported;
     protocol_mark_record_dirty(p);
 }
 
-/* What the others know of promotions: how long writes were off, how far a former primary came. */
-static void hear(struct protocol *p)
+static void merge_downtime(struct protocol *p, const struct redis_timeline *reported)
+{
+    struct redis_timeline *known;
+
+    if (!reported->downtime_ms)
+        return;
+    known = find_timeline(p, reported->epoch);
+    if (!known || known->downtime_ms)
+        return;
+    known->downtime_ms = reported->downtime_ms;
+    protocol_mark_record_dirty(p);
+}
+
+static void merge_member_reports(struct protocol *p)
 {
     for_each_member (p, m) {
-        const struct redis_timeline *told = &m->last.newest;
-        struct redis_timeline *known = told->downtime_ms ? find_timeline(p, told->epoch) : NULL;
-        if (known && !known->downtime_ms) {
-            known->downtime_ms = told->downtime_ms;
-            protocol_mark_record_dirty(p);
-        }
+        merge_downtime(p, &m->last.newest);
         if (m->last.led_epoch)
-            note_reach(p, m->last.led_epoch, &m->last.last_offset);
+            merge_last_offset(p, m->last.led_epoch, &m->last.last_offset);
     }
 }
 
-/* Another server has what ours had at the last mark. */
-static bool is_shared(const struct history *h, const struct protocol *p)
+static bool is_checkpoint_replicated(const struct history *h, const struct protocol *p)
 {
-    for_each_member (p, m)
-        if (m->id != p->config.self && m->has_state && m->last.epoch == p->own.epoch &&
-            m->last.offset >= h->mark)
+    for_each_member (p, m) {
+        if (m->id == p->config.self || !m->has_state)
+            continue;
+        if (m->last.epoch == p->own.epoch && m->last.offset >= h->checkpoint_offset)
             return true;
+    }
     return false;
 }
 
-/* What our server takes as the primary. It may take writes until its pause stands. */
-static void follow_reign(struct history *h, struct protocol *p, struct redis_timeline *timeline)
+/* Tracks the writes of the local primary, which can accept them until a pause is confirmed. */
+static void track_local_writes(struct history *h, struct protocol *p,
+                               struct redis_timeline *timeline)
 {
-    struct redis_last_offset *reach = &timeline->last_offset;
-    bool paused = p->outgoing.final;
+    struct redis_last_offset *last = &timeline->last_offset;
+    bool is_paused = p->outgoing.final;
 
-    if (h->reign != timeline->epoch) {
-        h->paused = false;
-        h->mark = 0;
-        reach->shared_s = h->mark_s = timeline->unix_s;
+    if (h->primary_epoch != timeline->epoch) {
+        h->primary_epoch = timeline->epoch;
+        h->was_paused = false;
+        h->checkpoint_offset = 0;
+        h->checkpoint_s = timeline->unix_s;
+        last->shared_s = timeline->unix_s;
     }
-    h->reign = timeline->epoch;
-    if (!paused || !h->paused) {
-        reach->offset = p->own.offset;
-        reach->keys = p->server.snapshot.keys;
-        reach->last_s = p->unix_s;
+    if (!is_paused || !h->was_paused) {
+        last->offset = p->own.offset;
+        last->keys = p->server.snapshot.keys;
+        last->last_s = p->unix_s;
     }
-    h->paused = paused;
-    if (is_shared(h, p)) {
-        reach->shared_s = h->mark_s;
-        h->mark = p->own.offset;
-        h->mark_s = p->unix_s - 1; /* our server's answer is up to a second old */
+    h->was_paused = is_paused;
+    if (is_checkpoint_replicated(h, p)) {
+        last->shared_s = h->checkpoint_s;
+        h->checkpoint_offset = p->own.offset;
+        h->checkpoint_s = p->unix_s - 1; /* The INFO snapshot is up to a second old. */
     }
 }
 
-static void follow_own(struct history *h, struct protocol *p)
+/* Tracks the last offset of an epoch in which the local server is or was the primary. */
+static void track_local_epoch(struct history *h, struct protocol *p)
 {
     struct redis_timeline *timeline = find_timeline(p, p->own.epoch);
 
     if (!timeline || timeline->primary != p->config.self || !p->server.answered)
         return;
-    if (protocol_is_primary(p))
-        follow_reign(h, p, timeline);
-    else if (p->own.exact &&
-             !timeline->last_offset.offset) /* started again, with what its disk has */
-        note_reach(p, timeline->epoch, &(struct redis_last_offset){.offset = p->own.offset});
+    if (protocol_is_primary(p)) {
+        track_local_writes(h, p, timeline);
+    } else if (p->own.exact && !timeline->last_offset.offset) {
+        /* The server was restarted, so the data that it has loaded are the only evidence. */
+        merge_last_offset(p, timeline->epoch, &(struct redis_last_offset){.offset = p->own.offset});
+    }
 }
 
-/* Each loss is told once, and again should it turn out to be larger. */
-static void look_for_loss(struct history *h, struct protocol *p)
+/* Flags each loss for the log once, and again if it turns out to be larger. */
+static void detect_data_loss(struct history *h, struct protocol *p)
 {
     for (size_t i = 1; i < p->record.timeline_count; i++) {
         struct redis_timeline *timeline = &p->record.timelines[i];
         uint64_t lost = history_lost(&p->record, i);
-        bool should_continue = protocol_is_primary(p) && timeline[-1].epoch == p->own.epoch;
-        if (should_continue || lost <= timeline->lost)
+        bool may_still_grow = protocol_is_primary(p) && timeline[-1].epoch == p->own.epoch;
+
+        if (may_still_grow || lost <= timeline->lost)
             continue;
         timeline->lost = lost;
-        if (h->began_ms)
+        if (h->started_ms)
             h->lacks = i;
     }
 }
 
-/* ---- why our server would be promoted ---- */
+/* ---- The cause of the next promotion ---- */
 
 /* A restart makes the last primary forget its handover, so that is remembered for the election. */
 static bool has_primary_handed_over(const struct history *h, const struct protocol *p)
@@ -345,91 +414,116 @@ static bool has_primary_handed_over(const struct history *h, const struct protoc
 
     if (!m)
         return false;
-    return m->last.yields || (h->handed_over && p->election.in_progress && !m->last.live);
+    if (m->last.yields)
+        return true;
+    return h->primary_handed_over && p->election.in_progress && !m->last.live;
 }
 
-static enum redis_cause find_cause(const struct history *h, const struct protocol *p)
+static void track_primary_failure(struct history *h, const struct protocol *p)
+{
+    bool has_recovered = p->server.answered && p->server.live;
+
+    if (p->pause.doomed && protocol_is_primary(p))
+        h->was_killed = true;
+    else if (has_recovered)
+        h->was_killed = false;
+
+    if (!p->election.in_progress) {
+        h->primary_hung = false;
+        h->primary_crashed = false;
+    }
+    if (protocol_primary_is(p, MEMBER_SERVER_HUNG))
+        h->primary_hung = true;
+    if (protocol_primary_is(p, MEMBER_SERVER_GONE))
+        h->primary_crashed = true;
+    h->primary_handed_over = has_primary_handed_over(h, p);
+}
+
+/* Returns the cause to record if the local server were promoted now. */
+static enum redis_cause promotion_cause(const struct history *h, const struct protocol *p)
 {
     const struct redis_timeline *newest = protocol_newest_timeline(p);
-    const struct protocol_member *m = protocol_find_member(p, newest->primary);
+    const struct protocol_member *previous = protocol_find_member(p, newest->primary);
 
-    if (p->outgoing.forced ||
-        (newest->epoch && protocol_find_holder(p, newest->primary)->written_off))
+    if (p->outgoing.forced)
         return REDIS_CAUSE_FORCED;
-    if (!m)
+    if (newest->epoch && protocol_find_holder(p, newest->primary)->written_off)
+        return REDIS_CAUSE_FORCED;
+    if (!previous)
         return newest->epoch ? REDIS_CAUSE_LOST : REDIS_CAUSE_FIRST;
     if (protocol_is_primary(p))
         return REDIS_CAUSE_STAYED;
-    if (!m->in_ring || (h->lost_ms && m->left_s > p->record.served_s)) /* it may be back */
+
+    bool left_during_outage = h->lost_ms && previous->left_s > p->record.served_s;
+    bool outage_was_unobserved = !h->lost_ms && !previous->last.live;
+    bool was_stopped = previous->last.server == MEMBER_SERVER_STOPPED && !h->primary_crashed;
+
+    if (!previous->in_ring || left_during_outage)
         return REDIS_CAUSE_LOST;
-    if (!h->lost_ms && !m->last.live) /* no watch was there to see how it ended */
+    if (outage_was_unobserved)
         return REDIS_CAUSE_STARTED;
-    if (h->hung)
+    if (h->primary_hung)
         return REDIS_CAUSE_HUNG;
-    if (m->last.display.killed)
+    if (previous->last.display.killed)
         return REDIS_CAUSE_KILLED;
-    if (m->last.yields && m->last.full)
-        return m->last.unreachable_ms ? REDIS_CAUSE_UNREACHABLE : REDIS_CAUSE_FULL;
-    if (h->handed_over || (m->last.server == MEMBER_SERVER_STOPPED && !h->crashed))
+    if (previous->last.yields && previous->last.full)
+        return previous->last.unreachable_ms ? REDIS_CAUSE_UNREACHABLE : REDIS_CAUSE_FULL;
+    if (h->primary_handed_over || was_stopped)
         return REDIS_CAUSE_MOVED;
-    return m->last.live ? REDIS_CAUSE_DETACHED : REDIS_CAUSE_CRASHED;
+    return previous->last.live ? REDIS_CAUSE_DETACHED : REDIS_CAUSE_CRASHED;
 }
 
-/* ---- what goes out ---- */
+/* ---- The outgoing state message ---- */
 
-/* How far our server came in the last epoch that it led. */
-static void tell_reach(struct protocol *p)
+/* Publishes the last offset of the latest finished epoch in which the local server was primary. */
+static void publish_last_offset(struct protocol *p)
 {
     p->outgoing.led_epoch = 0;
     p->outgoing.last_offset = (struct redis_last_offset){0};
     for (size_t i = 0; i < p->record.timeline_count; i++) {
         const struct redis_timeline *timeline = &p->record.timelines[i];
-        bool is_over = !protocol_is_primary(p) || timeline->epoch != p->own.epoch;
-        if (is_over && timeline->primary == p->config.self && timeline->last_offset.offset) {
-            p->outgoing.led_epoch = timeline->epoch;
-            p->outgoing.last_offset = timeline->last_offset;
-        }
+        bool is_ongoing = protocol_is_primary(p) && timeline->epoch == p->own.epoch;
+
+        if (is_ongoing || timeline->primary != p->config.self || !timeline->last_offset.offset)
+            continue;
+        p->outgoing.led_epoch = timeline->epoch;
+        p->outgoing.last_offset = timeline->last_offset;
     }
 }
 
-static void tell(const struct history *h, struct protocol *p, uint64_t until_s)
+static void publish(const struct history *h, struct protocol *p, uint64_t recovery_point_s)
 {
     p->outgoing.display = (struct redis_display_state){.status = h->standing.status,
                                                        .since_s = h->standing.since_s,
                                                        .served_s = p->record.served_s,
-                                                       .until_s = until_s,
-                                                       .killed = h->killed};
-    tell_reach(p);
+                                                       .until_s = recovery_point_s,
+                                                       .killed = h->was_killed};
+    publish_last_offset(p);
     if (p->role.is <= PROTOCOL_CLAIMING)
         p->next = (struct redis_timeline){.from = protocol_newest_timeline(p)->primary,
-                                          .cause = find_cause(h, p),
+                                          .cause = promotion_cause(h, p),
                                           .keys = p->server.snapshot.keys,
-                                          .until_s = until_s,
+                                          .until_s = recovery_point_s,
                                           .unix_s = p->unix_s};
 }
 
 void history_update(struct history *h, struct protocol *p)
 {
-    const struct protocol_member *writer = find_writer(p);
+    const struct protocol_member *writable = find_writable_member(p);
 
     h->lacks = 0;
     if (!p->file.loaded)
         return;
-    hear(p);
-    follow_own(h, p);
-    h->killed = (p->pause.doomed && protocol_is_primary(p)) ||
-                (h->killed && !(p->server.answered && p->server.live));
-    h->hung = protocol_primary_is(p, MEMBER_SERVER_HUNG) || (h->hung && p->election.in_progress);
-    h->crashed =
-        protocol_primary_is(p, MEMBER_SERVER_GONE) || (h->crashed && p->election.in_progress);
-    h->handed_over = has_primary_handed_over(h, p);
-    if (writer)
-        note_served(h, p, writer);
-    else if (h->writer || p->election.in_progress)
-        note_lost(h, p);
-    look_for_loss(h, p);
-    if (!h->began_ms)
-        h->began_ms = p->now_ms;
-    note_standing(h, p);
-    tell(h, p, find_until_s(h, p));
+    merge_member_reports(p);
+    track_local_epoch(h, p);
+    track_primary_failure(h, p);
+    if (writable)
+        record_available(h, p, writable);
+    else if (h->last_writable_node || p->election.in_progress)
+        record_unavailable(h, p);
+    detect_data_loss(h, p);
+    if (!h->started_ms)
+        h->started_ms = p->now_ms;
+    track_status(h, p);
+    publish(h, p, update_recovery_point(h, p));
 }

@@ -1,18 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What people ask: who led when and why, what that lost, since when clients can write, or cannot,
- * and since when a server is as it is. Nothing is decided by it. The protocol carries it: in its
- * record to the disk, in its messages to the others.
+ * Keeps the information that `redis-ha status` and `redis-ha history` display: the cause, data loss
+ * and write downtime of each promotion, and the status of the local server.
+ *
+ * No decision depends on this information. The protocol only transports it, in the epoch file and
+ * in state messages. The module does no I/O, and a zeroed struct history is ready for use. Times
+ * that end in `_s` are Unix times.
  */
-#ifndef RHA_WATCH_HISTORY_H
-#define RHA_WATCH_HISTORY_H
+#ifndef RHA_WATCH_CORE_HISTORY_H
+#define RHA_WATCH_CORE_HISTORY_H
 
 #include "protocol/protocol.h"
 
-/* How a server is, since when, and which process that is of. */
-struct standing {
+/* A period during which one server process had the same status. */
+struct status_period {
     enum protocol_status status;
-    uint64_t run, since_s;
+    uint64_t run;     /* The process, as in struct info_snapshot. */
+    uint64_t since_s; /* 0 if the period began before this watch started. */
 };
 
 /* The primary had not written beyond this position at `taken_s`, which is 0 for no sample. */
@@ -21,33 +25,52 @@ struct primary_sample {
 };
 
 struct history {
-    uint32_t writer;      /* node that takes writes, or did last; 0: not known */
-    bool off;             /* nobody does */
-    uint64_t lost_ms;     /* since when it does not; 0: it does, or not known */
-    uint64_t back_ms;     /* our server does, and this is `lost_ms` of before; 0: that is noted */
-    bool is_out_of_reach; /* the owner says: clients' address has yet to come to our server */
-    bool hung;            /* the last primary did; it may have been killed for that since */
-    bool crashed;         /* The last primary did, even if Pacemaker has stopped it since. */
-    bool handed_over;     /* The last primary did, even if it has been restarted since. */
-    bool killed;          /* our server, as struct redis_display_state has it */
-    uint64_t complete_s;  /* The local server has every write up to this time; 0 if unknown. */
-    uint64_t primary_offset;          /* The offset that the primary reported last. */
-    struct primary_sample sample;     /* The local server has not replicated this far yet. */
-    struct standing standing, steady; /* of our server: now; and when it last lasted */
-    /* What our server took as the primary. */
-    uint64_t reign;        /* the last epoch that it led */
-    uint64_t mark, mark_s; /* an earlier offset, and when that was */
-    bool paused;
-    uint64_t began_ms; /* 0: there is nothing to know yet */
-    size_t lacks; /* this one of the record turned out to lack writes of the one before it; 0 */
+    uint64_t started_ms; /* The time of the first update with the epoch file loaded, or 0. */
+
+    /* Write availability. */
+    uint32_t last_writable_node; /* The node that accepts writes or last did, or 0 if unknown. */
+    bool writes_unavailable;
+    uint64_t lost_ms; /* When writes became unavailable; 0 if they are available, or if unknown. */
+    uint64_t pending_outage_ms; /* The start of an outage whose duration is not recorded yet. */
+    bool is_out_of_reach;       /* Set by the caller while the VIP has yet to move to this node. */
+
+    /* How the previous primary lost its role. These persist until the election ends. */
+    bool primary_hung;        /* It may have been killed since. */
+    bool primary_crashed;     /* Pacemaker may have stopped it since. */
+    bool primary_handed_over; /* It may have been restarted since. */
+
+    /* The local server. */
+    bool was_killed;               /* As in struct redis_display_state. */
+    struct status_period standing; /* The current status. */
+    struct status_period stable;   /* The last status that was not transient. */
+
+    /* The local server as a replica. */
+    uint64_t complete_s;          /* It has every write up to this time; 0 if unknown. */
+    uint64_t primary_offset;      /* The offset that the primary reported last. */
+    struct primary_sample sample; /* It has not replicated this far yet. */
+
+    /* The local server as a primary. */
+    uint64_t primary_epoch;                   /* The last epoch in which it was primary. */
+    uint64_t checkpoint_offset, checkpoint_s; /* An earlier offset, and when it was current. */
+    bool was_paused;
+
+    /* The index of the timeline for which the latest update discovered data loss, or 0. */
+    size_t lacks;
 };
 
-/* To be called after each event. */
+/*
+ * Updates the history, and the display fields of the protocol's record and outgoing message. It
+ * must be called after each event, before the effects are applied.
+ */
 void history_update(struct history *history, struct protocol *protocol);
-/* Bytes of writes that the promotion at this place of the record lacks: the primary before it took
- * them. What is known of them is in the timeline before it. */
-uint64_t history_lost(const struct protocol_record *record, size_t at);
-/* When a primary was last known to take writes, by the time of day; 0: never. */
-uint64_t history_served_s(const struct protocol *protocol);
+
+/*
+ * Returns how many bytes of the previous primary's replication stream are known to be missing from
+ * the timeline at `index`. The details are in `last_offset` of the preceding timeline.
+ */
+uint64_t history_lost(const struct protocol_record *record, size_t index);
+
+/* Returns the Unix time at which a primary was last known to accept writes, or 0 if none has. */
+uint64_t history_last_writable_s(const struct protocol *protocol);
 
 #endif

@@ -1,24 +1,33 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The cluster's nodes: their names, and where their servers of this resource are. When they are
- * others, the watch begins anew.
+ * Keeps the names and server addresses of the cluster's nodes, and detects changes to the list.
  */
-#include "watch/core/watch.h"
+#include "watch/core/node_map.h"
 
 #include "lib/base/log.h"
+#include "lib/corosync/votes.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
 
-#define READ_MS 5000 /* between two looks at the list, and for one */
+#define POLL_INTERVAL_MS 5000
+#define CIB_TIMEOUT_MS   5000
 
-static struct worker *reader; /* which hangs with corosync */
-static struct nodes now;      /* its own, while it reads */
-static struct votes votes;    /* It belongs to the reader as well. */
-static struct loop_timer *look;
-static struct redis_address told[NODES_MAX]; /* in the order of watch.nodes */
+struct node_map {
+    struct watch *watch;
+    struct loop_timer *poll_timer;
+    struct worker *worker;                      /* Reading the list blocks if corosync hangs. */
+    struct redis_address advertised[NODES_MAX]; /* In the order of watch->nodes. */
+    char fallback_name[16];
 
-const struct node *watch_find_node(const struct nodes *nodes, uint32_t id)
+    /* These belong to the worker's thread while it runs. */
+    struct nodes current_nodes;
+    struct votes current_votes;
+};
+
+const struct node *node_map_find(const struct node_map *map, uint32_t id)
 {
+    const struct nodes *nodes = &map->watch->nodes;
+
     for (size_t i = 0; i < nodes->count; i++) {
         if (nodes->node[i].id == id)
             return &nodes->node[i];
@@ -26,104 +35,132 @@ const struct node *watch_find_node(const struct nodes *nodes, uint32_t id)
     return NULL;
 }
 
-const char *watch_node_name(const struct watch *watch, uint32_t id)
+const char *node_map_name(struct node_map *map, uint32_t id)
 {
-    static char number[16];
-    const struct node *node = watch_find_node(&watch->nodes, id);
+    const struct node *node = node_map_find(map, id);
 
     if (node)
         return node->name;
-    if (id == WATCH_STRANGER)
+    if (id == NODE_ID_FOREIGN)
         return "a foreign server";
-    snprintf(number, sizeof(number), "node %u", id);
-    return number;
+    snprintf(map->fallback_name, sizeof(map->fallback_name), "node %u", id);
+    return map->fallback_name;
 }
 
-void watch_node_told(struct watch *watch, uint32_t id, const struct redis_address *address)
+void node_map_set_address(struct node_map *map, uint32_t id, const struct redis_address *address)
 {
-    const struct node *node = watch_find_node(&watch->nodes, id);
+    const struct node *node = node_map_find(map, id);
 
     if (node && *address->host)
-        told[node - watch->nodes.node] = *address;
+        map->advertised[node - map->watch->nodes.node] = *address;
 }
 
-int watch_address_of(const struct watch *watch, uint32_t id, char host[REDIS_HOST_SIZE], int *port)
+int node_map_get_address(const struct node_map *map, uint32_t id, char host[REDIS_HOST_SIZE],
+                         int *port)
 {
-    const struct node *node = watch_find_node(&watch->nodes, id);
-    const struct redis_address *address;
+    const struct node *node = node_map_find(map, id);
+    const struct redis_address *advertised;
 
     if (!node)
         return -ENOENT;
-    address = &told[node - watch->nodes.node];
-    snprintf(host, REDIS_HOST_SIZE, "%s", *address->host ? address->host : node->address);
-    *port = *address->host ? (int)address->port : watch->server.port;
+    advertised = &map->advertised[node - map->watch->nodes.node];
+    if (*advertised->host) {
+        snprintf(host, REDIS_HOST_SIZE, "%s", advertised->host);
+        *port = (int)advertised->port;
+    } else {
+        snprintf(host, REDIS_HOST_SIZE, "%s", node->address);
+        *port = map->watch->server.port;
+    }
     return 0;
 }
 
-/* By the name of its node too: a server that was in use before the cluster may follow it so. */
-uint32_t watch_node_at(const struct watch *watch, const char *host, int port)
+uint32_t node_map_lookup(const struct node_map *map, const char *host, int port)
 {
-    for (size_t i = 0; i < watch->nodes.count; i++) {
-        const struct node *node = &watch->nodes.node[i];
-        char its_host[REDIS_HOST_SIZE];
-        int its_port;
+    const struct nodes *nodes = &map->watch->nodes;
 
-        if (watch_address_of(watch, node->id, its_host, &its_port) == 0 && its_port == port &&
-            (str_eq(its_host, host) || address_is_name_of(host, node->name)))
+    for (size_t i = 0; i < nodes->count; i++) {
+        const struct node *node = &nodes->node[i];
+        char node_host[REDIS_HOST_SIZE];
+        int node_port;
+
+        if (node_map_get_address(map, node->id, node_host, &node_port) < 0 || node_port != port)
+            continue;
+        if (str_eq(node_host, host) || address_is_name_of(host, node->name))
             return node->id;
     }
-    return WATCH_STRANGER;
+    return NODE_ID_FOREIGN;
 }
 
-/* ---- changes ---- */
-
-static int read_run(void *data)
+/* This runs on the worker's thread. */
+static int read_node_list(void *data)
 {
-    const struct watch *watch = data;
-    int rc = nodes_read(&now);
+    struct node_map *map = data;
+    int rc = nodes_read(&map->current_nodes);
 
-    if (!rc)
-        rc = votes_read(&now, &votes);
-    return rc || !nodes_lack_names(&watch->nodes) ? rc : cib_name_nodes(&now, deadline_in(READ_MS));
+    if (rc)
+        return rc;
+    rc = votes_read(&map->current_nodes, &map->current_votes);
+    if (rc)
+        return rc;
+    if (!nodes_lack_names(&map->watch->nodes))
+        return 0;
+    return cib_name_nodes(&map->current_nodes, deadline_in(CIB_TIMEOUT_MS));
+}
+
+static bool has_node_list_changed(const struct node_map *map)
+{
+    const struct nodes *current = &map->current_nodes;
+
+    if (current->count != map->watch->nodes.count)
+        return true;
+    if (votes_smallest_quorum(&map->current_votes) != map->watch->smallest_quorum)
+        return true;
+    for (size_t i = 0; i < current->count; i++) {
+        const struct node *known = node_map_find(map, current->node[i].id);
+
+        if (!known)
+            return true;
+        if (!current->node[i].is_unnamed && !str_eq(known->name, current->node[i].name))
+            return true;
+    }
+    return false;
 }
 
 /*
- * Who is in the cluster decides what a majority is, and who may be waited for. After any change the
- * watch begins anew, which costs some milliseconds.
+ * The node list determines what a majority is and which nodes an election waits for. The watch
+ * therefore restarts after any change, which takes a few milliseconds.
  */
-static void read_done(void *data, int rc)
+static void on_node_list_read(void *data, int rc)
 {
-    struct watch *watch = data;
-    bool same =
-        now.count == watch->nodes.count && votes_smallest_quorum(&votes) == watch->smallest_quorum;
+    struct node_map *map = data;
 
-    for (size_t i = 0; same && i < now.count; i++) {
-        const struct node *node = watch_find_node(&watch->nodes, now.node[i].id);
-
-        same = node && (now.node[i].is_unnamed || str_eq(node->name, now.node[i].name));
-    }
-    if (rc || same)
+    if (rc || !has_node_list_changed(map))
         return;
-    log_notice("the nodes or the quorum have changed (%zu nodes): redis-watch restarts", now.count);
-    watch->begins_anew = true;
-    loop_stop(watch->loop);
+    log_notice("the node list or the quorum has changed (%zu nodes); restarting redis-watch",
+               map->current_nodes.count);
+    map->watch->must_restart = true;
+    loop_stop(map->watch->loop);
 }
 
-/* Nothing tells of a node that is off and was taken out of the cluster. */
-static void look_again(void *data)
+void node_map_check(struct node_map *map)
 {
-    watch_nodes_look();
+    (void)worker_start(map->worker, read_node_list, on_node_list_read);
+    loop_timer_start(map->poll_timer, POLL_INTERVAL_MS);
 }
 
-void watch_nodes_look(void)
+/* Polling is necessary because corosync sends no event when an offline node is removed. */
+static void on_poll_timer(void *map)
 {
-    (void)worker_start(reader, read_run, read_done);
-    loop_timer_start(look, READ_MS);
+    node_map_check(map);
 }
 
-void watch_nodes_open(struct watch *watch)
+struct node_map *node_map_open(struct watch *watch)
 {
-    reader = worker_new(watch->loop, watch);
-    look = loop_timer_new(watch->loop, look_again, watch);
-    loop_timer_start(look, READ_MS);
+    struct node_map *map = xcalloc(1, sizeof(*map));
+
+    map->watch = watch;
+    map->worker = worker_new(watch->loop, map);
+    map->poll_timer = loop_timer_new(watch->loop, on_poll_timer, map);
+    loop_timer_start(map->poll_timer, POLL_INTERVAL_MS);
+    return map;
 }

@@ -1,91 +1,106 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A primary without a replication backlog has no position: it counts no writes, saves no
- * replication id, and takes a new id when its first replica comes (Redis, syncCommand). Nobody
- * could tell whose data it holds. Redis makes a backlog only for a replica, so the watch asks as a
- * replica and disconnects at once. A server that was a replica since its start has a backlog.
+ * Redis creates a backlog only for a replica, so this module sends PSYNC as if it were one, and
+ * disconnects as soon as the backlog exists.
  */
-#include "watch/core/watch.h"
+#include "watch/monitor/backlog.h"
 
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <string.h>
 
-#define GIVE_UP_MS 2000
+#define TIMEOUT_MS 2000
 
-static struct {
+struct backlog {
+    struct watch *watch;
     struct redis_async *connection;
-    int64_t began_ms;
-    char run_id[REDIS_REPLID_SIZE]; /* of the server that is to get a backlog */
-    bool is_refused;                /* it gives none */
-} backlog;
+    char run_id[REDIS_REPLID_SIZE]; /* The server process that needs a backlog, or empty. */
+    int64_t started_ms;
+    bool has_failed;
+};
 
-static void disconnect(void)
+static void disconnect(struct backlog *backlog)
 {
-    redis_async_free(steal_pointer(&backlog.connection));
+    redis_async_free(steal_pointer(&backlog->connection));
 }
 
-static void refused(const char *text)
+static void give_up(struct backlog *backlog, const char *error)
 {
-    log_error("the server gives us no replication backlog (%s): may its user PSYNC and REPLCONF? "
-              "Until a replica is linked its data has no position",
-              text);
-    backlog.is_refused = true;
-    disconnect();
+    log_error("could not create a replication backlog (%s); check that the ACL allows PSYNC and "
+              "REPLCONF. The data has no replication position until a replica connects",
+              error);
+    backlog->has_failed = true;
+    disconnect(backlog);
 }
 
-static void psync_answered(void *data, const struct redis_reply *answer)
+static void check_for_error(void *data, const struct redis_reply *reply)
 {
-    if (answer->rc == -EREMOTEIO && backlog.connection)
-        refused(answer->text);
+    struct backlog *backlog = data;
+
+    if (reply->rc == -EREMOTEIO && backlog->connection)
+        give_up(backlog, reply->text);
 }
 
-/* Redis takes PSYNC only from a client that has read all answers before. */
-static void replconf_answered(void *data, const struct redis_reply *answer)
+/* Redis accepts PSYNC only from a client that has read all earlier replies. */
+static void on_replconf_reply(void *data, const struct redis_reply *reply)
 {
-    if (answer->rc == 0)
-        (void)redis_async_command_args(backlog.connection, GIVE_UP_MS, psync_answered, data,
-                                       "PSYNC", "?", "-1", NULL);
-    else
-        psync_answered(data, answer);
+    struct backlog *backlog = data;
+
+    if (reply->rc) {
+        check_for_error(backlog, reply);
+        return;
+    }
+    (void)redis_async_command_args(backlog->connection, TIMEOUT_MS, check_for_error, backlog,
+                                   "PSYNC", "?", "-1", NULL);
 }
 
-/* With `capa eof` Redis begins to copy its data a little later, when the watch is gone again. */
-static void connected(void *data)
+/* With `capa eof`, Redis delays the full sync for long enough that the watch has disconnected. */
+static void on_connected(void *data)
 {
-    (void)redis_async_command_args(backlog.connection, GIVE_UP_MS, replconf_answered, data,
+    struct backlog *backlog = data;
+
+    (void)redis_async_command_args(backlog->connection, TIMEOUT_MS, on_replconf_reply, backlog,
                                    "REPLCONF", "capa", "eof", NULL);
 }
 
-static void disconnected(void *data, int rc, const char *text)
+static void on_disconnected(void *backlog, int rc, const char *error)
 {
-    log_debug("the connection for the backlog ended: %s %s", strerror(-rc), text);
-    disconnect();
+    log_debug("the backlog connection was closed: %s %s", strerror(-rc), error);
+    disconnect(backlog);
 }
 
-bool watch_backlog_is_due(struct watch *watch, const struct redis_info *info)
+bool backlog_ensure(struct backlog *backlog, const struct redis_info *info)
 {
-    static const struct redis_async_events events = {.up = connected, .down = disconnected};
+    static const struct redis_async_events events = {.up = on_connected, .down = on_disconnected};
+    struct watch *watch = backlog->watch;
 
     if (info->role != REDIS_ROLE_PRIMARY || info->loading || info->has_backlog) {
-        disconnect();
-        backlog.run_id[0] = '\0';
+        disconnect(backlog);
+        backlog->run_id[0] = '\0';
         return false;
     }
-    if (!str_eq(backlog.run_id, info->run_id)) {
-        snprintf(backlog.run_id, sizeof(backlog.run_id), "%s", info->run_id);
-        backlog.is_refused = false;
-        backlog.began_ms = clock_ms();
-        log_info("the server has no replication backlog: it gets one");
+    if (!str_eq(backlog->run_id, info->run_id)) {
+        snprintf(backlog->run_id, sizeof(backlog->run_id), "%s", info->run_id);
+        backlog->has_failed = false;
+        backlog->started_ms = clock_ms();
+        log_info("the server has no replication backlog; creating one");
     }
-    if (backlog.is_refused)
+    if (backlog->has_failed)
         return false;
-    if (!backlog.connection)
-        (void)redis_async_open(watch->loop, &watch->server.endpoint, GIVE_UP_MS, &events, watch,
-                               &backlog.connection);
-    if (clock_ms() - backlog.began_ms <= GIVE_UP_MS)
+    if (!backlog->connection)
+        (void)redis_async_open(watch->loop, &watch->server.endpoint, TIMEOUT_MS, &events, backlog,
+                               &backlog->connection);
+    if (clock_ms() - backlog->started_ms <= TIMEOUT_MS)
         return true;
-    refused("no answer");
+    give_up(backlog, "no response");
     return false;
+}
+
+struct backlog *backlog_open(struct watch *watch)
+{
+    struct backlog *backlog = xcalloc(1, sizeof(*backlog));
+
+    backlog->watch = watch;
+    return backlog;
 }

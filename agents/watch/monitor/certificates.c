@@ -4,20 +4,24 @@
  * lib/redis/tls_check.h. Existing connections stay open. A refused renewal is tested again at each
  * poll, since a certificate can become valid later.
  */
-#include "watch/core/watch.h"
+#include "watch/monitor/certificates.h"
 
 #include "common/state_file.h"
 #include "lib/base/log.h"
 #include "lib/redis/tls_check.h"
+#include "watch/pacemaker/attributes.h"
+#include "watch/server/commands.h"
 #include <string.h>
 
-#define POLL_MS      2000
-#define HANDSHAKE_MS 2000
+#define POLL_INTERVAL_MS     2000
+#define HANDSHAKE_TIMEOUT_MS 2000
 
-static struct {
+struct certificate_monitor {
+    struct watch *watch;
     struct worker *worker;
     struct loop_timer *timer;
-    int64_t load_sent_ms;         /* When the server was last told to load the files, or 0. */
+    bool has_warning;             /* The warning attribute mentions a refused renewal. */
+    int64_t load_sent_ms;         /* When the last reload command was sent, or 0. */
     int64_t loaded_ms;            /* The same, once the server has confirmed it. */
     struct redis_tls_copies sent; /* These are saved when the server confirms that it has them. */
 
@@ -29,31 +33,31 @@ static struct {
     char *problem;
     struct redis_tls_copies tested;
     bool is_usable_now; /* The new files can connect to the server before it has loaded them. */
-} certificates;
+};
 
 static bool can_connect_with(const struct tls_renewal *renewal)
 {
     cleanup_tls_peer struct tls_peer peer = {0};
     int rc = tls_test_server(&renewal->client, renewal->host, renewal->port,
-                             deadline_in(HANDSHAKE_MS), &peer);
+                             deadline_in(HANDSHAKE_TIMEOUT_MS), &peer);
 
     return !rc && !peer.distrust && !peer.rejection;
 }
 
 /* This runs on a thread, because the files may be on a slow file system. */
-static int check_run(void *data)
+static int check_renewal(void *data)
 {
-    const struct watch *watch = data;
-    struct tls_renewal *renewal = &certificates.renewal;
+    struct certificate_monitor *monitor = data;
+    const struct watch *watch = monitor->watch;
+    struct tls_renewal *renewal = &monitor->renewal;
 
     renewal->loaded_ca_file = redis_tls_ca_copy(&watch->context, &renewal->client);
-    certificates.state =
-        tls_renewal_check(renewal, certificates.loaded_ago_ms, &certificates.problem);
-    if (certificates.state == TLS_UNCHANGED)
+    monitor->state = tls_renewal_check(renewal, monitor->loaded_ago_ms, &monitor->problem);
+    if (monitor->state == TLS_UNCHANGED)
         redis_tls_ensure_copies(&watch->context, &renewal->client);
-    if (certificates.state == TLS_READY) {
-        redis_tls_copies_read(&watch->context, &renewal->client, &certificates.tested);
-        certificates.is_usable_now = can_connect_with(renewal);
+    if (monitor->state == TLS_READY) {
+        redis_tls_copies_read(&watch->context, &renewal->client, &monitor->tested);
+        monitor->is_usable_now = can_connect_with(renewal);
     }
     return 0;
 }
@@ -68,88 +72,99 @@ static void report_refusal(const struct watch *watch, const char *problem)
     (void)state_file_write(watch->context.run_dir, CERTIFICATE_REFUSAL_FILE, problem);
 }
 
-static void on_loaded(void *data, const struct redis_reply *answer)
+static void on_loaded(void *data, const struct redis_reply *reply)
 {
-    struct watch *watch = data;
+    struct certificate_monitor *monitor = data;
+    struct watch *watch = monitor->watch;
 
-    if (answer->rc) {
+    if (reply->rc) {
         cleanup_free char *problem = xasprintf("Redis could not load the files: %s",
-                                               answer->text ? answer->text : strerror(-answer->rc));
+                                               reply->text ? reply->text : strerror(-reply->rc));
 
-        report_refusal(data, problem);
+        report_refusal(watch, problem);
         return;
     }
-    (void)redis_tls_copies_save(&watch->context, &certificates.sent);
+    (void)redis_tls_copies_save(&watch->context, &monitor->sent);
     redis_tls_use_copies(&watch->server);
-    certificates.loaded_ms = certificates.load_sent_ms;
-    report_refusal(data, NULL);
-    log_notice("the server has read its new certificates");
+    monitor->loaded_ms = monitor->load_sent_ms;
+    report_refusal(watch, NULL);
+    log_notice("Redis has loaded its new certificates");
     /* Reconnecting shows the new certificate's expiry date. */
-    watch_disconnect(data);
+    commands_disconnect(watch->commands);
 }
 
-static void load_files(struct watch *watch)
+static void load_files(struct certificate_monitor *monitor)
 {
-    const struct redis_tls_files *files = &certificates.renewal.server;
+    struct watch *watch = monitor->watch;
+    const struct redis_tls_files *files = &monitor->renewal.server;
     /* Setting any TLS file makes the server reload all of them. */
     const char *const load[] = {
         "CONFIG", "SET", "tls-cert-file", files->cert_file, "tls-key-file", files->key_file, NULL};
 
-    redis_tls_copies_clear(&certificates.sent);
-    certificates.sent = certificates.tested;
-    certificates.tested = (struct redis_tls_copies){0};
-    if (watch_command(watch, on_loaded, watch, load) == 0)
-        certificates.load_sent_ms = clock_ms();
-    else if (certificates.is_usable_now) /* Our previous client certificate may have expired. */
-        (void)redis_tls_copies_save(&watch->context, &certificates.sent);
+    redis_tls_copies_clear(&monitor->sent);
+    monitor->sent = monitor->tested;
+    monitor->tested = (struct redis_tls_copies){0};
+    if (commands_send(watch->commands, on_loaded, monitor, load) == 0)
+        monitor->load_sent_ms = clock_ms();
+    else if (monitor->is_usable_now) /* Our previous client certificate may have expired. */
+        (void)redis_tls_copies_save(&watch->context, &monitor->sent);
 }
 
-static void check_done(void *data, int rc)
+static void on_renewal_checked(void *data, int rc)
 {
-    struct watch *watch = data;
-    cleanup_free char *problem = steal_pointer(&certificates.problem);
+    struct certificate_monitor *monitor = data;
+    struct watch *watch = monitor->watch;
+    cleanup_free char *problem = steal_pointer(&monitor->problem);
 
     if (rc)
         return;
     redis_tls_use_copies(&watch->server);
-    if (certificates.state == TLS_UNCHANGED || certificates.state == TLS_REFUSED)
+    if (monitor->state == TLS_UNCHANGED || monitor->state == TLS_REFUSED)
         report_refusal(watch, problem);
-    if (certificates.state == TLS_READY)
-        load_files(watch);
+    if (monitor->state == TLS_READY)
+        load_files(monitor);
 }
 
-static void start_check(const struct watch *watch)
+static void start_check(struct certificate_monitor *monitor)
 {
+    const struct watch *watch = monitor->watch;
     const struct redis_server *server = &watch->server;
-    int64_t age_ms = (int64_t)proc_age_ms(&watch->process);
+    int64_t age_ms = (int64_t)proc_age_ms(&watch->local.process);
 
-    if (certificates.loaded_ms && clock_ms() - certificates.loaded_ms < age_ms)
-        age_ms = clock_ms() - certificates.loaded_ms;
-    certificates.loaded_ago_ms = age_ms;
-    certificates.privileges = server->privileges;
-    tls_renewal_close(&certificates.renewal);
-    tls_renewal_open(&certificates.renewal, server->conf, &certificates.privileges,
-                     server->endpoint.host, server->endpoint.port);
-    (void)worker_start(certificates.worker, check_run, check_done);
+    if (monitor->loaded_ms && clock_ms() - monitor->loaded_ms < age_ms)
+        age_ms = clock_ms() - monitor->loaded_ms;
+    monitor->loaded_ago_ms = age_ms;
+    monitor->privileges = server->privileges;
+    tls_renewal_close(&monitor->renewal);
+    tls_renewal_open(&monitor->renewal, server->conf, &monitor->privileges, server->endpoint.host,
+                     server->endpoint.port);
+    (void)worker_start(monitor->worker, check_renewal, on_renewal_checked);
 }
 
 static void on_timer(void *data)
 {
-    struct watch *watch = data;
+    struct certificate_monitor *monitor = data;
+    struct watch *watch = monitor->watch;
     cleanup_free char *refusal = certificate_refusals(watch->context.run_dir);
     bool uses_tls = watch->server.uses_tls && watch->server.conf;
 
-    watch_risk_set_certificate_refusal(watch, refusal);
+    if (refusal || monitor->has_warning)
+        attributes_set_warning(watch->attributes, WARNING_CERTIFICATES, refusal);
+    monitor->has_warning = refusal != NULL;
     if (!uses_tls)
         report_refusal(watch, NULL);
-    else if (watch->process.pid && !worker_busy(certificates.worker))
-        start_check(watch);
-    loop_timer_start(certificates.timer, POLL_MS);
+    else if (watch->local.process.pid && !worker_busy(monitor->worker))
+        start_check(monitor);
+    loop_timer_start(monitor->timer, POLL_INTERVAL_MS);
 }
 
-void watch_certificates_open(struct watch *watch)
+struct certificate_monitor *certificate_monitor_open(struct watch *watch)
 {
-    certificates.worker = worker_new(watch->loop, watch);
-    certificates.timer = loop_timer_new(watch->loop, on_timer, watch);
-    loop_timer_start(certificates.timer, POLL_MS);
+    struct certificate_monitor *monitor = xcalloc(1, sizeof(*monitor));
+
+    monitor->watch = watch;
+    monitor->worker = worker_new(watch->loop, monitor);
+    monitor->timer = loop_timer_new(watch->loop, on_timer, monitor);
+    loop_timer_start(monitor->timer, POLL_INTERVAL_MS);
+    return monitor;
 }

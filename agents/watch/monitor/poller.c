@@ -1,211 +1,263 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The life of the local server: whether it answers, and what it is set to whenever it is connected
- * to. How much of its silence counts towards a hang (policy/hang.c) is decided here: up to 30 s of
- * work at a slow command do not count, nor 60 s while it loads. Scripts get a time limit.
+ * Polls the local server, and measures how long it has been unresponsive.
+ *
+ * protocol/policy/hang.c decides whether that is a hang, but this module decides how much of the
+ * time counts. Up to 30 s of CPU work on a slow command are excluded, and 60 s while loading data.
  */
-#include "watch/core/watch.h"
+#include "watch/monitor/poller.h"
 
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/process/sockets.h"
+#include "watch/clients/isolation.h"
+#include "watch/monitor/snapshot.h"
+#include "watch/server/commands.h"
+#include "watch/server/process.h"
+#include "watch/server/witness.h"
 #include <errno.h>
 #include <string.h>
 
-#define POLL_MS       300   /* between two INFOs to a server that answers */
-#define POLL_OFTEN_MS 100   /* between two INFOs to a server that does not */
-#define LOOP_LATE_MS  200   /* a poll that is later than this shows that the watch did not run */
-#define LOADING_MS    60000 /* how long a server that loads its data may be silent */
-#define ALONE_MS      30000 /* without a witness on another node */
-#define WORKING_MS    30000 /* the same for one that works: Sentinel's default for all */
-#define STRAY_LOOK_MS 10    /* between two looks whether somebody starts a server */
+#define POLL_INTERVAL_MS      300
+#define FAST_POLL_INTERVAL_MS 100 /* This applies while the server does not respond. */
+#define LOOP_STALL_MS         200 /* A poll that is this late shows that the watch did not run. */
+#define LOADING_GRACE_MS      60000
+#define BUSY_GRACE_MS         30000 /* This equals Sentinel's default down-after-milliseconds. */
+#define SELF_WITNESS_MS       30000 /* After this, a lone watch may be its own second witness. */
+#define PORT_POLL_INTERVAL_MS 10    /* This applies while no server is running. */
 
-static struct {
-    struct loop_timer *poll, *stray_look;
+struct poller {
+    struct watch *watch;
+    struct loop_timer *poll_timer, *port_timer;
     int64_t poll_due_ms;
-    int64_t looked_ms, worked_ms; /* at a silent server's work; how long it has worked since */
-    uint64_t work_ns;             /* proc_work_ns() at that look */
-    uint32_t scripts_for;         /* the down_after for which scripts were limited */
-} server;
+    uint32_t applied_down_after_ms; /* The down_after that the script time limit is based on. */
 
-/* ---- settings ---- */
+    /* The CPU usage of an unresponsive server. */
+    int64_t cpu_sampled_ms;
+    uint64_t cpu_ns; /* proc_work_ns() at that time. */
+    int64_t busy_ms; /* How long it has been busy since its last response. */
+};
+
+/* ---- Settings ---- */
 
 /*
- * Redis answers nobody while a script runs, for 5 s by default, and BUSY from then on. Longer than
- * down_after, that would look like a hang. Its name since Redis 7.0 is busy-reply-threshold.
+ * While a script runs, Redis does not respond until lua-time-limit (5 s by default) has passed, and
+ * then replies BUSY. A limit above down_after would make a slow script look like a hang. Redis 7.0
+ * renamed the setting to busy-reply-threshold.
  */
-static void limit_scripts(const struct watch *watch)
+static void limit_script_time(struct poller *poller)
 {
-    int most = (int)((watch->protocol.config.down_after_ms + 1) / 2);
-    int limit = redis_conf_number(watch->server.conf, "lua-time-limit", 1, most, most);
-    char text[16];
+    const struct watch *watch = poller->watch;
+    int maximum = (int)((watch->protocol.config.down_after_ms + 1) / 2);
+    int limit = redis_conf_number(watch->server.conf, "lua-time-limit", 1, maximum, maximum);
+    char value[16];
 
     limit = redis_conf_number(watch->server.conf, "busy-reply-threshold", 1, limit, limit);
-    snprintf(text, sizeof(text), "%d", limit);
-    watch_config_set(watch, "lua-time-limit", text);
-    server.scripts_for = watch->protocol.config.down_after_ms;
+    snprintf(value, sizeof(value), "%d", limit);
+    commands_config_set(watch->commands, "lua-time-limit", value);
+    poller->applied_down_after_ms = watch->protocol.config.down_after_ms;
 }
 
-/* As redis.conf has it, else `fallback`. */
-static void set_unless_told(const struct watch *watch, const char *key, const char *fallback)
+/* Applies the value in redis.conf, or `default_value` if the file does not set one. */
+static void apply_default(const struct watch *watch, const char *name, const char *default_value)
 {
-    const char *value = redis_conf_value(watch->server.conf, key);
+    const char *value = redis_conf_value(watch->server.conf, name);
 
-    watch_config_set(watch, key, value ? value : fallback);
+    commands_config_set(watch->commands, name, value ? value : default_value);
 }
 
-static void set_all(const struct watch *watch)
+static void apply_settings(struct poller *poller)
 {
-    limit_scripts(watch);
-    /* After a crash Redis tests all its memory before it closes its sockets: with much data it
-     * looks hung for seconds. */
-    set_unless_told(watch, "crash-memcheck-enabled", "no");
-    /* A replica deletes all its keys before it loads a full copy, and is as silent meanwhile. */
-    watch_config_set(watch, "replica-lazy-flush", "yes");
-    /* A replica that cannot save ends itself at the next write that it is sent (Redis 7.0). Started
-     * again it asks for a full copy, which its disk has no room for, each second. */
-    set_unless_told(watch, "replica-ignore-disk-write-errors", "yes");
+    const struct watch *watch = poller->watch;
+
+    limit_script_time(poller);
+
     /*
-     * Sentinel promotes no server of priority 0, so Pacemaker alone decides, even if no process of
-     * ours runs. Should CONFIG REWRITE write both settings, the agent knows by the first that the
-     * second is not the user's (common/redis/state_files.c). Besides, a server whose backlog is
-     * freed has no position.
+     * After a crash, Redis tests all of its memory before it closes its sockets. With a large
+     * dataset it then appears to hang for seconds.
      */
-    watch_config_set(watch, "repl-backlog-ttl", "0");
-    watch_config_set(watch, "replica-priority", "0");
+    apply_default(watch, "crash-memcheck-enabled", "no");
+
+    /* A replica would otherwise be unresponsive while it deletes its keys before a full sync. */
+    commands_config_set(watch->commands, "replica-lazy-flush", "yes");
+
+    /*
+     * Since Redis 7.0, a replica that cannot save exits on the next replicated write. After each
+     * restart it would request a full sync, for which its disk has no room either.
+     */
+    apply_default(watch, "replica-ignore-disk-write-errors", "yes");
+
+    /*
+     * A server whose backlog has expired has no replication position. This setting is also a
+     * marker: if CONFIG REWRITE saves it, the agent knows that the replica-priority below is not
+     * the user's (common/redis/state_files.c).
+     */
+    commands_config_set(watch->commands, "repl-backlog-ttl", "0");
+
+    /* Sentinel never promotes a server with priority 0, even if none of our daemons is running. */
+    commands_config_set(watch->commands, "replica-priority", "0");
 }
 
-/* ---- the connection ---- */
+/* ---- The connection ---- */
 
-static void connection_up(void *data)
+static void on_connected(void *data)
 {
-    struct watch *watch = data;
-    cleanup_free char *file = redis_conf_path(watch->server.conf, "tls-cert-file");
+    struct poller *poller = data;
+    struct watch *watch = poller->watch;
+    struct report *diagnostics = &watch->diagnostics;
+    cleanup_free char *path = redis_conf_path(watch->server.conf, "tls-cert-file");
 
-    watch->is_up = true;
-    watch->known.certificate_s = redis_async_certificate_expiry(watch->connection);
-    snprintf(watch->known.certificate, sizeof(watch->known.certificate), "%s", file ? file : "");
-    watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_CONNECTED});
-    set_all(watch);
-    watch_snapshot_ask_anew(watch);
+    watch->local.is_connected = true;
+    diagnostics->certificate_s = redis_async_certificate_expiry(watch->local.connection);
+    snprintf(diagnostics->certificate, sizeof(diagnostics->certificate), "%s", path ? path : "");
+    watch_signal_event(watch, PROTOCOL_EVENT_CONNECTED);
+    apply_settings(poller);
+    snapshots_refresh(watch->snapshots);
 }
 
-static void connection_down(void *data, int rc, const char *text)
+static bool is_authentication_error(int rc)
 {
-    struct watch *watch = data;
+    return rc == -EACCES || rc == -EKEYREJECTED || rc == -ENOKEY;
+}
+
+static void on_disconnected(void *data, int rc, const char *error)
+{
+    struct poller *poller = data;
+    struct watch *watch = poller->watch;
 
     if (redis_client_was_refused(rc)) {
-        watch->heard_ms = clock_ms();
-        watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_REFUSES});
+        watch->local.last_response_ms = clock_ms();
+        watch_signal_event(watch, PROTOCOL_EVENT_SERVER_REFUSES);
     }
-    /* The password, or the names of certificates, were changed since they were read, or are about
-     * to be. */
-    if ((rc == -EACCES || rc == -EKEYREJECTED || rc == -ENOKEY) &&
-        redis_server_reload(&watch->server))
-        log_notice("the server's password or certificates are others: taken anew from their files");
-    log_info("the connection to the server ended: %s", *text ? text : strerror(-rc));
-    watch_disconnect(watch);
-    watch_process_check(watch);
+    /* The password or the certificate paths may have been changed since they were read. */
+    if (is_authentication_error(rc) && redis_server_reload(&watch->server))
+        log_notice("the server's password or certificates have changed; reloaded them");
+    log_info("the connection to the server was closed: %s", *error ? error : strerror(-rc));
+    commands_disconnect(watch->commands);
+    process_monitor_check(watch->process_monitor);
 }
 
-static void connect_server(struct watch *watch)
+static void connect_to_server(struct poller *poller)
 {
-    static const struct redis_async_events events = {.up = connection_up, .down = connection_down};
+    static const struct redis_async_events events = {.up = on_connected, .down = on_disconnected};
+    struct watch *watch = poller->watch;
     int rc =
         redis_async_open(watch->loop, &watch->server.endpoint, watch->protocol.config.down_after_ms,
-                         &events, watch, &watch->connection);
+                         &events, poller, &watch->local.connection);
 
     if (rc)
-        log_warning("the server cannot be connected to: %s", strerror(-rc));
+        log_warning("could not connect to the server: %s", strerror(-rc));
 }
 
-/* ---- silence ---- */
+/* ---- An unresponsive server ---- */
 
-/* How long of its silence the server has worked, 30 s at most. A command on much data (FLUSHALL,
- * KEYS) takes seconds, and so may the fork for a save. Another server would do the same. */
-static int64_t look_at_work(const struct watch *watch, int64_t now)
+/*
+ * Returns how long the server has been using at least half a CPU since its last response, up to
+ * BUSY_GRACE_MS. A command such as FLUSHALL or KEYS can take seconds, and so can the fork for a
+ * save. A failover would not help, because the next primary would be just as slow.
+ */
+static int64_t sample_busy_time(struct poller *poller, int64_t now)
 {
-    uint64_t work_ns = proc_work_ns(&watch->process);
-    int64_t passed_ms = now - server.looked_ms;
+    const struct local_server *local = &poller->watch->local;
+    uint64_t cpu_ns = proc_work_ns(&local->process);
+    int64_t elapsed_ms = now - poller->cpu_sampled_ms;
+    bool is_first_sample = poller->cpu_sampled_ms <= local->last_response_ms;
 
-    if (server.looked_ms <= watch->heard_ms)
-        server.worked_ms = 0; /* the first look at this silence */
-    else if (work_ns - server.work_ns >= (uint64_t)passed_ms * 1000000 / 2)
-        server.worked_ms += passed_ms;
-    server.looked_ms = now;
-    server.work_ns = work_ns;
-    return server.worked_ms < WORKING_MS ? server.worked_ms : WORKING_MS;
+    if (is_first_sample)
+        poller->busy_ms = 0;
+    else if (cpu_ns - poller->cpu_ns >= (uint64_t)elapsed_ms * 1000000 / 2)
+        poller->busy_ms += elapsed_ms;
+    poller->cpu_sampled_ms = now;
+    poller->cpu_ns = cpu_ns;
+    return poller->busy_ms < BUSY_GRACE_MS ? poller->busy_ms : BUSY_GRACE_MS;
 }
 
-/* Between two pieces of its data a server that loads gives no answer, for seconds on a busy
- * machine. That is no hang yet: one that is ended for it begins to load anew. */
-static void tell_silence(struct watch *watch, int64_t now)
+/*
+ * A loading server responds only between chunks of data, which can be seconds apart on a busy
+ * machine. Treating that as a hang would only make it start loading again.
+ */
+static void report_unresponsive(struct poller *poller, int64_t now)
 {
-    int64_t counts_ms = now - watch->heard_ms -
-                        (watch_snapshot_loads(watch) ? LOADING_MS : look_at_work(watch, now));
+    struct watch *watch = poller->watch;
+    int64_t grace_ms = snapshots_server_was_loading(watch->snapshots)
+                           ? LOADING_GRACE_MS
+                           : sample_busy_time(poller, now);
+    int64_t counted_ms = now - watch->local.last_response_ms - grace_ms;
 
-    if (counts_ms >= POLL_MS)
+    if (counted_ms >= POLL_INTERVAL_MS)
         watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_SILENT,
-                                                    .silent_ms = (uint64_t)counts_ms});
-    if (counts_ms >= ALONE_MS)
-        watch_witness_stand_in(watch);
+                                                    .silent_ms = (uint64_t)counted_ms});
+    if (counted_ms >= SELF_WITNESS_MS)
+        witness_ping_local_if_needed(watch->witness);
 }
 
-/* ---- the poll ---- */
+/* ---- Polling ---- */
 
-/* False: it gives no answer. */
-static bool ask_or_connect(struct watch *watch)
+/* Connects if necessary, and requests a snapshot. Returns false if no request could be sent. */
+static bool send_poll(struct poller *poller)
 {
-    if (watch_is_alone(watch))
+    struct watch *watch = poller->watch;
+    bool has_down_after_changed =
+        poller->applied_down_after_ms != watch->protocol.config.down_after_ms;
+
+    if (isolation_is_active(watch))
         return false;
-    if (!watch->connection)
-        connect_server(watch);
-    if (watch->is_up && server.scripts_for != watch->protocol.config.down_after_ms)
-        limit_scripts(watch);
-    return watch_snapshot_ask(watch);
+    if (!watch->local.connection)
+        connect_to_server(poller);
+    if (watch->local.is_connected && has_down_after_changed)
+        limit_script_time(poller);
+    return snapshots_request(watch->snapshots);
 }
 
 static void poll_server(void *data)
 {
-    struct watch *watch = data;
-    int64_t now = clock_ms(), delay = POLL_MS;
+    struct poller *poller = data;
+    struct watch *watch = poller->watch;
+    int64_t now = clock_ms();
+    int64_t interval_ms = POLL_INTERVAL_MS;
 
-    if (now - server.poll_due_ms > LOOP_LATE_MS)
-        watch->heard_ms = now; /* the watch did not run, so the silence is not the server's */
-    if (!watch_process_find(watch)) {
-        watch_process_is_gone(watch);
-        if (!loop_timer_is_running(server.stray_look))
-            loop_timer_start(server.stray_look, STRAY_LOOK_MS);
-    } else if (!ask_or_connect(watch) && now - watch->heard_ms > POLL_MS) {
-        tell_silence(watch, now);
-        watch_process_check(watch); /* it hangs, and may have been killed for that */
-        delay = POLL_OFTEN_MS;
+    /* If the watch itself did not run, the missing response is not the server's fault. */
+    if (now - poller->poll_due_ms > LOOP_STALL_MS)
+        watch->local.last_response_ms = now;
+    if (!process_monitor_attach(watch->process_monitor)) {
+        process_monitor_report_gone(watch->process_monitor);
+        if (!loop_timer_is_running(poller->port_timer))
+            loop_timer_start(poller->port_timer, PORT_POLL_INTERVAL_MS);
+    } else if (!send_poll(poller) && now - watch->local.last_response_ms > POLL_INTERVAL_MS) {
+        report_unresponsive(poller, now);
+        process_monitor_check(watch->process_monitor); /* It may have been killed for hanging. */
+        interval_ms = FAST_POLL_INTERVAL_MS;
     }
-    server.poll_due_ms = clock_ms() + delay;
-    loop_timer_start(server.poll, delay);
+    poller->poll_due_ms = clock_ms() + interval_ms;
+    loop_timer_start(poller->poll_timer, interval_ms);
 }
 
-/* One that begins as a primary takes writes until it is found. */
-static void look_for_stray(void *data)
+/* A server that is started by hand as a primary accepts writes until it is found. */
+static void poll_port(void *data)
 {
-    struct watch *watch = data;
+    struct poller *poller = data;
+    const struct watch *watch = poller->watch;
 
-    if (watch->process.pid)
+    if (watch->local.process.pid)
         return;
     if (port_is_open(watch->server.endpoint.host, watch->server.endpoint.port)) {
-        poll_server(watch);
-        loop_timer_start(server.stray_look, POLL_MS); /* it may be no server of ours */
+        poll_server(poller);
+        /* Slow down, because the port may belong to an unrelated process. */
+        loop_timer_start(poller->port_timer, POLL_INTERVAL_MS);
     } else {
-        loop_timer_start(server.stray_look, STRAY_LOOK_MS);
+        loop_timer_start(poller->port_timer, PORT_POLL_INTERVAL_MS);
     }
 }
 
-void watch_server_open(struct watch *watch)
+struct poller *poller_open(struct watch *watch)
 {
-    watch_process_open(watch);
-    watch_snapshot_open(watch);
-    watch->heard_ms = server.poll_due_ms = clock_ms();
-    server.poll = loop_timer_new(watch->loop, poll_server, watch);
-    server.stray_look = loop_timer_new(watch->loop, look_for_stray, watch);
-    loop_timer_start(server.poll, 0);
+    struct poller *poller = xcalloc(1, sizeof(*poller));
+
+    poller->watch = watch;
+    poller->poll_due_ms = clock_ms();
+    watch->local.last_response_ms = poller->poll_due_ms;
+    poller->poll_timer = loop_timer_new(watch->loop, poll_server, poller);
+    poller->port_timer = loop_timer_new(watch->loop, poll_port, poller);
+    loop_timer_start(poller->poll_timer, 0);
+    return poller;
 }

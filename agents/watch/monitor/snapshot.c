@@ -1,36 +1,47 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What the local server says of itself, in the protocol's words. That includes whether it is full
- * or cannot save, and how many replicas count.
+ * Converts the local server's replies into a struct info_snapshot. This is where it is determined
+ * whether the server is full or cannot save, and how many of its replicas count as connected.
  */
-#include "watch/core/watch.h"
+#include "watch/monitor/snapshot.h"
 
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "lib/redis/info.h"
+#include "watch/clients/isolation.h"
+#include "watch/clients/reachability.h"
+#include "watch/core/node_map.h"
+#include "watch/monitor/backlog.h"
+#include "watch/server/commands.h"
+#include "watch/server/process.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 
-#define BACKLOG_AGAIN_MS 5 /* between two INFOs while the server gets its backlog */
+#define BACKLOG_POLL_MS 5 /* The polling interval while a backlog is being created. */
 
-static struct {
-    struct loop_timer *again;
-    bool is_asked;     /* INFO was asked and not answered yet */
-    bool shakes_hands; /* with its primary; that lasts until a full copy begins */
-    bool cannot_save;  /* its disk is full or broken, so a primary takes no writes */
-    bool saves;        /* it writes an RDB file when it is stopped */
-    pid_t loads; /* the server that loaded its data, or was copied to, when it last answered */
-} server;
+struct snapshots {
+    struct watch *watch;
+    struct backlog *backlog;
+    struct loop_timer *backlog_timer;
+    bool is_pending;      /* INFO has been sent, and its reply is outstanding. */
+    bool is_in_handshake; /* The handshake with the primary lasts until a full sync begins. */
+    bool cannot_save;     /* The disk is full or faulty, so a primary would reject writes. */
+    bool saves_rdb;       /* The server writes an RDB file when it is stopped. */
+    pid_t loading_pid;    /* The server that was loading or syncing at its last reply, or 0. */
+};
 
-/* The node whose server is followed; 0: none. */
-static uint32_t followed_node(const struct watch *watch, const struct redis_info *info)
+/* ---- Conversion ---- */
+
+/* Returns the node that the server replicates from, or 0 if there is none. */
+static uint32_t upstream_node(const struct watch *watch, const struct redis_info *info)
 {
     if (info->role != REDIS_ROLE_REPLICA || redis_is_detached(info))
         return 0;
-    return watch_node_at(watch, info->primary_host, info->primary_port);
+    return node_map_lookup(watch->node_map, info->primary_host, info->primary_port);
 }
 
-static enum member_link member_link(const struct redis_info *info)
+static enum member_link link_state(const struct redis_info *info)
 {
     if (info->role != REDIS_ROLE_REPLICA)
         return MEMBER_LINK_UNKNOWN;
@@ -39,39 +50,46 @@ static enum member_link member_link(const struct redis_info *info)
     return info->sync_in_progress ? MEMBER_LINK_SYNCING : MEMBER_LINK_DOWN;
 }
 
-/* That have acknowledged lately, as min-replicas-to-write counts them. A replica whose node is gone
- * stays online for a minute. */
-static uint32_t count_replicas(const struct redis_info *info, int64_t within_s)
+/*
+ * Counts the replicas that have acknowledged within `max_lag_s`, as min-replicas-to-write does. The
+ * online flag is not enough, because it stays set for a minute after a replica's node is lost.
+ */
+static uint32_t count_replicas(const struct redis_info *info, int64_t max_lag_s)
 {
-    uint32_t online = 0;
+    uint32_t count = 0;
 
-    for (size_t i = 0; i < info->replica_count; i++)
-        online += info->replicas[i].online && info->replicas[i].lag_s <= within_s;
-    return online;
+    for (size_t i = 0; i < info->replica_count; i++) {
+        if (info->replicas[i].online && info->replicas[i].lag_s <= max_lag_s)
+            count++;
+    }
+    return count;
 }
 
-/* An append only file lacks all that a full resync brought until the server has rewritten it. */
-static bool is_saving(const struct redis_info *info)
+/* After a full sync, the AOF lacks the new dataset until a rewrite has succeeded. */
+static bool is_save_incomplete(const struct redis_info *info)
 {
     if (!info->aof_enabled)
         return info->rdb_saving;
-    return info->aof_rewriting || info->aof_rewrite_due ||
-           str_eq(info->aof_rewrite_status, "err") || str_eq(info->aof_write_status, "err");
+    if (info->aof_rewriting || info->aof_rewrite_due)
+        return true;
+    return str_eq(info->aof_rewrite_status, "err") || str_eq(info->aof_write_status, "err");
 }
 
-/* How much memory a primary could fill. A replica older than Redis 7.0 does not say by PING that it
- * cannot save. */
-static uint64_t find_room(const struct redis_info *info)
+/* Returns how many bytes the server could store as a primary, which is 0 if it cannot save. */
+static uint64_t memory_capacity(const struct snapshots *snapshots, const struct redis_info *info)
 {
-    bool failed = info->role == REDIS_ROLE_REPLICA &&
-                  (str_eq(info->rdb_save_status, "err") || str_eq(info->aof_write_status, "err"));
+    bool has_disk_error =
+        str_eq(info->rdb_save_status, "err") || str_eq(info->aof_write_status, "err");
 
-    if (server.cannot_save || failed)
+    if (snapshots->cannot_save)
+        return 0;
+    /* Before Redis 7.0, a replica does not report a disk error in its reply to PING. */
+    if (info->role == REDIS_ROLE_REPLICA && has_disk_error)
         return 0;
     return info->memory_limit > 0 ? (uint64_t)info->memory_limit : UINT64_MAX;
 }
 
-static void take_position(const struct redis_info *info, struct info_snapshot *snapshot)
+static void copy_position(const struct redis_info *info, struct info_snapshot *snapshot)
 {
     snapshot->offset = (uint64_t)(redis_info_offset(info) > 0 ? redis_info_offset(info) : 0);
     if (redis_replid_parse(info->replid, &snapshot->replid) < 0)
@@ -80,37 +98,39 @@ static void take_position(const struct redis_info *info, struct info_snapshot *s
         snapshot->replid2_offset = (uint64_t)info->replid2_offset - 1;
 }
 
-/* INFO in the protocol's words. */
-static struct info_snapshot snapshot_of(const struct watch *watch, const struct redis_info *info)
+static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
+                                          const struct redis_info *info)
 {
     static const enum member_role roles[] = {
         [REDIS_ROLE_PRIMARY] = MEMBER_ROLE_PRIMARY, [REDIS_ROLE_REPLICA] = MEMBER_ROLE_REPLICA};
+    const struct watch *watch = snapshots->watch;
+    const struct redis_stored *stored = &watch->local.stored;
+    int max_lag_s = commands_max_lag_s(watch->commands);
     struct info_snapshot snapshot = {
-        .order = watch->order_done,
+        .order = watch->local.completed_order,
         .loading = info->loading,
         .empty = info->keys == 0,
         .keys = (uint64_t)info->keys,
-        .is_persistent = info->aof_enabled || server.saves,
+        .is_persistent = info->aof_enabled || snapshots->saves_rdb,
         .aof = info->aof_enabled,
-        .saving = is_saving(info),
+        .saving = is_save_incomplete(info),
         .saved_s = (uint64_t)info->rdb_saved_s,
-        .eligible = !watch_refusal_unfits(),
-        .rejects_commands = watch_refusal_bars(),
+        .eligible = commands_server_is_eligible(watch->commands),
+        .rejects_commands = commands_role_change_is_blocked(watch->commands),
         .role = roles[info->role],
-        .link = member_link(info),
-        .awaits_full_sync = server.shakes_hands,
-        .upstream = followed_node(watch, info),
+        .link = link_state(info),
+        .awaits_full_sync = snapshots->is_in_handshake,
+        .upstream = upstream_node(watch, info),
         .priority = (uint32_t)watch->server.priority,
-        .replicas = count_replicas(info, watch_max_lag_s(watch)),
-        .replicas_late =
-            count_replicas(info, INT64_MAX) && !count_replicas(info, watch_max_lag_s(watch) - 1),
-        .stored_s = watch->stored.until_s,
-        .files = watch->stored.files,
-        .from_aof = watch->stored.is_noted ? watch->stored.from_aof : info->aof_enabled,
-        .unreachable_ms = watch->clients.follow_role ? watch_unreachable_ms() : 0,
+        .replicas = count_replicas(info, max_lag_s),
+        .replicas_late = count_replicas(info, INT64_MAX) && !count_replicas(info, max_lag_s - 1),
+        .stored_s = stored->until_s,
+        .files = stored->files,
+        .from_aof = stored->is_noted ? stored->from_aof : info->aof_enabled,
+        .unreachable_ms = watch->clients.vip_follows_primary ? reachability_outage_ms(watch) : 0,
     };
 
-    snapshot.memory_capacity = snapshot.unreachable_ms ? 0 : find_room(info);
+    snapshot.memory_capacity = snapshot.unreachable_ms ? 0 : memory_capacity(snapshots, info);
     snapshot.full = snapshot.memory_capacity == 0 || redis_info_is_out_of_memory(info);
     snapshot.lacks_replicas =
         snapshot.role == MEMBER_ROLE_PRIMARY && (int)snapshot.replicas < watch->server.min_replicas;
@@ -118,119 +138,135 @@ static struct info_snapshot snapshot_of(const struct watch *watch, const struct 
     if (sscanf(info->run_id, "%16" SCNx64, &snapshot.run) != 1)
         snapshot.run = 0;
     if (!redis_info_has_no_data(info))
-        take_position(info, &snapshot);
+        copy_position(info, &snapshot);
     return snapshot;
 }
 
-/* ---- questions ---- */
+/* ---- Queries ---- */
 
-static void role_came(void *data, const struct redis_reply *answer)
+static void on_role_reply(void *data, const struct redis_reply *reply)
 {
-    server.shakes_hands = answer->words->count > 3 && str_eq(answer->words->item[3], "handshake");
+    struct snapshots *snapshots = data;
+
+    snapshots->is_in_handshake =
+        reply->words->count > 3 && str_eq(reply->words->item[3], "handshake");
 }
 
-/* INFO does not tell a replica that waits for its copy from one that reaches nobody. */
-static void ask_for_handshake(const struct watch *watch, const struct redis_info *info)
+/* INFO does not distinguish a replica that awaits a full sync from one that cannot connect. */
+static void query_handshake(struct snapshots *snapshots, const struct redis_info *info)
 {
-    if (member_link(info) != MEMBER_LINK_DOWN || redis_is_detached(info))
-        server.shakes_hands = false;
+    if (link_state(info) != MEMBER_LINK_DOWN || redis_is_detached(info))
+        snapshots->is_in_handshake = false;
     else
-        (void)watch_command(watch, role_came, NULL, (const char *const[]){"ROLE", NULL});
+        (void)commands_send(snapshots->watch->commands, on_role_reply, snapshots, COMMAND("ROLE"));
 }
 
-/* Without `save`, and without an append only file, all is in memory. An operator may change that at
- * any time. */
-static void save_came(void *data, const struct redis_reply *answer)
+/* Without `save` or an AOF the data exist only in memory. This can be changed at any time. */
+static void on_save_reply(void *data, const struct redis_reply *reply)
 {
-    const char *value = answer->rc ? NULL : redis_field(answer->words, "save");
+    struct snapshots *snapshots = data;
+    const char *value = reply->rc ? NULL : redis_field(reply->words, "save");
 
     if (value)
-        server.saves = *value;
+        snapshots->saves_rdb = *value != '\0';
 }
 
-/* An operator may do with fewer replicas than redis.conf asked for at the start. The backstop never
- * sets fewer, so a lower number is his. */
-static void min_replicas_came(void *data, const struct redis_reply *answer)
+/*
+ * An operator may lower min-replicas-to-write at run time. The watch never sets it below the value
+ * in redis.conf, so a lower value must be the operator's, and becomes the new minimum.
+ */
+static void on_min_replicas_reply(void *data, const struct redis_reply *reply)
 {
-    const char *value = answer->rc ? NULL : redis_field(answer->words, "min-replicas-to-write");
-    struct watch *watch = data;
+    struct redis_server *server = data;
+    const char *value = reply->rc ? NULL : redis_field(reply->words, "min-replicas-to-write");
 
-    if (!value || atoi(value) >= watch->server.min_replicas)
+    if (!value || atoi(value) >= server->min_replicas)
         return;
-    watch->server.min_replicas = atoi(value);
-    log_notice("somebody has set min-replicas-to-write to %d", watch->server.min_replicas);
+    server->min_replicas = atoi(value);
+    log_notice("min-replicas-to-write was lowered to %d at run time", server->min_replicas);
 }
 
-/* PING is refused when writes are, for want of a disk: INFO does not tell whether redis.conf wants
- * that. */
-static void ping_came(void *data, const struct redis_reply *answer)
+/*
+ * Redis rejects PING whenever it rejects writes because of a disk error. INFO shows the error, but
+ * not whether the configuration blocks writes in that case.
+ */
+static void on_ping_reply(void *data, const struct redis_reply *reply)
 {
-    bool refused = answer->rc == -EREMOTEIO && str_starts(answer->text, "MISCONF ");
+    struct snapshots *snapshots = data;
+    bool has_disk_error = reply->rc == -EREMOTEIO && str_starts(reply->text, "MISCONF ");
 
-    if (refused && !server.cannot_save)
-        log_error("the server cannot save its data, so it takes no writes: %s", answer->text);
-    if (refused || !answer->rc)
-        server.cannot_save = refused;
+    if (has_disk_error && !snapshots->cannot_save)
+        log_error("Redis rejects writes because it cannot save its data: %s", reply->text);
+    if (has_disk_error || !reply->rc)
+        snapshots->cannot_save = has_disk_error;
 }
 
-static void info_came(void *data, const struct redis_reply *answer)
+static void on_info_reply(void *data, const struct redis_reply *reply)
 {
-    struct watch *watch = data;
+    struct snapshots *snapshots = data;
+    struct watch *watch = snapshots->watch;
     struct protocol_event event = {.kind = PROTOCOL_EVENT_SNAPSHOT};
+    bool is_error_reply = reply->rc == -EREMOTEIO;
     struct redis_info info;
 
-    server.is_asked = false;
-    if (answer->rc == 0 || answer->rc == -EREMOTEIO) /* BUSY and LOADING are answers */
-        watch->heard_ms = clock_ms();
-    if (answer->rc == -EREMOTEIO && !watch->protocol.server.answered)
-        watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_REFUSES});
-    if (answer->rc || redis_info_parse(answer->text, &info) < 0)
+    snapshots->is_pending = false;
+    if (reply->rc == 0 || is_error_reply) /* BUSY and LOADING show that the server is alive. */
+        watch->local.last_response_ms = clock_ms();
+    if (is_error_reply && !watch->protocol.server.answered)
+        watch_signal_event(watch, PROTOCOL_EVENT_SERVER_REFUSES);
+    if (reply->rc || redis_info_parse(reply->text, &info) < 0)
         return;
-    server.loads = info.loading || info.sync_in_progress ? watch->process.pid : 0;
-    ask_for_handshake(watch, &info);
-    if (watch_backlog_is_due(watch, &info)) {
-        loop_timer_start(server.again, BACKLOG_AGAIN_MS);
+    snapshots->loading_pid = info.loading || info.sync_in_progress ? watch->local.process.pid : 0;
+    query_handshake(snapshots, &info);
+    if (backlog_ensure(snapshots->backlog, &info)) {
+        loop_timer_start(snapshots->backlog_timer, BACKLOG_POLL_MS);
         return;
     }
-    watch_unreachable_note(watch, &info);
-    event.snapshot = snapshot_of(watch, &info);
+    reachability_on_info(watch, &info);
+    event.snapshot = make_snapshot(snapshots, &info);
     watch_event(watch, &event);
-    watch_alone_note(watch, &info, event.snapshot.replicas);
-    watch_process_size(watch, info.memory);
+    isolation_on_info(watch, &info, event.snapshot.replicas);
+    process_monitor_set_memory(watch->process_monitor, info.memory);
 }
 
-bool watch_snapshot_ask(struct watch *watch)
+bool snapshots_request(struct snapshots *snapshots)
 {
-    if (server.is_asked)
+    struct watch *watch = snapshots->watch;
+    struct commands *commands = watch->commands;
+
+    if (snapshots->is_pending)
         return false;
-    (void)watch_command(watch, ping_came, NULL, (const char *const[]){"PING", NULL});
-    (void)watch_command(watch, save_came, NULL,
-                        (const char *const[]){"CONFIG", "GET", "save", NULL});
+    (void)commands_send(commands, on_ping_reply, snapshots, COMMAND("PING"));
+    (void)commands_send(commands, on_save_reply, snapshots, COMMAND("CONFIG", "GET", "save"));
     if (watch->server.min_replicas)
-        (void)watch_command(watch, min_replicas_came, watch,
-                            (const char *const[]){"CONFIG", "GET", "min-replicas-to-write", NULL});
-    server.is_asked =
-        watch_command(watch, info_came, watch, (const char *const[]){"INFO", NULL}) == 0;
-    return server.is_asked;
+        (void)commands_send(commands, on_min_replicas_reply, &watch->server,
+                            COMMAND("CONFIG", "GET", "min-replicas-to-write"));
+    snapshots->is_pending = commands_send(commands, on_info_reply, snapshots, COMMAND("INFO")) == 0;
+    return snapshots->is_pending;
 }
 
-void watch_snapshot_ask_anew(struct watch *watch)
+void snapshots_refresh(struct snapshots *snapshots)
 {
-    server.is_asked = false;
-    (void)watch_snapshot_ask(watch);
+    snapshots->is_pending = false;
+    (void)snapshots_request(snapshots);
 }
 
-bool watch_snapshot_loads(const struct watch *watch)
+bool snapshots_server_was_loading(const struct snapshots *snapshots)
 {
-    return server.loads && server.loads == watch->process.pid;
+    return snapshots->loading_pid && snapshots->loading_pid == snapshots->watch->local.process.pid;
 }
 
-static void ask_again(void *data)
+static void on_backlog_timer(void *snapshots)
 {
-    (void)watch_snapshot_ask(data);
+    (void)snapshots_request(snapshots);
 }
 
-void watch_snapshot_open(struct watch *watch)
+struct snapshots *snapshots_open(struct watch *watch)
 {
-    server.again = loop_timer_new(watch->loop, ask_again, watch);
+    struct snapshots *snapshots = xcalloc(1, sizeof(*snapshots));
+
+    snapshots->watch = watch;
+    snapshots->backlog = backlog_open(watch);
+    snapshots->backlog_timer = loop_timer_new(watch->loop, on_backlog_timer, snapshots);
+    return snapshots;
 }

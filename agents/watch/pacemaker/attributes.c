@@ -1,134 +1,146 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The node attributes of this server: its promotion score, `master-<redis>`, and its status for
- * people, `<redis>-status`. Each change has Pacemaker calculate anew, which takes it 50 ms, so only
- * scores are written while the role of primary moves. All are written again after the cluster has
- * changed.
+ * Writes node attributes through Pacemaker's attribute manager. Each change makes the scheduler run
+ * again, which takes 50 ms, so the status is not written while a role change is in progress.
  */
-#include "watch/core/watch.h"
+#include "watch/pacemaker/attributes.h"
 
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
 
-#define STATUS_MS 500 /* a status lasts that long before it is written */
+#define STATUS_DELAY_MS 500 /* A status must last this long to be written. */
 
-/* Two scores change within 4 ms when the role moves, each on its own node. They are gathered, since
- * Pacemaker would calculate once for each. */
-#define GATHER_MS 8
+/* In a role change, the scores of two nodes change within 4 ms. One scheduler run handles both. */
+#define SCORE_DAMPENING_MS 8
 
-/* Pacemaker deletes attributes for up to 2 s after the cluster has changed. */
-#define REPEAT_MS   500
-#define REPEATS_MAX 20
-/* A repetition writes the attributes of all nodes, so only the watch of the first node does each.
- * The other watches do every fifth. */
-#define REPEATS_TO_ONE 5
+/* Pacemaker deletes attributes for up to 2 s after a membership change. */
+#define REFRESH_INTERVAL_MS 500
+#define REFRESH_COUNT       20
+/* A refresh covers all nodes, so only the coordinator does every one. Others do every fifth. */
+#define BACKUP_REFRESH_RATIO 5
 
-static struct {
+struct attributes {
+    struct watch *watch;
     struct attr_manager *manager;
-    char *score_name, *status_name;
-    struct loop_timer *status_due;
-    const char *status; /* written, or due; NULL: none */
-    struct loop_timer *repeat_due;
-    size_t repeats;     /* still to come */
-    bool repeats_alone; /* the reason is this node's alone, so no other watch repeats */
-} attributes;
+    char *score_name, *status_name, *warning_name;
+    struct loop_timer *status_timer;
+    const char *status; /* The status that was written or is scheduled, or NULL. */
+    char *warnings[WARNING_SOURCE_COUNT];
+    struct loop_timer *refresh_timer;
+    size_t refreshes_left;
+    bool is_local_refresh; /* The cause is local, so no other watch is refreshing. */
+};
 
-void watch_status_write_score(int score)
+void attributes_set_score(struct attributes *attributes, int score)
 {
-    char text[16];
+    char value[16];
 
     if (score <= RANK_SCORE_NEVER)
-        snprintf(text, sizeof(text), "%s", ATTR_MINUS_INFINITY);
+        snprintf(value, sizeof(value), "%s", ATTR_MINUS_INFINITY);
     else
-        snprintf(text, sizeof(text), "%d", score);
-    attr_manager_set(attributes.manager, attributes.score_name, text, GATHER_MS);
-}
-
-bool watch_is_first(const struct protocol *p)
-{
-    const struct protocol_member *primary = protocol_writable_primary(p);
-
-    for_each_member (p, m)
-        if (m->in_group && m != primary)
-            return m->id == p->config.self;
-    return true;
+        snprintf(value, sizeof(value), "%d", score);
+    attr_manager_set(attributes->manager, attributes->score_name, value, SCORE_DAMPENING_MS);
 }
 
 /*
- * The CIB can lose attributes that the attribute manager takes for written (seen with Pacemaker
- * 2.1.5). After a heal the controller of the node that was cut off deletes those of all other
- * nodes. When a controller ends, the others delete its node's. So the manager is told to write all
- * that it knows again. What the CIB has already does not change.
+ * The CIB can lose attributes that the attribute manager considers written (seen with Pacemaker
+ * 2.1.5). When a partition heals, the controller of the partitioned node deletes the attributes of
+ * all other nodes. When a controller exits, the others delete those of its node. A refresh makes
+ * the manager write all its values again, which does not affect values that the CIB still has.
  */
-static void repeat_attributes(void *data)
+static void on_refresh_timer(void *data)
 {
-    struct watch *watch = data;
+    struct attributes *attributes = data;
+    bool is_responsible = attributes->is_local_refresh || watch_is_coordinator(attributes->watch);
 
-    attributes.repeats--;
-    if (attributes.repeats_alone || watch_is_first(&watch->protocol) ||
-        attributes.repeats % REPEATS_TO_ONE == 0)
-        attr_manager_repeat(attributes.manager);
-    if (attributes.repeats > 0)
-        loop_timer_start(attributes.repeat_due, REPEAT_MS);
+    attributes->refreshes_left--;
+    if (is_responsible || attributes->refreshes_left % BACKUP_REFRESH_RATIO == 0)
+        attr_manager_repeat(attributes->manager);
+    if (attributes->refreshes_left > 0)
+        loop_timer_start(attributes->refresh_timer, REFRESH_INTERVAL_MS);
     else
-        attributes.repeats_alone = false;
+        attributes->is_local_refresh = false;
 }
 
-void watch_status_repeat(void)
+void attributes_start_refresh(struct attributes *attributes)
 {
-    attributes.repeats = REPEATS_MAX;
-    loop_timer_start(attributes.repeat_due, REPEAT_MS);
+    attributes->refreshes_left = REFRESH_COUNT;
+    loop_timer_start(attributes->refresh_timer, REFRESH_INTERVAL_MS);
 }
 
-static void controller_back(void *data)
+static void on_controller_reconnected(void *data)
 {
-    log_info("Pacemaker's controller is back");
-    attributes.repeats_alone = true;
-    watch_status_repeat();
+    struct attributes *attributes = data;
+
+    log_info("reconnected to the Pacemaker controller");
+    attributes->is_local_refresh = true;
+    attributes_start_refresh(attributes);
 }
 
-static void write_status(void *data)
+static void on_status_timer(void *data)
 {
-    struct watch *watch = data;
-    const struct protocol *p = &watch->protocol;
+    struct attributes *attributes = data;
+    const struct protocol *p = &attributes->watch->protocol;
 
     if (protocol_role_is_moving(p) || !protocol_is_idle(p)) {
-        loop_timer_start(attributes.status_due, STATUS_MS);
+        loop_timer_start(attributes->status_timer, STATUS_DELAY_MS);
         return;
     }
-    attr_manager_set(attributes.manager, attributes.status_name, attributes.status, 0);
+    attr_manager_set(attributes->manager, attributes->status_name, attributes->status, 0);
 }
 
-void watch_status_update(const struct watch *watch)
+/* A new watch publishes no status until it knows the server's state, or has timed out. */
+static bool awaits_first_status(const struct attributes *attributes)
 {
-    const struct protocol *p = &watch->protocol;
-    const char *status = report_status_names[watch->history.standing.status];
-    uint64_t began_ms = watch->history.began_ms;
+    const struct protocol *p = &attributes->watch->protocol;
+    uint64_t started_ms = attributes->watch->history.started_ms;
 
-    /* A new watch says none before it has heard of its server, or has waited for that. */
-    if (status == attributes.status || !began_ms ||
-        (!attributes.status && p->server.state == MEMBER_SERVER_UNKNOWN &&
-         p->now_ms < began_ms + PROTOCOL_UNKNOWN_MS))
+    if (!started_ms)
+        return true;
+    if (attributes->status || p->server.state != MEMBER_SERVER_UNKNOWN)
+        return false;
+    return p->now_ms < started_ms + PROTOCOL_UNKNOWN_MS;
+}
+
+void attributes_update_status(struct attributes *attributes)
+{
+    const char *status = report_status_names[attributes->watch->history.standing.status];
+
+    if (status == attributes->status || awaits_first_status(attributes))
         return;
-    loop_timer_start(attributes.status_due, attributes.status ? STATUS_MS : 0);
-    attributes.status = status;
+    loop_timer_start(attributes->status_timer, attributes->status ? STATUS_DELAY_MS : 0);
+    attributes->status = status;
 }
 
-void watch_status_warn(const struct watch *watch, const char *text)
+void attributes_set_warning(struct attributes *attributes, enum warning_source source,
+                            const char *text)
 {
-    cleanup_free char *name = xasprintf("%s-warning", watch->context.instance);
+    cleanup_strlist struct strlist parts = {0};
+    cleanup_free char *value = NULL;
 
-    attr_manager_set(attributes.manager, name, text, 0);
+    free(attributes->warnings[source]);
+    attributes->warnings[source] = xstrdup(text);
+    for (size_t i = 0; i < WARNING_SOURCE_COUNT; i++) {
+        if (attributes->warnings[i])
+            strlist_add(&parts, xstrdup(attributes->warnings[i]));
+    }
+    if (parts.count)
+        value = strlist_join((const char *const *)parts.item, "; ", "; ");
+    attr_manager_set(attributes->manager, attributes->warning_name, value, 0);
 }
 
-void watch_status_open(struct watch *watch)
+struct attributes *attributes_open(struct watch *watch)
 {
-    const char *instance = watch->context.instance;
+    struct attributes *attributes = xcalloc(1, sizeof(*attributes));
+    const char *resource = watch->context.instance;
 
-    attributes.score_name = xasprintf("master-%s", instance);
-    attributes.status_name = xasprintf("%s-status", instance);
-    attributes.status_due = loop_timer_new(watch->loop, write_status, watch);
-    attributes.repeat_due = loop_timer_new(watch->loop, repeat_attributes, watch);
-    attributes.manager = helper_attributes_open(watch->loop, "score and status");
-    controller_open(watch->loop, controller_back, watch);
+    attributes->watch = watch;
+    attributes->score_name = xasprintf("master-%s", resource);
+    attributes->status_name = xasprintf("%s-status", resource);
+    attributes->warning_name = xasprintf("%s-warning", resource);
+    attributes->status_timer = loop_timer_new(watch->loop, on_status_timer, attributes);
+    attributes->refresh_timer = loop_timer_new(watch->loop, on_refresh_timer, attributes);
+    attributes->manager = helper_attributes_open(watch->loop, "score and status");
+    controller_open(watch->loop, on_controller_reconnected, attributes);
+    return attributes;
 }

@@ -1,80 +1,100 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What leading early (protocol/policy/early_promotion.c) needs: the word of Pacemaker's scheduler,
- * and a note in the run folder for a watch that is started again meanwhile.
+ * Connects the protocol to the local run of Pacemaker's scheduler (lib/pacemaker/scheduler.c).
  */
-#include "watch/core/watch.h"
+#include "watch/pacemaker/early_promotion.h"
 
 #include "lib/base/log.h"
+#include "lib/pacemaker/scheduler.h"
+#include "watch/pacemaker/failure.h"
 
-static bool noted;
+/* The names of the flag files in the run directory, which the agent also uses. */
+#define FLAG_PROMOTED "promoted" /* Pacemaker regards this instance as promoted. */
+#define FLAG_EARLY    "early"    /* The server was promoted ahead of Pacemaker. */
+#define FLAG_INTERIM  "mute"     /* The server is a read-only interim primary. */
 
-static void promotion_answered(void *data, uint64_t number, const char *obstacle)
+struct early_promotion {
+    struct watch *watch;
+    bool is_persisted; /* FLAG_EARLY is set. */
+};
+
+/* `obstacle` explains why Pacemaker will not promote the local server. It is NULL if it will. */
+static void on_promotion_result(void *data, uint64_t query_number, const char *obstacle)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_SCHEDULER};
-    struct watch *watch = data;
+    struct early_promotion *early = data;
 
-    if (!watch->params.early_promotion)
+    if (!early->watch->params.early_promotion)
         obstacle = "early_promotion is false";
     if (obstacle)
         log_notice("no early promotion: %s", obstacle);
     else
-        log_notice("Pacemaker is about to promote this server: it leads at once");
-    event.asked = number;
+        log_notice("Pacemaker is about to promote this server; promoting it early");
+    event.asked = query_number;
     event.promotes = !obstacle;
-    watch_event(watch, &event);
+    watch_event(early->watch, &event);
 }
 
-static void promotion_prepared(void *data, bool is_barred)
+static void on_promotion_prepared(void *data, bool is_barred)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_SCHEDULER};
-    struct watch *watch = data;
+    struct early_promotion *early = data;
 
-    if (is_barred && watch->protocol.early.promoted)
-        log_notice("Pacemaker's rules keep the role from this server: it hands over");
+    if (is_barred && early->watch->protocol.early.promoted)
+        log_notice("Pacemaker's constraints do not allow promotion here; handing over the role");
     event.barred = is_barred;
-    watch_event(watch, &event);
+    watch_event(early->watch, &event);
 }
 
-/* Returns which answer of the scheduler the local server may need next. */
+static void on_failure_rules(void *data, const struct failure_rules *rules)
+{
+    struct early_promotion *early = data;
+
+    failure_reporter_apply_rules(early->watch->failure_reporter, rules);
+}
+
+/* Returns which result of the scheduler the local server may need next. */
 static enum scheduler_topic next_topic(const struct protocol *p)
 {
-    bool is_promotable =
-        protocol_quorate(p) && p->published.has_score && p->published.score > RANK_SCORE_NEVER;
+    bool is_promotable = p->published.has_score && p->published.score > RANK_SCORE_NEVER;
 
     if (p->early.promoted)
         return SCHEDULER_PROMOTION;
     if (protocol_is_primary(p))
         return SCHEDULER_FAILURE;
-    return is_promotable ? SCHEDULER_PROMOTION : SCHEDULER_NOTHING;
+    if (is_promotable && protocol_quorate(p))
+        return SCHEDULER_PROMOTION;
+    return SCHEDULER_NOTHING;
 }
 
-void watch_early_ask(const struct watch *watch, uint64_t number)
+void early_promotion_query(struct early_promotion *early, uint64_t query_number)
 {
-    scheduler_query_promotion(watch->scheduler, number);
+    scheduler_query_promotion(early->watch->scheduler, query_number);
 }
 
-void watch_early_update(struct watch *watch)
+void early_promotion_update(struct early_promotion *early)
 {
+    struct watch *watch = early->watch;
     struct protocol *p = &watch->protocol;
 
-    /* Without an action `promote`: a probe found a primary, as after `crm_resource --refresh`. */
-    if (p->early.promoted && redis_flag_is_set(&watch->server, "promoted"))
-        protocol_on_promoted(&watch->protocol);
-    if (p->early.promoted != noted) {
-        redis_flag_set(&watch->server, "mute", p->early.promoted && p->early.interim);
-        redis_flag_set(&watch->server, "early", p->early.promoted);
+    /* No promote action runs if a probe has found a primary, as after `crm_resource --refresh`. */
+    if (p->early.promoted && redis_flag_is_set(&watch->server, FLAG_PROMOTED))
+        protocol_on_promoted(p);
+    if (p->early.promoted != early->is_persisted) {
+        redis_flag_set(&watch->server, FLAG_INTERIM, p->early.promoted && p->early.interim);
+        redis_flag_set(&watch->server, FLAG_EARLY, p->early.promoted);
+        early->is_persisted = p->early.promoted;
     }
-    noted = p->early.promoted;
     scheduler_prepare(watch->scheduler, next_topic(p));
 }
 
-void watch_early_open(struct watch *watch)
+struct early_promotion *early_promotion_open(struct watch *watch)
 {
-    static const struct scheduler_events events = {.promotion = promotion_answered,
-                                                   .prepared = promotion_prepared,
-                                                   .failure = watch_failure_apply_rules};
-    const struct scheduler_query question = {
+    static const struct scheduler_events events = {.promotion = on_promotion_result,
+                                                   .prepared = on_promotion_prepared,
+                                                   .failure = on_failure_rules};
+    struct early_promotion *early = xcalloc(1, sizeof(*early));
+    const struct scheduler_query query = {
         .node = watch->context.node,
         .resource = watch->context.instance,
         .best_score = xasprintf("%d", RANK_SCORE_CHOSEN),
@@ -82,6 +102,8 @@ void watch_early_open(struct watch *watch)
         .directory = watch->context.run_dir,
     };
 
-    noted = redis_was_promoted_early(&watch->server);
-    watch->scheduler = scheduler_open(watch->loop, &question, &events, watch);
+    early->watch = watch;
+    early->is_persisted = redis_was_promoted_early(&watch->server);
+    watch->scheduler = scheduler_open(watch->loop, &query, &events, early);
+    return early;
 }

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What must outlive this node's processes: the epoch file, in two copies (lib/base/dual_file.c).
- * The node attribute `<redis>-epoch` tells which promotion the node's data are of: to people, to
- * rules, and to a watch that begins. Each write of it has Pacemaker calculate anew.
+ * Reads and writes the epoch file, which has two copies (lib/base/dual_file.c), and its summary in
+ * the CIB. Each write to the CIB makes the scheduler run again, so those writes are delayed.
  */
-#include "watch/core/watch.h"
+#include "watch/pacemaker/epochs.h"
 
 #include "lib/base/dual_file.h"
 #include "lib/base/log.h"
@@ -13,201 +12,248 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define FILE_LATE_MS 5000
-#define CIB_MS       20000
-#define AGAIN_MS     500
-#define BEGIN_MS     5000 /* a primary is guarded by then, with the file alone if need be */
-#define LEADS_MS     500  /* an epoch lasts that long before a primary's is written to the CIB */
-#define QUIET_MS     2000 /* and before a replica's is */
+#define SLOW_WRITE_MS        5000
+#define CIB_TIMEOUT_MS       20000
+#define CIB_RETRY_MS         500
+#define STARTUP_TIMEOUT_MS   5000 /* After this, a primary's watch starts without the CIB. */
+#define PRIMARY_CIB_DELAY_MS 500
+#define REPLICA_CIB_DELAY_MS 2000
+#define EPOCH_UNKNOWN        (-1)
 
-static struct {
-    struct protocol_event begin; /* the file's content, and who else holds data by the attributes */
-    struct worker *disk;         /* syncing a file takes as long as the disk likes */
+struct epoch_store {
+    struct watch *watch;
+    struct protocol_event initial_record; /* The file's contents, merged with the attributes. */
+    struct loop_timer *startup_timer;
+
+    /* The epoch file. */
     char *path;
-    char *text; /* that is being written to the file */
-    struct worker *cib;
-    char *name;              /* <redis>-epoch */
-    int64_t in_cib;          /* its value, or the one on its way there; -1: none, or not known */
-    int64_t held[NODES_MAX]; /* all of its values, in the order of watch.nodes; -1: none */
-    struct loop_timer *quiet, *again, *late, *slow;
-    bool is_read;
-} epochs;
+    char *pending_text;         /* The contents that are being written. */
+    struct worker *disk_worker; /* fsync() can take arbitrarily long. */
+    struct loop_timer *slow_write_timer;
 
-/* ---- the file ---- */
+    /* The attribute. */
+    char *attribute;
+    struct worker *cib_worker;
+    struct loop_timer *read_retry_timer, *write_timer;
+    bool has_read_cib;
+    int64_t node_epochs[NODES_MAX]; /* The values at startup, in the order of watch->nodes. */
+    int64_t published_epoch;        /* The local value that was written or is being written. */
+};
 
-static int write_file_run(void *data)
+/* ---- The epoch file ---- */
+
+/* This runs on the worker's thread. */
+static int write_file(void *data)
 {
-    return dual_file_write(epochs.path, epochs.text, 0600);
+    const struct epoch_store *store = data;
+
+    return dual_file_write(store->path, store->pending_text, 0600);
 }
 
-static void write_file_done(void *data, int rc)
+static void on_file_written(void *data, int rc)
 {
-    loop_timer_stop(epochs.slow);
-    free(epochs.text);
+    struct epoch_store *store = data;
+
+    loop_timer_stop(store->slow_write_timer);
+    free(steal_pointer(&store->pending_text));
     if (rc)
-        log_error("%s could not be written: %s; no promotion here until it can", epochs.path,
-                  strerror(-rc));
-    watch_event(data, &(struct protocol_event){.kind = PROTOCOL_EVENT_FILE, .number = !rc});
+        log_error("could not write %s: %s; this server cannot be promoted until that is fixed",
+                  store->path, strerror(-rc));
+    watch_event(store->watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_FILE, .number = !rc});
 }
 
-static void write_is_slow(void *data)
+static void on_slow_write(void *data)
 {
-    log_warning("writing %s takes more than %d ms; see the disk", epochs.path, FILE_LATE_MS);
+    const struct epoch_store *store = data;
+
+    log_warning("writing %s is taking more than %d ms; check the disk", store->path, SLOW_WRITE_MS);
 }
 
-void watch_epochs_write_file(const struct watch *watch)
+void epoch_store_write(struct epoch_store *store)
 {
-    epochs.text = redis_record_format(&watch->protocol.record);
-    loop_timer_start(epochs.slow, FILE_LATE_MS);
-    /* It is free: the protocol asks for one at a time. */
-    (void)worker_start(epochs.disk, write_file_run, write_file_done);
+    store->pending_text = redis_record_format(&store->watch->protocol.record);
+    loop_timer_start(store->slow_write_timer, SLOW_WRITE_MS);
+    (void)worker_start(store->disk_worker, write_file, on_file_written);
 }
 
-/* 0, also without a file: this is the first start here then. -errno: the file cannot be used, so
- * this server must not lead. */
-static int read_epoch_file(struct protocol_record *record)
+static int read_file(struct epoch_store *store)
 {
     cleanup_free char *text = NULL;
-    int rc = dual_file_read(epochs.path, &text);
+    int rc = dual_file_read(store->path, &text);
 
-    if (rc == -ENOENT)
+    if (rc == -ENOENT) /* This is the first start on this node. */
         return 0;
     if (!rc)
-        rc = redis_record_parse(text, record);
+        rc = redis_record_parse(text, &store->initial_record.record);
     if (rc)
-        log_error("%s cannot be used: %s; restore it, or remove it if this node's data may be "
-                  "given up",
-                  epochs.path, strerror(-rc));
+        log_error("cannot use %s: %s; restore it, or remove it if this node's data may be "
+                  "discarded",
+                  store->path, strerror(-rc));
     return rc;
 }
 
-/* ---- the CIB's copy ---- */
+/* ---- Startup ---- */
 
-/* The file was not written while this node was off: the higher epoch is the later one. */
-static void note_holder(struct protocol_record *record, uint32_t node, uint64_t epoch)
+/* The file was not updated while this node was offline, so an attribute can be more recent. */
+static void merge_node_epoch(struct protocol_record *record, uint32_t node, uint64_t epoch)
 {
-    struct redis_holder *held = protocol_holder_slot(record, node, epoch);
+    struct redis_holder *holder = protocol_holder_slot(record, node, epoch);
 
-    if (held && epoch > held->epoch)
-        *held = (struct redis_holder){.node = node, .epoch = epoch};
+    if (holder && epoch > holder->epoch)
+        *holder = (struct redis_holder){.node = node, .epoch = epoch};
 }
 
-static void begin(struct watch *watch)
+static void start_protocol(struct epoch_store *store)
 {
-    if (!watch->protocol.file.loaded)
-        watch_event(watch, &epochs.begin);
+    if (!store->watch->protocol.file.loaded)
+        watch_event(store->watch, &store->initial_record);
 }
 
-/* A primary that was found running must not be left alone because Pacemaker hangs. */
-static void begin_without_cib(void *data)
+/* A primary that is already running must not remain unsupervised because Pacemaker hangs. */
+static void on_startup_timeout(void *data)
 {
-    struct watch *watch = data;
+    struct epoch_store *store = data;
 
-    if (watch->protocol.config.was_primary)
-        begin(watch);
+    if (store->watch->protocol.config.was_primary)
+        start_protocol(store);
 }
 
-static int read_run(void *data)
+/* This runs on the worker's thread. */
+static int read_attributes(void *data)
 {
-    const struct nodes *nodes = &((const struct watch *)data)->nodes;
-    int rc = 0;
+    struct epoch_store *store = data;
+    const struct nodes *nodes = &store->watch->nodes;
 
-    for (size_t i = 0; !rc && i < nodes->count; i++) {
+    for (size_t i = 0; i < nodes->count; i++) {
         cleanup_free char *value = NULL;
+        int rc =
+            attr_get(nodes->node[i].name, store->attribute, deadline_in(CIB_TIMEOUT_MS), &value);
 
-        rc = attr_get(nodes->node[i].name, epochs.name, deadline_in(CIB_MS), &value);
-        if (!value || parse_int64(value, 0, INT64_MAX, &epochs.held[i]) < 0)
-            epochs.held[i] = -1;
+        if (rc)
+            return rc;
+        if (!value || parse_int64(value, 0, INT64_MAX, &store->node_epochs[i]) < 0)
+            store->node_epochs[i] = EPOCH_UNKNOWN;
     }
-    return rc;
+    return 0;
 }
 
-/* The protocol begins when all were read. Without the CIB Pacemaker promotes nobody either. */
-static void read_done(void *data, int rc)
+/* Waiting for the CIB costs nothing, because Pacemaker cannot promote without it either. */
+static void on_attributes_read(void *data, int rc)
 {
-    struct watch *watch = data;
+    struct epoch_store *store = data;
+    const struct nodes *nodes = &store->watch->nodes;
 
     if (rc) {
-        log_warning("%s could not be read from the CIB: %s", epochs.name, strerror(-rc));
-        loop_timer_start(epochs.again, AGAIN_MS);
+        log_warning("could not read %s from the CIB: %s", store->attribute, strerror(-rc));
+        loop_timer_start(store->read_retry_timer, CIB_RETRY_MS);
         return;
     }
-    for (size_t i = 0; i < watch->nodes.count; i++) {
-        if (epochs.held[i] >= 0)
-            note_holder(&epochs.begin.record, watch->nodes.node[i].id, (uint64_t)epochs.held[i]);
+    for (size_t i = 0; i < nodes->count; i++) {
+        if (store->node_epochs[i] != EPOCH_UNKNOWN)
+            merge_node_epoch(&store->initial_record.record, nodes->node[i].id,
+                             (uint64_t)store->node_epochs[i]);
     }
-    epochs.in_cib = epochs.held[watch->nodes.local];
-    epochs.is_read = true;
-    begin(watch);
+    store->published_epoch = store->node_epochs[nodes->local];
+    store->has_read_cib = true;
+    start_protocol(store);
 }
 
-static void read_cib(void *data)
+/* The worker is idle here, because nothing is written until the attributes have been read. */
+static void start_reading_attributes(void *data)
 {
-    (void)worker_start(epochs.cib, read_run, read_done); /* before anything is written */
+    struct epoch_store *store = data;
+
+    (void)worker_start(store->cib_worker, read_attributes, on_attributes_read);
 }
 
-/* The epoch of this node's data is settled, and the CIB may have another. */
-static bool is_due(const struct protocol *p)
+/* ---- The attribute ---- */
+
+/* Returns true if nothing is in progress that would change the epoch of the local data. */
+static bool is_epoch_stable(const struct protocol *p)
 {
-    return epochs.is_read && p->server.answered && p->server.state == MEMBER_SERVER_RESPONDING &&
-           !p->election.in_progress && !protocol_role_is_moving(p) && !p->early.promoted &&
-           protocol_is_idle(p) && p->server.snapshot.link != MEMBER_LINK_SYNCING &&
-           (int64_t)p->outgoing.epoch != epochs.in_cib;
+    if (!p->server.answered || p->server.state != MEMBER_SERVER_RESPONDING)
+        return false;
+    if (p->election.in_progress || protocol_role_is_moving(p) || p->early.promoted)
+        return false;
+    return protocol_is_idle(p) && p->server.snapshot.link != MEMBER_LINK_SYNCING;
 }
 
-static int write_cib_run(void *data)
+static bool needs_attribute_write(const struct epoch_store *store)
 {
-    const struct watch *watch = data;
-    cleanup_free char *text = xasprintf("%" PRId64, epochs.in_cib);
+    const struct protocol *p = &store->watch->protocol;
 
-    return attr_set_permanent(watch->context.node, epochs.name, text, deadline_in(CIB_MS));
+    if (!store->has_read_cib || !is_epoch_stable(p))
+        return false;
+    return (int64_t)p->outgoing.epoch != store->published_epoch;
 }
 
-static void write_cib_done(void *data, int rc)
+/* This runs on the worker's thread. */
+static int write_attribute(void *data)
 {
+    const struct epoch_store *store = data;
+    cleanup_free char *value = xasprintf("%" PRId64, store->published_epoch);
+
+    return attr_set_permanent(store->watch->context.node, store->attribute, value,
+                              deadline_in(CIB_TIMEOUT_MS));
+}
+
+static void on_attribute_written(void *data, int rc)
+{
+    struct epoch_store *store = data;
+
     if (!rc)
         return;
-    log_warning("%s could not be written to the CIB: %s", epochs.name, strerror(-rc));
-    epochs.in_cib = -1; /* it is written again, a little later */
-    loop_timer_start(epochs.quiet, QUIET_MS);
+    log_warning("could not write %s to the CIB: %s", store->attribute, strerror(-rc));
+    store->published_epoch = EPOCH_UNKNOWN;
+    loop_timer_start(store->write_timer, REPLICA_CIB_DELAY_MS);
 }
 
-static void write_cib(void *data)
+static void on_write_timer(void *data)
 {
-    const struct watch *watch = data;
+    struct epoch_store *store = data;
 
-    if (!is_due(&watch->protocol) || worker_busy(epochs.cib))
+    if (!needs_attribute_write(store) || worker_busy(store->cib_worker))
         return;
-    epochs.in_cib = (int64_t)watch->protocol.outgoing.epoch;
-    (void)worker_start(epochs.cib, write_cib_run, write_cib_done);
+    store->published_epoch = (int64_t)store->watch->protocol.outgoing.epoch;
+    (void)worker_start(store->cib_worker, write_attribute, on_attribute_written);
 }
 
-/* A primary's comes first: a node that was passed over has no other place to learn of it, should
- * this one be stopped soon. But Pacemaker plans anew then, and may have an address to start. */
-void watch_epochs_update(const struct watch *watch)
+/*
+ * A primary writes sooner than a replica. If it is stopped shortly afterwards, the attribute is the
+ * only way for a node that missed the promotion to learn of it. It does not write at once, because
+ * that would abort a transition that may still have to start the virtual IP.
+ */
+void epoch_store_update(struct epoch_store *store)
 {
-    if (!is_due(&watch->protocol))
-        loop_timer_stop(epochs.quiet);
-    else if (!loop_timer_is_running(epochs.quiet))
-        loop_timer_start(epochs.quiet, protocol_is_primary(&watch->protocol) ? LEADS_MS : QUIET_MS);
+    bool is_primary = protocol_is_primary(&store->watch->protocol);
+
+    if (!needs_attribute_write(store))
+        loop_timer_stop(store->write_timer);
+    else if (!loop_timer_is_running(store->write_timer))
+        loop_timer_start(store->write_timer,
+                         is_primary ? PRIMARY_CIB_DELAY_MS : REPLICA_CIB_DELAY_MS);
 }
 
-int watch_epochs_open(struct watch *watch)
+int epoch_store_open(struct watch *watch, struct epoch_store **result)
 {
+    struct epoch_store *store = xcalloc(1, sizeof(*store));
     int rc;
 
-    epochs.begin.kind = PROTOCOL_EVENT_RECORD;
-    epochs.path = xasprintf("%s/%s", watch->context.state_dir, REDIS_WATCH_EPOCHS);
-    epochs.name = xasprintf("%s-epoch", watch->context.instance);
-    epochs.disk = worker_new(watch->loop, watch);
-    epochs.cib = worker_new(watch->loop, watch);
-    epochs.again = loop_timer_new(watch->loop, read_cib, watch);
-    epochs.quiet = loop_timer_new(watch->loop, write_cib, watch);
-    epochs.late = loop_timer_new(watch->loop, begin_without_cib, watch);
-    epochs.slow = loop_timer_new(watch->loop, write_is_slow, NULL);
-    loop_timer_start(epochs.late, BEGIN_MS);
-    rc = read_epoch_file(&epochs.begin.record);
-    if (!rc)
-        read_cib(watch);
-    return rc;
+    *result = store;
+    store->watch = watch;
+    store->initial_record.kind = PROTOCOL_EVENT_RECORD;
+    store->path = xasprintf("%s/%s", watch->context.state_dir, REDIS_WATCH_EPOCHS);
+    store->attribute = xasprintf("%s-epoch", watch->context.instance);
+    store->disk_worker = worker_new(watch->loop, store);
+    store->cib_worker = worker_new(watch->loop, store);
+    store->read_retry_timer = loop_timer_new(watch->loop, start_reading_attributes, store);
+    store->write_timer = loop_timer_new(watch->loop, on_write_timer, store);
+    store->startup_timer = loop_timer_new(watch->loop, on_startup_timeout, store);
+    store->slow_write_timer = loop_timer_new(watch->loop, on_slow_write, store);
+    loop_timer_start(store->startup_timer, STARTUP_TIMEOUT_MS);
+    rc = read_file(store);
+    if (rc)
+        return rc;
+    start_reading_attributes(store);
+    return 0;
 }

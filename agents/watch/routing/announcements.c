@@ -1,209 +1,249 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Says to the companions of all nodes that the server here leads from now on
- * (common/announcement.h): once for each promotion, when it has the role. Writes wait in it until
- * they are allowed. Only if redis.conf asks for replicas it would refuse them before: then it says
- * so when it has those. It says so again when somebody came or went, for whoever has not heard it.
- *
- * When the server loses the role, this module sends a resignation, so that HAProxy stops trusting
- * that address.
- *
- * It hears `redis-ha check`, and other nodes' sentinel-feeds that get no answer from this server.
+ * A promotion is announced as soon as the server has the role, because a paused primary queues
+ * writes until it may accept them. With min-replicas-to-write it would reject them instead, so the
+ * announcement then waits briefly for a replica. It is repeated whenever the group's membership
+ * changes, for daemons that have missed it.
  */
-#include "watch/core/watch.h"
+#include "watch/routing/announcements.h"
 
 #include "common/announcement.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/corosync/cpg_group.h"
+#include "watch/clients/endpoint_probes.h"
+#include "watch/core/node_map.h"
+#include "watch/monitor/snapshot.h"
+#include "watch/routing/haproxy_fallback.h"
+#include "watch/server/witness.h"
 #include <errno.h>
 #include <string.h>
 
-#define AGAIN_MS 5 /* until the server is asked again, or a refused message is offered again */
-/* For a replica. After that clients are better off here all the same: elsewhere nobody can write.
- */
-#define PATIENCE_MS 500
+#define RETRY_MS 5
+/* After this, clients are sent here even without a replica, since no other server is writable. */
+#define REPLICA_WAIT_MS 500
 
-static struct {
+struct announcer {
+    struct watch *watch;
     struct cpg_group *group;
-    struct loop_timer *again;
-    uint64_t epoch;   /* of the last promotion here */
-    uint32_t from;    /* node of who led before that; 0: nobody */
-    int64_t since_ms; /* when that was, as long as it has not been said; 0: it has */
-    bool is_due_again;
-    uint64_t announced; /* The epoch that was last announced, or 0 after a resignation. */
-    struct haproxy_fallback *fallback;
-    struct worker *selfcheck;
-} leader;
+    struct loop_timer *retry_timer;
+    struct haproxy_fallback *haproxy_fallback;
+    struct worker *selfcheck_worker;
 
-static void add_server(const struct watch *watch, uint32_t node, struct announcement *news)
+    uint64_t promoted_epoch;   /* The epoch of the local server's last promotion. */
+    uint32_t previous_primary; /* The primary before that promotion, or 0. */
+    int64_t pending_since_ms;  /* The time of that promotion, or 0 once it has been announced. */
+    uint64_t announced_epoch;  /* The epoch that was last announced, or 0 after a resignation. */
+    bool needs_repeat;
+};
+
+/* ---- Sending ---- */
+
+static void add_server(struct node_map *map, uint32_t node, struct announcement *announcement)
 {
-    struct announced_server *server = &news->server[news->count];
+    struct announced_server *server = &announcement->server[announcement->count];
 
-    snprintf(server->node, sizeof(server->node), "%s", watch_node_name(watch, node));
-    news->count += watch_address_of(watch, node, server->host, &server->port) == 0;
+    snprintf(server->node, sizeof(server->node), "%s", node_map_name(map, node));
+    if (node_map_get_address(map, node, server->host, &server->port) == 0)
+        announcement->count++;
 }
 
-/* `from` 0: nobody's clients have to move. 0 or -errno of cpg_group_send. */
-static int say(const struct watch *watch, uint64_t epoch, uint32_t from)
+/*
+ * Announces the local server as the primary of `epoch`. The clients of node `previous` have to
+ * move, unless it is 0. Returns 0 on success, or a negative errno.
+ */
+static int announce(struct announcer *announcer, uint64_t epoch, uint32_t previous)
 {
-    struct announcement news = {.epoch = epoch, .previous = ANNOUNCEMENT_SERVERS_MAX};
+    const struct watch *watch = announcer->watch;
+    struct announcement announcement = {.epoch = epoch, .previous = ANNOUNCEMENT_SERVERS_MAX};
     uint32_t self = watch->protocol.config.self;
     char bytes[ANNOUNCEMENT_MAX];
-    int length;
+    int length, rc;
 
-    snprintf(news.resource, sizeof(news.resource), "%s", watch->context.instance);
-    add_server(watch, self, &news);
-    for (size_t i = 0; i < watch->nodes.count && news.count < ANNOUNCEMENT_SERVERS_MAX; i++) {
+    snprintf(announcement.resource, sizeof(announcement.resource), "%s", watch->context.instance);
+    add_server(watch->node_map, self, &announcement);
+    for (size_t i = 0; i < watch->nodes.count; i++) {
         uint32_t node = watch->nodes.node[i].id;
 
+        if (announcement.count >= ANNOUNCEMENT_SERVERS_MAX)
+            break;
         if (node == self)
             continue;
-        if (node == from)
-            news.previous = news.count;
-        add_server(watch, node, &news);
+        if (node == previous)
+            announcement.previous = announcement.count;
+        add_server(watch->node_map, node, &announcement);
     }
-    length = announcement_write(&news, bytes, sizeof(bytes));
+    length = announcement_write(&announcement, bytes, sizeof(bytes));
     if (length < 0)
         return length;
-
-    int rc = cpg_group_send(leader.group, bytes, (size_t)length);
-
-    if (!rc)
-        leader.announced = epoch;
-    return rc;
+    rc = cpg_group_send(announcer->group, bytes, (size_t)length);
+    if (rc)
+        return rc;
+    announcer->announced_epoch = epoch;
+    return 0;
 }
 
-/* For want of replicas (min-replicas-to-write): ours, or the user's. */
-static bool refuses_writes(const struct protocol *p)
+/* Returns true if min-replicas-to-write, whether the user's or the protocol's, rejects writes. */
+static bool lacks_replicas(const struct protocol *p)
 {
-    return p->server.snapshot.lacks_replicas ||
-           (p->replicas.value > 0 && !p->server.snapshot.replicas);
+    if (p->server.snapshot.lacks_replicas)
+        return true;
+    return p->replicas.value > 0 && !p->server.snapshot.replicas;
 }
 
-static void say_when_due(struct watch *watch)
+static void announce_pending_promotion(struct announcer *announcer)
 {
     int rc = -EAGAIN;
 
-    if (!leader.since_ms)
+    if (!announcer->pending_since_ms)
         return;
-    if (!refuses_writes(&watch->protocol) || clock_ms() >= leader.since_ms + PATIENCE_MS)
-        rc = say(watch, leader.epoch, leader.from);
+    if (!lacks_replicas(&announcer->watch->protocol) ||
+        clock_ms() >= announcer->pending_since_ms + REPLICA_WAIT_MS)
+        rc = announce(announcer, announcer->promoted_epoch, announcer->previous_primary);
     if (rc == -EAGAIN) {
-        loop_timer_start(leader.again, AGAIN_MS);
+        loop_timer_start(announcer->retry_timer, RETRY_MS);
         return;
     }
-    leader.since_ms = 0;
+    announcer->pending_since_ms = 0;
     if (rc)
-        log_warning("no HAProxy is told that this server leads: %s", strerror(-rc));
+        log_warning("could not announce the new primary to HAProxy: %s", strerror(-rc));
 }
 
-static void say_again(struct watch *watch)
+static void repeat_announcement(struct announcer *announcer)
 {
-    const struct protocol_member *primary = protocol_writable_primary(&watch->protocol);
-    const struct redis_timeline *newest = protocol_newest_timeline(&watch->protocol);
+    const struct protocol *p = &announcer->watch->protocol;
+    const struct protocol_member *primary = protocol_writable_primary(p);
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
 
-    if (!leader.is_due_again || leader.since_ms || !primary || newest->primary != primary->id)
+    if (!announcer->needs_repeat || announcer->pending_since_ms)
         return;
-    if (primary->id != watch->protocol.config.self || say(watch, newest->epoch, 0) != -EAGAIN)
-        leader.is_due_again = false;
+    if (!primary || newest->primary != primary->id)
+        return;
+    if (primary->id == p->config.self && announce(announcer, newest->epoch, 0) == -EAGAIN)
+        return;
+    announcer->needs_repeat = false;
 }
 
 /* A lost connection or a slow reply does not mean that the server has lost its role. */
-static void resign_if_deposed(const struct watch *watch)
+static bool has_lost_role(const struct watch *watch)
 {
-    const struct protocol *p = &watch->protocol;
-    bool is_replica = p->server.answered && !protocol_is_primary(p);
-    bool has_exited = !watch->process.pid && !protocol_is_primary(p);
+    if (protocol_is_primary(&watch->protocol))
+        return false;
+    return watch->protocol.server.answered || !watch->local.process.pid;
+}
+
+static void resign_if_deposed(struct announcer *announcer)
+{
     cleanup_free char *text = NULL;
 
-    if (!leader.announced || !(is_replica || has_exited))
+    if (!announcer->announced_epoch || !has_lost_role(announcer->watch))
         return;
-    text = resignation_write(watch->context.instance, leader.announced);
-    if (cpg_group_send(leader.group, text, strlen(text)) == 0)
-        leader.announced = 0;
+    text = resignation_write(announcer->watch->context.instance, announcer->announced_epoch);
+    if (cpg_group_send(announcer->group, text, strlen(text)) == 0)
+        announcer->announced_epoch = 0;
 }
 
-static void try_again(void *data)
+static void on_retry_timer(void *data)
 {
-    struct watch *watch = data;
+    struct announcer *announcer = data;
 
-    if (refuses_writes(&watch->protocol))
-        (void)watch_snapshot_ask(watch); /* the answer comes as an event */
-    say_when_due(watch);
+    if (lacks_replicas(&announcer->watch->protocol))
+        (void)snapshots_request(announcer->watch->snapshots);
+    announce_pending_promotion(announcer);
 }
 
-void watch_leader_update(struct watch *watch)
+static bool was_just_promoted(const struct announcer *announcer)
 {
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = &announcer->watch->protocol;
+    uint64_t epoch = protocol_newest_timeline(p)->epoch;
+
+    if (p->role.is != PROTOCOL_PERSISTING || protocol_is_interim_primary(p))
+        return false;
+    return epoch == p->claim.epoch && epoch != announcer->promoted_epoch;
+}
+
+void announcer_update(struct announcer *announcer)
+{
+    const struct protocol *p = &announcer->watch->protocol;
     const struct redis_timeline *newest = protocol_newest_timeline(p);
 
-    if (p->role.is == PROTOCOL_PERSISTING && newest->epoch == p->claim.epoch &&
-        !protocol_is_interim_primary(p) && newest->epoch != leader.epoch) {
-        leader.epoch = newest->epoch;
-        leader.from = newest->from;
-        leader.since_ms = clock_ms();
+    if (was_just_promoted(announcer)) {
+        announcer->promoted_epoch = newest->epoch;
+        announcer->previous_primary = newest->from;
+        announcer->pending_since_ms = clock_ms();
     }
     if (!protocol_is_primary(p))
-        leader.since_ms = 0;
-    resign_if_deposed(watch);
-    say_when_due(watch);
+        announcer->pending_since_ms = 0;
+    resign_if_deposed(announcer);
+    announce_pending_promotion(announcer);
+
     /* HAProxy blocks a primary that was not announced, so retry as long as it accepts writes. */
-    if (protocol_accepts_writes(p) && !leader.since_ms && leader.announced != newest->epoch)
-        leader.is_due_again = true;
-    say_again(watch);
+    bool was_missed = !announcer->pending_since_ms && announcer->announced_epoch != newest->epoch;
+
+    if (was_missed && protocol_accepts_writes(p))
+        announcer->needs_repeat = true;
+    repeat_announcement(announcer);
 }
 
-static void group_changed(void *data, const uint32_t *nodes, size_t count)
+/* ---- Receiving ---- */
+
+static void on_group_changed(void *data, const uint32_t *nodes, size_t count)
 {
-    struct watch *watch = data;
+    struct announcer *announcer = data;
 
-    leader.is_due_again = true;
-    say_again(watch);
+    announcer->needs_repeat = true;
+    repeat_announcement(announcer);
 }
 
-/* The Sentinel of another node. */
-static void hear_witness(struct watch *watch, const char *text)
+/* Handles a sentinel-feed's report that its Sentinel gets no response from a server. */
+static void handle_witness_report(struct watch *watch, const char *text)
 {
     char host[REDIS_HOST_SIZE];
     int port;
 
-    if (sscanf(text, WITNESS_MESSAGE_SCAN, host, &port) == 2 && port == watch->server.port &&
-        str_eq(host, watch->server.address))
-        watch_witness_heard(watch);
+    if (sscanf(text, WITNESS_MESSAGE_SCAN, host, &port) != 2)
+        return;
+    if (port == watch->server.port && str_eq(host, watch->server.address))
+        witness_report_unresponsive(watch->witness);
 }
 
-/* `redis-ha check` asks on whatever node (common/redis/selfcheck.c). */
-static void selfcheck_done(void *data, const char *answer)
+/* Sends the result to `redis-ha check`, which may run on any node (common/redis/selfcheck.c). */
+static void on_selfcheck_done(void *data, const char *result)
 {
-    int rc = cpg_group_send(leader.group, answer, strlen(answer));
+    struct announcer *announcer = data;
+    int rc = cpg_group_send(announcer->group, result, strlen(result));
 
     if (rc)
-        log_info("redis-ha check gets no answer: %s", strerror(-rc));
+        log_info("could not reply to redis-ha check: %s", strerror(-rc));
 }
 
-static void message_came(void *data, struct cpg_group_member from, const void *bytes, size_t length)
+static void on_message(void *data, struct cpg_group_member from, const void *bytes, size_t length)
 {
-    struct watch *watch = data;
+    struct announcer *announcer = data;
+    struct watch *watch = announcer->watch;
     cleanup_free char *text = strndup(bytes, length);
 
     if (from.node != watch->protocol.config.self)
-        hear_witness(watch, text);
-    watch_ways_hear(watch, text);
-    haproxy_fallback_on_message(leader.fallback, text);
+        handle_witness_report(watch, text);
+    endpoint_probes_on_message(watch->endpoint_probes, text);
+    haproxy_fallback_on_message(announcer->haproxy_fallback, text);
+    /* If a self-check is already running, its result also serves this request. */
     if (request_matches(text, SELFCHECK_WORD, watch->context.instance))
-        (void)selfcheck_start(leader.selfcheck, watch->context.instance, watch->context.node,
-                              selfcheck_done); /* who asks while one is under way gets that one */
+        (void)selfcheck_start(announcer->selfcheck_worker, watch->context.instance,
+                              watch->context.node, on_selfcheck_done);
 }
 
-void watch_leader_open(struct watch *watch)
+struct announcer *announcer_open(struct watch *watch)
 {
-    static const struct cpg_group_events events = {.message = message_came,
-                                                   .members = group_changed};
+    static const struct cpg_group_events events = {.message = on_message,
+                                                   .members = on_group_changed};
+    struct announcer *announcer = xcalloc(1, sizeof(*announcer));
 
-    leader.again = loop_timer_new(watch->loop, try_again, watch);
-    leader.selfcheck = worker_new(watch->loop, watch);
-    leader.fallback = haproxy_fallback_open(watch->loop, watch->context.instance);
-    leader.group = cpg_group_open(watch->loop, HELPER_CPG_GROUP, &events, watch);
-    watch_ways_open(watch, leader.group);
+    announcer->watch = watch;
+    announcer->retry_timer = loop_timer_new(watch->loop, on_retry_timer, announcer);
+    announcer->selfcheck_worker = worker_new(watch->loop, announcer);
+    announcer->haproxy_fallback = haproxy_fallback_open(watch->loop, watch->context.instance);
+    announcer->group = cpg_group_open(watch->loop, HELPER_CPG_GROUP, &events, announcer);
+    watch->endpoint_probes = endpoint_probes_open(watch, announcer->group);
+    return announcer;
 }

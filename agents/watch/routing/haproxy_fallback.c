@@ -4,8 +4,9 @@
  * the new primary would stay blocked until Pacemaker's next monitor restarts it. So redis-watch
  * checks shortly after each promotion, and unblocks the primary in the local HAProxy if necessary.
  */
-#include "watch/core/watch.h"
+#include "watch/routing/haproxy_fallback.h"
 
+#include "common/announcement.h"
 #include "common/blocked.h"
 #include "common/state_file.h"
 #include "config.h"
@@ -13,8 +14,8 @@
 #include <glob.h>
 #include <string.h>
 
-#define DELAY_MS   200 /* A healthy haproxy-watch needs a few milliseconds. */
-#define HAPROXY_MS 1000
+#define DELAY_MS           200 /* A healthy haproxy-watch needs a few milliseconds. */
+#define HAPROXY_TIMEOUT_MS 1000
 
 struct haproxy_fallback {
     const char *resource;
@@ -22,11 +23,12 @@ struct haproxy_fallback {
     struct worker *worker;
     uint64_t epoch;
     char primary[ANNOUNCEMENT_NAME_SIZE];
-    char releasing[ANNOUNCEMENT_NAME_SIZE]; /* This copy of `primary` belongs to the worker's
-                                               thread. */
+    /* This copy of `primary` belongs to the worker's thread. */
+    char releasing[ANNOUNCEMENT_NAME_SIZE];
 };
 
-static int release_run(void *data)
+/* This runs on the worker's thread. */
+static int unblock_primary(void *data)
 {
     const struct haproxy_fallback *fallback = data;
     glob_t directories = {0};
@@ -36,7 +38,7 @@ static int release_run(void *data)
         const char *run_dir = directories.gl_pathv[i];
 
         if (blocked_release(run_dir, fallback->resource, fallback->releasing,
-                            deadline_in(HAPROXY_MS)) > 0)
+                            deadline_in(HAPROXY_TIMEOUT_MS)) > 0)
             log_warning("haproxy-watch of %s did not react to the promotion, so redis-watch has "
                         "unblocked %s in HAProxy",
                         run_dir + strlen(HAPROXY_RUN_DIRS), fallback->releasing);
@@ -45,7 +47,7 @@ static int release_run(void *data)
     return 0;
 }
 
-static void release_done(void *data, int rc)
+static void on_unblocked(void *data, int rc)
 {
 }
 
@@ -58,24 +60,25 @@ static void on_timer(void *data)
         return;
     }
     memcpy(fallback->releasing, fallback->primary, sizeof(fallback->releasing));
-    (void)worker_start(fallback->worker, release_run, release_done);
+    (void)worker_start(fallback->worker, unblock_primary, on_unblocked);
 }
 
 void haproxy_fallback_on_message(struct haproxy_fallback *fallback, const char *text)
 {
-    struct announcement news;
+    struct announcement announcement;
 
-    if (resignation_read(text, strlen(text), news.resource, &news.epoch)) {
-        if (str_eq(news.resource, fallback->resource) && news.epoch >= fallback->epoch)
+    if (resignation_read(text, strlen(text), announcement.resource, &announcement.epoch)) {
+        if (str_eq(announcement.resource, fallback->resource) &&
+            announcement.epoch >= fallback->epoch)
             loop_timer_stop(fallback->timer);
         return;
     }
-    if (announcement_read(text, strlen(text), &news))
+    if (announcement_read(text, strlen(text), &announcement))
         return;
-    if (!str_eq(news.resource, fallback->resource) || news.epoch < fallback->epoch)
+    if (!str_eq(announcement.resource, fallback->resource) || announcement.epoch < fallback->epoch)
         return;
-    fallback->epoch = news.epoch;
-    memcpy(fallback->primary, news.server[0].node, sizeof(fallback->primary));
+    fallback->epoch = announcement.epoch;
+    memcpy(fallback->primary, announcement.server[0].node, sizeof(fallback->primary));
     loop_timer_start(fallback->timer, DELAY_MS);
 }
 

@@ -1,204 +1,233 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What the local server is told: whom to follow, when to pause writes, min-replicas-to-write and
- * its max-lag. Orders that it refuses for good are noted here. All commands go over one connection,
- * so Redis carries them out in the order in which the protocol gave them.
+ * Translates the protocol's orders into Redis commands.
+ *
+ * A server can reject an order permanently, because its ACL was changed or because it was adopted
+ * with renamed commands. The protocol would repeat such an order five times a second, so this
+ * module remembers rejections and limits the retries.
  */
-#include "watch/core/watch.h"
+#include "watch/server/commands.h"
 
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "watch/core/node_map.h"
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 
-#define ANSWER_MS    60000
-#define AGAIN_MS     10000          /* until an order that was refused for good is given again */
-#define FORGET_MS    60000          /* until such a server is tried as a primary again */
-#define MAX_LAG_S    2              /* min-replicas-max-lag: a replica acknowledges once a second */
-#define TEN_YEARS_MS "315360000000" /* a pause that only CLIENT UNPAUSE ends */
+#define REPLY_TIMEOUT_MS    60000
+#define REJECTION_RETRY_MS  10000          /* The delay before a rejected order is sent again. */
+#define REJECTION_EXPIRY_MS 60000          /* The server is not promoted for this long. */
+#define MAX_LAG_S           2              /* A replica acknowledges once a second. */
+#define TEN_YEARS_MS        "315360000000" /* Only CLIENT UNPAUSE ends a pause of this length. */
 
-int watch_command(const struct watch *watch, redis_reply_fn fn, void *data,
-                  const char *const *words)
-{
-    return watch->is_up ? redis_async_command(watch->connection, ANSWER_MS, fn, data, words)
-                        : -ENOTCONN;
-}
-
-void watch_config_set(const struct watch *watch, const char *name, const char *value)
-{
-    (void)watch_command(watch, NULL, NULL,
-                        (const char *const[]){"CONFIG", "SET", name, value, NULL});
-}
-
-int watch_max_lag_s(const struct watch *watch)
-{
-    return redis_conf_number(watch->server.conf, "min-replicas-max-lag", 1, MAX_LAG_S, MAX_LAG_S);
-}
-
-/* ---- refusals ---- */
-
-/*
- * Orders that the server refuses for good, since an ACL has been changed under it or it was adopted
- * with renamed commands. The protocol would give them again five times a second.
- */
-static struct {
-    int64_t at_ms[PROTOCOL_EFFECT_DROP_CLIENTS + 1]; /* by kind of order; 0: it was not refused */
-    char text[256];                                  /* the server's words, of the last refusal */
-} refused;
-
-static void note_refusal(enum protocol_effect_kind kind, const char *text)
-{
-    if (!str_eq(refused.text, text))
-        log_error("the server refuses an order for good; see its users and rename-command: %s",
-                  text);
-    refused.at_ms[kind] = clock_ms();
-    snprintf(refused.text, sizeof(refused.text), "%s", text);
-}
-
-void watch_disconnect(struct watch *watch)
-{
-    redis_async_free(watch->connection);
-    watch->connection = NULL;
-    watch->is_up = false;
-    memset(&refused, 0, sizeof(refused)); /* the next connection is tried anew */
-}
-
-static bool was_refused(enum protocol_effect_kind kind, int64_t within_ms)
-{
-    return refused.at_ms[kind] && clock_ms() < refused.at_ms[kind] + within_ms;
-}
-
-/* The protocol kills a server that does not answer when it is to take the role. It gives that order
- * once for each promotion. */
-static bool is_to_wait(enum protocol_effect_kind kind)
-{
-    return kind != PROTOCOL_EFFECT_PROMOTE && was_refused(kind, AGAIN_MS);
-}
-
-/* One of the orders up to this kind. */
-static bool was_any_refused(enum protocol_effect_kind last, int64_t within_ms)
-{
-    enum protocol_effect_kind kind = PROTOCOL_EFFECT_SEAL;
-
-    while (kind < last && !was_refused(kind, within_ms))
-        kind++;
-    return was_refused(kind, within_ms);
-}
-
-/* A change of role takes the orders up to RESUME. */
-bool watch_refusal_bars(void)
-{
-    return was_any_refused(PROTOCOL_EFFECT_RESUME, AGAIN_MS);
-}
-
-bool watch_refusal_unfits(void)
-{
-    return was_any_refused(PROTOCOL_EFFECT_RESUME, FORGET_MS);
-}
-
-const char *watch_refusal_text(void)
-{
-    return was_any_refused(PROTOCOL_EFFECT_DROP_CLIENTS, FORGET_MS) ? refused.text : NULL;
-}
-
-/* ---- the protocol's orders ---- */
-
-struct order {
+struct commands {
     struct watch *watch;
-    enum protocol_effect_kind kind;
-    uint64_t number; /* 0: not the protocol's, but a sentinel-feed's wish */
+    int64_t rejected_ms[PROTOCOL_EFFECT_DROP_CLIENTS + 1]; /* By kind of order; 0 if never. */
+    char rejection[256];                                   /* The latest error message. */
 };
 
-static void order_answered(void *data, const struct redis_reply *answer)
-{
-    struct order order = *(struct order *)data;
+/* An order whose reply is outstanding. */
+struct pending_order {
+    struct commands *commands;
+    enum protocol_effect_kind kind;
+    uint64_t number; /* 0 if sentinel-feed requested it, rather than the protocol. */
+};
 
-    free(data);
-    if (answer->rc == 0 || answer->rc == -EREMOTEIO) {
-        order.watch->heard_ms = clock_ms();
-        if (order.number)
-            order.watch->order_done = order.number;
-    }
-    if (answer->rc == -EREMOTEIO && redis_error_is_permanent(answer->text))
-        note_refusal(order.kind, answer->text);
-    else if (answer->rc && answer->rc != -ECONNRESET) /* connection_down has a line for that */
-        log_warning("order %llu was not carried out: %s", (unsigned long long)order.number,
-                    answer->rc == -EREMOTEIO ? answer->text : strerror(-answer->rc));
-    else if (!answer->rc && order.kind >= PROTOCOL_EFFECT_PAUSE &&
-             order.kind <= PROTOCOL_EFFECT_MIN_REPLICAS)
-        watch_event(order.watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_CONFIRMED,
-                                                          .number = order.number});
+int commands_send(struct commands *commands, redis_reply_fn on_reply, void *data,
+                  const char *const *argv)
+{
+    const struct local_server *local = &commands->watch->local;
+
+    if (!local->is_connected)
+        return -ENOTCONN;
+    return redis_async_command(local->connection, REPLY_TIMEOUT_MS, on_reply, data, argv);
 }
 
-/* The command that carries out the order; its answer is the order's. `words` end with NULL. */
-static void send_order(struct watch *watch, const struct protocol_effect *effect,
-                       const char *const *words)
+void commands_config_set(struct commands *commands, const char *name, const char *value)
 {
-    struct order *order = xcalloc(1, sizeof(*order));
+    (void)commands_send(commands, NULL, NULL, COMMAND("CONFIG", "SET", name, value));
+}
+
+int commands_max_lag_s(const struct commands *commands)
+{
+    return redis_conf_number(commands->watch->server.conf, "min-replicas-max-lag", 1, MAX_LAG_S,
+                             MAX_LAG_S);
+}
+
+void commands_disconnect(struct commands *commands)
+{
+    struct local_server *local = &commands->watch->local;
+
+    redis_async_free(local->connection);
+    local->connection = NULL;
+    local->is_connected = false;
+    memset(commands->rejected_ms, 0, sizeof(commands->rejected_ms));
+    commands->rejection[0] = '\0';
+}
+
+/* ---- Rejected orders ---- */
+
+static void record_rejection(struct commands *commands, enum protocol_effect_kind kind,
+                             const char *error)
+{
+    if (!str_eq(commands->rejection, error))
+        log_error("Redis rejects a required command; check its ACL and rename-command: %s", error);
+    commands->rejected_ms[kind] = clock_ms();
+    snprintf(commands->rejection, sizeof(commands->rejection), "%s", error);
+}
+
+static bool was_rejected(const struct commands *commands, enum protocol_effect_kind kind,
+                         int64_t within_ms)
+{
+    return commands->rejected_ms[kind] && clock_ms() < commands->rejected_ms[kind] + within_ms;
+}
+
+/* Checks every kind of order up to `last`. A role change needs those up to RESUME. */
+static bool was_any_rejected(const struct commands *commands, enum protocol_effect_kind last,
+                             int64_t within_ms)
+{
+    for (enum protocol_effect_kind kind = PROTOCOL_EFFECT_SEAL; kind <= last; kind++) {
+        if (was_rejected(commands, kind, within_ms))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * PROMOTE is never suppressed. The protocol issues it only once per promotion, and kills a server
+ * that does not respond to it.
+ */
+static bool is_retry_too_soon(const struct commands *commands, enum protocol_effect_kind kind)
+{
+    return kind != PROTOCOL_EFFECT_PROMOTE && was_rejected(commands, kind, REJECTION_RETRY_MS);
+}
+
+bool commands_role_change_is_blocked(const struct commands *commands)
+{
+    return was_any_rejected(commands, PROTOCOL_EFFECT_RESUME, REJECTION_RETRY_MS);
+}
+
+bool commands_server_is_eligible(const struct commands *commands)
+{
+    return !was_any_rejected(commands, PROTOCOL_EFFECT_RESUME, REJECTION_EXPIRY_MS);
+}
+
+const char *commands_last_rejection(const struct commands *commands)
+{
+    if (!was_any_rejected(commands, PROTOCOL_EFFECT_DROP_CLIENTS, REJECTION_EXPIRY_MS))
+        return NULL;
+    return commands->rejection;
+}
+
+/* ---- Orders ---- */
+
+static bool needs_confirmation(enum protocol_effect_kind kind)
+{
+    return kind >= PROTOCOL_EFFECT_PAUSE && kind <= PROTOCOL_EFFECT_MIN_REPLICAS;
+}
+
+static void on_order_reply(void *data, const struct redis_reply *reply)
+{
+    struct pending_order order = *(struct pending_order *)data;
+    struct watch *watch = order.commands->watch;
+    bool is_error_reply = reply->rc == -EREMOTEIO;
+
+    free(data);
+    if (reply->rc == 0 || is_error_reply) {
+        watch->local.last_response_ms = clock_ms();
+        if (order.number)
+            watch->local.completed_order = order.number;
+    }
+    if (reply->rc == 0) {
+        if (needs_confirmation(order.kind))
+            watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_CONFIRMED,
+                                                        .number = order.number});
+    } else if (is_error_reply && redis_error_is_permanent(reply->text)) {
+        record_rejection(order.commands, order.kind, reply->text);
+    } else if (reply->rc != -ECONNRESET) { /* The poller logs a lost connection. */
+        log_warning("command %" PRIu64 " failed: %s", order.number,
+                    is_error_reply ? reply->text : strerror(-reply->rc));
+    }
+}
+
+/* Sends the command whose reply completes the order. */
+static void send_order(struct commands *commands, const struct protocol_effect *effect,
+                       const char *const *argv)
+{
+    struct pending_order *order = xcalloc(1, sizeof(*order));
     int rc;
 
-    order->watch = watch;
+    order->commands = commands;
     order->kind = effect->kind;
     order->number = effect->order;
-    rc = watch_command(watch, order_answered, order, words);
+    rc = commands_send(commands, on_order_reply, order, argv);
     if (rc) {
-        log_warning("order %llu cannot be given: %s", (unsigned long long)order->number,
-                    strerror(-rc));
+        log_warning("could not send command %" PRIu64 ": %s", order->number, strerror(-rc));
         free(order);
     }
 }
 
-static void send_follow(struct watch *watch, const struct protocol_effect *effect)
+static void send_replicaof(struct commands *commands, const struct protocol_effect *effect)
 {
-    const char *node = watch_node_name(watch, effect->node);
-    char host[REDIS_HOST_SIZE], port[16];
-    int number;
+    struct node_map *map = commands->watch->node_map;
+    const char *node = node_map_name(map, effect->node);
+    char host[REDIS_HOST_SIZE], port_text[16];
+    int port;
 
-    if (watch_address_of(watch, effect->node, host, &number) < 0) {
-        log_error("the address of the server on %s is not known, so it cannot be followed", node);
+    if (node_map_get_address(map, effect->node, host, &port) < 0) {
+        log_error("cannot replicate from %s: the address of its server is unknown", node);
         return;
     }
-    snprintf(port, sizeof(port), "%d", number);
-    log_notice("following %s (%s:%s)", node, host, port);
-    send_order(watch, effect, (const char *const[]){"REPLICAOF", host, port, NULL});
+    snprintf(port_text, sizeof(port_text), "%d", port);
+    log_notice("replicating from %s (%s:%s)", node, host, port_text);
+    send_order(commands, effect, COMMAND("REPLICAOF", host, port_text));
 }
 
-/* No weaker than the user's own settings. */
-static void send_min_replicas(struct watch *watch, const struct protocol_effect *effect)
+/* Sets min-replicas-to-write and its maximum lag, never less strictly than redis.conf does. */
+static void send_min_replicas(struct commands *commands, const struct protocol_effect *effect)
 {
-    int users = watch->server.min_replicas;
+    int configured = commands->watch->server.min_replicas;
+    int requested = (int)effect->number;
     char replicas[16], max_lag[16];
 
-    snprintf(replicas, sizeof(replicas), "%d",
-             (int)effect->number > users ? (int)effect->number : users);
-    snprintf(max_lag, sizeof(max_lag), "%d", watch_max_lag_s(watch));
-    watch_config_set(watch, "min-replicas-max-lag", max_lag);
-    send_order(watch, effect,
-               (const char *const[]){"CONFIG", "SET", "min-replicas-to-write", replicas, NULL});
+    snprintf(replicas, sizeof(replicas), "%d", requested > configured ? requested : configured);
+    snprintf(max_lag, sizeof(max_lag), "%d", commands_max_lag_s(commands));
+    commands_config_set(commands, "min-replicas-max-lag", max_lag);
+    send_order(commands, effect, COMMAND("CONFIG", "SET", "min-replicas-to-write", replicas));
 }
 
-void watch_order(struct watch *watch, const struct protocol_effect *effect)
+void commands_execute(struct commands *commands, const struct protocol_effect *effect)
 {
     static const struct {
-        const char *log, *words[8];
-    } orders[] = {
-        [PROTOCOL_EFFECT_SEAL] = {"sealing: the server is detached from its primary",
+        const char *log_message;
+        const char *argv[8];
+    } fixed_orders[] = {
+        [PROTOCOL_EFFECT_SEAL] = {"sealing the server: detaching it from its primary",
                                   {"REPLICAOF", REDIS_NOWHERE_HOST, REDIS_NOWHERE_PORT}},
-        [PROTOCOL_EFFECT_PROMOTE] = {"taking the role of the primary", {"REPLICAOF", "NO", "ONE"}},
-        [PROTOCOL_EFFECT_PAUSE] = {"writes are paused", {"CLIENT", "PAUSE", TEN_YEARS_MS, "WRITE"}},
-        [PROTOCOL_EFFECT_RESUME] = {"writes go on", {"CLIENT", "UNPAUSE"}},
-        [PROTOCOL_EFFECT_DROP_CLIENTS] = {"clients are to connect anew",
+        [PROTOCOL_EFFECT_PROMOTE] = {"promoting the server to primary", {"REPLICAOF", "NO", "ONE"}},
+        [PROTOCOL_EFFECT_PAUSE] = {"pausing writes", {"CLIENT", "PAUSE", TEN_YEARS_MS, "WRITE"}},
+        [PROTOCOL_EFFECT_RESUME] = {"resuming writes", {"CLIENT", "UNPAUSE"}},
+        [PROTOCOL_EFFECT_DROP_CLIENTS] = {"disconnecting clients so that they reconnect",
                                           {"CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes"}},
     };
 
-    if (!watch->is_up || is_to_wait(effect->kind))
-        return; /* the protocol gives the order again */
+    if (!commands->watch->local.is_connected || is_retry_too_soon(commands, effect->kind))
+        return;
     if (effect->kind == PROTOCOL_EFFECT_REPLICATE) {
-        send_follow(watch, effect);
+        send_replicaof(commands, effect);
     } else if (effect->kind == PROTOCOL_EFFECT_MIN_REPLICAS) {
-        send_min_replicas(watch, effect);
+        send_min_replicas(commands, effect);
     } else {
-        log_notice("%s", orders[effect->kind].log);
-        send_order(watch, effect, orders[effect->kind].words);
+        log_notice("%s", fixed_orders[effect->kind].log_message);
+        send_order(commands, effect, fixed_orders[effect->kind].argv);
     }
+}
+
+struct commands *commands_open(struct watch *watch)
+{
+    struct commands *commands = xcalloc(1, sizeof(*commands));
+
+    commands->watch = watch;
+    return commands;
 }

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The process of the local server: which one it is, its end, and the signals that it gets.
+ * Monitors the local server's process through a pidfd.
+ *
+ * The pidfd becomes readable only after the kernel has reclaimed all of the process's memory. For a
+ * large primary, this module therefore also polls for the start of the exit.
  */
-#include "watch/core/watch.h"
+#include "watch/server/process.h"
 
 #include "common/process.h"
 #include "common/redis/probe.h"
@@ -10,147 +13,172 @@
 #include "lib/base/log.h"
 #include "lib/process/child.h"
 #include "lib/process/sockets.h"
+#include "watch/server/commands.h"
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
 
-#define DYING_LOOK_MS   10  /* between two looks whether a primary with a GB of data is dying */
-#define DYING_MOST_MS   300 /* with less data the poll (server.c) finds it, at its second turn */
-#define DELIVER_LOOK_MS 2   /* between two looks at what a dead primary has not delivered yet */
-#define DELIVER_MOST_MS 50
-#define GB              (1LL << 30)
+#define EXIT_POLL_MIN_MS 10  /* The polling interval for a primary with 1 GiB or more. */
+#define EXIT_POLL_MAX_MS 300 /* Beyond this, the second regular poll is as fast. */
+#define DRAIN_POLL_MS    2
+#define DRAIN_TIMEOUT_MS 50
+#define GIB              (1LL << 30)
 
-static struct {
-    int fd;
-    struct loop_watch *end; /* on fd */
-    struct loop_timer *dying_look;
-    int64_t look_ms;            /* between two of them */
-    struct loop_timer *deliver; /* runs from the end of the process until that is told */
-    int64_t deliver_until_ms, undelivered;
-} process;
+struct process_monitor {
+    struct watch *watch;
+    int pidfd;
+    struct loop_watch *pidfd_watch;
+    struct loop_timer *exit_poll_timer;
+    int64_t exit_poll_interval_ms;
+    struct loop_timer *drain_timer; /* Runs from the exit until the protocol is notified. */
+    int64_t drain_deadline_ms;
+    int64_t unsent_bytes; /* In the server's sockets, at the previous poll. */
+};
+
+void process_monitor_report_gone(struct process_monitor *monitor)
+{
+    monitor->watch->local.last_response_ms = clock_ms();
+    watch_signal_event(monitor->watch, PROTOCOL_EVENT_SERVER_GONE);
+}
 
 /*
- * The kernel goes on delivering what the server has written into its sockets. A replica that is
- * sealed before it has read that would lose it, so the end is told when all is delivered, or when
- * no more is: a client may not read at all.
+ * The kernel keeps sending what an exited server has written to its sockets, and a replica that is
+ * sealed too early would lose those writes. The exit is therefore reported when everything has been
+ * sent, or when sending stalls, because a client may not be reading at all.
  */
-static void deliver(void *data)
+static void drain_sockets(void *data)
 {
-    struct watch *watch = data;
-    int64_t undelivered =
-        protocol_is_primary(&watch->protocol) ? port_unsent(watch->server.port) : 0;
+    struct process_monitor *monitor = data;
+    struct watch *watch = monitor->watch;
+    int64_t unsent = protocol_is_primary(&watch->protocol) ? port_unsent(watch->server.port) : 0;
+    bool is_progressing = unsent > 0 && unsent < monitor->unsent_bytes;
 
-    if (undelivered > 0 && undelivered < process.undelivered &&
-        clock_ms() < process.deliver_until_ms) {
-        process.undelivered = undelivered;
-        loop_timer_start(process.deliver, DELIVER_LOOK_MS);
+    if (is_progressing && clock_ms() < monitor->drain_deadline_ms) {
+        monitor->unsent_bytes = unsent;
+        loop_timer_start(monitor->drain_timer, DRAIN_POLL_MS);
         return;
     }
-    watch_disconnect(watch);
-    close(process.fd);
-    watch->process.pid = 0;
-    watch_process_is_gone(watch);
+    commands_disconnect(watch->commands);
+    close(monitor->pidfd);
+    watch->local.process.pid = 0;
+    process_monitor_report_gone(monitor);
 }
 
-void watch_process_is_gone(struct watch *watch)
+bool process_monitor_is_draining(const struct process_monitor *monitor)
 {
-    watch->heard_ms = clock_ms();
-    watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_GONE});
+    return loop_timer_is_running(monitor->drain_timer);
 }
 
-/* A process that is dying writes no more, though its sockets may stay open for seconds. */
-void watch_process_check(struct watch *watch)
+void process_monitor_check(struct process_monitor *monitor)
 {
-    bool dying = watch->process.pid && proc_is_dying(&watch->process);
+    const struct proc_id *process = &monitor->watch->local.process;
+    bool is_exiting;
 
-    if (!watch->process.pid || loop_timer_is_running(process.deliver) ||
-        (!dying && proc_check(&watch->process) != PROC_GONE))
+    if (!process->pid || process_monitor_is_draining(monitor))
         return;
-    log_notice("the server, pid %d, %s", (int)watch->process.pid, dying ? "is dying" : "has ended");
-    loop_watch_free(steal_pointer(&process.end));
-    process.undelivered = INT64_MAX;
-    process.deliver_until_ms = clock_ms() + DELIVER_MOST_MS;
-    deliver(watch);
-}
-
-bool watch_process_is_draining(void)
-{
-    return loop_timer_is_running(process.deliver);
-}
-
-static void ended(void *data)
-{
-    watch_process_check(data);
-}
-
-/* The kernel tells of the end of a process only when it has taken back all memory. */
-static void look_whether_dying(void *data)
-{
-    struct watch *watch = data;
-
-    if (!watch->process.pid || !protocol_is_primary(&watch->protocol))
+    /* An exiting process cannot write any more, although its sockets may stay open for seconds. */
+    is_exiting = proc_is_dying(process);
+    if (!is_exiting && proc_check(process) != PROC_GONE)
         return;
-    if (proc_is_dying(&watch->process))
-        watch_process_check(watch);
+    log_notice("Redis (pid %d) %s", (int)process->pid, is_exiting ? "is exiting" : "has exited");
+    loop_watch_free(steal_pointer(&monitor->pidfd_watch));
+    monitor->unsent_bytes = INT64_MAX;
+    monitor->drain_deadline_ms = clock_ms() + DRAIN_TIMEOUT_MS;
+    drain_sockets(monitor);
+}
+
+static void on_pidfd_ready(void *monitor)
+{
+    process_monitor_check(monitor);
+}
+
+static void poll_for_exit(void *data)
+{
+    struct process_monitor *monitor = data;
+    const struct watch *watch = monitor->watch;
+
+    if (!watch->local.process.pid || !protocol_is_primary(&watch->protocol))
+        return;
+    if (proc_is_dying(&watch->local.process))
+        process_monitor_check(monitor);
     else
-        loop_timer_start(process.dying_look, process.look_ms);
+        loop_timer_start(monitor->exit_poll_timer, monitor->exit_poll_interval_ms);
 }
 
-/* A look costs 30 us, so there are as many as what they can save is worth. */
-void watch_process_size(struct watch *watch, int64_t memory)
+/* A poll costs 30 microseconds, so the rate is proportional to the time that polling can save. */
+void process_monitor_set_memory(struct process_monitor *monitor, int64_t bytes)
 {
-    process.look_ms = memory > GB ? DYING_LOOK_MS : DYING_LOOK_MS * GB / (memory + 1);
-    if (process.look_ms >= DYING_MOST_MS)
-        loop_timer_stop(process.dying_look);
-    else if (!loop_timer_is_running(process.dying_look))
-        look_whether_dying(watch);
+    monitor->exit_poll_interval_ms =
+        bytes > GIB ? EXIT_POLL_MIN_MS : EXIT_POLL_MIN_MS * GIB / (bytes + 1);
+    if (monitor->exit_poll_interval_ms >= EXIT_POLL_MAX_MS)
+        loop_timer_stop(monitor->exit_poll_timer);
+    else if (!loop_timer_is_running(monitor->exit_poll_timer))
+        poll_for_exit(monitor);
 }
 
-bool watch_process_find(struct watch *watch)
+bool process_monitor_attach(struct process_monitor *monitor)
 {
+    struct watch *watch = monitor->watch;
+    struct local_server *local = &watch->local;
+    struct proc_id process;
     bool is_recorded;
-    struct proc_id id;
 
-    if (watch->process.pid)
+    if (local->process.pid)
         return true;
-    if (server_is_dying(&watch->context, &id))
+    if (server_is_dying(&watch->context, &process))
         return false;
-    is_recorded = server_recorded(&watch->context, &id) == PROC_ALIVE;
-    if (!is_recorded && !redis_find_running(&watch->server, &id))
+    is_recorded = server_recorded(&watch->context, &process) == PROC_ALIVE;
+    if (!is_recorded && !redis_find_running(&watch->server, &process))
         return false;
-    process.fd = pidfd_of(id.pid);
-    if (process.fd < 0)
+    monitor->pidfd = pidfd_of(process.pid);
+    if (monitor->pidfd < 0)
         return false;
-    if (loop_watch_new(watch->loop, process.fd, POLLIN, ended, watch, &process.end)) {
-        close(process.fd);
+    if (loop_watch_new(watch->loop, monitor->pidfd, POLLIN, on_pidfd_ready, monitor,
+                       &monitor->pidfd_watch)) {
+        close(monitor->pidfd);
         return false;
     }
-    watch->process = id;
-    watch->stored = is_recorded ? redis_stored_load(&watch->context) : (struct redis_stored){0};
-    watch->heard_ms = clock_ms();
-    log_notice("watching the server, pid %d%s", (int)id.pid,
-               is_recorded ? "" : ", which somebody else started");
+    local->process = process;
+    local->stored = is_recorded ? redis_stored_load(&watch->context) : (struct redis_stored){0};
+    local->last_response_ms = clock_ms();
+    log_notice("monitoring Redis (pid %d)%s", (int)process.pid,
+               is_recorded ? "" : ", which was started outside the cluster");
     return true;
 }
 
-void watch_process_signal(struct watch *watch, enum protocol_effect_kind kind)
+static int signal_for_effect(enum protocol_effect_kind kind)
 {
-    int signal = kind == PROTOCOL_EFFECT_STOP       ? SIGSTOP
-                 : kind == PROTOCOL_EFFECT_CONTINUE ? SIGCONT
-                                                    : SIGKILL;
-    int rc = watch->process.pid ? proc_signal(&watch->process, signal) : -ESRCH;
-
-    if (signal == SIGSTOP)
-        log_error("the server did not confirm the pause of writes in time, so it is stopped");
-    if (signal == SIGKILL && !rc)
-        log_error("the server is killed, or it might take writes beside the next primary");
-    if (signal == SIGCONT)
-        watch->heard_ms = clock_ms(); /* it could not answer before */
-    log_warning("signal %d to the server%s%s", signal, rc ? ": " : "", rc ? strerror(-rc) : "");
+    if (kind == PROTOCOL_EFFECT_STOP)
+        return SIGSTOP;
+    if (kind == PROTOCOL_EFFECT_CONTINUE)
+        return SIGCONT;
+    return SIGKILL;
 }
 
-void watch_process_open(struct watch *watch)
+void process_monitor_signal(struct process_monitor *monitor, enum protocol_effect_kind kind)
 {
-    process.dying_look = loop_timer_new(watch->loop, look_whether_dying, watch);
-    process.deliver = loop_timer_new(watch->loop, deliver, watch);
+    struct local_server *local = &monitor->watch->local;
+    int signal = signal_for_effect(kind);
+    int rc = local->process.pid ? proc_signal(&local->process, signal) : -ESRCH;
+
+    if (signal == SIGSTOP)
+        log_error("Redis did not confirm the write pause in time; suspending it");
+    if (signal == SIGKILL && !rc)
+        log_error("killed Redis to prevent it from accepting writes alongside the next primary");
+    if (signal == SIGCONT)
+        local->last_response_ms = clock_ms(); /* It could not respond while it was suspended. */
+    if (rc)
+        log_warning("could not send signal %d to Redis: %s", signal, strerror(-rc));
+    else
+        log_warning("sent signal %d to Redis", signal);
+}
+
+struct process_monitor *process_monitor_open(struct watch *watch)
+{
+    struct process_monitor *monitor = xcalloc(1, sizeof(*monitor));
+
+    monitor->watch = watch;
+    monitor->exit_poll_timer = loop_timer_new(watch->loop, poll_for_exit, monitor);
+    monitor->drain_timer = loop_timer_new(watch->loop, drain_sockets, monitor);
+    return monitor;
 }

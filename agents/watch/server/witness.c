@@ -1,97 +1,116 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A server hangs if two say so: its own watch, and a second witness elsewhere. This watch is that
- * for other nodes' servers, by a PING. protocol/policy/hang.c gives the verdict.
+ * Pings the servers that other watches suspect of hanging, and collects reports about the local
+ * server from witnesses that are not watches.
  */
-#include "watch/core/watch.h"
+#include "watch/server/witness.h"
 
 #include "lib/base/log.h"
+#include "watch/core/node_map.h"
 #include <errno.h>
 
-#define PING_MS  300
-#define STALE_MS 3000 /* three rounds of a sentinel-feed: it has stopped */
+#define PING_TIMEOUT_MS  300
+#define REPORT_EXPIRY_MS 3000 /* A sentinel-feed would have repeated its report three times. */
+#define LOCAL_SERVER     0    /* Replaces the node ID in a report about the local server. */
 
-static struct {
-    struct loop_timer *stale; /* what a witness has said of the server here */
-    struct redis_async *connection;
-    uint32_t asked; /* the node that it leads to */
-} witness;
+struct witness {
+    struct watch *watch;
+    struct loop_timer *expiry_timer;
+    struct redis_async *connection; /* NULL unless a PING is outstanding. */
+    uint32_t target;                /* The node of that PING. */
+};
 
-static void tell(struct watch *watch, uint32_t node, enum member_answer answer)
+static void send_result(struct witness *witness, uint32_t node, enum member_answer result)
 {
-    watch_event(watch, &(struct protocol_event){
-                           .kind = PROTOCOL_EVENT_WITNESS, .of = node, .answer = answer});
+    watch_event(witness->watch, &(struct protocol_event){
+                                    .kind = PROTOCOL_EVENT_WITNESS, .of = node, .answer = result});
 }
 
-/* ---- of the server here ---- */
-
-static void take_word(struct watch *watch, enum member_answer answer)
+static void set_local_result(struct witness *witness, enum member_answer result)
 {
-    if (answer == watch->protocol.witness.sentinel)
+    if (result == witness->watch->protocol.witness.sentinel)
         return;
-    log_notice("the second witness %s the server here",
-               answer == MEMBER_ANSWER_NO ? "has no answer from" : "says nothing more of");
-    tell(watch, 0, answer);
+    if (result == MEMBER_ANSWER_NO)
+        log_notice("a second witness reports that the local server does not respond");
+    else
+        log_notice("the second witness no longer reports the local server as unresponsive");
+    send_result(witness, LOCAL_SERVER, result);
 }
 
-static void word_is_stale(void *data)
+static void on_report_expired(void *witness)
 {
-    take_word(data, MEMBER_ANSWER_UNKNOWN);
+    set_local_result(witness, MEMBER_ANSWER_UNKNOWN);
 }
 
-void watch_witness_heard(struct watch *watch)
+void witness_report_unresponsive(struct witness *witness)
 {
-    loop_timer_start(witness.stale, STALE_MS);
-    take_word(watch, MEMBER_ANSWER_NO);
+    loop_timer_start(witness->expiry_timer, REPORT_EXPIRY_MS);
+    set_local_result(witness, MEMBER_ANSWER_NO);
 }
 
-/* ---- PING ---- */
-
-/* A node that has no descriptor to spare, or only a name of the other one, is no witness. */
-static enum member_answer answer_of(int rc)
+static enum member_answer classify_ping(int rc)
 {
-    if (rc == -EAGAIN || rc == -EMFILE || rc == -ENFILE || rc == -ENOMEM || rc == -EINVAL)
+    switch (rc) {
+    case 0:
+        return MEMBER_ANSWER_YES;
+    /* This node is short of resources, or has only a host name for the target. */
+    case -EAGAIN:
+    case -EMFILE:
+    case -ENFILE:
+    case -ENOMEM:
+    case -EINVAL:
         return MEMBER_ANSWER_UNKNOWN;
-    return rc && !redis_client_was_refused(rc) ? MEMBER_ANSWER_NO : MEMBER_ANSWER_YES;
+    default:
+        return redis_client_was_refused(rc) ? MEMBER_ANSWER_YES : MEMBER_ANSWER_NO;
+    }
 }
 
-static void ping_ended(void *data, int rc, const char *text)
+static void on_ping_done(void *data, int rc, const char *error)
 {
-    struct watch *watch = data;
+    struct witness *witness = data;
+    enum member_answer result = classify_ping(rc);
 
-    redis_async_free(steal_pointer(&witness.connection));
-    if (witness.asked != watch->protocol.config.self)
-        tell(watch, witness.asked, answer_of(rc));
-    else if (answer_of(rc) == MEMBER_ANSWER_NO)
-        watch_witness_heard(watch);
+    redis_async_free(steal_pointer(&witness->connection));
+    if (witness->target != witness->watch->protocol.config.self)
+        send_result(witness, witness->target, result);
+    else if (result == MEMBER_ANSWER_NO)
+        witness_report_unresponsive(witness);
 }
 
-void watch_witness_ask(struct watch *watch, uint32_t node)
+void witness_ping(struct witness *witness, uint32_t node)
 {
-    static const struct redis_async_events events = {.down = ping_ended};
-    static const struct redis_tls_files no_files;
+    static const struct redis_async_events events = {.down = on_ping_done};
+    static const struct redis_tls_files no_certificates;
+    const struct watch *watch = witness->watch;
     char host[REDIS_HOST_SIZE];
     struct redis_endpoint endpoint = {.host = host,
-                                      .tls = watch->server.uses_tls ? &no_files : NULL};
+                                      .tls = watch->server.uses_tls ? &no_certificates : NULL};
     int rc;
 
-    if (witness.connection || watch_address_of(watch, node, host, &endpoint.port) < 0)
-        return; /* the answer to the PING before is still to come */
-    witness.asked = node;
-    rc = redis_async_open(watch->loop, &endpoint, PING_MS, &events, watch, &witness.connection);
+    if (witness->connection)
+        return;
+    if (node_map_get_address(watch->node_map, node, host, &endpoint.port) < 0)
+        return;
+    witness->target = node;
+    rc = redis_async_open(watch->loop, &endpoint, PING_TIMEOUT_MS, &events, witness,
+                          &witness->connection);
     if (rc)
-        ping_ended(watch, rc, "");
+        on_ping_done(witness, rc, "");
 }
 
-void watch_witness_stand_in(struct watch *watch)
+void witness_ping_local_if_needed(struct witness *witness)
 {
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = &witness->watch->protocol;
 
     if (!find_member(p, m, m->in_group && m->id != p->config.self))
-        watch_witness_ask(watch, p->config.self);
+        witness_ping(witness, p->config.self);
 }
 
-void watch_witness_open(struct watch *watch)
+struct witness *witness_open(struct watch *watch)
 {
-    witness.stale = loop_timer_new(watch->loop, word_is_stale, watch);
+    struct witness *witness = xcalloc(1, sizeof(*witness));
+
+    witness->watch = watch;
+    witness->expiry_timer = loop_timer_new(watch->loop, on_report_expired, witness);
+    return witness;
 }

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Checks whether clients can connect to the primary. In a probe round, every node connects to the
+ * client endpoints and to the other nodes' servers, and sends its results to all watches. The
+ * results are kept in `watch->clients` and `watch->diagnostics`.
+ */
+#ifndef RHA_WATCH_CLIENTS_ENDPOINT_PROBES_H
+#define RHA_WATCH_CLIENTS_ENDPOINT_PROBES_H
+
+#include "lib/corosync/cpg_group.h"
+#include "watch/core/watch.h"
+
+/*
+ * `is_isolated` is true if no connection to or from this node's server succeeded, while connections
+ * between other nodes did.
+ */
+typedef void probe_round_fn(struct watch *watch, bool is_isolated);
+
+/* `group` is the helper daemons' CPG group. This also opens `watch->address_monitor`. */
+struct endpoint_probes *endpoint_probes_open(struct watch *watch, struct cpg_group *group);
+
+/* Handles a message from that group, including this watch's own. Unrelated ones are ignored. */
+void endpoint_probes_on_message(struct endpoint_probes *probes, const char *text);
+
+/*
+ * Starts a probe round, and calls `on_done` when all nodes have reported or the round has timed
+ * out. A function that is passed again before then is still called only once. At most three
+ * different functions may be waiting.
+ */
+void endpoint_probes_request(struct endpoint_probes *probes, probe_round_fn *on_done);
+
+#endif

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Checks the cluster settings that an operator can change at run time: those that put writes at
+ * risk (common/risk.c), whether fencing is enabled, and the replication address of this node.
+ */
+#ifndef RHA_WATCH_CLUSTER_SETTINGS_H
+#define RHA_WATCH_CLUSTER_SETTINGS_H
+
+#include "common/address.h"
+#include "watch/core/watch.h"
+
+/* The result of the last check. A zeroed struct is ready for use. */
+struct cluster_settings {
+    char address[REDIS_ADDRESS_SIZE]; /* Empty if it could not be determined. */
+    char *warning;                    /* NULL if no setting is risky. */
+    bool has_fencing;
+    int rc;
+};
+
+/*
+ * Reads the settings. This must run on a worker's thread, because corosync and Pacemaker may hang.
+ * Returns 0 on success, or a negative errno if the check needs to be repeated.
+ */
+int cluster_settings_read(struct cluster_settings *settings, const struct watch *watch,
+                          struct deadline deadline);
+
+/* Publishes the warning, and advertises a changed address. This must run on the event loop. */
+void cluster_settings_apply(const struct cluster_settings *settings, struct watch *watch);
+
+#endif

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Publishes the transient node attributes of the local server: the promotion score
+ * (`master-<redis>`), the status (`<redis>-status`) and warnings (`<redis>-warning`).
+ */
+#ifndef RHA_WATCH_PACEMAKER_ATTRIBUTES_H
+#define RHA_WATCH_PACEMAKER_ATTRIBUTES_H
+
+#include "watch/core/watch.h"
+
+/* The warning attribute joins the texts of these sources, in this order. */
+enum warning_source {
+    WARNING_CLUSTER_SETTINGS,
+    WARNING_CERTIFICATES,
+    WARNING_SOURCE_COUNT,
+};
+
+struct attributes *attributes_open(struct watch *watch);
+
+/* Publishes the promotion score. RANK_SCORE_NEVER and below are written as -INFINITY. */
+void attributes_set_score(struct attributes *attributes, int score);
+
+/* Schedules a write of the status if it has changed. It must be called after each event. */
+void attributes_update_status(struct attributes *attributes);
+
+/* Replaces the warning of one source, or removes it if `text` is NULL. The text is copied. */
+void attributes_set_warning(struct attributes *attributes, enum warning_source source,
+                            const char *text);
+
+/* Rewrites all attributes for the next 10 s. Pacemaker may delete some after a node has joined. */
+void attributes_start_refresh(struct attributes *attributes);
+
+#endif
