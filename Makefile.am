@@ -306,10 +306,10 @@ unit_tests = \
 	tests/unit/test_redis_protocol_claim \
 	tests/unit/test_redis_protocol_early \
 	tests/unit/test_redis_protocol_election \
-	tests/unit/test_redis_protocol_full \
+	tests/unit/test_redis_protocol_auto_switchover \
 	tests/unit/test_redis_protocol_lease \
-	tests/unit/test_redis_protocol_lost \
-	tests/unit/test_redis_protocol_service \
+	tests/unit/test_redis_protocol_lost_writes \
+	tests/unit/test_redis_protocol_switchover \
 	tests/unit/test_redis_rank \
 	tests/unit/test_redis_tls \
 	tests/unit/test_sentinel_feed \

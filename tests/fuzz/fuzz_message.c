@@ -1,39 +1,39 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Any bytes as what a redis-watch tells the others: what is understood is written and read again as
- * the same, and leaves numbers for the promotions to come. The cluster's primary hears it, and then
- * goes on.
+ * Fuzzes the CPG message decoder. Any message that decodes must survive a round trip, and
+ * delivering it to a running primary must leave room for future epochs.
  */
 #include "replay.h"
 
 #include "../unit/protocol_machine.h"
 
-#define HIGHEST (1ULL << 60) /* far above what people and rings will ever reach */
+#define HIGHEST (1ULL << 60) /* Far above any epoch from a ring number or a clock */
 
-static void must(bool holds)
+static void require(bool holds)
 {
     if (!holds)
         abort();
 }
 
-static void hear(const struct redis_message *message)
+static void deliver(const struct redis_message *message)
 {
-    lead();
+    start_as_primary();
     for (uint32_t node = 2; node <= 3; node++) {
-        give(1010, (struct protocol_event){
-                       .kind = PROTOCOL_EVENT_MESSAGE, .node = node, .message = *message});
+        inject(1010, (struct protocol_event){
+                         .kind = PROTOCOL_EVENT_MESSAGE, .node = node, .message = *message});
         write_file(1011);
-        echo(1012);
+        deliver_own_state(1012);
     }
-    give_told(1020, 2, &peer[2]);
-    give_told(1020, 3, &peer[3]);
+    inject_state(1020, 2, &peer[2]);
+    inject_state(1020, 3, &peer[3]);
     for (uint64_t now = 1030; now < 20000; now += 1000) {
-        give_snapshot(now);
-        echo(now + 1);
-        give_tick(now + 2, now + 1);
+        inject_snapshot(now);
+        deliver_own_state(now + 1);
+        inject_tick(now + 2, now + 1);
         write_file(now + 3);
     }
-    must(newest_epoch() < HIGHEST && machine.record.ended < HIGHEST && machine.claimed < HIGHEST);
+    require(newest_epoch() < HIGHEST && machine.record.ended < HIGHEST &&
+            machine.claimed < HIGHEST);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -45,9 +45,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (redis_message_decode(data, size, &message))
         return 0;
     length = redis_message_encode(&message, bytes[0], sizeof(bytes[0]));
-    must(length > 0 && redis_message_decode(bytes[0], (size_t)length, &again) == 0);
-    must(redis_message_encode(&again, bytes[1], sizeof(bytes[1])) == length);
-    must(memcmp(bytes[0], bytes[1], (size_t)length) == 0);
-    hear(&message);
+    require(length > 0 && redis_message_decode(bytes[0], (size_t)length, &again) == 0);
+    require(redis_message_encode(&again, bytes[1], sizeof(bytes[1])) == length);
+    require(memcmp(bytes[0], bytes[1], (size_t)length) == 0);
+    deliver(&message);
     return 0;
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * tests/former has each message and file as the build before this one writes them, with a value in
- * every field. This build reads them, and writes what that one can read: the same, with new words
- * at the end of a line, new lines and new bytes after all others. It skips such news itself.
+ * tests/former contains every message and file as the previous release writes it, with a value in
+ * every field. This build must read them, and must write output that the previous release can read:
+ * the same content, with additions only at the end of a line, as new lines, or as trailing bytes.
+ * It must also skip such additions itself.
  */
 #include "scratch.h"
 
@@ -25,7 +26,7 @@
 
 struct bytes {
     size_t length;
-    char at[BYTES_MAX + 1]; /* a NUL after the last */
+    char at[BYTES_MAX + 1]; /* NUL-terminated */
 };
 
 static void set(struct bytes *bytes, const char *text)
@@ -35,9 +36,9 @@ static void set(struct bytes *bytes, const char *text)
     memcpy(bytes->at, text, bytes->length + 1);
 }
 
-/* ---- reads it, and writes the same again ---- */
+/* ---- Round trips ---- */
 
-static void message_again(struct bytes *bytes)
+static void roundtrip_message(struct bytes *bytes)
 {
     struct redis_message message;
     int length;
@@ -48,18 +49,18 @@ static void message_again(struct bytes *bytes)
     bytes->length = (size_t)length;
 }
 
-static void leader_again(struct bytes *bytes)
+static void roundtrip_announcement(struct bytes *bytes)
 {
-    struct announcement news;
+    struct announcement extension;
     int length;
 
-    assert_int_equal(announcement_read(bytes->at, bytes->length, &news), 0);
-    length = announcement_write(&news, bytes->at, BYTES_MAX);
+    assert_int_equal(announcement_read(bytes->at, bytes->length, &extension), 0);
+    length = announcement_write(&extension, bytes->at, BYTES_MAX);
     assert_true(length > 0);
     bytes->length = (size_t)length;
 }
 
-static void report_again(struct bytes *bytes)
+static void roundtrip_report(struct bytes *bytes)
 {
     static struct report report;
     cleanup_free char *text = NULL;
@@ -74,7 +75,7 @@ static void put_file(const char *path, const struct bytes *bytes)
     assert_int_equal(file_write_atomic(path, bytes->at, 0600), 0);
 }
 
-static void process_again(struct bytes *bytes)
+static void roundtrip_process(struct bytes *bytes)
 {
     cleanup_free char *path = scratch_path("process"), *text = NULL;
     struct proc_id id;
@@ -86,7 +87,7 @@ static void process_again(struct bytes *bytes)
     set(bytes, text);
 }
 
-static void stored_again(struct bytes *bytes)
+static void roundtrip_stored(struct bytes *bytes)
 {
     const struct ocf_context context = {.run_dir = scratch_dir};
     cleanup_free char *path = scratch_path("stored"), *text = NULL;
@@ -100,7 +101,7 @@ static void stored_again(struct bytes *bytes)
     set(bytes, text);
 }
 
-static void record_again(struct bytes *bytes)
+static void roundtrip_record(struct bytes *bytes)
 {
     cleanup_free char *text = NULL;
     struct protocol_record record;
@@ -117,18 +118,18 @@ static const struct subject {
         BYTES,
         LINES,
         WORDS
-    } kind; /* what a newer build may add to it */
+    } kind; /* What a newer build might append */
 } subjects[] = {
-    {"told", message_again, BYTES},    {"tick", message_again, BYTES},
-    {"give-up", message_again, BYTES}, {"force", message_again, BYTES},
-    {"move", message_again, BYTES},    {"leader", leader_again, WORDS},
-    {"report", report_again, WORDS},   {"epochs", record_again, WORDS},
-    {"process", process_again, LINES}, {"stored", stored_again, WORDS},
+    {"told", roundtrip_message, BYTES},    {"tick", roundtrip_message, BYTES},
+    {"give-up", roundtrip_message, BYTES}, {"force", roundtrip_message, BYTES},
+    {"move", roundtrip_message, BYTES},    {"leader", roundtrip_announcement, WORDS},
+    {"report", roundtrip_report, WORDS},   {"epochs", roundtrip_record, WORDS},
+    {"process", roundtrip_process, LINES}, {"stored", roundtrip_stored, WORDS},
 };
 
-/* ---- the copies ---- */
+/* ---- The samples ---- */
 
-static void read_former(const char *name, struct bytes *bytes)
+static void read_previous_release(const char *name, struct bytes *bytes)
 {
     cleanup_free char *path = xasprintf("%s/tests/former/%s", getenv("srcdir"), name);
     FILE *file = fopen(path, "r");
@@ -139,23 +140,23 @@ static void read_former(const char *name, struct bytes *bytes)
     fclose(file);
 }
 
-/* Whether `now` has each of these lines, in that order, maybe with more words and lines. */
-static bool has_lines(const char *now, const char *former)
+/* Returns true if `now` contains all of these lines in order, possibly with additions. */
+static bool has_lines(const char *now, const char *previous)
 {
-    while (*former) {
-        size_t length = strcspn(former, "\n");
+    while (*previous) {
+        size_t length = strcspn(previous, "\n");
 
-        while (*now && !(strncmp(now, former, length) == 0 && strchr(" \n", now[length])))
+        while (*now && !(strncmp(now, previous, length) == 0 && strchr(" \n", now[length])))
             now += strcspn(now, "\n") + (now[strcspn(now, "\n")] == '\n');
         if (!*now)
             return false;
         now += length;
-        former += length + (former[length] == '\n');
+        previous += length + (previous[length] == '\n');
     }
     return true;
 }
 
-static void add_news(const struct subject *subject, struct bytes *bytes)
+static void append_extensions(const struct subject *subject, struct bytes *bytes)
 {
     cleanup_free char *text = xstrdup(bytes->at), *longer = xstrdup("");
     char *rest = text, *line;
@@ -175,40 +176,41 @@ static void add_news(const struct subject *subject, struct bytes *bytes)
     set(bytes, longer);
 }
 
-static void the_former_build_is_understood_and_understands(void **state)
+static void previous_release_is_compatible_both_ways(void **state)
 {
     for (size_t i = 0; i < ARRAY_SIZE(subjects); i++) {
         const struct subject *subject = &subjects[i];
-        struct bytes former, now, news;
+        struct bytes previous, now, extension;
 
-        read_former(subject->name, &former);
-        now = former;
+        read_previous_release(subject->name, &previous);
+        now = previous;
         subject->again(&now);
         if (subject->kind == BYTES
-                ? now.length < former.length || memcmp(now.at, former.at, former.length) != 0
-                : !has_lines(now.at, former.at))
-            fail_msg("%s: the former build would read something else:\n%s", subject->name, now.at);
-        news = now;
-        add_news(subject, &news);
-        subject->again(&news);
-        if (news.length != now.length || memcmp(news.at, now.at, now.length) != 0)
-            fail_msg("%s: what a later build adds is taken for something:\n%s", subject->name,
-                     news.at);
+                ? now.length < previous.length || memcmp(now.at, previous.at, previous.length) != 0
+                : !has_lines(now.at, previous.at))
+            fail_msg("%s: output is incompatible with the previous release:\n%s", subject->name,
+                     now.at);
+        extension = now;
+        append_extensions(subject, &extension);
+        subject->again(&extension);
+        if (extension.length != now.length || memcmp(extension.at, now.at, now.length) != 0)
+            fail_msg("%s: an extension of a newer build was not skipped:\n%s", subject->name,
+                     extension.at);
     }
 }
 
-/* The epochs are in a file of two copies. */
-static void the_copies_on_disk_are_read(void **state)
+/* The epoch file contains two copies of the record. */
+static void dual_copy_files_of_previous_release_are_read(void **state)
 {
     cleanup_free char *file = xcalloc(1, 2 * COPY_SIZE + 1), *text = NULL;
     cleanup_free char *path = scratch_path("copies");
-    struct bytes former, epochs;
+    struct bytes previous, epochs;
 
-    read_former("copies", &former);
-    read_former("epochs", &epochs);
+    read_previous_release("copies", &previous);
+    read_previous_release("epochs", &epochs);
     memset(file, '\n', 2 * COPY_SIZE);
-    memcpy(file, former.at, former.length);
-    memcpy(file + former.length, epochs.at, epochs.length);
+    memcpy(file, previous.at, previous.length);
+    memcpy(file + previous.length, epochs.at, epochs.length);
     memcpy(file + COPY_SIZE, file, COPY_SIZE);
     assert_int_equal(file_write_atomic(path, file, 0600), 0);
     assert_int_equal(dual_file_read(path, &text), 0);
@@ -218,8 +220,8 @@ static void the_copies_on_disk_are_read(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_former_build_is_understood_and_understands),
-        cmocka_unit_test(the_copies_on_disk_are_read),
+        cmocka_unit_test(previous_release_is_compatible_both_ways),
+        cmocka_unit_test(dual_copy_files_of_previous_release_are_read),
     };
 
     return cmocka_run_group_tests(tests, scratch_make, scratch_remove);

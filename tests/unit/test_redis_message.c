@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Messages as bytes: none is lost on the bus, and bytes of anybody are only read.
+ * Tests the encoding of CPG messages: round trips, compatibility and untrusted input.
  */
 #include "protocol_machine.h"
 
 #include <errno.h>
 #include <stdio.h>
 
-/* With all members: by the builds before the servers' addresses were told. */
+/* The size of a message with all holders, in builds that did not send the server address. */
 #define OLD_LENGTH 509
 
-static void messages_survive_the_group(void **unused)
+static void state_message_round_trip(void **unused)
 {
     struct redis_message message = {.kind = REDIS_MESSAGE_STATE}, read;
     uint8_t bytes[REDIS_MESSAGE_SIZE + 1];
 
-    lead();
+    start_as_primary();
     message.state = machine.outgoing;
     message.state.holder_count = REDIS_MEMBERS_MAX;
     message.state.interim = message.state.display.killed = true;
@@ -31,19 +31,20 @@ static void messages_survive_the_group(void **unused)
     length = redis_message_encode(&message, bytes, sizeof(bytes));
     for (int i = 0; i < OLD_LENGTH; i++)
         assert_int_equal(redis_message_decode(bytes, (size_t)i, &read), -EBADMSG);
-    assert_int_equal(redis_message_decode(bytes, OLD_LENGTH + 1, &read), -EBADMSG); /* in a field */
+    /* Within a field */
+    assert_int_equal(redis_message_decode(bytes, OLD_LENGTH + 1, &read), -EBADMSG);
     assert_int_equal(redis_message_decode(bytes, (size_t)length + 1, &read), 0);
     bytes[2]++;
     assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), -EPROTONOSUPPORT);
 }
 
-/* Neither older nor newer builds are silent to this one, nor is this one to the older. */
-static void builds_of_other_ages_are_heard(void **unused)
+/* This build understands older and newer ones, and older builds understand this one. */
+static void older_and_newer_builds_interoperate(void **unused)
 {
     struct redis_message message = {.kind = REDIS_MESSAGE_STATE, .address.host = "192.0.2.1"}, read;
     uint8_t bytes[REDIS_MESSAGE_SIZE + 20 * 13] = {0};
 
-    lead();
+    start_as_primary();
     message.state = machine.outgoing;
     message.state.holder_count = REDIS_MEMBERS_MAX;
     int length = redis_message_encode(&message, bytes, sizeof(bytes));
@@ -53,7 +54,7 @@ static void builds_of_other_ages_are_heard(void **unused)
     assert_int_equal(redis_message_decode(bytes, OLD_LENGTH + sizeof(read.address.host), &read), 0);
     assert_string_equal(read.address.host, "192.0.2.1");
 
-    bytes[4 + 8] = 200; /* what the server does */
+    bytes[4 + 8] = 200; /* The server's status */
     bytes[4 + 12] = 2;  /* `final` */
     assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), 0);
     assert_int_equal(read.state.server, MEMBER_SERVER_UNKNOWN);
@@ -70,8 +71,8 @@ static void builds_of_other_ages_are_heard(void **unused)
     assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), -EPROTONOSUPPORT);
 }
 
-/* It would go into commands and logs. */
-static void an_address_is_a_number(void **unused)
+/* The address is used in commands and logs. */
+static void non_numeric_address_is_cleared(void **unused)
 {
     static const char *const bad[] = {"n1\nfoo", "192.0.2.1 x", "$(id)"};
     struct redis_message message = {.kind = REDIS_MESSAGE_STATE, .address.port = 6379}, read;
@@ -83,13 +84,13 @@ static void an_address_is_a_number(void **unused)
         assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), 0);
         assert_string_equal(read.address.host, "");
     }
-    memset(message.address.host, '1', sizeof(message.address.host)); /* without an end */
+    memset(message.address.host, '1', sizeof(message.address.host)); /* Not NUL-terminated */
     int length = redis_message_encode(&message, bytes, sizeof(bytes));
     assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), 0);
     assert_string_equal(read.address.host, "");
 }
 
-static void short_messages_survive_too(void **unused)
+static void short_message_round_trip(void **unused)
 {
     static const struct redis_message sent[] = {
         {.kind = REDIS_MESSAGE_TICK, .tick_ms = 1ULL << 40},
@@ -107,7 +108,7 @@ static void short_messages_survive_too(void **unused)
     }
 }
 
-static void bytes_of_anybody_are_only_read(void **unused)
+static void arbitrary_bytes_are_decoded_safely(void **unused)
 {
     uint8_t bytes[800];
     struct redis_message read;
@@ -128,11 +129,11 @@ static void bytes_of_anybody_are_only_read(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(messages_survive_the_group),
-        cmocka_unit_test(builds_of_other_ages_are_heard),
-        cmocka_unit_test(an_address_is_a_number),
-        cmocka_unit_test(short_messages_survive_too),
-        cmocka_unit_test(bytes_of_anybody_are_only_read),
+        cmocka_unit_test(state_message_round_trip),
+        cmocka_unit_test(older_and_newer_builds_interoperate),
+        cmocka_unit_test(non_numeric_address_is_cleared),
+        cmocka_unit_test(short_message_round_trip),
+        cmocka_unit_test(arbitrary_bytes_are_decoded_safely),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,136 +1,137 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Leading before Pacemaker has carried the move out, on one machine by hand.
+ * Tests early promotion, which takes place before Pacemaker runs the promote action.
  */
 #include "protocol_machine.h"
 
-#define LATE_MS 100 /* as in policy/early.c */
+#define LATE_MS 100 /* As in policy/early_promotion.c */
 
-static void give_word(uint64_t now, bool promotes)
+static void inject_scheduler_reply(uint64_t now, bool promotes)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_SCHEDULER};
 
-    event.asked = question;
+    event.asked = query_id;
     event.promotes = promotes;
-    give(now, event);
+    inject(now, event);
 }
 
-/* The primary's process has ended, everybody is sealed, and we have the most data. */
-static void be_chosen(void)
+/* Crashes the primary and seals all replicas. The local server has the most data. */
+static void win_election(void)
 {
     seen = 0;
-    follow();
-    lose_the_primary();
+    start_as_replica();
+    lose_primary();
     seal_node_3(1023);
-    give_tick(1024, 1023);
+    inject_tick(1024, 1023);
     write_file(1025);
     write_file(1025);
 }
 
-/* From Pacemaker's word until the role is to be taken, or not. */
-static void go_on(uint64_t now)
+/* Advances from the scheduler's reply to the point at which the promotion is decided. */
+static void advance_claim(uint64_t now)
 {
-    echo(now);
+    deliver_own_state(now);
     confirm_pause(now + 1);
-    give_snapshot(now + 2);
-    echo(now + 3);
+    inject_snapshot(now + 2);
+    deliver_own_state(now + 3);
 }
 
-static void take_the_role(void)
+static void complete_promotion(void)
 {
-    go_on(1031);
+    advance_claim(1031);
     assert_true(was_seen(PROTOCOL_EFFECT_PROMOTE));
     snapshot.role = MEMBER_ROLE_PRIMARY;
     snapshot.replicas = 1;
     snapshot.replid = (struct redis_replid){{8}};
-    give_snapshot(1040);
+    inject_snapshot(1040);
     write_file(1041);
-    echo(1042);
+    deliver_own_state(1042);
     for (uint32_t i = 2; i <= 3; i++) {
         peer[i].newest = machine.outgoing.newest;
-        give_told(1043, i, &peer[i]);
+        inject_state(1043, i, &peer[i]);
     }
 }
 
-static void lead_early_as(uint32_t priority)
+static void promote_early_as(uint32_t priority)
 {
-    be_chosen();
+    win_election();
     snapshot.priority = priority;
-    give_snapshot(1026);
-    echo(1027);
+    inject_snapshot(1026);
+    deliver_own_state(1027);
     if (priority)
-        give_word(1030, true);
-    take_the_role();
+        inject_scheduler_reply(1030, true);
+    complete_promotion();
 }
 
-static void lead_early(void)
+static void promote_early(void)
 {
-    lead_early_as(100);
+    promote_early_as(100);
 }
 
-static void pacemaker_is_asked_and_its_word_is_enough(void **unused)
+static void scheduler_approval_is_sufficient(void **unused)
 {
-    be_chosen();
+    win_election();
     assert_true(was_seen(PROTOCOL_EFFECT_QUERY_SCHEDULER));
-    go_on(1026);
+    advance_claim(1026);
     assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
-    give_word(1030, true);
-    go_on(1031);
+    inject_scheduler_reply(1030, true);
+    advance_claim(1031);
     assert_true(was_seen(PROTOCOL_EFFECT_PROMOTE));
 }
 
-static void nobody_leads_early_against_pacemakers_word(void **unused)
+static void no_early_promotion_without_approval(void **unused)
 {
-    be_chosen();
-    give_word(1030, false);
-    go_on(1031);
+    win_election();
+    inject_scheduler_reply(1030, false);
+    advance_claim(1031);
     assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
 }
 
-/* A rule has come while its claim was under way. */
-static void pacemakers_last_word_counts(void **unused)
+/* A constraint was added while the claim was in progress. */
+static void latest_scheduler_reply_counts(void **unused)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_SCHEDULER, .barred = true};
 
-    be_chosen();
-    give_word(1030, true);
-    echo(1031);
+    win_election();
+    inject_scheduler_reply(1030, true);
+    deliver_own_state(1031);
     assert_true(protocol_is_claiming(&machine));
-    give(1032, event);
-    go_on(1033);
+    inject(1032, event);
+    advance_claim(1033);
     assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
 }
 
-/* With an early primary in one half, a promotion that is under way in the other would come too
- * early. */
-static void nobody_leads_early_where_both_halves_are_quorate(void **unused)
+/*
+ * With an early primary in one partition, a promotion in progress in the other would be premature.
+ */
+static void no_early_promotion_if_both_partitions_can_be_quorate(void **unused)
 {
-    follow();
+    start_as_replica();
     config.node_count = 4;
-    give(1014, restart_watch());
-    give_snapshot(1014);
-    give_ring(1015, 1, 3, true);
-    give_told(1016, 2, &peer[2]);
-    give_told(1016, 3, &peer[3]);
-    echo(1017);
+    inject(1014, restart_watch());
+    inject_snapshot(1014);
+    inject_ring(1015, 1, 3, true);
+    inject_state(1016, 2, &peer[2]);
+    inject_state(1016, 3, &peer[3]);
+    deliver_own_state(1017);
     seen = 0;
-    lose_the_primary();
+    lose_primary();
     seal_node_3(1023);
-    give_tick(1024, 1023);
+    inject_tick(1024, 1023);
     assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
     assert_false(was_seen(PROTOCOL_EFFECT_QUERY_SCHEDULER));
 }
 
-/* Pacemaker may have to fence it first. */
-static void a_primary_whose_node_is_lost_has_no_early_successor(void **unused)
+/* Pacemaker may have to fence the node first. */
+static void no_early_promotion_after_node_loss(void **unused)
 {
-    follow();
+    start_as_replica();
     seen = 0;
-    give_ring(1100, 2, 1, true);
+    inject_ring(1100, 2, 1, true);
     snapshot.link = MEMBER_LINK_DOWN;
     snapshot.upstream = 0;
-    give_snapshot(1101);
-    go_on(1102);
+    inject_snapshot(1101);
+    advance_claim(1102);
     assert_false(was_seen(PROTOCOL_EFFECT_QUERY_SCHEDULER));
 }
 
@@ -141,125 +142,124 @@ static void link_node_3(uint64_t now)
     peer[3].offset = snapshot.offset;
     peer[3].link = MEMBER_LINK_UP;
     peer[3].final = false;
-    give_told(now, 3, &peer[3]);
+    inject_state(now, 3, &peer[3]);
 }
 
-/* It was of another ring: whoever came since may be promoted instead. */
-static void an_answer_to_an_earlier_question_counts_for_nothing(void **unused)
+/* The query was made in another ring, and a node that has joined since may be promoted instead. */
+static void reply_to_earlier_query_is_ignored(void **unused)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_SCHEDULER, .promotes = true};
 
-    be_chosen();
-    event.asked = question - 1;
-    give(1030, event);
-    go_on(1031);
+    win_election();
+    event.asked = query_id - 1;
+    inject(1030, event);
+    advance_claim(1031);
     assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
 }
 
-static void be_handed_the_role(void)
+static void receive_handover(void)
 {
     seen = 0;
-    demote_the_primary();
-    give_tick(1024, 1023);
+    demote_primary();
+    inject_tick(1024, 1023);
     write_file(1025);
     write_file(1025);
 }
 
-/* Pacemaker promotes another by the same plan. If it does not, it has made a new one. */
-static void a_demotion_without_a_promotion_is_a_loss_too(void **unused)
+/* Pacemaker normally promotes in the same transition. If it does not, it has computed a new one. */
+static void demotion_without_promotion_triggers_query(void **unused)
 {
-    follow();
-    be_handed_the_role();
+    start_as_replica();
+    receive_handover();
     assert_false(was_seen(PROTOCOL_EFFECT_QUERY_SCHEDULER));
     wake(machine.election.since_ms + LATE_MS);
     assert_true(was_seen(PROTOCOL_EFFECT_QUERY_SCHEDULER));
 }
 
-static void whom_an_operator_chose_leads_once_it_is_handed_the_role(void **unused)
+static void switchover_target_is_promoted_after_handover(void **unused)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_MESSAGE, .node = 3};
 
-    follow();
+    start_as_replica();
     event.message = (struct redis_message){.kind = REDIS_MESSAGE_MOVE, .node = SELF};
     seen = 0;
-    give(1015, event);
+    inject(1015, event);
     assert_true(was_seen(PROTOCOL_EFFECT_QUERY_SCHEDULER));
-    give_word(1016, true);
+    inject_scheduler_reply(1016, true);
     assert_true(protocol_is_idle(&machine));
-    be_handed_the_role();
-    go_on(1026);
+    receive_handover();
+    advance_claim(1026);
     assert_true(was_seen(PROTOCOL_EFFECT_PROMOTE));
 }
 
-/* For people it hung, though its demotion has killed it. */
-static void a_primary_that_hung_did_not_end_by_itself(void **unused)
+/* The reported cause is the hang, even though the demotion killed the server. */
+static void hung_primary_is_not_recorded_as_crashed(void **unused)
 {
-    follow();
-    lose_the_primary_as(MEMBER_SERVER_HUNG);
+    start_as_replica();
+    lose_primary_as(MEMBER_SERVER_HUNG);
     seal_node_3(1023);
     peer[2].server = MEMBER_SERVER_GONE;
-    give_told(1024, 2, &peer[2]);
-    give_tick(1025, 1024);
+    inject_state(1024, 2, &peer[2]);
+    inject_tick(1025, 1024);
     write_file(1026);
-    give_word(1030, true);
+    inject_scheduler_reply(1030, true);
     assert_int_equal(machine.role.is, PROTOCOL_CLAIMING);
     assert_int_equal(machine.next.cause, REDIS_CAUSE_HUNG);
 }
 
 static void force(uint64_t now)
 {
-    give(now, (struct protocol_event){.kind = PROTOCOL_EVENT_MESSAGE,
-                                      .node = 3,
-                                      .message = {.kind = REDIS_MESSAGE_FORCE, .node = SELF}});
-    echo(now);
+    inject(now, (struct protocol_event){.kind = PROTOCOL_EVENT_MESSAGE,
+                                        .node = 3,
+                                        .message = {.kind = REDIS_MESSAGE_FORCE, .node = SELF}});
+    deliver_own_state(now);
 }
 
-/* Nobody may ever come to take its data. The operator's word holds for the election that follows.
- */
-static void one_that_hands_on_steps_down_when_it_is_forced(void **unused)
+/* A successor may never appear. The force-promote request applies to the following election. */
+static void interim_primary_steps_down_when_forced(void **unused)
 {
-    lead_early_as(0);
+    promote_early_as(0);
     assert_true(machine.outgoing.interim);
     force(1050);
-    go_on(1051);
+    advance_claim(1051);
     assert_true(machine.outgoing.moving && machine.outgoing.forced);
 }
 
-/* It could not take the role again, and its word would keep all others from it. */
-static void one_that_cannot_note_a_promotion_is_not_forced(void **unused)
+/* It could not be promoted again, and the request would block all other servers. */
+static void unwritable_epoch_file_cancels_force(void **unused)
 {
-    lead_early_as(0);
-    give(1049, (struct protocol_event){.kind = PROTOCOL_EVENT_FILE});
+    promote_early_as(0);
+    inject(1049, (struct protocol_event){.kind = PROTOCOL_EVENT_FILE});
     force(1050);
-    go_on(1051);
+    advance_claim(1051);
     assert_true(machine.outgoing.interim && !machine.outgoing.moving && !machine.outgoing.forced);
-    write_file(1060); /* another may have led since */
+    write_file(1060); /* There may have been another primary since. */
     assert_false(machine.outgoing.forced);
 }
 
-/* The operator chose the data that he saw. The next process may have none. */
-static void the_operators_word_ends_with_the_process(void **unused)
+/* The operator chose the data of that process, and the next one may have none. */
+static void force_ends_with_the_process(void **unused)
 {
-    be_chosen();
+    win_election();
     force(1026);
     assert_true(machine.outgoing.forced);
-    give(1027, (struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_GONE});
+    inject(1027, (struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_GONE});
     snapshot.run++;
-    give_snapshot(1028);
+    inject_snapshot(1028);
     assert_false(machine.outgoing.forced);
 }
 
-/* Else it would hand over to the first that asks, and its epoch would never come into the CIB. */
-static void a_forced_server_of_priority_0_leads_as_any_other_once_it_is_promoted(void **unused)
+/* Otherwise it would hand over at the first request, and its epoch would never reach the CIB. */
+static void forced_priority_0_server_becomes_ordinary_primary(void **unused)
 {
-    be_chosen();
+    win_election();
     snapshot.priority = 0;
     force(1026);
-    give_snapshot(1026);
-    echo(1027);
+    inject_snapshot(1026);
+    deliver_own_state(1027);
     write_file(1028);
-    give_word(1030, true);
-    take_the_role();
+    inject_scheduler_reply(1030, true);
+    complete_promotion();
     assert_true(protocol_accepts_writes(&machine) && machine.outgoing.early &&
                 !machine.outgoing.interim);
     protocol_on_promoted(&machine);
@@ -267,189 +267,193 @@ static void a_forced_server_of_priority_0_leads_as_any_other_once_it_is_promoted
     assert_true(protocol_accepts_writes(&machine) && !machine.outgoing.early);
 }
 
-/* It takes our server for a replica, and would never have it demoted. */
-static void whom_pacemaker_promotes_gets_the_role(void **unused)
+/* Pacemaker considers the local server a replica and would never demote it. */
+static void early_primary_hands_over_to_pacemakers_choice(void **unused)
 {
-    lead_early();
+    promote_early();
     assert_true(machine.early.promoted);
     link_node_3(1050);
     seen = 0;
     peer[3].promote_requested = true;
-    give_told(1051, 3, &peer[3]);
-    go_on(1052);
-    give_told(1060, 3, &peer[3]);
+    inject_state(1051, 3, &peer[3]);
+    advance_claim(1052);
+    inject_state(1060, 3, &peer[3]);
     assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
 }
 
-/* A rule has come since that bars our server. Pacemaker has nothing to demote, and waits for scores
- * that no replica has beside a primary. */
-static void whom_pacemaker_will_never_promote_steps_down(void **unused)
+/*
+ * A new constraint bans the local server. Pacemaker has nothing to demote, and waits for a score
+ * that no replica publishes while there is a primary.
+ */
+static void banned_early_primary_steps_down(void **unused)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_SCHEDULER};
 
-    lead_early();
+    promote_early();
     seen = 0;
     event.barred = true;
-    give(1050, event);
-    go_on(1051);
-    assert_false(was_seen(PROTOCOL_EFFECT_SEAL)); /* nobody has its data yet */
+    inject(1050, event);
+    advance_claim(1051);
+    assert_false(was_seen(PROTOCOL_EFFECT_SEAL)); /* No replica has its data yet. */
     link_node_3(1060);
-    go_on(1061);
-    give_told(1070, 3, &peer[3]);
+    advance_claim(1061);
+    inject_state(1070, 3, &peer[3]);
     assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
 }
 
-/* A client may have been told that this server has its write. */
-static void a_server_of_priority_0_hands_the_newest_data_on(void **unused)
+/* This server may have acknowledged a write for WAIT. */
+static void priority_0_server_hands_over_newest_data(void **unused)
 {
-    lead_early_as(0);
+    promote_early_as(0);
     assert_true(protocol_is_primary(&machine));
     assert_false(protocol_accepts_writes(&machine));
     assert_int_equal(score, RANK_SCORE_NEVER);
-    assert_int_equal(machine.outgoing.move_to, 0); /* nobody has its data yet */
+    assert_int_equal(machine.outgoing.move_to, 0); /* No replica has its data yet. */
     link_node_3(1050);
-    go_on(1051);
+    advance_claim(1051);
     assert_int_equal(machine.outgoing.move_to, 3);
     seen = 0;
     peer[3].promote_requested = true;
-    give_told(1060, 3, &peer[3]);
-    go_on(1061);
-    give_told(1070, 3, &peer[3]);
+    inject_state(1060, 3, &peer[3]);
+    advance_claim(1061);
+    inject_state(1070, 3, &peer[3]);
     assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
 }
 
-/* It took the role to hand its data on, and nobody else has allowed it. */
-static void a_file_that_works_again_is_no_word_of_pacemakers(void **unused)
+/* It was promoted only as an interim primary, without Pacemaker's approval. */
+static void recovered_epoch_file_is_no_approval(void **unused)
 {
-    be_chosen();
-    give(1026, (struct protocol_event){.kind = PROTOCOL_EVENT_FILE});
-    give_word(1027, false);
-    go_on(1028);
+    win_election();
+    inject(1026, (struct protocol_event){.kind = PROTOCOL_EVENT_FILE});
+    inject_scheduler_reply(1027, false);
+    advance_claim(1028);
     assert_true(was_seen(PROTOCOL_EFFECT_PROMOTE));
     snapshot.role = MEMBER_ROLE_PRIMARY;
     snapshot.replid = (struct redis_replid){{8}};
-    give_snapshot(1040);
-    echo(1041);
+    inject_snapshot(1040);
+    deliver_own_state(1041);
     wake(1300);
     assert_true(was_seen(PROTOCOL_EFFECT_WRITE_FILE));
     write_file(1301);
     for (uint64_t now = 1310; now < 2000; now += 50) {
-        give_tick(now, now);
+        inject_tick(now, now);
         write_file(now);
-        echo(now);
-        give_snapshot(now);
+        deliver_own_state(now);
+        inject_snapshot(now);
     }
     assert_int_equal(machine.role.is, PROTOCOL_PRIMARY);
     assert_false(protocol_accepts_writes(&machine));
     assert_int_equal(score, RANK_SCORE_CHOSEN);
 }
 
-/* Back in a ring, but it cannot hear of everybody. Pacemaker would demote a primary of its own. */
-static void an_early_primary_that_may_not_write_steps_down(void **unused)
+/*
+ * It is back in a ring, but not all nodes report. Pacemaker would demote a primary it knew about.
+ */
+static void early_primary_that_cannot_write_steps_down(void **unused)
 {
-    lead_early();
-    give_ring(1100, 2, 1, false);
-    give_ring(1200, 3, 2, true);
+    promote_early();
+    inject_ring(1100, 2, 1, false);
+    inject_ring(1200, 3, 2, true);
     seen = 0;
     for (uint64_t now = 1210; now < 8000 && !was_seen(PROTOCOL_EFFECT_SEAL); now += 50) {
-        echo(now);
-        give_tick(now, now);
+        deliver_own_state(now);
+        inject_tick(now, now);
         confirm_pause(now);
-        give_snapshot(now);
+        inject_snapshot(now);
     }
     assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
 }
 
-/* Our server gives no answer, to node 3 neither. */
+/* Makes the local server unresponsive, with node 3 as the second witness. */
 static void hang(void)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_SERVER_SILENT};
 
     peer[3].suspect = SELF;
     peer[3].suspect_answers = MEMBER_ANSWER_NO;
-    give_told(1050, 3, &peer[3]);
+    inject_state(1050, 3, &peer[3]);
     event.silent_ms = 1500;
-    give(1051, event);
+    inject(1051, event);
     assert_int_equal(machine.outgoing.server, MEMBER_SERVER_HUNG);
 }
 
-/* Pacemaker promotes another without a demotion, which would have killed it. */
-static void an_early_primary_that_hangs_is_killed_before_others_hear_of_it(void **unused)
+/* Pacemaker promotes another server without the demotion that would have killed this one. */
+static void hung_early_primary_is_killed_before_it_is_reported(void **unused)
 {
-    lead_early();
+    promote_early();
     hang();
-    assert_true(has(PROTOCOL_EFFECT_KILL));
+    assert_true(has_effect(PROTOCOL_EFFECT_KILL));
 }
 
-/* On waking it would carry out what waits in its sockets. */
-static void nobody_takes_the_role_of_a_hung_primary_before_that_is_dead(void **unused)
+/* It would execute the writes queued in its sockets when it resumed. */
+static void promotion_waits_until_hung_primary_is_dead(void **unused)
 {
-    follow();
+    start_as_replica();
     seen = 0;
-    lose_the_primary_as(MEMBER_SERVER_HUNG);
+    lose_primary_as(MEMBER_SERVER_HUNG);
     seal_node_3(1023);
-    give_tick(1024, 1023);
+    inject_tick(1024, 1023);
     write_file(1025);
     write_file(1025);
-    give_word(1030, true);
-    go_on(1031);
+    inject_scheduler_reply(1030, true);
+    advance_claim(1031);
     assert_int_equal(machine.role.is, PROTOCOL_PREPARING);
     assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
     peer[2].server = MEMBER_SERVER_GONE;
     peer[2].role = MEMBER_ROLE_UNKNOWN;
-    give_told(1040, 2, &peer[2]);
-    go_on(1041);
+    inject_state(1040, 2, &peer[2]);
+    advance_claim(1041);
     assert_true(was_seen(PROTOCOL_EFFECT_PROMOTE));
     assert_int_equal(machine.next.cause, REDIS_CAUSE_HUNG);
 }
 
-static void a_hung_primary_is_killed_for_whoever_claims_its_role(void **unused)
+static void hung_primary_is_killed_when_a_peer_claims(void **unused)
 {
-    lead();
+    start_as_primary();
     hang();
-    assert_false(has(PROTOCOL_EFFECT_KILL));
+    assert_false(has_effect(PROTOCOL_EFFECT_KILL));
     peer[3].claim = newest_epoch() + 1;
-    give_told(1060, 3, &peer[3]);
-    assert_true(has(PROTOCOL_EFFECT_KILL));
+    inject_state(1060, 3, &peer[3]);
+    assert_true(has_effect(PROTOCOL_EFFECT_KILL));
 }
 
-/* By then the configuration may be another, and Pacemaker has had its time. */
-static void the_schedulers_word_holds_for_a_moment(void **unused)
+/* By then the configuration may have changed, and Pacemaker has had time to act. */
+static void scheduler_approval_expires(void **unused)
 {
-    be_chosen();
-    give_word(1030, true);
+    win_election();
+    inject_scheduler_reply(1030, true);
     for (uint64_t now = 1031; now < 2500; now += 50) {
-        echo(now);
-        give_tick(now, now);
+        deliver_own_state(now);
+        inject_tick(now, now);
     }
     confirm_pause(2500);
-    give_snapshot(2501);
-    echo(2502);
+    inject_snapshot(2501);
+    deliver_own_state(2502);
     assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
 }
 
-static void pacemakers_promotion_makes_it_a_usual_primary(void **unused)
+static void pacemaker_promotion_ends_early_state(void **unused)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_REQUEST};
 
-    lead_early();
+    promote_early();
     event.request = PROTOCOL_REQUEST_PROMOTE;
     event.deadline_ms = 5000;
-    give(1050, event);
-    assert_true(has(PROTOCOL_EFFECT_REPLY));
+    inject(1050, event);
+    assert_true(has_effect(PROTOCOL_EFFECT_REPLY));
     assert_int_equal(effects.effect[0].result, 0);
     assert_false(machine.early.promoted);
 }
 
-/* A promotion that it missed is not ended by a node that is back. */
-static void a_watch_that_lost_the_group_waits_for_the_primary_to_tell(void **unused)
+/* A node that reconnects must not end the epoch of a promotion that it missed. */
+static void reconnected_daemon_waits_for_primary_report(void **unused)
 {
-    follow();
-    give(1100, (struct protocol_event){.kind = PROTOCOL_EVENT_GROUP_LOST});
-    give_ring(1200, 1, 3, true);
+    start_as_replica();
+    inject(1100, (struct protocol_event){.kind = PROTOCOL_EVENT_GROUP_LOST});
+    inject_ring(1200, 1, 3, true);
     peer[2].newest = (struct redis_timeline){.epoch = 5, .replid = {{9}}, .primary = 3};
     peer[2].role = MEMBER_ROLE_REPLICA;
-    give_told(1201, 2, &peer[2]);
+    inject_state(1201, 2, &peer[2]);
     assert_int_equal(newest_epoch(), 5);
     assert_true(machine.record.ended < 5);
 }
@@ -457,30 +461,30 @@ static void a_watch_that_lost_the_group_waits_for_the_primary_to_tell(void **unu
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(pacemaker_is_asked_and_its_word_is_enough),
-        cmocka_unit_test(pacemakers_last_word_counts),
-        cmocka_unit_test(nobody_leads_early_against_pacemakers_word),
-        cmocka_unit_test(a_primary_whose_node_is_lost_has_no_early_successor),
-        cmocka_unit_test(nobody_leads_early_where_both_halves_are_quorate),
-        cmocka_unit_test(an_answer_to_an_earlier_question_counts_for_nothing),
-        cmocka_unit_test(a_primary_that_hung_did_not_end_by_itself),
-        cmocka_unit_test(a_demotion_without_a_promotion_is_a_loss_too),
-        cmocka_unit_test(whom_an_operator_chose_leads_once_it_is_handed_the_role),
-        cmocka_unit_test(one_that_hands_on_steps_down_when_it_is_forced),
-        cmocka_unit_test(one_that_cannot_note_a_promotion_is_not_forced),
-        cmocka_unit_test(the_operators_word_ends_with_the_process),
-        cmocka_unit_test(a_forced_server_of_priority_0_leads_as_any_other_once_it_is_promoted),
-        cmocka_unit_test(whom_pacemaker_promotes_gets_the_role),
-        cmocka_unit_test(whom_pacemaker_will_never_promote_steps_down),
-        cmocka_unit_test(a_server_of_priority_0_hands_the_newest_data_on),
-        cmocka_unit_test(a_file_that_works_again_is_no_word_of_pacemakers),
-        cmocka_unit_test(an_early_primary_that_may_not_write_steps_down),
-        cmocka_unit_test(an_early_primary_that_hangs_is_killed_before_others_hear_of_it),
-        cmocka_unit_test(nobody_takes_the_role_of_a_hung_primary_before_that_is_dead),
-        cmocka_unit_test(a_hung_primary_is_killed_for_whoever_claims_its_role),
-        cmocka_unit_test(the_schedulers_word_holds_for_a_moment),
-        cmocka_unit_test(pacemakers_promotion_makes_it_a_usual_primary),
-        cmocka_unit_test(a_watch_that_lost_the_group_waits_for_the_primary_to_tell),
+        cmocka_unit_test(scheduler_approval_is_sufficient),
+        cmocka_unit_test(latest_scheduler_reply_counts),
+        cmocka_unit_test(no_early_promotion_without_approval),
+        cmocka_unit_test(no_early_promotion_after_node_loss),
+        cmocka_unit_test(no_early_promotion_if_both_partitions_can_be_quorate),
+        cmocka_unit_test(reply_to_earlier_query_is_ignored),
+        cmocka_unit_test(hung_primary_is_not_recorded_as_crashed),
+        cmocka_unit_test(demotion_without_promotion_triggers_query),
+        cmocka_unit_test(switchover_target_is_promoted_after_handover),
+        cmocka_unit_test(interim_primary_steps_down_when_forced),
+        cmocka_unit_test(unwritable_epoch_file_cancels_force),
+        cmocka_unit_test(force_ends_with_the_process),
+        cmocka_unit_test(forced_priority_0_server_becomes_ordinary_primary),
+        cmocka_unit_test(early_primary_hands_over_to_pacemakers_choice),
+        cmocka_unit_test(banned_early_primary_steps_down),
+        cmocka_unit_test(priority_0_server_hands_over_newest_data),
+        cmocka_unit_test(recovered_epoch_file_is_no_approval),
+        cmocka_unit_test(early_primary_that_cannot_write_steps_down),
+        cmocka_unit_test(hung_early_primary_is_killed_before_it_is_reported),
+        cmocka_unit_test(promotion_waits_until_hung_primary_is_dead),
+        cmocka_unit_test(hung_primary_is_killed_when_a_peer_claims),
+        cmocka_unit_test(scheduler_approval_expires),
+        cmocka_unit_test(pacemaker_promotion_ends_early_state),
+        cmocka_unit_test(reconnected_daemon_waits_for_primary_report),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Tests of protocol/record.c: a record survives its text, and a text that is cut or damaged is
- * never taken for a record.
+ * Tests the epoch file format. A record survives a round trip, and truncated or damaged text is
+ * never accepted.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -41,7 +41,7 @@ static struct protocol_record full(void)
     return record;
 }
 
-static void a_record_survives_its_text(void **state)
+static void record_round_trip(void **state)
 {
     struct protocol_record before = full(), after;
     cleanup_free char *text = redis_record_format(&before);
@@ -58,7 +58,7 @@ static void a_record_survives_its_text(void **state)
     assert_true(strlen(text) < DUAL_FILE_TEXT_MAX);
 }
 
-static void an_empty_record_survives_too(void **state)
+static void empty_record_round_trip(void **state)
 {
     struct protocol_record before = {0}, after;
     cleanup_free char *text = redis_record_format(&before);
@@ -68,7 +68,7 @@ static void an_empty_record_survives_too(void **state)
     assert_int_equal(after.holder_count, 0);
 }
 
-static void no_part_of_a_record_is_one(void **state)
+static void truncated_record_is_rejected(void **state)
 {
     struct protocol_record before = full(), after;
     cleanup_free char *text = redis_record_format(&before);
@@ -80,7 +80,7 @@ static void no_part_of_a_record_is_one(void **state)
     }
 }
 
-static void a_bad_line_is_refused(void **state)
+static void malformed_line_is_rejected(void **state)
 {
     struct protocol_record record;
 
@@ -89,14 +89,14 @@ static void a_bad_line_is_refused(void **state)
     assert_int_equal(redis_record_parse("", &record), -EBADMSG);
 }
 
-static void a_newer_format_is_not_guessed(void **state)
+static void newer_format_is_rejected(void **state)
 {
     struct protocol_record record;
 
     assert_int_equal(redis_record_parse("redis-ha-epochs 3\nend\n", &record), -EPROTONOSUPPORT);
 }
 
-static void a_file_of_an_older_build_is_read(void **state)
+static void file_of_older_build_is_read(void **state)
 {
     struct protocol_record record;
 
@@ -112,8 +112,8 @@ static void a_file_of_an_older_build_is_read(void **state)
     assert_int_equal(record.stored.offset, 70);
 }
 
-/* The file of a newer build, after the package was taken back. */
-static void what_only_a_newer_build_knows_is_skipped(void **state)
+/* After a package downgrade, the file was written by a newer build. */
+static void unknown_fields_are_skipped(void **state)
 {
     cleanup_free char *text = xstrdup("redis-ha-epochs 2\ngeneration 9 more\nmoon full\n");
     cleanup_free char *whole = NULL;
@@ -138,8 +138,8 @@ static void what_only_a_newer_build_knows_is_skipped(void **state)
     assert_int_equal(record.holder_count, PROTOCOL_TIMELINES + 2);
 }
 
-/* Nodes come and go for years, each with a new id. */
-static void a_full_table_gives_up_the_holder_of_the_oldest_epoch(void **unused)
+/* Over the years, nodes are added and removed, each with a new ID. */
+static void full_table_evicts_holder_of_oldest_epoch(void **unused)
 {
     struct protocol_record record = {0};
 
@@ -155,14 +155,14 @@ static void a_full_table_gives_up_the_holder_of_the_oldest_epoch(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_record_survives_its_text),
-        cmocka_unit_test(an_empty_record_survives_too),
-        cmocka_unit_test(no_part_of_a_record_is_one),
-        cmocka_unit_test(a_bad_line_is_refused),
-        cmocka_unit_test(a_newer_format_is_not_guessed),
-        cmocka_unit_test(a_file_of_an_older_build_is_read),
-        cmocka_unit_test(what_only_a_newer_build_knows_is_skipped),
-        cmocka_unit_test(a_full_table_gives_up_the_holder_of_the_oldest_epoch),
+        cmocka_unit_test(record_round_trip),
+        cmocka_unit_test(empty_record_round_trip),
+        cmocka_unit_test(truncated_record_is_rejected),
+        cmocka_unit_test(malformed_line_is_rejected),
+        cmocka_unit_test(newer_format_is_rejected),
+        cmocka_unit_test(file_of_older_build_is_read),
+        cmocka_unit_test(unknown_fields_are_skipped),
+        cmocka_unit_test(full_table_evicts_holder_of_oldest_epoch),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,302 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Tests the switchover through promotion scores, and the cause and downtime that are recorded for a
+ * promotion.
+ */
+#include "protocol_machine.h"
+
+#define GATHER_MS 200 /* As in policy/state_message.c */
+
+static void move_to(uint64_t now, uint32_t node)
+{
+    struct protocol_event event = {.kind = PROTOCOL_EVENT_MESSAGE, .node = 3};
+
+    event.message.kind = REDIS_MESSAGE_MOVE;
+    event.message.node = node;
+    inject(now, event);
+}
+
+/* Pacemaker demotes the primary because of its score. If it does not, the score is restored. */
+static void primary_scores_second_during_switchover(void **unused)
+{
+    start_as_primary();
+    move_to(1010, 2);
+    assert_int_equal(score, RANK_SCORE_SECOND);
+    assert_true(protocol_accepts_writes(&machine)); /* Until the demotion */
+    for (uint64_t now = 1100; now < 1010 + PROTOCOL_MOVE_MS; now += 100)
+        inject_tick(now, now);
+    assert_int_equal(score, RANK_SCORE_SECOND);
+    inject_tick(1010 + PROTOCOL_MOVE_MS, 1010 + PROTOCOL_MOVE_MS);
+    assert_int_equal(score, RANK_SCORE_CHOSEN);
+}
+
+static void no_switchover_to_disconnected_replica(void **unused)
+{
+    start_as_primary();
+    peer[2].link = MEMBER_LINK_DOWN;
+    inject_state(1009, 2, &peer[2]);
+    move_to(1010, 2);
+    assert_int_equal(score, RANK_SCORE_CHOSEN);
+}
+
+static void switchover_target_gets_top_score(void **unused)
+{
+    start_as_replica();
+    assert_int_equal(score, RANK_SCORE_EQUAL);
+    move_to(1020, SELF);
+    assert_int_equal(score, RANK_SCORE_CHOSEN);
+    assert_true(machine.outgoing.switchover_target);
+    move_to(1021, 3);
+    assert_int_equal(score, RANK_SCORE_EQUAL);
+}
+
+/* The target's link breaks shortly before the old primary reports its demotion. */
+static void switchover_target_score_is_stable(void **unused)
+{
+    start_as_replica();
+    move_to(1020, SELF);
+    seen = 0;
+    snapshot.link = MEMBER_LINK_DOWN;
+    inject_snapshot(1030);
+    assert_false(was_seen(PROTOCOL_EFFECT_SCORE));
+    demote_primary();
+    assert_int_equal(score, RANK_SCORE_CHOSEN);
+    assert_false(was_seen(PROTOCOL_EFFECT_SCORE));
+}
+
+/* The target must catch up, even if another replica does so first. */
+static void handover_waits_for_named_target(void **unused)
+{
+    struct protocol_event event = {.kind = PROTOCOL_EVENT_REQUEST,
+                                   .request = PROTOCOL_REQUEST_DEMOTE};
+
+    start_as_primary();
+    peer[2].offset = 90;
+    inject_state(1009, 2, &peer[2]);
+    move_to(1010, 2);
+    event.deadline_ms = 30000;
+    inject(1020, event);
+    confirm_pause(1021);
+    inject_snapshot(1022);
+    assert_int_equal(machine.role.is, PROTOCOL_HANDING_OVER);
+    wake(1200);
+    assert_int_equal(machine.role.is, PROTOCOL_HANDING_OVER);
+    peer[2].offset = 100;
+    inject_state(1201, 2, &peer[2]);
+    assert_int_equal(machine.role.is, PROTOCOL_DETACHING);
+}
+
+static void switchover_waits_for_a_script(void **unused)
+{
+    struct protocol_event event = {
+        .kind = PROTOCOL_EVENT_REQUEST, .request = PROTOCOL_REQUEST_DEMOTE, .deadline_ms = 60000};
+
+    start_as_primary();
+    move_to(1010, 2);
+    inject(1020, event); /* The pause is not confirmed. */
+    for (uint64_t now = 1100; now < 1100 + 2 * PROTOCOL_MOVE_MS; now += 100) {
+        inject_tick(now, now);
+        deliver_own_state(now);
+    }
+    assert_int_equal(machine.role.is, PROTOCOL_PAUSING);
+    assert_int_equal(machine.move.to, 2);
+}
+
+/* Every message costs CPU time in corosync on all nodes. */
+static void non_urgent_changes_are_batched(void **unused)
+{
+    start_as_primary();
+    snapshot.full = true;
+    seen = 0;
+    inject_snapshot(1100);
+    assert_true(was_seen(PROTOCOL_EFFECT_SEND_STATE));
+    snapshot.memory_capacity = 4711;
+    seen = 0;
+    inject_snapshot(1101);
+    assert_false(was_seen(PROTOCOL_EFFECT_SEND_STATE));
+    assert_true(effects.wake_ms <= 1100 + GATHER_MS);
+    wake(1100 + GATHER_MS);
+    assert_true(was_seen(PROTOCOL_EFFECT_SEND_STATE));
+}
+
+/* Otherwise the server that they still connect to would reject all their writes. */
+static void clients_of_old_primary_wait_for_new_one(void **unused)
+{
+    struct protocol_event event = {
+        .kind = PROTOCOL_EVENT_REQUEST, .request = PROTOCOL_REQUEST_DEMOTE, .deadline_ms = 30000};
+
+    start_as_primary();
+    inject(1020, event);
+    confirm_pause(1021);
+    inject_snapshot(1022);
+    snapshot.role = MEMBER_ROLE_REPLICA;
+    snapshot.link = MEMBER_LINK_DOWN;
+    seen = 0;
+    inject_snapshot(1030);
+    deliver_own_state(1031);
+    assert_true(protocol_is_idle(&machine));
+    assert_true(machine.handover.yields);
+    assert_false(was_seen(PROTOCOL_EFFECT_RESUME));
+    peer[2].role = MEMBER_ROLE_PRIMARY;
+    peer[2].writable = true;
+    peer[2].epoch = 2;
+    peer[2].newest = (struct redis_timeline){.epoch = 2, .replid = {{8}}, .primary = 2};
+    inject_state(1060, 2, &peer[2]);
+    assert_false(was_seen(PROTOCOL_EFFECT_RESUME));
+    assert_false(was_seen(PROTOCOL_EFFECT_DROP_CLIENTS));
+    snapshot.link = MEMBER_LINK_UP;
+    snapshot.upstream = 2;
+    inject_snapshot(1080);
+    assert_true(was_seen(PROTOCOL_EFFECT_DROP_CLIENTS));
+    assert_true(was_seen(PROTOCOL_EFFECT_RESUME));
+}
+
+/* Corosync reports the loss of a node only after its timeouts have expired. */
+static void downtime_of_lost_node_includes_detection_time(void **unused)
+{
+    start_as_replica();
+    peer[2].display.status = PROTOCOL_STATUS_PRIMARY;
+    inject_state(1015, 2, &peer[2]);
+    inject_members(4990, PROTOCOL_EVENT_GROUP, 2, 1); /* The loss of its daemon is noticed first. */
+    inject_members(5000, PROTOCOL_EVENT_RING, 2, 1);
+    inject_members(5010, PROTOCOL_EVENT_RING, 2, 1);
+    assert_int_equal(history.lost_ms, 5000 - config.ring_change_ms);
+}
+
+/* Returns the cause of the next promotion if node 2, the last primary, has reported this state. */
+static enum redis_cause cause_if(uint64_t now, bool yields, bool live)
+{
+    peer[2].yields = yields;
+    peer[2].live = live;
+    inject_state(now, 2, &peer[2]);
+    return machine.next.cause;
+}
+
+/* This happens after a loss of quorum, for example. */
+static void running_process_is_not_recorded_as_crashed(void **unused)
+{
+    start_as_replica();
+    demote_primary();
+    assert_int_equal(cause_if(1030, true, true), REDIS_CAUSE_MOVED);
+    assert_int_equal(cause_if(1031, false, true), REDIS_CAUSE_DETACHED);
+    assert_int_equal(cause_if(1032, false, false), REDIS_CAUSE_CRASHED);
+    assert_int_equal(cause_if(1033, true, true), REDIS_CAUSE_MOVED);
+    /* A restart after the handover does not turn it into a crash. */
+    assert_int_equal(cause_if(1034, false, false), REDIS_CAUSE_MOVED);
+}
+
+/* Its lease expired and it did not confirm the pause, but no witness had declared it hung. */
+static void killed_primary_is_not_recorded_as_crashed(void **unused)
+{
+    start_as_primary();
+    wake(1300);
+    wake(1500);
+    wake(4300);
+    assert_true(has_effect(PROTOCOL_EFFECT_KILL));
+    inject(4301, (struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_GONE});
+    assert_true(machine.outgoing.display.killed);
+    snapshot.run++;
+    snapshot.role = MEMBER_ROLE_REPLICA;
+    inject_snapshot(4400);
+    assert_true(machine.outgoing.display.killed); /* It may return before the next promotion. */
+    snapshot.link = MEMBER_LINK_UP;
+    inject_snapshot(4500);
+    assert_false(machine.outgoing.display.killed);
+}
+
+static void next_primary_knows_that_previous_was_killed(void **unused)
+{
+    start_as_replica();
+    peer[2].display.killed = true;
+    lose_primary();
+    assert_int_equal(machine.next.cause, REDIS_CAUSE_KILLED);
+}
+
+/* Fencing takes as long as the node needs to boot. */
+static void lost_node_may_return_before_next_promotion(void **unused)
+{
+    wall_clock_s = 5000;
+    start_as_replica();
+    wall_clock_s = 5010;
+    inject_members(5000, PROTOCOL_EVENT_RING, 2, 1);
+    wall_clock_s = 5040;
+    inject_ring(35000, 3, 3, true);
+    peer[2].ring = 3;
+    peer[2].role = MEMBER_ROLE_REPLICA;
+    peer[2].link = MEMBER_LINK_DOWN;
+    peer[2].writable = false;
+    assert_int_equal(cause_if(35010, false, false), REDIS_CAUSE_LOST);
+    wall_clock_s = 0;
+}
+
+static void outage_recorded_by_peer_is_adopted(void **unused)
+{
+    start_as_replica();
+    peer[2].newest.downtime_ms = 250;
+    inject_state(1020, 2, &peer[2]);
+    assert_int_equal(machine.record.timelines[0].downtime_ms, 250);
+    peer[2].newest.downtime_ms = 0;
+    inject_state(1021, 2, &peer[2]);
+    assert_int_equal(machine.record.timelines[0].downtime_ms, 250);
+}
+
+/* Every failover interrupts the links of all replicas. */
+static void brief_link_loss_is_not_reported(void **unused)
+{
+    start_as_replica();
+    wall_clock_s = 1000;
+    snapshot.run = 2; /* A different server, which connects now */
+    snapshot.link = MEMBER_LINK_DOWN;
+    inject_snapshot(2000);
+    snapshot.link = MEMBER_LINK_UP;
+    inject_snapshot(2010);
+    wall_clock_s = 1060;
+    wake(62000);
+    assert_int_equal(machine.outgoing.display.since_s, 1000);
+    wall_clock_s = 1061;
+    snapshot.link = MEMBER_LINK_DOWN;
+    inject_snapshot(63000);
+    assert_int_equal(machine.outgoing.display.since_s, 1061);
+    wall_clock_s = 1062;
+    snapshot.link = MEMBER_LINK_UP;
+    inject_snapshot(64000);
+    assert_int_equal(machine.outgoing.display.since_s, 1000);
+    wall_clock_s = 0;
+}
+
+/* Its primary may have to save the dataset first, which can take minutes. */
+static void replica_awaiting_full_sync_is_syncing(void **unused)
+{
+    start_as_replica();
+    snapshot.link = MEMBER_LINK_DOWN;
+    inject_snapshot(2000);
+    assert_int_equal(history.standing.status, PROTOCOL_STATUS_DISCONNECTED);
+    snapshot.awaits_full_sync = true;
+    inject_snapshot(2010);
+    assert_int_equal(history.standing.status, PROTOCOL_STATUS_SYNCING);
+    snapshot.awaits_full_sync = false;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(primary_scores_second_during_switchover),
+        cmocka_unit_test(no_switchover_to_disconnected_replica),
+        cmocka_unit_test(switchover_target_gets_top_score),
+        cmocka_unit_test(switchover_target_score_is_stable),
+        cmocka_unit_test(handover_waits_for_named_target),
+        cmocka_unit_test(switchover_waits_for_a_script),
+        cmocka_unit_test(non_urgent_changes_are_batched),
+        cmocka_unit_test(clients_of_old_primary_wait_for_new_one),
+        cmocka_unit_test(downtime_of_lost_node_includes_detection_time),
+        cmocka_unit_test(running_process_is_not_recorded_as_crashed),
+        cmocka_unit_test(killed_primary_is_not_recorded_as_crashed),
+        cmocka_unit_test(next_primary_knows_that_previous_was_killed),
+        cmocka_unit_test(lost_node_may_return_before_next_promotion),
+        cmocka_unit_test(outage_recorded_by_peer_is_adopted),
+        cmocka_unit_test(brief_link_loss_is_not_reported),
+        cmocka_unit_test(replica_awaiting_full_sync_is_syncing),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
