@@ -8,7 +8,7 @@ from contextlib import suppress
 
 import pytest
 
-from redis_kit import attribute_values, cluster_around
+from redis_kit import attribute_values, fake_cluster_environment
 from waits import until
 
 GLOBAL = """
@@ -75,7 +75,7 @@ class Proxy:
     def join_cluster(self, hangs=False):
         """Simulates a cluster. Returns a function that lists the values published for the status attribute."""
         record = self.file.parent / "attributes"
-        self.agent.extra = cluster_around(self.file.parent, record)
+        self.agent.extra = fake_cluster_environment(self.file.parent, record)
         if hangs:
             (self.file.parent / "tools/attrd_updater").write_text("#!/bin/sh\nexec sleep 600\n")
         return lambda: attribute_values(record, f"{self.agent.instance}-status")
