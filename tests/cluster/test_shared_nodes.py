@@ -23,7 +23,7 @@ WATCH_LOG = "/run/redis-ha/redis/{}/watch.log"
 
 @pytest.fixture
 def second(cluster):
-    """Another clone, made as docs/operations.md says, and promoted where the first is; the node's name."""
+    """Another clone, made as docs/how-to/setup.md says, and promoted where the first is; the node's name."""
     (command,) = commands("docs/how-to/setup.md", "Add a second Redis instance")
     primary = cluster.wait_healthy()
     cluster.node("n1").run(["mkdir", "-p", SETUP_DIR])
