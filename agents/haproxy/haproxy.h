@@ -61,7 +61,8 @@ enum haproxy_column {
     HAPROXY_CHECK_TEXT,
     HAPROXY_ADDRESS,
     HAPROXY_SESSIONS,
-    HAPROXY_LIMIT, /* The session limit. */
+    HAPROXY_LIMIT,   /* The session limit. */
+    HAPROXY_TRACKED, /* The BACKEND/SERVER that the option `track` names, or empty. */
     HAPROXY_COLUMNS,
 };
 struct haproxy_row {
@@ -347,6 +348,9 @@ void haproxy_primary_polled(struct haproxy_primary *primary, bool exists, const 
  * except the previous primary, or if the new primary is already up while a third server is down.
  * Backends for reads do not match this pattern. Servers without checks are not changed there,
  * because nothing would correct a mistake. Servers in maintenance or drain mode are never changed.
+ *
+ * A server with `track` takes its state from another server, and HAProxy refuses to change it. Its
+ * clients are disconnected together with those of the server that it tracks.
  */
 enum route_trigger {
     ROUTE_PROMOTION, /* The primary has just changed. */

@@ -88,6 +88,11 @@ static bool is_up(const struct server *server)
     return haproxy_row_is_up(server->row);
 }
 
+static bool is_tracking(const struct server *server)
+{
+    return *server->row->field[HAPROXY_TRACKED];
+}
+
 /* Returns false if an operator has put the server into maintenance or drain mode. */
 static bool is_in_service(const struct server *server)
 {
@@ -184,7 +189,10 @@ static size_t backend_size(const struct server *servers, size_t count)
 
 /* ---- backends in which only the elected primary may be up ---- */
 
-/* Returns true if the server is blocked, that is, down with its health check disabled. */
+/*
+ * Returns true if the server is blocked, that is, down with its health check disabled. The caller
+ * must exclude tracking servers, which never have a check status.
+ */
 static bool is_forced_down(const struct server *server)
 {
     return has_status(server, "DOWN") && !*server->row->field[HAPROXY_CHECK];
@@ -211,7 +219,7 @@ static unsigned summarize_health(const struct server *servers, size_t count)
     unsigned health = 0;
 
     for (const struct server *server = servers; server < servers + count; server++) {
-        if (server->index == UNIDENTIFIED)
+        if (server->index == UNIDENTIFIED || is_tracking(server))
             continue;
         if (is_confirmed_up(server))
             health |= server->index == PRIMARY_INDEX ? PRIMARY_UP : REPLICA_UP;
@@ -306,10 +314,13 @@ static void pin_backend(struct haproxy_route *route, const struct server *server
 
     strlist_add(&route->backends, xstrdup(servers->row->field[HAPROXY_PROXY]));
     for (const struct server *server = servers; server < servers + count; server++) {
-        bool is_blocked = must_be_blocked(server, primary->state, is_primary_identified);
-
+        if (is_tracking(server))
+            continue;
         if (server->index == UNIDENTIFIED && best_claim_on(server->row, request) >= 0)
             continue;
+
+        bool is_blocked = must_be_blocked(server, primary->state, is_primary_identified);
+
         if (is_blocked)
             block(route, server, is_promotion);
         else
@@ -401,6 +412,25 @@ static void plan_backends(struct haproxy_route *route, const struct haproxy_stat
     route->mixed = mixed && !is_served ? xstrdup(mixed) : NULL;
 }
 
+/* Extends to_disconnect by the servers that track one in it, directly or through other servers. */
+static void disconnect_tracking_servers(struct haproxy_route *route, const struct server *servers,
+                                        size_t count)
+{
+    struct strlist *names = &route->to_disconnect;
+
+    for (size_t i = 0; i < names->count; i++) {
+        for (const struct server *server = servers; server < servers + count; server++) {
+            if (!str_eq(server->row->field[HAPROXY_TRACKED], names->item[i]))
+                continue;
+
+            cleanup_free char *name = name_of(server);
+
+            if (is_in_service(server) && !strlist_contains(names, name))
+                strlist_add(names, steal_pointer(&name));
+        }
+    }
+}
+
 /*
  * Describes a check that has marked the primary DOWN, as in "L7RSP for writes/n2 at
  * 192.0.2.12:6379: TCPCHK did not match content ...", or returns NULL. `backend` limits the search
@@ -439,6 +469,7 @@ void haproxy_route_plan(const struct haproxy_stat *stat,
     if (request->primary->state == PRIMARY_RESOURCE_DELETED)
         route->has_servers = false;
     plan_backends(route, stat, servers, count, request);
+    disconnect_tracking_servers(route, servers, count);
     if (request->trigger == ROUTE_PERIODIC && request->primary->state == PRIMARY_ELECTED)
         route->failed_check = find_failed_check(servers, count, request->backend);
 }

@@ -23,9 +23,9 @@ static const struct announcement announcement = {
     .server = {{"n2", "192.0.2.12", 6379}, {"n1", "192.0.2.11", 6379}, {"n3", "192.0.2.13", 6379}}};
 
 /* This is the output of `show stat`, reduced to the columns that we use. */
-#define HEAD "# pxname,svname,status,type,check_status,addr,scur,slim,last_chk\n"
+#define HEAD "# pxname,svname,status,type,check_status,addr,scur,slim,tracked,last_chk\n"
 #define ROW(backend, name, address, status, check)                                                 \
-    backend "," name "," status ",2," check "," address ":6379,,,\n"
+    backend "," name "," status ",2," check "," address ":6379,,,,\n"
 #define N1(backend, status) ROW(backend, "n1", "192.0.2.11", status, "L7OK")
 #define N2(backend, status) ROW(backend, "n2", "192.0.2.12", status, "L7OK")
 #define N3(backend, status) ROW(backend, "n3", "192.0.2.13", status, "L7OK")
@@ -202,14 +202,14 @@ static void mixed_backends_are_detected(void **state)
 {
     check_mixed(HEAD N1("all", "UP") N2("all", "UP") N3("all", "UP"), "all");
     check_mixed(HEAD N1("all", "UP") N2("all", "UP") N1("w", "DOWN") N2("w", "UP"), "all");
-    check_mixed(HEAD "w,FRONTEND,OPEN,0,,,,,\n" N1("all", "UP") N2("all", "UP") N1("w", "DOWN")
+    check_mixed(HEAD "w,FRONTEND,OPEN,0,,,,,,\n" N1("all", "UP") N2("all", "UP") N1("w", "DOWN")
                     N2("w", "UP"),
                 NULL);
     check_mixed(HEAD N1("replicas", "UP") N2("replicas", "DOWN") N3("replicas", "UP"), NULL);
 }
 
 #define FAILED(backend, name, address, check, text)                                                \
-    backend "," name ",DOWN,2," check "," address ":6379,,," text "\n"
+    backend "," name ",DOWN,2," check "," address ":6379,,,," text "\n"
 
 static void check_failure(const char *servers, const char *expected)
 {
@@ -243,6 +243,38 @@ static void servers_without_checks_are_not_changed(void **state)
                    " disconnect w/n1 checks/n1");
 }
 
+/* HAProxy 2.6 shows no check status for a server with `track`, whether it is up or down. */
+#define TRACKING(backend, name, address, status, tracked)                                          \
+    backend "," name "," status ",2,," address ":6379,,," tracked "/" name ",\n"
+#define T1(backend, status, tracked) TRACKING(backend, "n1", "192.0.2.11", status, tracked)
+#define T2(backend, status, tracked) TRACKING(backend, "n2", "192.0.2.12", status, tracked)
+#define T3(backend, status, tracked) TRACKING(backend, "n3", "192.0.2.13", status, tracked)
+
+static void a_tracking_server_is_never_blocked(void **state)
+{
+    is_periodic = true;
+    check_commands(HEAD T1("own", "DOWN", "all") T2("own", "UP", "all") T3("own", "UP", "all"), "");
+    check_commands(HEAD T1("own", "UP", "replicas") T2("own", "DOWN", "replicas"), "");
+    /* The checks of the tracked servers are disabled. */
+    check_commands(HEAD T1("own", "no check", "all") T2("own", "no check", "all"), "");
+    /* The other servers of the backend have their own checks. */
+    check_commands(HEAD N1("own", "UP") N2("own", "UP") T3("own", "UP", "all"),
+                   BLOCK_OWN("n1") " disconnect own/n1");
+    is_periodic = false;
+}
+
+static void clients_of_a_server_that_tracks_a_blocked_one_are_disconnected(void **state)
+{
+    is_periodic = true;
+    check_commands(HEAD T1("outer", "UP", "w") T1("w", "UP", "pinned") T2("w", "UP", "pinned")
+                       N1("pinned", "UP") N2("pinned", "UP"),
+                   BLOCK("n1") " disconnect pinned/n1 w/n1 outer/n1");
+    check_commands(HEAD T1("w", "DOWN", "pinned") T2("w", "UP", "pinned")
+                       BLOCKED("n1", "192.0.2.11") N2("pinned", "UP"),
+                   "");
+    is_periodic = false;
+}
+
 static void a_server_is_found_by_its_name(void **state)
 {
     /* HAProxy uses a separate client network. */
@@ -254,10 +286,10 @@ static void a_server_is_found_by_its_name(void **state)
                        ROW("other", "n1", "198.51.100.1", "UP", "L7OK")
                            ROW("other", "n2", "198.51.100.2", "DOWN", "L7OK"),
                    SWITCH("w", "n2", "n1"));
-    check_commands(HEAD "w,n1,UP,2,L7OK,192.0.2.11:7000,,,\nw,n2,DOWN,2,L7OK,192.0.2.12:7000,,,\n"
-                        "w,n22,DOWN,2,L7OK,198.51.100.2:6379,,,\n",
+    check_commands(HEAD "w,n1,UP,2,L7OK,192.0.2.11:7000,,,,\nw,n2,DOWN,2,L7OK,192.0.2.12:7000,,,,\n"
+                        "w,n22,DOWN,2,L7OK,198.51.100.2:6379,,,,\n",
                    "");
-    check_commands(HEAD "w,a,UP,2,L7OK,[2001:db8:0::11]:6379,,,\nw,b,DOWN,2,L7OK,:6379,,,\n", "");
+    check_commands(HEAD "w,a,UP,2,L7OK,[2001:db8:0::11]:6379,,,,\nw,b,DOWN,2,L7OK,:6379,,,,\n", "");
 }
 
 /*
@@ -313,6 +345,8 @@ int main(void)
         cmocka_unit_test(mixed_backends_are_detected),
         cmocka_unit_test(only_a_failed_check_of_the_primary_is_reported),
         cmocka_unit_test(servers_without_checks_are_not_changed),
+        cmocka_unit_test(a_tracking_server_is_never_blocked),
+        cmocka_unit_test(clients_of_a_server_that_tracks_a_blocked_one_are_disconnected),
         cmocka_unit_test(a_server_is_found_by_its_name),
         cmocka_unit_test(clients_of_the_previous_primary_are_found),
     };

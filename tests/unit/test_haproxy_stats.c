@@ -20,9 +20,9 @@ static void worker_pid_is_parsed(void **state)
 }
 
 /* The columns are in an unusual order, to show that they are looked up by name. */
-#define HEADER "# type,new,svname,status,last_chk,check_status,pxname,addr,scur,slim\n"
-#define OPEN   "0,,FRONTEND,OPEN,,,front,,,\n"
-#define BACK   "1,,BACKEND,UP,,,redis,,,\n"
+#define HEADER "# type,new,tracked,svname,status,last_chk,check_status,pxname,addr,scur,slim\n"
+#define OPEN   "0,,,FRONTEND,OPEN,,,front,,,\n"
+#define BACK   "1,,,BACKEND,UP,,,redis,,,\n"
 
 struct sample {
     const char *rows, *backend, *service_problem;
@@ -31,32 +31,33 @@ struct sample {
 
 static const struct sample samples[] = {
     {OPEN, .service_problem = NULL},
-    {OPEN "2,,a,UP,\"L7OK, \"\"fine\"\"\",L7OK,redis,,,\n2,,b,DOWN,,L4CON,redis,,,\n" BACK,
+    {OPEN "2,,,a,UP,\"L7OK, \"\"fine\"\"\",L7OK,redis,,,\n2,,,b,DOWN,,L4CON,redis,,,\n" BACK,
      .service_problem = NULL},
-    {"2,,a,no check,,,redis,,,\n", .service_problem = NULL},
-    {"2,,a,UP,,,redis,,,\n", .service_problem = NULL}, /* It tracks another server. */
-    {"2,,a,UP,,* L7OK,redis,,,\n", .service_problem = NULL},
-    {"2,,a,UP,,INI,redis,,,\n", .is_pending = true},
-    {"2,,a,UP,,* INI,redis,,,\n", .is_pending = true},
-    {"2,,a,UP,,UNK,redis,,,\n2,,b,DOWN,,L7RSP,redis,,,\n", .is_pending = true},
-    {"2,,a,UP 1/3,,L7RSP,redis,,,\n", .is_pending = true},
-    {"2,,a,NOLB,,L7OKC,redis,,,\n2,,b,DOWN,,L7RSP,redis,,,\n", .is_pending = true},
-    {"2,,a,NOLB,,* L7OKC,redis,,,\n", .is_pending = true},
-    {"2,,a,UP 1/3,,L7RSP,redis,,,\n2,,b,UP,,L7OK,redis,,,\n", .service_problem = NULL},
-    {"2,,a,DOWN 1/2,,L7OK,redis,,,\n2,,b,MAINT,,INI,redis,,,\n2,,c,MAINT (via redis/b),,,redis,,,\n"
-     "2,,d,DRAIN,,L7OK,redis,,,\n2,,e,NOLB,,L7OK,redis,,,\n",
+    {"2,,,a,no check,,,redis,,,\n", .service_problem = NULL},
+    {"2,,b/a,a,UP,,,redis,,,\n", .service_problem = NULL}, /* It tracks another server. */
+    {"2,,,a,UP,,* L7OK,redis,,,\n", .service_problem = NULL},
+    {"2,,,a,UP,,INI,redis,,,\n", .is_pending = true},
+    {"2,,,a,UP,,* INI,redis,,,\n", .is_pending = true},
+    {"2,,,a,UP,,UNK,redis,,,\n2,,,b,DOWN,,L7RSP,redis,,,\n", .is_pending = true},
+    {"2,,,a,UP 1/3,,L7RSP,redis,,,\n", .is_pending = true},
+    {"2,,,a,NOLB,,L7OKC,redis,,,\n2,,,b,DOWN,,L7RSP,redis,,,\n", .is_pending = true},
+    {"2,,,a,NOLB,,* L7OKC,redis,,,\n", .is_pending = true},
+    {"2,,,a,UP 1/3,,L7RSP,redis,,,\n2,,,b,UP,,L7OK,redis,,,\n", .service_problem = NULL},
+    {"2,,,a,DOWN 1/2,,L7OK,redis,,,\n2,,,b,MAINT,,INI,redis,,,\n2,,,c,MAINT (via "
+     "redis/b),,,redis,,,\n"
+     "2,,,d,DRAIN,,L7OK,redis,,,\n2,,,e,NOLB,,L7OK,redis,,,\n",
      .service_problem = "[haproxy-no-server] no usable server in any backend: 0 of 5"},
-    {"2,,a,UP,,L7OK,other,,,\n2,,a,DOWN,,L4CON,redis,,,\n" BACK, .backend = "redis",
+    {"2,,,a,UP,,L7OK,other,,,\n2,,,a,DOWN,,L4CON,redis,,,\n" BACK, .backend = "redis",
      .service_problem = "[haproxy-no-server] no usable server in redis: 0 of 1"},
-    {"2,,a,UP,,L7OK,\"q\"\",\"\"\",,,\n", .backend = "q\",\""},
+    {"2,,,a,UP,,L7OK,\"q\"\",\"\"\",,,\n", .backend = "q\",\""},
     {BACK, .backend = "redis",
      .service_problem = "[haproxy-no-server] no usable server in redis: 0 of 0"},
-    {OPEN "2,,a,UP,,L7OK,redis,,,\n", .backend = "front",
+    {OPEN "2,,,a,UP,,L7OK,redis,,,\n", .backend = "front",
      .service_problem =
          "backend: \"front\" is not in the running configuration; expected the name of a "
          "backend or "
          "listen section"},
-    {OPEN "0,,FRONTEND,STOP,,,old,,,\n2,,a,UP,,INI,redis,,,\n3,,sock,OPEN,,,front,,,\n",
+    {OPEN "0,,,FRONTEND,STOP,,,old,,,\n2,,,a,UP,,INI,redis,,,\n3,,,sock,OPEN,,,front,,,\n",
      .service_problem = "1 of 2 listeners do not accept connections"},
 };
 
@@ -84,8 +85,8 @@ static void reached_maxconn_is_detected(void **state)
 
     for (size_t i = 0; i < ARRAY_SIZE(loads); i++) {
         cleanup_free char *reply = xasprintf("Name: HAProxy\nMaxconn: 30\nCurrConns: %d\n\n" HEADER
-                                             "0,,FRONTEND,OPEN,,,front,,%d,20\n"
-                                             "1,,BACKEND,UP,,,redis,,9,2\n",
+                                             "0,,,FRONTEND,OPEN,,,front,,%d,20\n"
+                                             "1,,,BACKEND,UP,,,redis,,9,2\n",
                                              loads[i].all, loads[i].frontend);
         cleanup_haproxy_stat struct haproxy_stat stat;
 
@@ -101,9 +102,9 @@ static void malformed_statistics_are_rejected(void **state)
                                       "Unknown command.\n",
                                       "type,svname,status,check_status,pxname,addr\n",
                                       "# svname,status,check_status,pxname,\n2,a,UP\n",
-                                      HEADER "2,,a,UP\n",
-                                      HEADER OPEN "2,,a",
-                                      HEADER "2,,a,\"UP,,,redis,,\n"};
+                                      HEADER "2,,,a,UP\n",
+                                      HEADER OPEN "2,,,a",
+                                      HEADER "2,,,a,\"UP,,,redis,,\n"};
 
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
         cleanup_haproxy_stat struct haproxy_stat stat;
