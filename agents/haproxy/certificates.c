@@ -18,7 +18,7 @@ struct inspection {
     const struct haproxy_server *server;
     struct deadline deadline;
     bool is_requested;
-    int64_t loaded_ms; /* The running worker loaded its files this long ago. */
+    struct proc_id worker; /* The running worker, whose files were loaded when it started. */
     struct strlist certificates, authorities; /* These are the paths that it has loaded. */
     struct haproxy_sections sections;
     struct haproxy_stat stat;
@@ -115,6 +115,15 @@ static int64_t youngest_file_ms(const struct inspection *inspection)
     return youngest_ms;
 }
 
+/*
+ * Returns true if a file whose age has just been measured changed after the worker started. The
+ * worker's age must be just as recent, because the handshakes in between can take seconds.
+ */
+static bool is_newer_than_worker(const struct inspection *inspection, int64_t age_ms)
+{
+    return age_ms < (int64_t)proc_age_ms(&inspection->worker);
+}
+
 /* Returns true if a requested reload would load a path that is not among `loaded`. */
 static bool is_new_path(const struct inspection *inspection, const struct strlist *loaded,
                         const char *path)
@@ -155,7 +164,7 @@ static bool is_trusted_by_a_configured_ca(const struct inspection *inspection,
         cleanup_free char *problem = NULL;
 
         /* A CA that arrives together with the certificate says nothing about the clients. */
-        if (age_of(NULL, client.ca_file) < inspection->loaded_ms)
+        if (is_newer_than_worker(inspection, age_of(NULL, client.ca_file)))
             continue;
         if (tls_test_locally(&(struct tls_test){.server = files, .client = &client}, &problem) == 0)
             return true;
@@ -231,7 +240,7 @@ static char *test_listeners(const struct inspection *inspection)
     for (size_t i = 0; !problem && i < inspection->certificates.count; i++) {
         char *certificate = inspection->certificates.item[i];
 
-        if (age_of(certificate, NULL) < inspection->loaded_ms &&
+        if (is_newer_than_worker(inspection, age_of(certificate, NULL)) &&
             is_listener_certificate(inspection, certificate))
             problem = test_listener_certificate(inspection, certificate);
     }
@@ -397,7 +406,7 @@ static char *option_path(const struct inspection *inspection, const struct strli
 static bool are_files_renewed(const struct inspection *inspection,
                               const struct redis_tls_files *files)
 {
-    if (age_of(files->cert_file, files->ca_file) < inspection->loaded_ms)
+    if (is_newer_than_worker(inspection, age_of(files->cert_file, files->ca_file)))
         return true;
     return is_new_path(inspection, &inspection->certificates, files->cert_file) ||
            is_new_path(inspection, &inspection->authorities, files->ca_file);
@@ -487,16 +496,14 @@ enum tls_renewal_state haproxy_certificates_check(const struct haproxy_server *s
         .deadline = deadline_in(deadline_left_ms(server->context->deadline) / 2),
         .is_requested = is_requested};
     cleanup_free char *reply = query(&inspection, "show info;show stat");
-    struct proc_id worker;
 
     /* Without a reply nothing is known, so the caller must neither reload nor report. */
-    if (!reply || proc_identify(haproxy_worker_pid(reply), &worker) ||
+    if (!reply || proc_identify(haproxy_worker_pid(reply), &inspection.worker) ||
         haproxy_stat_read(reply, &inspection.stat))
         return TLS_SETTLING;
-    inspection.loaded_ms = (int64_t)proc_age_ms(&worker);
     list_files(&inspection, "show ssl cert", &inspection.certificates);
     list_files(&inspection, "show ssl ca-file", &inspection.authorities);
-    if (!is_requested && youngest_file_ms(&inspection) >= inspection.loaded_ms)
+    if (!is_requested && !is_newer_than_worker(&inspection, youngest_file_ms(&inspection)))
         return TLS_UNCHANGED;
     if (!is_requested && youngest_file_ms(&inspection) < TLS_SETTLE_MS)
         return TLS_SETTLING;

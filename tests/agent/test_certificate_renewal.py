@@ -12,7 +12,7 @@ import pytest
 
 import ocf
 from certificates import FAULTS, Authority, issue, renewal
-from haproxy_kit import Proxy
+from haproxy_kit import LISTEN, Proxy
 from sentinel_kit import note
 
 
@@ -116,6 +116,21 @@ def test_a_requested_reload_tests_haproxys_own_client_certificate(proxy, folder,
     pair.write(*renewal(authority, "client only"))
     proxy.agent.must("reload-agent", reload_token="3")
     assert proxy.worker != worker
+
+
+def test_slow_handshakes_do_not_hide_a_file_that_changed_right_after_the_start(proxy, folder, authority, backend, port):
+    pair, server = Pair(folder / "client", authority), backend(Pair(folder / "server", authority))
+    options = f"ssl verify required ca-file {authority.file} crt {pair.crt}"
+    faulty = renewal(authority, "missing intermediate")
+    with socket.create_server(("127.0.0.1", 0)) as unresponsive:
+        slow = unresponsive.getsockname()[1]
+        proxy.write(LISTEN.format(name="slow", port=port(), server=slow, check=options),
+                    LISTEN.format(name="last", port=port(), server=server, check=options), server=slow, check=options)
+        proxy.agent.must("start")
+        pair.write(*faulty)
+        worker = proxy.worker
+        reason = proxy.agent.must("reload-agent", reload_token="2").reason
+    assert proxy.worker == worker and f"rejects {pair.crt}" in reason
 
 
 @pytest.mark.parametrize("role, fault", [("server", "missing intermediate"), ("bind", "expired"), ("ca-file", None)])
