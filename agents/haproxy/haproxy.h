@@ -332,8 +332,11 @@ bool haproxy_primaries_resign(struct haproxy_primaries *all, const char *resourc
 void haproxy_primaries_unconfirm(struct haproxy_primaries *all, bool may_have_missed_messages);
 /* Returns true if an announcement or repeated replies of Pacemaker support the current state. */
 bool haproxy_primary_is_settled(const struct haproxy_primary *primary);
-/* Records Pacemaker's reply: whether the resource exists, and its primary's node or NULL. */
-void haproxy_primary_polled(struct haproxy_primary *primary, bool exists, const char *node);
+/*
+ * Records Pacemaker's reply: whether the resource exists, and its primary's node or NULL. Returns
+ * true if the state or the primary has changed.
+ */
+bool haproxy_primary_polled(struct haproxy_primary *primary, bool exists, const char *node);
 
 /* ---- route.c: which of HAProxy's servers go up or down, and which clients are disconnected.
  * This module does no I/O. ---- */

@@ -158,7 +158,7 @@ static void expire_resignation(struct haproxy_primary *primary, bool exists, con
     primary->contradicting_polls = 0;
 }
 
-void haproxy_primary_polled(struct haproxy_primary *primary, bool exists, const char *node)
+static void record_poll(struct haproxy_primary *primary, bool exists, const char *node)
 {
     enum primary_state state = PRIMARY_NONE;
 
@@ -185,4 +185,14 @@ void haproxy_primary_polled(struct haproxy_primary *primary, bool exists, const 
         elect(primary, node);
     else
         primary->state = state;
+}
+
+bool haproxy_primary_polled(struct haproxy_primary *primary, bool exists, const char *node)
+{
+    enum primary_state previous_state = primary->state;
+    struct announced_server previous = primary->announcement.server[0];
+
+    record_poll(primary, exists, node);
+    return primary->state != previous_state ||
+           !str_eq(primary->announcement.server[0].node, previous.node);
 }

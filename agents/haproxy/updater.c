@@ -350,12 +350,9 @@ static void poll_done(void *data, int rc)
     for (size_t i = 0; i < updater->primaries.count; i++) {
         struct haproxy_primary *primary = &updater->primaries.primary[i];
         struct poll *poll = &updater->polls[i];
-        enum primary_state before = primary->state;
         bool has_reply = !rc && poll->resource && (poll->rc == 0 || poll->rc == -ENOENT);
 
-        if (has_reply)
-            haproxy_primary_polled(primary, poll->rc == 0, poll->node);
-        if (primary->state != before)
+        if (has_reply && haproxy_primary_polled(primary, poll->rc == 0, poll->node))
             verify_after(updater, 0);
         free(poll->resource);
         free(poll->node);

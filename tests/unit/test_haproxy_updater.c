@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * HAProxy's reply names the process whose connections are to be reset, and that PID must be
- * verified. In this test, the reply names the test process itself.
+ * Tests whose connections haproxy-watch resets, and when it updates HAProxy.
  */
 #include "haproxy/updater.c"
 
@@ -32,6 +31,10 @@ static bool is_reset(int fd)
     return poll(&poller, 1, 0) == 1;
 }
 
+/*
+ * HAProxy's reply names the process whose connections are to be reset, and that PID must be
+ * verified. In this test, the reply names the test process itself.
+ */
 static void only_connections_of_haproxy_are_reset(void **state)
 {
     cleanup_free char *log = xasprintf("%s/haproxy.log", scratch_dir), *reply = NULL;
@@ -62,9 +65,42 @@ static void only_connections_of_haproxy_are_reset(void **state)
                            : count <= 0); /* Valgrind does not support pidfd_getfd. */
 }
 
+/* Delivers Pacemaker's reply, and returns true if an update of HAProxy has been scheduled. */
+static bool poll_schedules_update(struct haproxy_updater *updater, const char *node)
+{
+    updater->verify_runs = 0;
+    updater->polls[0] = (struct poll){.resource = xstrdup("redis"), .node = xstrdup(node)};
+    poll_done(updater, 0);
+    return updater->verify_runs > 0;
+}
+
+static void a_primary_found_by_polling_is_applied_at_once(void **state)
+{
+    static struct haproxy_updater updater; /* As in the daemon, its loop is never freed. */
+    const struct announcement announcement = {
+        .resource = "redis",
+        .count = 2,
+        .server = {{"n1", "192.0.2.11", 6379}, {"n2", "192.0.2.12", 6379}}};
+
+    updater.verify = loop_timer_new(loop_new(), on_verify_timer, &updater);
+    assert_non_null(haproxy_primaries_announce(&updater.primaries, &announcement));
+    haproxy_primaries_unconfirm(&updater.primaries, true);
+    assert_false(poll_schedules_update(&updater, "n1"));
+    assert_false(poll_schedules_update(&updater, "n1"));
+    /* A change counts once two polls agree on it. */
+    assert_false(poll_schedules_update(&updater, "n2"));
+    assert_true(poll_schedules_update(&updater, "n2"));
+    assert_false(poll_schedules_update(&updater, "n2"));
+    assert_false(poll_schedules_update(&updater, NULL));
+    assert_true(poll_schedules_update(&updater, NULL));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_connections_of_haproxy_are_reset)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_connections_of_haproxy_are_reset),
+        cmocka_unit_test(a_primary_found_by_polling_is_applied_at_once),
+    };
 
-    return cmocka_run_group_tests_name("haproxy_follow", tests, scratch_make, scratch_remove);
+    return cmocka_run_group_tests_name("haproxy_updater", tests, scratch_make, scratch_remove);
 }
