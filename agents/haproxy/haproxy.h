@@ -282,8 +282,15 @@ char *haproxy_foreign_instance(const struct haproxy_server *server);
  * file, which only root can open, as its standard error.
  */
 bool haproxy_is_ours(const struct haproxy_server *server, pid_t pid);
-/* Returns true and sets *id if a master or worker that we started is still running. */
-bool haproxy_find_leftover(const struct haproxy_server *server, struct proc_id *id);
+struct haproxy_processes {
+    size_t count;
+    struct proc_id *id;
+};
+/*
+ * Lists the running masters and workers that we started. The caller frees the member `id`. A
+ * process that is already exiting may be missing, because /proc no longer shows its standard error.
+ */
+struct haproxy_processes haproxy_list_processes(const struct haproxy_server *server);
 /*
  * Compares the worker's listeners with the virtual IPs that the CIB colocates with this resource.
  * Sets *unreachable to the first VIP without a listener. Sets *stale_bind to an exit reason if

@@ -21,22 +21,26 @@ static bool is_in_our_network_namespace(pid_t pid)
     return file_is_same(path, "/proc/self/ns/net");
 }
 
-/* Returns true and sets *id to the first process for which `matches` returns true. */
-static bool find_process(const struct haproxy_server *server,
-                         bool (*matches)(const struct haproxy_server *server, pid_t pid),
-                         struct proc_id *id)
+/* Lists the processes for which `matches` returns true. The caller frees the member `id`. */
+static struct haproxy_processes find_processes(const struct haproxy_server *server,
+                                               bool (*matches)(const struct haproxy_server *server,
+                                                               pid_t pid))
 {
+    struct haproxy_processes found = {0};
+    cleanup_closedir DIR *proc = opendir("/proc");
     const struct dirent *entry;
-    DIR *proc = opendir("/proc");
-    bool found = false;
 
-    while (proc && !found && (entry = readdir(proc))) {
+    while (proc && (entry = readdir(proc))) {
         pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10); /* This is 0 for other entries. */
+        struct proc_id id;
 
-        found = pid && matches(server, pid) && proc_identify(pid, id) == 0;
+        if (!pid || !matches(server, pid) || proc_identify(pid, &id))
+            continue;
+        found.id = reallocarray(found.id, found.count + 1, sizeof(*found.id));
+        if (!found.id)
+            abort();
+        found.id[found.count++] = id;
     }
-    if (proc)
-        closedir(proc);
     return found;
 }
 
@@ -47,9 +51,9 @@ bool haproxy_is_ours(const struct haproxy_server *server, pid_t pid)
     return file_is_same(path, server->log_path);
 }
 
-bool haproxy_find_leftover(const struct haproxy_server *server, struct proc_id *id)
+struct haproxy_processes haproxy_list_processes(const struct haproxy_server *server)
 {
-    return find_process(server, haproxy_is_ours, id);
+    return find_processes(server, haproxy_is_ours);
 }
 
 /* Only processes of root are considered, because another user cannot share root's ports. */
@@ -69,14 +73,14 @@ static bool is_foreign_instance(const struct haproxy_server *server, pid_t pid)
 
 char *haproxy_foreign_instance(const struct haproxy_server *server)
 {
+    cleanup_free struct proc_id *first = find_processes(server, is_foreign_instance).id;
     cleanup_free char *stop_command = NULL;
-    struct proc_id id;
 
-    if (!find_process(server, is_foreign_instance, &id))
+    if (!first)
         return NULL;
-    stop_command = server_stop_command(&id);
+    stop_command = server_stop_command(first);
     return xasprintf("Another HAProxy (PID %d) uses this configuration; stop it with: %s",
-                     (int)id.pid, stop_command);
+                     (int)first->pid, stop_command);
 }
 
 /* A listener on the IPv6 wildcard address also accepts IPv4, unless it has the v6only option. */

@@ -109,14 +109,30 @@ int haproxy_poll(struct haproxy_server *server, struct deadline deadline, const 
 
 /* ---- stop ---- */
 
-/* Workers take a while to exit after their master is killed, and a hung worker never does. */
-static int kill_leftovers(const struct haproxy_server *server)
+/* Kills the processes that still exist, and waits until they are gone. Returns 0 or -errno. */
+static int kill_processes(const struct haproxy_processes *processes, struct deadline deadline)
 {
-    struct proc_id id;
     int rc = 0;
 
-    while (!rc && haproxy_find_leftover(server, &id))
-        rc = proc_terminate(&id, 0, 0, server->context->deadline);
+    for (size_t i = 0; !rc && i < processes->count; i++)
+        rc = proc_terminate(&processes->id[i], 0, 0, deadline);
+    return rc;
+}
+
+/*
+ * Workers take a while to exit after their master is killed, and a hung worker never does. The
+ * search is repeated, because a master may fork a worker before it is killed.
+ */
+static int kill_leftovers(const struct haproxy_server *server)
+{
+    struct haproxy_processes leftovers;
+    int rc;
+
+    do {
+        leftovers = haproxy_list_processes(server);
+        rc = kill_processes(&leftovers, server->context->deadline);
+        free(leftovers.id);
+    } while (!rc && leftovers.count);
     return rc;
 }
 
@@ -159,8 +175,16 @@ static int stop_master(const struct haproxy_server *server)
 
 enum ocf_exit haproxy_terminate(struct haproxy_server *server)
 {
+    /*
+     * The workers are listed first. When their master dies they begin to exit, and can then no
+     * longer be recognized, although their remaining threads keep the listeners open.
+     */
+    struct haproxy_processes processes = haproxy_list_processes(server);
     int rc = server->process.pid ? stop_master(server) : 0;
 
+    if (!rc)
+        rc = kill_processes(&processes, server->context->deadline);
+    free(processes.id);
     if (!rc)
         rc = kill_leftovers(server);
     if (rc)
