@@ -56,7 +56,7 @@ class Proxy:
             return False
         return False
 
-    def ask(self, command):
+    def send_command(self, command):
         with socket.socket(socket.AF_UNIX) as client:
             client.settimeout(60)
             client.connect(str(self.socket))
@@ -69,7 +69,8 @@ class Proxy:
         reply."""
         def pid():
             with suppress(ConnectionError, StopIteration):
-                return int(next(line for line in self.ask("show info").splitlines() if line.startswith("Pid:"))[4:])
+                info = self.send_command("show info")
+                return int(next(line for line in info.splitlines() if line.startswith("Pid:"))[4:])
         return until(pid, "a worker responds")
 
     def join_cluster(self, hangs=False):
@@ -109,7 +110,7 @@ def echo():
         thread.join()
 
 
-def talks(client, text=b"hello", answer=None):
-    """Sends `text` and returns whether the reply is `answer`, which defaults to `text`."""
+def echoes(client, text=b"hello"):
+    """Sends `text` and returns whether the reply is the same."""
     client.sendall(text)
-    return client.recv(4096) == (answer or text)
+    return client.recv(4096) == text

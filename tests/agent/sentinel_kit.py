@@ -15,17 +15,17 @@ from observer.resp import Connection, Refused
 NEVER = str(2**44 + 180000)  # This failover-timeout keeps Sentinel from ever starting a failover.
 
 
-def ask(port, *words, password=None, user=None):
+def send_command(port, *command, password=None, user=None):
     """Sends one command to a Redis server or Sentinel, and returns the reply."""
     with closing(Connection(("127.0.0.1", port), None if user else password, 30, 30)) as connection:
         if user:
             connection.call("AUTH", user, password)
-        return connection.call(*words)
+        return connection.call(*command)
 
 
-def answers(port):
+def responds(port):
     try:
-        return ask(port, "PING") == "PONG"
+        return send_command(port, "PING") == "PONG"
     except (OSError, Refused):
         return False
 
@@ -39,33 +39,33 @@ class Sentinel:
         self.file = self.agent.state_dir / "data/sentinel.conf"
         self.log = self.agent.state_dir / "sentinel.log"
 
-    def as_agent(self, *words):
+    def send_as_agent(self, *command):
         """Sends a command as the agent's privileged ACL user."""
         secret = (self.agent.state_dir / "identity").read_text().split()[1]
-        return ask(self.port, *words, user="redis-ha", password=secret)
+        return send_command(self.port, *command, user="redis-ha", password=secret)
 
-    def watched(self):
+    def monitored_names(self):
         """Returns the names of the monitored primaries."""
-        return {fields[1] for fields in ask(self.port, "SENTINEL", "MASTERS")}
+        return {fields[1] for fields in send_command(self.port, "SENTINEL", "MASTERS")}
 
     def master(self, name="mymaster"):
-        fields = ask(self.port, "SENTINEL", "MASTER", name)
+        fields = send_command(self.port, "SENTINEL", "MASTER", name)
         return dict(zip(fields[::2], fields[1::2]))
 
-    def names(self, name="mymaster"):
+    def primary_port(self, name="mymaster"):
         """Returns the port of the primary that Sentinel reports. All servers are on the loopback address."""
-        return int(ask(self.port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", name)[1])
+        return int(send_command(self.port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", name)[1])
 
 
 @pytest.fixture
 def redis_id():
-    """A unique ID for a simulated Redis resource. note() publishes the addresses of its servers."""
+    """A unique ID for a simulated Redis resource. simulate_redis() publishes the addresses of its servers."""
     name = f"redis-{uuid.uuid4().hex[:12]}"
     yield name
-    forget(name)
+    remove_simulated_redis(name)
 
 
-def forget(redis_id):
+def remove_simulated_redis(redis_id):
     shutil.rmtree(ocf.RUN_DIR / "redis" / redis_id, ignore_errors=True)
     if redis_id in reports:
         reports.pop(redis_id).close()
@@ -86,14 +86,14 @@ def redis_port(spawn, folder, port, until):
         data.mkdir()
         spawn("redis-server", "--port", number, "--dir", data, "--save", "", "--replica-priority", "0",
               "--repl-diskless-sync-delay", "0", *options)
-        until(lambda: answers(number) or "NOAUTH" in refusal(number), f"Redis responds on port {number}")
+        until(lambda: responds(number) or "NOAUTH" in ping_error(number), f"Redis responds on port {number}")
         return number
     return start
 
 
-def refusal(port):
+def ping_error(port):
     try:
-        ask(port, "PING")
+        send_command(port, "PING")
     except Refused as error:
         return str(error)
     except OSError:
@@ -128,16 +128,16 @@ class ReportHandler(socketserver.StreamRequestHandler):
 reports = {}  # Maps the ID of a Redis resource to its Report.
 
 
-def note(redis_id, local, *peers, node="n1"):
+def simulate_redis(redis_id, local, *peers, node="n1"):
     """Simulates a Redis resource whose primary is on this node at port `local`. `peers` are the ports on n2 and
     n3."""
-    folder = ocf.RUN_DIR / "redis" / redis_id
-    folder.mkdir(parents=True, exist_ok=True)
-    (folder / "endpoint").write_text(f"127.0.0.1 {local}\n")
+    directory = ocf.RUN_DIR / "redis" / redis_id
+    directory.mkdir(parents=True, exist_ok=True)
+    (directory / "endpoint").write_text(f"127.0.0.1 {local}\n")
     if redis_id in reports:
         reports.pop(redis_id).close()
     reports[redis_id] = Report(redis_id, [("127.0.0.1", port) for port in (local, *peers)], node)
 
 
-def follow(replica, primary):
-    ask(replica, "REPLICAOF", "127.0.0.1", primary)
+def replicate_from(replica, primary):
+    send_command(replica, "REPLICAOF", "127.0.0.1", primary)

@@ -13,7 +13,7 @@ import pytest
 import ocf
 from certificates import FAULTS, Authority, issue, renewal
 from haproxy_kit import LISTEN, Proxy
-from sentinel_kit import note
+from sentinel_kit import simulate_redis
 
 
 def certificate_at(port):
@@ -169,7 +169,7 @@ class OwnSentinel:
 
 @pytest.fixture
 def sentinel_with(agent, redis_id, redis_port, port):
-    note(redis_id, redis_port)
+    simulate_redis(redis_id, redis_port)
     return lambda *arguments: OwnSentinel(agent, redis_id, port(), *arguments)
 
 

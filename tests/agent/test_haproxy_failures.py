@@ -73,12 +73,12 @@ CASES = [(fault, action, *expected) for fault, line in EXPECTED.items()
 
 @pytest.mark.parametrize("fault, action, code, expected", CASES)
 def test_exit_code_and_reason(proxy, inject_fault, fault, action, code, expected):
-    words = inject_fault(fault)
+    fragments = inject_fault(fault)
     result = proxy.agent.must(action, code, interval=2000, reload_token="2")
     if expected is None:
         assert result.reason is None
     else:
-        assert all(word in result.reason for word in (words if expected is True else [expected])), result.reason
+        assert all(fragment in result.reason for fragment in (fragments if expected is True else [expected])), result.reason
 
 
 @pytest.mark.parametrize("fault", EXPECTED)

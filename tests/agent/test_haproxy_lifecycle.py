@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import ocf
-from haproxy_kit import LISTEN, talks
+from haproxy_kit import LISTEN, echoes
 
 
 @pytest.mark.gate
@@ -72,10 +72,10 @@ def test_stop_drains(proxy, echo, until):
     proxy.write(server=echo)
     proxy.agent.must("start")
     with proxy.connect() as client:
-        assert talks(client)
+        assert echoes(client)
         stop = proxy.agent.begin("stop", drain_timeout=60, timeout_ms=60000)
         until(proxy.refuses, "new connections are refused")
-        assert talks(client, b"still connected") and stop.poll() is None
+        assert echoes(client, b"still connected") and stop.poll() is None
     result = proxy.agent.finish(stop, "stop")
     assert result.code == ocf.SUCCESS and "terminating it" not in result.log
 
@@ -84,11 +84,11 @@ def test_stop_drains_old_workers_too(proxy, echo, until):
     proxy.write(server=echo)
     proxy.agent.must("start", reload_token="1")
     with proxy.connect() as client:
-        assert talks(client)
+        assert echoes(client)
         proxy.agent.must("reload-agent", reload_token="2")
         stop = proxy.agent.begin("stop", drain_timeout=60, timeout_ms=60000)
         until(proxy.refuses, "new connections are refused")
-        assert talks(client, b"still connected") and stop.poll() is None
+        assert echoes(client, b"still connected") and stop.poll() is None
     assert proxy.agent.finish(stop, "stop").code == ocf.SUCCESS
 
 
@@ -98,7 +98,7 @@ def test_stop_closes_sessions_before_its_timeout(proxy, echo, drain_timeout, tim
     proxy.agent.must("start")
     master = proxy.agent.recorded_pid()
     with proxy.connect() as client:
-        assert talks(client)
+        assert echoes(client)
         proxy.agent.must("stop", drain_timeout=drain_timeout, timeout_ms=timeout_ms)
         assert not ocf.is_alive(master)
         assert client.recv(1) == b""

@@ -21,7 +21,7 @@ def degraded_reason(proxy, until, **options):
 def test_usable_servers(proxy, echo, until):
     proxy.write(LISTEN.format(name="good", port=proxy.pick_port(), server=echo, check=CHECKED), check=CHECKED)
     proxy.agent.must("start")
-    until(lambda: "main,one," in (stat := proxy.ask("show stat")) and "DOWN" in stat, "the check fails")
+    until(lambda: "main,one," in (stat := proxy.send_command("show stat")) and "DOWN" in stat, "the check fails")
     proxy.agent.must("monitor", level=10)
     proxy.agent.must("monitor", level=10, backend="good")
     assert "main" in degraded_reason(proxy, until, backend="main")
@@ -35,11 +35,11 @@ def test_only_a_lasting_outage_is_reported(proxy, until):
     """A failover or a first start must not be reported. The monitor must not wait either, since that would delay
     the promotion."""
     proxy.agent.must("start")
-    proxy.ask("disable server main/one")
+    proxy.send_command("disable server main/one")
     proxy.agent.must("monitor", level=10)
-    proxy.ask("enable server main/one")
+    proxy.send_command("enable server main/one")
     proxy.agent.must("monitor", level=10)
-    proxy.ask("disable server main/one")
+    proxy.send_command("disable server main/one")
     proxy.agent.must("monitor", level=10)
     assert "no usable server" in degraded_reason(proxy, until)
 
@@ -49,9 +49,9 @@ def test_closed_listeners(proxy, until):
     status = proxy.join_cluster()
     proxy.write(LISTEN.format(name="more", port=proxy.pick_port(), server=1, check=""))
     proxy.agent.must("start")
-    proxy.ask("disable frontend more")
+    proxy.send_command("disable frontend more")
     assert "1 of 2 listeners" in degraded_reason(proxy, until, interval=5000) and status() == ["up", "degraded"]
-    proxy.ask("enable frontend more")
+    proxy.send_command("enable frontend more")
     proxy.agent.must("monitor", level=10, interval=5000)
     assert status() == ["up", "degraded", "up"]
 
@@ -99,7 +99,7 @@ def test_status_is_written_when_it_changes(proxy, until):
         proxy.write(server=server.getsockname()[1], check=CHECKED)
         proxy.agent.must("start")
         proxy.agent.must("monitor", interval=2000)
-    until(lambda: "DOWN" in proxy.ask("show stat"), "the check fails")
+    until(lambda: "DOWN" in proxy.send_command("show stat"), "the check fails")
     for level in (0, 10, 0, 0):
         proxy.agent("monitor", interval=2000, level=level)
     assert status() == ["up", "degraded"]

@@ -7,17 +7,17 @@ import ocf
 from haproxy_kit import LISTEN
 
 
-@pytest.mark.parametrize("params, code, words", [
+@pytest.mark.parametrize("params, code, fragments", [
     ({"binary": "/nowhere/haproxy"}, ocf.ERR_INSTALLED, ["binary", "/nowhere/haproxy", "expected"]),
     ({"config": "/nowhere/haproxy.cfg"}, ocf.ERR_INSTALLED, ["config", "/nowhere/haproxy.cfg", "expected"]),
     ({"config": "/usr"}, ocf.ERR_ARGS, ["config", "/usr", "*.cfg"]),
     ({"user": "nobody-at-all"}, ocf.ERR_INSTALLED, ["user", "nobody-at-all", "expected"]),
     ({"drain_timeout": "soon"}, ocf.ERR_ARGS, ["drain_timeout", "soon", "expected"]),
 ])
-def test_bad_parameter(proxy, params, code, words):
+def test_bad_parameter(proxy, params, code, fragments):
     for action in ("validate-all", "start"):
         result = proxy.agent.must(action, code, **params)
-        assert all(word in result.reason for word in words), result.reason
+        assert all(fragment in result.reason for fragment in fragments), result.reason
     assert proxy.agent.recorded_pid() is None and proxy.refuses()
 
 

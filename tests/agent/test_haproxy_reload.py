@@ -14,7 +14,7 @@ from contextlib import ExitStack
 import pytest
 
 import ocf
-from haproxy_kit import LISTEN, talks
+from haproxy_kit import LISTEN, echoes
 
 
 @pytest.mark.gate
@@ -23,13 +23,13 @@ def test_reload_adds_a_listener_and_keeps_sessions(proxy, echo, until):
     proxy.agent.must("start", reload_token="1")
     master, worker, second = proxy.agent.recorded_pid(), proxy.worker, proxy.pick_port()
     with proxy.connect() as client:
-        assert talks(client)
+        assert echoes(client)
         proxy.write(LISTEN.format(name="more", port=second, server=echo, check=""), server=echo)
         proxy.agent.must("reload-agent", reload_token="2")
         assert proxy.agent.recorded_pid() == master
         until(lambda: proxy.worker != worker, "a new worker is running")
         assert not proxy.refuses(second)
-        assert talks(client, b"still here")
+        assert echoes(client, b"still here")
         assert sorted(ocf.children(master)) == sorted([worker, proxy.worker])
         proxy.agent.must("monitor")
     until(lambda: ocf.children(master) == [proxy.worker], "the old worker exits with its session")
@@ -123,11 +123,11 @@ def test_number_of_old_workers_is_limited(proxy, echo, until):
         sessions = []
         for token in range(1, 4):
             sessions.append((clients.enter_context(proxy.connect()), proxy.worker))
-            assert talks(sessions[-1][0])
+            assert echoes(sessions[-1][0])
             proxy.agent.must("reload-agent", reload_token=token, max_old_workers=2)
         first, _ = sessions.pop(0)
         assert first.recv(1) == b""
-        assert all(talks(client, b"still here") for client, _ in sessions)
+        assert all(echoes(client, b"still here") for client, _ in sessions)
         assert sorted(ocf.children(master)) == sorted([proxy.worker, *(each for _, each in sessions)])
         proxy.agent.must("stop", drain_timeout=0)
     assert not ocf.children(master) and not ocf.is_alive(master)

@@ -11,7 +11,7 @@ from contextlib import ExitStack
 import pytest
 
 import ocf
-from haproxy_kit import Proxy, talks
+from haproxy_kit import Proxy, echoes
 
 CIB = """<cib crm_feature_set="3.16.2" validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0">
 <configuration><crm_config><cluster_property_set id="all"><nvpair id="all-mode" name="maintenance-mode" value="{mode}"/>
@@ -134,11 +134,11 @@ def test_a_shutdown_drains_sessions(proxy, watch, echo, until):
     proxy.write(server=echo)
     watch = watch()
     with proxy.connect() as client:
-        assert talks(client)
+        assert echoes(client)
         watch.process.terminate()
         stop = proxy.agent.begin("stop", drain_timeout=60, timeout_ms=60000)
         until(proxy.refuses, "new connections are refused")
-        assert talks(client, b"still connected") and stop.poll() is None
+        assert echoes(client, b"still connected") and stop.poll() is None
     finish(proxy, watch, stop)
 
 

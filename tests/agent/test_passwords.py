@@ -10,7 +10,7 @@ import pytest
 
 import documents
 from observer.resp import Refused
-from sentinel_kit import ask, refusal
+from sentinel_kit import ping_error, send_command
 
 EXAMPLE = documents.TOP / "crm-examples"
 PASSWORDS = ["Ab/cd+ef==", "R&D $HOME ${PATH} $(id) `id`", "it's \"so\"", "back\\slash \\1 \\n \\", "'", '"', "# %[x] %", "pâté"]
@@ -40,12 +40,12 @@ def test_redis_and_haproxy_accept_any_password(example, port, spawn, until):
     folder, password = example
     number, stats = port(), folder / "stats"
     spawn("redis-server", folder / "redis.conf", "--port", number, "--dir", folder, "--logfile", "", "--replicaof", "no", "one")
-    until(lambda: "NOAUTH" in refusal(number), "Redis wants a password")
-    assert ask(number, "PING", password=password) == "PONG"
-    assert ask(number, "CONFIG", "GET", "masterauth", password=password) == ["masterauth", password]
+    until(lambda: "NOAUTH" in ping_error(number), "Redis wants a password")
+    assert send_command(number, "PING", password=password) == "PONG"
+    assert send_command(number, "CONFIG", "GET", "masterauth", password=password) == ["masterauth", password]
     for piece in {"change-me", password[:-1], password.split("/")[0].split()[0]} - {password, ""}:
         with pytest.raises(Refused, match="WRONGPASS"):
-            ask(number, "PING", password=piece)
+            send_command(number, "PING", password=piece)
 
     config = folder / "haproxy.cfg"
     text = config.read_text().replace("/etc/redis-ha/auth", str(folder / "auth")).replace("192.0.2.11:6379", f"127.0.0.1:{number}")

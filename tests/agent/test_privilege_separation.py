@@ -17,7 +17,7 @@ import documents
 import ocf
 from certificates import Authority
 from redis_kit import REDIS
-from sentinel_kit import note
+from sentinel_kit import simulate_redis
 from valkey import SERVER
 
 NOBODY = "nobody"
@@ -398,11 +398,11 @@ def test_sentinel_agent_sends_the_password_only_to_our_server(sentinel, redis_id
     auth = folder / "auth"
     auth.write_text("password ours\n")
     auth.chmod(0o600)
-    note(redis_id, redis_port("--requirepass", "ours", "--masterauth", "ours"))
+    simulate_redis(redis_id, redis_port("--requirepass", "ours", "--masterauth", "ours"))
     sentinel.agent.must("start", auth_file=auth)
     other = port()
     received = listener(other)
-    note(redis_id, other)
+    simulate_redis(redis_id, other)
     sentinel.agent("monitor", interval=5000, auth_file=auth)
     assert received() == ""
 

@@ -6,7 +6,7 @@ import pytest
 import ocf
 from observer.resp import Refused
 from redis_kit import freeze, kill
-from sentinel_kit import NEVER, answers, ask, note
+from sentinel_kit import NEVER, responds, send_command, simulate_redis
 from valkey import SERVER
 
 
@@ -19,7 +19,7 @@ def test_life_cycle(sentinel):
     pid = agent.recorded_pid()
     agent.must("monitor", interval=5000)
     agent.must("start")
-    assert agent.recorded_pid() == pid and answers(sentinel.port)
+    assert agent.recorded_pid() == pid and responds(sentinel.port)
     agent.must("stop")
     assert not ocf.is_alive(pid)
     agent.must("stop")
@@ -33,22 +33,22 @@ def test_runs_unprivileged_with_a_private_configuration(sentinel):
     assert sentinel.file.parent.stat().st_mode & 0o777 == 0o700
     fields = sentinel.master()
     assert (fields["quorum"], fields["down-after-milliseconds"], fields["failover-timeout"]) == ("3", "1500", NEVER)
-    assert sentinel.as_agent("SENTINEL", "CONFIG", "GET", "announce-ip") == ["announce-ip", "127.0.0.1"]
+    assert sentinel.send_as_agent("SENTINEL", "CONFIG", "GET", "announce-ip") == ["announce-ip", "127.0.0.1"]
 
 
 def test_configuration_is_regenerated_and_the_id_is_kept(sentinel, redis_port, redis_id):
     """Changes to the file by Sentinel, or by anyone else who runs as its user, must have no effect."""
     primary = redis_port()
-    note(redis_id, primary)
+    simulate_redis(redis_id, primary)
     sentinel.agent.must("start")
-    identity = ask(sentinel.port, "SENTINEL", "MYID")
-    sentinel.as_agent("SENTINEL", "MONITOR", "another", "127.0.0.1", 7, 1)
+    identity = send_command(sentinel.port, "SENTINEL", "MYID")
+    sentinel.send_as_agent("SENTINEL", "MONITOR", "another", "127.0.0.1", 7, 1)
     sentinel.agent.must("stop")
     sentinel.file.unlink()
     sentinel.file.symlink_to("/etc/shadow")
     sentinel.agent.must("start", quorum=1)
-    assert ask(sentinel.port, "SENTINEL", "MYID") == identity
-    assert sentinel.watched() == {"mymaster"} and sentinel.names() == primary
+    assert send_command(sentinel.port, "SENTINEL", "MYID") == identity
+    assert sentinel.monitored_names() == {"mymaster"} and sentinel.primary_port() == primary
     assert sentinel.master()["quorum"] == "1"
 
 
@@ -63,7 +63,7 @@ def test_reload_applies_values_without_a_restart(sentinel):
 
 def test_defaults_are_derived(sentinel, redis_port, redis_id):
     """The default for down_after is derived from the Redis resource."""
-    note(redis_id, redis_port())
+    simulate_redis(redis_id, redis_port())
     (ocf.RUN_DIR / "redis" / redis_id / "watch.params").write_text("port 6379\ndown_after 3000\n")
     sentinel.agent.must("start")
     assert (sentinel.master()["quorum"], sentinel.master()["down-after-milliseconds"]) == ("2", "1500")
@@ -71,26 +71,27 @@ def test_defaults_are_derived(sentinel, redis_port, redis_id):
 
 def test_clone_id_is_accepted_for_the_redis_resource(sentinel, redis_port, redis_id):
     primary = redis_port()
-    note(redis_id, primary)
+    simulate_redis(redis_id, primary)
     sentinel.agent.must("start", redis=f"{redis_id}-clone")
-    assert sentinel.names() == primary
+    assert sentinel.primary_port() == primary
 
 
 def test_clients_may_only_query_and_subscribe(sentinel):
     """A forged hello would redirect all clients, and disclose the Redis password to the new address."""
     sentinel.agent.must("start")
-    assert ask(sentinel.port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
-    assert ask(sentinel.port, "SENTINEL", "SENTINELS", "mymaster") == []
-    assert ask(sentinel.port, "PSUBSCRIBE", "*")[0] == "psubscribe"
-    ask(sentinel.port, "CLIENT", "SETNAME", "app")
+    assert send_command(sentinel.port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
+    assert send_command(sentinel.port, "SENTINEL", "SENTINELS", "mymaster") == []
+    assert send_command(sentinel.port, "PSUBSCRIBE", "*")[0] == "psubscribe"
+    send_command(sentinel.port, "CLIENT", "SETNAME", "app")
     hello = f"127.0.0.1,7,{'a' * 40},9,mymaster,127.0.0.9,7,9"
-    for words in (("PUBLISH", "__sentinel__:hello", hello), ("SENTINEL", "REMOVE", "mymaster"), ("SENTINEL", "RESET", "*"),
-                  ("SENTINEL", "SET", "mymaster", "quorum", "1"), ("SENTINEL", "MONITOR", "other", "127.0.0.1", "7", "1"),
-                  ("SENTINEL", "FAILOVER", "mymaster"), ("SENTINEL", "CONFIG", "SET", "announce-ip", "127.0.0.9"),
-                  ("SENTINEL", "IS-MASTER-DOWN-BY-ADDR", "127.0.0.1", "6379", "9", "a" * 40),
-                  ("SHUTDOWN",), ("ACL", "SETUSER", "default", "allcommands"), ("CLIENT", "KILL", "TYPE", "normal")):
+    for command in (("PUBLISH", "__sentinel__:hello", hello), ("SENTINEL", "REMOVE", "mymaster"),
+                    ("SENTINEL", "RESET", "*"),
+                    ("SENTINEL", "SET", "mymaster", "quorum", "1"), ("SENTINEL", "MONITOR", "other", "127.0.0.1", "7", "1"),
+                    ("SENTINEL", "FAILOVER", "mymaster"), ("SENTINEL", "CONFIG", "SET", "announce-ip", "127.0.0.9"),
+                    ("SENTINEL", "IS-MASTER-DOWN-BY-ADDR", "127.0.0.1", "6379", "9", "a" * 40),
+                    ("SHUTDOWN",), ("ACL", "SETUSER", "default", "allcommands"), ("CLIENT", "KILL", "TYPE", "normal")):
         with pytest.raises(Refused, match="NOPERM"):
-            ask(sentinel.port, *words)
+            send_command(sentinel.port, *command)
 
 
 # ---- monitor ----
@@ -126,8 +127,8 @@ def test_deep_monitor_reports_a_missing_quorum(sentinel):
 
 def test_monitor_fails_if_the_primary_was_removed(sentinel):
     sentinel.agent.must("start")
-    sentinel.as_agent("SENTINEL", "REMOVE", "mymaster")
+    sentinel.send_as_agent("SENTINEL", "REMOVE", "mymaster")
     assert "No such master" in sentinel.agent.must("monitor", ocf.ERR_GENERIC).reason
     sentinel.agent.must("stop")
     sentinel.agent.must("start")
-    assert sentinel.watched() == {"mymaster"}
+    assert sentinel.monitored_names() == {"mymaster"}

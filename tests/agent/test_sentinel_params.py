@@ -4,11 +4,11 @@
 import pytest
 
 import ocf
-from sentinel_kit import answers
+from sentinel_kit import responds
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("params, code, words", [
+@pytest.mark.parametrize("params, code, fragments", [
     ({"quorum": "two"}, ocf.ERR_CONFIGURED, ["quorum", "two", "expected"]),
     ({"down_after": "soon"}, ocf.ERR_ARGS, ["down_after", "soon", "expected"]),
     ({"master_name": "my master"}, ocf.ERR_CONFIGURED, ["master_name", "my master", "expected"]),
@@ -19,10 +19,10 @@ from sentinel_kit import answers
     ({"config": "/usr"}, ocf.ERR_ARGS, ["config", "/usr", "expected"]),
     ({"auth_file": "/etc/passwd"}, ocf.ERR_ARGS, ["auth_file", "/etc/passwd"]),
 ])
-def test_bad_parameter(sentinel, params, code, words):
+def test_bad_parameter(sentinel, params, code, fragments):
     for action in ("validate-all", "start"):
         result = sentinel.agent.must(action, code, **params)
-        assert all(word in result.reason for word in words), result.reason
+        assert all(fragment in result.reason for fragment in fragments), result.reason
     assert sentinel.agent.recorded_pid() is None and not sentinel.file.exists()
 
 
@@ -36,14 +36,14 @@ def test_stop_succeeds_with_invalid_parameters(sentinel, params):
     sentinel.agent.must("stop", **params)
 
 
-@pytest.mark.parametrize("text, words", [
+@pytest.mark.parametrize("text, fragments", [
     ("port 1\nsentinel monitor mymaster 127.0.0.1 7 2\n", ["port", "has port 1", "expected"]),
 ])
-def test_unusable_config_is_rejected(sentinel, folder, text, words):
+def test_unusable_config_is_rejected(sentinel, folder, text, fragments):
     config = folder / "sentinel.conf"
     config.write_text(text.format(port=sentinel.port))
     reason = sentinel.agent.must("start", ocf.ERR_ARGS, config=config).reason
-    assert str(config) in reason and all(word in reason for word in words), reason
+    assert str(config) in reason and all(fragment in reason for fragment in fragments), reason
     assert not sentinel.file.exists()
 
 
@@ -65,8 +65,8 @@ def test_config_rejected_by_sentinel(sentinel, folder):
 def test_port_of_another_program(sentinel, spawn, folder, until):
     """A Redis server on Sentinel's port is reported, and is not stopped."""
     spawn("redis-server", "--port", sentinel.port, "--dir", folder, "--save", "")
-    until(lambda: answers(sentinel.port), "Redis responds")
+    until(lambda: responds(sentinel.port), "Redis responds")
     sentinel.agent.must("monitor", ocf.NOT_RUNNING, interval=0)
     assert f"port {sentinel.port} is in use" in sentinel.agent.must("start", ocf.ERR_GENERIC).reason
     sentinel.agent.must("stop")
-    assert answers(sentinel.port)
+    assert responds(sentinel.port)

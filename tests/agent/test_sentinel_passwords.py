@@ -5,7 +5,7 @@ applied, and no password may be disclosed."""
 import pytest
 
 import ocf
-from sentinel_kit import ask, note, refusal
+from sentinel_kit import ping_error, send_command, simulate_redis
 
 
 def is_authenticated(sentinel):
@@ -77,15 +77,15 @@ def auth_file(folder, text):
 def test_passwords_with_special_characters_work_and_are_not_logged(sentinel, redis_port, redis_id, folder, until):
     secret, own = "s3cret \"quoted\" \\ one", "another's #1"
     primary = redis_port()
-    ask(primary, "CONFIG", "SET", "requirepass", secret)  # Valkey 8.1 rejects this value on its command line.
-    note(redis_id, primary)
+    send_command(primary, "CONFIG", "SET", "requirepass", secret)  # Valkey 8.1 rejects this value on its command line.
+    simulate_redis(redis_id, primary)
     auth = auth_file(folder, f"password {secret}\nsentinel_password {own}\n")
     sentinel.agent.params["auth_file"] = auth
     log = sentinel.agent.must("start").log + sentinel.agent.must("monitor").log
-    assert "NOAUTH" in refusal(sentinel.port)
+    assert "NOAUTH" in ping_error(sentinel.port)
 
     def linked():
-        fields = ask(sentinel.port, "SENTINEL", "MASTER", "mymaster", password=own)
+        fields = send_command(sentinel.port, "SENTINEL", "MASTER", "mymaster", password=own)
         return "disconnected" not in fields[fields.index("flags") + 1]
     until(linked, "Sentinel is authenticated")
     sentinel.agent.must("stop")
@@ -97,6 +97,6 @@ def test_named_acl_user_for_clients(sentinel, folder):
     auth = auth_file(folder, "sentinel_username watcher\nsentinel_password pw\n")
     sentinel.agent.params["auth_file"] = auth
     sentinel.agent.must("start")
-    assert "NOAUTH" in refusal(sentinel.port)
-    assert ask(sentinel.port, "PING", user="watcher", password="pw") == "PONG"
+    assert "NOAUTH" in ping_error(sentinel.port)
+    assert send_command(sentinel.port, "PING", user="watcher", password="pw") == "PONG"
     sentinel.agent.must("monitor")

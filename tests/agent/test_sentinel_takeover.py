@@ -4,7 +4,7 @@
 import pytest
 
 import ocf
-from sentinel_kit import NEVER, Sentinel, answers, ask, follow, note, refusal
+from sentinel_kit import NEVER, Sentinel, ping_error, replicate_from, responds, send_command, simulate_redis
 
 ID = "0123456789abcdef0123456789abcdef01234567"
 
@@ -19,7 +19,8 @@ def start_with_config(sentinel, folder, text, **params):
 
 
 def replicas(sentinel, name="mymaster"):
-    return {int(fields[fields.index("port") + 1]) for fields in ask(sentinel.port, "SENTINEL", "REPLICAS", name)}
+    replicas = send_command(sentinel.port, "SENTINEL", "REPLICAS", name)
+    return {int(fields[fields.index("port") + 1]) for fields in replicas}
 
 
 # ---- parameter `config` ----
@@ -29,8 +30,8 @@ def replicas(sentinel, name="mymaster"):
 def test_saved_state_in_config_is_ignored(sentinel, agent, port, redis_port, redis_id, folder, until):
     """The file comes from a standalone installation whose addresses now belong to unrelated servers."""
     local, replica, previous, foreign = redis_port(), redis_port(), redis_port(), redis_port()
-    follow(replica, local)
-    note(redis_id, local, replica)
+    replicate_from(replica, local)
+    simulate_redis(redis_id, local, replica)
     text = (f"port {{port}}\nsentinel myid {ID}\nsentinel monitor mymaster 127.0.0.1 {previous} 2\n"
             "sentinel down-after-milliseconds mymaster 1000\nsentinel config-epoch mymaster 7\n"
             f"sentinel leader-epoch mymaster 7\nSentinel Known-Slave mymaster 127.0.0.1 {foreign}\n"
@@ -39,25 +40,25 @@ def test_saved_state_in_config_is_ignored(sentinel, agent, port, redis_port, red
     other = Sentinel(agent, port, redis=redis_id)
     start_with_config(sentinel, folder, text.format(port=sentinel.port))
     start_with_config(other, folder, text.format(port=other.port))
-    assert ask(sentinel.port, "SENTINEL", "MYID") != ask(other.port, "SENTINEL", "MYID")
+    assert send_command(sentinel.port, "SENTINEL", "MYID") != send_command(other.port, "SENTINEL", "MYID")
     for one in (sentinel, other):
         until(lambda one=one: replicas(one) == {replica}, "Sentinel has the primary's replica")
-        assert one.names() == local and one.master()["config-epoch"] == "0"
+        assert one.primary_port() == local and one.master()["config-epoch"] == "0"
         assert one.master()["client-reconfig-script"] == "/bin/true"
     until(lambda: sentinel.master()["num-other-sentinels"] == "1", "the Sentinels know only each other")
     for server in (previous, foreign):
-        assert "role:master" in ask(server, "INFO", "replication")
+        assert "role:master" in send_command(server, "INFO", "replication")
 
 
 def test_a_config_is_read_at_each_start(sentinel, redis_port, redis_id, folder):
     """An additional primary keeps the file's settings, while the parameters apply to master_name."""
     primary, other = redis_port(), redis_port()
-    note(redis_id, primary)
+    simulate_redis(redis_id, primary)
     text = (f"port {sentinel.port}\nbind 127.0.0.1\ndaemonize yes\npidfile {folder}/pid\n"
             "sentinel monitor shop 127.0.0.1 7 2\nsentinel down-after-milliseconds shop 10000\n"
             f"sentinel monitor other 127.0.0.1 {other} 1\nsentinel down-after-milliseconds other 12345\n")
     start_with_config(sentinel, folder, text, master_name="shop", down_after=700)
-    assert (sentinel.names("shop"), sentinel.names("other")) == (primary, other)
+    assert (sentinel.primary_port("shop"), sentinel.primary_port("other")) == (primary, other)
     assert [sentinel.master(name)["down-after-milliseconds"] for name in ("shop", "other")] == ["700", "12345"]
     sentinel.agent.must("stop")
     start_with_config(sentinel, folder, text.replace("12345", "23456"))
@@ -67,19 +68,19 @@ def test_a_config_is_read_at_each_start(sentinel, redis_port, redis_id, folder):
 def test_config_without_monitor_lines(sentinel, redis_port, redis_id):
     """The example configuration has neither a monitor line nor a port."""
     primary = redis_port()
-    note(redis_id, primary)
+    simulate_redis(redis_id, primary)
     config = ocf.TOP / "crm-examples/three-nodes/sentinel.conf"
     assert "sentinel monitor" not in config.read_text()
     sentinel.agent.must("validate-all", config=config)
     sentinel.agent.must("start", config=config)
-    assert sentinel.names() == primary
+    assert sentinel.primary_port() == primary
     assert "deny-scripts-reconfig yes" in sentinel.file.read_text()
 
 
 def test_announce_hostnames_returns_the_node_name(sentinel, redis_port, redis_id, folder):
-    note(redis_id, redis_port(), node="localhost")
+    simulate_redis(redis_id, redis_port(), node="localhost")
     start_with_config(sentinel, folder, "sentinel resolve-hostnames yes\nsentinel announce-hostnames yes\n")
-    assert ask(sentinel.port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")[0] == "localhost"
+    assert send_command(sentinel.port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")[0] == "localhost"
 
 
 # ---- a Sentinel that is already running ----
@@ -89,7 +90,7 @@ def start_manually(sentinel, spawn, folder, until, text="sentinel monitor mymast
     config = folder / "by-hand.conf"
     config.write_text(f"port {sentinel.port}\n{text}")
     process = spawn("redis-sentinel", config)
-    until(lambda: answers(sentinel.port) or "NOAUTH" in refusal(sentinel.port), "Sentinel responds")
+    until(lambda: responds(sentinel.port) or "NOAUTH" in ping_error(sentinel.port), "Sentinel responds")
     return process
 
 
@@ -111,7 +112,7 @@ def test_sentinel_with_additional_primaries_is_not_replaced(sentinel, spawn, fol
     assert "also monitors" in reason and "shop" in reason and "cache" in reason and "mymaster" not in reason
     assert process.poll() is None
     sentinel.agent.must("start", config=folder / "by-hand.conf")
-    assert process.wait(60) == 0 and sentinel.watched() == {"mymaster", "shop", "cache"}
+    assert process.wait(60) == 0 and sentinel.monitored_names() == {"mymaster", "shop", "cache"}
 
 
 def test_replacing_a_sentinel_requires_its_password(sentinel, spawn, folder, until):
@@ -122,8 +123,8 @@ def test_replacing_a_sentinel_requires_its_password(sentinel, spawn, folder, unt
     auth.touch(mode=0o600)
     auth.write_text("sentinel_password own\n")
     sentinel.agent.must("start", auth_file=auth)
-    assert process.wait(60) == 0 and "NOAUTH" in refusal(sentinel.port)
-    assert ask(sentinel.port, "PING", password="own") == "PONG"
+    assert process.wait(60) == 0 and "NOAUTH" in ping_error(sentinel.port)
+    assert send_command(sentinel.port, "PING", password="own") == "PONG"
 
 
 def test_sentinel_of_another_resource_is_not_replaced(sentinel, agent):

@@ -9,9 +9,9 @@ import pytest
 
 import ocf
 from certificates import Authority, context
-from haproxy_kit import talks
+from haproxy_kit import echoes
 from observer.resp import Connection
-from sentinel_kit import note
+from sentinel_kit import simulate_redis
 
 
 @pytest.fixture
@@ -173,7 +173,7 @@ def test_certificates_can_be_replaced_without_a_restart(encrypted, authority, fo
 
 def copy_state_files(one, redis_id):
     """Copies the state files that the Sentinel agent reads to the Redis resource that it monitors."""
-    note(redis_id, one.port)
+    simulate_redis(redis_id, one.port)
     for name in ("auth", "tls"):
         (ocf.RUN_DIR / "redis" / redis_id / name).write_text((one.agent.run_dir / name).read_text())
 
@@ -193,7 +193,7 @@ def test_sentinel_uses_tls_if_redis_does(encrypted, sentinel, redis_id):
     for _ in range(2):
         assert not accepts_plaintext(sentinel.port)
         sentinel.agent.must("monitor", interval=5000)
-        assert sentinel.names() == encrypted.port
+        assert sentinel.primary_port() == encrypted.port
         sentinel.agent.must("stop")
         sentinel.agent.must("start")
 
@@ -202,13 +202,13 @@ def test_sentinel_started_before_redis_switches_to_tls(encrypted, sentinel, redi
     """Pacemaker starts both at the same time."""
     encrypted.must("start")
     encrypted.must("promote")
-    note(redis_id, encrypted.port)
+    simulate_redis(redis_id, encrypted.port)
     sentinel.agent.must("start")
     assert accepts_plaintext(sentinel.port)
     copy_state_files(encrypted, redis_id)
     sentinel.agent("monitor", interval=5000)
     assert not accepts_plaintext(sentinel.port)
-    assert sentinel.names() == encrypted.port
+    assert sentinel.primary_port() == encrypted.port
 
 
 def test_tls_settings_of_sentinel_override_those_of_redis(encrypted, sentinel, redis_id, authority, folder):
@@ -268,7 +268,7 @@ def test_haproxy_loads_replaced_files_once_they_are_valid(proxy, echo, authority
         (folder / "next.key").replace(f"{crt}.key")
         until(lambda: proxy.agent("monitor", interval=5000).code == ocf.SUCCESS and certificate_at(port) == "next",
               "HAProxy presents the new certificate")
-        assert talks(client)
+        assert echoes(client)
     worker = proxy.worker
     proxy.agent.must("monitor", interval=5000)
     assert proxy.worker == worker
