@@ -1,16 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# One Makefile for the whole tree. Agents go where Pacemaker looks for them, resident programs to
-# libexec/redis-ha, the operator's command to sbin.
+# This is the only Makefile. Agents are installed in Pacemaker's OCF directory, helper daemons in
+# libexec/redis-ha, and the redis-ha command in sbin.
 ACLOCAL_AMFLAGS = -I m4
 
 ocfdir = $(ocf_root)/resource.d/redis-ha
 residentdir = $(libexecdir)/redis-ha
 
-# q: files of two folders may have one name.
+# Use `q` and not `r`, because files in different directories may have the same name.
 ARFLAGS = cq
 
-# All libraries are named for every program; the linker leaves out those that it does not need (--as-needed).
-# An agent needs none of Pacemaker's, which would cost each of its starts 5 ms: tests/agent/test_conformance.py holds that.
+# Every program is linked against all libraries, and --as-needed drops the unused ones. An agent
+# must not load Pacemaker's, which would add 5 ms to each action. tests/agent/test_conformance.py
+# checks this.
 AM_CPPFLAGS = -D_GNU_SOURCE -I$(srcdir)/agents -DRHA_LIBEXEC_DIR='"$(residentdir)"' \
 	-DRHA_DATA_DIR='"$(pkgdatadir)"' \
 	$(QB_CFLAGS) $(CMAP_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(VOTEQUORUM_CFLAGS) \
@@ -68,7 +69,7 @@ lib_librha_a_SOURCES = \
 	lib/redis/tls_check.c lib/redis/tls_check.h \
 	lib/redis/tls_files.c
 
-# For redis-watch and for the simulation.
+# The protocol is shared by redis-watch and the simulation.
 protocol_sources = \
 	agents/protocol/protocol.c agents/protocol/protocol.h \
 	agents/protocol/core/claim.c \
@@ -93,7 +94,7 @@ protocol_sources = \
 	agents/protocol/policy/score.c \
 	agents/protocol/policy/state_message.c
 
-# All but the main programs.
+# Everything except the main programs.
 agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/protocol/core/record.c \
 	agents/cli/check.h \
@@ -263,8 +264,8 @@ man/redis-ha.8: agents/cli/redis-ha$(EXEEXT)
 	$(AM_V_GEN)$(MKDIR_P) man && agents/cli/redis-ha help --man > $@.tmp && mv $@.tmp $@
 CLEANFILES = $(nodist_man7_MANS) $(nodist_man8_MANS)
 
-# Unit tests: a program or more a module, tests/unit/NAME.c each. They report as TAP, so that
-# automake counts every test. A single one by hand: make check TESTS=tests/unit/test_param
+# Each unit test program is built from tests/unit/NAME.c. They print TAP, so automake counts every
+# test case. To run one program: make check TESTS=tests/unit/test_param
 AM_TESTS_ENVIRONMENT = CMOCKA_MESSAGE_OUTPUT=TAP; export CMOCKA_MESSAGE_OUTPUT; \
 	SIM_COMPILE='$(COMPILE) $(SIM_CFLAGS)'; export SIM_COMPILE;
 LOG_DRIVER = env AM_TAP_AWK='$(AWK)' $(SHELL) $(top_srcdir)/build-aux/tap-driver.sh
@@ -325,7 +326,7 @@ unit_tests = \
 
 unit_headers = tests/unit/agent_call.h tests/unit/protocol_machine.h tests/unit/sample_agent.h tests/unit/scratch.h tests/unit/server_run.h
 
-# Fuzz targets, each with a main of its own. A sample of each is a test; docs/dev/building.md has more.
+# Each fuzz target has its own main(). `make check` runs them briefly. See docs/dev/building.md.
 fuzz_targets = tests/fuzz/fuzz_data_files tests/fuzz/fuzz_haproxy_answer tests/fuzz/fuzz_haproxy_conf \
 	tests/fuzz/fuzz_log_parser tests/fuzz/fuzz_announcement tests/fuzz/fuzz_message tests/fuzz/fuzz_redis_answer \
 	tests/fuzz/fuzz_redis_conf tests/fuzz/fuzz_redis_info tests/fuzz/fuzz_selfcheck tests/fuzz/fuzz_sentinel_conf \
@@ -343,7 +344,7 @@ tests_fuzz_fuzz_selfcheck_SOURCES = tests/fuzz/fuzz_selfcheck.c tests/fuzz/repla
 tests_fuzz_fuzz_sentinel_conf_SOURCES = tests/fuzz/fuzz_sentinel_conf.c tests/fuzz/replay.h
 tests_fuzz_fuzz_sentinel_feed_SOURCES = tests/fuzz/fuzz_sentinel_feed.c tests/fuzz/replay.h
 
-# The simulation of the protocol. A sample of it is a test; docs/dev/building.md has the campaign.
+# The protocol simulation. `make check` runs a sample of schedules. See docs/dev/building.md.
 tests_sim_sim_CFLAGS = $(SIM_CFLAGS)
 tests_sim_sim_LDFLAGS = $(SIM_LDFLAGS)
 tests_sim_sim_LDADD =
@@ -378,9 +379,9 @@ check-local:
 	  "dnf install libcmocka-devel (Fedora); then run configure again" >&2; exit 1
 endif
 
-# The same tests under valgrind, which sees what the sanitizers do not: the use of what was never
-# written. Not for a build with sanitizers; leaks are LeakSanitizer's, as a test's forked child that
-# ends by _exit leaks by nature.
+# Runs the unit tests under valgrind, which finds reads of uninitialized memory that the sanitizers
+# miss. Do not use it on a sanitizer build. Leaks are left to LeakSanitizer, because a forked child
+# that calls _exit() always appears to leak.
 VALGRIND = valgrind --quiet --error-exitcode=99 --leak-check=no
 # test_addresses is left to the sanitizers: it needs pidfd_getfd, which valgrind does not know.
 check-valgrind:
@@ -388,7 +389,7 @@ check-valgrind:
 	for nodes in 3 5; do $(VALGRIND) tests/sim/sim --nodes $$nodes --schedule 1 >/dev/null || exit 1; done
 .PHONY: check-valgrind
 
-# This suite beside others, on real nodes; docs/dev/bench.md. As root. BENCH='--runs 10' gives it options.
+# Runs the benchmarks (docs/dev/bench.md). Requires root. Pass options as BENCH='--runs 10'.
 bench: all
 	rm -rf bench-root && $(MAKE) $(AM_MAKEFLAGS) install DESTDIR='$(abs_builddir)/bench-root'
 	/usr/bin/python3 '$(srcdir)/tests/bench/bench' --install-dir '$(abs_builddir)/bench-root' \
@@ -397,11 +398,10 @@ clean-local:
 	rm -rf bench-root site
 .PHONY: bench
 
-# Agents of a distcheck go below its own folder, not into the system.
+# distcheck must install the agents under its own prefix, not in the system's OCF directory.
 AM_DISTCHECK_CONFIGURE_FLAGS = --with-ocf-root='$$dc_install_base/lib/ocf'
 
-# Tests, examples and documents go into a release whole; what Python and a build left beside them
-# does not.
+# Releases include all tests, examples and documents, but no Python or build artifacts.
 folders = lib/base lib/process lib/loop lib/ocf lib/corosync lib/pacemaker lib/redis \
 	agents/watch agents/watch/api agents/watch/clients agents/watch/cluster agents/watch/core agents/watch/monitor \
 	agents/watch/pacemaker agents/watch/routing agents/watch/server \
@@ -416,7 +416,7 @@ dist-hook:
 	cd '$(distdir)' && rm -f $(check_PROGRAMS)
 	sed 's/@[V]ERSION@/$(VERSION)/' '$(srcdir)/rpm/redis-ha-agents.spec.in' >'$(distdir)/redis-ha-agents.spec'
 
-# A package for the Debian that this runs on, built elsewhere from what a release has; autoreconf makes the rest again.
+# Builds a Debian package from a copy of the release files, in which autoreconf is run again.
 deb: distdir
 	rm -rf deb && $(MKDIR_P) deb && mv '$(distdir)' deb/source
 	cd deb/source && rm -rf aclocal.m4 build-aux config.h.in configure Makefile.in

@@ -1,11 +1,11 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Makes ./configure from configure.ac. Needed once in a git clone; a release has it already.
+# Generates ./configure. Run it once in a git clone. Release archives already contain the result.
 set -eu
 cd "$(dirname "$0")"
 
 missing=
-need() { # program, Debian's and Fedora's package
+need() { # PROGRAM DEBIAN_PACKAGE FEDORA_PACKAGE
     command -v "$1" >/dev/null 2>&1 && return
     echo "autogen.sh: $1 is missing: apt-get install $2 (Debian), dnf install $3 (Fedora)" >&2
     missing=yes

@@ -8,9 +8,9 @@ AC_CONFIG_HEADERS([config.h])
 AM_INIT_AUTOMAKE([1.16 foreign subdir-objects tar-pax dist-xz no-dist-gzip -Wall -Wno-portability -Werror])
 AM_SILENT_RULES([yes])
 
-# Pacemaker finds agents in one place of the system, whatever the prefix; so the rest goes to the
-# system's places too, as with Pacemaker and corosync themselves: /usr, with configuration in /etc.
-# With a prefix of one's own, sysconfdir is autoconf's again.
+# Pacemaker looks for agents in a fixed system directory. Like Pacemaker and corosync, we therefore
+# default to /usr, with configuration in /etc. With any other prefix, sysconfdir has its usual
+# default.
 AC_PREFIX_DEFAULT([/usr])
 AS_CASE([$prefix], [NONE|/usr], [AS_IF([test "$sysconfdir" = '${prefix}/etc'], [sysconfdir=/etc])])
 
@@ -19,7 +19,7 @@ AC_PROG_RANLIB
 AM_PROG_AR
 AC_PROG_AWK
 AC_REQUIRE_AUX_FILE([tap-driver.sh])
-# For the companions' threads: in the C library itself since glibc 2.34.
+# The helper daemons use threads. Since glibc 2.34, these functions are in the C library.
 AC_SEARCH_LIBS([pthread_create], [pthread], [], [AC_MSG_ERROR([no library has pthread_create])])
 AC_SEARCH_LIBS([dlopen], [dl], [], [AC_MSG_ERROR([no library has dlopen])])
 
@@ -32,7 +32,7 @@ AS_IF([test -z "$PKG_CONFIG"],
 AC_ARG_WITH([ocf-root],
     [AS_HELP_STRING([--with-ocf-root=DIR], [where Pacemaker looks for OCF agents @<:@/usr/lib/ocf@:>@])],
     [AS_CASE([$withval], [/*|'$'*], [],
-        [AC_MSG_ERROR([--with-ocf-root: "$withval" is no folder; expected a path that begins with /])])
+        [AC_MSG_ERROR([--with-ocf-root: "$withval" is not an absolute path])])
      ocf_root=$withval],
     [ocf_root=/usr/lib/ocf])
 AC_SUBST([ocf_root])
@@ -42,7 +42,7 @@ AC_ARG_ENABLE([sanitizers],
 AC_ARG_ENABLE([werror],
     [AS_HELP_STRING([--enable-werror], [treat warnings as errors])])
 
-# Every library that is missing is named at once, with the packages that have it.
+# All missing libraries are reported together, with the packages that provide them.
 RHA_REQUIRE([QB], [libqb], [libqb-dev], [libqb-devel])
 RHA_REQUIRE([CPG], [libcpg], [libcpg-dev], [corosynclib-devel])
 RHA_REQUIRE([QUORUM], [libquorum], [libquorum-dev], [corosynclib-devel])
@@ -64,15 +64,15 @@ LIBS=$rha_libs
 PKG_CHECK_MODULES([CMOCKA], [cmocka], [have_cmocka=yes], [have_cmocka=no])
 AM_CONDITIONAL([HAVE_CMOCKA], [test $have_cmocka = yes])
 
-# The man pages are what the agents print of themselves, so they need an agent that runs here.
+# The programs generate their own man pages, which is not possible when cross-compiling.
 AM_CONDITIONAL([CAN_RUN], [test "$cross_compiling" != yes])
 
 RHA_COMPILER_FLAGS
 
-# The places of the contract: what runs now, and what lasts. They hold beyond any prefix, as two
-# builds that supervise one server have to meet there.
-AC_DEFINE([RHA_RUN_DIR], ["/run/redis-ha"], [run state, gone after a boot])
-AC_DEFINE([RHA_STATE_DIR], ["/var/lib/redis-ha"], [lasting state])
+# The state directories do not depend on the prefix, because a server that one build started may
+# later be supervised by another.
+AC_DEFINE([RHA_RUN_DIR], ["/run/redis-ha"], [Directory for runtime state, cleared at boot])
+AC_DEFINE([RHA_STATE_DIR], ["/var/lib/redis-ha"], [Directory for persistent state])
 
 AC_CONFIG_FILES([Makefile])
 AC_OUTPUT

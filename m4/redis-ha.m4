@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# What configure.ac asks of the machine: libraries with the packages that have them, compiler flags.
+# Macros that check for required libraries and supported compiler flags.
 
 # RHA_REQUIRE(VARIABLE, PKG-CONFIG MODULE, DEBIAN PACKAGE, FEDORA PACKAGE)
 AC_DEFUN([RHA_REQUIRE],
@@ -15,23 +15,23 @@ AC_DEFUN([RHA_REQUIRE_HEADER],
 AC_DEFUN([RHA_MISSING],
     [AC_MSG_WARN([$1 is missing: apt-get install $2 (Debian), dnf install $3 (Fedora)])
      rha_missing="$rha_missing $1"
-     RHA_ADD_WORD([rha_debian], [$2])
-     RHA_ADD_WORD([rha_fedora], [$3])])
+     RHA_APPEND_UNIQUE([rha_debian], [$2])
+     RHA_APPEND_UNIQUE([rha_fedora], [$3])])
 
-# RHA_ADD_WORD(VARIABLE, WORD): once.
-AC_DEFUN([RHA_ADD_WORD],
+# RHA_APPEND_UNIQUE(VARIABLE, VALUE) appends the value unless the variable already contains it.
+AC_DEFUN([RHA_APPEND_UNIQUE],
     [AS_CASE([" $$1 "], [*" $2 "*], [], [AS_VAR_APPEND([$1], [" $2"])])])
 
-# Ends with one line for each distribution where anything was missing.
+# If anything was missing, fails with an install command for each distribution.
 AC_DEFUN([RHA_REQUIRED_ALL],
     [AS_IF([test -n "$rha_missing"],
         [AC_MSG_ERROR([missing:$rha_missing
   Debian: apt-get install$rha_debian
   Fedora: dnf install$rha_fedora])])])
 
-# RHA_IF_CC(FLAGS, THEN, ELSE): whether the compiler takes them, with what the user gave, and builds a program.
+# RHA_IF_CC(FLAGS, THEN, ELSE) tests whether a program links with these flags and the user's CFLAGS.
 AC_DEFUN([RHA_IF_CC],
-    [AC_MSG_CHECKING([whether $CC takes $1])
+    [AC_MSG_CHECKING([whether $CC accepts $1])
      rha_cflags=$CFLAGS
      CFLAGS="$CFLAGS -Werror $1"
      AC_LINK_IFELSE([AC_LANG_PROGRAM([[#include <stdio.h>]], [[puts("")]])],
@@ -45,9 +45,10 @@ AC_DEFUN([RHA_IF_CC],
 # RHA_ADD_IF_CC(VARIABLE, FLAGS)
 AC_DEFUN([RHA_ADD_IF_CC], [RHA_IF_CC([$2], [AS_VAR_APPEND([$1], [" $2"])])])
 
-# Sets RHA_CFLAGS and RHA_LDFLAGS: warnings; then sanitizers, or the hardening that they would get in the way of.
-# SIM_CFLAGS and SIM_LDFLAGS are for the simulation, which runs for minutes and faces nobody: inlining across files instead.
-# _FORTIFY_SOURCE warns without optimisation, so it is left out where the user's CFLAGS have none.
+# Sets RHA_CFLAGS and RHA_LDFLAGS to the warning flags, plus either sanitizers or hardening, which
+# interfere with each other. SIM_CFLAGS and SIM_LDFLAGS are for the simulation, which runs for
+# minutes and has no untrusted input, so it gets link-time optimization instead of hardening.
+# _FORTIFY_SOURCE causes a warning without optimization, and is omitted in that case.
 AC_DEFUN([RHA_COMPILER_FLAGS],
     [RHA_CFLAGS="-std=gnu11 -pthread -Wall -Wextra -Wno-unused-parameter"
      RHA_LDFLAGS=-pthread
@@ -61,7 +62,7 @@ AC_DEFUN([RHA_COMPILER_FLAGS],
              AS_VAR_APPEND([RHA_LDFLAGS], [" $rha_sanitize"])
              SIM_CFLAGS=$RHA_CFLAGS
              SIM_LDFLAGS=$RHA_LDFLAGS],
-            [AC_MSG_ERROR([--enable-sanitizers: $CC has none here: apt-get install gcc (Debian), dnf install libasan libubsan (Fedora)])])],
+            [AC_MSG_ERROR([--enable-sanitizers: $CC does not support them: apt-get install gcc (Debian), dnf install libasan libubsan (Fedora)])])],
         [RHA_ADD_IF_CC([RHA_CFLAGS], [-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2])
          RHA_ADD_IF_CC([RHA_CFLAGS], [-fstack-protector-strong])
          RHA_ADD_IF_CC([RHA_CFLAGS], [-fstack-clash-protection])
@@ -70,7 +71,7 @@ AC_DEFUN([RHA_COMPILER_FLAGS],
              AS_VAR_APPEND([RHA_LDFLAGS], [" -pie"])])
          RHA_ADD_IF_CC([RHA_LDFLAGS], [-Wl,-z,relro -Wl,-z,now])
          RHA_ADD_IF_CC([SIM_CFLAGS], [-flto=auto])])
-     dnl An agent is started for every action: it loads no library that it does not use.
+     dnl An agent is started for every action, so it should not load unused libraries.
      RHA_ADD_IF_CC([RHA_LDFLAGS], [-Wl,--as-needed])
      AC_SUBST([RHA_CFLAGS])
      AC_SUBST([RHA_LDFLAGS])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A CA of a test and its certificates, for servers and clients alike."""
+"""Creates a test CA, and certificates that are valid for both servers and clients."""
 
 import ssl
 import subprocess
@@ -10,22 +10,22 @@ NEW_KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
 
 
 class Authority:
-    """FOLDER/NAME.crt and .key, and in the same way each certificate that it signs."""
+    """A CA in DIRECTORY/NAME.crt and NAME.key. The certificates that it signs are stored beside it."""
 
-    def __init__(self, folder, name="ca"):
-        self.folder, self.name = folder, name
-        self.file = folder / f"{name}.crt"
+    def __init__(self, directory, name="ca"):
+        self.directory, self.name = directory, name
+        self.file = directory / f"{name}.crt"
         self._request(name, "-days", "30", "-addext", "keyUsage=critical,keyCertSign,cRLSign")
 
     def _request(self, name, *options):
-        crt, key = (self.folder / f"{name}.{end}" for end in ("crt", "key"))
+        crt, key = (self.directory / f"{name}.{end}" for end in ("crt", "key"))
         subprocess.run(["openssl", "req", "-x509", *options, *NEW_KEY, "-subj", f"/CN={name}", "-keyout", key, "-out", crt],
                        check=True, capture_output=True, timeout=60)
-        key.chmod(0o644)  # a server of a test may run as anybody
+        key.chmod(0o644)  # A test server may run as any user.
         return crt, key
 
     def sign(self, name):
-        return self._request(name, "-CA", self.file, "-CAkey", self.folder / f"{self.name}.key", "-days", "30", "-addext",
+        return self._request(name, "-CA", self.file, "-CAkey", self.directory / f"{self.name}.key", "-days", "30", "-addext",
                              "basicConstraints=critical,CA:FALSE")
 
 
@@ -35,26 +35,26 @@ FAULTS = ("missing intermediate", "wrong key", "server only", "client only", "ex
 
 def issue(authority, name, usage="serverAuth,clientAuth", days=(-1, 30), is_ca=False):
     """Returns the PEM text of a new certificate and of its key. `days` are relative to now."""
-    folder = authority.folder
+    directory = authority.directory
     dates = [time.strftime("%y%m%d%H%M%SZ", time.gmtime(time.time() + day * 86400)) for day in days]
     extensions = "basicConstraints=CA:TRUE" if is_ca else f"extendedKeyUsage={usage}"
-    (folder / "index").write_text("")
-    (folder / "openssl.cnf").write_text("[ca]\ndefault_ca=test\n[test]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\n"
+    (directory / "index").write_text("")
+    (directory / "openssl.cnf").write_text("[ca]\ndefault_ca=test\n[test]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\n"
                                         f"default_md=sha256\npolicy=any\n[any]\nCN=supplied\n[ext]\n{extensions}\n")
     for command in (["req", *NEW_KEY, "-subj", f"/CN={name}", "-keyout", f"{name}.key", "-out", "request"],
                     ["ca", "-batch", "-notext", "-config", "openssl.cnf", "-extensions", "ext", "-in", "request",
                      "-cert", authority.file, "-keyfile", f"{authority.name}.key", "-out", f"{name}.crt",
                      "-startdate", dates[0], "-enddate", dates[1]]):
-        subprocess.run(["openssl", *command], cwd=folder, check=True, capture_output=True, timeout=60)
-    return (folder / f"{name}.crt").read_text(), (folder / f"{name}.key").read_text()
+        subprocess.run(["openssl", *command], cwd=directory, check=True, capture_output=True, timeout=60)
+    return (directory / f"{name}.crt").read_text(), (directory / f"{name}.key").read_text()
 
 
 def renewal(authority, fault=None):
     """Returns a chain and a key for "CN=renewed", issued through an intermediate CA, with one of FAULTS."""
     if fault == "another CA":
-        authority = Authority(authority.folder, "another")
+        authority = Authority(authority.directory, "another")
     intermediate, _ = issue(authority, "intermediate", is_ca=True)
-    signer = SimpleNamespace(folder=authority.folder, name="intermediate", file="intermediate.crt")
+    signer = SimpleNamespace(directory=authority.directory, name="intermediate", file="intermediate.crt")
     options = {"server only": {"usage": "serverAuth"}, "client only": {"usage": "clientAuth"},
                "expired": {"days": (-2, -1)}, "not yet valid": {"days": (1, 30)}}.get(fault, {})
     leaf, key = issue(signer, "renewed", **options)
@@ -64,9 +64,9 @@ def renewal(authority, fault=None):
 
 
 def context(authority, certificate=None):
-    """What a client needs to connect. As with redis-cli the name in the server's certificate does not matter."""
-    made = ssl.create_default_context(cafile=authority)
-    made.check_hostname = False
+    """Returns an SSL context for a client. Like redis-cli, it does not verify the host name."""
+    result = ssl.create_default_context(cafile=authority)
+    result.check_hostname = False
     if certificate:
-        made.load_cert_chain(*certificate)
-    return made
+        result.load_cert_chain(*certificate)
+    return result

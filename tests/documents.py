@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The commands that the documents tell a user to type.
+"""Extracts commands and sample output from the documentation.
 
-Tests take them from here by document and heading, so that what is tested is what is written.  A command
-is a line of a fenced `sh` block, or a word in backticks that begins with a program and has arguments.
+Tests look commands up by document and heading, so they run exactly what the reader is shown. A
+command is a line of a fenced `sh` block, or inline code that starts with a known program and has
+arguments.
 """
 
 import re
@@ -16,13 +17,13 @@ PATHS = ("./", "../", "tests/")
 
 
 def paths():
-    """The documents, below the top."""
+    """Returns the paths of all documents, relative to the top of the source tree."""
     patterns = ("README.md", "CONTRIBUTING.md", "docs/**/*.md", "crm-examples/**/*.md", "tests/lab/*.md")
     return sorted(path.relative_to(TOP) for pattern in patterns for path in TOP.glob(pattern))
 
 
 def blocks(document):
-    """(heading, commands) of each fenced `sh` block. A bold beginning with a number is a heading too."""
+    """Yields (heading, commands) for each fenced `sh` block. Numbered bold text counts as a heading."""
     heading, commands = "", None
     for line in (TOP / document).read_text().splitlines():
         if commands is not None and line == "```":
@@ -37,39 +38,39 @@ def blocks(document):
 
 
 def commands(document, heading):
-    """The commands below that heading, in order."""
+    """Returns the commands under a heading, in order."""
     found = [command for name, block in blocks(document) if name == heading for command in block]
     if not found:
-        raise ValueError(f"{document}: no `sh` block below the heading '{heading}'")
+        raise ValueError(f"{document}: no `sh` block under the heading '{heading}'")
     return found
 
 
 def sample_output(document, heading):
-    """What a program prints, as the document shows it below that heading: its blocks without a language."""
+    """Returns the sample output under a heading, that is, its fenced blocks without a language."""
     text = (TOP / document).read_text()
     section = re.search(rf"^#+ {re.escape(heading)}\n(.*?)(?=^#|\Z)", text, re.M | re.S)
     return re.findall(r"^```\n(.*?)^```$", re.sub(r"^```sh\n.*?^```$", "", section[1], flags=re.M | re.S), re.M | re.S)
 
 
 def inline(document):
-    """The commands between backticks, in order."""
+    """Returns the commands that appear as inline code, in order."""
     prose = re.sub(r"^```.*?^```$", "", (TOP / document).read_text(), flags=re.M | re.S)
     spans = (" ".join(span.split()) for span in re.findall(r"`([^`]+)`", prose))
     return [span for span in spans if _is_command(span)]
 
 
 def _is_command(span):
-    words = without_sudo(span).split()
-    return len(words) > 1 and (words[0] in PROGRAMS or words[0].startswith(PATHS))
+    argv = without_sudo(span).split()
+    return len(argv) > 1 and (argv[0] in PROGRAMS or argv[0].startswith(PATHS))
 
 
 def inline_command(document, command):
-    """The command, if the document has it between backticks."""
+    """Returns the command, or raises ValueError if the document does not have it as inline code."""
     if command not in inline(document):
-        raise ValueError(f"{document}: does not tell of `{command}`")
+        raise ValueError(f"{document}: does not mention `{command}`")
     return command
 
 
 def without_sudo(command):
-    """For those who are root, or need not be."""
+    """Removes sudo from a command, for callers that are root or need no privileges."""
     return re.sub(r"\bsudo +", "", command)

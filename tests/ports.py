@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""TCP ports of this machine for the servers of tests."""
+"""Allocates TCP ports on the host for test servers."""
 
 import random
 import socket
@@ -10,7 +10,10 @@ EPHEMERAL = Path("/proc/sys/net/ipv4/ip_local_port_range")
 
 
 def _candidates():
-    """Never one that an outgoing connection may take before its server listens, nor one twice."""
+    """Yields each port once, avoiding the ephemeral range.
+
+    An outgoing connection could take an ephemeral port before the server binds to it.
+    """
     first, last = map(int, EPHEMERAL.read_text().split())
     usual = range(10000, 65536)
     ports = [port for port in usual if not first <= port <= last] or [*usual]
@@ -22,9 +25,9 @@ candidates = _candidates()
 
 
 def unused_port():
-    """A port that nobody uses, another one at each call."""
+    """Returns a free port. No port is returned twice."""
     for port in candidates:
-        with socket.socket() as trial, suppress(OSError):
-            trial.bind(("", port))
+        with socket.socket() as probe, suppress(OSError):
+            probe.bind(("", port))
             return port
-    raise AssertionError("every port was handed out")
+    raise AssertionError("no free port is left")

@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""RHA_SERVER=valkey makes every test one of Valkey, by its own names, where it is one of Redis otherwise.
+"""Runs the tests against Valkey instead of Redis if RHA_SERVER=valkey is set.
 
-Tests speak of Redis as Debian's packages have it: programs, folders, user. What they have run or write on a node or
-on this machine goes through named(). What our agents call redis stays: the resource, /run/redis-ha.
+Tests use the program names, directories and user of Debian's Redis packages. Commands and files
+pass through named(), which translates these names. Names that belong to the agents, such as the
+resource and /run/redis-ha, are not translated.
 """
 
 import os
 import re
 
-SERVER = os.environ.get("RHA_SERVER", "redis")  # Debian's user has that name too
+SERVER = os.environ.get("RHA_SERVER", "redis")  # This is also the name of Debian's system user.
 NAMES = [(re.compile(pattern), name) for pattern, name in (
     (r"/etc/redis/redis\.conf", "/etc/valkey/valkey.conf"),
     (r"/(etc|lib|log|run|backups)/redis\b(?!-)", r"/\1/valkey"),
@@ -23,5 +24,5 @@ def named(text):
     return text
 
 
-# A node has no Redis then: what is installed decides by itself which of the two the agents start.
+# These files are removed from the nodes, so the agents have to detect Valkey by themselves.
 HIDDEN = ["usr/bin/redis-*"] if SERVER == "valkey" else []

@@ -1,15 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Waiting in tests: for a condition, and never for a shorter time than a busy machine may need."""
+"""Waits for a condition, with a default timeout that is long enough for a busy machine."""
 
 import time
 
-PATIENCE = 60.0  # s
+PATIENCE = 60.0  # Seconds
 
 
 def until(condition, why, seconds=PATIENCE):
-    """Asks until the answer is true, and returns it. AssertionError when the time is over."""
+    """Polls the condition until it is true, and returns its value. Raises AssertionError on timeout."""
     end = time.monotonic() + seconds
-    while not (answer := condition()):
-        assert time.monotonic() < end, f"not within {seconds:g} s: {why}"
+    while not (result := condition()):
+        assert time.monotonic() < end, f"timed out after {seconds:g} s waiting for: {why}"
         time.sleep(0.02)
-    return answer
+    return result

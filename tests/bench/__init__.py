@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Failures side by side: this suite, ocf:heartbeat:redis and Sentinel with HAProxy alone, on the same lab.
+"""Compares these agents, ocf:heartbeat:redis and standalone Sentinel under the same faults.
 
-docs/dev/bench.md tells how to run it, what each number means and why the setups are fair.
+docs/dev/bench.md explains how to run the benchmarks, what they measure and why the setups are fair.
 """

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The faults.  Each takes a healthy system and returns what the clients saw.
+"""The faults. Each function takes a healthy system, and returns what the clients observed.
+
+Its docstring is the title of its table in the results.
 
     client: a writer with WAIT 1, a writer without
        |
-    floating address -> HAProxy, on a node that is not the primary's -> the primary
+    virtual IP -> HAProxy, on a node that is not the primary's -> the primary
 """
 
 import re
@@ -15,7 +17,7 @@ from cluster.example import WRITES
 from .picture import AFTER
 from .recording import recorded
 
-CUT_FOR, AFTER_HEAL = 12.0, 30.0
+PARTITION_SECONDS, AFTER_HEAL = 12.0, 30.0
 SECOND_FAULT_AFTER = 10.0
 
 
@@ -23,26 +25,26 @@ def crash(system, signal="KILL"):
     """Crash: `kill -9` of the primary's process"""
     with recorded(system) as record:
         old = system.primary()
-        record.fault(lambda: system.seed.kill_redis(old, signal))
-        record.until_back()
-        record.until_settled()
+        record.fault(lambda: system.cluster.kill_redis(old, signal))
+        record.wait_writes_resume()
+        record.wait_healthy()
         record.until(AFTER)
     return record.result
 
 
 def segfault(system):
-    """Redis's own crash: SIGSEGV, upon which it writes a report and tests its memory"""
+    """Segmentation fault: SIGSEGV, after which Redis writes a crash report and tests its memory"""
     return crash(system, "SEGV")
 
 
 def hang(system):
-    """Hang: SIGSTOP of the primary's process, which wakes after the change"""
+    """Hang: SIGSTOP of the primary's process, which continues after the failover"""
     with recorded(system) as record:
         old = system.primary()
         record.fault(lambda: system.hang(old))
-        record.until_back()
+        record.wait_writes_resume()
         system.wake()
-        record.until_settled()
+        record.wait_healthy()
     return record.result
 
 
@@ -51,8 +53,8 @@ def power_off(system):
     with recorded(system) as record:
         old = system.lab.node(system.primary())
         record.fault(old.power_off)
-        record.until_back()
-        record.until_settled()
+        record.wait_writes_resume()
+        record.wait_healthy()
     return record.result
 
 
@@ -61,9 +63,9 @@ def switchover(system):
     with recorded(system) as record:
         old = system.primary()
         record.fault(system.switchover)
-        record.until_moved(old)
-        record.until_settled()
-        record.until_back()
+        record.wait_primary_changed(old)
+        record.wait_healthy()
+        record.wait_writes_resume()
     return record.result
 
 
@@ -71,21 +73,21 @@ def after_a_crash(system, second_fault):
     """Crashes the primary, and measures a second fault that follows without a cleanup in between."""
     with recorded(system, warm_up=0) as record:
         first = system.primary()
-        system.seed.kill_redis(first)
+        system.cluster.kill_redis(first)
         crashed = time.monotonic()
-        record.until_moved(first)
+        record.wait_primary_changed(first)
         old = system.primary()
-        record.go_on(max(0.0, crashed + SECOND_FAULT_AFTER - time.monotonic()))
+        record.keep_writing(max(0.0, crashed + SECOND_FAULT_AFTER - time.monotonic()))
         record.fault(lambda: second_fault(old))
-        record.until_moved(old)
-        record.until_back()
-        record.until_settled()
+        record.wait_primary_changed(old)
+        record.wait_writes_resume()
+        record.wait_healthy()
     return record.result
 
 
 def second_crash(system):
     """A crash of the new primary, 10 s after a crash"""
-    return after_a_crash(system, system.seed.kill_redis)
+    return after_a_crash(system, system.cluster.kill_redis)
 
 
 def switchover_after_crash(system):
@@ -94,13 +96,13 @@ def switchover_after_crash(system):
 
 
 def leave(system, go, come_back):
-    """The primary's node leaves in an orderly way, and comes back when the run is over."""
+    """Takes the primary's node out of the cluster cleanly, and brings it back after the run."""
     with recorded(system) as record:
         old = system.lab.node(system.primary())
         record.fault(lambda: go(old))
-        record.until_back()
-        record.until_moved(old.name)
-        record.go_on(AFTER)
+        record.wait_writes_resume()
+        record.wait_primary_changed(old.name)
+        record.keep_writing(AFTER)
     come_back(old)
     return record.result
 
@@ -116,7 +118,7 @@ def standby(system):
 
 
 def reboot(system):
-    """A reboot of the primary's node: systemd stops the cluster there, then the power is off"""
+    """Reboot of the primary's node: systemd stops the cluster services, then the node powers off"""
     def go(node):
         node.run("systemctl stop pacemaker corosync", timeout=120)
         node.power_off()
@@ -124,23 +126,23 @@ def reboot(system):
 
 
 def cut(system):
-    """Cut: the primary's node and its peers do not hear each other for 12 s, clients reach all"""
+    """Network partition: the primary's node is isolated from its peers for 12 s, but not from clients"""
     with haproxy_at_the_client(system) as address, recorded(system, address) as record:
         old = system.lab.node(system.primary())
         record.fault(old.cut)
-        record.until(CUT_FOR)
+        record.until(PARTITION_SECONDS)
         system.lab.heal()
-        record.until(CUT_FOR + AFTER_HEAL)
+        record.until(PARTITION_SECONDS + AFTER_HEAL)
     return record.result
 
 
 def haproxy_crash(system):
-    """Crash of HAProxy: `kill -9` of all its processes at the floating address"""
+    """HAProxy crash: `kill -9` of all its processes on the node with the virtual IP"""
     with recorded(system) as record:
-        place = system.seed.vip_node()
-        record.fault(lambda: system.seed.signal(place, "haproxy"))
-        record.until_back()
-        record.until_settled()
+        node_name = system.cluster.vip_node()
+        record.fault(lambda: system.cluster.signal(node_name, "haproxy"))
+        record.wait_writes_resume()
+        record.wait_healthy()
     return record.result
 
 
@@ -151,13 +153,13 @@ FAULTS = {fault.__name__.replace("_", "-"): fault
 
 @contextmanager
 def haproxy_at_the_client(system):
-    """The example's haproxy.cfg where the application runs: it reaches each node that the client reaches."""
+    """Runs the example's haproxy.cfg on the client host, where a partition does not affect it."""
     text = re.sub(r"^ +(stats socket|log /dev/log) .*\n", "", system.example.text("haproxy.cfg"), flags=re.M)
     text = text.replace("/etc/redis-ha/auth", str(system.example.directory / "auth"))
-    config = system.folder / "client.cfg"
+    config = system.directory / "client.cfg"
     config.touch(mode=0o600)
     config.write_text(text)
-    with open(system.folder / "client-haproxy.log", "ab") as log:
+    with open(system.directory / "client-haproxy.log", "ab") as log:
         process = system.lab.client.popen(["haproxy", "-db", "-f", str(config)], stdout=log, stderr=log)
     try:
         yield system.lab.client.address, WRITES

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""On what machine and with which versions the figures were taken."""
+"""Describes the machine and the software versions of a benchmark run."""
 
 import os
 import platform
@@ -20,7 +20,7 @@ def describe():
 
 
 def _output(*argv):
-    """What a program says; nothing where it fails or is not there."""
+    """Returns the output of a program, or "" if it fails or is not installed."""
     try:
         return subprocess.run(argv, capture_output=True, text=True, timeout=10, check=True).stdout.strip()
     except (OSError, subprocess.SubprocessError):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What one monitor of a Redis agent costs, called as Pacemaker's executor calls it on the primary's node."""
+"""Measures the cost of an agent's monitor action on the primary, called as Pacemaker calls it."""
 
 import json
 from pathlib import Path
@@ -12,21 +12,21 @@ WARM_UP = 3
 
 
 def cost(node, agent, parameters, runs):
-    """{"wall_ms": [...], "cpu_ms": [...], "processes": [...]}, a value a run."""
+    """Returns {"wall_ms": [...], "cpu_ms": [...], "processes": [...]}, with one value per run."""
     provider, kind = agent.split(":")
     job = {"argv": [f"/usr/lib/ocf/resource.d/{provider}/{kind}", "monitor"],
            "env": environment(node, provider, kind, parameters), "runs": runs + WARM_UP}
-    # The script comes by standard input: a node does not see the source tree.
-    told = node.output(["/usr/bin/python3", "-ISB", "-", json.dumps(job)], input=PROBE.read_text())
-    measured = json.loads(told)[WARM_UP:]
-    codes = {one["code"] for one in measured}
+    # The script is passed on standard input, because the node may not see the source tree.
+    output = node.output(["/usr/bin/python3", "-ISB", "-", json.dumps(job)], input=PROBE.read_text())
+    measured = json.loads(output)[WARM_UP:]
+    codes = {sample["code"] for sample in measured}
     if codes != {PROMOTED}:
         raise LabError(f"{node.name}: {agent} monitor: exit {sorted(codes)}, expected {PROMOTED}, promoted")
-    return {what: [one[what] for one in measured] for what in ("wall_ms", "cpu_ms", "processes")}
+    return {metric: [sample[metric] for sample in measured] for metric in ("wall_ms", "cpu_ms", "processes")}
 
 
 def environment(node, provider, kind, parameters):
-    """As the executor sets it for a recurring monitor of a promotable clone's promoted instance."""
+    """Returns the environment that Pacemaker sets for a recurring monitor of the promoted instance."""
     meta = {"timeout": 10000, "interval": 1000, "name": "monitor", "role": "Promoted", "on_node": node.name,
             "on_node_uuid": node.name[1:], "clone": 0, "clone_max": 3, "clone_node_max": 1, "promotable": "true",
             "promoted_max": 1, "promoted_node_max": 1, "notify": "true", "globally_unique": "false",

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs one program several times and prints what each run took, as JSON.
+"""Runs a program several times, and prints the cost of each run as JSON.
 
-The CPU is that of the program and of all children that were waited for.  A PID namespace numbers its processes
-and threads in order, so two numbers drawn before and after tell how many were started between.
+The CPU time includes all children that were waited for. A PID namespace allocates PIDs in order, so
+the difference between two PIDs gives the number of processes and threads started in between.
 """
 
 import json

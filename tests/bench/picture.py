@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Writes a second over time when the primary is killed, a lane for each system, as one SVG."""
+"""Draws an SVG chart of the write rate around a crash of the primary, with one lane per system."""
 
 from statistics import median
 from xml.sax.saxutils import escape
@@ -8,14 +8,17 @@ from .table import runs_of
 
 FAULT = "crash"
 WIDTH, LEFT, RIGHT, TOP, LANE, GAP, BOTTOM = 900, 20, 20, 46, 56, 40, 40
-BEFORE, AFTER = 2.0, 10.0        # seconds shown
-EVERY = 1                        # a line for so many of them
+BEFORE, AFTER = 2.0, 10.0        # Seconds shown before and after the crash
+GRID_STEP = 1                        # Seconds between grid lines
 COLOURS = ("#0b7a4b", "#b3541e", "#8a6d00", "#2f5d9b", "#6b4a9b")
 AXIS, GRID, TEXT = "#444444", "#dddddd", "#222222"
 
 
 def svg(results):
-    """The run of median outage of each system, under the first condition; None where no crash was measured."""
+    """Returns the SVG, or None if no crash was measured.
+
+    It shows each system's run with the median outage, under the first condition.
+    """
     condition = next(iter(results["conditions"]))
     shown = {system: typical(runs_of(results, FAULT, condition, system)) for system in results["systems"]}
     shown = {system: run for system, run in shown.items() if run}
@@ -23,7 +26,7 @@ def svg(results):
         return None
     height = TOP + len(shown) * (LANE + GAP) + BOTTOM
     scale = Scale(max(max(run["curve"]["rate"]) for run in shown.values()) or 1)
-    parts = [text(LEFT, 24, "Writes a second when the primary's process is killed at 0 s", 16),
+    parts = [text(LEFT, 24, "Writes per second when the primary's process is killed at 0 s", 16),
              *axis(scale, height)]
     for number, (system, run) in enumerate(shown.items()):
         parts += lane(scale, TOP + number * (LANE + GAP) + GAP, results["systems"][system], run,
@@ -35,7 +38,7 @@ def svg(results):
 
 
 def typical(runs):
-    """The run whose outage is nearest to the median; None without any."""
+    """Returns the run whose outage is closest to the median, or None if there are no runs."""
     if not runs:
         return None
     middle = median(run["outage_s"]["plain"] for run in runs)
@@ -43,23 +46,23 @@ def typical(runs):
 
 
 class Scale:
-    """Seconds and writes a second to places in the picture."""
+    """Converts times and write rates to coordinates."""
 
-    def __init__(self, most):
-        self.most = most
+    def __init__(self, max_rate):
+        self.max_rate = max_rate
 
     @staticmethod
     def x(second):
         return LEFT + (second + BEFORE) / (AFTER + BEFORE) * (WIDTH - LEFT - RIGHT)
 
     def up(self, rate):
-        return rate / self.most * LANE
+        return rate / self.max_rate * LANE
 
 
 def axis(scale, height):
-    """Lines from top to bottom, with their second below."""
+    """Yields the vertical grid lines and their labels."""
     bottom = height - BOTTOM
-    for second in range(-int(BEFORE), int(AFTER) + 1, EVERY):
+    for second in range(-int(BEFORE), int(AFTER) + 1, GRID_STEP):
         x = scale.x(second)
         colour = AXIS if second == 0 else GRID
         yield f'<line x1="{x:.1f}" y1="{TOP}" x2="{x:.1f}" y2="{bottom}" stroke="{colour}"/>'
@@ -67,24 +70,24 @@ def axis(scale, height):
 
 
 def lane(scale, top, title, run, colour):
-    """One system: its name with the numbers of this run, and the curve."""
+    """Yields the title, the figures and the curve of one system."""
     base = top + LANE
     points = [f"{scale.x(second):.1f},{base - scale.up(rate):.1f}" for second, rate in steps(run["curve"])]
-    yield text(LEFT + 4, top - 8, f"{title}: {said(run)}", 13)
+    yield text(LEFT + 4, top - 8, f"{title}: {caption(run)}", 13)
     yield (f'<path d="M{points[0].split(",")[0]},{base} L{" L".join(points)} L{points[-1].split(",")[0]},{base} Z"'
            f' fill="{colour}" fill-opacity="0.25"/>')
     yield f'<polyline points="{" ".join(points)}" fill="none" stroke="{colour}" stroke-width="1.5"/>'
     yield f'<line x1="{LEFT}" y1="{base}" x2="{WIDTH - RIGHT}" y2="{base}" stroke="{AXIS}"/>'
 
 
-def said(run):
+def caption(run):
     lost = run["lost"]
-    return (f"{run['outage_s']['plain']:.1f} s without a write, {lost['plain']} lost,"
-            f" {lost['confirmed']} of those that WAIT 1 had confirmed")
+    return (f"{run['outage_s']['plain']:.1f} s of write downtime, {lost['plain']} lost,"
+            f" {lost['confirmed']} of them confirmed by WAIT 1")
 
 
 def steps(curve):
-    """The corners of the curve, within what is shown."""
+    """Yields the corner points of the step curve within the visible range."""
     for number, rate in enumerate(curve["rate"]):
         begin = curve["from"] + number * curve["step"]
         end = begin + curve["step"]
@@ -93,7 +96,7 @@ def steps(curve):
             yield end, rate
 
 
-def text(x, y, words, size, anchor="start"):
+def text(x, y, content, size, anchor="start"):
     return (f'<text x="{x:.1f}" y="{y:.1f}" font-size="{size}" text-anchor="{anchor}" fill="{TEXT}"'
             f' stroke="#ffffff" stroke-width="4" paint-order="stroke">'
-            f"{escape(words)}</text>")
+            f"{escape(content)}</text>")

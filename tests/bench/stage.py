@@ -1,15 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A healthy system for each run: the lab that is up, or a new one where that did not come back to health."""
+"""Provides a healthy system for each run. The lab is reused unless it fails to recover."""
 
 from lab import LabError
 
 
 class Stage:
-    """The lab of one system, under one condition."""
+    """The lab of one system under one condition."""
 
-    def __init__(self, kind, install_dir, condition, evidence, tell):
+    def __init__(self, kind, install_dir, condition, evidence, log):
         self.kind, self.install_dir, self.condition = kind, install_dir, condition
-        self.evidence, self.tell = evidence, tell
+        self.evidence, self.log = evidence, log
         self.lab = self.system = None
 
     def __enter__(self):
@@ -19,7 +19,7 @@ class Stage:
         self.close()
 
     def ready(self):
-        """The system, healthy, with the floating address off the primary's node."""
+        """Returns the healthy system, with the virtual IP on a node other than the primary's."""
         if self.system:
             self._restore()
         if not self.system:
@@ -31,14 +31,14 @@ class Stage:
         try:
             self.system.restore()
         except LabError as failure:
-            self.tell(f"{self.kind.title} did not come back to health, so it gets a new lab: {failure}")
+            self.log(f"{self.kind.title} did not recover; starting a new lab: {failure}")
             self.close()
 
     def _open(self):
         self.lab = self.kind.new_lab(self.install_dir, self.evidence)
         self.lab.up()
-        system = self.kind(self.lab, self.lab.folder.path / "bench")
-        config = system.folder / "haproxy.cfg"
+        system = self.kind(self.lab, self.lab.state_dir.path / "bench")
+        config = system.directory / "haproxy.cfg"
         config.write_text(self.condition.haproxy_cfg(config.read_text()))
         system.deploy()
         self.system = system

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What every system under comparison is to the faults: servers, an address, and who is primary.
+"""The interface that the faults use for each system under comparison.
 
-All of them have crm-examples/three-nodes' redis.conf and haproxy.cfg, to the letter: what differs is who
-decides, and how.
+All systems use the same redis.conf and haproxy.cfg, from crm-examples/three-nodes. They differ only
+in what performs the failover.
 """
 
 import os
@@ -11,24 +11,24 @@ from cluster.example import Example
 from cluster.harness import Cluster
 from lab import Lab
 
-DOWN_AFTER = 1000        # ms, for everything that has such a setting
+DOWN_AFTER = 1000        # Milliseconds, for every system that has such a setting
 
 
 class System:
-    """Three nodes of a lab with one of the systems on them.
+    """One system on three lab nodes.
 
-    A subclass gives `name`, `title`, and the methods that raise NotImplementedError here.
+    A subclass sets `name` and `title`, and implements the methods that raise NotImplementedError.
     """
 
     name = title = None
-    bare = False             # a lab without corosync and Pacemaker
-    seed_class = Cluster
+    bare = False             # Whether to run without corosync and Pacemaker
+    cluster_class = Cluster
 
-    def __init__(self, lab, folder):
-        folder.mkdir()
-        self.lab, self.folder = lab, folder
-        self.example = Example(lab, folder)
-        self.seed = self.seed_class(lab, self.example)
+    def __init__(self, lab, directory):
+        directory.mkdir()
+        self.lab, self.directory = lab, directory
+        self.example = Example(lab, directory)
+        self.cluster = self.cluster_class(lab, self.example)
         self._hung = []
 
     @classmethod
@@ -37,45 +37,47 @@ class System:
                    dump_dir=evidence)
 
     def deploy(self):
-        """From nodes that are up to a healthy system."""
+        """Deploys the system on running nodes, and waits until it is healthy."""
         raise NotImplementedError
 
     def primary(self):
-        """Name of the node whose server clients are to write to; None where that is not certain."""
+        """Returns the name of the primary's node, or None if that is not certain."""
         raise NotImplementedError
 
     def health_problem(self):
-        """What is not as it should be, among the servers that run; None when all is well."""
+        """Returns a description of a problem with the running servers, or None if they are healthy."""
         raise NotImplementedError
 
     def switchover(self):
-        """The planned move of the primary, by the command that the system's manual gives."""
+        """Performs a planned switchover with the command that the system's manual recommends."""
         raise NotImplementedError
 
-    def move_address(self, name):
-        """The floating address stands on that node afterwards."""
+    def move_vip(self, name):
+        """Moves the virtual IP to a node."""
         raise NotImplementedError
 
     def restore(self):
-        """Takes back whatever a fault did, and waits until all three servers are well."""
+        """Undoes any fault, and waits until all three servers are healthy."""
         raise NotImplementedError
 
-    # The same for all
+    # Common methods
 
     def prepare(self):
-        """The floating address off the primary's node: its move is not what is measured."""
+        """Moves the virtual IP away from the primary's node, so that moving it is not part of the
+        result.
+        """
         primary = self.primary()
-        self.move_address(next(n.name for n in self.lab.nodes if n.name != primary))
+        self.move_vip(next(n.name for n in self.lab.nodes if n.name != primary))
 
     def hang(self, name):
-        pid = self.seed.pid(name)
+        pid = self.cluster.pid(name)
         self.lab.node(name).run(["kill", "-STOP", pid])
         self._hung.append((name, pid))
 
     def wake(self):
-        """Processes that hang go on, if they and their node are still there."""
+        """Continues the stopped processes that still exist."""
         for name, pid in self._hung:
             node = self.lab.node(name)
-            if node.is_on and pid in self.seed.processes(name, "redis-server"):
+            if node.is_on and pid in self.cluster.processes(name, "redis-server"):
                 node.run(["kill", "-CONT", pid], check=False)
         self._hung = []

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The results as Markdown: a table for each fault, a row for each condition and system."""
+"""Formats the results as Markdown, with a table per fault and a row per condition and system."""
 
 from itertools import product
 from statistics import median
@@ -8,7 +8,7 @@ NONE = "-"
 
 
 def markdown(results):
-    """All tables, and on what machine they were made."""
+    """Returns all tables, followed by a description of the machine."""
     parts = ["Each figure is the median (minimum to maximum) of the runs."]
     parts += [_table(results, fault, text) for fault, text in results["faults"].items()]
     parts += [_monitors(results), _origin(results)]
@@ -16,7 +16,7 @@ def markdown(results):
 
 
 def runs_of(results, fault, condition, system, failed=False):
-    """The runs that have a result, or those that have none."""
+    """Returns the runs that have a result or, with `failed`, those that do not."""
     return [run for run in results["runs"]
             if (run["fault"], run["condition"], run["system"]) == (fault, condition, system)
             and ("error" in run) == failed]
@@ -44,13 +44,16 @@ def _row(results, fault, condition, system):
 
 
 def outages(runs, writer):
-    """A writer that did not get going again by itself makes its outage a lower bound."""
+    """Formats the outages. They are a lower bound if a writer did not recover by itself."""
     sign = "" if all(run["came_back"][writer] for run in runs) else ">= "
     return sign + spread([run["outage_s"][writer] for run in runs], "{:.2f}")
 
 
 def spread(values, form):
-    """Median (minimum to maximum); one number where all are equal. A system without a port for reads has no oldest read."""
+    """Formats values as "median (minimum to maximum)", or as one number if they are all equal.
+
+    Returns NONE if a value is missing, such as read staleness for a system without a read port.
+    """
     if None in values:
         return NONE
     low, middle, high = (form.format(value) for value in (min(values), median(values), max(values)))
@@ -58,19 +61,19 @@ def spread(values, form):
 
 
 def _lost(runs, writer):
-    """Writes, and how many a run had in all, at the median."""
+    """Formats the number of lost writes, and the median number of writes per run."""
     lost = [run["lost"][writer] for run in runs]
     return f"{spread(lost, '{:.0f}')} of {median(run['acknowledged'][writer] for run in runs):.0f}"
 
 
 def _errors(runs):
-    """What the writer without WAIT saw, each at the median, most frequent first."""
-    seen = {word: median(run["errors"].get(word, 0) for run in runs) for run in runs for word in run["errors"]}
-    return ", ".join(f"{seen[word]:g} {word}" for word in sorted(seen, key=seen.get, reverse=True)) or "0"
+    """Formats the median count of each error that the writer without WAIT saw, most frequent first."""
+    seen = {error: median(run["errors"].get(error, 0) for run in runs) for run in runs for error in run["errors"]}
+    return ", ".join(f"{seen[error]:g} {error}" for error in sorted(seen, key=seen.get, reverse=True)) or "0"
 
 
 def _monitors(results):
-    """One monitor of the promoted role."""
+    """Returns the table with the cost of one monitor action on the primary."""
     head = ["one monitor of the primary", "wall, ms", "user + system CPU, ms", "processes and threads"]
     rows = [[results["systems"][system], spread(cost["wall_ms"], "{:.1f}"), spread(cost["cpu_ms"], "{:.1f}"),
              f"{median(cost['processes']):.0f}"] for system, cost in results["monitors"].items()]

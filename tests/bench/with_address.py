@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The clusters that guides have people build: clients connect to port 6379 of one address.
+"""The clusters of the setup guides, in which clients connect to port 6379 of a virtual IP.
 
-README's has HAProxy behind it; that of `ocf:heartbeat:redis` has Pacemaker move it with the promoted server.
+In the README's cluster, HAProxy listens there. With `ocf:heartbeat:redis`, Pacemaker moves the
+virtual IP together with the primary.
 """
 
 from cluster.example import REDIS
-from cluster.setup_steps import run_setup
 from cluster.harness import Cluster
+from cluster.setup_steps import run_setup
 from documents import commands
 
 from .with_pacemaker import Clustered, HeartbeatCluster
@@ -29,34 +30,34 @@ class ReadmeCluster(Cluster):
 class Readme(Clustered):
     name, title = "readme", "README's cluster"
     agent = "redis-ha:redis"
-    seed_class = ReadmeCluster
+    cluster_class = ReadmeCluster
 
     def deploy(self):
         (command,) = commands("docs/tutorial.md", "4. Configure Redis")
-        made = run_setup(self.lab, command)
-        self.example.password = made.password
-        self.example.password_file.write_text(f"{made.password}\n")
+        setup = run_setup(self.lab, command)
+        self.example.password = setup.password
+        self.example.password_file.write_text(f"{setup.password}\n")
         self.healthy()
 
     def healthy(self):
-        self.seed.wait_healthy()
-        self.seed.settle()
-        self.seed.record_baseline()
+        self.cluster.wait_healthy()
+        self.cluster.settle()
+        self.cluster.record_baseline()
 
     def switchover(self):
-        self.lab.node("n1").run(["redis-ha", "switchover", self.seed.replicas()[0]])
+        self.lab.node("n1").run(["redis-ha", "switchover", self.cluster.replicas()[0]])
 
 
-class AddressSeed(HeartbeatCluster):
+class AddressCluster(HeartbeatCluster):
     writes_port = REDIS
     reads_port = None
-    clones = ()  # a server that failed stays stopped
+    clones = ()  # A failed server stays stopped.
 
 
 class HeartbeatAddress(Readme):
     name, title = "heartbeat-address", "heartbeat:redis and IPaddr2"
     agent = "heartbeat:redis"
-    seed_class = AddressSeed
+    cluster_class = AddressCluster
 
     def deploy(self):
         for node in self.lab.nodes:
@@ -67,7 +68,7 @@ class HeartbeatAddress(Readme):
         self.healthy()
 
     def prepare(self):
-        """The address is where the primary is."""
+        """Does nothing, because the virtual IP is colocated with the primary."""
 
     def switchover(self):
-        self.seed.pcs("resource", "move-with-constraint", "redis-clone", self.seed.replicas()[0], "--promoted")
+        self.cluster.pcs("resource", "move-with-constraint", "redis-clone", self.cluster.replicas()[0], "--promoted")

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The systems with Pacemaker: the cluster of crm-examples/three-nodes, fencing on, of which each replaces parts of the
-text. Cluster properties, fencing, HAProxy and the floating address stay the example's own, so the client's way is the same.
+"""The systems that use Pacemaker. Each replaces parts of crm-examples/three-nodes.
+
+Cluster properties, fencing, HAProxy and the virtual IP stay as in the example, so clients connect
+in the same way to all of them.
 """
 
 import re
@@ -14,36 +16,37 @@ SCRIPT = "cluster.pcs.sh"
 
 
 class Clustered(System):
-    """Pacemaker decides.  A subclass gives the agent, and edits the script."""
+    """Pacemaker performs the failover. A subclass names the agent and edits the pcs script."""
 
     agent = None             # PROVIDER:redis
     parameters = {"config": "/etc/redis/redis.conf"}
-    move = "move"            # pcs's word for moving the promoted role
+    move = "move"            # The pcs subcommand that moves the promoted role
 
     def edit(self, script):
-        """The example's script, with this system's Redis in it."""
+        """Returns the example's script with this system's Redis resource."""
         raise NotImplementedError
 
     def deploy(self):
-        # A fenced node stays off until the run is over: the lab's boots at once, as no real machine does.
+        # A fenced node stays off until the run is over, because a lab node boots unrealistically
+        # fast.
         script = replace(self.example.text(SCRIPT), " fence_lab ", " fence_lab pcmk_reboot_action=off ")
-        (self.folder / SCRIPT).write_text(self.edit(script))
+        (self.directory / SCRIPT).write_text(self.edit(script))
         self.example.deploy("pcs")
-        self.seed.wait_healthy()
-        self.seed.settle()
-        self.seed.record_baseline()
+        self.cluster.wait_healthy()
+        self.cluster.settle()
+        self.cluster.record_baseline()
 
     def primary(self):
-        return self.seed.promoted()
+        return self.cluster.promoted()
 
     def health_problem(self):
-        return self.seed.health_problem()
+        return self.cluster.health_problem()
 
     def switchover(self):
-        self.seed.pcs("resource", self.move, "redis-clone", self.seed.replicas()[0], "--promoted")
+        self.cluster.pcs("resource", self.move, "redis-clone", self.cluster.replicas()[0], "--promoted")
 
-    def move_address(self, name):
-        self.seed.move_vip_to(name)
+    def move_vip(self, name):
+        self.cluster.move_vip_to(name)
 
     def restore(self):
         self.wake()
@@ -52,21 +55,21 @@ class Clustered(System):
             if not node.is_on:
                 node.power_on()
         self.lab.wait_online()
-        for section, text in self.seed.baseline.items():  # a move may have left a constraint
+        for section, text in self.cluster.baseline.items():  # A move may have left a constraint.
             self.lab.node("n1").run(["cibadmin", "--replace", "--scope", section, "--xml-pipe"], input=text)
-        self.seed.cleanup()
-        self.seed.wait_healthy()
-        self.seed.settle()
+        self.cluster.cleanup()
+        self.cluster.wait_healthy()
+        self.cluster.settle()
 
     def monitor_cost(self, runs):
-        """The cost of `monitor` on the primary, in maintenance mode, so that no other action runs."""
+        """Measures `monitor` on the primary. Maintenance mode keeps other actions from running."""
         name = self.primary()
-        self.seed.pcs("property", "set", "maintenance-mode=true")
+        self.cluster.pcs("property", "set", "maintenance-mode=true")
         try:
-            self.lab.wait(lambda: not self.seed.managed(), 30, "nothing is managed")
+            self.lab.wait(lambda: not self.cluster.managed(), 30, "nothing is managed")
             return monitor.cost(self.lab.node(name), self.agent, self.parameters, runs)
         finally:
-            self.seed.pcs("property", "set", "maintenance-mode=false")
+            self.cluster.pcs("property", "set", "maintenance-mode=false")
 
 
 def replace_section(script, agent, text):
@@ -98,13 +101,14 @@ class Suite(Clustered):
         return replace(script, created, f"{created}\tdown_after={DOWN_AFTER} \\\n")
 
     def switchover(self):
-        self.lab.node("n1").run(["redis-ha", "switchover", self.seed.replicas()[0]])
+        self.lab.node("n1").run(["redis-ha", "switchover", self.cluster.replicas()[0]])
 
 
 # ---- ocf:heartbeat:redis, without Sentinel ----
 
-# Its meta-data asks for monitors of 20 s and time-outs of 60 and 120 s.  Here its monitors run as often as ours, and its
-# time-outs are far shorter: it has no down_after, and notices a hang by nothing else.
+# The agent's meta-data suggests a monitor interval of 20 s and timeouts of 60 s and 120 s. Here it
+# is monitored as often as ours. The timeouts are much shorter because it has no down_after, and can
+# only detect a hang by a timeout.
 HEARTBEAT_REDIS = """pcs -f "$cib" resource create redis ocf:heartbeat:redis \\
 	config=/etc/redis/redis.conf \\
 	op start timeout=60s \\
@@ -119,7 +123,7 @@ pcs -f "$cib" resource promotable redis redis-clone meta notify=true interleave=
 
 
 class HeartbeatCluster(Cluster):
-    """Replicas follow a node's name, not its address."""
+    """Replicas connect to the primary by node name, not by address."""
 
     clones = ("redis-clone", "haproxy-clone")
 
@@ -130,9 +134,10 @@ class HeartbeatCluster(Cluster):
 class Heartbeat(Clustered):
     name, title = "heartbeat", "heartbeat:redis"
     agent = "heartbeat:redis"
-    threshold = 5  # failures until Redis leaves a node, as in the example
-    seed_class = HeartbeatCluster
-    # Its fixed scores would take the role back as soon as the constraint is gone, so pcs refuses `move`.
+    threshold = 5  # migration-threshold, as in the example
+    cluster_class = HeartbeatCluster
+    # pcs refuses `move`, because the agent's fixed scores would move the role back without the
+    # constraint.
     move = "move-with-constraint"
 
     def edit(self, script):
@@ -140,30 +145,30 @@ class Heartbeat(Clustered):
         return replace_section(script, "sentinel", "")
 
 
-class MovingSeed(HeartbeatCluster):
-    """A server that failed stays stopped; Redis need not run on every node."""
+class MovingCluster(HeartbeatCluster):
+    """A failed server stays stopped, so Redis need not run on every node."""
 
     clones = ("haproxy-clone",)
 
 
 class HeartbeatMoving(Heartbeat):
-    """A first failure moves the role: a crashed primary is not promoted again where it is, on older data."""
+    """The first failure moves the role, so a crashed primary is not promoted again with older data."""
 
     name, title = "heartbeat-moving", "heartbeat:redis, migration-threshold 1"
-    seed_class = MovingSeed
+    cluster_class = MovingCluster
     threshold = 1
 
     def restore(self):
         super().restore()
-        self.lab.wait(lambda: len(self.seed.roles()) == len(self.lab.nodes), 60, "Redis runs on every node again")
-        self.seed.wait_healthy()
+        self.lab.wait(lambda: len(self.cluster.roles()) == len(self.lab.nodes), 60, "Redis runs on every node again")
+        self.cluster.wait_healthy()
 
 
 # ---- HAProxy under systemd ----
 
-# The lab's nodes have no D-Bus, by which Pacemaker speaks to systemd. A stand-in does the same by systemctl: it starts and
-# stops the unit that the distribution ships, and its monitor asks whether the unit is active. As Pacemaker does, it takes
-# Restart= from the unit: who starts HAProxy again is Pacemaker.
+# Pacemaker controls systemd through D-Bus, which lab nodes lack. This agent is a substitute that
+# uses systemctl to start, stop and query the distribution's unit. Like Pacemaker, the benchmark
+# overrides Restart=, so that only Pacemaker restarts HAProxy.
 UNIT_AGENT = "/usr/lib/ocf/resource.d/bench/haproxy-unit"
 UNIT_SCRIPT = """#!/bin/sh
 case $1 in
@@ -194,7 +199,7 @@ OUR_HAPROXY = "ocf:redis-ha:haproxy backend=primary-in-sight"
 
 
 class SystemdHaproxy(Suite):
-    """With the same monitor interval as ours."""
+    """HAProxy as a systemd resource, with the same monitor interval as our agent."""
 
     name, title = "systemd-haproxy", "systemd:haproxy (stand-in)"
 
@@ -209,6 +214,6 @@ class SystemdHaproxy(Suite):
 
     @staticmethod
     def _prepare_unit(node):
-        node.run(["mkdir", "-p", "/run/haproxy"])  # which tmpfiles.d does on a real machine
+        node.run(["mkdir", "-p", "/run/haproxy"])  # On a real machine, tmpfiles.d does this.
         node.write("/run/systemd/system/haproxy.service.d/50-pacemaker.conf", "[Service]\nRestart=no\n")
         node.run(["systemctl", "daemon-reload"])

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The same application as redis_py with go-redis: go_redis MASTER_NAME PASSWORD_FILE KEY SENTINEL...
+// The equivalent of redis_py for go-redis: go_redis MASTER_NAME PASSWORD_FILE KEY SENTINEL...
 package main
 
 import (
@@ -15,7 +15,7 @@ import (
 
 var server = regexp.MustCompile(`laddr=(\S+)`)
 
-// A pipeline has one connection, of which WAIT and CLIENT INFO speak.
+// The pipeline keeps SET, WAIT and CLIENT INFO on the same connection.
 func write(primary *redis.Client, key string, number int) string {
 	pipeline := primary.Pipeline()
 	defer pipeline.Close()

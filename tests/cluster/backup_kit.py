@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""README's cluster for the tests of `backup` and `restore`, with a small data disk on each node.
+"""A cluster for the tests of `backup` and `restore`, with a small data disk on each node.
 
-A test starts with n1 as primary. The key `state` is "good" in a backup, and "spoilt" afterwards.
+Each test starts with n1 as the primary. The key `state` is "good" in a backup, and "spoilt"
+afterwards.
 """
 
 import subprocess
@@ -20,8 +21,8 @@ LONG = 400  # seconds
 FILL = ("for i = 1, ARGV[1] do local parts = {} for j = 1, 25 do"
         " parts[j] = redis.sha1hex(ARGV[2] .. i .. ':' .. j) end"
         " redis.call('SET', 'key:' .. i, table.concat(parts)) end return 1")
-# This prints the answer to a command from a private server that has loaded the file $1.
-ASK_FILE = """set -e
+# This script loads the RDB file $1 into a private server, and prints the reply to a command.
+QUERY_FILE = """set -e
 d=$(mktemp -d); cp "$1" $d/dump.rdb; shift
 redis-server --port 0 --unixsocket $d/s --dir $d --save '' >/dev/null &
 trap 'kill -9 $!; rm -r $d' EXIT
@@ -30,35 +31,35 @@ redis-cli -s $d/s "$@"
 """
 
 
-def show(name, words, done):
-    print(f"{name}# {' '.join(words)}\n{done.stdout}{done.stderr or ''}exit code {done.returncode}")
-    return done
+def show(name, args, result):
+    print(f"{name}# {' '.join(args)}\n{result.stdout}{result.stderr or ''}exit code {result.returncode}")
+    return result
 
 
 class BackupCluster(Cluster):
     writes_port, reads_port = REDIS, None
     clones = ("redis-clone", "haproxy-clone")
 
-    def command(self, name, *words, answer="restore\n"):
-        done = self.node(name).run(["redis-ha", *words], input=answer, check=False, timeout=LONG)
-        return show(name, words, done)
+    def command(self, name, *args, answer="restore\n"):
+        result = self.node(name).run(["redis-ha", *args], input=answer, check=False, timeout=LONG)
+        return show(name, args, result)
 
-    def command_with_fault(self, name, words, step, inject, hangup="default"):
+    def command_with_fault(self, name, args, step, inject, hangup="default"):
         """Freezes the command when it prints `step`, and calls inject(PID) before it continues.
 
         `hangup` is the inherited handling of SIGHUP: "default" or "ignore".
         """
         node = self.node(name)
         script = f'echo $$; exec env --{hangup}-signal=HUP redis-ha "$@"'
-        process = node.popen(["sh", "-c", script, "sh", *words], text=True,
+        process = node.popen(["sh", "-c", script, "sh", *args], text=True,
                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         # A shell that is already running sends the signal sooner than a new process could.
         with process, node.popen(["sh"], stdin=subprocess.PIPE, text=True) as shell:
-            pid, said = process.stdout.readline().strip(), ""
+            pid, output = process.stdout.readline().strip(), ""
             process.stdin.write("restore\n")
             process.stdin.close()
             for line in process.stdout:
-                said += line
+                output += line
                 if step in line:
                     shell.stdin.write(f"kill -STOP {pid}\n")
                     shell.communicate()
@@ -67,9 +68,9 @@ class BackupCluster(Cluster):
                     finally:
                         node.run(["kill", "-CONT", pid], check=False)
                     break
-            said += process.stdout.read()
-        assert step in said, said
-        return show(name, words, subprocess.CompletedProcess(words, process.returncode, said))
+            output += process.stdout.read()
+        assert step in output, output
+        return show(name, args, subprocess.CompletedProcess(args, process.returncode, output))
 
     def fill(self, count, salt=""):
         """Writes keys of 1 kB that hardly compress."""
@@ -95,8 +96,8 @@ class BackupCluster(Cluster):
     def preserved_files(self, name):
         return self.node(name).output(f"find {DATA} -path '*/before-restore*' -name '*.rdb'").split()
 
-    def query_file(self, name, path, *words):
-        return self.node(name).output(["sh", "-c", ASK_FILE, "sh", path, *words])
+    def query_file(self, name, path, *args):
+        return self.node(name).output(["sh", "-c", QUERY_FILE, "sh", path, *args])
 
     def preserved_values(self, name, key="state"):
         return [self.query_file(name, path, "GET", key) for path in self.preserved_files(name)]
@@ -105,8 +106,8 @@ class BackupCluster(Cluster):
         """Returns each server's settings, except those that change with its role."""
         found = {}
         for name in NODES:
-            words = self.redis(name, "CONFIG", "GET", "*").split("\n")
-            pairs = dict(zip(words[::2], words[1::2]))
+            args = self.redis(name, "CONFIG", "GET", "*").split("\n")
+            pairs = dict(zip(args[::2], args[1::2]))
             found[name] = {key: value for key, value in pairs.items()
                            if value and "slave" not in key and "replica" not in key}
         return found
@@ -115,7 +116,7 @@ class BackupCluster(Cluster):
         self.node(name).run(f"cat /dev/zero >{directory}/filler", check=False)
 
     def expire_constraint(self):
-        """Saves waiting a minute for the constraint of a killed command to expire."""
+        """Deletes the constraint of a killed command, which would take a minute to expire."""
         self.node("n1").run(["cibadmin", "--delete", "--xpath", "//rsc_location[@id='redis-restart']"])
 
     @contextmanager
@@ -153,8 +154,8 @@ def assert_round_trip(cluster):
     node = cluster.node("n1")
     node.run(["redis-ha", "backup", BACKUPS], timeout=LONG)
     cluster.via_vip_retrying("SET", "state", "spoilt")
-    said = node.output(f"redis-ha restore {BACKUPS}/*.rdb", input="restore\n", timeout=LONG)
-    assert "not verified" not in said
+    output = node.output(f"redis-ha restore {BACKUPS}/*.rdb", input="restore\n", timeout=LONG)
+    assert "not verified" not in output
     assert [cluster.redis(name, "GET", "state") for name in NODES] == ["good"] * 3
     cluster.wait_healthy()
     cluster.cleanup()
@@ -165,5 +166,5 @@ def deploy_backup_cluster(lab):
     for node in lab.nodes:
         node.run(f"mkdir -p {DATA}; mount -t tmpfs -o size=64m,mode=750,uid=$(id -u {SERVER}),"
                  f"gid=$(id -g {SERVER}) tmpfs {DATA}")
-    made = run_setup(lab, command)
-    return BackupCluster(lab, SimpleNamespace(vip=made.address, password=made.password))
+    setup = run_setup(lab, command)
+    return BackupCluster(lab, SimpleNamespace(vip=setup.address, password=setup.password))

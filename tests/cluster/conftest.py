@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""One lab with the pcs example for all scenarios, healthy before each: a new one after a scenario that failed, or
-left it other than it was. Evidence of a failure goes into one folder, named in the failure.
+"""Fixtures and options of the cluster tests.
+
+Most tests share one lab that runs the pcs example. It is healthy at the start of each test, and is
+replaced if the previous test failed or changed its configuration. When a test fails, logs and
+cluster state are saved to a directory that the report names.
 """
 
 import os
@@ -31,34 +34,34 @@ from lab import Lab, LabError  # noqa: E402
 from waits import PATIENCE  # noqa: E402
 
 
-# An upgrade from Debian 12 needs one.
+# The distribution upgrade test must start on Debian 12.
 collect_ignore = [] if 'VERSION_ID="12"' in Path("/etc/os-release").read_text() else ["test_upgrade.py"]
 
-PREVIOUS_RELEASE = "5a65aad"  # the release before this one: a commit or tag. tests/former has what it writes
+PREVIOUS_RELEASE = "5a65aad"  # Commit or tag of the previous release, the source of the compatibility samples
 
-TOLD = pytest.StashKey()
-READ = pytest.StashKey()  # how old the oldest read of each observed scenario was: s
-PASSED = pytest.StashKey()  # whether the last scenario did, as far as it has come
+FIGURES = pytest.StashKey()
+READ_AGES = pytest.StashKey()  # Age of the stalest read in each observed test, in seconds
+PASSED = pytest.StashKey()  # Whether the latest test has passed so far
 
 
 def pytest_addoption(parser):
     parser.addoption("--install-dir", default=os.environ.get("RHA_INSTALL_DIR", TESTS.parent / "build/root"),
-                     help="what `make install DESTDIR=` wrote (default: $RHA_INSTALL_DIR, else build/root)")
-    parser.addoption("--package", type=Path, help="of this suite, built before (default: built in a fresh clone)")
-    parser.addoption("--former-package", type=Path, help="of the release before this one (default: built of that commit)")
-    parser.addoption("--next-package", type=Path, help="of a build that says more than this one (default: built in a copy)")
-    parser.addoption("--events", type=int, default=3, help="how many a soak has (default: 3)")
-    parser.addoption("--megabytes", type=int, default=100, help="of data that go into a backup, and back (default: 100)")
+                     help="DESTDIR of `make install` (default: $RHA_INSTALL_DIR, or build/root)")
+    parser.addoption("--package", type=Path, help="prebuilt package to test (default: build one in a fresh clone)")
+    parser.addoption("--previous-package", type=Path, help="package of the previous release (default: build it)")
+    parser.addoption("--next-package", type=Path, help="package of a simulated future release (default: build it)")
+    parser.addoption("--events", type=int, default=3, help="number of events in the soak test (default: 3)")
+    parser.addoption("--megabytes", type=int, default=100, help="size of the dataset to back up and restore (default: 100)")
     parser.addoption("--server", type=Path, action="append", default=[],
                      help="PREFIX/bin/NAME of another Redis or Valkey server to test backup and restore with")
     parser.addoption("--client", action="append", default=[],
-                     help="one more program like those of tests/clients, to follow the primary with them")
+                     help="additional Sentinel client with the interface of the programs in tests/clients")
     parser.addoption("--evidence", default=None,
-                     help="folder for what the nodes said when something failed (default: in /tmp)")
+                     help="directory for the logs and state of failed tests (default: under /tmp)")
 
 
 def pytest_collection_modifyitems(items):
-    """Scenarios with a lab of their own come first: that of all others, once it is up, costs a quarter of the machine."""
+    """Runs tests with their own lab first, because the shared lab takes a quarter of the machine."""
     items.sort(key=lambda item: "cluster" in item.fixturenames)
 
 
@@ -69,51 +72,51 @@ def new_lab(config, name, nodes=3, **options):
 
 @contextmanager
 def undeployed_cluster(config, name, **options):
-    """A lab, and the example with its addresses; not deployed."""
-    folder = tempfile.mkdtemp(prefix=f"redis-ha-{name}-")
+    """Yields a Cluster in a new lab. The example has the lab's addresses, but is not deployed yet."""
+    directory = tempfile.mkdtemp(prefix=f"redis-ha-{name}-")
     try:
         with new_lab(config, name, **options) as lab:
-            yield Cluster(lab, Example(lab, folder))
+            yield Cluster(lab, Example(lab, directory))
     finally:
-        shutil.rmtree(folder)
+        shutil.rmtree(directory)
 
 
 @pytest.fixture(scope="module")
 def bare_cluster(pytestconfig):
-    with undeployed_cluster(pytestconfig, "bare") as made:
-        yield made
+    with undeployed_cluster(pytestconfig, "bare") as result:
+        yield result
 
 
 @pytest.fixture(scope="session")
 def package(pytestconfig):
-    """What README has an operator build, in a fresh clone."""
-    if given := pytestconfig.getoption("--package"):
-        yield given.resolve()
+    """The Debian package, built in a fresh clone with the command from the tutorial."""
+    if prebuilt := pytestconfig.getoption("--package"):
+        yield prebuilt.resolve()
         return
     build, _ = commands("docs/tutorial.md", "2. Install the agents")
     with builds.copy() as clone:
         subprocess.run(build, shell=True, cwd=clone, check=True, timeout=1800,
-                       env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck"})  # other tiers run the unit tests
-        (made,) = clone.glob("build/*.deb")
-        yield made
+                       env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck"})  # Unit tests run separately.
+        (result,) = clone.glob("build/*.deb")
+        yield result
 
 
-def built_of(commit, folder):
-    subprocess.run(f"git archive {commit} | tar --extract --directory {folder}", shell=True, cwd=TESTS.parent, check=True)
-    return build(folder)
+def build_commit(commit, directory):
+    subprocess.run(f"git archive {commit} | tar --extract --directory {directory}", shell=True, cwd=TESTS.parent, check=True)
+    return build(directory)
 
 
 @pytest.fixture
 def previous_package(pytestconfig, tmp_path):
-    """Of the release that nodes may still have."""
-    return pytestconfig.getoption("--former-package") or built_of(PREVIOUS_RELEASE, tmp_path)
+    """The package of the previous release."""
+    return pytestconfig.getoption("--previous-package") or build_commit(PREVIOUS_RELEASE, tmp_path)
 
 
 @pytest.fixture
 def next_package(pytestconfig):
-    """Of a release to come: its messages and files have more than this build's."""
-    if given := pytestconfig.getoption("--next-package"):
-        yield given
+    """The package of a simulated future release, with extra fields in its messages and files."""
+    if prebuilt := pytestconfig.getoption("--next-package"):
+        yield prebuilt
         return
     with builds.copy() as clone:
         add_future_fields(clone)
@@ -121,27 +124,27 @@ def next_package(pytestconfig):
 
 
 @pytest.fixture(scope="module")
-def _backup_site(pytestconfig):
+def _backup_lab(pytestconfig):
     with new_lab(pytestconfig, "backup") as lab:
         yield deploy_backup_cluster(lab)
 
 
 @pytest.fixture
-def backup_cluster(_backup_site):
-    """README's cluster for the tests of backup and restore. See backup_kit.py."""
-    _backup_site.reset()
-    return _backup_site
+def backup_cluster(_backup_lab):
+    """A cluster for the tests of backup and restore. See backup_kit.py."""
+    _backup_lab.reset()
+    return _backup_lab
 
 
 @pytest.fixture
 def machines(pytestconfig):
-    """Three of them, without a cluster and without our agents."""
-    with undeployed_cluster(pytestconfig, "readme", bare=True, install_dir=None) as made:
-        yield made
+    """Three nodes with neither a cluster nor the agents installed."""
+    with undeployed_cluster(pytestconfig, "readme", bare=True, install_dir=None) as result:
+        yield result
 
 
-class Stage:
-    """The cluster that scenarios share, deployed as the demo deploys it."""
+class SharedCluster:
+    """The cluster that most tests share. It is deployed by the same code as in the demo."""
 
     def __init__(self, config):
         self.config, self.lab, self.cluster = config, None, None
@@ -163,14 +166,14 @@ class Stage:
 
 @pytest.fixture(scope="session")
 def _stage(pytestconfig):
-    stage = Stage(pytestconfig)
-    yield stage
-    stage.close()
+    shared = SharedCluster(pytestconfig)
+    yield shared
+    shared.close()
 
 
 @pytest.fixture
 def cluster(_stage, pytestconfig):
-    """The pcs example, healthy and as it was deployed; healthy again when the scenario has passed."""
+    """The pcs example, healthy and unmodified. It must be healthy again after the test."""
     ready = _stage.ready()
     yield ready
     if pytestconfig.stash[PASSED]:
@@ -179,27 +182,30 @@ def cluster(_stage, pytestconfig):
 
 @pytest.fixture
 def observed(cluster, pytestconfig):
-    """Two clients write, one of them with WAIT 1, and one reads, whatever the scenario does. At its end writes pass,
-    the cluster has healed by itself, no confirmed write is lost, and never did two servers take writes at once."""
+    """Runs two writers, one of them with WAIT 1, and a reader during the test.
+
+    Afterwards the cluster must recover without help and accept writes. No confirmed write may be
+    lost, and two servers must never have accepted writes at the same time.
+    """
     with cluster.observer() as observer:
         observer.wait_writes_after(0, 30)
         yield observer
         if not pytestconfig.stash[PASSED]:
             return
         if not observer.verdict:
-            # Pacemaker 2.1 may stand still for a minute after a cut has healed.
+            # Pacemaker 2.1 can stall for a minute after a network partition has healed.
             observer.wait_writes_after(time.monotonic(), 240)
             cluster.wait_healthy()
             observer.finish()
     verdict = observer.verdict
     if verdict.reads:
-        pytestconfig.stash.setdefault(READ, []).append(verdict.oldest_read_s)
+        pytestconfig.stash.setdefault(READ_AGES, []).append(verdict.oldest_read_s)
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
 
 
 @pytest.fixture
 def unfenced(cluster):
-    """No fencing: what keeps the promises is the ring, the lease and the ranks alone."""
+    """Disables fencing, so that safety depends only on the ring, the lease and the promotion ranking."""
     cluster.pcs("property", "set", "stonith-enabled=false")
     yield cluster
     cluster.pcs("property", "set", "stonith-enabled=true")
@@ -208,13 +214,13 @@ def unfenced(cluster):
 PERSISTENCE = {"RDB": ("no", "3600 1"), "AOF": ("yes", ""), "neither": ("no", "")}
 
 
-def rewrites(cluster, name):
+def aof_rewrite_flags(cluster, name):
     info = cluster.info(name, "persistence")
     return {info["aof_rewrite_in_progress"], info["aof_rewrite_scheduled"]}
 
 
 def set_persistence(cluster, kind):
-    """Every server keeps its data so, now and at its next start."""
+    """Sets the persistence mode of every server, both at run time and in redis.conf."""
     appendonly, save = PERSISTENCE[kind]
     for node in cluster.lab.nodes:
         cluster.redis(node.name, "CONFIG", "SET", "appendonly", appendonly)
@@ -225,7 +231,7 @@ def set_persistence(cluster, kind):
                    "root:redis")
         if kind != "AOF":
             node.run(["rm", "-rf", "/var/lib/redis/appendonlydir"])
-        cluster.wait(lambda name=node.name: rewrites(cluster, name) == {"0"}, 60, f"{node.name} has a whole AOF, or none")
+        cluster.wait(lambda name=node.name: aof_rewrite_flags(cluster, name) == {"0"}, 60, f"{node.name} has no AOF rewrite pending")
 
 
 @pytest.fixture
@@ -237,15 +243,17 @@ def persistence(unfenced):
 
 @pytest.fixture
 def external_replica(cluster):
-    """Address of a read replica of the primary on the client's machine, outside the cluster, of priority 100."""
+    """Starts a replica with priority 100 on the client host, outside the cluster, and yields its
+    address.
+    """
     primary = cluster.wait_healthy()
     passwords = re.findall("^(?:requirepass|masterauth) .*\n", cluster.example.text("redis.conf"), re.M)
-    with tempfile.TemporaryDirectory(prefix="redis-ha-outsider-") as folder:
+    with tempfile.TemporaryDirectory(prefix="redis-ha-outsider-") as directory:
         server = cluster.lab.client.popen(["redis-server", "-"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True)
-        server.stdin.write(f'port {REDIS}\ndir {folder}\nsave ""\nreplicaof {cluster.host_of(primary)} {REDIS}\n'
+        server.stdin.write(f'port {REDIS}\ndir {directory}\nsave ""\nreplicaof {cluster.host_of(primary)} {REDIS}\n'
                            + "".join(passwords))
         server.stdin.close()
-        cluster.wait(lambda: int(cluster.info(primary)["connected_slaves"]) == 3, 30, "it is linked")
+        cluster.wait(lambda: int(cluster.info(primary)["connected_slaves"]) == 3, 30, "the external replica is connected")
         yield cluster.lab.client.address
         server.kill()
         server.wait()
@@ -253,36 +261,36 @@ def external_replica(cluster):
 
 @pytest.fixture
 def report_figure(request):
-    """tell(LINE): a figure for the end of the report, whether the scenario passes or not."""
-    def note(line):
-        request.config.stash.setdefault(TOLD, []).append(line)
-    return note
+    """Returns a function that adds a line to the final report, whether or not the test passes."""
+    def report(line):
+        request.config.stash.setdefault(FIGURES, []).append(line)
+    return report
 
 
 def pytest_terminal_summary(terminalreporter, config):
-    told, read = config.stash.get(TOLD, []), sorted(config.stash.get(READ, []))
-    if read:
-        told.append(f"reads through HAProxy during {len(read)} scenarios: {read[-1]:.1f} s old at most, median of them"
-                    f" {read[len(read) // 2]:.1f} s (documented: 6 s)")
-    if told:
+    figures, ages = config.stash.get(FIGURES, []), sorted(config.stash.get(READ_AGES, []))
+    if ages:
+        figures.append(f"reads through HAProxy during {len(ages)} tests: at most {ages[-1]:.1f} s stale, median of the maxima"
+                    f" {ages[len(ages) // 2]:.1f} s (documented: 6 s)")
+    if figures:
         terminalreporter.section("figures")
-        for line in told:
+        for line in figures:
             terminalreporter.write_line(f"figure: {line}")
 
 
 @pytest.fixture
 def random_delay():
-    """instant(FROM, TO): a random time in seconds; a failure shows what was drawn."""
-    def draw(least, most):
-        drawn = random.uniform(least, most)
-        print(f"instant: {drawn:.3f} s")
-        return drawn
+    """Returns a function that draws a random delay in seconds, and prints it for the failure report."""
+    def draw(low, high):
+        delay = random.uniform(low, high)
+        print(f"random delay: {delay:.3f} s")
+        return delay
     return draw
 
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item, call):
-    """What every node said when a scenario failed; a lab's time-out has written it already."""
+    """Saves the state and logs of all nodes when a test fails, unless a LabTimeout already did."""
     outcome = yield
     report = outcome.get_result()
     if report.when == "call" or report.failed:
@@ -293,7 +301,7 @@ def pytest_runtest_makereport(item, call):
         parent = item.config.getoption("--evidence") or tempfile.gettempdir()
         Path(parent).mkdir(parents=True, exist_ok=True)
         try:
-            where = lab.dump(tempfile.mkdtemp(prefix=f"redis-ha-{item.name}-", dir=parent))
-        except LabError as failure:  # the last scenario's fixtures ended with the lab
-            where = failure
-        report.sections.append(("evidence", str(where)))
+            location = lab.dump(tempfile.mkdtemp(prefix=f"redis-ha-{item.name}-", dir=parent))
+        except LabError as failure:  # The teardown of the last test has already removed the lab.
+            location = failure
+        report.sections.append(("evidence", str(location)))

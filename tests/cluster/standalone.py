@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""An installation as it is found in the field, on the machines of a lab: Redis with `slaveof` and an append
-only file, Sentinels on a port and with a name of their own, HAProxy asking for role:master, each started by
-Debian's units; the clients' address is held by hand.
+"""A typical Redis installation without Pacemaker, as the starting point for migration tests.
 
-     floating address, by hand
+Redis uses `slaveof` and an AOF, Sentinel has its own port and master name, and HAProxy checks for
+role:master. Debian's units start all of them, and the virtual IP is assigned manually.
+
+     virtual IP, assigned manually
             |
      HAProxy   HAProxy   HAProxy      two files, one by /etc/default/haproxy
      Sentinel  Sentinel  Sentinel     16379, name `cache`, quorum 2, down-after 10 s
@@ -57,7 +58,7 @@ defaults
     timeout server 1h
 """
 
-# A second file and a variable, which haproxy.service has from here.
+# haproxy.service gets a second configuration file and a variable from /etc/default/haproxy.
 HAPROXY_DEFAULTS = """EXTRAOPTS="-f /etc/haproxy/conf.d"
 CLIENTS_PORT={writes}
 """
@@ -78,55 +79,57 @@ HAPROXY_REDIS = """listen redis
 
 
 class Standalone(Cluster):
-    """The lab's nodes with that on them."""
+    """The standalone installation on the nodes of a lab."""
 
     master_name = MASTER
-    is_clusters = False  # whether the cluster has taken it over
+    is_clusters = False  # Whether Pacemaker has taken it over
 
     def deploy_standalone(self, primary="n1"):
         for node in self.lab.nodes:
             self._write(node, primary)
-            node.run(["mkdir", "-p", "/run/haproxy"])  # which tmpfiles.d does on a real machine
+            node.run(["mkdir", "-p", "/run/haproxy"])  # On a real machine, tmpfiles.d does this.
             node.run(["systemctl", "enable", "--now", *SERVICES])
         self.add_vip("n1")
-        self.wait(lambda: self.is_healthy(primary), 60, "the stand-alone installation is whole")
+        self.wait(lambda: self.is_healthy(primary), 60, "the standalone installation is healthy")
 
     def _write(self, node, primary):
         values = {"address": node.address, "primary": self.node(primary).address, "writes": WRITES,
                   "password": self.example.password, "priority": PRIORITIES[node.name],
                   "servers": "\n".join(f"    server {n.name} {n.address}:{REDIS} check inter 200ms fall 2 rise 1"
                                        for n in self.lab.nodes)}
-        follow = "" if node.name == primary else f"slaveof {values['primary']} {REDIS}\n"
-        node.write("/etc/redis/redis.conf", REDIS_CONF.format(**values) + follow, 0o640, "redis:redis")
+        replicaof = "" if node.name == primary else f"slaveof {values['primary']} {REDIS}\n"
+        node.write("/etc/redis/redis.conf", REDIS_CONF.format(**values) + replicaof, 0o640, "redis:redis")
         node.write("/etc/redis/sentinel.conf", SENTINEL_CONF.format(**values), 0o640, "redis:redis")
         node.write("/etc/haproxy/haproxy.cfg", HAPROXY_CFG.format(**values), 0o600)
         node.write("/etc/haproxy/conf.d/redis.cfg", HAPROXY_REDIS.format(**values), 0o600)
         node.write("/etc/default/haproxy", HAPROXY_DEFAULTS.format(**values))
 
-    def sentinel(self, node, *words):
-        return self.sentinel_command(node, "SENTINEL", *words)
+    def sentinel(self, node, *args):
+        return self.sentinel_command(node, "SENTINEL", *args)
 
     def add_vip(self, name):
         self.node(name).run(["ip", "address", "add", f"{self.example.vip}/24", "dev", "eth0"])
 
     def accepts_write_via(self, name):
-        """Whether the HAProxy of that node takes a write."""
+        """Returns true if a write through the HAProxy on a node succeeds."""
         return self._cli(self.node(name).address, WRITES, ("SET", "probe:through", name)) == "OK"
 
-    def sentinel_command(self, name, *words):
-        return self._cli(self.node(name).address, SENTINEL, words, password=False)
+    def sentinel_command(self, name, *args):
+        return self._cli(self.node(name).address, SENTINEL, args, password=False)
 
     def is_healthy(self, primary):
-        """One primary, two linked replicas, three Sentinels that know all that, and writes pass."""
+        """Returns true if the primary accepts writes and has two replicas, and all Sentinels know
+        that.
+        """
         others = [node.name for node in self.lab.nodes if node.name != primary]
-        told = [self.sentinel_master(node.name) for node in self.lab.nodes]
+        masters = [self.sentinel_master(node.name) for node in self.lab.nodes]
         return (self.info(primary)["role"] == "master" and all(self.is_linked(name, primary) for name in others)
                 and all((t["ip"], t["flags"], t["num-slaves"], t["num-other-sentinels"])
-                        == (self.node(primary).address, "master", "2", "2") for t in told)
+                        == (self.node(primary).address, "master", "2", "2") for t in masters)
                 and self.via_vip("SET", "probe:whole", "1") == "OK")
 
     def identities(self):
-        """What must be the same before and after: process and run id of every server."""
+        """Returns the PIDs and IDs of all servers, which must not change during a migration."""
         found = {}
         for node in self.lab.nodes:
             sentinel = fields(self.sentinel_command(node.name, "INFO", "server"))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs a command on a node as an operator does: with a terminal on which it can ask questions."""
+"""Runs a command on a node with a pseudo-terminal, so that it can prompt for confirmation."""
 
 import os
 import pty
@@ -11,12 +11,12 @@ from contextlib import suppress
 from lab import LabError
 from waits import PATIENCE
 
-# The questions of `redis-ha force-promote`. The group is the answer that each one asks for.
+# The prompt of `redis-ha force-promote`. The group is the expected reply.
 GIVE_UP = re.compile(r"Type (\S+) to give up its data: $")
 
 
 class Terminal:
-    """A running command on a terminal. `text` is all that the terminal has shown."""
+    """A command that is running on a pseudo-terminal. `text` holds all its output so far."""
 
     def __init__(self, node, command, timeout=90):
         self.text, self._read_up_to = "", 0
@@ -51,7 +51,7 @@ class Terminal:
         os.write(self._screen, f"{line}\n".encode())
 
     def wait(self):
-        """Returns the exit code. Any further question reads the end of its input."""
+        """Returns the exit code. Any further prompt reads end-of-file."""
         with suppress(OSError):
             os.write(self._screen, b"\x04")
         self.expect("(?!)")
@@ -59,7 +59,7 @@ class Terminal:
 
 
 def confirm_all(node, command):
-    """Confirms every loss that the command asks about. Returns its exit code, its output and the names typed."""
+    """Confirms every data loss prompt. Returns the exit code, the output and the node names entered."""
     names = []
     with Terminal(node, command) as terminal:
         while question := terminal.expect(GIVE_UP):

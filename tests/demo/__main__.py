@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Three nodes on this machine, the cluster of crm-examples/three-nodes on them, and its primary killed.
+"""Deploys crm-examples/three-nodes on three lab nodes, and kills the primary.
 
-Ends with 0 only if writes came back, none that WAIT 1 had confirmed is missing, and no two servers
-took writes at once.
+The exit code is 0 only if writes resume, no write confirmed by WAIT 1 is lost, and there was no
+split-brain.
 """
 
 import argparse
@@ -23,36 +23,36 @@ NAME = "demo"
 def arguments():
     parser = argparse.ArgumentParser(prog="demo", description=__doc__.splitlines()[0])
     parser.add_argument("--install-dir", metavar="DIR",
-                        help="what `make install DESTDIR=DIR` wrote (default: the nodes have what this machine has)")
-    parser.add_argument("--keep", action="store_true", help="leave the cluster up")
+                        help="DESTDIR of `make install` (default: use the agents installed on the host)")
+    parser.add_argument("--keep", action="store_true", help="leave the cluster running")
     return parser.parse_args()
 
 
 def run(screen, lab, keep):
-    """Whether all went as it should."""
+    """Runs the demo, and returns true if it passed."""
     demo = Demo(screen, deploy(screen, lab))
     passed = demo.play()
     if keep:
         lab.detach()
-        demo.how_to_look_around()
+        demo.print_next_steps()
     return passed
 
 
 def main():
-    given = arguments()
+    options = arguments()
     screen = Screen()
     screen.line()
     try:
-        lab = Lab(nodes=3, name=NAME, install_dir=given.install_dir)
+        lab = Lab(nodes=3, name=NAME, install_dir=options.install_dir)
         try:
-            passed = run(screen, lab, given.keep)
+            passed = run(screen, lab, options.keep)
         finally:
             lab.down()
     except (LabError, ObserverError) as failure:
         screen.line(f"\ndemo: {failure}")
         return 1
     except KeyboardInterrupt:
-        screen.line("\ndemo: interrupted; everything was taken down")
+        screen.line("\ndemo: interrupted; the lab was removed")
         return 128 + signal.SIGINT
     return 0 if passed else 1
 

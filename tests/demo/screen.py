@@ -1,31 +1,29 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What the demo shows: aligned lines; a dot for each second that a step takes, on a terminal and in a
-log alike.
-"""
+"""Formats the output of the demo, in the same way for a terminal and for a log file."""
 
 import threading
 import time
 from contextlib import contextmanager
 
 WIDTH = 76
-EVERY = 1.0
+DOT_INTERVAL = 1.0
 
 
 class Screen:
-    """Lines on standard output."""
+    """Prints aligned lines on standard output."""
 
     @staticmethod
     def line(text=""):
         print(text, flush=True)
 
     def block(self, text):
-        """Several lines of somebody else's, moved in."""
+        """Prints the output of another program, indented."""
         for line in text.splitlines():
             self.line(f"    {line}".rstrip())
 
     @contextmanager
     def step(self, label, text):
-        """One line; with dots while it lasts, and at its end the seconds it took."""
+        """Prints a line for a step, with a dot for every second and the duration at the end."""
         head = f"  {label:<9} {text} "
         print(head, end="", flush=True)
         began, ended = time.monotonic(), threading.Event()
@@ -37,7 +35,7 @@ class Screen:
         except BaseException:
             ended.set()
             runner.join()
-            print(" not finished", flush=True)
+            print(" aborted", flush=True)
             raise
         ended.set()
         runner.join()
@@ -46,6 +44,6 @@ class Screen:
 
     @staticmethod
     def _dots(room, ended, dots):
-        while len(dots) < room and not ended.wait(EVERY):
+        while len(dots) < room and not ended.wait(DOT_INTERVAL):
             dots.append(".")
             print(".", end="", flush=True)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The demo as `quickstart demo` runs it."""
+"""Runs the demo as `quickstart demo` does."""
 
 import os
 import subprocess
@@ -9,8 +9,8 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 
 
-def test_the_demo_ends_with_what_it_cost():
+def test_demo_passes_and_prints_its_verdict():
     installed = os.environ.get("RHA_INSTALL_DIR", HERE.parents[1] / "build/root")
-    done = subprocess.run([sys.executable, HERE, "--install-dir", installed], capture_output=True, text=True, timeout=300)
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert "never did two servers take writes" in done.stdout
+    result = subprocess.run([sys.executable, HERE, "--install-dir", installed], capture_output=True, text=True, timeout=300)
+    assert result.returncode == 0, result.stdout + result.stderr
+    assert "no split-brain" in result.stdout

@@ -1,49 +1,49 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The timeline of a failover, from the observer's events.
+"""Builds the timeline of a failover from the observer's events.
 
-Each moment is a time on the monotonic clock, a node or "", and what happened, in words.
+An entry consists of a time on the monotonic clock, a node name or "", and a description.
 """
 
 import time
 
 
 class Timeline:
-    """Moments after a primary was killed, each told once, by news()."""
+    """The events after the primary was killed."""
 
     def __init__(self, observer, old):
         self.observer, self.old = observer, old
-        self.killed = None           # when the observer found the server gone
-        self.promoted = None         # (node, when), of the last one that was
+        self.killed = None           # When the observer saw the server go down
+        self.promoted = None         # (node, time) of the latest promotion
         self._seen = len(observer.events)
         self._writing = set()
         self._last = time.monotonic()
 
-    def news(self, quiet):
-        """(ms after the kill, node, text) of what is known since the last call.
+    def new_entries(self, quiet):
+        """Returns (ms since the kill, node, text) for each event since the previous call.
 
-        After `quiet` seconds without any, that is news as well.
+        After `quiet` seconds without an event, it returns a progress entry instead.
         """
         events = self.observer.events[self._seen:]
         self._seen += len(events)
-        moments = [moment for event in events for moment in self._of(event)]
-        if moments:
+        entries = [entry for event in events for entry in self._entries_for(event)]
+        if entries:
             self._last = time.monotonic()
         elif self.killed and time.monotonic() - self._last > quiet:
             self._last = time.monotonic()
             states = ", ".join(f"{node} {state}" for node, state in sorted(self.observer.state.items()))
-            moments = [(self._last, "", f"still waiting; the servers: {states}")]
-        return [((t - self.killed) * 1000, node, text) for t, node, text in sorted(moments)]
+            entries = [(self._last, "", f"still waiting; server states: {states}")]
+        return [((t - self.killed) * 1000, node, text) for t, node, text in sorted(entries)]
 
-    def _of(self, event):
+    def _entries_for(self, event):
         if event["event"] == "server":
-            return self._of_server(event["server"], event["state"], event["t"])
+            return self._server_entries(event["server"], event["state"], event["t"])
         if event["event"] == "writes" and self.killed:
-            return self._of_writes(event)
+            return self._write_entries(event)
         if event["event"] == "two-at-once":
-            return [(event["t"], "", f"{' and '.join(event['servers'])} both take writes")]
+            return [(event["t"], "", f"{' and '.join(event['servers'])} both accept writes")]
         return []
 
-    def _of_server(self, node, state, when):
+    def _server_entries(self, node, state, when):
         if self.killed is None and node == self.old and state in ("down", "hangs"):
             self.killed = when
             return [(when, node, "redis-server killed with -9")]
@@ -52,13 +52,13 @@ class Timeline:
             self.promoted = (node, when)
             return [(when, node, "promoted")]
         if state == "replica" and self.promoted:
-            return [(when, node, f"follows {self.promoted[0]}" if node != self.old
-                     else f"back, as a replica of {self.promoted[0]}")]
+            return [(when, node, f"replicates from {self.promoted[0]}" if node != self.old
+                     else f"restarted as a replica of {self.promoted[0]}")]
         return []
 
-    def _of_writes(self, event):
+    def _write_entries(self, event):
         if not event["up"] or event["writer"] in self._writing:
             return []
         self._writing.add(event["writer"])
-        said = {"plain": "first write acknowledged", "confirmed": "first write confirmed by a replica"}
-        return [(event["t"], "", said[event["writer"]])]
+        texts = {"plain": "first write acknowledged", "confirmed": "first write confirmed by a replica"}
+        return [(event["t"], "", texts[event["writer"]])]

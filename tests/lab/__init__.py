@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A laboratory of real cluster nodes on one machine.
+"""Runs a cluster of real nodes on one machine.
 
-Every node is a tree of processes in namespaces of its own, with its own
-address, disk and PID 1, and runs the machine's real corosync, Pacemaker, Redis
-and HAProxy.  Tests import `Lab` from here; people use the program `lab`.
+Each node is a process tree in its own namespaces, with its own address, disk and PID 1. It runs the
+corosync, Pacemaker, Redis and HAProxy that are installed on the host. Tests import `Lab` from this
+package, and the `lab` command is for interactive use.
 """
 
 from .api import Lab

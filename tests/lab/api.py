@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The lab as tests and the program see it: Lab, its nodes and its client.
+"""The Python interface of the lab.
 
     with Lab(nodes=3, name="demo") as lab:
         lab.node("n1").run(["pcs", "status"])
         lab.node("n1").cut()
         lab.wait(lambda: lab.online("n2") == ["n2", "n3"], 15, "n2 and n3 stay")
 
-A lab that was started here ends with this process, however that ends; one that
-was attached to stays up.
+A lab that this process started is removed when the process exits, even if it is killed. A lab that
+it attached to keeps running.
 """
 
 import atexit
@@ -24,22 +24,29 @@ from . import launch
 from .dump import write_dump
 from .errors import LabError, LabTimeout
 from .member import Client, Node
-from .state import Folder
+from .state import StateDir
 
 BOOT_DEADLINE = 60.0
 
 
 class Lab:
-    """A lab with nodes n1..nN.  Nothing runs before up(), or before `with`."""
+    """A lab with the nodes n1 to nN. It is started by up(), or by entering it as a context manager."""
 
     def __init__(self, nodes=3, name="lab", install_dir=None, bare=False, ipv6=False, named=True, dump_dir=None,
                  progress=None, patience=0.0):
-        """`install_dir`: what `make install DESTDIR=` wrote, shown over the nodes' own files.
-        `bare`: no cluster is started.  `ipv6`: there is no IPv4.  `named`: corosync.conf has the nodes' names.  `dump_dir`: where evidence goes (default: under /tmp).
-        `patience`: no wait() has a shorter deadline, whatever it says: for tests, on busy machines."""
+        """Describes a lab without starting it.
+
+        install_dir: DESTDIR of `make install`, overlaid on each node's file system.
+        bare: do not start corosync and Pacemaker.
+        ipv6: use IPv6 only.
+        named: put the node names into corosync.conf.
+        dump_dir: where a timeout saves logs and state (default: under /tmp).
+        patience: minimum timeout of wait() in seconds, for tests on busy machines.
+        """
         if not 1 <= nodes <= 16:
             raise LabError(f"nodes {nodes}: expected 1 to 16")
-        self.folder = Folder(name)
+        self.state_dir = StateDir(name)
+        self.folder = self.state_dir  # The name in 1.0.0, kept for external scripts
         self.name = name
         self.settings = {
             "count": nodes, "bare": bare, "ipv6": ipv6, "named": named, "install_dir": _install_dir(install_dir), "hidden": HIDDEN}
@@ -52,10 +59,10 @@ class Lab:
 
     @classmethod
     def attach(cls, name="lab", **options):
-        """A lab that is up already."""
+        """Returns a Lab object for a lab that is already running."""
         lab = cls(name=name, **options)
-        lab.folder.require_state()
-        lab._meet()
+        lab.state_dir.require_state()
+        lab._load_members()
         return lab
 
     def __enter__(self):
@@ -64,16 +71,16 @@ class Lab:
     def __exit__(self, *_):
         self.down()
 
-    # Life
+    # Lifecycle
 
     def up(self):
-        """Starts the lab; returns when every node is online in one quorate partition."""
+        """Starts the lab, and returns when all nodes are online in one quorate partition."""
         launch.require(self.settings["bare"])
-        self._take_signals()
+        self._install_signal_handlers()
         try:
-            self._process = launch.start(self.folder, self.settings, self.progress)
+            self._process = launch.start(self.state_dir, self.settings, self.progress)
             atexit.register(self.down)
-            self._meet()
+            self._load_members()
             if not self.settings["bare"]:
                 self.wait_online()
         except BaseException:
@@ -82,35 +89,37 @@ class Lab:
         return self
 
     def detach(self):
-        """Lets the lab live on when this process ends."""
+        """Keeps the lab running after this process exits."""
         launch.detach(self._process)
         self._process = None
-        self._forget()
+        self._remove_exit_handlers()
 
     def down(self):
-        """Ends the lab that was started here; nothing of it is left.  Harmless when called twice."""
+        """Stops and removes a lab that this object started. Calling it again has no effect."""
         process, self._process = self._process, None
         try:
             if process:
-                launch.stop(self.folder, process)
+                launch.stop(self.state_dir, process)
         finally:
-            self._forget()
+            self._remove_exit_handlers()
 
-    def _meet(self):
-        config = self.folder.config()
+    def _load_members(self):
+        config = self.state_dir.config()
         self.client = Client(self, config)
         self._members = {name: Node(self, config, name) for name in config["nodes"]}
 
-    def _forget(self):
+    def _remove_exit_handlers(self):
         atexit.unregister(self.down)
         for number, handler in self._handlers.items():
             signal.signal(number, handler)
         self._handlers = {}
 
-    def _take_signals(self):
-        """SIGTERM and SIGHUP become SystemExit, so that clean-up runs; a caller's own handlers stay."""
+    def _install_signal_handlers(self):
+        """Turns SIGTERM and SIGHUP into SystemExit so that cleanup runs, unless the caller handles
+        them.
+        """
         for number in (signal.SIGTERM, signal.SIGHUP):
-            with contextlib.suppress(ValueError):  # not the main thread: the lifeline must do
+            with contextlib.suppress(ValueError):  # Outside the main thread, rely on the lifeline pipe.
                 if signal.getsignal(number) is signal.SIG_DFL:
                     self._handlers[number] = signal.signal(number, _exit_by_signal)
 
@@ -118,7 +127,7 @@ class Lab:
 
     @property
     def nodes(self):
-        """All nodes, n1 first."""
+        """All nodes, starting with n1."""
         return list(self._members.values())
 
     def node(self, name):
@@ -129,45 +138,48 @@ class Lab:
     def nodes_on(self):
         return [node for node in self.nodes if node.is_on]
 
-    # Faults are made by a Node
+    # Network faults, which Node.cut() and Node.drop() inject
 
     def heal(self):
-        """Takes away all cuts."""
-        self.folder.ask(do="mend", cuts=True)
+        """Removes all network partitions."""
+        self.state_dir.call(do="remove_faults", cuts=True)
 
     def clear(self):
-        """Lets all ports that were held back through again."""
-        self.folder.ask(do="mend", cuts=False)
+        """Unblocks all blocked ports."""
+        self.state_dir.call(do="remove_faults", cuts=False)
 
     def faults(self):
-        return self.folder.require_state()["faults"]
+        return self.state_dir.require_state()["faults"]
 
     # Waiting
 
     def online(self, seen_by):
-        """Names of the nodes online in the quorate partition of a node; [] without quorum."""
+        """Returns the nodes that are online in the partition of `seen_by`, or [] if it has no quorum."""
         return self.node(seen_by).online()
 
     def wait_online(self, names=None, deadline=BOOT_DEADLINE):
-        """Until each of these nodes (default: all that are on) sees all of them online, with quorum."""
+        """Waits until the given nodes (default: all running ones) see each other online and have
+        quorum.
+        """
         nodes = [self.node(n) for n in names] if names else self.nodes_on()
-        wanted = sorted(n.name for n in nodes)
-        self.wait(lambda: all(n.online() == wanted for n in nodes), deadline,
-                  f"{', '.join(wanted)} online in one quorate partition", every=0.2)
+        expected = sorted(n.name for n in nodes)
+        self.wait(lambda: all(n.online() == expected for n in nodes), deadline,
+                  f"{', '.join(expected)} online in one quorate partition", every=0.2)
 
     def wait(self, condition, deadline, why, every=0.1):
-        """Polls until `condition()` is true and returns what it gave.
+        """Polls `condition()` until it is true, and returns its value.
 
-        LabError in it means "not yet".  After `deadline` seconds LabTimeout says
-        why it was waited for, and where everything each node said was written.
-        Pauses for `every` seconds, and for as long as the question took: questions are
-        programs, which the nodes would miss the processor for.
+        A LabError from the condition counts as false. After `deadline` seconds, the state and logs
+        of all nodes are saved, and LabTimeout is raised with `why` and their location.
+
+        The pause between polls is `every` seconds, or the duration of the last poll if that is
+        longer. Polls usually run programs, which compete with the nodes for CPU time.
         """
         deadline = max(deadline, self.patience)
         end = time.monotonic() + deadline
         last = None
         while True:
-            asked = time.monotonic()
+            started = time.monotonic()
             try:
                 value = condition()
                 last = None
@@ -178,13 +190,13 @@ class Lab:
             now = time.monotonic()
             if now >= end:
                 break
-            time.sleep(min(max(every, now - asked), end - now))
-        said = f"; last error: {last}" if last else ""
+            time.sleep(min(max(every, now - started), end - now))
+        detail = f"; last error: {last}" if last else ""
         dump = self._dump_for_timeout()
-        raise LabTimeout(f"not within {deadline:g} s: {why}{said}; evidence in {dump}", dump)
+        raise LabTimeout(f"timed out after {deadline:g} s waiting for: {why}{detail}; evidence in {dump}", dump)
 
     def dump(self, directory):
-        """Writes all that the nodes can tell, and their logs, into one folder; returns its path."""
+        """Saves the state and logs of all nodes to a directory, and returns its path."""
         return write_dump(self, Path(directory))
 
     def _dump_for_timeout(self):
@@ -199,8 +211,8 @@ def _install_dir(path):
         return None
     resolved = Path(path).resolve()
     if not (resolved / "usr").is_dir():
-        raise LabError(f"install dir '{path}': expected a folder with usr/ in it,"
-                       " made by: make install DESTDIR=FOLDER")
+        raise LabError(f"install dir '{path}': expected a directory that contains usr/,"
+                       " created by: make install DESTDIR=DIR")
     return str(resolved)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The program `lab`: each verb is one short function; see `lab --help`."""
+"""The `lab` command. Each verb is implemented by the function of the same name."""
 
 import argparse
 import os
@@ -10,67 +10,70 @@ import time
 from . import daemon, init, launch, state
 from .api import Lab
 from .errors import LabError
-from .state import Folder
+from .state import StateDir
 
 
 def up(options):
     began = time.monotonic()
 
-    def tell(text):
+    def progress(text):
         print(f"{time.monotonic() - began:5.1f} s  {text}", flush=True)
 
     lab = Lab(nodes=options.nodes, name=options.name, install_dir=options.install_dir, ipv6=options.ipv6,
-              named=not options.unnamed, progress=tell)
+              named=not options.unnamed, progress=progress)
     lab.up()
     lab.detach()
-    tell("all nodes online in one quorate partition")
+    progress("all nodes online in one quorate partition")
 
 
 def down(options):
     with state.lock():
         every = options.all or options.left
         for name in state.names() if every else [options.name]:
-            folder = Folder(name)
-            if folder.starter() and every:
-                print(f"lab '{name}' is left: process {folder.starter()} is starting it")
-            elif not (options.left and folder.state()):
-                launch.down(folder)
+            state_dir = StateDir(name)
+            if state_dir.starter() and every:
+                print(f"lab '{name}' was skipped: process {state_dir.starter()} is starting it")
+            elif not (options.left and state_dir.state()):
+                launch.down(state_dir)
 
 
 def status(options):
     for name in [options.name] if options.name_given else state.names():
-        _print_status(Folder(name))
+        _print_status(StateDir(name))
 
 
-def _print_status(folder):
-    config, now = folder.config(), folder.state()
+def _print_status(state_dir):
+    config, current = state_dir.config(), state_dir.state()
     if not config:
-        raise LabError(f"lab '{folder.name}' does not exist; start it with: lab up")
-    if not now:
-        print(f"lab {folder.name}: not running; remove its remains with: lab down --name {folder.name}")
+        raise LabError(f"lab '{state_dir.name}' does not exist; start it with: lab up")
+    if not current:
+        print(f"lab {state_dir.name}: not running; clean it up with: lab down --name {state_dir.name}")
         return
-    print(f"lab {folder.name}: up, client {config['client']}, logs in {folder.path}/nodes/NODE/log")
+    print(f"lab {state_dir.name}: up, client {config['client']}, logs in {state_dir.path}/nodes/NODE/log")
     for node, address in config["nodes"].items():
-        pid = now["nodes"][node]
+        pid = current["nodes"][node]
         print(f"  {node}  {address:12}  {f'on, PID 1 is {pid}' if pid else 'off'}")
-    for rule in now["faults"]:
-        print(f"  {rule['node']} is cut off" if rule["port"] is None else f"  port {rule['port']} of {rule['node']} is held back")
+    for rule in current["faults"]:
+        if rule["port"] is None:
+            print(f"  {rule['node']} is partitioned from the other nodes")
+        else:
+            print(f"  port {rule['port']} of {rule['node']} is blocked")
 
 
 def on(options):
-    return _become(Lab.attach(options.name).node(options.node), options.command)
+    return _run_foreground(Lab.attach(options.name).node(options.node), options.command)
 
 
 def shell(options):
-    return _become(Lab.attach(options.name).node(options.node), ["bash", "-l"])
+    return _run_foreground(Lab.attach(options.name).node(options.node), ["bash", "-l"])
 
 
 def client(options):
-    return _become(Lab.attach(options.name).client, options.command)
+    return _run_foreground(Lab.attach(options.name).client, options.command)
 
 
-def _become(member, command):
-    """Runs it in the foreground; its exit code is ours."""
+def _run_foreground(member, command):
+    """Runs a command in the foreground, and returns its exit code as a shell would."""
     if not command:
         raise LabError("no command given")
     code = subprocess.call(member.lasting_command(command), env=member.environment())
@@ -78,7 +81,7 @@ def _become(member, command):
 
 
 def power(options):
-    Lab.attach(options.name).folder.ask(do="power", node=options.node, to=options.to)
+    Lab.attach(options.name).state_dir.call(do="power", node=options.node, to=options.to)
 
 
 def cut(options):
@@ -103,45 +106,45 @@ def dump(options):
 
 def parser():
     top = argparse.ArgumentParser(
-        prog="lab", description="Real cluster nodes on one machine, in namespaces. Needs root.",
+        prog="lab", description="Run real cluster nodes in namespaces on one machine. Requires root.",
         epilog="Each verb has its own --help. Example: lab up; lab on n1 pcs status; lab cut n1;"
                " lab heal; lab down")
     verbs = top.add_subparsers(metavar="VERB", required=True)
 
     def verb(function, text, *arguments):
-        made = verbs.add_parser(function.__name__, help=text, description=text)
-        made.add_argument("--name", help="which lab (default: lab)")
-        made.set_defaults(function=function)
+        subparser = verbs.add_parser(function.__name__, help=text, description=text)
+        subparser.add_argument("--name", help="name of the lab (default: lab)")
+        subparser.set_defaults(function=function)
         for names, details in arguments:
-            made.add_argument(*names, **details)
-        return made
+            subparser.add_argument(*names, **details)
+        return subparser
 
     def argument(*names, **details):
         return names, details
 
     node = argument("node", metavar="NODE")
     command = argument("command", metavar="CMD", nargs=argparse.REMAINDER)
-    verb(up, "start a lab; returns when all nodes are online",
+    verb(up, "start a lab and wait until all nodes are online",
          argument("--nodes", type=int, default=3),
-         argument("--ipv6", action="store_true", help="no IPv4"),
-         argument("--unnamed", action="store_true", help="a corosync.conf without the nodes' names"),
+         argument("--ipv6", action="store_true", help="use IPv6 only"),
+         argument("--unnamed", action="store_true", help="omit the node names from corosync.conf"),
          argument("--install-dir", metavar="DIR",
-                  help="show what `make install DESTDIR=DIR` wrote over the nodes' /usr, /etc and /var"))
-    verb(down, "end a lab and remove everything of it",
-         argument("--all", action="store_true", help="every lab, and what killed ones left"),
-         argument("--left", action="store_true", help="what killed ones left, and no lab that runs"))
-    verb(status, "show the labs, their nodes and the faults in force")
-    verb(on, "run a command in a node; its exit code is passed on", node, command)
-    verb(shell, "a shell in a node", node)
+                  help="overlay the output of `make install DESTDIR=DIR` on the nodes' /usr, /etc and /var"))
+    verb(down, "stop a lab and remove all its files",
+         argument("--all", action="store_true", help="remove all labs, running or not"),
+         argument("--left", action="store_true", help="remove only the leftovers of labs that were killed"))
+    verb(status, "show the labs, their nodes and the active faults")
+    verb(on, "run a command on a node and return its exit code", node, command)
+    verb(shell, "open a shell on a node", node)
     verb(client, "run a command in the client's network, outside the cluster", command)
-    verb(power, "switch a node off or on: kills its whole tree, boots from the same disk",
+    verb(power, "power a node off (kill all its processes) or on (boot from the same disk)",
          argument("to", choices=("off", "on")), node)
-    verb(cut, "let nothing pass between NODE and the other nodes", node)
-    verb(heal, "take away all cuts")
-    verb(drop, "hold back one TCP port between NODE and the other nodes", node,
+    verb(cut, "partition NODE from the other nodes", node)
+    verb(heal, "remove all partitions")
+    verb(drop, "block one TCP port between NODE and the other nodes", node,
          argument("--port", type=int, required=True))
-    verb(clear, "let held-back ports through again")
-    verb(dump, "write all that the nodes know, and their logs, into one folder",
+    verb(clear, "unblock all ports")
+    verb(dump, "save the state and logs of all nodes to a directory",
          argument("directory", metavar="DIR"))
     return top
 

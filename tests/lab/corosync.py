@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What makes a node a member of the cluster: corosync.conf, with the timers that crm-examples has for bare metal, and a first CIB.
+"""Generates corosync.conf, /etc/hosts and the initial CIB of a lab.
 
-The first CIB shortens two waits.  dc-deadtime: with Pacemaker's default every first
-start of a cluster waits 20 s for a coordinator that cannot be there.  cluster-delay:
-after a cut has healed Pacemaker 2.1 may wait that long, 60 s, for the answer of a
-monitor that it has cancelled, and does nothing meanwhile.  All else has its defaults,
-and every property can be set as on any other cluster.
+corosync.conf has the timers that crm-examples recommends for bare metal. The CIB shortens two
+delays, and leaves all other properties at their defaults:
+
+- dc-deadtime: by default, a new cluster waits 20 s for a DC that cannot exist yet.
+- cluster-delay: after a partition has healed, Pacemaker 2.1 can wait this long (60 s by default)
+  for the result of a monitor that it has cancelled, and does nothing else meanwhile.
 """
 
 import subprocess
@@ -44,7 +45,7 @@ NODE = """    node {{
 
 
 def conf(config):
-    """corosync.conf for all nodes of the lab."""
+    """Returns the corosync.conf for all nodes of the lab."""
     quorum = "    two_node: 1\n" if len(config["nodes"]) == 2 else ""
     named = "        name: {}\n" if config["named"] else ""
     nodes = "".join(NODE.format(name=named.format(name), id=i, address=address)
@@ -53,11 +54,11 @@ def conf(config):
 
 
 def first_cib():
-    """An empty CIB of the newest schema that is installed, with these two in it."""
-    done = subprocess.run(["cibadmin", "--empty"], capture_output=True, text=True, timeout=10)
-    if done.returncode != 0:
-        raise LabError(f"cibadmin --empty failed: {done.stderr.strip()}")
-    cib = ElementTree.fromstring(done.stdout)
+    """Returns an empty CIB of the newest installed schema, with the two shortened delays."""
+    result = subprocess.run(["cibadmin", "--empty"], capture_output=True, text=True, timeout=10)
+    if result.returncode != 0:
+        raise LabError(f"cibadmin --empty failed: {result.stderr.strip()}")
+    cib = ElementTree.fromstring(result.stdout)
     settings = cib.find("configuration/crm_config")
     properties = ElementTree.SubElement(settings, "cluster_property_set", id="cib-bootstrap-options")
     for name, value in (("dc-deadtime", "2s"), ("cluster-delay", "10s")):
@@ -66,7 +67,7 @@ def first_cib():
 
 
 def hosts(config):
-    """/etc/hosts of the nodes and of the client."""
+    """Returns the /etc/hosts for the nodes and the client."""
     lines = ["127.0.0.1 localhost", "::1 localhost ip6-localhost"]
     lines += [f"{address} {name}" for name, address in config["nodes"].items()]
     return "\n".join(lines + [f"{config['client']} client"]) + "\n"

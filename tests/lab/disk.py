@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The disk of a node: /usr, /etc and /var as overlays of the machine's own.
+"""Creates the disk of a node, which consists of overlays of the host's /usr, /etc and /var.
 
-They are mounted once, in the mount namespace of the lab's daemon, and last as
-long as the lab: a node that is switched off and on finds its data again.  What
-the machine itself keeps of clusters and databases is not inherited.  Where the
-state folder's file system cannot carry an overlay, the disks are in memory.
+The overlays are mounted once, in the mount namespace of the lab daemon, so a node keeps its data
+across a power cycle. The host's own cluster and database files are not inherited. If the file
+system of the state directory cannot be the upper layer of an overlay, a tmpfs is used.
 """
 
 import contextlib
@@ -18,48 +17,48 @@ from . import corosync, kernel, units
 PARTS = ("usr", "etc", "var")
 NOT_INHERITED = ("var/lib/corosync", "var/lib/pacemaker", "var/lib/pcsd", "var/lib/redis",
                  "var/lib/valkey", "etc/corosync", "etc/pacemaker", "etc/systemd/system")
-OURS = "var/upper/lib/redis-ha"
+AGENT_STATE = "var/upper/lib/redis-ha"
 PROGRAMS = {"fence_lab": "usr/sbin", "systemctl": "usr/bin"}
 
 
-def choose_place(folder):
-    """Makes a folder for the disks that can be the upper side of an overlay."""
-    place = folder.path / "disks"
-    place.mkdir()
-    if not _can_be_upper(place):
-        kernel.mount("tmpfs", place, "tmpfs", 0, "mode=755")
-    return place
+def create_disks_dir(state_dir):
+    """Creates the directory for the disks, on a file system that can be the upper layer of an overlay."""
+    disks = state_dir.path / "disks"
+    disks.mkdir()
+    if not _can_be_upper(disks):
+        kernel.mount("tmpfs", disks, "tmpfs", 0, "mode=755")
+    return disks
 
 
-def _can_be_upper(place):
-    trial = Path(tempfile.mkdtemp(dir=place))
+def _can_be_upper(disks):
+    probe = Path(tempfile.mkdtemp(dir=disks))
     try:
-        _overlay(trial, "/etc", trial / "merged")
-        (trial / "merged" / "written").touch()
-        kernel.unmount(trial / "merged")
+        _overlay(probe, "/etc", probe / "merged")
+        (probe / "merged" / "written").touch()
+        kernel.unmount(probe / "merged")
         return True
     except OSError:
         return False
     finally:
-        shutil.rmtree(trial, ignore_errors=True)
+        shutil.rmtree(probe, ignore_errors=True)
 
 
-def _overlay(place, lower, merged):
-    for path in (place / "upper", place / "work", merged):
+def _overlay(disks, lower, merged):
+    for path in (disks / "upper", disks / "work", merged):
         path.mkdir(parents=True, exist_ok=True)
-    options = f"lowerdir={lower},upperdir={place / 'upper'},workdir={place / 'work'}"
+    options = f"lowerdir={lower},upperdir={disks / 'upper'},workdir={disks / 'work'}"
     kernel.mount("overlay", merged, "overlay", 0, options)
 
 
-def create(place, config, name):
-    """A node's disk as it is before its first boot; returns the folder that holds its parts."""
-    root = place / name / "root"
-    _hide(place / name / OURS)
+def create(disks, config, name):
+    """Creates the disk of a node for its first boot. Returns the directory with its usr, etc and var."""
+    root = disks / name / "root"
+    _make_opaque(disks / name / AGENT_STATE)
     for part in PARTS:
         lower = [Path("/", part)]
         if config["install_dir"] and Path(config["install_dir"], part).is_dir():
             lower.insert(0, Path(config["install_dir"], part))
-        _overlay(place / name / part, ":".join(_escaped(p) for p in lower), root / part)
+        _overlay(disks / name / part, ":".join(_escaped(p) for p in lower), root / part)
     for path in NOT_INHERITED:
         _empty(root / path)
     for program in (path for pattern in config["hidden"] for path in root.glob(pattern)):
@@ -68,9 +67,12 @@ def create(place, config, name):
     return root
 
 
-def _hide(upper):
-    """Of that folder the node has its own alone. Tests of agents make and remove the machine's while labs are up, and
-    a folder whose lower side has gone looks empty."""
+def _make_opaque(upper):
+    """Hides the host's copy of a directory from the node.
+
+    Agent tests create and remove the host's copy while labs are running, and an overlay directory
+    appears empty once its lower directory is gone.
+    """
     upper.mkdir(parents=True)
     upper.chmod(0o711)
     os.setxattr(upper, "trusted.overlay.opaque", b"y")
@@ -81,11 +83,11 @@ def _escaped(path):
 
 
 def _empty(path):
-    """Removes the files below a folder and keeps its folders, with owner and mode."""
-    for where, _, files in os.walk(path):
+    """Removes all files under a directory, but keeps the subdirectories with their owners and modes."""
+    for parent, _, files in os.walk(path):
         for file in files:
-            with contextlib.suppress(FileNotFoundError):  # the host may be removing it as well
-                os.unlink(os.path.join(where, file))
+            with contextlib.suppress(FileNotFoundError):  # The host may be removing it too.
+                os.unlink(os.path.join(parent, file))
 
 
 def _personalise(root, config, name):
@@ -105,36 +107,38 @@ def _personalise(root, config, name):
 
 
 def _add_programs(root):
-    for name, folder in PROGRAMS.items():
-        program = root / folder / name
+    for name, directory in PROGRAMS.items():
+        program = root / directory / name
         program.unlink(missing_ok=True)
         shutil.copyfile(Path(__file__).with_name(name), program)
         program.chmod(0o755)
 
 
-def upgrade(place, name, systems):
-    """Other programs, as an upgrade of the distribution leaves them: /usr of `systems`, the first on top; /etc and
-    /var stay. The node must be off."""
-    merged = place / name / "root" / "usr"
+def upgrade(disks, name, systems):
+    """Simulates a distribution upgrade by replacing /usr with that of `systems`, the first on top.
+
+    /etc and /var are kept. The node must be off.
+    """
+    merged = disks / name / "root" / "usr"
     kernel.unmount(merged)
-    shutil.rmtree(place / name / "usr")
-    _overlay(place / name / "usr", ":".join(_escaped(Path(s, "usr")) for s in systems), merged)
+    shutil.rmtree(disks / name / "usr")
+    _overlay(disks / name / "usr", ":".join(_escaped(Path(s, "usr")) for s in systems), merged)
     _add_programs(merged.parent)
 
 
 def create_logs(logs):
-    """/var/log of a node: the machine's folders, with owner and mode, and none of its files."""
+    """Creates a node's /var/log with the host's directories, owners and modes, but without files."""
     logs.mkdir(parents=True)
     _same_owner("/var/log", logs)
-    for where, folders, _ in os.walk("/var/log"):
-        for folder in folders:
-            source = os.path.join(where, folder)
+    for parent, names, _ in os.walk("/var/log"):
+        for name in names:
+            source = os.path.join(parent, name)
             target = logs / os.path.relpath(source, "/var/log")
             target.mkdir()
             _same_owner(source, target)
 
 
 def _same_owner(source, target):
-    seen = os.stat(source)
-    os.chown(target, seen.st_uid, seen.st_gid)
-    os.chmod(target, seen.st_mode & 0o7777)
+    status = os.stat(source)
+    os.chown(target, status.st_uid, status.st_gid)
+    os.chmod(target, status.st_mode & 0o7777)

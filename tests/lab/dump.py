@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""All evidence of a lab in one folder: what each node says of itself and the
-cluster, its logs, and the lab's own state.  A node that is off, cut off or hung
-holds up nothing: every question has a deadline, and its failure is part of the
-evidence.
+"""Saves the state and logs of a lab and all its nodes to one directory.
+
+Every command has a timeout and its failure is recorded, so a node that is off, partitioned or hung
+does not block the dump.
 """
 
 import shutil
@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from .errors import LabError
 from .member import copy_logs
 
-QUESTIONS = {
+COMMANDS = {
     "crm_mon": ["crm_mon", "-1rAf"],
     "cib.xml": ["cibadmin", "-Q"],
     "attributes": ["crm_mon", "-1A", "--include=none,nodes,attributes"],
@@ -24,41 +24,41 @@ QUESTIONS = {
     "network": "ip address; ip neighbour; ss -tnpa",
     "files": "ls -lR /run/redis-ha /var/lib/redis-ha /var/lib/redis /etc/redis /etc/haproxy 2>&1",
 }
-ANSWER_WITHIN = 10.0
+TIMEOUT = 10.0
 
 
 def write_dump(lab, directory):
-    """Fills the folder, made if need be; returns its path."""
+    """Writes the dump, creating the directory if necessary, and returns its path."""
     directory.mkdir(parents=True, exist_ok=True)
     for file in ("config.json", "state.json", "lab.log"):
-        if (lab.folder.path / file).exists():
-            shutil.copy(lab.folder.path / file, directory)
+        if (lab.state_dir.path / file).exists():
+            shutil.copy(lab.state_dir.path / file, directory)
     with ThreadPoolExecutor(8) as pool:
         work = []
         for node in lab.nodes:
             (directory / node.name).mkdir(exist_ok=True)
             work.append(pool.submit(_write_logs, node, directory / node.name))
             if node.is_on:
-                work += [pool.submit(_write_answer, node, question, directory / node.name / file)
-                         for file, question in QUESTIONS.items()]
+                work += [pool.submit(_write_output, node, command, directory / node.name / file)
+                         for file, command in COMMANDS.items()]
             else:
                 (directory / node.name / "switched-off").write_text(f"{node.name} is switched off\n")
-        for done in work:
-            done.result()
+        for result in work:
+            result.result()
     return directory
 
 
 def _write_logs(node, directory):
     try:
         copy_logs(node, directory / "log")
-    except (OSError, shutil.Error) as failure:  # logs may rotate or vanish while we copy
+    except (OSError, shutil.Error) as failure:  # Logs can be rotated or deleted during the copy.
         (directory / "log-errors").write_text(f"{failure}\n")
 
 
-def _write_answer(node, question, file):
+def _write_output(node, command, file):
     try:
-        done = node.run(question, check=False, timeout=ANSWER_WITHIN)
-        code = f"[exit {done.returncode}]\n" if done.returncode else ""
-        file.write_text(done.stdout + done.stderr + code)
+        result = node.run(command, check=False, timeout=TIMEOUT)
+        code = f"[exit {result.returncode}]\n" if result.returncode else ""
+        file.write_text(result.stdout + result.stderr + code)
     except LabError as failure:
         file.write_text(f"{failure}\n")

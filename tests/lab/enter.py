@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs a program in a node for as long as it takes: nsenter, but for two things.
+"""Runs a long-lived program in the namespaces of a node. It differs from nsenter in two ways.
 
-nsenter stops itself when its child stops, and nobody wakes it: a hang that a
-test makes with SIGSTOP would outlast its SIGCONT, and a node with such a child
-could not end, as a PID namespace ends only when all its zombies are reaped.
-And here the child dies with us, and gets the signals that are sent to us.
-A script by itself, without the package, as its start is part of every call.
+First, nsenter stops itself when its child stops, and is never continued. A hang that a test causes
+with SIGSTOP would outlast the SIGCONT, and the node could not be powered off, because a PID
+namespace only ends once all its zombies are reaped. Second, this script forwards signals to the
+child, and the child dies with it.
+
+The script does not import the package, in order to start quickly.
 """
 
 import ctypes
@@ -15,25 +16,25 @@ import sys
 
 PR_SET_PDEATHSIG = 1
 NAMESPACES = ("uts", "ipc", "net", "pid", "mnt")
-PASSED_ON = (signal.SIGTERM, signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2)
+FORWARDED = (signal.SIGTERM, signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2)
 
 
 def main(pid, *argv):
-    """Returns the program's exit code, or ends by the signal that ended it."""
+    """Returns the program's exit code. If a signal killed the program, dies from the same signal."""
     libc = ctypes.CDLL(None, use_errno=True)
-    os.get_exec_path()  # imports a module that execvp() needs: the node may have another Python
+    os.get_exec_path()  # Imports a module for execvp() now, since the node may have another Python.
     for handle in [os.open(f"/proc/{pid}/ns/{name}", os.O_RDONLY | os.O_CLOEXEC) for name in NAMESPACES]:
         if libc.setns(handle, 0) != 0:
             raise OSError(ctypes.get_errno(), f"cannot enter the namespaces of process {pid}")
-    signal.pthread_sigmask(signal.SIG_BLOCK, PASSED_ON)
+    signal.pthread_sigmask(signal.SIG_BLOCK, FORWARDED)
     child = os.fork()
     if child == 0:
         libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
-        _become(argv)
-    signal.signal(signal.SIGINT, signal.SIG_IGN)  # a terminal sends it to the child as well
-    for number in PASSED_ON:
+        _exec(argv)
+    signal.signal(signal.SIGINT, signal.SIG_IGN)  # The terminal also sends it to the child.
+    for number in FORWARDED:
         signal.signal(number, lambda received, _: os.kill(child, received))
-    signal.pthread_sigmask(signal.SIG_UNBLOCK, PASSED_ON)
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, FORWARDED)
     code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
     if code < 0:
         if -code != signal.SIGKILL:
@@ -42,8 +43,8 @@ def main(pid, *argv):
     return code
 
 
-def _become(argv):
-    signal.pthread_sigmask(signal.SIG_UNBLOCK, PASSED_ON)
+def _exec(argv):
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, FORWARDED)
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     try:
         os.chdir("/")

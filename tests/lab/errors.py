@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What can go wrong in a lab: one line each, written for whoever runs it."""
+"""Exceptions of the lab. Each has a one-line message for the user."""
 
 
 class LabError(Exception):
-    """Something could not be done; the text says what and, where known, the remedy."""
+    """An operation failed. The message says which one and, if known, how to fix it."""
 
 
 class LabTimeout(LabError):
-    """A condition did not come true by its deadline; `dump` is the folder of evidence."""
+    """A condition was not met in time. `dump` is the directory with the saved logs and state."""
 
     def __init__(self, text, dump=None):
         super().__init__(text)

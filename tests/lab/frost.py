@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A disk that hangs: `with frozen(FOLDER)` freezes the file system of that folder (FIFREEZE), which must be on a loop device.
+"""Simulates a hung disk: `with frozen(DIRECTORY)` freezes its file system with FIFREEZE.
 
-A process of its own thaws it at the end, also when the test was killed, and after a minute in any case. Whatever waits
-for that disk cannot be ended before.
+The file system must be on a loop device. Processes that wait for it cannot be killed, so a separate
+process thaws it when the context ends, when the test is killed, or after a minute.
 """
 
 import fcntl
@@ -13,37 +13,37 @@ import subprocess
 import sys
 from contextlib import contextmanager
 
-FREEZE, THAW = 0xC0045877, 0xC0045878  # linux/fs.h
-LOOP = 7                               # the kernel's number of such devices
-LONGEST = 60.0
+FREEZE, THAW = 0xC0045877, 0xC0045878  # From linux/fs.h
+LOOP = 7                               # Major number of loop devices
+MAX_SECONDS = 60.0
 
 
 @contextmanager
-def frozen(folder):
-    command = [sys.executable, "-I", "-S", "-B", __file__, str(folder)]
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True) as keeper:
-        if keeper.stdout.readline() != b"frozen\n":
-            raise OSError(f"{folder} could not be frozen")
+def frozen(directory):
+    command = [sys.executable, "-I", "-S", "-B", __file__, str(directory)]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True) as helper:
+        if helper.stdout.readline() != b"frozen\n":
+            raise OSError(f"{directory} could not be frozen")
         try:
             yield
         finally:
-            keeper.stdin.close()
-            keeper.wait()
+            helper.stdin.close()
+            helper.wait()
 
 
-def keep(folder):
+def freeze_until_eof(directory):
     for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
         signal.signal(number, signal.SIG_IGN)
-    where = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
-    if os.major(os.fstat(where).st_dev) != LOOP:
-        sys.exit(f"{folder}: expected a folder on a loop device")
-    fcntl.ioctl(where, FREEZE, 0)
+    handle = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
+    if os.major(os.fstat(handle).st_dev) != LOOP:
+        sys.exit(f"{directory}: expected a directory on a loop device")
+    fcntl.ioctl(handle, FREEZE, 0)
     try:
         os.write(1, b"frozen\n")
-        select.select([0], [], [], LONGEST)
+        select.select([0], [], [], MAX_SECONDS)
     finally:
-        fcntl.ioctl(where, THAW, 0)
+        fcntl.ioctl(handle, THAW, 0)
 
 
 if __name__ == "__main__":
-    keep(sys.argv[1])
+    freeze_until_eof(sys.argv[1])

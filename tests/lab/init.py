@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""PID 1 of a node: builds the node's view of the file system, starts what is
-enabled and reaps.
+"""PID 1 of a node.
 
-It starts and watches the services that are enabled on the node's disk (see
-services.py), and writes what the node's programs send to syslog into
-/var/log/syslog.  The lab's daemon speaks with it by two pipes until it is booted.
+It mounts the node's file systems, starts and supervises the enabled services (see services.py),
+reaps children, and writes syslog messages to /var/log/syslog. Until the node has booted, it
+communicates with the lab daemon through standard input and output.
 """
 
 import contextlib
@@ -20,7 +19,7 @@ from pathlib import Path
 
 from . import kernel, switch
 from .services import Services, datagrams
-from .state import CLIENT, Folder
+from .state import CLIENT, StateDir
 
 ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
                "HOME": "/tmp", "LANG": "C.UTF-8"}
@@ -28,41 +27,41 @@ DEVICES = ("null", "zero", "full", "random", "urandom", "tty")
 
 
 def main(lab, name):
-    """Boots as node `name` (or as the client) of a lab; returns only when it fails."""
-    folder = Folder(lab)
-    config = folder.config()
-    _say(pid=kernel.pid_seen_by_host())
+    """Boots the node `name`, or the client, of a lab. Returns only on failure."""
+    state_dir = StateDir(lab)
+    config = state_dir.config()
+    _report(pid=kernel.pid_seen_by_host())
     try:
         if name == CLIENT:
-            _build_client(folder)
+            _build_client(state_dir)
         else:
-            _build_root(folder, name)
+            _build_root(state_dir, name)
         socket.sethostname(name)
         if sys.stdin.readline() != "connected\n":
             return 1
         switch.configure_inside(config["client"] if name == CLIENT else config["nodes"][name])
     except (OSError, switch.LabError) as failure:
-        _say(error=str(failure))
+        _report(error=str(failure))
         return 1
     if name == CLIENT:
-        _say(booted=True)
+        _report(booted=True)
         while True:
             signal.pause()
     return Init().run()
 
 
-def _say(**words):
-    print(json.dumps(words), flush=True)
+def _report(**message):
+    print(json.dumps(message), flush=True)
 
 
-def _build_client(folder):
-    kernel.bind(folder.path / "hosts", "/etc/hosts")
+def _build_client(state_dir):
+    kernel.bind(state_dir.path / "hosts", "/etc/hosts")
 
 
-def _build_root(folder, name):
-    home = folder.node(name)
+def _build_root(state_dir, name):
+    home = state_dir.node(name)
     for part in ("usr", "etc", "var"):
-        kernel.bind(folder.path / "disks" / name / "root" / part, f"/{part}")
+        kernel.bind(state_dir.path / "disks" / name / "root" / part, f"/{part}")
     kernel.bind(home / "log", "/var/log")
     for part in ("dev", "run"):
         (home / part).mkdir(exist_ok=True)
@@ -75,27 +74,27 @@ def _build_root(folder, name):
     for part in ("dev", "run"):
         kernel.mount(home / part, f"/{part}", flags=kernel.MS_MOVE)
     kernel.mount("tmpfs", "/tmp", "tmpfs", kernel.MS_NOSUID | kernel.MS_NODEV, "mode=1777")
-    guarded = kernel.MS_NOSUID | kernel.MS_NODEV | kernel.MS_NOEXEC
-    kernel.mount("proc", "/proc", "proc", guarded)
-    kernel.mount("sysfs", "/sys", "sysfs", guarded | kernel.MS_RDONLY)
-    _make_run_folders()
+    restricted = kernel.MS_NOSUID | kernel.MS_NODEV | kernel.MS_NOEXEC
+    kernel.mount("proc", "/proc", "proc", restricted)
+    kernel.mount("sysfs", "/sys", "sysfs", restricted | kernel.MS_RDONLY)
+    _make_run_directories()
 
 
-def _make_run_folders():
-    """Makes the folders below /run that packages ask for in tmpfiles.d(5). systemd does that on a real machine."""
+def _make_run_directories():
+    """Creates the directories under /run that packages declare in tmpfiles.d(5), as systemd would."""
     for file in sorted(Path("/usr/lib/tmpfiles.d").glob("*.conf")):
         for line in file.read_text().splitlines():
             kind, path, mode, *owner = (line.split() + ["-"] * 5)[:5]
             if kind != "d" or not path.startswith("/run/"):
                 continue
             Path(path).mkdir(parents=True, exist_ok=True)
-            with contextlib.suppress(LookupError):  # no such user or group
+            with contextlib.suppress(LookupError):  # The user or group does not exist.
                 shutil.chown(path, *("root" if name == "-" else name for name in owner))
             os.chmod(path, 0o755 if mode == "-" else int(mode, 8))
 
 
 def _fill_dev(dev):
-    """Only the devices that every program may use: no disk, no watchdog of the machine."""
+    """Populates /dev with harmless devices only. The host's disks and watchdog are not exposed."""
     for name in DEVICES:
         (dev / name).touch()
         kernel.bind(Path("/dev", name), dev / name)
@@ -109,7 +108,7 @@ def _fill_dev(dev):
 
 
 class Init:
-    """The loop of PID 1.  No step in it waits for another process."""
+    """The main loop of PID 1. It never blocks on another process."""
 
     def __init__(self):
         self.services = Services(ENVIRONMENT, _log)
@@ -118,8 +117,8 @@ class Init:
 
     def run(self):
         wake = self._catch_children()
-        _say(booted=True)
-        self._leave_pipes()
+        _report(booted=True)
+        self._close_pipes()
         self.services.boot()
         poller = select.poll()
         for channel in (wake, self.syslog, self.services.notify, self.services.control):
@@ -130,10 +129,10 @@ class Init:
             poller.poll(None if pause is None else pause * 1000 + 1)
             with contextlib.suppress(BlockingIOError):
                 os.read(wake, 512)
-            self._take_syslog()
-            self.services.take_notify()
+            self._read_syslog()
+            self.services.handle_notifications()
             self._reap()
-            self.services.take_control()
+            self.services.handle_requests()
 
     @staticmethod
     def _catch_children():
@@ -143,12 +142,12 @@ class Init:
         return wake
 
     @staticmethod
-    def _leave_pipes():
+    def _close_pipes():
         null = os.open("/dev/null", os.O_RDWR)
         os.dup2(null, 0)
         os.dup2(2, 1)
 
-    def _take_syslog(self):
+    def _read_syslog(self):
         with contextlib.suppress(BlockingIOError):
             while True:
                 line = self.syslog.recv(65536).rstrip(b"\0\n").partition(b">")[2]
@@ -160,7 +159,7 @@ class Init:
                 pid, status = os.waitpid(-1, os.WNOHANG)
                 if pid == 0:
                     return
-                self.services.ended(pid, os.waitstatus_to_exitcode(status))
+                self.services.child_exited(pid, os.waitstatus_to_exitcode(status))
 
 
 def _log(text):

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What we need of Linux and Python's library does not offer.
+"""Linux system calls and process information that Python's standard library lacks.
 
-mount(2) is called directly: from util-linux 2.39 on, mount(8) hands options
-over one by one and refuses those longer than 255 characters, which the lower
-folders of an overlay easily are.  A process is known by its pid and its start
-time, so that a number used again is never taken for the process we started.
+mount(2) is called directly because mount(8) in util-linux 2.39 and later rejects options of more
+than 255 characters, which the lower directories of an overlay easily exceed. A process is
+identified by its PID and start time, so a reused PID is never mistaken for it.
 """
 
 import ctypes
@@ -20,7 +19,7 @@ _libc = ctypes.CDLL(None, use_errno=True)
 
 
 def mount(source, target, fstype=None, flags=0, options=None):
-    """mount(2); raises OSError with the target in it."""
+    """Calls mount(2). Raises an OSError that names the target on failure."""
     args = [None if a is None else os.fsencode(a) for a in (source, target, fstype)]
     data = None if options is None else os.fsencode(options)
     if _libc.mount(*args, ctypes.c_ulong(flags), data) != 0:
@@ -29,7 +28,7 @@ def mount(source, target, fstype=None, flags=0, options=None):
 
 
 def bind(source, target):
-    """Shows `source` at `target` too, with all that is mounted below it."""
+    """Bind-mounts `source` at `target`, recursively."""
     mount(source, target, flags=MS_BIND | MS_REC)
 
 
@@ -40,12 +39,12 @@ def unmount(target):
 
 
 def pid_seen_by_host():
-    """Our pid as the mounted /proc counts: the host's, until we mount our own."""
+    """Returns our PID according to the mounted /proc, which is the host's until we mount our own."""
     return int(os.readlink("/proc/self"))
 
 
 def pid_seen_by_parent_namespace(pid):
-    """The number that a process, PID 1 of its own namespace, has one namespace further out."""
+    """Returns the PID that the init process of a namespace has in the parent namespace."""
     for line in Path(f"/proc/{pid}/status").read_text().splitlines():
         if line.startswith("NSpid:"):
             return int(line.split()[-2])
@@ -53,7 +52,7 @@ def pid_seen_by_parent_namespace(pid):
 
 
 def start_time(pid):
-    """Clock ticks from boot to the start of the process; None if there is no such process."""
+    """Returns the start time of a process in clock ticks since boot, or None if it is not running."""
     try:
         text = Path(f"/proc/{pid}/stat").read_text()
     except (FileNotFoundError, ProcessLookupError):
@@ -63,12 +62,12 @@ def start_time(pid):
 
 
 def is_running(pid, started):
-    """Whether the very process that was started then still lives (a zombie does not)."""
+    """Returns true if the process with this PID and start time is running and is not a zombie."""
     return started is not None and start_time(pid) == started
 
 
 def kill_and_wait(pid, started, deadline=10.0):
-    """SIGKILL for exactly that process; True once it is gone, False after the deadline (s)."""
+    """Kills the process with this PID and start time. Returns false if it outlives `deadline` seconds."""
     try:
         handle = os.pidfd_open(pid)
     except ProcessLookupError:
@@ -87,7 +86,7 @@ def kill_and_wait(pid, started, deadline=10.0):
 
 
 def processes_marked(mark):
-    """(pid, start time) of every process whose environment holds the line `mark`."""
+    """Returns (PID, start time) of every process that has `mark` in its environment."""
     found = []
     for entry in os.listdir("/proc"):
         if not entry.isdigit():

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Starts the daemon of a lab, and takes a lab down with everything that is left of it."""
+"""Starts the daemon of a lab, and stops and removes labs."""
 
 import contextlib
 import json
@@ -17,41 +17,43 @@ from .machine import python
 
 PROGRAMS = ("ip", "nft", "unshare", "nsenter", "setpriv")
 CLUSTER_PROGRAMS = ("corosync", "pacemakerd", "cibadmin", "crm_mon")
-NODES_WITHIN = 40.0
+BOOT_TIMEOUT = 40.0
 
 
 def require(bare):
-    """One line that names all that is missing on this machine."""
+    """Raises LabError unless we are root and all required programs are installed."""
     if os.geteuid() != 0:
-        raise LabError("a lab needs root: namespaces, mounts and links are made; use sudo")
-    wanted = PROGRAMS if bare else PROGRAMS + CLUSTER_PROGRAMS
-    missing = [p for p in wanted if not shutil.which(p, path=ENVIRONMENT["PATH"])]
+        raise LabError("a lab requires root to create namespaces, mounts and links; use sudo")
+    required = PROGRAMS if bare else PROGRAMS + CLUSTER_PROGRAMS
+    missing = [p for p in required if not shutil.which(p, path=ENVIRONMENT["PATH"])]
     if missing:
         raise LabError(f"not installed: {', '.join(missing)} (Debian: apt install iproute2 nftables"
                        f" util-linux corosync pacemaker)")
 
 
-def start(folder, settings, progress):
-    """Claims the name and starts the daemon; returns its process, with the lifeline as stdin.
+def start(state_dir, settings, progress):
+    """Reserves the lab's name and starts its daemon. Returns the process, whose stdin is the
+    lifeline.
 
-    What an earlier lab of this name left behind is removed first, unless it still runs.
+    Leftovers of an earlier lab with this name are removed first. It is an error if that lab is
+    running.
     """
     with state.lock():
-        if folder.state():
-            raise LabError(f"lab '{folder.name}' is up already; end it with: lab down --name {folder.name}")
-        if folder.starter():
-            raise LabError(f"lab '{folder.name}' is being started by process {folder.starter()}")
-        down(folder)
+        if state_dir.state():
+            raise LabError(f"lab '{state_dir.name}' is already running; stop it with: lab down --name {state_dir.name}")
+        if state_dir.starter():
+            raise LabError(f"lab '{state_dir.name}' is being started by process {state_dir.starter()}")
+        down(state_dir)
         slot = state.free_slot()
-        folder.path.mkdir(mode=0o700)
-        folder.write("config.json", dict(
-            settings, slot=slot, name=folder.name, token=uuid.uuid4().hex,
+        state_dir.path.mkdir(mode=0o700)
+        state_dir.write("config.json", dict(
+            settings, slot=slot, name=state_dir.name, token=uuid.uuid4().hex,
             starter=[os.getpid(), kernel.start_time(os.getpid())], **_addresses(slot, settings)))
-    process = _spawn(folder)
+    process = _spawn(state_dir)
     try:
-        _listen(folder, process, progress, time.monotonic() + NODES_WITHIN)
+        _wait_ready(state_dir, process, progress, time.monotonic() + BOOT_TIMEOUT)
     except BaseException:
-        stop(folder, process)
+        stop(state_dir, process)
         raise
     return process
 
@@ -62,52 +64,52 @@ def _addresses(slot, settings):
     return {"nodes": nodes, "client": f"{prefix}250"}
 
 
-def _spawn(folder):
-    with open(folder.log, "ab") as log:
+def _spawn(state_dir):
+    with open(state_dir.log, "ab") as log:
         return subprocess.Popen(
             ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--",
-             *python("_daemon", folder.name)],
+             *python("_daemon", state_dir.name)],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
             env=ENVIRONMENT, cwd="/", start_new_session=True)
 
 
-def _listen(folder, process, progress, deadline):
-    """Hears the daemon's progress until it is ready."""
+def _wait_ready(state_dir, process, progress, deadline):
+    """Passes on the daemon's progress messages until it is ready."""
     os.set_blocking(process.stdout.fileno(), False)
     while True:
         line = process.stdout.readline()
         if line is None or line == b"":
             if process.poll() is not None:
-                raise LabError(f"the lab's daemon ended; its log said: {_last_line(folder.log)}")
+                raise LabError(f"the lab daemon exited; last log line: {_last_line(state_dir.log)}")
             left = deadline - time.monotonic()
             if left <= 0:
-                raise LabError(f"the nodes were not up within {NODES_WITHIN:g} s; see {folder.log}")
+                raise LabError(f"the nodes were not up within {BOOT_TIMEOUT:g} s; see {state_dir.log}")
             select.select([process.stdout], [], [], left)
             continue
-        words = json.loads(line)
-        if "error" in words:
-            raise LabError(words["error"])
-        if "booted" in words:
-            progress(f"{words['booted']} booted")
-        if "ready" in words:
+        message = json.loads(line)
+        if "error" in message:
+            raise LabError(message["error"])
+        if "booted" in message:
+            progress(f"{message['booted']} booted")
+        if "ready" in message:
             return
 
 
 def _last_line(path):
     lines = path.read_text(errors="replace").strip().splitlines() if path.exists() else []
-    return lines[-1] if lines else "nothing"
+    return lines[-1] if lines else "(empty)"
 
 
 def detach(process):
-    """Lets the lab live on after us."""
+    """Keeps the lab running after this process exits."""
     process.stdin.write(b"detach\n")
     process.stdin.close()
     process.stdout.close()
-    process.returncode = 0  # no longer ours to wait for
+    process.returncode = 0  # Popen must not wait for it.
 
 
-def stop(folder, process):
-    """Ends a lab that we hold: cuts the lifeline, and waits until its PID 1 is gone."""
+def stop(state_dir, process):
+    """Stops a lab that we started by closing its lifeline, and waits for its PID 1 to exit."""
     for stream in (process.stdin, process.stdout):
         with contextlib.suppress(OSError):
             stream.close()
@@ -117,23 +119,23 @@ def stop(folder, process):
         process.kill()
         process.wait(5)
     with state.lock():
-        down(folder)
+        down(state_dir)
 
 
-def down(folder):
-    """Ends whatever runs of the lab, and removes its folder.  Call it with the lock held."""
-    if not folder.path.exists():
+def down(state_dir):
+    """Kills all processes of a lab, and removes its state directory. The caller must hold the lock."""
+    if not state_dir.path.exists():
         return
-    _end_clients(folder)
-    found = folder.read("state.json")
+    _kill_clients(state_dir)
+    found = state_dir.read("state.json")
     if found and not kernel.kill_and_wait(found["pid"], found["started"]):
-        raise LabError(f"lab '{folder.name}': its daemon (pid {found['pid']}) does not die")
-    state.remove(folder)
+        raise LabError(f"lab '{state_dir.name}': its daemon (pid {found['pid']}) could not be killed")
+    state.remove(state_dir)
 
 
-def _end_clients(folder):
-    """Programs in the client's network are no children of the lab: they bear its mark."""
-    config = folder.config()
+def _kill_clients(state_dir):
+    """Kills the client programs. They are not children of the lab, so they are found by their mark."""
+    config = state_dir.config()
     if not config:
         return
     for pid, started in kernel.processes_marked(mark(config)):
@@ -142,5 +144,5 @@ def _end_clients(folder):
 
 
 def mark(config):
-    """A line in the environment of each program that runs as the client; no other lab has the same."""
+    """Returns the environment entry that identifies the client programs of this lab."""
     return f"REDIS_HA_LAB={config['name']}:{config['token']}"

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A node as the lab's daemon holds it: a disk, a cable and a power switch.
+"""The lab daemon's model of a node: a disk, a network link and a power switch.
 
-Switched on, it is one tree of processes below its own PID 1.  Switched off, the
-cable is pulled first, so that no closing connection tells the others of it, and
-then PID 1 is killed; the kernel takes the tree and its mounts along.
+A running node is a process tree under its own PID 1. To power it off, the link is removed first, so
+that the other nodes see no connections close. Then PID 1 is killed, and the kernel removes the
+other processes and the mounts.
 """
 
 import json
@@ -24,24 +24,24 @@ from .state import CLIENT
 PROGRAM = Path(__file__).with_name("lab")
 NAMESPACES = ["--mount", "--uts", "--net", "--ipc", "--pid"]
 CLIENT_NAMESPACES = ["--mount", "--uts", "--net"]
-BOOT_WITHIN, DIE_WITHIN = 15.0, 10.0
+BOOT_TIMEOUT, KILL_TIMEOUT = 15.0, 10.0
 
 
 def python(*arguments):
-    """The command that runs this package's program, untouched by the caller's environment."""
+    """Returns the command line that runs `lab`, isolated from the caller's Python environment."""
     return [sys.executable, "-I", "-S", "-B", str(PROGRAM), *arguments]
 
 
 class Machine:
     """One node, or the client."""
 
-    def __init__(self, folder, name, number):
-        self.folder, self.name, self.number = folder, name, number
-        self.home = folder.node(name)
+    def __init__(self, state_dir, name, number):
+        self.state_dir, self.name, self.number = state_dir, name, number
+        self.home = state_dir.node(name)
         self.lock = threading.RLock()
         self.process = None
         self.pid = None
-        self.switched = 0  # how often the power switch was used, to see a later wish overtake an earlier
+        self.power_changes = 0  # Lets a delayed power-on detect that a later request superseded it
 
     @property
     def is_on(self):
@@ -49,7 +49,7 @@ class Machine:
 
     def power_on(self):
         with self.lock:
-            self.switched += 1
+            self.power_changes += 1
             if self.is_on:
                 return
             switch.unplug(self.name)
@@ -57,60 +57,60 @@ class Machine:
             with open(self.home / "log" / "init.out", "ab") as log:
                 self.process = subprocess.Popen(
                     ["unshare", *namespaces, "--fork", "--kill-child", "--",
-                     *python("_init", self.folder.name, self.name)],
+                     *python("_init", self.state_dir.name, self.name)],
                     stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
                     env=ENVIRONMENT, cwd="/")
             try:
-                self._boot(time.monotonic() + BOOT_WITHIN)
+                self._boot(time.monotonic() + BOOT_TIMEOUT)
             except (LabError, OSError):
                 self.process.kill()
-                self.process.wait(DIE_WITHIN)
+                self.process.wait(KILL_TIMEOUT)
                 self.process = None
                 raise
 
     def _boot(self, deadline):
-        self.pid = self._hear("pid", deadline)
+        self.pid = self._expect("pid", deadline)
         switch.plug(self.name, self.number, self.pid)
         self.process.stdin.write(b"connected\n")
         self.process.stdin.close()
-        self._hear("booted", deadline)
+        self._expect("booted", deadline)
         self.process.stdout.close()
 
-    def _hear(self, word, deadline):
-        """The next line of the node's init, which must be about `word`."""
+    def _expect(self, key, deadline):
+        """Reads the next message from the node's init, and returns its value for `key`."""
         ready, _, _ = select.select([self.process.stdout], [], [], max(0, deadline - time.monotonic()))
         if not ready:
-            raise LabError(f"{self.name} did not boot within {BOOT_WITHIN:g} s;"
+            raise LabError(f"{self.name} did not boot within {BOOT_TIMEOUT:g} s;"
                            f" see {self.home}/log/init.out")
         line = self.process.stdout.readline()
-        said = json.loads(line) if line else {"error": f"its init ended; see {self.home}/log/init.out"}
-        if word not in said:
-            raise LabError(f"{self.name} did not boot: {said.get('error', said)}")
-        return said[word]
+        message = json.loads(line) if line else {"error": f"its init exited; see {self.home}/log/init.out"}
+        if key not in message:
+            raise LabError(f"{self.name} did not boot: {message.get('error', message)}")
+        return message[key]
 
     def power_off(self):
-        """Returns when every process of the node is gone."""
+        """Powers the node off, and returns when all its processes have exited."""
         with self.lock:
-            self.switched += 1
+            self.power_changes += 1
             switch.unplug(self.name)
             if not self.is_on:
                 return
             os.kill(kernel.pid_seen_by_parent_namespace(self.pid), signal.SIGKILL)
             try:
-                self.process.wait(DIE_WITHIN)
+                self.process.wait(KILL_TIMEOUT)
             except subprocess.TimeoutExpired:
-                raise LabError(f"{self.name}: a process does not die; see ps on the host") from None
+                raise LabError(f"{self.name}: a process could not be killed; see ps on the host") from None
             self.process, self.pid = None, None
 
     def counts_as_member(self, number):
-        """Whether this node's corosync still has node `number` in its membership; False if it cannot say."""
+        """Returns true if corosync on this node lists node `number` as a member, and false if unknown."""
         if not self.is_on:
             return False
         try:
-            done = subprocess.run(
+            result = subprocess.run(
                 ["nsenter", "-t", str(self.pid), "-m", "-i", "-n", "-p", "--",
                  "corosync-cmapctl", "-g", f"runtime.members.{number}.status"],
                 capture_output=True, text=True, timeout=2)
         except (subprocess.TimeoutExpired, OSError):
             return False
-        return "joined" in done.stdout
+        return "joined" in result.stdout

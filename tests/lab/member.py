@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""One node, and the client: running programs there, power, and faults of the network.
+"""Nodes and the client: running commands, controlling power, and injecting network faults.
 
-A program is given as a list, or as one string for the shell.  It runs in a
-clean environment; a node's program ends with the call that started it and with
-the node, a client's with the lab.
+A command is a list of arguments, or a string for the shell. On a node, it runs in a clean
+environment, and is killed when its caller exits or the node is powered off. On the client, it is
+killed when the lab is removed.
 """
 
 import os
@@ -19,56 +19,56 @@ from . import launch
 from .errors import LabError
 from .init import ENVIRONMENT
 
-RUN_WITHIN = 60.0
+RUN_TIMEOUT = 60.0
 ENTER = Path(__file__).with_name("enter.py")
 
 
 class Member:
-    """What a node and the client have in common."""
+    """The base class of Node and Client."""
 
     name = address = None
 
     def command(self, cmd):
-        """The host's command line that runs `cmd` here, quickly started, for what ends soon."""
+        """Returns the host command line that runs a short-lived `cmd` here with little overhead."""
         raise NotImplementedError
 
     def lasting_command(self, cmd):
-        """The same for a program that runs on: it may be stopped, and gets our signals."""
+        """Like command(), for a long-lived program that may be stopped and must receive our signals."""
         return self.command(cmd)
 
     def environment(self, env=None):
-        passed = {k: os.environ[k] for k in ("TERM",) if k in os.environ}
-        return dict(ENVIRONMENT, **passed, **(env or {}))
+        inherited = {k: os.environ[k] for k in ("TERM",) if k in os.environ}
+        return dict(ENVIRONMENT, **inherited, **(env or {}))
 
-    def run(self, cmd, input=None, check=True, timeout=RUN_WITHIN, env=None):
-        """Runs to its end; returns subprocess's CompletedProcess, output as text.
+    def run(self, cmd, input=None, check=True, timeout=RUN_TIMEOUT, env=None):
+        """Runs a command to completion, and returns a CompletedProcess with text output.
 
-        With `check`, an exit code other than 0 is a LabError with the program's last words.
+        With `check`, a non-zero exit code raises a LabError that quotes the last line of output.
         """
         try:
-            done = subprocess.run(self.command(cmd), input=input, timeout=timeout, text=True,
+            result = subprocess.run(self.command(cmd), input=input, timeout=timeout, text=True,
                                   errors="replace", env=self.environment(env),
                                   stdin=subprocess.DEVNULL if input is None else None,
                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         except subprocess.TimeoutExpired:
-            raise LabError(f"{self.name}: no end within {timeout:g} s: {_shown(cmd)}") from None
-        if check and done.returncode != 0:
-            words = (done.stderr.strip() or done.stdout.strip()).splitlines()
-            raise LabError(f"{self.name}: {_shown(cmd)}: exit {done.returncode}:"
-                           f" {words[-1] if words else 'it said nothing'}")
-        return done
+            raise LabError(f"{self.name}: timed out after {timeout:g} s: {_format_command(cmd)}") from None
+        if check and result.returncode != 0:
+            lines = (result.stderr.strip() or result.stdout.strip()).splitlines()
+            raise LabError(f"{self.name}: {_format_command(cmd)}: exit {result.returncode}:"
+                           f" {lines[-1] if lines else 'no output'}")
+        return result
 
     def output(self, cmd, **options):
-        """What a program wrote, without the last newline; it must succeed."""
+        """Runs a command that must succeed, and returns its output without trailing newlines."""
         return self.run(cmd, **options).stdout.rstrip("\n")
 
     def popen(self, cmd, env=None, **options):
-        """subprocess.Popen of a program here."""
+        """Starts a command here, and returns its subprocess.Popen."""
         return subprocess.Popen(self.lasting_command(cmd), env=self.environment(env), **options)
 
 
 class Client(Member):
-    """Outside the cluster: reaches every node's address, sees the host's files and processes."""
+    """A host outside the cluster. It can connect to every node, and shares the host's files and PIDs."""
 
     name = "client"
 
@@ -77,11 +77,11 @@ class Client(Member):
         self.mark = launch.mark(config)
 
     def command(self, cmd):
-        pid = self.lab.folder.require_state()["client"]
+        pid = self.lab.state_dir.require_state()["client"]
         return ["nsenter", "-t", str(pid), "-n", "-m", "-u", f"--wdns={os.getcwd()}", "--", *_argv(cmd)]
 
     def environment(self, env=None):
-        """The caller's own, as a client is the caller's program; and the mark by which `down` finds it."""
+        """Returns the caller's environment, plus the mark by which `lab down` finds the process."""
         key, _, value = self.mark.partition("=")
         return dict(os.environ, **(env or {}), **{key: value})
 
@@ -91,7 +91,7 @@ class Node(Member):
 
     def __init__(self, lab, config, name):
         self.lab, self.name, self.address = lab, name, config["nodes"][name]
-        self.home = lab.folder.node(name)
+        self.home = lab.state_dir.node(name)
         self.log_dir = self.home / "log"
 
     def __repr__(self):
@@ -99,62 +99,64 @@ class Node(Member):
 
     @property
     def pid(self):
-        """The host's number of the node's PID 1; None when it is switched off."""
-        return self.lab.folder.require_state()["nodes"][self.name]
+        """The host PID of the node's init, or None if the node is off."""
+        return self.lab.state_dir.require_state()["nodes"][self.name]
 
     @property
     def is_on(self):
         return self.pid is not None
 
     def lasting_command(self, cmd):
-        return [sys.executable, "-I", "-S", "-B", str(ENTER), str(self._living_pid()), *_argv(cmd)]
+        return [sys.executable, "-I", "-S", "-B", str(ENTER), str(self._require_pid()), *_argv(cmd)]
 
-    def _living_pid(self):
+    def _require_pid(self):
         pid = self.pid
         if pid is None:
             raise LabError(f"{self.name} is switched off")
         return pid
 
     def command(self, cmd):
-        return ["nsenter", "-t", str(self._living_pid()), "-m", "-u", "-i", "-n", "-p", "--",
+        return ["nsenter", "-t", str(self._require_pid()), "-m", "-u", "-i", "-n", "-p", "--",
                 "setpriv", "--pdeathsig", "KILL", *_argv(cmd)]
 
-    # Power and cluster
+    # Power and cluster services
 
     def power_off(self):
-        """Like pulling cable and plug; returns when no process of the node is left."""
-        self.lab.folder.ask(do="power", node=self.name, to="off")
+        """Simulates a power failure, and returns when all processes of the node have exited."""
+        self.lab.state_dir.call(do="power", node=self.name, to="off")
 
     def power_on(self):
-        """Boots from the same disk; returns when PID 1 runs, the cluster still starting."""
-        self.lab.folder.ask(do="power", node=self.name, to="on")
+        """Boots from the same disk. Returns when PID 1 is running, before the cluster has started."""
+        self.lab.state_dir.call(do="power", node=self.name, to="on")
 
     def upgrade(self, *systems):
-        """Other programs on the disk of a node that is off: /usr of these folders, the first on top of the others."""
-        self.lab.folder.ask(do="upgrade", node=self.name, systems=[str(system) for system in systems])
+        """Replaces /usr of a node that is off with that of the given root directories, the first on
+        top.
+        """
+        self.lab.state_dir.call(do="upgrade", node=self.name, systems=[str(system) for system in systems])
 
     def cluster_stop(self, deadline=60.0):
-        """Stops Pacemaker, then corosync, in good order; returns when both have ended."""
+        """Stops Pacemaker and then corosync cleanly, and returns when both have exited."""
         self.run(["systemctl", "stop", "corosync"], timeout=deadline)
 
     def cluster_start(self, deadline=30.0):
-        """Starts corosync, then Pacemaker; wait with lab.wait_online()."""
+        """Starts corosync and then Pacemaker. Use lab.wait_online() to wait for the node to join."""
         self.run(["systemctl", "start", "pacemaker"], timeout=deadline)
 
-    # Faults, between this node and the other nodes; the client reaches everybody
+    # Network faults between this node and the others. The client is not affected.
 
     def cut(self):
-        """Nothing passes. The node cannot fence either, until lab.heal()."""
-        self.lab.folder.ask(do="fault", node=self.name)
+        """Partitions the node from the others until lab.heal(). It cannot fence them meanwhile."""
+        self.lab.state_dir.call(do="fault", node=self.name)
 
     def drop(self, port):
-        """Holds back one TCP port, be it this node's or the others', until lab.clear()."""
-        self.lab.folder.ask(do="fault", node=self.name, port=int(port))
+        """Blocks a TCP port in both directions between this node and the others, until lab.clear()."""
+        self.lab.state_dir.call(do="fault", node=self.name, port=int(port))
 
-    # Files and the cluster's view
+    # Files and cluster status
 
     def write(self, path, text, mode=0o644, owner="root:root"):
-        """Makes a file on the node's disk. Nobody reads half of it: a monitor may look at any moment."""
+        """Writes a file on the node atomically, because a monitor may read it at any time."""
         self.run(["sh", "-c", 'umask 077; mkdir -p "$(dirname "$1")" && cat >"$1.new" && chown "$3" "$1.new"'
                   ' && chmod "$2" "$1.new" && mv -f "$1.new" "$1"', "sh", str(path), f"{mode:o}", owner], input=named(text))
 
@@ -162,16 +164,18 @@ class Node(Member):
         return self.run(["cat", str(path)]).stdout
 
     def crm_mon(self):
-        """Pacemaker's status as this node sees it, as an XML element; LabError while it has none."""
+        """Returns crm_mon's XML on this node as an element. Raises LabError if Pacemaker is not
+        available.
+        """
         return ElementTree.fromstring(self.run(["crm_mon", "-1", "--output-as=xml"], timeout=30).stdout)
 
     def online(self):
-        """Sorted names of the nodes online in this node's partition; [] while it has no quorum."""
-        view = self.crm_mon()
-        dc = view.find("summary/current_dc")
+        """Returns the sorted names of the online nodes in this node's partition, or [] without quorum."""
+        status = self.crm_mon()
+        dc = status.find("summary/current_dc")
         if dc is None or dc.get("with_quorum") != "true":
             return []
-        return sorted(n.get("name") for n in view.iterfind("nodes/node")
+        return sorted(n.get("name") for n in status.iterfind("nodes/node")
                       if n.get("online") == "true" and n.get("pending") == "false"
                       and n.get("unclean") == "false")
 
@@ -180,11 +184,11 @@ def _argv(cmd):
     return [named(str(part)) for part in (["sh", "-c", cmd] if isinstance(cmd, str) else cmd)]
 
 
-def _shown(cmd):
+def _format_command(cmd):
     return cmd if isinstance(cmd, str) else " ".join(map(str, cmd))
 
 
 def copy_logs(node, target):
-    """The node's logs as they are now; works when it is switched off."""
+    """Copies the logs of a node to `target`. This also works if the node is off."""
     shutil.copytree(node.log_dir, Path(target), dirs_exist_ok=True, symlinks=True,
                     ignore_dangling_symlinks=True)

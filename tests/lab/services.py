@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The services of a node: what systemd does for them on a real one, by the units that packages ship.
+"""A minimal service manager that runs the systemd units of the installed packages.
 
-A unit starts after those that it requires and stops before them; it counts as started when it says
-READY=1, if it is one that does; one that fails is started again as its Restart= and StartLimit...= say.
-PID 1 of the node owns all of it and waits for nothing: start() and stop() say what is wished,
-advance() does what is due.  `systemctl` in a node asks by a socket.
+A unit starts after the units that it requires, and stops before them. A Type=notify unit is active
+once it has sent READY=1. A failed unit is restarted according to its Restart= and StartLimit
+settings.
+
+This code runs in PID 1 of the node and never blocks. start() and stop() record a request, and
+advance() carries out whatever is due. The node's `systemctl` sends requests through a socket.
 """
 
 import contextlib
@@ -24,24 +26,24 @@ from .errors import LabError
 NOTIFY, CONTROL = "/run/lab-notify", "/run/lab-services"
 CREDENTIALS = struct.Struct("3i")
 TYPES = ("simple", "exec", "notify")
-START_LIMIT, START_WINDOW = "5", "10"  # systemd's own defaults
+START_LIMIT, START_WINDOW = "5", "10"  # systemd's defaults
 
 
 class Service:
-    """A unit, its main process, and the next moment at which something is due."""
+    """The state of a unit, its main process, and the time of its next scheduled step."""
 
     def __init__(self, unit):
         self.unit, self.state = unit, "inactive"
         self.pid = self.due = None
-        self.told_to_end = False
+        self.sigterm_sent = False
         self.starts = []
 
-    def wish_stop(self):
+    def request_stop(self):
         if self.state != "deactivating":
-            self.state, self.due, self.told_to_end = "deactivating", None, False
+            self.state, self.due, self.sigterm_sent = "deactivating", None, False
 
     def may_start_again(self, now):
-        """Whether the limit of starts allows one more, which is counted."""
+        """Counts a start, and returns true if the start rate limit allows it."""
         window = self.unit.seconds("StartLimitIntervalSec", START_WINDOW)
         self.starts = [then for then in self.starts if now - then < window] + [now]
         return len(self.starts) <= int(self.unit.last("StartLimitBurst", START_LIMIT))
@@ -56,11 +58,11 @@ class Service:
             child = subprocess.Popen(
                 unit.command(environment), env=environment, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
                 cwd="/", start_new_session=True, umask=int(unit.last("UMask", "022"), 8), **unit.identity())
-        child.returncode = 0  # PID 1's to reap, not subprocess's
-        self.pid, self.told_to_end = child.pid, False
+        child.returncode = 0  # PID 1 reaps it, so Popen must not.
+        self.pid, self.sigterm_sent = child.pid, False
 
-    def end(self):
-        """What is left of its processes, unless the unit wants them to live."""
+    def clean_up(self):
+        """Kills remaining processes and removes runtime directories, unless the unit preserves them."""
         if self.unit.last("KillMode") != "process":
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(self.pid, signal.SIGKILL)
@@ -80,7 +82,7 @@ def _make_runtime_directory(unit):
 
 
 class Services:
-    """All services of a node that were asked for since it booted."""
+    """All services that were referred to since the node booted."""
 
     def __init__(self, environment, log):
         self.environment, self.log = environment, log
@@ -97,12 +99,12 @@ class Services:
                 self.log(str(failure))
 
     def reload(self):
-        """The units' files anew; what runs goes on."""
+        """Reloads the unit files without affecting running services."""
         for name, service in self.known.items():
             service.unit = units.load(name)
         return "reloaded"
 
-    # Wishes
+    # Requests
 
     def service(self, name):
         if name not in self.known:
@@ -112,14 +114,14 @@ class Services:
     def required(self, service):
         return [self.service(name) for name in service.unit.services("Requires")]
 
-    def depending(self, service):
-        """The services that are stopped together with this service, in any order."""
+    def dependents(self, service):
+        """Returns the services that are stopped together with this service, in any order."""
         name = service.unit.name
         return [other for other in self.known.values()
                 if name in other.unit.services("Requires") + other.unit.services("PartOf")]
 
     def must_wait(self, service):
-        """Whether one is being stopped that stops before it."""
+        """Returns true if a service that must stop before this one is still stopping."""
         return any(other.pid and other.state == "deactivating" for other in self.known.values()
                    if service.unit.name in other.unit.services("After"))
 
@@ -131,47 +133,47 @@ class Services:
             raise LabError(f"unit {name}.service: Type={service.unit.last('Type')}:"
                            f" expected {', '.join(TYPES)}")
         service.starts = []
-        self._wish_start(service, None)
+        self._request_start(service, None)
 
-    def _wish_start(self, service, due):
+    def _request_start(self, service, due):
         if service.state in ("inactive", "failed"):
             for other in self.required(service):
-                self._wish_start(other, due)
+                self._request_start(other, due)
             service.state, service.due = "activating", due
 
     def stop(self, name):
         stopping = [self.service(name)]
-        for service in stopping:  # which grows by those that are stopped with it
-            stopping += [other for other in self.depending(service) if other not in stopping]
+        for service in stopping:  # The list grows as dependents are found.
+            stopping += [other for other in self.dependents(service) if other not in stopping]
         for service in reversed(stopping):
             if service.pid or self.must_wait(service):
-                service.wish_stop()
+                service.request_stop()
             elif service.state != "failed":
                 service.state, service.due = "inactive", None
 
-    # What is due
+    # Scheduling
 
     def pause(self):
-        """Seconds until something is due, None for never."""
+        """Returns the seconds until the next step is due, or None if nothing is scheduled."""
         due = [service.due for service in self.known.values() if service.due is not None]
         return max(0, min(due) - time.monotonic()) if due else None
 
     def advance(self):
-        """Does what is due, until nothing more follows from it."""
+        """Carries out all due steps, including those that they unblock."""
         while any([self._advance(service, time.monotonic()) for service in [*self.known.values()]]):
             pass
 
     def _advance(self, service, now):
-        """Whether others may go on because of what was done."""
-        late = service.due is not None and service.due <= now
-        if service.state == "activating" and not service.pid and (late or service.due is None):
+        """Carries out the due step of a service. Returns true if that may have unblocked another one."""
+        is_due = service.due is not None and service.due <= now
+        if service.state == "activating" and not service.pid and (is_due or service.due is None):
             return self._try_start(service, now)
-        if service.state == "activating" and late:
-            self.log(f"{service.unit.name} did not say READY=1 in time")
+        if service.state == "activating" and is_due:
+            self.log(f"{service.unit.name} did not send READY=1 in time")
             self._kill(service)
-        elif service.state == "deactivating" and not service.told_to_end:
+        elif service.state == "deactivating" and not service.sigterm_sent:
             return self._try_stop(service, now)
-        elif service.state == "deactivating" and late:
+        elif service.state == "deactivating" and is_due:
             self._kill(service)
         return False
 
@@ -181,15 +183,15 @@ class Services:
         service.due = None
 
     def _try_start(self, service, now):
-        """Once all that it requires is active."""
+        """Starts a service if all services that it requires are active."""
         states = {other.state for other in self.required(service)}
         if states & {"inactive", "failed", "deactivating"}:
-            return self._fail(service, "what it requires does not run")
+            return self._fail(service, "a required service is not running")
         if "activating" in states:
             service.due = None
             return False
         if not service.may_start_again(now):
-            return self._fail(service, "started too often: left stopped")
+            return self._fail(service, "start limit exceeded")
         try:
             service.spawn(self.environment)
         except (OSError, LookupError, ValueError) as failure:
@@ -199,63 +201,65 @@ class Services:
         service.state = "activating" if service.unit.notifies else "active"
         return service.state == "active"
 
-    def _fail(self, service, why):
-        self.log(f"{service.unit.name}: {why}")
+    def _fail(self, service, reason):
+        self.log(f"{service.unit.name}: {reason}")
         service.state, service.due = "failed", None
         return True
 
     def _try_stop(self, service, now):
-        """SIGTERM once those that stop before it have ended; SIGKILL is due when its time is over."""
+        """Sends SIGTERM once the services ordered after this one have stopped, and schedules SIGKILL."""
         if self.must_wait(service):
             return False
         if not service.pid:
             service.state = "inactive"
             return True
         os.kill(service.pid, signal.SIGTERM)
-        service.told_to_end = True
+        service.sigterm_sent = True
         limit = service.unit.seconds("TimeoutStopSec", "90")
         service.due = now + limit if limit and service.unit.last("SendSIGKILL") != "no" else None
         return False
 
     # Events
 
-    def ended(self, pid, code):
-        """A child of PID 1 has ended, perhaps none of ours."""
+    def child_exited(self, pid, code):
+        """Handles the exit of a child of PID 1, which need not be a service."""
         for service in [*self.known.values()]:
             if service.pid == pid:
-                self.log(f"{service.unit.name} ended with {code}")
-                service.end()
-                self._after(service, code)
+                self.log(f"{service.unit.name} exited with {code}")
+                service.clean_up()
+                self._handle_exit(service, code)
 
-    def _after(self, service, code):
+    def _handle_exit(self, service, code):
         stopped = service.state == "deactivating"
         service.state = "inactive" if stopped or service.unit.is_clean(code) else "failed"
         if not stopped and service.unit.restarts_after(code):
-            self._wish_start(service, time.monotonic() + service.unit.seconds("RestartSec", "100ms"))
+            self._request_start(service, time.monotonic() + service.unit.seconds("RestartSec", "100ms"))
 
-    def take_notify(self):
-        """READY=1, which counts when the main process itself says it."""
+    def handle_notifications(self):
+        """Handles READY=1 notifications. Only those from a service's main process count."""
         with contextlib.suppress(BlockingIOError):
             while True:
-                words, extra, _, _ = self.notify.recvmsg(4096, socket.CMSG_SPACE(CREDENTIALS.size))
+                message, extra, _, _ = self.notify.recvmsg(4096, socket.CMSG_SPACE(CREDENTIALS.size))
                 sender = [CREDENTIALS.unpack(data)[0] for _, kind, data in extra
                           if kind == socket.SCM_CREDENTIALS]
                 for service in self.known.values():
                     if service.pid in sender and service.state == "activating" \
-                            and b"READY=1" in words.split(b"\n"):
+                            and b"READY=1" in message.split(b"\n"):
                         service.state, service.due = "active", None
 
-    def take_control(self):
-        """Requests of `systemctl`: a verb and a unit's name; answered at once, in one datagram."""
+    def handle_requests(self):
+        """Handles `systemctl` requests, which are a verb and a unit name. Each gets one datagram in
+        reply.
+        """
         with contextlib.suppress(BlockingIOError):
             while True:
-                words, asker = self.control.recvfrom(4096)
-                verb, _, name = words.decode(errors="replace").partition(" ")
-                with contextlib.suppress(OSError):  # the asker has gone
-                    self.control.sendto(self._answer(verb, name).encode(), asker)
+                message, sender = self.control.recvfrom(4096)
+                verb, _, name = message.decode(errors="replace").partition(" ")
+                with contextlib.suppress(OSError):  # The sender has exited.
+                    self.control.sendto(self._execute(verb, name).encode(), sender)
 
-    def _answer(self, verb, name):
-        """The unit's state in one word, unless the verb asks for something else."""
+    def _execute(self, verb, name):
+        """Executes a request. The reply is the unit's state, unless the verb queries something else."""
         try:
             if verb == "list":
                 return " ".join(units.names())
@@ -270,7 +274,9 @@ class Services:
                 self.reload()
             elif verb == "is-enabled":
                 units.load(name)
-                return "masked" if units.is_masked(name) else "enabled" if name in units.enabled() else "disabled"
+                if units.is_masked(name):
+                    return "masked"
+                return "enabled" if name in units.enabled() else "disabled"
             return self.service(name).state
         except LabError as failure:
             return f"error {failure}"

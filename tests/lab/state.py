@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The folder of a lab, by which separate calls of the program find it.
+"""The state directory of a lab, through which separate `lab` commands find it.
 
-/run/redis-ha-lab/NAME/ holds config.json (what was asked for, written once by
-`up`), state.json (what is, written by the lab's daemon), the daemon's socket
-and log, and nodes/NODE/ with each node's logs and disk.  Changes to the list of
-labs are made under a lock on the parent folder, which vanishes with the last.
+/run/redis-ha-lab/NAME/ contains config.json (the settings, written once by `up`), state.json (the
+current state, written by the daemon), the daemon's socket and log, and nodes/NODE/ with the logs of
+each node. Labs are added and removed under a lock on the parent directory, which is removed
+together with the last lab.
 """
 
 import contextlib
@@ -26,8 +26,8 @@ NAME = re.compile(r"[a-z0-9][a-z0-9-]{0,23}")
 CLIENT = "client"
 
 
-class Folder:
-    """Paths and files of one lab."""
+class StateDir:
+    """The paths and files of one lab."""
 
     def __init__(self, name):
         if not NAME.fullmatch(name):
@@ -47,23 +47,23 @@ class Folder:
             return None
 
     def write(self, file, content):
-        """Written aside and renamed, so that a reader never sees half of it."""
-        aside = self.path / f".{file}"
-        aside.write_text(json.dumps(content, indent=1) + "\n")
-        os.replace(aside, self.path / file)
+        """Writes a JSON file atomically."""
+        temporary = self.path / f".{file}"
+        temporary.write_text(json.dumps(content, indent=1) + "\n")
+        os.replace(temporary, self.path / file)
 
     def config(self):
         return self.read("config.json")
 
     def state(self):
-        """What the daemon wrote, if it is ready and that very daemon still runs; else None."""
+        """Returns the contents of state.json if its daemon is running and ready, and None otherwise."""
         state = self.read("state.json")
         if state and state["ready"] and kernel.is_running(state["pid"], state["started"]):
             return state
         return None
 
     def starter(self):
-        """The pid of an `up` that is still at work on this lab, else None."""
+        """Returns the PID of an `up` that is still starting this lab, or None."""
         config = self.config()
         if config and not self.state() and kernel.is_running(*config["starter"]):
             return config["starter"][0]
@@ -75,17 +75,17 @@ class Folder:
             raise LabError(f"lab '{self.name}' is not up; start it with: lab up --name {self.name}")
         return state
 
-    def ask(self, deadline=30.0, **request):
-        """One request to the lab's daemon; returns its answer."""
+    def call(self, deadline=30.0, **request):
+        """Sends a request to the lab daemon and returns the reply. Raises LabError on failure."""
         self.require_state()
-        answer = ask(self.socket, request, deadline)
-        if "error" in answer:
-            raise LabError(answer["error"])
-        return answer
+        reply = call(self.socket, request, deadline)
+        if "error" in reply:
+            raise LabError(reply["error"])
+        return reply
 
 
-def ask(path, request, deadline):
-    """Sends one line of JSON to a socket and returns the line that comes back."""
+def call(path, request, deadline):
+    """Sends one line of JSON to a socket, and returns the decoded reply."""
     try:
         with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as link:
             link.settimeout(deadline)
@@ -94,14 +94,14 @@ def ask(path, request, deadline):
             with link.makefile("rb") as stream:
                 line = stream.readline()
     except TimeoutError:
-        return {"error": f"no answer from the lab's daemon within {deadline:g} s to: {request}"}
+        return {"error": f"no reply from the lab daemon within {deadline:g} s to: {request}"}
     except OSError as failure:
-        return {"error": f"cannot reach the lab's daemon at {path}: {failure.strerror}"}
-    return json.loads(line) if line else {"error": f"the lab's daemon ended during: {request}"}
+        return {"error": f"cannot connect to the lab daemon at {path}: {failure.strerror}"}
+    return json.loads(line) if line else {"error": f"the lab daemon exited during: {request}"}
 
 
 def names():
-    """Names of all labs that have a folder, running or left over."""
+    """Returns the names of all labs that have a state directory, whether or not they are running."""
     if not ROOT.is_dir():
         return []
     return sorted(p.name for p in ROOT.iterdir() if p.is_dir() and NAME.fullmatch(p.name))
@@ -109,7 +109,7 @@ def names():
 
 @contextlib.contextmanager
 def lock(deadline=30.0):
-    """Only one process at a time changes the list of labs."""
+    """Holds the lock that serializes the creation and removal of labs."""
     handle = _lock_root(time.monotonic() + deadline)
     try:
         yield
@@ -137,27 +137,27 @@ def _lock_root(deadline):
                 raise
             if time.monotonic() > deadline:
                 os.close(handle)
-                raise LabError(f"another lab holds the lock on {ROOT} for too long") from None
+                raise LabError(f"timed out waiting for the lock on {ROOT}") from None
             time.sleep(0.05)
         os.close(handle)
 
 
 def free_slot():
-    """The lowest number that no lab uses; it becomes the second byte of its addresses."""
+    """Returns the lowest unused lab number, which becomes the second byte of the lab's addresses."""
     used = set()
     for name in names():
-        config = Folder(name).config()
+        config = StateDir(name).config()
         if config:
             used.add(config["slot"])
     for slot in range(201, 251):
         if slot not in used:
             return slot
-    raise LabError("50 labs are up already; end some with: lab down --name NAME")
+    raise LabError("50 labs are already running; stop some with: lab down --name NAME")
 
 
-def remove(folder):
-    """Removes what is left of a lab that runs no more."""
+def remove(state_dir):
+    """Removes the state directory of a lab that is no longer running."""
     try:
-        shutil.rmtree(folder.path)
+        shutil.rmtree(state_dir.path)
     except OSError as failure:
         raise LabError(f"cannot remove {failure.filename}: {failure.strerror}") from None

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The lab's network: one switch, a port for each node and one for the client.
+"""The lab's network: a switch with one port for each node and one for the client.
 
-The switch is a bridge in the network namespace of the lab's daemon.  Faults are
-rules of the switch, matched by port: they hold for every address of a node,
-floating ones too, outlive a node's power cycle, and nothing in a node can see
-or undo them.
+The switch is a bridge in the network namespace of the lab daemon. Faults are nftables rules that
+match switch ports. They therefore apply to all addresses of a node, including virtual IPs, survive
+a power cycle, and cannot be seen or removed from inside a node.
 """
 
 import subprocess
@@ -15,15 +14,15 @@ BRIDGE = "lab0"
 
 
 def call(argv, text=None):
-    """Runs a network tool; its first line of complaint becomes the error."""
-    done = subprocess.run(argv, input=text, capture_output=True, text=True, timeout=10)
-    if done.returncode != 0:
-        said = (done.stderr or done.stdout).strip().split("\n")[0]
-        raise LabError(f"{argv[0]} failed: {said}")
+    """Runs a network tool. On failure, raises LabError with the first line of its output."""
+    result = subprocess.run(argv, input=text, capture_output=True, text=True, timeout=10)
+    if result.returncode != 0:
+        message = (result.stderr or result.stdout).strip().split("\n")[0]
+        raise LabError(f"{argv[0]} failed: {message}")
 
 
 def create():
-    """Makes the switch, in the namespace that we are in."""
+    """Creates the switch in the current network namespace."""
     call(["ip", "-batch", "-"],
          f"link set lo up\n"
          f"link add {BRIDGE} type bridge stp_state 0 forward_delay 0 mcast_snooping 0\n"
@@ -31,7 +30,7 @@ def create():
 
 
 def plug(port, number, pid):
-    """Joins the namespace of `pid` to the switch, as its eth0."""
+    """Connects the network namespace of `pid` to the switch, as its eth0."""
     call(["ip", "-batch", "-"],
          f"link add {port} type veth peer name eth0 address 02:00:00:00:00:{number:02x}"
          f" netns /proc/{pid}/ns/net\n"
@@ -39,13 +38,15 @@ def plug(port, number, pid):
 
 
 def unplug(port):
-    """Pulls the cable: the link is gone at once, whatever still holds its other end."""
+    """Removes a link immediately, even if the namespace at its other end still exists."""
     subprocess.run(["ip", "link", "del", port], capture_output=True, timeout=10)
 
 
 def configure_inside(address):
-    """The node's half, called in its namespace. No other machine can have an IPv6 address of the lab, so nothing waits
-    for one that says so."""
+    """Configures eth0 from inside a node.
+
+    Duplicate address detection is skipped for IPv6, because lab addresses are unique.
+    """
     call(["ip", "-batch", "-"],
          f"link set lo up\n"
          f"address add {f'{address}/64 nodad' if ':' in address else f'{address}/24'} dev eth0\n"
@@ -53,8 +54,10 @@ def configure_inside(address):
 
 
 class Faults:
-    """The rules in force, all between one node and the other nodes; the client reaches everybody. A rule is
-    {"node": NAME, "port": the TCP port that is held back}; the port of a cut is None: nothing passes.
+    """The active fault rules, each between one node and all other nodes. The client is not
+    affected.
+
+    A rule is {"node": NAME, "port": BLOCKED_TCP_PORT}. The port is None for a full partition.
     """
 
     def __init__(self, nodes):
@@ -65,11 +68,13 @@ class Faults:
         self._replace([*self.rules, {"node": node, "port": port}])
 
     def remove(self, cuts):
-        """Takes away all cuts, or all that hold back a port."""
+        """Removes all partitions if `cuts` is true, and all port blocks otherwise."""
         self._replace([r for r in self.rules if (r["port"] is None) != cuts])
 
-    def cuts_off(self, node):
-        """Whether the node's management link, over which it could fence, is cut too."""
+    def is_partitioned(self, node):
+        """Returns true if the node is partitioned, which includes the management link used for
+        fencing.
+        """
         return {"node": node, "port": None} in self.rules
 
     def _replace(self, rules):
@@ -78,7 +83,7 @@ class Faults:
 
 
 def ruleset(rules, nodes):
-    """All rules as one text for nft, which puts it in force at once or not at all."""
+    """Returns all rules as one nft script, which nft applies atomically."""
     body = "".join(f"    {line}\n" for rule in rules for line in _lines(rule, nodes))
     return ("table bridge lab\n"
             "delete table bridge lab\n"
@@ -96,5 +101,5 @@ def _lines(rule, nodes):
     if not others:
         return []
     matches = [""] if port is None else [f"tcp dport {port} ", f"tcp sport {port} "]
-    return [f"{way} {match}drop" for way in (f"iifname {node} oifname {{ {others} }}", f"iifname {{ {others} }} oifname {node}")
+    return [f"{direction} {match}drop" for direction in (f"iifname {node} oifname {{ {others} }}", f"iifname {{ {others} }} oifname {node}")
             for match in matches]

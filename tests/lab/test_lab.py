@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The lab's own tests: what would make scenarios lie if it broke. A lab leaves nothing behind, a cut cuts, a node that
-lost its power has lost it, and what runs in the nodes is what was built. All else the scenarios themselves would show.
+"""Tests the properties of the lab whose failure could make cluster tests pass wrongly.
+
+A lab leaves nothing behind, partitions and power failures are real, and the nodes run the build
+under test. Other defects would show up in the cluster tests themselves.
 """
 
 import os
@@ -28,7 +30,7 @@ def lab_program(*arguments):
 
 
 def pings(member, address):
-    """Whether an answer comes, be it late."""
+    """Returns true if the address responds to a ping within 20 s."""
     return member.run(["ping", "-c1", "-w20", address], check=False).returncode == 0
 
 
@@ -37,10 +39,10 @@ def is_silent(member, address):
 
 
 def start_redis(node, port=6379):
-    """Starts a Redis, and returns when it answers."""
+    """Starts a Redis server, and waits until it responds."""
     node.run(["redis-server", "--port", port, "--bind", "0.0.0.0", "--protected-mode", "no", "--daemonize", "yes"])
     return node.lab.wait(lambda: node.run(["redis-cli", "-p", port, "PING"], check=False).stdout == "PONG\n", 10,
-                         f"a Redis answers on port {port} of {node.name}")
+                         f"Redis responds on port {port} of {node.name}")
 
 
 @pytest.fixture
@@ -65,7 +67,7 @@ def networks_in_use():
 
 
 def assert_nothing_left(name, networks):
-    """No process in its networks or with its name, no mount, no link, no folder."""
+    """Asserts that no process, mount, link or directory of the lab is left."""
     assert not networks & networks_in_use()
     assert not [line for line in Path("/proc/self/mountinfo").read_text().splitlines()
                 if f"/redis-ha-lab/{name}/" in line]
@@ -74,19 +76,19 @@ def assert_nothing_left(name, networks):
     assert not (state.ROOT / name).exists()
     for entry in filter(str.isdigit, os.listdir("/proc")):
         try:
-            words = Path(f"/proc/{entry}/cmdline").read_bytes().split(b"\0")
+            argv = Path(f"/proc/{entry}/cmdline").read_bytes().split(b"\0")
         except OSError:
             continue
-        assert name.encode() not in words, f"process {entry} is left: {words}"
+        assert name.encode() not in argv, f"process {entry} is left: {argv}"
 
 
-# Coming and going
+# Starting and stopping
 
 
 def test_down_leaves_nothing():
     name = f"{RUN}-gone"
     with Lab(nodes=2, name=name, bare=True) as lab:
-        networks = {network(n.pid) for n in lab.nodes} | {network(lab.folder.state()["client"])}
+        networks = {network(n.pid) for n in lab.nodes} | {network(lab.state_dir.state()["client"])}
         assert len(networks) == 3
         in_client = lab.client.popen(["sleep", "600"])
         in_node = lab.node("n1").popen("sleep 600 & sleep 601")
@@ -97,46 +99,46 @@ def test_down_leaves_nothing():
 
 
 @pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM, signal.SIGINT])
-def test_up_that_is_killed_leaves_nothing(number):
+def test_killed_up_leaves_nothing(number):
     name = f"{RUN}-killed"
-    folder = state.Folder(name)
+    state_dir = state.StateDir(name)
     up = subprocess.Popen([sys.executable, "-B", str(PROGRAM), "up", "--nodes", "2", "--name", name],
                           stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-                          # a shell's background job, which these tests may be, has SIGINT ignored
+                          # SIGINT is ignored if the tests run as a shell's background job.
                           preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
-    until(lambda: folder.state(), "the nodes have booted")
-    running = folder.state()
+    until(lambda: state_dir.state(), "the nodes have booted")
+    running = state_dir.state()
     networks = {network(pid) for pid in running["nodes"].values()}
     up.send_signal(number)
     up.wait(PATIENCE)
-    until(lambda: not kernel.is_running(running["pid"], running["started"]), "the lab ends with its `up`")
+    until(lambda: not kernel.is_running(running["pid"], running["started"]), "the lab exits together with `up`")
     if number == signal.SIGKILL:
         assert lab_program("status").stdout.count(f"lab {name}: not running") == 1
         assert lab_program("down", "--name", name).returncode == 0
     assert_nothing_left(name, networks)
 
 
-def test_the_commands_of_the_readme(tmp_path):
+def test_readme_commands(tmp_path):
     name = f"{RUN}-readme"
     (tmp_path / "tests").symlink_to(PROGRAM.parents[1])
-    seen = {  # what must hold after each verb
-        "up": lambda lab, said: "all nodes online" in said and start_redis(lab.node("n1")),
-        "on": lambda lab, said: "Online: [ n1 n2 n3 ]" in said,
-        "client": lambda lab, said: said == "PONG\n",
-        "cut": lambda lab, said: lab.online("n2") == ["n2", "n3"],
-        "heal": lambda lab, said: lab.online("n2") == ["n1", "n2", "n3"],
-        "power": lambda lab, said: lab.nodes_on() == [lab.node("n1"), lab.node("n3")],
-        "dump": lambda lab, said: "n1" in (tmp_path / "evidence/n1/crm_mon").read_text(),
+    checks = {  # The expected result of each verb
+        "up": lambda lab, output: "all nodes online" in output and start_redis(lab.node("n1")),
+        "on": lambda lab, output: "Online: [ n1 n2 n3 ]" in output,
+        "client": lambda lab, output: output == "PONG\n",
+        "cut": lambda lab, output: lab.online("n2") == ["n2", "n3"],
+        "heal": lambda lab, output: lab.online("n2") == ["n1", "n2", "n3"],
+        "power": lambda lab, output: lab.nodes_on() == [lab.node("n1"), lab.node("n3")],
+        "dump": lambda lab, output: "n1" in (tmp_path / "evidence/n1/crm_mon").read_text(),
     }
     try:
-        for command in commands("tests/lab/README.md", "By hand (as root)"):
-            done = subprocess.run(command, shell=True, cwd=tmp_path, env=dict(os.environ, LAB=name),
+        for command in commands("tests/lab/README.md", "From the command line"):
+            result = subprocess.run(command, shell=True, cwd=tmp_path, env=dict(os.environ, LAB=name),
                                   input="PING\n", capture_output=True, text=True, timeout=90)
-            assert done.returncode == 0, f"{command}: {done.stderr}"
+            assert result.returncode == 0, f"{command}: {result.stderr}"
             if command.split()[1] != "down":
                 lab = Lab.attach(name, patience=PATIENCE)
-                lab.wait(lambda: seen[command.split()[1]](lab, done.stdout), 30, f"what {command} should do")
-        assert state.Folder(name).state() is None
+                lab.wait(lambda: checks[command.split()[1]](lab, result.stdout), 30, f"the effect of {command}")
+        assert state.StateDir(name).state() is None
     finally:
         lab_program("down", "--name", name)
 
@@ -160,7 +162,7 @@ def test_disk_survives_power_cycle_and_run_does_not(bare):
     assert node.run("ls /run/lost /tmp/lost", check=False).returncode != 0
 
 
-def test_install_dir_is_shown_in_the_nodes_only(tmp_path):
+def test_install_dir_is_visible_only_on_nodes(tmp_path):
     agents = tmp_path / "with:colon" / "usr/lib/ocf/resource.d/redis-ha"
     agents.mkdir(parents=True)
     (agents / "selftest").write_text("#!/bin/sh\necho agent\n")
@@ -179,7 +181,7 @@ def connects(member, address, port, within=20):
     return member.run(["timeout", within, "bash", "-c", f"</dev/tcp/{address}/{port}"], check=False).returncode == 0
 
 
-def test_a_cut_and_a_held_back_port(bare):
+def test_partition_and_blocked_port(bare):
     n1, n2, n3 = bare.nodes
     for port in (7001, 7002):
         start_redis(n1, port)
@@ -196,15 +198,15 @@ def test_a_cut_and_a_held_back_port(bare):
     assert pings(n1, n2.address)
 
 
-def test_a_cut_off_node_is_fenced_and_cannot_fence():
+def test_partitioned_node_is_fenced_and_cannot_fence():
     with Lab(nodes=3, name=RUN, patience=PATIENCE) as lab:
         n1 = lab.node("n1")
         n1.run("pcs stonith create fence fence_lab pcmk_host_list='n1 n2 n3'")
         before = n1.pid
         n1.cut()
         refused = n1.run(["fence_lab", "-o", "off", "-n", "n2"], check=False)
-        assert refused.returncode == 1 and "cut off from the management network" in refused.stderr
+        assert refused.returncode == 1 and "partitioned from the management network" in refused.stderr
         lab.wait(lambda: n1.pid != before, 30, "the others fence n1")
-        lab.wait(lambda: lab.online("n2") == ["n2", "n3"], 30, "n2 and n3 go on alone")
+        lab.wait(lambda: lab.online("n2") == ["n2", "n3"], 30, "n2 and n3 form a quorate partition")
         lab.heal()
         lab.wait_online(["n1", "n2", "n3"], 60)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Units as packages ship them for systemd, and which of them a node starts when it boots.
+"""Parses systemd service units, and manages which of them a node starts at boot.
 
-Read of a unit and its drop-ins is what says how its program is started, watched and stopped, see
-systemd.service(5).  Left aside are its sandbox and its limits.
+Only the settings for starting, supervising and stopping a service are used (see
+systemd.service(5)). Sandboxing and resource limits are ignored.
 """
 
 import contextlib
@@ -14,7 +14,7 @@ from pathlib import Path
 
 from .errors import LabError
 
-FOLDERS = [Path(p) for p in ("/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system",
+UNIT_DIRS = [Path(p) for p in ("/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system",
                              "/usr/lib/systemd/system")]
 ENABLED = "etc/systemd/system/multi-user.target.wants"
 TIMES = ("RestartSec", "StartLimitIntervalSec", "TimeoutStartSec", "TimeoutStopSec")
@@ -22,7 +22,7 @@ SPAN = {"": 1, "s": 1, "sec": 1, "ms": 0.001, "min": 60, "h": 3600}
 
 
 class Unit:
-    """One .service file, and what its drop-ins say after it."""
+    """A .service file merged with its drop-ins."""
 
     def __init__(self, path):
         self.path, self.name = path, path.stem
@@ -45,11 +45,11 @@ class Unit:
         return [word for value in self.values.get(key, []) for word in value.split()]
 
     def services(self, key):
-        """Names of services in a list such as Requires=."""
+        """Returns the service names in a list setting such as Requires=."""
         return [word.removesuffix(".service") for word in self.words(key) if word.endswith(".service")]
 
     def seconds(self, key, default):
-        """A time span; None for one without end."""
+        """Returns a time span setting in seconds, or None for "infinity"."""
         text = self.last(key, default)
         if text == "infinity":
             return None
@@ -63,12 +63,12 @@ class Unit:
         return self.last("Type") == "notify"
 
     def is_clean(self, code):
-        """Whether a program that ended with this code, or -SIGNAL, ended as it should."""
+        """Returns true if an exit code, or a negated signal number, counts as a clean exit."""
         return code in (0, -1, -2, -13, -15) or str(code) in self.words("SuccessExitStatus")
 
     def restarts_after(self, code):
-        wish = self.last("Restart", "no")
-        return wish == "always" or (wish == "on-failure" and not self.is_clean(code))
+        policy = self.last("Restart", "no")
+        return policy == "always" or (policy == "on-failure" and not self.is_clean(code))
 
     def environment(self):
         found = {}
@@ -80,24 +80,24 @@ class Unit:
         return found
 
     def command(self, environment):
-        """ExecStart=, with a variable that stands alone replaced by its words."""
+        """Returns ExecStart= as a list, with each $VARIABLE argument expanded and split."""
         argv = []
         for word in shlex.split(self.last("ExecStart")):
             argv += environment.get(word[1:], "").split() if word.startswith("$") else [word]
         return argv
 
     def identity(self):
-        """How subprocess takes on the user of the unit."""
+        """Returns the Popen arguments that run a process as the unit's user."""
         user = self.last("User")
         if not user:
             return {}
-        known = pwd.getpwnam(user)
-        return {"user": known.pw_uid, "group": known.pw_gid,
-                "extra_groups": os.getgrouplist(user, known.pw_gid)}
+        account = pwd.getpwnam(user)
+        return {"user": account.pw_uid, "group": account.pw_gid,
+                "extra_groups": os.getgrouplist(user, account.pw_gid)}
 
 
 def _drop_ins(name):
-    return sorted((path for folder in FOLDERS for path in Path(folder, f"{name}.d").glob("*.conf")),
+    return sorted((path for directory in UNIT_DIRS for path in Path(directory, f"{name}.d").glob("*.conf")),
                   key=lambda path: path.name)
 
 
@@ -109,16 +109,16 @@ def _assignments(text):
 
 
 def load(name):
-    """The unit of that name, as the first folder with one has it."""
-    for folder in FOLDERS:
-        path = folder / f"{name}.service"
+    """Loads a unit from the first directory that has it."""
+    for directory in UNIT_DIRS:
+        path = directory / f"{name}.service"
         if path.is_file():
             return Unit(path)
-    raise LabError(f"unit {name}.service: not found in {', '.join(map(str, FOLDERS))}")
+    raise LabError(f"unit {name}.service: not found in {', '.join(map(str, UNIT_DIRS))}")
 
 
 def names():
-    return sorted({path.stem for folder in FOLDERS for path in folder.glob("*.service")
+    return sorted({path.stem for directory in UNIT_DIRS for path in directory.glob("*.service")
                    if path.is_file()})
 
 
@@ -127,23 +127,23 @@ def enabled(root="/"):
 
 
 def is_masked(name):
-    return os.path.realpath(FOLDERS[0] / f"{name}.service") == os.devnull
+    return os.path.realpath(UNIT_DIRS[0] / f"{name}.service") == os.devnull
 
 
 def mask(name):
-    """Nothing starts it any more."""
-    path = FOLDERS[0] / f"{load(name).name}.service"
+    """Masks a unit, so that it is not started at boot."""
+    path = UNIT_DIRS[0] / f"{load(name).name}.service"
     if path.is_file():
-        raise LabError(f"{path}: it is there already")
+        raise LabError(f"{path}: the file already exists")
     if not is_masked(name):
         path.symlink_to(os.devnull)
 
 
 def enable(name, root="/"):
-    """From the next boot on it is started."""
+    """Enables a unit, so that it starts at the next boot."""
     unit = load(name)
     if "multi-user.target" not in unit.words("WantedBy"):
-        raise LabError(f"unit {name}.service: nothing in a lab's node wants it")
+        raise LabError(f"unit {name}.service: only WantedBy=multi-user.target is supported")
     link = Path(root, ENABLED, f"{name}.service")
     link.parent.mkdir(parents=True, exist_ok=True)
     if not link.is_symlink():

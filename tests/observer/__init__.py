@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""An observer of a cluster, as a process of the lab's client.
+"""Observes a cluster from the lab's client, and checks for lost writes and split-brain.
 
     with Observer(lab.client, ("10.0.0.10", 6380), {"n1": ("10.0.0.1", 6379), ...}, password_file) as o:
         ... break something ...

@@ -1,8 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Clients of HAProxy that count what is done to their connections, and how old what they read is.
+"""HAProxy clients that count connection failures and measure how stale their reads are.
 
-Whether a request without an answer was carried out is found out, not guessed: each of a Guest's requests adds
-one to a counter of its own, and the counter is read once there is a connection again.
+The outcomes are counted under these keys, which appear in the report:
+
+    served, answered, read   the request succeeded
+    refused, no way          the connection was refused, or timed out
+    cut at once, cut         the connection was closed before, or during, a request
+    silence                  the reply timed out
+    wrong server             the write was rejected, normally by a replica
+    lost, not taken          a request without a reply had, or had not, been executed
 """
 
 import threading
@@ -10,40 +16,40 @@ import time
 
 from .resp import Connection, Refused
 
-CONNECT_WITHIN, ANSWER_WITHIN = 15.0, 15.0
+CONNECT_TIMEOUT, REPLY_TIMEOUT = 15.0, 15.0
 
 
 class Client(threading.Thread):
-    """Does its step again and again until stop(); what became of each is counted by name."""
+    """Repeats step() until stop() is called, and counts the outcomes."""
 
-    pace = 0.01  # s between two steps
-    connect_within, answer_within = CONNECT_WITHIN, ANSWER_WITHIN
+    interval = 0.01  # Seconds between steps
+    connect_within, answer_within = CONNECT_TIMEOUT, REPLY_TIMEOUT
 
     def __init__(self, name, address, password):
         super().__init__(name=name, daemon=True)
         self.address, self.password = address, password
         self.counts = {}
         self.connection = None
-        self._ending = threading.Event()
+        self._stopping = threading.Event()
 
     def run(self):
-        while not self._ending.is_set():
+        while not self._stopping.is_set():
             self.step()
-            self._ending.wait(self.pace)
+            self._stopping.wait(self.interval)
         self.drop()
 
     def stop(self):
-        self._ending.set()
-        self.join(3 * ANSWER_WITHIN)
+        self._stopping.set()
+        self.join(3 * REPLY_TIMEOUT)
 
     def step(self):
         raise NotImplementedError
 
-    def count(self, what):
-        self.counts[what] = self.counts.get(what, 0) + 1
+    def count(self, outcome):
+        self.counts[outcome] = self.counts.get(outcome, 0) + 1
 
     def connect(self):
-        """Whether there is a connection now."""
+        """Connects if necessary, and returns true if there is a connection."""
         try:
             self.connection = self.connection or Connection(self.address, self.password, self.connect_within,
                                                               self.answer_within)
@@ -52,7 +58,7 @@ class Client(threading.Thread):
         except TimeoutError:
             self.count("no way")
         except (OSError, Refused):
-            self.count("cut at once")  # before it had asked anything
+            self.count("cut at once")  # No request had been sent yet.
         return self.connection is not None
 
     def drop(self):
@@ -62,7 +68,7 @@ class Client(threading.Thread):
 
 
 class Visitor(Client):
-    """A new connection for each write. `wrong server`: READONLY, it came to a replica."""
+    """A client that opens a new connection for each write."""
 
     def step(self):
         if not self.connect():
@@ -78,7 +84,11 @@ class Visitor(Client):
 
 
 class Guest(Client):
-    """One connection for as long as it lasts. `lost`: carried out, and the answer never came."""
+    """A client with a persistent connection.
+
+    Each request increments a private counter. Reading that counter after a reconnect shows whether
+    a request without a reply was executed.
+    """
 
     def __init__(self, name, address, password, run):
         super().__init__(name, address, password)
@@ -89,7 +99,7 @@ class Guest(Client):
             return
         try:
             if self.in_doubt:
-                self._look()
+                self._resolve_doubt()
             self.value = self.connection.call("INCR", self.key)
             self.count("answered")
         except (OSError, Refused) as failure:
@@ -97,36 +107,36 @@ class Guest(Client):
             self.in_doubt = True
             self.drop()
 
-    def _look(self):
+    def _resolve_doubt(self):
         found = int(self.connection.call("GET", self.key) or 0)
         self.count("lost" if found > self.value else "not taken")
         self.value, self.in_doubt = found, False
 
 
 class Clock(Client):
-    """Writes the next number again and again, and keeps when each was acknowledged."""
+    """Keeps writing an increasing number, and records when each write was acknowledged."""
 
-    pace = 0.02
+    interval = 0.02
     connect_within, answer_within = 0.3, 1.0
 
     def __init__(self, name, address, password, run):
         super().__init__(name, address, password)
-        self.key, self.told = f"clock:{run}", []
+        self.key, self.acknowledged_at = f"clock:{run}", []
 
     def step(self):
         if not self.connect():
             return
         try:
-            self.connection.call("SET", self.key, len(self.told))
-            self.told.append(time.monotonic())
+            self.connection.call("SET", self.key, len(self.acknowledged_at))
+            self.acknowledged_at.append(time.monotonic())
         except (OSError, Refused):
             self.drop()
 
 
 class Reader(Client):
-    """Reads the clock. What it gets is as old as the next number was, acknowledged to the writer, when it asked."""
+    """Reads the Clock's key. A value's age is the time since the next value was acknowledged."""
 
-    pace = 0.02
+    interval = 0.02
 
     def __init__(self, name, address, password, clock):
         super().__init__(name, address, password)
@@ -135,7 +145,7 @@ class Reader(Client):
     def step(self):
         if not self.connect():
             return
-        asked = time.monotonic()
+        sent = time.monotonic()
         try:
             found = int(self.connection.call("GET", self.clock.key) or -1)
         except (OSError, Refused):
@@ -143,6 +153,6 @@ class Reader(Client):
             self.drop()
             return
         self.count("read")
-        told = self.clock.told[found + 1:found + 2]
-        if told:
-            self.oldest = max(self.oldest, asked - told[0])
+        superseded = self.clock.acknowledged_at[found + 1:found + 2]
+        if superseded:
+            self.oldest = max(self.oldest, sent - superseded[0])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The near end of the programs `observe` and `visit`: starts them, collects their events, asks for reports."""
+"""Starts the programs `observe` and `visit`, collects their events, and requests their reports."""
 
 import json
 import queue
@@ -11,39 +11,39 @@ from itertools import dropwhile
 from pathlib import Path
 
 OBSERVE, VISIT = (Path(__file__).with_name(name) for name in ("observe", "visit"))
-ANSWER_WITHIN = 120.0    # finish reads everything back
+REPORT_TIMEOUT = 120.0    # `finish` reads all writes back, which takes a while.
 
 
 class ObserverError(Exception):
-    """The observer ended, did not answer, or did not see in time what was waited for."""
+    """The observer exited, did not respond, or did not see an expected event in time."""
 
 
 @dataclass
 class Verdict:
-    """What became of all that the writers were told."""
+    """The outcome of all writes and reads of an observation."""
 
-    acknowledged: int        # writes answered OK, of both writers
-    confirmed: int           # of these, confirmed by WAIT 1
-    lost_acknowledged: list  # numbers of plain or confirmed writes that are gone
-    lost_confirmed: list     # of these, confirmed ones: there must be none
-    two_at_once: list        # pairs of servers that took writes at the same time: there must be none
-    reads: int               # by the reader
-    oldest_read_s: float     # how old the oldest was that it got; None without a reader
-    times: dict              # writer -> when each write was acknowledged, or confirmed where it asks for that
-    errors: dict             # writer -> what went wrong, in one word -> how often
+    acknowledged: int        # Writes that were acknowledged, of both writers
+    confirmed: int           # Those that WAIT 1 also confirmed
+    lost_acknowledged: list  # Acknowledged writes that are missing
+    lost_confirmed: list     # Confirmed writes that are missing; must be empty
+    two_at_once: list        # Pairs of servers that accepted writes at the same time; must be empty
+    reads: int               # Successful reads
+    oldest_read_s: float     # Age of the stalest read, or None without a reader
+    times: dict              # {writer: times at which its writes succeeded, including any WAIT}
+    errors: dict             # {writer: {error name: count}}
 
     def longest_gap(self, writer):
-        """Seconds: the longest time between two of its writes that were acknowledged."""
+        """Returns the longest time in seconds between two successful writes of a writer."""
         times = self.times[writer]
         return max((late - early for early, late in zip(times, times[1:])), default=0.0)
 
 
 class Program:
-    """A program running in `client` (a member of a lab), which tells events and reports as lines of JSON."""
+    """A program that runs on a lab member, and prints events and reports as lines of JSON."""
 
     def __init__(self, client, *argv):
-        self.client, self.argv = client, [str(word) for word in argv]
-        self.events = []         # all events, in the order in which they were told
+        self.client, self.argv = client, [str(arg) for arg in argv]
+        self.events = []         # All events, in the order received
         self._reports = queue.Queue()
         self._changed = threading.Condition()
         self._process = self._reader = None
@@ -62,7 +62,7 @@ class Program:
         return self
 
     def end(self):
-        """Ends the program; harmless when it has ended."""
+        """Stops the program. Calling it again has no effect."""
         if self._process is None:
             return
         self._process.stdin.close()
@@ -83,37 +83,41 @@ class Program:
                 if event["event"] == "report":
                     self._reports.put(event)
                 else:
-                    self._heard(event)
+                    self._on_event(event)
                 self._changed.notify_all()
         self._reports.put(None)
 
-    def _heard(self, event):
+    def _on_event(self, event):
         self.events.append(event)
 
-    def _ask(self, word):
+    def _request(self, command):
         try:
-            self._process.stdin.write(word + "\n")
+            self._process.stdin.write(command + "\n")
             self._process.stdin.flush()
-            report = self._reports.get(timeout=ANSWER_WITHIN)
+            report = self._reports.get(timeout=REPORT_TIMEOUT)
         except (BrokenPipeError, queue.Empty):
             report = None
         if report is None:
-            raise ObserverError(f"{Path(self.argv[0]).name} did not answer to '{word}': {self._last_words()}")
+            raise ObserverError(f"{Path(self.argv[0]).name} did not respond to '{command}': {self._exit_details()}")
         return report
 
-    def _last_words(self):
+    def _exit_details(self):
         if self._process.poll() is None:
-            return "it still runs"
+            return "it is still running"
         return self._process.stderr.read().strip()[-500:] or f"exit {self._process.returncode}"
 
 
 class Observer(Program):
-    """Two writers, a poller for each server, and a reader."""
+    """Runs two writers, a poller for each server, and optionally a reader."""
 
     def __init__(self, client, write_to, servers, password_file=None, read_back_within=45.0, patience=0.0, read_from=None,
                  timeout=None):
-        """`read_from`: an address for reads; no reader without. `patience`: no wait ends sooner, whatever it says: for tests, on busy machines.
-        `timeout`: s, the writers' own, for connections and answers."""
+        """Describes an observation without starting it.
+
+        read_from: the address for reads. Without it, there is no reader.
+        patience: minimum timeout of all waits in seconds, for tests on busy machines.
+        timeout: the writers' connect and reply timeout in seconds.
+        """
         super().__init__(client, OBSERVE, "--write", _text(write_to), f"--read-back-within={read_back_within}")
         for name, where in servers.items():
             self.argv += ["--server", f"{name}={_text(where)}"]
@@ -124,25 +128,25 @@ class Observer(Program):
         if password_file:
             self.argv += ["--password-file", str(password_file)]
         self.patience = patience
-        self.state = {}          # server -> its last state
-        self.verdict = None      # once it has finished
+        self.state = {}          # {server: latest state}
+        self.verdict = None      # Set by finish()
 
-    def _heard(self, event):
-        super()._heard(event)
+    def _on_event(self, event):
+        super()._on_event(event)
         if event["event"] == "server":
             self.state[event["server"]] = event["state"]
 
     def report(self):
-        """Counts so far."""
-        return self._ask("report")
+        """Returns the current counts."""
+        return self._request("report")
 
     def has_written_after(self, moment):
-        """Whether both writers have had a write acknowledged after that moment (monotonic s)."""
+        """Returns true if both writers have had a write acknowledged after a time.monotonic() value."""
         writers = self.report()["writers"].values()
         return all(w["last_ok"] is not None and w["last_ok"] > moment for w in writers)
 
     def wait_writes_after(self, moment, within):
-        """Until both writers have had a write acknowledged after `moment`."""
+        """Waits until both writers have had a write acknowledged after `moment`."""
         within = max(within, self.patience)
         deadline = time.monotonic() + within
         while not self.has_written_after(moment):
@@ -152,19 +156,19 @@ class Observer(Program):
             time.sleep(0.05)
 
     def states(self, server, since=0.0):
-        """The states that a server was seen in, in order, changes after `since` only."""
+        """Returns the states that a server has entered since the given time, in order."""
         with self._changed:
             return [e["state"] for e in self.events
                     if e["event"] == "server" and e["server"] == server and e["t"] >= since]
 
     def first_answer_after_silence(self, server, since):
-        """As what a server answered first that was killed, or hung, after `since`; None: not yet."""
+        """Returns the first state of a server after it was down or hung since `since`, or None."""
         silence = ("down", "hangs")
         states = dropwhile(lambda state: state not in silence, self.states(server, since))
         return next((state for state in states if state not in silence), None)
 
     def wait_event(self, within, match):
-        """The first event, past or to come, for which match(event) is true."""
+        """Returns the first past or future event for which match(event) is true."""
         within = max(within, self.patience)
         with self._changed:
             deadline = time.monotonic() + within
@@ -175,11 +179,11 @@ class Observer(Program):
                         return event
                 seen = len(self.events)
                 if not self._changed.wait(max(0.0, deadline - time.monotonic())):
-                    raise ObserverError(f"not seen within {within:g} s; servers: {self.state}")
+                    raise ObserverError(f"the event did not occur within {within:g} s; servers: {self.state}")
 
     def finish(self):
-        """Stops writing, looks for every acknowledged write and gives the verdict."""
-        report = self._ask("finish")
+        """Stops writing, reads every acknowledged write back, and returns the Verdict."""
+        report = self._request("finish")
         self.end()
         if report["unread"]:
             raise ObserverError(f"the writes could not be read back: {report['unread']}")
@@ -196,28 +200,28 @@ class Observer(Program):
 
 
 class Visits(Program):
-    """Visitors with a new connection for each write, guests with one that lasts, and a reader (see guests.py)."""
+    """Runs clients with short-lived and with persistent connections, and a reader. See guests.py."""
 
     def __init__(self, client, writes, reads, password_file, **numbers):
         super().__init__(client, VISIT, "--write", _text(writes), "--read", _text(reads),
                          "--password-file", password_file, *(f"--{name}={value}" for name, value in numbers.items()))
 
     def report(self):
-        """{"visitors": {what: how often}, "guests": ..., "reader": ..., "oldest_read_s": ...}"""
-        return self._ask("report")
+        """Returns {outcome: count} under "visitors", "guests" and "reader", and "oldest_read_s"."""
+        return self._request("report")
 
     def finish(self):
-        report = self._ask("finish")
+        report = self._request("finish")
         self.end()
         return report
 
     def wait_served(self, more=20, within=60.0):
-        """Until clients of each kind were served so often from now on."""
-        wanted = ("visitors", "served"), ("guests", "answered"), ("reader", "read")
+        """Waits until each kind of client has had `more` further successful requests."""
+        expected = ("visitors", "served"), ("guests", "answered"), ("reader", "read")
         before, deadline = self.report(), time.monotonic() + within
         while True:
             now = self.report()
-            if all(now[who].get(what, 0) >= before[who].get(what, 0) + more for who, what in wanted):
+            if all(now[who].get(what, 0) >= before[who].get(what, 0) + more for who, what in expected):
                 return now
             if time.monotonic() >= deadline:
                 raise ObserverError(f"clients were not served within {within:g} s: {now}")

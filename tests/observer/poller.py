@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Asks each Redis directly, as fast as it changes, for its role, and tries to write to it.
+"""Polls each Redis server directly for its role, and tries to write to it.
 
-What a server says of its role is for the timeline.  Whether two servers take writes at once is
-found out by writing: a server that acknowledged a write before and after another one acknowledged
-one, and refused none in between, was a second primary.
+The reported role is only used for the timeline. Split-brain is detected by writing: a server was a
+second primary if it acknowledged writes both before and after another server did, and rejected none
+in between.
 """
 
 import threading
@@ -11,22 +11,22 @@ import time
 
 from .resp import Connection, Refused, fields
 
-EVERY = 0.02
-ANSWER_WITHIN = 0.5
+INTERVAL = 0.02
+TIMEOUT = 0.5
 
 
-class Judge:
-    """Who took writes when.  Times are those of sending and of the answer, so nothing is guessed."""
+class SplitBrainDetector:
+    """Detects overlapping periods in which servers accept writes, using request and reply times."""
 
-    def __init__(self, tell):
-        self.tell = tell
-        self.overlaps = {}       # (first, second) in order of names -> [from, to]
-        self._since = {}         # server -> when the first write of its present run was answered
-        self._suspects = {}      # server -> {other: answer time of a write the other took meanwhile}
+    def __init__(self, emit):
+        self.emit = emit
+        self.overlaps = {}       # {sorted pair of servers: [from, to]}
+        self._since = {}         # {server: reply time of the first write in its current period}
+        self._suspects = {}      # {server: {other server: reply time of a write that it accepted meanwhile}}
         self._lock = threading.Lock()
 
-    def took(self, server, sent, answered):
-        """`server` took a write at some time between `sent` and `answered`."""
+    def accepted(self, server, sent, replied):
+        """Records that a server accepted a write at some time between `sent` and `replied`."""
         with self._lock:
             for other, when in self._suspects.pop(server, {}).items():
                 if when <= sent:
@@ -35,11 +35,11 @@ class Judge:
                     self._suspects.setdefault(server, {})[other] = when
             for other, since in self._since.items():
                 if other != server and since <= sent:
-                    self._suspects.setdefault(other, {}).setdefault(server, answered)
-            self._since.setdefault(server, answered)
+                    self._suspects.setdefault(other, {}).setdefault(server, replied)
+            self._since.setdefault(server, replied)
 
     def refused(self, server):
-        """The server refused a write or gave no answer, which ends its run of writes."""
+        """Records that a server rejected a write or did not respond, which ends its current period."""
         with self._lock:
             self._since.pop(server, None)
             self._suspects.pop(server, None)
@@ -48,7 +48,7 @@ class Judge:
         pair = tuple(sorted((server, other)))
         if pair not in self.overlaps:
             self.overlaps[pair] = [start, end]
-            self.tell(event="two-at-once", servers=pair, t=end)
+            self.emit(event="two-at-once", servers=pair, t=end)
         self.overlaps[pair][1] = end
 
     def report(self):
@@ -58,38 +58,38 @@ class Judge:
 
 
 class Poller(threading.Thread):
-    """One server."""
+    """Polls one server."""
 
-    def __init__(self, server, address, password, judge, tell):
+    def __init__(self, server, address, password, detector, emit):
         super().__init__(name=server, daemon=True)
-        self.address, self.password, self.judge, self.tell = address, password, judge, tell
+        self.address, self.password, self.detector, self.emit = address, password, detector, emit
         self.state = None
-        self._ending = threading.Event()
+        self._stopping = threading.Event()
         self._connection = None
         self._count = 0
 
     def run(self):
-        while not self._ending.is_set():
+        while not self._stopping.is_set():
             start = time.monotonic()
-            self._show(self._ask())
-            self._ending.wait(max(0.0, EVERY - (time.monotonic() - start)))
+            self._set_state(self._poll())
+            self._stopping.wait(max(0.0, INTERVAL - (time.monotonic() - start)))
 
     def stop(self):
-        self._ending.set()
+        self._stopping.set()
         self.join(10)
 
-    def _ask(self):
-        """The server's state in one word."""
+    def _poll(self):
+        """Returns "primary", "replica", "unlinked", "hangs", "down", or the code of an error reply."""
         try:
             if self._connection is None:
-                self._connection = Connection(self.address, self.password, ANSWER_WITHIN, ANSWER_WITHIN)
+                self._connection = Connection(self.address, self.password, TIMEOUT, TIMEOUT)
             info = fields(self._connection.call("INFO", "replication"))
             self._try_write()
         except Refused as failure:
-            self.judge.refused(self.name)
+            self.detector.refused(self.name)
             return str(failure).split(" ")[0].lower()
         except OSError as failure:
-            self._lost()
+            self._disconnect()
             return "hangs" if isinstance(failure, TimeoutError) else "down"
         if info.get("role") == "master":
             return "primary"
@@ -101,18 +101,18 @@ class Poller(threading.Thread):
         try:
             self._connection.call("SET", f"observer:probe:{self.name}", self._count)
         except Refused:
-            self.judge.refused(self.name)
+            self.detector.refused(self.name)
         else:
-            self.judge.took(self.name, sent, time.monotonic())
+            self.detector.accepted(self.name, sent, time.monotonic())
 
-    def _lost(self):
-        """A write without an answer may have been taken or not: it proves nothing, either way."""
-        self.judge.refused(self.name)
+    def _disconnect(self):
+        """Closes the connection. A write without a reply has an unknown outcome, and proves nothing."""
+        self.detector.refused(self.name)
         if self._connection:
             self._connection.close()
             self._connection = None
 
-    def _show(self, state):
+    def _set_state(self, state):
         if state != self.state:
             self.state = state
-            self.tell(event="server", server=self.name, t=time.monotonic(), state=state)
+            self.emit(event="server", server=self.name, t=time.monotonic(), state=state)

@@ -1,21 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A small Redis client of our own: a socket, a deadline on every answer, and no retry behind our back.
+"""A minimal Redis client with a timeout on every reply and no automatic retries.
 
-The observer must know of every attempt what became of it: acknowledged, refused, or lost.  A client
-library that connects again by itself, or hands out another connection, would hide just that.
+The observer must know the outcome of every request. A client library that reconnects by itself, or
+uses a connection pool, would hide it.
 """
 
 import socket
 
 
 class Refused(Exception):
-    """The server answered with an error: READONLY, LOADING, NOAUTH and the like."""
+    """The server sent an error reply, such as READONLY, LOADING or NOAUTH."""
 
 
 class Connection:
-    """One connection.  Anything but an answer raises OSError, and the connection is of no more use."""
+    """A connection to a server. After an OSError, it must not be used again."""
 
-    tls = None  # an ssl.SSLContext for all connections of a program whose servers speak TLS
+    tls = None  # The default ssl.SSLContext for all connections of the program
 
     def __init__(self, address, password=None, connect_within=0.3, answer_within=1.0, tls=None):
         self._socket = socket.create_connection(address, timeout=connect_within)
@@ -35,14 +35,14 @@ class Connection:
         self._stream.close()
         self._socket.close()
 
-    def send(self, *words):
-        """Sends a command without waiting; read() gives its answer."""
-        parts = [str(word).encode() for word in words]
+    def send(self, *args):
+        """Sends a command without waiting. Use read() to get the reply."""
+        parts = [str(arg).encode() for arg in args]
         self._socket.sendall(b"*%d\r\n" % len(parts)
                              + b"".join(b"$%d\r\n%s\r\n" % (len(p), p) for p in parts))
 
     def read(self):
-        """The next answer: str, int, list or None; an error answer raises Refused."""
+        """Returns the next reply as a str, int, list or None. Raises Refused for an error reply."""
         line = self._stream.readline()
         if not line.endswith(b"\r\n"):
             raise ConnectionResetError("the connection was closed")
@@ -57,27 +57,27 @@ class Connection:
             return self._bulk(int(rest))
         if kind == b"*":
             return None if rest == b"-1" else [self.read() for _ in range(int(rest))]
-        raise ConnectionError(f"this is no Redis: it said {line[:40]!r}")
+        raise ConnectionError(f"not a Redis reply: {line[:40]!r}")
 
     def _bulk(self, length):
         if length < 0:
             return None
         body = self._stream.read(length + 2)
         if len(body) != length + 2:
-            raise ConnectionResetError("the connection was closed in an answer")
+            raise ConnectionResetError("the connection was closed in the middle of a reply")
         return body[:-2].decode(errors="replace")
 
-    def call(self, *words):
-        self.send(*words)
+    def call(self, *args):
+        self.send(*args)
         return self.read()
 
 
 def fields(info):
-    """The text of INFO as a dict."""
+    """Parses the reply to INFO into a dict."""
     return dict(line.split(":", 1) for line in info.splitlines() if ":" in line)
 
 
 def endpoint(text):
-    """HOST:PORT as an address."""
+    """Parses HOST:PORT into a (host, port) tuple."""
     host, _, port = text.rpartition(":")
     return host, int(port)
