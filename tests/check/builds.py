@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Builds from nothing, in a temporary folder: both compilers without a warning, and a release.
+"""Checks that a clean copy of the source builds without warnings, with gcc and clang, and as a
+release.
 
-distcheck packs the release, builds it elsewhere from a read-only source, runs
-one unit test of it, installs and uninstalls it, and looks at what was left.
+distcheck creates the release archive, builds it from a read-only source tree, runs one unit test,
+and verifies that uninstalling leaves nothing behind.
 """
 
 import os
@@ -21,43 +22,45 @@ GUIDE = "docs/dev/building.md"
 
 @contextmanager
 def copy():
-    """The source alone, configure made, as a fresh clone would have it."""
-    with tempfile.TemporaryDirectory(prefix="redis-ha-check-") as folder:
-        top = Path(folder)
+    """Yields a temporary copy of the source files, as in a fresh clone."""
+    with tempfile.TemporaryDirectory(prefix="redis-ha-check-") as directory:
+        top = Path(directory)
         for path in source.files():
             (top / path).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy2(source.TOP / path, top / path, follow_symlinks=False)
         yield top
 
 
-def steps(folder, *commands, **environment):
-    """Runs the commands until one is not content; its complaints, or the last lines it said."""
+def steps(directory, *commands, **environment):
+    """Runs commands until one fails. Returns its diagnostics or last lines, or [] if all succeed."""
     for command in commands:
-        lines, content = tools.output("env", "-C", folder, *command,
+        lines, succeeded = tools.output("env", "-C", directory, *command,
                                       env={**os.environ, **environment})
-        if not content:
+        if not succeeded:
             marked = [line for line in lines
                       if re.search(r"(error|warning): |^(FAIL|ERROR): ", line)]
-            return [line.replace(f"{folder}/", "") for line in marked or lines[-15:]]
+            return [line.replace(f"{directory}/", "") for line in marked or lines[-15:]]
     return []
 
 
-def shell(folder, compiler, *commands, **environment):
-    """Commands as a user types them. What we add is in the environment: configure takes the defaults of a
-    site from CONFIG_SITE, and make goes to all processors."""
+def shell(directory, compiler, *commands, **environment):
+    """Runs shell commands exactly as documented.
+
+    -Werror and parallel builds are enabled through the environment, with CONFIG_SITE and MAKEFLAGS.
+    """
     tools.need(compiler, compiler)
-    site = folder / "config.site"
+    site = directory / "config.site"
     site.write_text("enable_werror=yes\n")
-    return steps(folder, *[["sh", "-c", documents.without_sudo(command)] for command in commands],
+    return steps(directory, *[["sh", "-c", documents.without_sudo(command)] for command in commands],
                  CONFIG_SITE=str(site), CC=compiler, MAKEFLAGS=f"-j{os.cpu_count()}", **environment)
 
 
-def files_below(folder):
-    return [path for path in folder.rglob("*") if not path.is_dir()]
+def files_under(directory):
+    return [path for path in directory.rglob("*") if not path.is_dir()]
 
 
 def as_documented():
-    """With gcc."""
+    """Builds, installs and uninstalls with gcc, using the documented commands."""
     commands = documents.commands(GUIDE, "Building and testing")
     with copy() as top:
         root = top / "installed"
@@ -65,14 +68,14 @@ def as_documented():
             "make check TESTS=tests/unit/test_param", "make install DESTDIR=DIR", "tests/check/run --list",
             "make docs", "make update-reference")]
         found = shell(top, "gcc", *commands, *added, DESTDIR=str(root))
-        if not found and not files_below(root):
+        if not found and not files_under(root):
             return ["make install: nothing is installed"]
         found = found or shell(top, "gcc", documents.inline_command(GUIDE, "make uninstall"), DESTDIR=str(root))
-        return found or [f"make uninstall: {path.relative_to(root)} is left" for path in files_below(root)]
+        return found or [f"make uninstall: {path.relative_to(root)} was not removed" for path in files_under(root)]
 
 
-def in_a_folder_of_its_own():
-    """With clang, and the tests too."""
+def out_of_tree():
+    """Builds the programs and the tests with clang, in a separate build directory."""
     with copy() as top:
         return shell(top, "clang", "./autogen.sh",
                      documents.inline_command(GUIDE, "mkdir out && cd out && ../configure && make"),
@@ -86,20 +89,23 @@ def distcheck():
 
 
 def rpm():
-    """Both packages for Fedora, with Debian's libraries: the names that they need are Fedora's. The SELinux module is compiled."""
+    """Builds both Fedora packages, including the SELinux module.
+
+    The libraries are Debian's, so the dependencies, which have Fedora's names, are not checked.
+    """
     for program, package in (("rpmbuild", "rpm"), ("checkmodule", "checkpolicy"), ("semodule_package", "semodule-utils")):
         tools.need(program, package)
     with copy() as top:
         packages = documents.inline_command(GUIDE, "rpmbuild -tb redis-ha-agents-*.tar.xz")
         found = shell(top, "gcc", "./autogen.sh", "./configure", documents.inline_command(GUIDE, "make dist"),
                       f"{packages} --nodeps --nocheck --define '_topdir {top}/rpmbuild'")
-        made = {path.name.rsplit("-", 2)[0] for path in top.glob("rpmbuild/RPMS/*/*.rpm")}
-        return found or [f"rpmbuild: no package {name}" for name in {"redis-ha-agents", "redis-ha-agents-selinux"} - made]
+        built = {path.name.rsplit("-", 2)[0] for path in top.glob("rpmbuild/RPMS/*/*.rpm")}
+        return found or [f"rpmbuild: no package {name}" for name in {"redis-ha-agents", "redis-ha-agents-selinux"} - built]
 
 
 CHECKS = {
     "build-gcc": as_documented,
-    "build-clang": in_a_folder_of_its_own,
+    "build-clang": out_of_tree,
     "distcheck": distcheck,
     "rpm": rpm,
 }

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Every command that the documents give is run by a test, and asks for the packages that tests install."""
+"""Checks that a test runs every documented command, and that the documented packages match
+quickstart's.
+"""
 
 import re
 
@@ -8,79 +10,83 @@ import source
 
 HERE = "tests/check/commands.py"
 
-# A command between backticks is run by whatever file of the tests has it word by word, and these by other words.
-OTHER_WORDS = {
+# An inline command counts as tested if a test file contains it literally. The tests spell these
+# commands differently.
+SPELLED_IN_TESTS = {
     "crm_resource --cleanup": '"crm_resource", "--cleanup"',
     "make check-valgrind": "check-valgrind",
 }
 
-# What no tier runs, and why.
-BY_HAND = {
-    "tests/sim/sim --schedule SEED": "takes as long as one wants; make check has a sample",
-    "sudo ./quickstart test --all": "takes hours; it runs all that is named here",
-    "sudo ./quickstart test --all cluster": "a part of it",
-    "sudo ./quickstart test --all judges": "a part of it",
-    "sudo ./quickstart campaign 10": "takes hours; `quickstart test --all` plays each of its scenarios once",
-    "sudo ./quickstart soak 140": "takes half an hour; `quickstart test --all` plays three of its events",
-    "sudo tests/on-debian trixie ./quickstart test": "makes a system of 2 GB; it runs all that is named here",
-    "sudo tests/on-debian bookworm ./quickstart test": "the same on the older one",
-    "make check TESTS=tests/fuzz/sample": "a part of make check, which every tier of units runs",
-    "make check TESTS=tests/sim/sample": "a part of make check, which every tier of units runs",
-    "tests/bench/bench --render results.json": "a part of the bench, which takes an hour",
+# Commands that no test runs, with the reason.
+NOT_RUN = {
+    "tests/sim/sim --schedule SEED": "open-ended; make check runs a sample",
+    "sudo ./quickstart test --all": "takes hours; it is what runs these tests",
+    "sudo ./quickstart test --all cluster": "part of `quickstart test --all`",
+    "sudo ./quickstart test --all judges": "part of `quickstart test --all`",
+    "sudo ./quickstart campaign 10": "takes hours; `quickstart test --all` runs each of its tests once",
+    "sudo ./quickstart soak 140": "takes half an hour; `quickstart test --all` runs three events",
+    "sudo tests/on-debian trixie ./quickstart test": "installs a 2 GB system; it is what runs these tests",
+    "sudo tests/on-debian bookworm ./quickstart test": "installs a 2 GB system; it is what runs these tests",
+    "make check TESTS=tests/fuzz/sample": "part of make check",
+    "make check TESTS=tests/sim/sample": "part of make check",
+    "tests/bench/bench --render results.json": "part of the benchmarks, which take an hour",
 }
-BLOCKS_BY_HAND = {
-    ("README.md", "redis-ha-agents"): "`quickstart test --all` has it",
-    ("docs/dev/building.md", "Fuzzing"): "make check has a sample",
+BLOCKS_NOT_RUN = {
+    ("README.md", "redis-ha-agents"): "covered by `quickstart test --all`",
+    ("docs/dev/building.md", "Fuzzing"): "make check runs a sample",
     ("docs/dev/bench.md", "Run the benchmarks"): "takes an hour",
-    ("docs/dev/building.md", "Simulation campaigns"): "takes as long as one wants; make check has a sample",
+    ("docs/dev/building.md", "Simulation campaigns"): "open-ended; make check runs a sample",
 }
 
 
 def tests():
-    """The texts of all that runs tests, but for this file."""
+    """Returns the contents of all test files and test scripts, except this one."""
     return [source.text(path) for path in source.files()
             if path.parts[0] in ("tests", ".ci", "quickstart") and path.suffix != ".md" and str(path) != HERE]
 
 
 def unknown_commands():
-    """A block or command of a document that no test runs. What runs a block names the document and the heading."""
+    """Yields the documented commands that no test runs.
+
+    A code block counts as tested if a test file names both its document and its heading.
+    """
     runners, known = tests(), set()
     for document in documents.paths():
         for heading, commands in documents.blocks(document):
             known.update(part for command in commands for part in (command, *command.split(" && ")))
-            if (str(document), heading) not in BLOCKS_BY_HAND and not any(
+            if (str(document), heading) not in BLOCKS_NOT_RUN and not any(
                     f'"{document}"' in text and f'"{heading}"' in text for text in runners):
-                yield f"{document}: no test runs what is below '{heading}': {'; '.join(commands)}"
+                yield f"{document}: no test runs the commands under '{heading}': {'; '.join(commands)}"
     for document in documents.paths():
         for command in documents.inline(document):
-            words = OTHER_WORDS.get(command, documents.without_sudo(command))
-            if not (any(each == command or each.startswith(command + " ") for each in {*known, *BY_HAND})
-                    or any(words in text for text in runners)):
+            spelling = SPELLED_IN_TESTS.get(command, documents.without_sudo(command))
+            if not (any(each == command or each.startswith(command + " ") for each in {*known, *NOT_RUN})
+                    or any(spelling in text for text in runners)):
                 yield f"{document}: no test runs `{command}`"
 
 
 def stale_entries():
-    """An entry above whose command no document gives any more."""
-    told = [command for document in documents.paths() for command in documents.inline(document)]
-    yield from (f"{HERE}: no document tells of `{command}`" for command in {*OTHER_WORDS, *BY_HAND} if command not in told)
+    """Yields the entries of the tables above that no longer match the documentation."""
+    mentioned = [command for document in documents.paths() for command in documents.inline(document)]
+    yield from (f"{HERE}: no document mentions `{command}`" for command in {*SPELLED_IN_TESTS, *NOT_RUN} if command not in mentioned)
     headings = {(str(document), heading) for document in documents.paths() for heading, _ in documents.blocks(document)}
-    yield from (f"{HERE}: {document} has no commands below '{heading}'"
-                for document, heading in BLOCKS_BY_HAND if (document, heading) not in headings)
+    yield from (f"{HERE}: {document} has no commands under '{heading}'"
+                for document, heading in BLOCKS_NOT_RUN if (document, heading) not in headings)
 
 
 def packages():
-    """Two lists of the documents are quickstart's; what it installs for tests alone may be named as well."""
+    """Compares two documented package lists with quickstart's. Test-only packages may be listed too."""
     script = source.text(source.TOP / "quickstart")
-    lists = {name: set(words.split())
-             for name, words in re.findall(r"^(\w+_packages)=\(([^)]*)\)", script, re.M)}
+    lists = {name: set(names.split())
+             for name, names in re.findall(r"^(\w+_packages)=\(([^)]*)\)", script, re.M)}
     for document, heading, name in (
             ("docs/tutorial.md", "1. Install the cluster stack and Redis", "cluster_packages"),
             ("docs/dev/building.md", "Dependencies", "build_packages")):
-        wanted = {word for command in documents.commands(document, heading)
-                  if command.startswith("apt-get install ") for word in command.split()[2:] if word[0] != "-"}
-        for package in sorted((wanted - lists["test_packages"]) ^ lists[name]):
-            where = document if package in wanted else "quickstart"
-            yield f"{where}: {package} is installed here alone, '{heading}' and {name} differ"
+        documented = {arg for command in documents.commands(document, heading)
+                  if command.startswith("apt-get install ") for arg in command.split()[2:] if arg[0] != "-"}
+        for package in sorted((documented - lists["test_packages"]) ^ lists[name]):
+            where = document if package in documented else "quickstart"
+            yield f"{where}: {package} is only listed here; '{heading}' and {name} must match"
 
 
 CHECKS = {"commands": lambda: [*unknown_commands(), *stale_entries(), *packages()]}

@@ -1,46 +1,45 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Counts a tier's tests: a line "PASSED FAILED SKIPPED", then one for each that did not pass.
+"""Prints "PASSED FAILED SKIPPED" for a test suite, and then a line for each test that did not pass.
 
     count.py FILE CODE
 
-FILE holds the results: JUnit's XML of pytest (.xml), test-suite.log of automake,
-or the log of tests/check/run.  CODE is the exit code of what wrote it.  A run
-that failed and has no failed test to show for it, or no test at all, counts as
-one that failed: it ended before it could say so.
+FILE is pytest's JUnit XML (.xml), automake's test-suite.log, or the output of tests/check/run. CODE
+is the exit code of the run. A run that failed without reporting a failed test, or that had no
+tests, counts as one failure.
 """
 
 import re
 import sys
 import xml.etree.ElementTree as ElementTree
 
-WORDS = ("passed", "failed", "skipped")
+OUTCOMES = ("passed", "failed", "skipped")
 
 
-def of_junit(path):
-    """Pytest's cases. One that fails and then fails to clean up is written twice, and is one."""
+def parse_junit(path):
+    """Parses pytest's results. A test that also fails in teardown is listed twice, but counted once."""
     cases = {}
     for case in ElementTree.parse(path).iter("testcase"):
         name = f"{case.get('classname')}::{case.get('name')}"
-        for tag, word in (("skipped", "skipped"), ("failure", "failed"), ("error", "failed")):
+        for tag, outcome in (("skipped", "skipped"), ("failure", "failed"), ("error", "failed")):
             child = case.find(tag)
             if child is not None:
-                cases[name] = (word, (child.get("message") or "").splitlines()[:1])
+                cases[name] = (outcome, (child.get("message") or "").splitlines()[:1])
         cases.setdefault(name, ("passed", []))
-    words = [word for word, _ in cases.values()]
-    return ([words.count(word) for word in WORDS],
-            [f"{word} {name}: {' '.join(why)}" for name, (word, why) in cases.items() if word != "passed"])
+    outcomes = [outcome for outcome, _ in cases.values()]
+    return ([outcomes.count(outcome) for outcome in OUTCOMES],
+            [f"{outcome} {name}: {' '.join(message)}" for name, (outcome, message) in cases.items() if outcome != "passed"])
 
 
-def of_automake(text):
-    """The sums at the head of test-suite.log, and its lines of TAP."""
-    number = {word: int(count) for word, count in re.findall(r"^# ([A-Z]+): +(\d+)$", text, re.M)}
+def parse_automake(text):
+    """Parses the totals at the top of test-suite.log, and its TAP result lines."""
+    number = {outcome: int(count) for outcome, count in re.findall(r"^# ([A-Z]+): +(\d+)$", text, re.M)}
     return ([number["PASS"], number["FAIL"] + number["XPASS"] + number["ERROR"],
              number["SKIP"] + number["XFAIL"]],
             re.findall(r"^(?:FAIL|ERROR|SKIP|XFAIL|XPASS): .* (?:\d+|-) .*$", text, re.M))
 
 
-def of_check(text):
-    """The last line of tests/check/run, and what stands at and below each check that did not pass."""
+def parse_check(text):
+    """Parses the totals of tests/check/run, and the output of each check that did not pass."""
     numbers = re.findall(r"^(\d+) passed, (\d+) failed, (\d+) skipped$", text, re.M)[-1]
     return ([int(number) for number in numbers],
             re.findall(r"^(?:failed|skipped) .*(?:\n {8}.*)*", text, re.M))
@@ -49,17 +48,17 @@ def of_check(text):
 def count(path, code):
     try:
         if path.endswith(".xml"):
-            numbers, told = of_junit(path)
+            numbers, details = parse_junit(path)
         else:
             with open(path, encoding="utf-8", errors="replace") as file:
                 text = file.read()
-            numbers, told = (of_automake if path.endswith("test-suite.log") else of_check)(text)
+            numbers, details = (parse_automake if path.endswith("test-suite.log") else parse_check)(text)
     except (OSError, ElementTree.ParseError, KeyError, IndexError):
         return [0, 1, 0], []
     passed, failed, skipped = numbers
     if passed + failed + skipped == 0 or (code != 0 and failed == 0 and skipped == 0):
         failed += 1
-    return [passed, failed, skipped], told
+    return [passed, failed, skipped], details
 
 
 if __name__ == "__main__":

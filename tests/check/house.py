@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""House rules that no tool knows: sizes, heads, lists that must be complete, links."""
+"""Project rules that no standard tool checks: function length, licence headers, file lists and links."""
 
 import re
 from pathlib import Path
@@ -10,8 +10,10 @@ FUNCTION_LINES = 60
 
 
 def sizes():
-    """The product's functions are short. By the house's format a function's braces, and only they, stand alone at
-    a line's start."""
+    """Limits the length of functions in agents/ and lib/.
+
+    With our formatting, only the braces of a function stand alone at the start of a line.
+    """
     for path in source.c_files("agents", "lib"):
         lines = source.text(path).splitlines()
         start = 0
@@ -26,31 +28,34 @@ def sizes():
 
 
 def heads():
-    """Every source file and script says its licence in its first lines."""
+    """Requires a licence identifier at the top of every source file and script."""
     scripts = source.scripts("sh", "bash", "python3")
     for path in source.files():
         if path.suffix in (".c", ".h", ".py", ".m4", ".am", ".ac") or path in scripts:
             if "SPDX-License-Identifier: GPL-2.0-or-later" not in source.text(path)[:200]:
-                yield f"{path}:1: no line 'SPDX-License-Identifier: GPL-2.0-or-later'"
+                yield f"{path}:1: missing line 'SPDX-License-Identifier: GPL-2.0-or-later'"
 
 
 def cleanups():
-    """What is cleaned up at a function's end has a value from its beginning: there may be a return before it is filled."""
+    """Requires an initializer for cleanup variables, because a function may return before assigning
+    one.
+    """
     for path in source.c_files("agents", "lib"):
         for number, match in source.lines(path, r"^\s+cleanup_\w+ [^=(]*;"):
-            yield f"{path}:{number}: no value: {match.group().strip()}"
+            yield f"{path}:{number}: missing initializer: {match.group().strip()}"
 
 
 def conditions():
-    """Without config.h `#ifdef` of what configure has found is false in every build, and no compiler tells."""
+    """Requires config.h wherever a configure result is tested. Without it, #ifdef is silently false."""
     found = "|".join(["HAVE_\\w+", *re.findall(r"AC_DEFINE\(\[(\w+)", source.text(source.TOP / "configure.ac"))])
     for path in source.c_files():
         if "config.h" not in [name for _, name, _ in source.includes(path)]:
             for number, match in source.lines(path, rf"^\s*#\s*(?:if|elif).*\b({found})\b"):
-                yield f"{path}:{number}: {match[1]} is of config.h, which is not included"
+                yield f"{path}:{number}: {match[1]} is defined in config.h, which is not included"
 
 
 def words():
+    """Rejects markers of unfinished work."""
     marks = re.compile(r"\b(TO" r"DO|FIX" r"ME|X" r"XX)\b")
     for path in source.files():
         for number, line in enumerate(source.text(path).splitlines(), 1):
@@ -59,8 +64,11 @@ def words():
 
 
 def lists():
-    """Makefile.am names its sources, a program of one file by the program; what it forgot is neither
-    built nor released."""
+    """Requires every source file to be listed in Makefile.am, or it would be neither built nor
+    released.
+
+    A single-file program may be listed by its program name.
+    """
     makefile = source.text(source.TOP / "Makefile.am").split()
     for path in source.c_files("agents", "lib"):
         if str(path) not in makefile and not (path.suffix == ".c" and str(path.with_suffix("")) in makefile):
@@ -70,14 +78,14 @@ def lists():
             name = path.with_suffix("") if path.match("test_*.c") else path
             if str(name) not in makefile:
                 yield f"Makefile.am: {name} is missing"
-    for folder in sorted({path.parts[1] for path in source.files()
+    for directory in sorted({path.parts[1] for path in source.files()
                           if path.parts[0] == "tests" and path.parts[1] != "unit"}):
-        if f"tests/{folder}" not in makefile:
-            yield f"Makefile.am: tests/{folder} is missing in EXTRA_DIST"
+        if f"tests/{directory}" not in makefile:
+            yield f"Makefile.am: tests/{directory} is missing in EXTRA_DIST"
 
 
 def links():
-    """Relative links in documents lead somewhere."""
+    """Requires the targets of relative links in Markdown files to exist."""
     for path in source.files():
         if path.suffix != ".md":
             continue
@@ -89,12 +97,12 @@ def links():
 
 
 def roles():
-    """The protocol's page has the table of what a server may do next, as the code has it."""
+    """Requires the table of role transitions in the protocol documentation to match the code."""
     code, page = Path("agents/protocol/core/role.c"), Path("docs/dev/protocol.md")
     rows = re.findall(r"{PROTOCOL_(\w+), PROTOCOL_(\w+),\s*\"([^\"]*)\"}", source.text(code))
-    told = re.findall(r"^\| ([A-Z_]+) \| ([A-Z_]+) \| (.*) \|$", source.text(page), re.M)
-    if not rows or rows != told:
-        yield f"{page}: its table of changes is not that of {code}: {set(rows) ^ set(told)}"
+    documented = re.findall(r"^\| ([A-Z_]+) \| ([A-Z_]+) \| (.*) \|$", source.text(page), re.M)
+    if not rows or rows != documented:
+        yield f"{page}: the table of role transitions differs from {code}: {set(rows) ^ set(documented)}"
 
 
 CHECKS = {check.__name__: (lambda check=check: list(check()))

@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Which folder may know of which: the walls of the house, as a test.
+"""Checks the layering of the C code.
 
-Each folder of lib/ and agents/ has a README.md whose last line, `Uses:`, names the folders that it may include.
+Each directory of lib/ and agents/ has a README.md whose last line, `Uses:`, lists the directories
+whose headers it may include.
 """
 
 import re
 
 import source
 
-# (what, in which headers, where alone it belongs)
+# (library, pattern of its headers, the only places that may include them)
 HEADERS = (
     ("hiredis", r"(hiredis/.*|hiredis\.h|sds\.h|async\.h)$", ("lib/redis",)),
     ("OpenSSL", r"openssl/", ("lib/redis",)),
@@ -18,7 +19,8 @@ HEADERS = (
     ("libxml2", r"libxml/", ("lib/pacemaker",)),
 )
 
-# (what, which call, where alone it belongs). log reads what the cluster says of logging, HA_*.
+# (purpose, pattern of the calls, the only places that may make them). The log module reads the
+# cluster's HA_* logging variables.
 CALLS = (
     ("starting programs", r"\b(v?fork|exec[lv]p?e?|execvpe|fexecve|clone3?|posix_spawnp?)\s*\(", ("lib/process",)),
     ("reading the environment", r"\b(secure_)?getenv\s*\(", ("lib/ocf", "lib/base/log")),
@@ -31,7 +33,7 @@ def is_in(path, places):
 
 
 def belongs(places):
-    return f"belongs in {', '.join(places)}" if places else "is not to be used"
+    return f"belongs in {', '.join(places)}" if places else "must not be used"
 
 
 def foreign_headers():
@@ -50,102 +52,105 @@ def forbidden_calls():
                     yield f"{path}:{number}: {what} ({match.group()[:-1].strip()}) {belongs(places)}"
 
 
-def folder_of(path):
-    """As an #include names it: the agents' folders without `agents/`."""
+def directory_of(path):
+    """Returns the directory of a file as an #include names it, which is without `agents/`."""
     return str(path.parent).removeprefix("agents/")
 
 
-def arrows():
-    """What each folder says that it uses."""
+def declared_uses():
+    """Returns {directory: the directories in its `Uses:` line}."""
     uses = {}
     for path in source.files():
         if path.name == "README.md" and path.parts[0] in ("lib", "agents"):
             line = source.text(path).rstrip().splitlines()[-1]
             named = line.removeprefix("Uses: ").split(", ") if line.startswith("Uses: ") else []
-            uses[folder_of(path)] = set(named) - {"nothing"}
+            uses[directory_of(path)] = set(named) - {"nothing"}
     return uses
 
 
-def folders():
-    uses = arrows()
-    used = {folder: set() for folder in uses}
+def directories():
+    uses = declared_uses()
+    used = {directory: set() for directory in uses}
     for path in source.c_files("lib", "agents"):
-        here = folder_of(path)
+        here = directory_of(path)
         if here not in uses:
-            yield f"{path}: {path.parent} has no README.md that says what lives there"
+            yield f"{path}: {path.parent} has no README.md"
             continue
         for number, header, is_system in source.includes(path):
             there = header.rpartition("/")[0]
             if is_system or header == "config.h":
                 continue
             if there != here and there not in uses[here]:
-                yield f"{path}:{number}: \"{header}\": {path.parent}/README.md does not say that it uses {there or 'this'}"
+                yield f"{path}:{number}: \"{header}\": {path.parent}/README.md does not list {there or 'it'} under Uses"
             if there != here and header.endswith("private.h"):
-                yield f"{path}:{number}: \"{header}\" is for {there} alone"
+                yield f"{path}:{number}: \"{header}\" is private to {there}"
             used[here].add(there)
-    for folder, named in uses.items():
-        for unused in sorted(named - used[folder]):
-            yield f"{folder}: its README.md says that it uses {unused}, which it does not"
+    for directory, named in uses.items():
+        for unused in sorted(named - used[directory]):
+            yield f"{directory}: its README.md lists {unused} under Uses, but nothing includes it"
 
 
-def in_circles(uses):
-    """Those that use one another, directly or by way of others, and whoever uses these."""
-    while ends := {one for one, used in uses.items() if not used & uses.keys()}:
-        uses = {one: used for one, used in uses.items() if one not in ends}
+def in_cycles(uses):
+    """Returns the items that are part of a dependency cycle or depend on one."""
+    while leaves := {item for item, used in uses.items() if not used & uses.keys()}:
+        uses = {item: used for item, used in uses.items() if item not in leaves}
     return sorted(map(str, uses))
 
 
-def circles():
-    left = in_circles(arrows())
-    return [f"folders that use one another in a circle: {', '.join(left)}"] if left else []
+def cycles():
+    left = in_cycles(declared_uses())
+    return [f"dependency cycle between directories: {', '.join(left)}"] if left else []
 
 
-# What a file gives to others: functions and variables. `nm` finds the same in the object files, but for inline functions.
-GIVEN = re.compile(r"^(?!static|typedef|extern)[a-z][^\n;=(]*?\b(\w+)(?:\([^;{]*\)\n\{|(?:\[[^]\n]*\])* =)", re.MULTILINE)
+# The functions and variables that a file exports. Except for inline functions, `nm` lists the same.
+EXPORTED = re.compile(r"^(?!static|typedef|extern)[a-z][^\n;=(]*?\b(\w+)(?:\([^;{]*\)\n\{|(?:\[[^]\n]*\])* =)", re.MULTILINE)
 INLINE = re.compile(r"^static inline [^\n;=(]*?\b(\w+)\([^;{]*\)\n\{.*?^\}", re.MULTILINE | re.DOTALL)
 
 
 def used_files(paths):
-    """Which of these files each of them calls a function or reads a variable of. A header has its inline functions."""
-    codes, homes = {}, {}
+    """Returns {file: the files whose functions or variables it uses}. Headers define inline functions."""
+    codes, defined_in = {}, {}
     for path in paths:
         code = source.code(path)
-        names = GIVEN.findall(code)
+        names = EXPORTED.findall(code)
         if path.suffix == ".h":
             names = INLINE.findall(code)
             code = "\n".join(match.group() for match in INLINE.finditer(code))
         codes[path] = code
-        homes |= dict.fromkeys(set(names) - {"main"}, path)
-    word = re.compile(r"(?<![.>\w])(?<!struct )(?<!enum )[a-z]\w*")
-    return {path: {homes[name] for name in word.findall(code) if name in homes} - {path} for path, code in codes.items()}
+        defined_in |= dict.fromkeys(set(names) - {"main"}, path)
+    identifier = re.compile(r"(?<![.>\w])(?<!struct )(?<!enum )[a-z]\w*")
+    return {path: {defined_in[name] for name in identifier.findall(code) if name in defined_in} - {path} for path, code in codes.items()}
 
 
-def reached(uses, start):
-    """Whom it uses, directly or by way of others."""
+def transitive_uses(uses, start):
+    """Returns everything that `start` uses, directly or indirectly."""
     found, new = set(), {start}
     while new:
-        new = set().union(*(uses[one] for one in new)) - found
+        new = set().union(*(uses[item] for item in new)) - found
         found |= new
     return found
 
 
-def file_circles():
-    """No two files of a folder use one another, directly or by way of others. A file and its own header are one."""
-    folders = {}
+def file_cycles():
+    """Finds dependency cycles between the files of a directory. A file and its header count as one."""
+    directories = {}
     for path in source.c_files("lib", "agents"):
-        folders.setdefault(path.parent, []).append(path)
+        directories.setdefault(path.parent, []).append(path)
     found = set()
-    for paths in folders.values():
+    for paths in directories.values():
         uses = used_files(paths)
-        reach = {path: reached(uses, path) for path in paths}
-        circles = [[other for other in paths if other in reach[path] and path in reach[other]] for path in paths]
-        found |= {", ".join(map(str, circle)) for circle in circles if len({path.stem for path in circle}) > 1}
-    return [f"files that use one another in a circle: {circle}" for circle in sorted(found)]
+        closure = {path: transitive_uses(uses, path) for path in paths}
+        cycles = [[other for other in paths if other in closure[path] and path in closure[other]] for path in paths]
+        found |= {", ".join(map(str, cycle)) for cycle in cycles if len({path.stem for path in cycle}) > 1}
+    return [f"dependency cycle between files: {cycle}" for cycle in sorted(found)]
 
 
 def owners():
-    """Each part of the protocol's state is written by one file, and by protocol.c before the first event. But for the
-    record: it is one file on the disk."""
+    """Requires each part of the protocol state to be written by a single file.
+
+    protocol.c is exempt because it initializes the state, and so is `record`, which mirrors one
+    state file.
+    """
     writers = {}
     for path in source.c_files("agents"):
         written = source.code(path) if path.suffix == ".c" and "protocol" in path.parts else ""
@@ -156,5 +161,5 @@ def owners():
 
 
 CHECKS = {
-    "layers": lambda: [*foreign_headers(), *forbidden_calls(), *folders(), *circles(), *file_circles(), *owners()],
+    "layers": lambda: [*foreign_headers(), *forbidden_calls(), *directories(), *cycles(), *file_cycles(), *owners()],
 }

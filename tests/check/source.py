@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The files of the source tree, and C without what is no code.
+"""Lists and reads the files of the source tree.
 
-Works in a release too, where there is no git to ask: what autogen.sh, make and
-Python leave behind is known by name, a build folder by its config.status.
+It does not use git, so that it also works in a release archive. Generated files are recognized by
+name, and build directories by their config.status.
 """
 
 import os
@@ -19,16 +19,16 @@ GENERATED = {".git", "autom4te.cache", "bench-results", "bench-root", "build", "
 
 @cache
 def files():
-    """Every file of the source, as paths below the top."""
+    """Returns the paths of all source files, relative to the top of the tree."""
     found = []
-    for folder, folders, names in os.walk(TOP):
-        here = Path(folder)
-        folders[:] = sorted(name for name in folders if name not in GENERATED
+    for directory, directories, names in os.walk(TOP):
+        here = Path(directory)
+        directories[:] = sorted(name for name in directories if name not in GENERATED
                             and not (here / name / "config.status").exists())
         found += [(here / name).relative_to(TOP) for name in sorted(names)
                   if here != TOP or name not in GENERATED]
     return [path for path in found if path.suffix not in (".o", ".a", ".log", ".trs", ".dirstamp")
-            and not path.name.endswith("~")]  # autoconf's and editors' copies
+            and not path.name.endswith("~")]  # Backup files of autoconf and editors
 
 
 @cache
@@ -39,13 +39,13 @@ def text(path):
         return ""
 
 
-def c_files(*folders):
+def c_files(*directories):
     return [path for path in files() if path.suffix in (".c", ".h")
-            and (not folders or path.parts[0] in folders)]
+            and (not directories or path.parts[0] in directories)]
 
 
 def scripts(*interpreters):
-    """Files that name one of these interpreters in their first line."""
+    """Returns the scripts whose #! line names one of the interpreters."""
     first_line = re.compile(r"#!.*\b(" + "|".join(interpreters) + r")\b")
     return [path for path in files() if first_line.match(text(path)[:80])]
 
@@ -56,7 +56,7 @@ TOKEN = re.compile(r"""//[^\n]* | /\*.*?\*/ | "(?:\\.|[^"\\\n])*" | '(?:\\.|[^'\
 
 @cache
 def code(path):
-    """C without comments and the insides of strings; lines keep their numbers."""
+    """Returns C source with comments and string contents removed, and line numbers preserved."""
     def blank(match):
         token = match.group()
         return token[0] * 2 if token[0] in "\"'" else re.sub(r"[^\n]", "", token)
@@ -64,7 +64,7 @@ def code(path):
 
 
 def lines(path, pattern):
-    """(number, match) of each line of code in which the pattern is found."""
+    """Yields (line number, match) for each line of code that matches the pattern."""
     for number, line in enumerate(code(path).splitlines(), 1):
         match = re.search(pattern, line)
         if match:
@@ -72,7 +72,7 @@ def lines(path, pattern):
 
 
 def includes(path):
-    """(number, name, True for <name>, False for "name") of each #include."""
+    """Yields (line number, header, whether it is in angle brackets) for each #include."""
     for number, line in enumerate(text(path).splitlines(), 1):
         match = re.match(r'\s*#\s*include\s*([<"])([^>"]+)[>"]', line)
         if match:

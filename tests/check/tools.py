@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What other people's tools say of the source."""
+"""Runs third-party formatters, linters and static analyzers on the source."""
 
 import os
 import re
@@ -12,13 +12,13 @@ from pathlib import Path
 
 import source
 
-# Whose headers are used; a tool of clang's does not read a Makefile.
+# The pkg-config modules whose include paths clang-tidy needs.
 MODULES = ("libqb", "libcmap", "hiredis", "pacemaker", "libxml-2.0")
 DEADLINE_S = 600
 
 
 class Missing(Exception):
-    """A check that could not be made here."""
+    """A check cannot run because a tool is not installed."""
 
 
 def need(program, package):
@@ -26,24 +26,28 @@ def need(program, package):
         raise Missing(f"{program} is not installed: apt-get install {package}")
 
 
-def output(*argv, **keywords):
-    """A tool's standard output and error as lines, and whether it was content."""
-    done = subprocess.run([str(arg) for arg in argv], cwd=source.TOP, text=True, timeout=DEADLINE_S,
+def output(*argv, **options):
+    """Runs a tool. Returns the lines of its combined output, and whether it succeeded."""
+    result = subprocess.run([str(arg) for arg in argv], cwd=source.TOP, text=True, timeout=DEADLINE_S,
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, **keywords)
-    return done.stdout.splitlines(), done.returncode == 0
+                          stderr=subprocess.STDOUT, **options)
+    return result.stdout.splitlines(), result.returncode == 0
 
 
-def findings(lines, content, *marks):
-    """The lines with a mark; all of them where a tool is not content and none has one."""
+def findings(lines, succeeded, *marks):
+    """Returns the lines that contain one of `marks`, or all lines if the tool failed and none does."""
     found = [line for line in lines if any(mark in line for mark in marks)]
-    if not found and not content:
-        found = lines or ["failed without a word"]
+    if not found and not succeeded:
+        found = lines or ["failed without output"]
     return list(dict.fromkeys(line.replace(f"{source.TOP}/", "") for line in found))
 
 
 def c_sources():
-    """The sources of the product. cmocka's macros confuse analysers, and tests run with sanitizers."""
+    """Returns the C files of agents/ and lib/.
+
+    Tests are excluded, because cmocka's macros confuse the analyzers and the tests run with
+    sanitizers.
+    """
     return [path for path in source.c_files("agents", "lib") if path.suffix == ".c"]
 
 
@@ -54,14 +58,14 @@ OWN_FLAGS = ["-D_GNU_SOURCE", "-DPACKAGE_VERSION=\"0\"", "-DRHA_RUN_DIR=\"/run/r
 
 def compile_flags():
     need("pkg-config", "pkgconf")
-    lines, content = output("pkg-config", "--cflags", *MODULES)
-    if not content:
+    lines, succeeded = output("pkg-config", "--cflags", *MODULES)
+    if not succeeded:
         raise Missing(" ".join(lines))
     return ["-std=gnu11", *OWN_FLAGS, *" ".join(lines).split()]
 
 
 def clang_format():
-    """A line for each file that it would change, with the first place."""
+    """Returns a finding for each file that clang-format would change."""
     need("clang-format", "clang-format")
     lines, _ = output("clang-format", "--dry-run", "-Werror", *source.c_files())
     places = {}
@@ -69,41 +73,41 @@ def clang_format():
         match = re.match(r"([^:]+):(\d+):\d+: error:", line)
         if match:
             places.setdefault(match.group(1), []).append(int(match.group(2)))
-    return [f"{path}:{min(numbers)}: not as clang-format has it, {len(set(numbers))} lines in all: "
+    return [f"{path}:{min(numbers)}: {len(set(numbers))} lines are not formatted; run: "
             f"clang-format -i {path}" for path, numbers in places.items()]
 
 
-# Findings of cppcheck that are none here: a NULL that ends variable arguments is a pointer in every libc
-# that we build for, and the attribute `sentinel` checks that it is there; the compilers know types
-# better; what headers of the system say, configure has asked; that it stops at so many branches, as
-# cppcheck 2.17 tells, is what it is for.
-NO_FINDINGS = ("varFuncNullUB", "CastIntegerToAddressAtReturn", "missingIncludeSystem",
+# These cppcheck findings are false positives here. A NULL that terminates variable arguments is a
+# pointer in every supported libc, and the `sentinel` attribute checks for it. The compilers check
+# casts better, and configure checks the system headers. The last one is only cppcheck 2.17's notice
+# that it limits its analysis.
+SUPPRESSED = ("varFuncNullUB", "CastIntegerToAddressAtReturn", "missingIncludeSystem",
                "normalCheckLevelMaxBranches")
 
 
 def cppcheck():
-    """Style is clang-format's and the reader's; what could go wrong is asked here."""
+    """Runs cppcheck's checks for bugs. Its style checks are not enabled."""
     need("cppcheck", "cppcheck")
     return findings(*output("cppcheck", "--quiet", "--std=c11", "--language=c", *OWN_FLAGS,
                             "--enable=warning,performance,portability", "--inline-suppr",
-                            *[f"--suppress={name}" for name in NO_FINDINGS], "--error-exitcode=1",
+                            *[f"--suppress={name}" for name in SUPPRESSED], "--error-exitcode=1",
                             "-j", os.cpu_count() or 1,
                             "--template={file}:{line}: {severity}: {message} [{id}]", *c_sources()),
                     "error:", "warning:", "performance:", "portability:")
 
 
 def clang_tidy():
-    """agents/ and lib/ by .clang-tidy, a file a thread. What config.h defines is in the flags."""
+    """Runs clang-tidy on agents/ and lib/ in parallel. The macros of config.h are passed as flags."""
     need("clang-tidy", "clang-tidy")
-    with tempfile.TemporaryDirectory(prefix="redis-ha-check-") as folder:
-        Path(folder, "config.h").touch()
-        flags = [*compile_flags(), f"-I{folder}"]
+    with tempfile.TemporaryDirectory(prefix="redis-ha-check-") as directory:
+        Path(directory, "config.h").touch()
+        flags = [*compile_flags(), f"-I{directory}"]
 
         def read(path):
             return findings(*output("clang-tidy", "--quiet", path, "--", *flags), "warning:", "error:")
 
         with ThreadPoolExecutor(os.cpu_count() or 1) as pool:
-            return list(dict.fromkeys(one for found in pool.map(read, c_sources()) for one in found))
+            return list(dict.fromkeys(finding for found in pool.map(read, c_sources()) for finding in found))
 
 
 def shellcheck():
@@ -118,7 +122,7 @@ def python_files():
 
 
 def py_compile():
-    """With this Python, and without leaving its byte code behind."""
+    """Compiles all Python files without writing bytecode."""
     found = []
     for path in python_files():
         try:
@@ -129,16 +133,16 @@ def py_compile():
 
 
 def pyflakes():
-    lines, content = output(sys.executable, "-m", "pyflakes", "--version")
-    if not content:
+    lines, succeeded = output(sys.executable, "-m", "pyflakes", "--version")
+    if not succeeded:
         raise Missing("pyflakes is not installed: apt-get install python3-pyflakes")
     return findings(*output(sys.executable, "-m", "pyflakes", *python_files()), ":")
 
 
 def bench():
-    """What needs no lab of it: that its systems still find their places in the example."""
-    lines, content = output(sys.executable, "-m", "pytest", "--version")
-    if not content:
+    """Runs the tests of the benchmarks that need no lab."""
+    lines, succeeded = output(sys.executable, "-m", "pytest", "--version")
+    if not succeeded:
         raise Missing("pytest is not installed: apt-get install python3-pytest")
     return findings(*output(sys.executable, "-B", "-m", "pytest", "-q", "-p", "no:cacheprovider", "tests/bench"),
                     "FAILED ", "ERROR ")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The package on nodes of a lab, which have all that it depends on; and the one that the next release might be."""
+"""Builds and installs the Debian package, and simulates the package of a future release."""
 
 import os
 import re
@@ -9,9 +9,9 @@ from pathlib import Path
 
 from documents import commands
 
-# What a release may add to this one: a field to a message, a message of a new kind, words to the lines of files and answers,
-# and new lines. FILE: (PATTERN, its place, in each place that has it).
-NEWS = {
+# Source edits that simulate a future release: a new field in a message, a new message type, and
+# extra fields and lines in state files and replies. The format is {file: [(pattern, replacement)]}.
+FUTURE_EDITS = {
     "configure.ac": [(r"(AC_INIT\(\[redis-ha-agents\], \[)", r"\g<1>9.")],
     "agents/protocol/core/message.c": [(r"(struct field told_later\[\] = .*?\})(\};)", r"\1, {NUMBER(told.ring)}\2")],
     "agents/watch/cluster/membership.c": [(r"(    int length = redis_message_encode\(message, .*\n)",
@@ -23,38 +23,38 @@ NEWS = {
 }
 
 
-def add_future_fields(folder):
-    """To the source there."""
-    for name, edits in NEWS.items():
-        path = Path(folder, name)
+def add_future_fields(directory):
+    """Applies FUTURE_EDITS to the source tree in a directory."""
+    for name, edits in FUTURE_EDITS.items():
+        path = Path(directory, name)
         text = path.read_text()
-        for pattern, after in edits:
-            text, count = re.subn(pattern, after, text, flags=re.S if "told_later" in pattern else 0)
+        for pattern, replacement in edits:
+            text, count = re.subn(pattern, replacement, text, flags=re.S if "told_later" in pattern else 0)
             if not count:
                 raise ValueError(f"{name}: expected {pattern}")
         path.write_text(text)
 
 
-def build(folder):
-    """The package of the source there."""
-    subprocess.run("./autogen.sh && ./configure && make deb", shell=True, cwd=folder, check=True, timeout=1800,
-                   env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck"})  # other tiers run the unit tests
-    (made,) = Path(folder).glob("*.deb")
-    return made
+def build(directory):
+    """Builds the package from the source tree in a directory, and returns its path."""
+    subprocess.run("./autogen.sh && ./configure && make deb", shell=True, cwd=directory, check=True, timeout=1800,
+                   env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck"})  # Unit tests run separately.
+    (result,) = Path(directory).glob("*.deb")
+    return result
 
 
 def install(node, package, command=None):
-    """As README has it."""
+    """Installs the package on a node, by default with the command from the tutorial."""
     command = command or commands("docs/tutorial.md", "2. Install the agents")[1]
     shutil.copy(package, f"/proc/{node.pid}/root/tmp")
     node.run(f"cd /tmp && {command} && rm {package.name}", timeout=120)
 
 
-def with_higher_version(package, folder):
-    """The same programs as a later build."""
-    subprocess.run(["dpkg-deb", "--raw-extract", package, folder / "later"], check=True)
-    control = Path(folder, "later/DEBIAN/control")
+def with_higher_version(package, directory):
+    """Returns a copy of the package with the same contents and a higher version."""
+    subprocess.run(["dpkg-deb", "--raw-extract", package, directory / "later"], check=True)
+    control = Path(directory, "later/DEBIAN/control")
     control.write_text(control.read_text().replace("\nVersion: ", "\nVersion: 1:"))
-    made = folder / "redis-ha-agents_later.deb"
-    subprocess.run(["dpkg-deb", "--build", "--root-owner-group", folder / "later", made], check=True)
-    return made
+    result = directory / "redis-ha-agents_later.deb"
+    subprocess.run(["dpkg-deb", "--build", "--root-owner-group", directory / "later", result], check=True)
+    return result
