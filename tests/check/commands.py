@@ -15,6 +15,7 @@ HERE = "tests/check/commands.py"
 SPELLED_IN_TESTS = {
     "crm_resource --cleanup": '"crm_resource", "--cleanup"',
     "make check-valgrind": "check-valgrind",
+    "sudo ./quickstart deb": '"2. Install the agents"',
 }
 
 # Commands that no test runs, with the reason.

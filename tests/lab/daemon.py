@@ -81,7 +81,7 @@ class Daemon:
 
     def run(self):
         switch.create()
-        disks = disk.choose_place(self.state_dir)
+        disks = disk.create_disks_dir(self.state_dir)
         (self.state_dir.path / "hosts").write_text(corosync.hosts(self.config))
         with ThreadPoolExecutor(16) as pool:
             client = pool.submit(self._first_boot, self.client, None)
