@@ -5,6 +5,7 @@ import re
 from pathlib import Path
 
 import source
+from cluster import package
 
 FUNCTION_LINES = 60
 
@@ -105,5 +106,14 @@ def roles():
         yield f"{page}: the table of role transitions differs from {code}: {set(rows) ^ set(documented)}"
 
 
+def upgrade():
+    """Requires the source edits of the upgrade test to still apply, because that test runs rarely."""
+    for name in package.FUTURE_EDITS:
+        try:
+            package.future_source(source.TOP, name)
+        except (OSError, ValueError) as error:
+            yield str(error)
+
+
 CHECKS = {check.__name__: (lambda check=check: list(check()))
-          for check in (sizes, cleanups, conditions, heads, words, lists, links, roles)}
+          for check in (sizes, cleanups, conditions, heads, words, lists, links, roles, upgrade)}

@@ -13,26 +13,32 @@ from documents import commands
 # extra fields and lines in state files and replies. The format is {file: [(pattern, replacement)]}.
 FUTURE_EDITS = {
     "configure.ac": [(r"(AC_INIT\(\[redis-ha-agents\], \[)", r"\g<1>9.")],
-    "agents/protocol/core/message.c": [(r"(struct field told_later\[\] = .*?\})(\};)", r"\1, {NUMBER(told.ring)}\2")],
+    "agents/protocol/core/message.c": [(r"(struct field state_extension_fields\[\] = [^;]*\})(\};)",
+                                        r"\1, {NUMBER(state.ring)}\2")],
     "agents/watch/cluster/membership.c": [(r"(    int length = redis_message_encode\(message, .*\n)",
-                                 r'\1\n    if (message->kind == REDIS_MESSAGE_TELL)\n        (void)bus_send(bus, "RH\\012\\143later", 9);')],
+                                           r'\1\n    if (message->kind == REDIS_MESSAGE_STATE)\n'
+                                           r'        (void)cpg_group_send(group, "RH\\012\\143later", 9);')],
     "agents/protocol/core/record.c": [(r'(PRIu64)( "\\n")', r'\1 " later"\2'), (r'(fputs\(")(end)', r"\1later 9\\n\2")],
-    "agents/common/redis/report.c": [(r'(PRIu64)( "\\n)', r'\1 " later"\2'), (r"\\nend", r"\\nlater 9\\nend")],
+    "agents/common/redis/report.c": [(r'(PRIu64)( "\\n)', r'\1 " later"\2'), (r'(fputs\(")(end)', r"\1later 9\\n\2")],
     "agents/common/announcement.c": [(r'(PRIu64)( "\\n")', r'\1 " later"\2'), (r"(%s %s %s %d)(\\n)", r"\1 later\2")],
     "agents/sentinel/feed.c": [(r"(redis-ha-sentinel 1 %s %s %d %s %s)", r"\1 later")],
 }
 
 
+def future_source(directory, name):
+    """Returns a source file with its FUTURE_EDITS applied. Raises ValueError if one does not match."""
+    text = Path(directory, name).read_text()
+    for pattern, replacement in FUTURE_EDITS[name]:
+        text, count = re.subn(pattern, replacement, text)
+        if not count:
+            raise ValueError(f"{name}: no match for {pattern}, which tests/cluster/package.py edits")
+    return text
+
+
 def add_future_fields(directory):
     """Applies FUTURE_EDITS to the source tree in a directory."""
-    for name, edits in FUTURE_EDITS.items():
-        path = Path(directory, name)
-        text = path.read_text()
-        for pattern, replacement in edits:
-            text, count = re.subn(pattern, replacement, text, flags=re.S if "told_later" in pattern else 0)
-            if not count:
-                raise ValueError(f"{name}: expected {pattern}")
-        path.write_text(text)
+    for name in FUTURE_EDITS:
+        Path(directory, name).write_text(future_source(directory, name))
 
 
 def build(directory):
