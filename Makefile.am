@@ -402,14 +402,14 @@ clean-local:
 AM_DISTCHECK_CONFIGURE_FLAGS = --with-ocf-root='$$dc_install_base/lib/ocf'
 
 # Releases include all tests, examples and documents, but no Python or build artifacts.
-folders = lib/base lib/process lib/loop lib/ocf lib/corosync lib/pacemaker lib/redis \
+source_dirs = lib/base lib/process lib/loop lib/ocf lib/corosync lib/pacemaker lib/redis \
 	agents/watch agents/watch/api agents/watch/clients agents/watch/cluster agents/watch/core agents/watch/monitor \
 	agents/watch/pacemaker agents/watch/routing agents/watch/server \
 	agents/common agents/common/redis agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/sentinel agents/haproxy \
 	agents/cli agents/cli/support agents/cli/templates agents/cli/text agents/cli/verbs
-EXTRA_DIST = $(unit_headers) $(folders:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
+EXTRA_DIST = $(unit_headers) $(source_dirs:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
 	.github mkdocs.yml tests/site \
-	tests/agent tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/demo tests/documents.py tests/former tests/fuzz tests/lab tests/observer tests/on-debian tests/certificates.py tests/ports.py tests/probe tests/sim tests/valkey.py tests/waits.py
+	tests/agent tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/demo tests/documents.py tests/compat tests/fuzz tests/lab tests/observer tests/on-debian tests/certificates.py tests/ports.py tests/probe tests/sim tests/valkey.py tests/waits.py
 dist-hook:
 	find '$(distdir)' -depth \( -name __pycache__ -o -name .pytest_cache -o -name .deps -o -name .dirstamp \
 	  -o -name '*.o' \) -exec rm -rf {} +
@@ -442,9 +442,9 @@ update-reference: $(ocf_PROGRAMS) $(sbin_PROGRAMS)
 dist_doc_DATA = README.md NEWS.md SECURITY.md CONTRIBUTING.md COPYING
 install-data-local:
 	(cd '$(srcdir)' && find docs crm-examples -type f ! -name '*.py' ! -path '*/__pycache__/*') | while read -r file; do \
-	  folder='$(DESTDIR)$(docdir)'/$${file%/*}; install='$(INSTALL_DATA)'; \
+	  directory='$(DESTDIR)$(docdir)'/$${file%/*}; install='$(INSTALL_DATA)'; \
 	  if test -x '$(srcdir)'/"$$file"; then install='$(INSTALL_SCRIPT)'; fi; \
-	  $(MKDIR_P) "$$folder" && $$install '$(srcdir)'/"$$file" "$$folder" || exit 1; \
+	  $(MKDIR_P) "$$directory" && $$install '$(srcdir)'/"$$file" "$$directory" || exit 1; \
 	done
 uninstall-local:
 	rm -rf '$(DESTDIR)$(docdir)/docs' '$(DESTDIR)$(docdir)/crm-examples'

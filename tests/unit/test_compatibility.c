@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * tests/former contains every message and file as the previous release writes it, with a value in
+ * tests/compat contains every message and file as the previous release writes it, with a value in
  * every field. This build must read them, and must write output that the previous release can read:
  * the same content, with additions only at the end of a line, as new lines, or as trailing bytes.
  * It must also skip such additions itself.
@@ -131,7 +131,7 @@ static const struct subject {
 
 static void read_previous_release(const char *name, struct bytes *bytes)
 {
-    cleanup_free char *path = xasprintf("%s/tests/former/%s", getenv("srcdir"), name);
+    cleanup_free char *path = xasprintf("%s/tests/compat/%s", getenv("srcdir"), name);
     FILE *file = fopen(path, "r");
 
     assert_non_null(file);

@@ -56,7 +56,7 @@ static int run_as_nobody(const char *const *env_list, const char *action)
         child_prepare(env_list);
         if (geteuid() == 0 && (setgid(NOBODY) || setuid(NOBODY)))
             _exit(98);
-        run_root = state_root = "/proc/no-folder-can-be-made-here";
+        run_root = state_root = "/proc/cannot-be-created";
         exit(ocf_main(&sample_agent, 2, argv));
     }
     return child_wait(pid);
@@ -100,8 +100,7 @@ static void unprivileged_user_can_validate_but_not_start(void **state)
     assert_int_equal(run_as_nobody(ENV("OCF_RESKEY_port=7"), "validate-all"), OCF_SUCCESS);
     assert_int_equal(run_as_nobody(ENV("OCF_RESKEY_port=x"), "validate-all"), OCF_ERR_CONFIGURED);
     assert_int_not_equal(run_as_nobody(NULL, "start"), OCF_SUCCESS);
-    assert_contains(
-        err, "ocf-exit-reason:cannot create /proc/no-folder-can-be-made-here/sample/sample: ");
+    assert_contains(err, "ocf-exit-reason:cannot create /proc/cannot-be-created/sample/sample: ");
     /* Stops and probes continue without the directories. */
     assert_int_equal(run_as_nobody(NULL, "stop"), OCF_SUCCESS);
     assert_int_equal(run_as_nobody(ENV("OCF_RESKEY_CRM_meta_interval=0"), "monitor"), OCF_SUCCESS);

@@ -148,7 +148,7 @@ static void write_replaces_and_sets_the_mode(void **state)
 
 static void write_leaves_nothing_when_it_fails(void **state)
 {
-    cleanup_free char *directory = scratch_path("folder");
+    cleanup_free char *directory = scratch_path("directory");
     cleanup_free char *below = scratch_path("missing/file");
 
     assert_int_equal(mkdir(directory, 0700), 0);
