@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-sys.path[:0] = [str(folder) for folder in Path(__file__).resolve().parents[:2]]
+sys.path[:0] = [str(directory) for directory in Path(__file__).resolve().parents[:2]]
 
 # These imports depend on the path above. They also register the fixtures of each agent.
 import waits  # noqa: E402
@@ -62,7 +62,7 @@ def agent():
 
 
 @pytest.fixture
-def folder():
+def directory():
     """A temporary directory that every user can enter."""
     path = Path(tempfile.mkdtemp(prefix="redis-ha-test-"))
     path.chmod(0o755)
@@ -77,7 +77,7 @@ def port():
 
 
 @pytest.fixture
-def spawn(folder):
+def spawn(directory):
     """spawn(ARGV...) starts a program outside the agent's control. It is killed after the test, before the
     temporary directory is removed."""
     started = []
@@ -95,13 +95,13 @@ def spawn(folder):
 
 
 @pytest.fixture
-def empty_run(spawn, until, folder):
+def empty_run(spawn, until, directory):
     """empty_run(AGENT) gives that agent an empty /run, as after a boot, and returns its path. The test has to stop
     the server itself."""
     def make(one):
         keeper = spawn("unshare", "--mount", "sh", "-c",
-                       f"mount -t tmpfs -o mode=755 none /run && touch {folder}/mounted && exec sleep infinity")
-        until((folder / "mounted").exists, "/run is empty")
+                       f"mount -t tmpfs -o mode=755 none /run && touch {directory}/mounted && exec sleep infinity")
+        until((directory / "mounted").exists, "/run is empty")
         one.inside = ["nsenter", f"--mount=/proc/{keeper.pid}/ns/mnt", "--"]
         return Path(f"/proc/{keeper.pid}/root/run")
     return make

@@ -33,8 +33,8 @@ CHECKED = "check inter 5s fastinter 100ms downinter 100ms"
 class Proxy:
     """An HAProxy resource: its agent, its configuration, and helpers to connect to it."""
 
-    def __init__(self, agent, folder, port):
-        self.file, self.socket, self.port = folder / "haproxy.cfg", folder / "stats", port()
+    def __init__(self, agent, directory, port):
+        self.file, self.socket, self.port = directory / "haproxy.cfg", directory / "stats", port()
         self.pick_port = port
         self.agent = agent("haproxy", config=self.file)
         self.write()
@@ -86,8 +86,8 @@ class Proxy:
 
 
 @pytest.fixture
-def proxy(agent, folder, port):
-    return Proxy(agent, folder, port)
+def proxy(agent, directory, port):
+    return Proxy(agent, directory, port)
 
 
 @pytest.fixture

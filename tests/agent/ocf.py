@@ -32,9 +32,9 @@ def resident_path(name):
     return sanitized if sanitized.is_file() else INSTALLED / "usr/libexec/redis-ha" / name
 
 
-def open_copy(name, folder):
+def open_copy(name, directory):
     """Copies the agent to where every user can run it. The source tree may be in a private home directory."""
-    return shutil.copy2(agent_path(name), folder)
+    return shutil.copy2(agent_path(name), directory)
 
 
 @dataclass

@@ -35,9 +35,9 @@ printf '%s\\n' "$*" >>'{record}'
 """
 
 
-def fake_cluster_environment(folder, record):
+def fake_cluster_environment(directory, record):
     """Returns the environment in which an action appears to run on node n1 of a cluster."""
-    tools = folder / "tools"
+    tools = directory / "tools"
     tools.mkdir()
     for name in ("attrd_updater", "cibadmin"):
         (tools / name).write_text(RECORDER.format(record=record))
@@ -55,22 +55,22 @@ def attribute_values(record, name):
 class Redis:
     """One resource. The lines in `conf` are appended to the defaults of write(), and so override them."""
 
-    def __init__(self, agent, folder, port, conf, params):
-        self.folder, self.port = folder, port
-        folder.mkdir()
+    def __init__(self, agent, directory, port, conf, params):
+        self.directory, self.port = directory, port
+        directory.mkdir()
         user = pwd.getpwnam(SERVER)
-        os.chown(folder, user.pw_uid, user.pw_gid)
+        os.chown(directory, user.pw_uid, user.pw_gid)
         self.conf = list(conf)
-        self.config = folder / "redis.conf"
+        self.config = directory / "redis.conf"
         self.write()
         self.agent = agent("redis", **{"config": self.config, "down_after": LONG_DOWN_AFTER, **params})
         self.must = self.agent.must
-        self.attributes_file = folder / "attributes"
+        self.attributes_file = directory / "attributes"
 
     def write(self):
         self.config.write_text("\n".join([
-            "bind 127.0.0.1", f"port {self.port}", f"dir {self.folder}", 'save ""', "protected-mode no",
-            "shutdown-timeout 0", "repl-diskless-sync-delay 0", f"logfile {self.folder}/log", *self.conf]) + "\n")
+            "bind 127.0.0.1", f"port {self.port}", f"dir {self.directory}", 'save ""', "protected-mode no",
+            "shutdown-timeout 0", "repl-diskless-sync-delay 0", f"logfile {self.directory}/log", *self.conf]) + "\n")
         self.config.chmod(0o644)
 
     def monitor(self, code=ocf.SUCCESS, **options):
@@ -141,12 +141,12 @@ class Redis:
 
 
 @pytest.fixture
-def redis(folder, agent, port):
+def redis(directory, agent, port):
     """redis(*CONF, **PARAMS) returns a standalone resource. Its directory is removed after its server has
     stopped."""
     def make(*conf, at=None, **params):
         number = at or port()
-        return Redis(agent, folder / str(number), number, conf, params)
+        return Redis(agent, directory / str(number), number, conf, params)
     return make
 
 
@@ -159,11 +159,11 @@ def promoted(redis, *conf, **params):
 
 
 @pytest.fixture
-def node(redis, folder):
+def node(redis, directory):
     """node(*CONF, **PARAMS) returns an instance of a promotable clone on its own simulated node."""
     def make(*conf, clone=True, **params):
         made = redis(*conf, **{"address": "127.0.0.1", **params})
-        made.agent.extra = fake_cluster_environment(made.folder, made.attributes_file)
+        made.agent.extra = fake_cluster_environment(made.directory, made.attributes_file)
         if clone:
             made.agent.extra.update(OCF_RESKEY_CRM_meta_clone="0", OCF_RESKEY_CRM_meta_promoted_max="1")
         return made

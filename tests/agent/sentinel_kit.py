@@ -77,12 +77,12 @@ def sentinel(agent, port, redis_id):
 
 
 @pytest.fixture
-def redis_port(spawn, folder, port, until):
+def redis_port(spawn, directory, port, until):
     """Returns a function that starts a Redis server with the given options and returns its port. As in a cluster,
     the replica priority defaults to 0."""
     def start(*options):
         number = port()
-        data = folder / str(number)
+        data = directory / str(number)
         data.mkdir()
         spawn("redis-server", "--port", number, "--dir", data, "--save", "", "--replica-priority", "0",
               "--repl-diskless-sync-delay", "0", *options)

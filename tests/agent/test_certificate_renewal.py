@@ -24,9 +24,9 @@ def certificate_at(port):
 class Pair:
     """A certificate file, and the key file that HAProxy looks for beside it."""
 
-    def __init__(self, folder, authority):
-        folder.mkdir(mode=0o755)
-        self.folder, self.crt, self.key = folder, folder / "tls.crt", folder / "tls.crt.key"
+    def __init__(self, directory, authority):
+        directory.mkdir(mode=0o755)
+        self.directory, self.crt, self.key = directory, directory / "tls.crt", directory / "tls.crt.key"
         self.write(*issue(authority, "original"))
 
     def write(self, chain, key):
@@ -39,16 +39,16 @@ class Pair:
 
 
 @pytest.fixture
-def authority(folder):
-    return Authority(folder)
+def authority(directory):
+    return Authority(directory)
 
 
 @pytest.fixture
-def backend(folder, authority, spawn, port, until):
+def backend(directory, authority, spawn, port, until):
     """backend(PAIR) starts a Redis that requires client certificates, and returns its port."""
     def start(pair):
         number = port()
-        spawn("redis-server", "--port", 0, "--tls-port", number, "--save", "", "--dir", folder,
+        spawn("redis-server", "--port", 0, "--tls-port", number, "--save", "", "--dir", directory,
               "--tls-cert-file", pair.crt, "--tls-key-file", pair.key, "--tls-ca-cert-file", authority.file)
 
         def listens():
@@ -83,30 +83,30 @@ def refuses_then_accepts(resources, authority, until, identity):
               f"{fault}: the corrected files are loaded")
 
 
-def test_haproxy_tests_the_certificate_that_it_shares_with_redis(agent, folder, port, authority, backend, until):
+def test_haproxy_tests_the_certificate_that_it_shares_with_redis(agent, directory, port, authority, backend, until):
     resources = {}
     for number, fault in enumerate(FAULTS):
-        pair = Pair(folder / str(number), authority)
-        proxy = Proxy(agent, pair.folder, port)
+        pair = Pair(directory / str(number), authority)
+        proxy = Proxy(agent, pair.directory, port)
         proxy.write(server=backend(pair), check=f"check check-ssl verify required ca-file {authority.file} crt {pair.crt}")
         proxy.agent.must("start")
         resources[fault] = proxy, pair
     refuses_then_accepts(resources, authority, until, lambda proxy: proxy.worker)
 
 
-def test_haproxy_tests_the_certificate_of_a_listener(agent, folder, port, authority, until):
+def test_haproxy_tests_the_certificate_of_a_listener(agent, directory, port, authority, until):
     resources = {}
     for number, fault in enumerate(fault for fault in FAULTS if fault != "server only"):
-        pair = Pair(folder / str(number), authority)
-        proxy = Proxy(agent, pair.folder, port)
+        pair = Pair(directory / str(number), authority)
+        proxy = Proxy(agent, pair.directory, port)
         proxy.write(f"listen tls\n    bind 127.0.0.1:{port()} ssl crt {pair.crt}\n")
         proxy.agent.must("start")
         resources[fault] = proxy, pair
     refuses_then_accepts(resources, authority, until, lambda proxy: proxy.worker)
 
 
-def test_a_requested_reload_tests_haproxys_own_client_certificate(proxy, folder, authority, backend):
-    pair, server = Pair(folder / "client", authority), backend(Pair(folder / "server", authority))
+def test_a_requested_reload_tests_haproxys_own_client_certificate(proxy, directory, authority, backend):
+    pair, server = Pair(directory / "client", authority), backend(Pair(directory / "server", authority))
     proxy.write(server=server, check=f"ssl verify required ca-file {authority.file} crt {pair.crt}")
     proxy.agent.must("start")
     worker = proxy.worker
@@ -118,8 +118,8 @@ def test_a_requested_reload_tests_haproxys_own_client_certificate(proxy, folder,
     assert proxy.worker != worker
 
 
-def test_slow_handshakes_do_not_hide_a_file_that_changed_right_after_the_start(proxy, folder, authority, backend, port):
-    pair, server = Pair(folder / "client", authority), backend(Pair(folder / "server", authority))
+def test_slow_handshakes_do_not_hide_a_file_that_changed_right_after_the_start(proxy, directory, authority, backend, port):
+    pair, server = Pair(directory / "client", authority), backend(Pair(directory / "server", authority))
     options = f"ssl verify required ca-file {authority.file} crt {pair.crt}"
     faulty = renewal(authority, "missing intermediate")
     with socket.create_server(("127.0.0.1", 0)) as unresponsive:
@@ -134,9 +134,9 @@ def test_slow_handshakes_do_not_hide_a_file_that_changed_right_after_the_start(p
 
 
 @pytest.mark.parametrize("role, fault", [("server", "missing intermediate"), ("bind", "expired"), ("ca-file", None)])
-def test_a_requested_reload_tests_files_under_a_new_path(proxy, folder, authority, backend, port, role, fault):
-    old, new = Pair(folder / "old", authority), Pair(folder / "new", authority)
-    server, listener, ca_file = backend(Pair(folder / "server", authority)), port(), new.folder / "ca.crt"
+def test_a_requested_reload_tests_files_under_a_new_path(proxy, directory, authority, backend, port, role, fault):
+    old, new = Pair(directory / "old", authority), Pair(directory / "new", authority)
+    server, listener, ca_file = backend(Pair(directory / "server", authority)), port(), new.directory / "ca.crt"
 
     def configure(**changed):
         paths = {"server": old.crt, "bind": old.crt, "ca-file": authority.file, **changed}
@@ -146,7 +146,7 @@ def test_a_requested_reload_tests_files_under_a_new_path(proxy, folder, authorit
     proxy.agent.must("start")
     worker, path = proxy.worker, ca_file if role == "ca-file" else new.crt
     new.write(*renewal(authority, fault))
-    ca_file.write_text(Authority(folder, "wrong").file.read_text())
+    ca_file.write_text(Authority(directory, "wrong").file.read_text())
     configure(**{role: path})
     reason = proxy.agent.must("reload-agent", reload_token="2").reason
     assert proxy.worker == worker and str(path) in reason
@@ -160,7 +160,7 @@ class OwnSentinel:
     """A Sentinel whose own configuration file has the TLS settings."""
 
     def __init__(self, agent, redis_id, number, pair, ca_file, *lines):
-        self.port, config = number, pair.folder / "sentinel.conf"
+        self.port, config = number, pair.directory / "sentinel.conf"
         config.write_text("\n".join(["port 0", f"tls-port {number}", f"tls-cert-file {pair.crt}",
                                      f"tls-key-file {pair.key}", f"tls-ca-cert-file {ca_file}", *lines, ""]))
         self.agent = agent("sentinel", config=config, port=number, redis=redis_id, address="127.0.0.1")
@@ -173,26 +173,26 @@ def sentinel_with(agent, redis_id, redis_port, port):
     return lambda *arguments: OwnSentinel(agent, redis_id, port(), *arguments)
 
 
-def test_sentinel_tests_its_certificate_as_server_and_as_client(sentinel_with, folder, authority, until):
-    pairs = {fault: Pair(folder / str(number), authority) for number, fault in enumerate(FAULTS)}
+def test_sentinel_tests_its_certificate_as_server_and_as_client(sentinel_with, directory, authority, until):
+    pairs = {fault: Pair(directory / str(number), authority) for number, fault in enumerate(FAULTS)}
     resources = {fault: (sentinel_with(pair, authority.file), pair) for fault, pair in pairs.items()}
     refuses_then_accepts(resources, authority, until, lambda sentinel: sentinel.agent.recorded_pid())
 
 
-def test_a_server_only_certificate_is_enough_without_client_authentication(sentinel_with, folder, authority, until):
-    pair = Pair(folder / "pair", authority)
+def test_a_server_only_certificate_is_enough_without_client_authentication(sentinel_with, directory, authority, until):
+    pair = Pair(directory / "pair", authority)
     sentinel = sentinel_with(pair, authority.file, "tls-auth-clients no")
     pair.write(*renewal(authority, "server only"))
     until(lambda: monitor(sentinel).code == ocf.SUCCESS and pair.is_presented_at(sentinel.port), "it is loaded")
 
 
-def test_a_new_ca_has_to_be_loaded_before_its_certificate(sentinel_with, folder, authority, until):
+def test_a_new_ca_has_to_be_loaded_before_its_certificate(sentinel_with, directory, authority, until):
     new_files = renewal(authority, "another CA")
-    old_ca, new_ca = authority.file.read_text(), (folder / "another.crt").read_text()
+    old_ca, new_ca = authority.file.read_text(), (directory / "another.crt").read_text()
     cases = []
     for number, (trusted, verifies) in enumerate([(new_ca, "yes"), (new_ca, "no"), (old_ca + new_ca, "yes")]):
-        pair = Pair(folder / str(number), authority)
-        ca_file = pair.folder / "ca.crt"
+        pair = Pair(directory / str(number), authority)
+        ca_file = pair.directory / "ca.crt"
         ca_file.write_text(old_ca)
         sentinel = sentinel_with(pair, ca_file, f"tls-auth-clients {verifies}")
         assert monitor(sentinel).code == ocf.SUCCESS
@@ -211,9 +211,9 @@ def test_a_new_ca_has_to_be_loaded_before_its_certificate(sentinel_with, folder,
         assert monitor(sentinel).code == ocf.SUCCESS
 
 
-def test_a_ca_file_that_does_not_verify_the_running_certificate_can_be_corrected(sentinel_with, folder, authority, until):
-    pair, ca_file = Pair(folder / "pair", authority), folder / "trusted.crt"
-    ca_file.write_text(Authority(folder, "wrong").file.read_text())
+def test_a_ca_file_that_does_not_verify_the_running_certificate_can_be_corrected(sentinel_with, directory, authority, until):
+    pair, ca_file = Pair(directory / "pair", authority), directory / "trusted.crt"
+    ca_file.write_text(Authority(directory, "wrong").file.read_text())
     sentinel = sentinel_with(pair, ca_file)
     monitor(sentinel)
     pid = sentinel.agent.recorded_pid()

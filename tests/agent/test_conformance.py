@@ -52,9 +52,9 @@ def test_agent_does_not_link_pacemaker_libraries(name):
 
 
 @pytest.mark.gate
-def test_meta_data_matches_the_schema_of_pcs(text, folder):
-    (folder / "meta.xml").write_text(text)
-    output("xmllint", "--noout", "--relaxng", RNG, folder / "meta.xml")
+def test_meta_data_matches_the_schema_of_pcs(text, directory):
+    (directory / "meta.xml").write_text(text)
+    output("xmllint", "--noout", "--relaxng", RNG, directory / "meta.xml")
 
 
 @pytest.mark.gate
@@ -78,14 +78,14 @@ def test_actions(name, text, agent):
 
 
 @pytest.mark.gate
-def test_ocf_tester_passes(name, folder, request):
+def test_ocf_tester_passes(name, directory, request):
     resource = request.getfixturevalue("proxy" if name == "haproxy" else name)
     resource = resource() if name == "redis" else resource
     options = [word for key, value in resource.agent.params.items() for word in ("-o", f"{key}={value}")]
     # The DTD is not installed at the path that the meta-data refers to.
-    catalog = folder / "catalog.xml"
+    catalog = directory / "catalog.xml"
     catalog.write_text(f"""<catalog xmlns="urn:oasis:names:tc:entity:xmlns:xml:catalog"><rewriteSystem
         systemIdStartString="/usr/share/redis-ha-agents/" rewritePrefix="{(ocf.INSTALLED / DATA).resolve().as_uri()}/"/></catalog>""")
-    report = output("ocf-tester", "-n", resource.agent.instance, *options, ocf.open_copy(name, folder),
+    report = output("ocf-tester", "-n", resource.agent.instance, *options, ocf.open_copy(name, directory),
                   env={**os.environ, "XML_CATALOG_FILES": str(catalog)})
     assert "passed all tests" in report, report

@@ -19,14 +19,14 @@ def is_bound_to_all_addresses(port):
 
 
 @pytest.fixture
-def more(proxy, folder):
+def more(proxy, directory):
     """Moves the bind address into a variable, and adds a directory with a second listener."""
     proxy.file.write_text(proxy.file.read_text().replace(f"127.0.0.1:{proxy.port}", f'"${{REDIS_IP}}:{proxy.port}"'))
     proxy.second = proxy.pick_port()
-    (folder / "conf.d").mkdir()
-    (folder / "conf.d/more.cfg").write_text(LISTEN.format(name="more", port=proxy.second, server=1, check=""))
-    proxy.agent.params.update(extra_config=folder / "conf.d", environment='REDIS_IP=127.0.0.1 OTHER="a b"')
-    return folder / "conf.d/more.cfg"
+    (directory / "conf.d").mkdir()
+    (directory / "conf.d/more.cfg").write_text(LISTEN.format(name="more", port=proxy.second, server=1, check=""))
+    proxy.agent.params.update(extra_config=directory / "conf.d", environment='REDIS_IP=127.0.0.1 OTHER="a b"')
+    return directory / "conf.d/more.cfg"
 
 
 def both_listen(proxy):

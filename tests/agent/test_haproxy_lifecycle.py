@@ -28,31 +28,31 @@ def test_life_cycle(proxy):
     assert haproxy.must("monitor", ocf.NOT_RUNNING, interval=2000).reason is None
 
 
-def test_configuration_directory(proxy, agent, folder, port):
+def test_configuration_directory(proxy, agent, directory, port):
     second = port()
-    (folder / "conf").mkdir()
-    (folder / "conf/10-base.cfg").write_text(proxy.file.read_text())
-    (folder / "conf/20-more.cfg").write_text(LISTEN.format(name="more", port=second, server=1, check=""))
-    (folder / "conf/ignored.txt").write_text("nonsense")
-    agent("haproxy", config=folder / "conf").must("start")
+    (directory / "conf").mkdir()
+    (directory / "conf/10-base.cfg").write_text(proxy.file.read_text())
+    (directory / "conf/20-more.cfg").write_text(LISTEN.format(name="more", port=second, server=1, check=""))
+    (directory / "conf/ignored.txt").write_text("nonsense")
+    agent("haproxy", config=directory / "conf").must("start")
     assert not proxy.refuses() and not proxy.refuses(second)
 
 
 def test_creates_missing_directories_under_run(proxy):
-    folder = Path("/run") / f"redis-ha-test-{uuid.uuid4().hex}"
-    proxy.socket = folder / "deeper" / "admin.sock"
+    directory = Path("/run") / f"redis-ha-test-{uuid.uuid4().hex}"
+    proxy.socket = directory / "deeper" / "admin.sock"
     proxy.write(LISTEN.format(name="more", port=proxy.pick_port(), server=1, check="")
-                + f"    bind unix@{folder}/clients/redis.sock mode 666\n",
-                extra=f"stats socket {folder}/second/exporter.sock\n    pidfile {folder}/pids/haproxy.pid\n"
-                      f"    chroot {folder}/empty")
+                + f"    bind unix@{directory}/clients/redis.sock mode 666\n",
+                extra=f"stats socket {directory}/second/exporter.sock\n    pidfile {directory}/pids/haproxy.pid\n"
+                      f"    chroot {directory}/empty")
     try:
         proxy.agent.must("start")
         assert proxy.worker
         made = ("clients/redis.sock", "second/exporter.sock", "pids/haproxy.pid", "empty")
-        assert all((folder / path).exists() for path in made)
+        assert all((directory / path).exists() for path in made)
     finally:
         proxy.agent("stop")
-        shutil.rmtree(folder, ignore_errors=True)
+        shutil.rmtree(directory, ignore_errors=True)
 
 
 def test_runs_as_user(proxy):

@@ -56,10 +56,10 @@ def test_a_config_needs_no_stats_socket(proxy):
 
 @pytest.mark.gate
 @pytest.mark.parametrize("bind", ["127.0.0.1:{}", "*:{}"])
-def test_port_conflict_with_another_haproxy(proxy, spawn, folder, until, bind):
+def test_port_conflict_with_another_haproxy(proxy, spawn, directory, until, bind):
     """The kernel would let both bind the port, and split the connections between them."""
-    other = folder / "other.cfg"
-    other.write_text(proxy.file.read_text().replace(str(proxy.socket), str(folder / "other"))
+    other = directory / "other.cfg"
+    other.write_text(proxy.file.read_text().replace(str(proxy.socket), str(directory / "other"))
                      .replace(f"127.0.0.1:{proxy.port}", bind.format(proxy.port)))
     process = spawn("haproxy", "-db", "-f", other)
     until(lambda: not proxy.refuses(), "the other HAProxy is listening")
@@ -75,12 +75,12 @@ def test_sharded_listener_is_not_a_conflict(proxy):
     proxy.agent.must("start")
 
 
-def test_ipv6_port_conflict_with_another_haproxy(proxy, spawn, folder, until):
-    for path, socket_path in ((proxy.file, proxy.socket), (folder / "other.cfg", folder / "other")):
+def test_ipv6_port_conflict_with_another_haproxy(proxy, spawn, directory, until):
+    for path, socket_path in ((proxy.file, proxy.socket), (directory / "other.cfg", directory / "other")):
         path.write_text(proxy.file.read_text().replace(str(proxy.socket), str(socket_path))
                         .replace(f"127.0.0.1:{proxy.port}", f"[::1]:{proxy.port}"))
-    spawn("haproxy", "-db", "-f", folder / "other.cfg")
-    until((folder / "other").exists, "the other HAProxy is listening")
+    spawn("haproxy", "-db", "-f", directory / "other.cfg")
+    until((directory / "other").exists, "the other HAProxy is listening")
     assert f"port {proxy.port} " in proxy.agent.must("start", ocf.ERR_GENERIC).reason
 
 

@@ -188,7 +188,7 @@ frontend answers
 MIN_RATE = 200
 
 
-def test_no_connection_is_refused_or_lost_during_reloads(proxy, until, spawn, folder):
+def test_no_connection_is_refused_or_lost_during_reloads(proxy, until, spawn, directory):
     """Only reloads during which at least 200 clients connected per second count towards the ten."""
     port = proxy.pick_port()
     proxy.write(ANSWER.format(port=port))
@@ -196,7 +196,7 @@ def test_no_connection_is_refused_or_lost_during_reloads(proxy, until, spawn, fo
     reloads = []
 
     def connections():
-        return [line.split(maxsplit=1) for line in (folder / "connections").read_text().splitlines()]
+        return [line.split(maxsplit=1) for line in (directory / "connections").read_text().splitlines()]
 
     def reloads_under_load():
         made = Counter(int(second) for second, _ in connections())
@@ -208,7 +208,7 @@ def test_no_connection_is_refused_or_lost_during_reloads(proxy, until, spawn, fo
         reloads.append(range(begun, int(time.monotonic()) + 1))
         return len(reloads_under_load()) >= 10
 
-    with (folder / "connections").open("a") as output:
+    with (directory / "connections").open("a") as output:
         clients = [spawn(sys.executable, "-c", CLIENT, port, stdout=output) for _ in range(8)]
     until(reload, f"ten reloads while {MIN_RATE} clients connect each second", 300)
     for client in clients:

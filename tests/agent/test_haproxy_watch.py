@@ -26,13 +26,13 @@ class Watch:
 
     def __init__(self, proxy, spawn, until, mode):
         proxy.agent.must("start", reload_token="1")
-        self.proxy, self.until, folder = proxy, until, proxy.file.parent
-        (folder / "cib.xml").write_text(CIB.format(haproxy=proxy.agent.instance, mode=mode))
+        self.proxy, self.until, directory = proxy, until, proxy.file.parent
+        (directory / "cib.xml").write_text(CIB.format(haproxy=proxy.agent.instance, mode=mode))
         (proxy.agent.run_dir / "watch.params").write_text(f"config {proxy.file}\n")
-        self.log = folder / "watch.log"
+        self.log = directory / "watch.log"
         with open(self.log, "w") as log:
             self.process = spawn(ocf.resident_path("haproxy-watch"), proxy.agent.instance, "n1", stderr=log,
-                                 env={**os.environ, "CIB_file": str(folder / "cib.xml")})
+                                 env={**os.environ, "CIB_file": str(directory / "cib.xml")})
         until((proxy.agent.run_dir / "watch.sock").exists, "it runs")
 
     def has_logged(self, text):
@@ -99,10 +99,10 @@ def test_busy_stats_socket_is_not_treated_as_a_hang(proxy, watch):
     assert not watch.has_logged("is hung")
 
 
-def test_two_resources_on_a_node(proxy, watch, agent, folder, port, until):
+def test_two_resources_on_a_node(proxy, watch, agent, directory, port, until):
     """Each resource has its own configuration and ports. Restarting or reloading one must not affect the other."""
-    (folder / "second").mkdir()
-    second = Proxy(agent, folder / "second", port)
+    (directory / "second").mkdir()
+    second = Proxy(agent, directory / "second", port)
     watches = {each: watch(of=each) for each in (proxy, second)}
     for one, other in ((proxy, second), (second, proxy)):
         before = other.agent.recorded_pid(), other.worker

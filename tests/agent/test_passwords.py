@@ -17,14 +17,14 @@ PASSWORDS = ["Ab/cd+ef==", "R&D $HOME ${PATH} $(id) `id`", "it's \"so\"", "back\
 
 
 @pytest.fixture(params=PASSWORDS)
-def example(request, folder):
+def example(request, directory):
     """Returns an edited copy of the example, and its password."""
-    shutil.copytree(EXAMPLE / "three-nodes", folder, dirs_exist_ok=True)
-    auth = folder / "auth"
+    shutil.copytree(EXAMPLE / "three-nodes", directory, dirs_exist_ok=True)
+    auth = directory / "auth"
     auth.write_text(auth.read_text().replace("change-me", request.param))
     for command in documents.commands("crm-examples/three-nodes/README.md", "Adapt the files"):
-        subprocess.run(command, shell=True, cwd=folder, check=True)
-    return folder, request.param
+        subprocess.run(command, shell=True, cwd=directory, check=True)
+    return directory, request.param
 
 
 def usable(path, backend):
@@ -37,9 +37,9 @@ def usable(path, backend):
 
 
 def test_redis_and_haproxy_accept_any_password(example, port, spawn, until):
-    folder, password = example
-    number, stats = port(), folder / "stats"
-    spawn("redis-server", folder / "redis.conf", "--port", number, "--dir", folder, "--logfile", "", "--replicaof", "no", "one")
+    directory, password = example
+    number, stats = port(), directory / "stats"
+    spawn("redis-server", directory / "redis.conf", "--port", number, "--dir", directory, "--logfile", "", "--replicaof", "no", "one")
     until(lambda: "NOAUTH" in ping_error(number), "Redis wants a password")
     assert send_command(number, "PING", password=password) == "PONG"
     assert send_command(number, "CONFIG", "GET", "masterauth", password=password) == ["masterauth", password]
@@ -47,8 +47,8 @@ def test_redis_and_haproxy_accept_any_password(example, port, spawn, until):
         with pytest.raises(Refused, match="WRONGPASS"):
             send_command(number, "PING", password=piece)
 
-    config = folder / "haproxy.cfg"
-    text = config.read_text().replace("/etc/redis-ha/auth", str(folder / "auth")).replace("192.0.2.11:6379", f"127.0.0.1:{number}")
+    config = directory / "haproxy.cfg"
+    text = config.read_text().replace("/etc/redis-ha/auth", str(directory / "auth")).replace("192.0.2.11:6379", f"127.0.0.1:{number}")
     for old, new in (("/run/haproxy/admin.sock", stats), (":6380 transparent", f"127.0.0.1:{port()}"),
                      (":6381 transparent", f"127.0.0.1:{port()}")):
         text = text.replace(old, str(new))

@@ -47,11 +47,11 @@ while True:
 
 
 @pytest.fixture
-def listener(folder, spawn, until):
+def listener(directory, spawn, until):
     """listener(PLACE, USER) listens on a port or socket as that user. It returns a function that gives the data
     received."""
     def listen(place, user=NOBODY, mode=0o666):
-        received = folder / "received"
+        received = directory / "received"
         received.touch()
         shutil.chown(received, user)
         spawn(sys.executable, "-c", LISTENER, place, mode, received, user=user, cwd="/")
@@ -61,9 +61,9 @@ def listener(folder, spawn, until):
 
 
 @pytest.fixture
-def secret(folder):
+def secret(directory):
     """A configuration file that only root can read."""
-    path = folder / "secret"
+    path = directory / "secret"
     path.write_text(SECRET)
     path.chmod(0o600)
     return path
@@ -103,9 +103,9 @@ def test_distribution_run_directory_is_created_after_a_boot(redis, empty_run):
     one.must("stop")
 
 
-def test_no_directory_is_created_through_a_symlink(proxy, folder):
+def test_no_directory_is_created_through_a_symlink(proxy, directory):
     """HAProxy's configuration belongs to root, but the directory of its sockets belongs to its user."""
-    roots, run = directory_of("root", folder / "roots"), directory_of(NOBODY, Path("/run") / f"redis-ha-test-{os.getpid()}")
+    roots, run = directory_of("root", directory / "roots"), directory_of(NOBODY, Path("/run") / f"redis-ha-test-{os.getpid()}")
     (run / "sub").symlink_to(roots)
     proxy.socket = run / "sub/deeper/stats"
     proxy.write()
@@ -115,9 +115,9 @@ def test_no_directory_is_created_through_a_symlink(proxy, folder):
 
 
 @pytest.mark.gate
-def test_stats_socket_of_an_unprivileged_user_is_not_queried(proxy, folder, listener):
+def test_stats_socket_of_an_unprivileged_user_is_not_queried(proxy, directory, listener):
     """That user can replace HAProxy's socket with one that reports an arbitrary process."""
-    proxy.socket = directory_of(NOBODY, folder / "theirs") / "stats"
+    proxy.socket = directory_of(NOBODY, directory / "theirs") / "stats"
     proxy.write()
     proxy.agent.must("start", reload_token="1")
     proxy.socket.unlink()
@@ -128,9 +128,9 @@ def test_stats_socket_of_an_unprivileged_user_is_not_queried(proxy, folder, list
 
 
 @pytest.mark.gate
-def test_nothing_is_sent_to_another_users_socket(redis, folder, listener):
+def test_nothing_is_sent_to_another_users_socket(redis, directory, listener):
     """For a server without a TCP port, the path of the socket comes from redis.conf."""
-    path = directory_of(NOBODY, folder / "others") / "sock"
+    path = directory_of(NOBODY, directory / "others") / "sock"
     path.parent.chmod(0o755)
     one = redis("port 0", f"unixsocket {path}", "requirepass ours")
     received = listener(path)
@@ -150,7 +150,7 @@ def fifo(path, _):
     shutil.chown(path, SERVER)
 
 
-def foreign_folder(path, roots):
+def foreign_directory(path, roots):
     path.symlink_to(roots)
 
 
@@ -167,23 +167,23 @@ def deep_pattern(path, _):
     return "[0-9]/" * 10 + "none"
 
 
-def state_of(folder):
+def state_of(directory):
     """Returns the owner, mode, modification time and access time of each file."""
-    found = [(path, path.lstat()) for path in (folder, *folder.iterdir())]
+    found = [(path, path.lstat()) for path in (directory, *directory.iterdir())]
     return [(path, st.st_uid, st.st_mode, st.st_mtime, path.is_file() and st.st_atime) for path, st in found]
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("put", [link, fifo, foreign_folder, huge_file, deep_pattern])
+@pytest.mark.parametrize("put", [link, fifo, foreign_directory, huge_file, deep_pattern])
 @pytest.mark.parametrize("key", ["dir", "dbfilename", "logfile", "pidfile", "aclfile", "unixsocket", "include", "appenddirname",
                                  "tls-ca-cert-file", "tls-ca-cert-dir", "tls-cert-file", "tls-key-file"])
-def test_path_in_redis_conf_cannot_block_or_be_read_as_root(redis, folder, port, listener, key, put):
+def test_path_in_redis_conf_cannot_block_or_be_read_as_root(redis, directory, port, listener, key, put):
     """While the server is running, its user adds the setting and puts a malicious file at that path."""
-    number, lines, roots = port(), [], directory_of("root", folder / "roots")
+    number, lines, roots = port(), [], directory_of("root", directory / "roots")
     if key == "unixsocket":
-        lines = ["port 0", f"unixsocket {folder}/{number}/sock"]
+        lines = ["port 0", f"unixsocket {directory}/{number}/sock"]
     elif key.startswith("tls"):
-        authority = Authority(folder)
+        authority = Authority(directory)
         crt, private = authority.sign("server")
         lines = ["port 0", f"tls-port {number}", f"tls-ca-cert-file {authority.file}", f"tls-cert-file {crt}",
                  f"tls-key-file {private}"]
@@ -194,13 +194,13 @@ def test_path_in_redis_conf_cannot_block_or_be_read_as_root(redis, folder, port,
     before = state_of(roots)
     one = redis(*lines, at=number)
     one.must("start")
-    name = put(one.folder / key, roots) or key
-    one.conf.append(f"{key} {name if key.endswith('name') else one.folder / name}")
+    name = put(one.directory / key, roots) or key
+    one.conf.append(f"{key} {name if key.endswith('name') else one.directory / name}")
     one.write()
     for action, interval in (("monitor", 10000), ("stop", None), ("monitor", 0), ("start", None), ("stop", None)):
         result = one.agent(action, interval=interval, timeout_ms=10000)  # It must not exceed the timeout.
         assert "of-root" not in result.output + result.log
-        assert action != "start" or result.code == ocf.SUCCESS or str(one.folder) in result.reason
+        assert action != "start" or result.code == ocf.SUCCESS or str(one.directory) in result.reason
     assert received() == "" and state_of(roots) == before
 
 
@@ -210,29 +210,29 @@ def test_special_file_in_place_of_data_does_not_block(redis, name, target):
     one = redis("appendonly yes")
     one.must("start")
     one.must("stop")
-    os.mkfifo(one.folder / "fifo")
-    shutil.chown(one.folder / "fifo", SERVER)
-    path = one.folder / "appendonlydir" / name
+    os.mkfifo(one.directory / "fifo")
+    shutil.chown(one.directory / "fifo", SERVER)
+    path = one.directory / "appendonlydir" / name
     path.unlink()
-    path.symlink_to(one.folder / target)
+    path.symlink_to(one.directory / target)
     assert str(path) in one.must("start", ocf.ERR_ARGS, timeout_ms=10000).reason
 
 
 def many_files(one):
     for number in range(15):
-        (one.folder / f"{number}.conf").write_text(f"include {one.folder}/{number + 1}.conf\n" * 100)
-    (one.folder / "15.conf").write_text("# the end\n")
+        (one.directory / f"{number}.conf").write_text(f"include {one.directory}/{number + 1}.conf\n" * 100)
+    (one.directory / "15.conf").write_text("# the end\n")
     return "include {}/0.conf"
 
 
 def much_text(one):
     for number in range(40):
-        (one.folder / f"{number}.conf").write_text("# a long line\n" * 70000)
+        (one.directory / f"{number}.conf").write_text("# a long line\n" * 70000)
     return "include {}/*.conf"
 
 
 def many_lines(one):
-    (one.folder / "0.conf").write_text("".join(f"setting-{number} 1\n" for number in range(100000)))
+    (one.directory / "0.conf").write_text("".join(f"setting-{number} 1\n" for number in range(100000)))
     return "include {}/0.conf"
 
 
@@ -240,10 +240,10 @@ def many_lines(one):
 @pytest.mark.parametrize("make", [many_files, much_text, many_lines])
 def test_excessive_includes_are_rejected(redis, make):
     one = redis()
-    one.conf.append(make(one).format(one.folder))
+    one.conf.append(make(one).format(one.directory))
     one.write()
     result = one.must("start", ocf.ERR_ARGS, timeout_ms=10000)
-    assert f"{one.folder}/" in result.reason and "more than" in result.reason
+    assert f"{one.directory}/" in result.reason and "more than" in result.reason
     one.must("stop")
 
 
@@ -251,7 +251,7 @@ def test_excessive_includes_are_rejected(redis, make):
 def test_included_symlink_does_not_expose_root_files(redis, secret, listener):
     """Root's password would otherwise be sent to whatever is listening on the port."""
     one = redis()
-    link = one.folder / "link.conf"
+    link = one.directory / "link.conf"
     link.symlink_to(secret)
     one.conf.append(f"include {link}")
     one.write()
@@ -272,8 +272,8 @@ def test_symlink_in_the_sentinel_directory_is_not_followed(sentinel, secret):
     assert sentinel.file.is_symlink() or "of-root" not in sentinel.file.read_text()
 
 
-def test_a_link_as_sentinels_config_is_not_copied(sentinel, secret, folder):
-    config = directory_of(SERVER, folder / "etc") / "sentinel.conf"
+def test_a_link_as_sentinels_config_is_not_copied(sentinel, secret, directory):
+    config = directory_of(SERVER, directory / "etc") / "sentinel.conf"
     config.symlink_to(secret)
     result = sentinel.agent("start", config=config)
     assert is_untouched(secret) and str(config) in result.reason
@@ -294,23 +294,23 @@ def link_of(user, path, target):
 
 
 @pytest.mark.parametrize("below", ["", "deeper"])
-def test_metrics_are_not_written_through_another_users_link(folder, below):
-    roots = directory_of("root", folder / "roots")
+def test_metrics_are_not_written_through_another_users_link(directory, below):
+    roots = directory_of("root", directory / "roots")
     (roots / "deeper").mkdir()
-    collector = link_of(NOBODY, directory_of(NOBODY, folder / "prometheus") / "node-exporter", roots)
+    collector = link_of(NOBODY, directory_of(NOBODY, directory / "prometheus") / "node-exporter", roots)
     done = redis_ha("metrics", "--output", collector / below / "redis-ha.prom")
     assert done.returncode == 1 and list(roots.rglob("*.prom*")) == []
 
 
-def test_metrics_replace_a_link_in_another_users_directory(folder, secret):
-    output = link_of(NOBODY, directory_of(NOBODY, folder / "node-exporter") / "redis-ha.prom", secret)
+def test_metrics_replace_a_link_in_another_users_directory(directory, secret):
+    output = link_of(NOBODY, directory_of(NOBODY, directory / "node-exporter") / "redis-ha.prom", secret)
     assert redis_ha("metrics", "--output", output).returncode == 0
     assert is_untouched(secret) and not output.is_symlink() and "redis_ha_state" in output.read_text()
 
 
 @pytest.mark.parametrize("kind", ["symlink", "hard link", "directory link", "fifo"])
-def test_append_config_writes_only_to_a_regular_file(folder, secret, kind):
-    path = directory_of(SERVER, folder / "etc") / secret.name
+def test_append_config_writes_only_to_a_regular_file(directory, secret, kind):
+    path = directory_of(SERVER, directory / "etc") / secret.name
     if kind == "symlink":
         link_of(SERVER, path, secret)
     elif kind == "hard link":
@@ -323,8 +323,8 @@ def test_append_config_writes_only_to_a_regular_file(folder, secret, kind):
     assert done.returncode == 1 and str(path) in done.stderr and is_untouched(secret)
 
 
-def test_append_config_appends_whole_lines_and_keeps_the_owner(folder):
-    path = directory_of(SERVER, folder / "etc") / "redis.conf"
+def test_append_config_appends_whole_lines_and_keeps_the_owner(directory):
+    path = directory_of(SERVER, directory / "etc") / "redis.conf"
     path.write_text("port 1")
     assert redis_ha("append-config", "port 2", "--file", path).returncode == 0
     assert redis_ha("append-config", "--file", path, input="port 3\nport 4\n").returncode == 0
@@ -332,19 +332,19 @@ def test_append_config_appends_whole_lines_and_keeps_the_owner(folder):
     assert path.read_text() == "port 1\nport 2\nport 3\nport 4\n" and path.owner() == "root"
 
 
-def test_auth_file_is_not_read_through_a_symlink_of_the_redis_user(redis, folder, listener):
+def test_auth_file_is_not_read_through_a_symlink_of_the_redis_user(redis, directory, listener):
     """That user would otherwise obtain the password of another resource."""
-    other = folder / "other"
+    other = directory / "other"
     other.write_text("password of-root\n")
     other.chmod(0o600)
-    one = redis(auth_file=link_of(SERVER, directory_of(SERVER, folder / "etc") / "auth", other), down_after=500)
+    one = redis(auth_file=link_of(SERVER, directory_of(SERVER, directory / "etc") / "auth", other), down_after=500)
     received = listener(one.port, SERVER)
     one.agent("monitor", interval=0)
     assert "of-root" not in received()
 
 
-def test_exit_reason_never_suggests_chown_of_an_untrusted_path(redis, folder):
-    auth = link_of(SERVER, directory_of(SERVER, folder / "etc") / "auth", "/etc/passwd")
+def test_exit_reason_never_suggests_chown_of_an_untrusted_path(redis, directory):
+    auth = link_of(SERVER, directory_of(SERVER, directory / "etc") / "auth", "/etc/passwd")
     for one in (redis(auth_file=auth), redis("dir /etc", 'logfile ""')):
         assert not re.search("chown|chmod", one.agent("start").reason)
 
@@ -367,9 +367,9 @@ def test_documented_commands_use_the_directories_of_redis_only_as_that_user():
 
 @pytest.mark.gate
 @pytest.mark.parametrize("owner", ["games", "root"])
-def test_user_is_not_derived_from_the_data_directory(redis, folder, owner):
+def test_user_is_not_derived_from_the_data_directory(redis, directory, owner):
     """Otherwise `dir /var/lib/pacemaker/cib` would start a server as Pacemaker's own user."""
-    data = directory_of(owner, folder / "data")
+    data = directory_of(owner, directory / "data")
     one = redis(f"dir {data}", 'logfile ""')
     result = one.must("start", ocf.ERR_ARGS)
     assert str(data) in result.reason and f"user {SERVER}" in result.reason
@@ -383,8 +383,8 @@ def test_user_is_not_derived_from_the_data_directory(redis, folder, owner):
 
 
 @pytest.mark.gate
-def test_password_is_sent_only_to_our_server(redis, listener, folder):
-    auth = folder / "auth"
+def test_password_is_sent_only_to_our_server(redis, listener, directory):
+    auth = directory / "auth"
     auth.write_text("password ours\nsentinel_password ours\n")
     auth.chmod(0o600)
     one = redis(auth_file=auth, down_after=500)
@@ -394,8 +394,8 @@ def test_password_is_sent_only_to_our_server(redis, listener, folder):
     assert received() == ""
 
 
-def test_sentinel_agent_sends_the_password_only_to_our_server(sentinel, redis_id, redis_port, listener, folder, port):
-    auth = folder / "auth"
+def test_sentinel_agent_sends_the_password_only_to_our_server(sentinel, redis_id, redis_port, listener, directory, port):
+    auth = directory / "auth"
     auth.write_text("password ours\n")
     auth.chmod(0o600)
     simulate_redis(redis_id, redis_port("--requirepass", "ours", "--masterauth", "ours"))
@@ -407,8 +407,8 @@ def test_sentinel_agent_sends_the_password_only_to_our_server(sentinel, redis_id
     assert received() == ""
 
 
-def test_sentinel_password_is_sent_only_to_our_sentinel(sentinel, listener, folder):
-    auth = folder / "auth"
+def test_sentinel_password_is_sent_only_to_our_sentinel(sentinel, listener, directory):
+    auth = directory / "auth"
     auth.write_text("password ours\nsentinel_password ours\n")
     auth.chmod(0o600)
     received = listener(sentinel.port)
@@ -419,17 +419,17 @@ def test_sentinel_password_is_sent_only_to_our_sentinel(sentinel, listener, fold
 
 @pytest.mark.gate
 @pytest.mark.parametrize("named", [False, True])
-def test_a_server_of_another_user_is_not_adopted(redis, folder, spawn, until, named):
+def test_a_server_of_another_user_is_not_adopted(redis, directory, spawn, until, named):
     """The process has our executable, configuration and port, and may even be named in our pid file."""
     one = redis()
     if named:
-        one.conf.append(f"pidfile {one.folder}/pid")
+        one.conf.append(f"pidfile {one.directory}/pid")
         one.write()
-    data = directory_of(NOBODY, folder / "data")
+    data = directory_of(NOBODY, directory / "data")
     server = one.start_unmanaged(spawn, "--dir", data, "--logfile", "", "--pidfile", data / "pid", user=NOBODY)
     until(one.is_open, "the server responds")
     if named:
-        (one.folder / "pid").write_text(f"{server.pid}\n")
+        (one.directory / "pid").write_text(f"{server.pid}\n")
     one.probe(ocf.NOT_RUNNING)
     assert str(server.pid) in one.must("start", ocf.ERR_GENERIC).reason
     one.must("stop")
@@ -438,10 +438,10 @@ def test_a_server_of_another_user_is_not_adopted(redis, folder, spawn, until, na
 
 @pytest.mark.gate
 @pytest.mark.parametrize("responds", [True, False])
-def test_an_haproxy_of_another_user_is_not_adopted(proxy, folder, spawn, until, responds):
+def test_an_haproxy_of_another_user_is_not_adopted(proxy, directory, spawn, until, responds):
     """Root would run `haproxy -c` with that process's environment, which here makes the dynamic linker write a
     file."""
-    theirs = directory_of(NOBODY, folder / "theirs")
+    theirs = directory_of(NOBODY, directory / "theirs")
     proxy.socket = theirs / "stats"
     proxy.write()
     process = spawn("haproxy", "-W", "-db", "-f", proxy.file, user=NOBODY, cwd="/",

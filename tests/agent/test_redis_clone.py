@@ -138,23 +138,23 @@ def test_demotion_stops_restarting_after_repeated_crashes(node, until):
 # ---- The replication user of auth_file ----
 
 
-def password_file(folder):
-    auth = folder / "auth"
+def password_file(directory):
+    auth = directory / "auth"
     auth.write_text("password secret\nreplication_password secret\n")
     auth.chmod(0o600)
     return auth
 
 
-def test_replication_password_is_set_again_after_a_crash(pair, folder, until):
-    one, _ = pair("requirepass secret", auth_file=password_file(folder), password="secret")
+def test_replication_password_is_set_again_after_a_crash(pair, directory, until):
+    one, _ = pair("requirepass secret", auth_file=password_file(directory), password="secret")
     kill(until, one.pid)
     one.monitor(ocf.FAILED_PROMOTED)
     one.must("demote")
     assert one.call("CONFIG", "GET", "masterauth", password="secret")[1] == "secret"
 
 
-def test_adopted_replica_gets_the_replication_password(node, folder, spawn, until):
-    two = node("requirepass secret", auth_file=password_file(folder))
+def test_adopted_replica_gets_the_replication_password(node, directory, spawn, until):
+    two = node("requirepass secret", auth_file=password_file(directory))
     two.start_unmanaged(spawn, "--replicaof", "127.0.0.1", "1")
     until(two.is_open, "the server responds")
     two.probe(ocf.SUCCESS)
@@ -164,10 +164,10 @@ def test_adopted_replica_gets_the_replication_password(node, folder, spawn, unti
 def test_address_of_an_adopted_server_is_saved_even_if_it_denies_access(node, spawn, until):
     """redis-watch and Sentinel read the address from that state file."""
     one = node("requirepass secret", address="127.0.0.5")
-    one.conf.append(f"pidfile {one.folder}/pid")
+    one.conf.append(f"pidfile {one.directory}/pid")
     one.write()
     one.start_unmanaged(spawn, "--requirepass", "another")
     until(one.is_open, "the server responds")
-    until(lambda: (one.folder / "pid").exists() and (one.folder / "pid").read_text(), "it wrote its pid file")
+    until(lambda: (one.directory / "pid").exists() and (one.directory / "pid").read_text(), "it wrote its pid file")
     one.probe(ocf.SUCCESS)
     assert (one.agent.run_dir / "endpoint").read_text().startswith(f"127.0.0.5 {one.port} ")

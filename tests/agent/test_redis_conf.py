@@ -32,7 +32,7 @@ def refused(one, *texts, code=ocf.ERR_ARGS):
 
 def test_invalid_line_in_an_included_file_is_reported_with_that_file(redis):
     one = redis()
-    more = one.folder / "more.conf"
+    more = one.directory / "more.conf"
     more.write_text("# ours\nmaxmemory 100mb # not too much\n")
     one.conf.append(f"include {more}")
     one.write()
@@ -47,14 +47,14 @@ def test_startup_error_from_the_log_is_reported(redis):
 def test_log_file_relative_to_the_data_directory_is_read(redis):
     one = redis("logfile redis.log", "loadmodule /nowhere.so")
     refused(one, "/nowhere.so", code=ocf.ERR_GENERIC)
-    assert (one.folder / "redis.log").exists()
+    assert (one.directory / "redis.log").exists()
 
 
 @pytest.mark.parametrize("rule", ["+get badword", "badword +get", "-nosuch"])
 def test_acl_errors_do_not_leak_passwords(redis, rule):
     """Redis quotes the rule that precedes the invalid one."""
     one, other = redis(f"user ada on >hunter2 {rule}"), redis()
-    users = other.folder / "users.acl"
+    users = other.directory / "users.acl"
     users.write_text(f"user ada on >hunter2 {rule}\n")
     other.conf.append(f"aclfile {users}")
     other.write()
@@ -79,7 +79,7 @@ def test_configuration_that_prevents_replication_is_rejected(node, lines, texts)
 
 def test_aclfile_overrides_requirepass(node):
     one = node("protected-mode yes", "requirepass secret", "masterauth secret")
-    users = one.folder / "users.acl"
+    users = one.directory / "users.acl"
     users.write_text("user ada on >pw ~* +@all\n")
     one.conf.append(f"aclfile {users}")
     one.write()
@@ -116,7 +116,7 @@ def with_users(node, lines):
     """Returns a resource whose agent and replicas authenticate as these ACL users."""
     one = node("user default off", *(line.replace("HASH", sha256(b"secret").hexdigest()) for line in lines), "masteruser copy",
                "masterauth secret")
-    auth = one.folder / "auth"
+    auth = one.directory / "auth"
     auth.touch(0o600)
     auth.write_text("username ha\npassword secret\n")
     one.agent.params["auth_file"] = auth
@@ -143,7 +143,7 @@ def test_missing_acl_permission_is_reported(node, line, rule):
 def test_hashed_password_requires_auth_file(node):
     """ACL SAVE replaces the passwords in an aclfile with hashes."""
     one = node("masterauth secret")
-    users = one.folder / "users"
+    users = one.directory / "users"
     users.write_text("user default on >secret ~* &* +@all\n")
     shutil.chown(users, SERVER)
     one.conf.append(f"aclfile {users}")

@@ -13,9 +13,9 @@ from valkey import SERVER
 def test_server_of_another_user_is_adopted_if_user_is_set(redis, spawn, until):
     """This happens with a systemd unit that has a different `User=`."""
     one = redis(user="games")
-    shutil.chown(one.folder, "games")
-    one.folder.chmod(0o700)
-    one.config = one.config.rename(one.folder.with_suffix(".conf"))
+    shutil.chown(one.directory, "games")
+    one.directory.chmod(0o700)
+    one.config = one.config.rename(one.directory.with_suffix(".conf"))
     server = one.start_unmanaged(spawn, user="games")
     until(one.is_open, "the server responds")
     one.call("SET", "kept", "here")
@@ -29,19 +29,19 @@ def test_server_of_another_user_is_adopted_if_user_is_set(redis, spawn, until):
 
 @pytest.mark.parametrize("args, line", [
     (("--dbfilename", "mine.rdb"), "dbfilename mine.rdb"), (("--appendonly", "yes"), "appendonly yes"),
-    ((), "dir {folder}/data")])
+    ((), "dir {directory}/data")])
 def test_monitor_warns_that_a_restart_would_load_other_data(redis, spawn, until, args, line):
     """The location may come from the options of a unit, or from the directory in which `redis-server` was run."""
     one = redis()
-    (one.folder / "data").mkdir()
+    (one.directory / "data").mkdir()
     if not args:
-        one.config.write_text(one.config.read_text().replace(f"dir {one.folder}\n", ""))
-    one.start_unmanaged(spawn, *args, cwd=one.folder / "data", user=SERVER)
+        one.config.write_text(one.config.read_text().replace(f"dir {one.directory}\n", ""))
+    one.start_unmanaged(spawn, *args, cwd=one.directory / "data", user=SERVER)
     until(one.is_open, "the server responds")
     one.probe(ocf.RUNNING_PROMOTED)
     assert one.monitor(ocf.RUNNING_PROMOTED).reason is None
     reason = one.monitor(ocf.DEGRADED_PROMOTED, level=10, interval=15000).reason
-    assert line.format(folder=one.folder) in reason and str(one.config) in reason
+    assert line.format(directory=one.directory) in reason and str(one.config) in reason
     one.must("stop")
     one.must("start")
     assert one.monitor(level=10, interval=15000).reason is None

@@ -13,7 +13,7 @@ def unsaved(pair, until):
     both = pair("save 3600 1")
     for one in both:
         until(lambda one=one: one.info()["rdb_bgsave_in_progress"] == "0", "no full sync is in progress")
-        one.folder.chmod(0o555)
+        one.directory.chmod(0o555)
         one.call("BGSAVE")
         until(lambda one=one: one.info()["rdb_last_bgsave_status"] == "err", "the save has failed")
     return both
@@ -25,8 +25,8 @@ def test_failed_save_is_reported_in_both_roles(unsaved, until):
         primary.call("SET", "key", "value")
     for one, code in ((primary, ocf.DEGRADED_PROMOTED), (replica, ocf.DEGRADED)):
         reason = one.monitor(code).reason
-        assert reason.startswith("[save-denied]") and f" write to {one.folder}: Permission" in reason
-        one.folder.chmod(0o755)
+        assert reason.startswith("[save-denied]") and f" write to {one.directory}: Permission" in reason
+        one.directory.chmod(0o755)
         if one is primary:  # Redis has not retried yet, and the disk is not full.
             assert one.monitor(code).reason.startswith("[save-failed]")
         one.call("BGSAVE")

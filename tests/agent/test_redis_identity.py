@@ -16,9 +16,9 @@ from valkey import named
 
 
 @pytest.fixture
-def other_redis(folder):
+def other_redis(directory):
     """A copy of the executable, which counts as a different program."""
-    copy = folder / "other-redis"
+    copy = directory / "other-redis"
     shutil.copy(REDIS, copy)
     return copy
 
@@ -53,11 +53,11 @@ def test_running_server_is_adopted_with_its_role(redis, spawn, until, role, args
 
 def test_frozen_server_is_identified_by_pid_file_and_port(redis, spawn, until):
     one = redis()
-    one.conf.append(f"pidfile {one.folder}/pid")
+    one.conf.append(f"pidfile {one.directory}/pid")
     one.write()
     server = one.start_unmanaged(spawn)
     until(one.is_open, "the server responds")
-    until(lambda: (one.folder / "pid").exists() and (one.folder / "pid").read_text(), "it wrote its pid file")
+    until(lambda: (one.directory / "pid").exists() and (one.directory / "pid").read_text(), "it wrote its pid file")
     freeze(until, server.pid)
     result = one.probe(ocf.ERR_GENERIC, down_after=200)
     assert str(server.pid) in result.reason
@@ -70,11 +70,11 @@ def test_pid_file_alone_does_not_identify_a_server(redis, spawn, until):
     """The resource uses a copy of an unrelated server's configuration, with a different port."""
     theirs, one = redis(), redis()
     for each in (theirs, one):
-        each.conf.append(f"pidfile {theirs.folder}/pid")
+        each.conf.append(f"pidfile {theirs.directory}/pid")
         each.write()
     server = theirs.start_unmanaged(spawn)
     until(theirs.is_open, "their server responds")
-    until(lambda: (theirs.folder / "pid").exists(), "it wrote its pid file")
+    until(lambda: (theirs.directory / "pid").exists(), "it wrote its pid file")
     one.probe(ocf.NOT_RUNNING)
     one.must("stop")
     assert server.poll() is None
@@ -152,8 +152,8 @@ def test_busy_or_full_foreign_redis_is_not_touched(redis, spawn, until, other_re
 
 def test_sentinel_on_the_port_is_not_adopted(redis, spawn, until):
     one = redis()
-    (one.folder / "sentinel.conf").write_text(f"port {one.port}\n")
-    sentinel = spawn(REDIS, one.folder / "sentinel.conf", "--sentinel", cwd=one.folder)
+    (one.directory / "sentinel.conf").write_text(f"port {one.port}\n")
+    sentinel = spawn(REDIS, one.directory / "sentinel.conf", "--sentinel", cwd=one.directory)
     until(one.is_open, "Sentinel responds")
     one.probe(ocf.NOT_RUNNING)
     one.must("stop")
@@ -243,7 +243,7 @@ def test_stop_with_an_invalid_port_ignores_the_default_port(redis, spawn, until)
     def responds():
         return ocf.subprocess.run([*inside, named("redis-cli"), "PING"], capture_output=True, text=True).stdout == "PONG\n"
     until(responds, "their server responds")
-    for config in (None, one.config, one.folder / "missing"):
+    for config in (None, one.config, one.directory / "missing"):
         for action, expected in (("stop", ocf.SUCCESS), ("monitor", ocf.NOT_RUNNING)):
             environment = one.agent.environment({"port": "sixthousand", "config": config}, 0, None, 20000, {})
             done = ocf.subprocess.run([*inside, ocf.agent_path("redis"), action], env=environment,

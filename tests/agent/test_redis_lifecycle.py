@@ -133,7 +133,7 @@ def test_actions_on_a_stopped_resource_start_nothing(redis):
 
 def test_server_without_a_port(redis):
     one = redis("port 0", "unixsocketperm 700")
-    one.conf.append(f"unixsocket {one.folder}/redis.sock")
+    one.conf.append(f"unixsocket {one.directory}/redis.sock")
     one.write()
     one.must("start")
     one.must("promote")
@@ -154,8 +154,8 @@ def test_server_that_listens_on_ipv6_only(redis):
 
 def test_included_file_may_set_a_role_and_a_password(redis):
     one = redis()
-    (one.folder / "more.conf").write_text("requirepass piece\nreplicaof 127.0.0.1 9\ndaemonize yes\n")
-    one.conf.append(f"include {one.folder}/more.conf")
+    (one.directory / "more.conf").write_text("requirepass piece\nreplicaof 127.0.0.1 9\ndaemonize yes\n")
+    one.conf.append(f"include {one.directory}/more.conf")
     one.write()
     before = one.config.read_bytes()
     one.must("start")
@@ -177,27 +177,27 @@ def test_invalid_configuration_is_reported_with_its_line(redis):
 
 def test_exit_reason_ignores_old_log_entries(redis):
     one = redis()
-    (one.folder / "log").write_text("1:M 01 Jan 2026 10:00:00.000 # something of last year\n")
-    (one.folder / "log").chmod(0o666)
-    (one.folder / "dump.rdb").write_text("this is no RDB file")
+    (one.directory / "log").write_text("1:M 01 Jan 2026 10:00:00.000 # something of last year\n")
+    (one.directory / "log").chmod(0o666)
+    (one.directory / "dump.rdb").write_text("this is no RDB file")
     result = one.must("start", ocf.ERR_GENERIC)
     assert str(one.port) in result.reason and "last year" not in result.reason
     assert "Fatal error loading the DB" in result.reason[:128]
     one.monitor(ocf.NOT_RUNNING)
 
 
-def test_new_server_that_denies_access_is_stopped_again(redis, folder):
-    one = redis("requirepass right", auth_file=folder / "auth")
-    (folder / "auth").write_text("password wrong\n")
-    (folder / "auth").chmod(0o600)
+def test_new_server_that_denies_access_is_stopped_again(redis, directory):
+    one = redis("requirepass right", auth_file=directory / "auth")
+    (directory / "auth").write_text("password wrong\n")
+    (directory / "auth").chmod(0o600)
     result = one.must("start", ocf.ERR_GENERIC)
     assert "started but is unusable" in result.reason[:128] and "WRONGPASS" in result.reason[:128]
     assert not one.is_open() and one.pid is None
 
 
-def test_wrapper_script_is_rejected(redis, folder):
+def test_wrapper_script_is_rejected(redis, directory):
     """The process of a script does not have it as its executable, so the agent could not identify the server."""
-    script = folder / "redis-server"
+    script = directory / "redis-server"
     script.write_text('#!/bin/sh\nexec redis-server "$@"\n')
     script.chmod(0o755)
     one = redis(binary=script)

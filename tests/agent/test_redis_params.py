@@ -39,9 +39,9 @@ def test_bad_parameter(redis, name, value, code):
     refused(redis(), code, f"{name}:", value, **{name: value})
 
 
-def test_fifo_as_configuration_does_not_block(redis, folder):
-    os.mkfifo(folder / "pipe")
-    refused(redis(), ocf.ERR_ARGS, "config:", folder / "pipe", "expected", config=folder / "pipe")
+def test_fifo_as_configuration_does_not_block(redis, directory):
+    os.mkfifo(directory / "pipe")
+    refused(redis(), ocf.ERR_ARGS, "config:", directory / "pipe", "expected", config=directory / "pipe")
 
 
 def test_configuration_that_the_servers_user_cannot_read(redis):
@@ -95,8 +95,8 @@ def test_reload_does_not_validate_files(redis):
 # ---- Requirements of replicas on other nodes ----
 
 
-def test_clone_without_a_tcp_port(node, folder):
-    refused(node("port 0", f"unixsocket {folder}/socket"), ocf.ERR_ARGS, "port:", "expected a TCP port")
+def test_clone_without_a_tcp_port(node, directory):
+    refused(node("port 0", f"unixsocket {directory}/socket"), ocf.ERR_ARGS, "port:", "expected a TCP port")
 
 
 @pytest.mark.gate
@@ -157,24 +157,24 @@ def test_clone_in_protected_mode_without_a_password_is_rejected(node):
     refused(node("protected-mode yes"), ocf.ERR_ARGS, "config:", "replicas would be rejected", "requirepass", "protected-mode no")
 
 
-def test_protected_mode_with_a_password_is_accepted(node, folder):
-    auth(folder, "password secret\n")
-    node("protected-mode yes", "requirepass secret", auth_file=folder / "auth").must("validate-all")
+def test_protected_mode_with_a_password_is_accepted(node, directory):
+    auth(directory, "password secret\n")
+    node("protected-mode yes", "requirepass secret", auth_file=directory / "auth").must("validate-all")
 
 
 # ---- auth_file ----
 
 
-def auth(folder, text):
-    path = folder / "auth"
+def auth(directory, text):
+    path = directory / "auth"
     path.touch(0o600)
     path.write_text(text)
     return path
 
 
-def test_acl_user_of_auth_file(redis, folder):
+def test_acl_user_of_auth_file(redis, directory):
     one = redis("user default off", "user agent on >secret ~* &* +@all")
-    path = auth(folder, "username agent\npassword secret\n")
+    path = auth(directory, "username agent\npassword secret\n")
     one.must("start", auth_file=path)
     one.must("promote", auth_file=path)
     one.monitor(ocf.RUNNING_PROMOTED, auth_file=path, level=10)
@@ -189,8 +189,8 @@ def test_password_of_the_default_user(redis):
 # ---- Secrets ----
 
 
-def test_invalid_line_is_not_quoted(redis, folder):
-    one, path = redis('requirepass "hunter2'), auth(folder, "hunter2\n")
+def test_invalid_line_is_not_quoted(redis, directory):
+    one, path = redis('requirepass "hunter2'), auth(directory, "hunter2\n")
     refused(one, ocf.ERR_ARGS, "config:", one.config, "quotes")
     refused(redis(), ocf.ERR_ARGS, "auth_file:", f"{path} line 1", "expected", auth_file=path)
     assert "hunter2" not in one.agent("start").log + redis().agent("start", auth_file=path).log
@@ -198,14 +198,14 @@ def test_invalid_line_is_not_quoted(redis, folder):
 
 @pytest.mark.gate
 @pytest.mark.parametrize("in_file", [True, False])
-def test_no_password_is_shown(node, folder, until, in_file):
+def test_no_password_is_shown(node, directory, until, in_file):
     secrets = {"requirepass": "hunter2-client", "masterauth": "hunter2-replica", "masteruser": "hunter2-user"}
     conf = [f"{key} {value}" for key, value in secrets.items()]
     params = {}
     if in_file:
-        auth(folder, "password hunter2-client\nreplication_username hunter2-user\n"
+        auth(directory, "password hunter2-client\nreplication_username hunter2-user\n"
                      "replication_password hunter2-replica\n")
-        params = {"auth_file": folder / "auth"}
+        params = {"auth_file": directory / "auth"}
         conf = conf[:1]
     conf.append(f"user {secrets['masteruser']} on >{secrets['masterauth']} +replconf +psync")
     one, two = node(*conf, **params), node(*conf, **params)
@@ -223,8 +223,8 @@ def test_no_password_is_shown(node, folder, until, in_file):
         for path in each.agent.run_dir.rglob("*"):
             logs.append(path.read_text(errors="replace"))
     one.must("start")
-    auth(folder, "password hunter2-wrong\n")
-    logs.append(one.monitor(ocf.DEGRADED, auth_file=folder / "auth").log)
+    auth(directory, "password hunter2-wrong\n")
+    logs.append(one.monitor(ocf.DEGRADED, auth_file=directory / "auth").log)
     logs.append(one.attributes_file.read_text())
     assert any(named("redis-server") in line for line in seen)
     assert not any("hunter2" in line for line in [*seen, *logs])
@@ -256,14 +256,14 @@ def test_io_error_is_a_soft_error(redis, name):
     refused(redis(user="root"), ocf.ERR_GENERIC, "/proc/self/mem", "Input/output error", **{name: "/proc/self/mem"})
 
 
-def test_full_log_disk_is_a_soft_error(redis, folder):
-    one, disk = redis(f"logfile {folder}/full/log"), folder / "full"
+def test_full_log_disk_is_a_soft_error(redis, directory):
+    one, disk = redis(f"logfile {directory}/full/log"), directory / "full"
     disk.mkdir()
     subprocess.run(["mount", "-t", "tmpfs", "-o", "nr_inodes=1,mode=777", "test", disk], check=True)
     try:
         assert "No space left on device" in one.must("start", ocf.ERR_GENERIC).reason
     finally:
         subprocess.run(["umount", disk], check=True)
-    one.conf.append(f"logfile {folder}/nowhere/log")
+    one.conf.append(f"logfile {directory}/nowhere/log")
     one.write()
     assert "No such file" in one.must("start", ocf.ERR_ARGS).reason

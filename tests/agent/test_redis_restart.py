@@ -25,7 +25,7 @@ def fill(one, keys=KEYS):
 def change(one, *lines):
     """Appends lines, which override earlier ones, and returns the previous contents."""
     before = one.config.read_text()
-    one.config.write_text(before + "\n".join(lines).format(folder=one.folder) + "\n")
+    one.config.write_text(before + "\n".join(lines).format(directory=one.directory) + "\n")
     return before
 
 
@@ -123,7 +123,7 @@ def test_stop_saves_if_redis_conf_expects_persistence(redis, before, config_set,
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("what", ["folder", "files"])
+@pytest.mark.parametrize("what", ["directory", "files"])
 def test_older_file_is_not_loaded_if_the_newer_is_unreadable(redis, what):
     """This happens when root restores a backup without changing its owner."""
     one = promoted(redis, *BOTH)
@@ -132,8 +132,8 @@ def test_older_file_is_not_loaded_if_the_newer_is_unreadable(redis, what):
     one.call("CONFIG", "SET", "save", "")
     fill(one)
     one.must("stop")
-    folder = one.folder / "appendonlydir"
-    closed = [folder] if what == "folder" else list(folder.iterdir())
+    directory = one.directory / "appendonlydir"
+    closed = [directory] if what == "directory" else list(directory.iterdir())
     for path in closed:
         shutil.chown(path, "root")
         path.chmod(0o600)
@@ -148,8 +148,8 @@ def test_older_file_is_not_loaded_if_the_newer_is_unreadable(redis, what):
 def test_exit_reason_explains_an_unreadable_data_file(redis):
     one = promoted(redis, *RDB)
     one.must("stop")
-    shutil.chown(one.folder / "dump.rdb", "root")
-    (one.folder / "dump.rdb").chmod(0o600)
+    shutil.chown(one.directory / "dump.rdb", "root")
+    (one.directory / "dump.rdb").chmod(0o600)
     assert "Permission denied" in one.must("start", ocf.ERR_GENERIC).reason[:128]
 
 
@@ -161,14 +161,14 @@ def test_corrupt_files_are_to_be_moved_aside(node, persistence, name):
     one.call("REPLICAOF", "NO", "ONE")
     fill(one)
     one.must("stop")
-    data = bytearray((one.folder / name).read_bytes())
+    data = bytearray((one.directory / name).read_bytes())
     data[len(data) // 2:len(data) // 2 + 20] = b"?" * 20
-    (one.folder / name).write_bytes(data)
+    (one.directory / name).write_bytes(data)
     result = one.agent("start")
     if not result.code:  # The server is still loading.
         until(lambda: not ocf.is_alive(one.pid), "the server exits")
         result = one.monitor(ocf.NOT_RUNNING)
-    assert result.reason.startswith(f"move the files in {one.folder} elsewhere")
+    assert result.reason.startswith(f"move the files in {one.directory} elsewhere")
     assert one.agent("demote").reason in (None, result.reason)  # Pacemaker shows only the last failure.
 
 
@@ -199,7 +199,7 @@ def test_number_of_databases_is_not_reduced(redis, persistence):
 # ---- Data location ----
 
 
-PLACES = [("dir {folder}/other", "dir {folder}"), ("dbfilename other.rdb", "dbfilename dump.rdb"),
+PLACES = [("dir {directory}/other", "dir {directory}"), ("dbfilename other.rdb", "dbfilename dump.rdb"),
           ("appendfilename other.aof", "appendfilename appendonly.aof"),
           ("appenddirname other", "appenddirname appendonlydir")]
 
@@ -208,14 +208,14 @@ PLACES = [("dir {folder}/other", "dir {folder}"), ("dbfilename other.rdb", "dbfi
 @pytest.mark.parametrize("line, original", PLACES, ids=["dir", "dbfilename", "appendfilename", "appenddirname"])
 def test_changed_location_does_not_abandon_the_data(redis, persistence, line, original):
     one = promoted(redis, *persistence)
-    (one.folder / "other").mkdir()
-    shutil.chown(one.folder / "other", one.folder.owner())
+    (one.directory / "other").mkdir()
+    shutil.chown(one.directory / "other", one.directory.owner())
     fill(one)
     before = change(one, line)
     result = restart(one)
     if result.code:
         assert result.code == ocf.ERR_ARGS and one.pid is None
-        assert f"`{original.format(folder=one.folder)}`" in result.reason[:128] and str(one.config) in result.reason
+        assert f"`{original.format(directory=one.directory)}`" in result.reason[:128] and str(one.config) in result.reason
         one.config.write_text(before)
         one.must("start")
     assert keys(one) == KEYS
@@ -226,13 +226,13 @@ def test_moved_or_copied_data_is_loaded(redis):
     fill(one)
     one.must("stop")
     for number, take in enumerate((shutil.move, shutil.copy)):
-        folder = one.folder / f"place{number}"
-        folder.mkdir()
-        shutil.chown(folder, one.folder.owner())
-        source = one.folder / "dump.rdb" if number == 0 else one.folder / "place0/dump.rdb"
-        take(source, folder / "dump.rdb")
-        shutil.chown(folder / "dump.rdb", one.folder.owner())
-        change(one, f"dir {folder}")
+        directory = one.directory / f"place{number}"
+        directory.mkdir()
+        shutil.chown(directory, one.directory.owner())
+        source = one.directory / "dump.rdb" if number == 0 else one.directory / "place0/dump.rdb"
+        take(source, directory / "dump.rdb")
+        shutil.chown(directory / "dump.rdb", one.directory.owner())
+        change(one, f"dir {directory}")
         one.must("start")
         assert keys(one) == KEYS
         one.must("stop")
@@ -242,16 +242,16 @@ def test_data_of_the_previous_user_is_not_abandoned(redis):
     """This happens in a migration from Redis to Valkey, which has a different data directory."""
     one = redis(*RDB, "dir {0}/old", 'logfile ""')
     for name, user in (("old", SERVER), ("new", "games")):
-        (one.folder / name).mkdir(0o700)
-        shutil.chown(one.folder / name, user)
-    one.conf = [line.format(one.folder) for line in one.conf]
+        (one.directory / name).mkdir(0o700)
+        shutil.chown(one.directory / name, user)
+    one.conf = [line.format(one.directory) for line in one.conf]
     one.write()
     one.must("start")
     one.must("stop")
     one.config.write_text(one.config.read_text().replace("/old", "/new"))
-    assert f"`dir {one.folder}/old`" in one.must("start", ocf.ERR_ARGS, user="games").reason
-    shutil.copy(one.folder / "old/dump.rdb", one.folder / "new")
-    shutil.chown(one.folder / "new/dump.rdb", "games")
+    assert f"`dir {one.directory}/old`" in one.must("start", ocf.ERR_ARGS, user="games").reason
+    shutil.copy(one.directory / "old/dump.rdb", one.directory / "new")
+    shutil.chown(one.directory / "new/dump.rdb", "games")
     one.must("start", user="games")
 
 
@@ -261,14 +261,14 @@ def test_start_fails_if_the_data_volume_is_not_mounted(redis):
     one = promoted(redis, *RDB)
     fill(one)
     one.must("stop")
-    data = (one.folder / "dump.rdb").rename(one.folder / "elsewhere")
+    data = (one.directory / "dump.rdb").rename(one.directory / "elsewhere")
     reason = one.must("start", ocf.ERR_GENERIC).reason
-    assert str(one.folder) in reason and str(one.agent.state_dir / "data") in reason
-    data.rename(one.folder / "dump.rdb")
+    assert str(one.directory) in reason and str(one.agent.state_dir / "data") in reason
+    data.rename(one.directory / "dump.rdb")
     one.must("start")
     assert keys(one) == KEYS
     one.must("stop")
-    (one.folder / "dump.rdb").unlink()
+    (one.directory / "dump.rdb").unlink()
     (one.agent.state_dir / "data").unlink()
     one.must("start")
 
@@ -276,7 +276,7 @@ def test_start_fails_if_the_data_volume_is_not_mounted(redis):
 def test_persistence_requires_a_data_directory(redis):
     """Without `dir`, Redis uses its working directory, where it cannot write."""
     one = redis()
-    text = one.config.read_text().replace(f"dir {one.folder}\n", "")
+    text = one.config.read_text().replace(f"dir {one.directory}\n", "")
     one.config.write_text(text.replace('save ""\n', ""))
     assert "dir" in one.must("start", ocf.ERR_ARGS).reason
     one.config.write_text(text)
@@ -287,10 +287,10 @@ def test_relative_dir_in_an_included_file(redis):
     """A relative `dir` is resolved against the previous one."""
     one = redis(*RDB)
     for name in ("sub", "sub/sub"):
-        (one.folder / name).mkdir()
-        shutil.chown(one.folder / name, SERVER)
-    (one.folder / "local.conf").write_text("DIR ./sub\n")
-    change(one, "include {folder}/loc*.conf")
+        (one.directory / name).mkdir()
+        shutil.chown(one.directory / name, SERVER)
+    (one.directory / "local.conf").write_text("DIR ./sub\n")
+    change(one, "include {directory}/loc*.conf")
     one.must("start")
     one.must("promote")
     fill(one)
@@ -300,9 +300,9 @@ def test_relative_dir_in_an_included_file(redis):
 @pytest.mark.gate
 def test_dir_changed_with_config_set_is_detected(redis):
     one = promoted(redis, *RDB, "enable-protected-configs yes")
-    other = one.folder / "other"
+    other = one.directory / "other"
     other.mkdir()
-    shutil.chown(other, one.folder.owner())
+    shutil.chown(other, one.directory.owner())
     one.call("CONFIG", "SET", "dir", other)
     fill(one)
     result = restart(one)
@@ -316,7 +316,7 @@ def test_dir_changed_with_config_set_is_detected(redis):
 
 
 LISTENS = [pytest.param("port {port}", marks=pytest.mark.gate), "bind 127.0.0.2", "requirepass new\nmasterauth new",
-           "user default on >new ~* &* +@all", "aclfile {folder}/users"]
+           "user default on >new ~* &* +@all", "aclfile {directory}/users"]
 
 
 @EACH_PERSISTENCE
@@ -325,11 +325,11 @@ def test_running_server_is_found_after_redis_conf_changed(redis, port, persisten
     """The server must be shut down cleanly, with enough time to save."""
     one = promoted(redis, *persistence, "rdb-key-save-delay 1500", "bind 127.0.0.1 127.0.0.2")
     fill(one)
-    (one.folder / "users").write_text("user default on >new ~* &* +@all\n")
+    (one.directory / "users").write_text("user default on >new ~* &* +@all\n")
     one.conf.remove("bind 127.0.0.1 127.0.0.2")
     one.write()
     new = port()
-    change(one, line.format(port=new, folder=one.folder))
+    change(one, line.format(port=new, directory=one.directory))
     password = None if line.startswith(("port", "bind")) else "new"
     if not password:
         one.monitor(ocf.RUNNING_PROMOTED)
@@ -391,11 +391,11 @@ def test_rejected_shutdown_is_retried(redis):
     assert keys(one) == KEYS
 
 
-@pytest.mark.parametrize("lines", [["port {port}"], ["appendonly yes"], ["dir {folder}/other"]])
+@pytest.mark.parametrize("lines", [["port {port}"], ["appendonly yes"], ["dir {directory}/other"]])
 def test_deep_monitor_reports_what_a_restart_would_change(redis, port, lines):
     one = promoted(redis, *RDB)
-    os.mkdir(one.folder / "other")
-    change(one, *(line.format(port=port(), folder=one.folder) for line in lines))
+    os.mkdir(one.directory / "other")
+    change(one, *(line.format(port=port(), directory=one.directory) for line in lines))
     reason = one.monitor(ocf.DEGRADED_PROMOTED, level=10, interval=15000).reason
     assert lines[0].split()[0] in reason and str(one.config) in reason
 
@@ -418,9 +418,9 @@ def copied(redis, one, port, *lines):
 @pytest.mark.parametrize("what, key", SHARED)
 def test_file_of_another_resource_is_rejected(redis, port, what, key):
     one = redis(*BOTH, "aclfile {0}/users", "unixsocket {0}/socket")
-    one.conf = [line.format(one.folder) for line in one.conf]
+    one.conf = [line.format(one.directory) for line in one.conf]
     one.write()
-    (one.folder / "users").write_text("user default on nopass ~* &* +@all\n")
+    (one.directory / "users").write_text("user default on nopass ~* &* +@all\n")
     one.must("start")
     own = {"dbfilename": "dbfilename other.rdb", "appenddirname": "appenddirname other",
            "aclfile": 'aclfile ""', "unixsocket": 'unixsocket ""'}
@@ -435,15 +435,15 @@ def test_file_of_another_resource_is_rejected(redis, port, what, key):
 
 @pytest.mark.gate
 @pytest.mark.parametrize("alias", ["link", "mount"])
-def test_file_of_another_resource_is_recognized_under_another_path(redis, port, folder, alias):
+def test_file_of_another_resource_is_recognized_under_another_path(redis, port, directory, alias):
     one = redis(*RDB)
     one.must("start")
-    other = folder / "other"
+    other = directory / "other"
     if alias == "link":
-        other.symlink_to(one.folder)
+        other.symlink_to(one.directory)
     else:
         other.mkdir()
-        subprocess.run(["mount", "--bind", one.folder, other], check=True)
+        subprocess.run(["mount", "--bind", one.directory, other], check=True)
     try:
         result = copied(redis, one, port, f"dir {other}").agent("start")
     finally:
@@ -507,13 +507,13 @@ def test_server_of_another_resource_is_not_killed(redis, node):
 def test_unmanaged_server_with_the_same_files_is_reported(redis, port, spawn):
     """It was started with a copy of our redis.conf, before or after our server."""
     one = redis(*RDB, "pidfile {0}/pid")
-    one.conf[-1] = one.conf[-1].format(one.folder)
+    one.conf[-1] = one.conf[-1].format(one.directory)
     one.write()
     copy = copied(redis, one, port)
 
     def start_unit():
         unit = copy.start_unmanaged(spawn, user=SERVER)
-        until(lambda: (one.folder / "pid").exists() and (one.folder / "pid").read_text() == f"{unit.pid}\n", "it runs")
+        until(lambda: (one.directory / "pid").exists() and (one.directory / "pid").read_text() == f"{unit.pid}\n", "it runs")
         return unit
     unit = start_unit()
     assert f"`kill {unit.pid}`, or set a different dir" in one.must("start", ocf.ERR_ARGS).reason

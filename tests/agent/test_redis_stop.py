@@ -109,8 +109,8 @@ def test_slow_command_is_allowed_to_finish(redis, spawn, until):
 def test_server_that_cannot_save_is_still_stopped(redis):
     one = promoted(redis, "save 900 1")
     one.call("SET", "a", "1")
-    one.folder.chmod(0o555)
-    os.chown(one.folder, 0, 0)
+    one.directory.chmod(0o555)
+    os.chown(one.directory, 0, 0)
     pid = one.pid
     stop = one.agent.begin("stop", timeout_ms=600000)
     assert one.agent.finish(stop, "stop", 60).code == ocf.SUCCESS, "the stop must not wait after a failed save"
@@ -140,9 +140,9 @@ def test_loading_server(node):
     assert (one.status, one.score) == ("loading", "-INFINITY")
     one.must("promote", ocf.ERR_GENERIC)
     pid = one.pid
-    before = (one.folder / "dump.rdb").read_bytes()
+    before = (one.directory / "dump.rdb").read_bytes()
     one.must("stop")
-    assert not ocf.is_alive(pid) and (one.folder / "dump.rdb").read_bytes() == before
+    assert not ocf.is_alive(pid) and (one.directory / "dump.rdb").read_bytes() == before
 
 
 @pytest.mark.gate

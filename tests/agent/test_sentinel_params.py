@@ -39,32 +39,32 @@ def test_stop_succeeds_with_invalid_parameters(sentinel, params):
 @pytest.mark.parametrize("text, fragments", [
     ("port 1\nsentinel monitor mymaster 127.0.0.1 7 2\n", ["port", "has port 1", "expected"]),
 ])
-def test_unusable_config_is_rejected(sentinel, folder, text, fragments):
-    config = folder / "sentinel.conf"
+def test_unusable_config_is_rejected(sentinel, directory, text, fragments):
+    config = directory / "sentinel.conf"
     config.write_text(text.format(port=sentinel.port))
     reason = sentinel.agent.must("start", ocf.ERR_ARGS, config=config).reason
     assert str(config) in reason and all(fragment in reason for fragment in fragments), reason
     assert not sentinel.file.exists()
 
 
-def test_config_with_only_named_users_is_valid(sentinel, folder):
-    config = folder / "sentinel.conf"
+def test_config_with_only_named_users_is_valid(sentinel, directory):
+    config = directory / "sentinel.conf"
     config.write_text(f"port {sentinel.port}\nuser default off\nuser app on >pw ~* &* +@all\n")
     sentinel.agent.must("validate-all", config=config)
 
 
-def test_config_rejected_by_sentinel(sentinel, folder):
+def test_config_rejected_by_sentinel(sentinel, directory):
     """The exit reason gives the line number but not the line, which may contain a password."""
-    config = folder / "sentinel.conf"
+    config = directory / "sentinel.conf"
     config.write_text(f"port {sentinel.port}\nsentinel monitor mymaster 127.0.0.1 7 2\nprotected-mode hush-hush\n")
     result = sentinel.agent.must("start", ocf.ERR_ARGS, config=config)
     assert "line 3" in result.reason and "hush-hush" not in result.log
     assert sentinel.agent.recorded_pid() is None
 
 
-def test_port_of_another_program(sentinel, spawn, folder, until):
+def test_port_of_another_program(sentinel, spawn, directory, until):
     """A Redis server on Sentinel's port is reported, and is not stopped."""
-    spawn("redis-server", "--port", sentinel.port, "--dir", folder, "--save", "")
+    spawn("redis-server", "--port", sentinel.port, "--dir", directory, "--save", "")
     until(lambda: responds(sentinel.port), "Redis responds")
     sentinel.agent.must("monitor", ocf.NOT_RUNNING, interval=0)
     assert f"port {sentinel.port} is in use" in sentinel.agent.must("start", ocf.ERR_GENERIC).reason

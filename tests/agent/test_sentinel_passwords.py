@@ -22,11 +22,11 @@ def change_password(server, old, new):
 
 
 @pytest.mark.gate
-def test_a_changed_auth_file_is_read_by_the_next_monitor(sentinel, node, folder, until):
+def test_a_changed_auth_file_is_read_by_the_next_monitor(sentinel, node, directory, until):
     server = node("requirepass old", "masterauth old")
     server.must("start")
     server.call("REPLICAOF", "NO", "ONE", password="old")  # Sentinel would mark a replica down after 20 s.
-    auth = folder / "auth"
+    auth = directory / "auth"
     auth.touch(mode=0o600)
     auth.write_text("password old\n")
     sentinel.agent.params.update(redis=server.agent.instance, auth_file=auth, down_after=500)
@@ -66,20 +66,20 @@ def test_password_of_the_redis_resource_is_the_default(sentinel, node, until):
 # ---- auth_file ----
 
 
-def auth_file(folder, text):
-    path = folder / "auth"
+def auth_file(directory, text):
+    path = directory / "auth"
     path.write_text(text)
     path.chmod(0o600)
     return path
 
 
 @pytest.mark.gate
-def test_passwords_with_special_characters_work_and_are_not_logged(sentinel, redis_port, redis_id, folder, until):
+def test_passwords_with_special_characters_work_and_are_not_logged(sentinel, redis_port, redis_id, directory, until):
     secret, own = "s3cret \"quoted\" \\ one", "another's #1"
     primary = redis_port()
     send_command(primary, "CONFIG", "SET", "requirepass", secret)  # Valkey 8.1 rejects this value on its command line.
     simulate_redis(redis_id, primary)
-    auth = auth_file(folder, f"password {secret}\nsentinel_password {own}\n")
+    auth = auth_file(directory, f"password {secret}\nsentinel_password {own}\n")
     sentinel.agent.params["auth_file"] = auth
     log = sentinel.agent.must("start").log + sentinel.agent.must("monitor").log
     assert "NOAUTH" in ping_error(sentinel.port)
@@ -93,8 +93,8 @@ def test_passwords_with_special_characters_work_and_are_not_logged(sentinel, red
         assert hidden not in log and hidden not in sentinel.log.read_text()
 
 
-def test_named_acl_user_for_clients(sentinel, folder):
-    auth = auth_file(folder, "sentinel_username watcher\nsentinel_password pw\n")
+def test_named_acl_user_for_clients(sentinel, directory):
+    auth = auth_file(directory, "sentinel_username watcher\nsentinel_password pw\n")
     sentinel.agent.params["auth_file"] = auth
     sentinel.agent.must("start")
     assert "NOAUTH" in ping_error(sentinel.port)

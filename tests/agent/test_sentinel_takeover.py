@@ -9,8 +9,8 @@ from sentinel_kit import NEVER, Sentinel, ping_error, replicate_from, responds, 
 ID = "0123456789abcdef0123456789abcdef01234567"
 
 
-def start_with_config(sentinel, folder, text, **params):
-    config = folder / "sentinel.conf"
+def start_with_config(sentinel, directory, text, **params):
+    config = directory / "sentinel.conf"
     config.write_text(text)
     sentinel.agent.params.update(config=config, **params)
     result = sentinel.agent.must("start")
@@ -27,7 +27,7 @@ def replicas(sentinel, name="mymaster"):
 
 
 @pytest.mark.gate
-def test_saved_state_in_config_is_ignored(sentinel, agent, port, redis_port, redis_id, folder, until):
+def test_saved_state_in_config_is_ignored(sentinel, agent, port, redis_port, redis_id, directory, until):
     """The file comes from a standalone installation whose addresses now belong to unrelated servers."""
     local, replica, previous, foreign = redis_port(), redis_port(), redis_port(), redis_port()
     replicate_from(replica, local)
@@ -38,8 +38,8 @@ def test_saved_state_in_config_is_ignored(sentinel, agent, port, redis_port, red
             f"sentinel known-sentinel mymaster 127.0.0.1 7 {ID[::-1]}\nsentinel current-epoch 7\n"
             "sentinel client-reconfig-script mymaster /bin/true\n")
     other = Sentinel(agent, port, redis=redis_id)
-    start_with_config(sentinel, folder, text.format(port=sentinel.port))
-    start_with_config(other, folder, text.format(port=other.port))
+    start_with_config(sentinel, directory, text.format(port=sentinel.port))
+    start_with_config(other, directory, text.format(port=other.port))
     assert send_command(sentinel.port, "SENTINEL", "MYID") != send_command(other.port, "SENTINEL", "MYID")
     for one in (sentinel, other):
         until(lambda one=one: replicas(one) == {replica}, "Sentinel has the primary's replica")
@@ -50,18 +50,18 @@ def test_saved_state_in_config_is_ignored(sentinel, agent, port, redis_port, red
         assert "role:master" in send_command(server, "INFO", "replication")
 
 
-def test_a_config_is_read_at_each_start(sentinel, redis_port, redis_id, folder):
+def test_a_config_is_read_at_each_start(sentinel, redis_port, redis_id, directory):
     """An additional primary keeps the file's settings, while the parameters apply to master_name."""
     primary, other = redis_port(), redis_port()
     simulate_redis(redis_id, primary)
-    text = (f"port {sentinel.port}\nbind 127.0.0.1\ndaemonize yes\npidfile {folder}/pid\n"
+    text = (f"port {sentinel.port}\nbind 127.0.0.1\ndaemonize yes\npidfile {directory}/pid\n"
             "sentinel monitor shop 127.0.0.1 7 2\nsentinel down-after-milliseconds shop 10000\n"
             f"sentinel monitor other 127.0.0.1 {other} 1\nsentinel down-after-milliseconds other 12345\n")
-    start_with_config(sentinel, folder, text, master_name="shop", down_after=700)
+    start_with_config(sentinel, directory, text, master_name="shop", down_after=700)
     assert (sentinel.primary_port("shop"), sentinel.primary_port("other")) == (primary, other)
     assert [sentinel.master(name)["down-after-milliseconds"] for name in ("shop", "other")] == ["700", "12345"]
     sentinel.agent.must("stop")
-    start_with_config(sentinel, folder, text.replace("12345", "23456"))
+    start_with_config(sentinel, directory, text.replace("12345", "23456"))
     assert sentinel.master("other")["down-after-milliseconds"] == "23456"
 
 
@@ -77,17 +77,17 @@ def test_config_without_monitor_lines(sentinel, redis_port, redis_id):
     assert "deny-scripts-reconfig yes" in sentinel.file.read_text()
 
 
-def test_announce_hostnames_returns_the_node_name(sentinel, redis_port, redis_id, folder):
+def test_announce_hostnames_returns_the_node_name(sentinel, redis_port, redis_id, directory):
     simulate_redis(redis_id, redis_port(), node="localhost")
-    start_with_config(sentinel, folder, "sentinel resolve-hostnames yes\nsentinel announce-hostnames yes\n")
+    start_with_config(sentinel, directory, "sentinel resolve-hostnames yes\nsentinel announce-hostnames yes\n")
     assert send_command(sentinel.port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")[0] == "localhost"
 
 
 # ---- a Sentinel that is already running ----
 
 
-def start_manually(sentinel, spawn, folder, until, text="sentinel monitor mymaster 127.0.0.1 7 2\n"):
-    config = folder / "by-hand.conf"
+def start_manually(sentinel, spawn, directory, until, text="sentinel monitor mymaster 127.0.0.1 7 2\n"):
+    config = directory / "by-hand.conf"
     config.write_text(f"port {sentinel.port}\n{text}")
     process = spawn("redis-sentinel", config)
     until(lambda: responds(sentinel.port) or "NOAUTH" in ping_error(sentinel.port), "Sentinel responds")
@@ -95,8 +95,8 @@ def start_manually(sentinel, spawn, folder, until, text="sentinel monitor mymast
 
 
 @pytest.mark.gate
-def test_running_sentinel_is_replaced(sentinel, spawn, folder, until):
-    process = start_manually(sentinel, spawn, folder, until)
+def test_running_sentinel_is_replaced(sentinel, spawn, directory, until):
+    process = start_manually(sentinel, spawn, directory, until)
     sentinel.agent.must("monitor", ocf.NOT_RUNNING, interval=0)
     sentinel.agent.must("stop")
     assert process.poll() is None, "the agent stopped a Sentinel that it did not start"
@@ -105,21 +105,21 @@ def test_running_sentinel_is_replaced(sentinel, spawn, folder, until):
     sentinel.agent.must("monitor")
 
 
-def test_sentinel_with_additional_primaries_is_not_replaced(sentinel, spawn, folder, until):
-    process = start_manually(sentinel, spawn, folder, until, "sentinel monitor mymaster 127.0.0.1 7 2\n"
+def test_sentinel_with_additional_primaries_is_not_replaced(sentinel, spawn, directory, until):
+    process = start_manually(sentinel, spawn, directory, until, "sentinel monitor mymaster 127.0.0.1 7 2\n"
                       "sentinel monitor shop 127.0.0.1 7 2\nsentinel monitor cache 127.0.0.1 7 2\n")
     reason = sentinel.agent.must("start", ocf.ERR_ARGS).reason
     assert "also monitors" in reason and "shop" in reason and "cache" in reason and "mymaster" not in reason
     assert process.poll() is None
-    sentinel.agent.must("start", config=folder / "by-hand.conf")
+    sentinel.agent.must("start", config=directory / "by-hand.conf")
     assert process.wait(60) == 0 and sentinel.monitored_names() == {"mymaster", "shop", "cache"}
 
 
-def test_replacing_a_sentinel_requires_its_password(sentinel, spawn, folder, until):
-    process = start_manually(sentinel, spawn, folder, until, "requirepass own\nsentinel monitor mymaster 127.0.0.1 7 2\n")
+def test_replacing_a_sentinel_requires_its_password(sentinel, spawn, directory, until):
+    process = start_manually(sentinel, spawn, directory, until, "requirepass own\nsentinel monitor mymaster 127.0.0.1 7 2\n")
     assert "sentinel_password" in sentinel.agent.must("start", ocf.ERR_GENERIC).reason
-    assert "password for clients" in sentinel.agent.must("start", ocf.ERR_ARGS, config=folder / "by-hand.conf").reason
-    auth = folder / "auth"
+    assert "password for clients" in sentinel.agent.must("start", ocf.ERR_ARGS, config=directory / "by-hand.conf").reason
+    auth = directory / "auth"
     auth.touch(mode=0o600)
     auth.write_text("sentinel_password own\n")
     sentinel.agent.must("start", auth_file=auth)

@@ -15,9 +15,9 @@ from sentinel_kit import simulate_redis
 
 
 @pytest.fixture
-def authority(folder, monkeypatch):
+def authority(directory, monkeypatch):
     """A CA that signs all server certificates, and the certificate that the test's clients present."""
-    made = Authority(folder)
+    made = Authority(directory)
     monkeypatch.setattr(Connection, "tls", context(made.file, made.sign("client")))
     return made
 
@@ -93,12 +93,12 @@ def test_tls_parameter_turns_the_port_into_a_tls_port(redis, authority):
     assert one.role == "slave" and not accepts_plaintext(one.port)
 
 
-def test_plaintext_port_is_never_opened_if_redis_conf_disables_it(redis, encrypted, port, folder):
+def test_plaintext_port_is_never_opened_if_redis_conf_disables_it(redis, encrypted, port, directory):
     other = port()
     encrypted.must("start", port=other)  # That port uses TLS.
     assert not accepts_plaintext(other) and not encrypted.is_open()
     encrypted.must("stop", port=other)
-    reason = redis("port 0", f"unixsocket {folder}/socket").must("start", ocf.ERR_ARGS, port=other).reason
+    reason = redis("port 0", f"unixsocket {directory}/socket").must("start", ocf.ERR_ARGS, port=other).reason
     assert reason.startswith(f"port: {other}, but") and "expected `port" in reason
 
 
@@ -141,33 +141,33 @@ def test_replication_uses_tls(node, port, authority, until):
     until(lambda: two.info()["master_link_status"] == "up", "the replica is linked")
 
 
-def test_unusable_certificates_are_named(encrypted, folder):
+def test_unusable_certificates_are_named(encrypted, directory):
     assert "/nowhere/ca" in encrypted.must("validate-all", ocf.ERR_ARGS, tls_ca_file="/nowhere/ca").reason[:128]
-    reason = encrypted.must("start", ocf.ERR_ARGS, tls_cert_file=folder / "server.crt").reason  # The file has no key.
+    reason = encrypted.must("start", ocf.ERR_ARGS, tls_cert_file=directory / "server.crt").reason  # The file has no key.
     assert reason.startswith("TLS: key") and "server.crt" in reason[:128]
-    (folder / "server.key").chmod(0o600)
+    (directory / "server.key").chmod(0o600)
     reason = encrypted.must("start", ocf.ERR_ARGS).reason
     assert reason.startswith("config: tls-key-file: user ") and "server.key" in reason[:128]
     assert not encrypted.is_open()
 
 
-def test_certificates_can_be_replaced_without_a_restart(encrypted, authority, folder, monkeypatch):
+def test_certificates_can_be_replaced_without_a_restart(encrypted, authority, directory, monkeypatch):
     """The CA is replaced too. Until the server has loaded the new files, it and the agent reject each other."""
     encrypted.must("start")
     encrypted.must("promote")
     pid = encrypted.pid
     with encrypted.client() as operator:
-        (folder / "next").mkdir()
-        new = Authority(folder / "next")
+        (directory / "next").mkdir()
+        new = Authority(directory / "next")
         new.sign("server")
-        for file in (folder / "next").iterdir():
-            file.replace(folder / file.name)
+        for file in (directory / "next").iterdir():
+            file.replace(directory / file.name)
         reason = encrypted.monitor(ocf.DEGRADED_PROMOTED).reason
         assert "TLS: the server's certificate: " in reason[:128]
-        operator.call("CONFIG", "SET", "tls-ca-cert-file", authority.file, "tls-cert-file", folder / "server.crt",
-                      "tls-key-file", folder / "server.key")
+        operator.call("CONFIG", "SET", "tls-ca-cert-file", authority.file, "tls-cert-file", directory / "server.crt",
+                      "tls-key-file", directory / "server.key")
     encrypted.monitor(ocf.RUNNING_PROMOTED)
-    monkeypatch.setattr(Connection, "tls", context(authority.file, (folder / "server.crt", folder / "server.key")))
+    monkeypatch.setattr(Connection, "tls", context(authority.file, (directory / "server.crt", directory / "server.key")))
     assert encrypted.role == "master" and encrypted.pid == pid
 
 
@@ -211,9 +211,9 @@ def test_sentinel_started_before_redis_switches_to_tls(encrypted, sentinel, redi
     assert sentinel.primary_port() == encrypted.port
 
 
-def test_tls_settings_of_sentinel_override_those_of_redis(encrypted, sentinel, redis_id, authority, folder):
+def test_tls_settings_of_sentinel_override_those_of_redis(encrypted, sentinel, redis_id, authority, directory):
     crt, key = authority.sign("sentinel")
-    config = folder / "sentinel.conf"
+    config = directory / "sentinel.conf"
     config.write_text(f"port 0\ntls-port {sentinel.port}\ntls-cert-file {crt}\ntls-key-file {key}\n"
                       f"tls-ca-cert-file {authority.file}\n")
     encrypted.must("start")
@@ -224,26 +224,26 @@ def test_tls_settings_of_sentinel_override_those_of_redis(encrypted, sentinel, r
     sentinel.agent.must("monitor", config=config, interval=5000)
 
 
-def replace(folder, suffix, source):
+def replace(directory, suffix, source):
     """Overwrites the server's certificate or key in place, as an operator would with cp."""
-    (folder / f"server.{suffix}").write_bytes((folder / f"{source}.{suffix}").read_bytes())
+    (directory / f"server.{suffix}").write_bytes((directory / f"{source}.{suffix}").read_bytes())
 
 
-def test_sentinel_loads_replaced_files_once_they_are_valid(encrypted, sentinel, redis_id, authority, folder, until):
+def test_sentinel_loads_replaced_files_once_they_are_valid(encrypted, sentinel, redis_id, authority, directory, until):
     encrypted.must("start")
     copy_state_files(encrypted, redis_id)
     sentinel.agent.must("start")
     pid = sentinel.agent.recorded_pid()
     authority.sign("next")
-    Authority(folder, "another").sign("untrusted")
+    Authority(directory, "another").sign("untrusted")
     for source, suffixes, why in (("next", ["crt"], "server.key: key values mismatch"),
                               ("untrusted", ["crt", "key"], "server.crt fails as a server certificate")):
         for suffix in suffixes:
-            replace(folder, suffix, source)
+            replace(directory, suffix, source)
         until(lambda why=why: why in (sentinel.agent("monitor", interval=5000).reason or ""), f"the monitor reports: {why}")
         assert sentinel.agent.recorded_pid() == pid and certificate_at(sentinel.port) == "server"
     for suffix in ("crt", "key"):
-        replace(folder, suffix, "next")
+        replace(directory, suffix, "next")
     until(lambda: sentinel.agent("monitor", interval=5000).reason is None and certificate_at(sentinel.port) == "next",
           "Sentinel presents the new certificate")
     pid = sentinel.agent.recorded_pid()
@@ -251,7 +251,7 @@ def test_sentinel_loads_replaced_files_once_they_are_valid(encrypted, sentinel, 
     assert sentinel.agent.recorded_pid() == pid
 
 
-def test_haproxy_loads_replaced_files_once_they_are_valid(proxy, echo, authority, folder, until):
+def test_haproxy_loads_replaced_files_once_they_are_valid(proxy, echo, authority, directory, until):
     crt, key = authority.sign("server")
     key.rename(f"{crt}.key")
     proxy.write(f"listen tls\n    bind 127.0.0.1:{proxy.pick_port()} ssl crt {crt}\n", server=echo)
@@ -261,11 +261,11 @@ def test_haproxy_loads_replaced_files_once_they_are_valid(proxy, echo, authority
     proxy.agent.must("monitor", interval=5000)
     with proxy.connect() as client:
         authority.sign("next")
-        replace(folder, "crt", "next")
+        replace(directory, "crt", "next")
         reason = until(lambda: proxy.agent("monitor", interval=5000).reason, "the monitor reports the mismatched pair")
         assert "server.crt" in reason and "not reloaded" in reason
         assert proxy.worker == worker and certificate_at(port) == "server"
-        (folder / "next.key").replace(f"{crt}.key")
+        (directory / "next.key").replace(f"{crt}.key")
         until(lambda: proxy.agent("monitor", interval=5000).code == ocf.SUCCESS and certificate_at(port) == "next",
               "HAProxy presents the new certificate")
         assert echoes(client)
