@@ -154,7 +154,7 @@ def test_clone_without_corosync_needs_an_explicit_address(node):
 
 
 def test_clone_in_protected_mode_without_a_password_is_rejected(node):
-    refused(node("protected-mode yes"), ocf.ERR_ARGS, "config:", "replicas would be rejected", "requirepass", "protected-mode no")
+    refused(node("protected-mode yes"), ocf.ERR_ARGS, "config:", "no password", "protected-mode no")
 
 
 def test_protected_mode_with_a_password_is_accepted(node, directory):

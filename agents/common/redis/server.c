@@ -376,8 +376,8 @@ static enum ocf_exit validate_protected_mode(const struct redis_server *server)
                         "default` with a password in %s (requirepass is ignored with an aclfile)",
                         aclfile);
     return ocf_fail(OCF_ERR_ARGS,
-                    "config: replicas would be rejected; set requirepass and masterauth, or "
-                    "protected-mode no, in %s",
+                    "config: no password is set, so protected mode rejects replicas; set "
+                    "requirepass and masterauth, or protected-mode no, in %s",
                     server->config);
 }
 
