@@ -19,7 +19,7 @@ PARAMETERS = {
               "tls_cert_file": None, "tls_key_file": None},
     "sentinel": {"binary": None, "user": None, "redis": None, "port": "26379", "master_name": "mymaster",
                  "quorum": "2", "down_after": "1000", "config": None, "auth_file": None, "address": None},
-    "haproxy": {"binary": None, "user": None, "config": "/etc/haproxy/haproxy.cfg", "stats_socket": None,
+    "haproxy": {"binary": None, "user": None, "config": "/etc/haproxy/haproxy.cfg",
                 "extra_config": None, "environment": None, "backend": None, "drain_timeout": "10", "max_old_workers": "8", "reload_token": None},
 }
 RELOADABLE = {"redis": {"down_after", "max_lag", "early_promotion"}, "sentinel": {"down_after"},

@@ -243,7 +243,8 @@ def test_excessive_includes_are_rejected(redis, make):
     one.conf.append(make(one).format(one.directory))
     one.write()
     result = one.must("start", ocf.ERR_ARGS, timeout_ms=10000)
-    assert f"{one.directory}/" in result.reason and "more than" in result.reason
+    assert f"{one.directory}/" in result.reason
+    assert ("exceeds 16 MiB" if make is much_text else "more than") in result.reason
     one.must("stop")
 
 
