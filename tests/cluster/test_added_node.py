@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Whoever leads is followed where it is now: a node that was added later, a server with another port, one with another
-address.
+"""Replicas find a primary that was added to the cluster later, or whose port or address has changed.
 
-        n1 --- n2 --- n3 - - - n4, added as docs/how-to/nodes.md says
+        n1 --- n2 --- n3 - - - n4, added as described in docs/how-to/nodes.md
 """
 
 import json
@@ -11,114 +10,123 @@ import re
 import pytest
 
 from cluster.conftest import undeployed_cluster
-from cluster.setup_steps import run_with_fake_ssh, run_setup
-from cluster.test_tutorial import PROMPT_INPUT, COMMAND_TIMEOUT, apply_debian_defaults, on_all_nodes, step_1, run_documented
+from cluster.setup_steps import run_setup, run_with_fake_ssh
+from cluster.test_tutorial import (COMMAND_TIMEOUT, PROMPT_INPUT, apply_debian_defaults, install_cluster_stack,
+                                   on_all_nodes, run_documented)
 from documents import commands
 
+CONF = "/etc/redis/redis.conf"
 
-class Grown:
-    """The cluster of README, and a fourth node in it."""
+
+class ExtendedCluster:
+    """The cluster of the tutorial, extended by a fourth node."""
 
     def __init__(self, lab):
         self.lab, self.n1 = lab, lab.node("n1")
         on_all_nodes(lab, apply_debian_defaults)
-        on_all_nodes(lab, step_1)
+        on_all_nodes(lab, install_cluster_stack)
         for command in commands("docs/tutorial.md", "3. Create the cluster"):
             run_documented(self.n1, command)
         lab.wait_online(["n1", "n2", "n3"])
         self.password = run_setup(lab, commands("docs/tutorial.md", "4. Configure Redis")[0]).password
-        self.wait_followed(2)
-        n4 = lab.node("n4")
-        *copies, listen, server, reload, auth, add = (command.replace("192.0.2.14", n4.address)
-                                                      for command in commands("docs/how-to/nodes.md", "Add a node"))
-        n4.run("rm -r /etc/redis-ha /etc/redis/redis.conf /etc/haproxy/haproxy.cfg")  # follow() gave it all
-        for copy in copies:
-            run_with_fake_ssh(lab, "n1", copy)
-        n4.run(listen)
-        for node in lab.nodes:
-            node.run(server)
+        self.wait_replicas(2)
+        self._add_node(lab.node("n4"))
+        self.wait_replicas(3)
+
+    def _add_node(self, node):
+        *copy_files, bind, add_server, reload, auth, add = (
+            command.replace("192.0.2.14", node.address) for command in commands("docs/how-to/nodes.md", "Add a node"))
+        # run_setup() installed these on every machine of the lab, but a new node would not have them.
+        node.run(f"rm -r /etc/redis-ha {CONF} /etc/haproxy/haproxy.cfg")
+        for command in copy_files:
+            run_with_fake_ssh(self.lab, "n1", command)
+        node.run(bind)
+        for each in self.lab.nodes:
+            each.run(add_server)
         self.n1.run(reload)
         self.n1.run(auth, input=PROMPT_INPUT["passwd hacluster"], timeout=COMMAND_TIMEOUT)
         run_documented(self.n1, add)
         self.n1.run(["pcs", "stonith", "update", "fence-lab", "pcmk_host_list=n1 n2 n3 n4"])
-        self.wait_followed(3)
 
-    def wait_followed(self, count):
-        """Whatever HAProxy says: its file does not have another port of a server."""
-        self.lab.wait(lambda: json.loads(self.n1.run("redis-ha --json", check=False).stdout)["replicas_linked"] == count, 90,
-                      f"{count} replicas follow the primary")
+    def wait_replicas(self, count):
+        """Ignores the overall state, because haproxy.cfg is not updated when the port of a server changes."""
+        def connected():
+            return json.loads(self.n1.run("redis-ha --json", check=False).stdout)["replicas_linked"]
+        self.lab.wait(lambda: connected() == count, 90, f"{count} replicas are connected")
 
-    def redis(self, host, *words, port=6379):
-        return self.lab.client.output(["timeout", "10", "redis-cli", "-h", host, "-p", str(port), *words],
+    def redis(self, host, *args, port=6379):
+        return self.lab.client.output(["timeout", "10", "redis-cli", "-h", host, "-p", str(port), *args],
                                       env={"REDISCLI_AUTH": self.password}, timeout=30)
 
-    def lead(self, name, host, port=6379):
-        """Done is said when somebody follows it; then all do, where it is."""
-        said = self.n1.run(["redis-ha", "switchover", name], timeout=COMMAND_TIMEOUT)
-        assert "Done." in said.stdout, said
+    def switch_over(self, name, host, port=6379):
+        """The command succeeds once one replica is connected. This then waits for the others."""
+        result = self.n1.run(["redis-ha", "switchover", name], timeout=COMMAND_TIMEOUT)
+        assert "Done." in result.stdout, result
         assert int(re.search(r"connected_slaves:(\d)", self.redis(host, "INFO", "replication", port=port))[1]) >= 1
-        self.wait_followed(3)
+        self.wait_replicas(3)
 
-    def restarted(self, name, change):
-        """Changes something while Redis is stopped there."""
-        node = self.lab.node(name)
+    def edit_config(self, name, sed_script):
+        """Edits redis.conf on a node while its server is stopped."""
         self.n1.run(["pcs", "node", "standby", name, "--wait=60"], timeout=COMMAND_TIMEOUT)
-        change(node)
+        self.lab.node(name).run(["sed", "-i", sed_script, CONF])
         self.n1.run(["pcs", "node", "unstandby", name, "--wait=60"], timeout=COMMAND_TIMEOUT)
-        self.wait_followed(3)
+        self.wait_replicas(3)
 
 
 @pytest.fixture(scope="module")
-def grown(pytestconfig):
-    with undeployed_cluster(pytestconfig, "grown", nodes=4, bare=True) as made:
-        yield Grown(made.lab)
+def extended(pytestconfig):
+    with undeployed_cluster(pytestconfig, "extended", nodes=4, bare=True) as cluster:
+        yield ExtendedCluster(cluster.lab)
 
 
-def test_an_added_node_is_followed_and_its_crash_loses_nothing(grown):
-    n4 = grown.lab.node("n4")
-    grown.lead("n4", n4.address)
+def test_added_node_becomes_primary_and_its_loss_keeps_confirmed_writes(extended):
+    def new_primary():
+        match = re.search(r"Clients can write.* Primary: (n[123])", extended.n1.run("redis-ha", check=False).stdout)
+        return match and match[1]
+
+    n4 = extended.lab.node("n4")
+    extended.switch_over("n4", n4.address)
     for number in range(50):
-        assert grown.redis(n4.address, "SET", f"key{number}", "kept") == "OK"
-    assert int(grown.redis(n4.address, "WAIT", "1", "5000")) >= 1
+        assert extended.redis(n4.address, "SET", f"key{number}", "kept") == "OK"
+    assert int(extended.redis(n4.address, "WAIT", "1", "5000")) >= 1
     n4.power_off()
-    heir = grown.lab.wait(lambda: re.search(r"Clients can write.* Primary: (n[123])", grown.n1.run("redis-ha", check=False).stdout),
-                          90, "another one leads")[1]
-    assert grown.redis(grown.lab.node(heir).address, "DBSIZE") == "50"
-    if not n4.is_on:  # it may have been fenced, which starts it
+    successor = extended.lab.wait(new_primary, 90, "another node is the primary")
+    assert extended.redis(extended.lab.node(successor).address, "DBSIZE") == "50"
+    if not n4.is_on:  # Fencing may have powered it on already.
         n4.power_on()
-    grown.wait_followed(3)
+    extended.wait_replicas(3)
 
 
-def test_a_switchover_after_which_nobody_follows_is_not_done(grown):
-    """They cannot log in at the next primary. Their links to this one stay."""
+def test_switchover_fails_if_no_replica_can_connect(extended):
+    """The replicas keep their links to the old primary, but cannot authenticate to the new one."""
     target, others = "n4", ["n1", "n2", "n3"]
-    if "Primary: n4" in grown.n1.output("redis-ha"):
+    if "Primary: n4" in extended.n1.output("redis-ha"):
         target, others = "n1", ["n2", "n3", "n4"]
 
-    def change(password):
+    def set_masterauth(password):
         for name in others:
-            grown.redis(grown.lab.node(name).address, "CONFIG", "SET", "masterauth", password)
-    change("wrong")
-    said = grown.n1.run(["redis-ha", "switchover", target], check=False, timeout=COMMAND_TIMEOUT)
-    assert said.returncode == 2 and "no replica follows it" in said.stderr and "Done." not in said.stdout, said
-    change(grown.password)
-    grown.wait_followed(3)
+            extended.redis(extended.lab.node(name).address, "CONFIG", "SET", "masterauth", password)
+
+    set_masterauth("wrong")
+    result = extended.n1.run(["redis-ha", "switchover", target], check=False, timeout=COMMAND_TIMEOUT)
+    assert result.returncode == 2 and "no replica is connected to it" in " ".join(result.stderr.split()), result
+    assert "Done." not in result.stdout, result
+    set_masterauth(extended.password)
+    extended.wait_replicas(3)
 
 
-def test_another_port_is_followed(grown):
-    def change(node):
-        node.run(["sed", "-i", "s/^port .*/port 6390/", "/etc/redis/redis.conf"])
-    grown.restarted("n2", change)
-    grown.lead("n2", grown.lab.node("n2").address, port=6390)
+def test_replicas_connect_to_a_primary_on_another_port(extended):
+    extended.edit_config("n2", "s/^port .*/port 6390/")
+    extended.switch_over("n2", extended.lab.node("n2").address, port=6390)
 
 
-def test_another_address_is_followed(grown):
-    """Redis listens there already, and nothing is restarted."""
-    n3, other = grown.lab.node("n3"), re.sub(r"\d+$", "33", grown.n1.address)
-    n3.run(["ip", "address", "add", f"{other}/24", "dev", "eth0"])
-    grown.restarted("n3", lambda node: node.run(["sed", "-i", f"s/^bind .*/& -{other}/", "/etc/redis/redis.conf"]))
-    grown.lead("n3", n3.address)
-    grown.n1.run(["crm_attribute", "--node", "n3", "--name", "redis-address", "--update", other])
-    grown.lab.wait(lambda: f"master_host:{other}" in grown.redis(grown.n1.address, "INFO", "replication"), 120,
-                   "n1 follows n3 there")
-    grown.wait_followed(3)
+def test_replicas_reconnect_when_the_address_attribute_changes(extended):
+    """The primary already listens on the new address, so it is not restarted."""
+    n3, address = extended.lab.node("n3"), re.sub(r"\d+$", "33", extended.n1.address)
+    n3.run(["ip", "address", "add", f"{address}/24", "dev", "eth0"])
+    extended.edit_config("n3", f"s/^bind .*/& -{address}/")
+    extended.switch_over("n3", n3.address)
+    extended.n1.run(["crm_attribute", "--node", "n3", "--name", "redis-address", "--update", address])
+    extended.lab.wait(lambda: f"master_host:{address}" in extended.redis(extended.n1.address, "INFO", "replication"),
+                      120, "n1 replicates from the new address")
+    extended.wait_replicas(3)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""crm-examples/addresses, deployed beside the example by either tool: one address a node.
+"""Deploys crm-examples/addresses, one virtual IP per node, on top of the three-node example.
 
-     .111        .112        .113      each on its own node while HAProxy there can serve
+     .111        .112        .113      Each stays on its home node while HAProxy there has a usable server.
       |           |           |
       n1 HAProxy  n2 HAProxy  n3 HAProxy
 """
@@ -13,99 +13,107 @@ import time
 import pytest
 
 from cluster.example import WRITES
+from cluster.harness import HAPROXY_CFG
 from documents import TOP, commands, inline_command
 
-FOLDER = TOP / "crm-examples" / "addresses"
+EXAMPLE_DIR = TOP / "crm-examples" / "addresses"
 GUIDE = "crm-examples/addresses/README.md"
 FILES = ("addresses.pcs.sh", "addresses.crm")
-COPY = "/tmp/addresses"
-LONGEST = 300.0
-HOMES = {"ip-n1": "n1", "ip-n2": "n2", "ip-n3": "n3"}
-BROKEN = "listen broken\n    bogus keyword\n"
+WORK_DIR = "/tmp/addresses"
+COMMAND_TIMEOUT = 300.0
+HOME_NODES = {"ip-n1": "n1", "ip-n2": "n2", "ip-n3": "n3"}
+INVALID_CONFIG = "listen broken\n    bogus keyword\n"
 
 
 def deploy(cluster, tool):
-    first = cluster.node("n1")
-    mine = cluster.example.vip.rpartition(".")[0] + ".11"
+    """Deploys the example with addresses of the lab's network, and returns the address of each resource."""
+    node = cluster.node("n1")
+    prefix = cluster.example.vip.rpartition(".")[0] + ".11"
     for name in FILES:
-        text, count = re.subn(r"192\.0\.2\.3", mine, (FOLDER / name).read_text())
+        text, count = re.subn(r"192\.0\.2\.3", prefix, (EXAMPLE_DIR / name).read_text())
         assert count > 0
-        first.write(f"{COPY}/{name}", text)
-    by = {"pcs": commands(GUIDE, "Deploy"),
-          "crmsh": [inline_command(GUIDE, "crm configure load update addresses.crm")]}
-    for command in by[tool]:
-        first.run(f"cd {COPY} && {command}", timeout=LONGEST)
-    return {name: f"{mine}{home[1:]}" for name, home in HOMES.items()}
+        node.write(f"{WORK_DIR}/{name}", text)
+    commands_by_tool = {"pcs": commands(GUIDE, "Deploy"),
+                        "crmsh": [inline_command(GUIDE, "crm configure load update addresses.crm")]}
+    for command in commands_by_tool[tool]:
+        node.run(f"cd {WORK_DIR} && {command}", timeout=COMMAND_TIMEOUT)
+    return {resource: f"{prefix}{home[1:]}" for resource, home in HOME_NODES.items()}
 
 
 @pytest.fixture
-def addressed(cluster, request):
-    """The cluster with the three addresses, deployed by the tool that the scenario names."""
+def with_addresses(cluster, request):
+    """The cluster with the three addresses, deployed by the tool that the test's parameter names."""
     cluster.wait_healthy()
     try:
         cluster.addresses = deploy(cluster, request.param)
-        stand(cluster, HOMES)
+        wait_placement(cluster, HOME_NODES)
         yield cluster
     finally:
         cluster.lab.clear()
-        for name in HOMES:  # with its constraints
-            cluster.node("n1").run(["pcs", "resource", "delete", name, "--force"], check=False, timeout=LONGEST)
+        for resource in HOME_NODES:  # pcs deletes the constraints of the resource too.
+            cluster.node("n1").run(["pcs", "resource", "delete", resource, "--force"], check=False,
+                                   timeout=COMMAND_TIMEOUT)
 
 
-def where(cluster):
-    """address's resource -> node"""
-    return {each.get("id"): each.find("node").get("name")
-            for each in cluster.crm_mon().iterfind("resources/resource[@active='true']") if each.get("id") in HOMES}
+def placement(cluster):
+    """Returns the node of each address resource that is running."""
+    return {resource.get("id"): resource.find("node").get("name")
+            for resource in cluster.crm_mon().iterfind("resources/resource[@active='true']")
+            if resource.get("id") in HOME_NODES}
 
 
-def stand(cluster, places):
-    """Until every address is on that node, and a client that writes there is served."""
-    cluster.wait(lambda: where(cluster) == places, 90, f"the addresses stand so: {places}")
-    for name, address in cluster.addresses.items():
+def wait_placement(cluster, expected):
+    """Waits until every address is on its expected node and accepts a write."""
+    cluster.wait(lambda: placement(cluster) == expected, 90, f"the addresses are placed as {expected}")
+    for resource, address in cluster.addresses.items():
         cluster.wait(lambda address=address: cluster._cli(address, WRITES, ("SET", "probe:address", "1")) == "OK",
-                     30, f"writes pass through {name}")
+                     30, f"a write to {resource} succeeds")
 
 
-def die(cluster, name):
-    """HAProxy there is killed, and cannot start again."""
-    cluster.node(name).write("/etc/haproxy/haproxy.cfg", BROKEN, 0o600)
+def break_haproxy(cluster, name):
+    """Kills HAProxy on a node, and prevents it from starting again."""
+    cluster.node(name).write(HAPROXY_CFG, INVALID_CONFIG, 0o600)
     cluster.signal(name, "haproxy")
 
 
-def revive(cluster, name):
-    """Only that one: the failure of another that cannot start yet would be back at once."""
+def repair_haproxy(cluster, name):
+    """Cleans up this node only, because an HAProxy that is still broken would fail again immediately."""
     node = cluster.node(name)
     cluster.example.install(node)
     node.run(["crm_resource", "--cleanup", "--resource", "haproxy", "--node", name])
-    cluster.wait(lambda: cluster.attributes("haproxy-status").get(name) == "up", 60, f"HAProxy on {name} serves")
+    cluster.wait(lambda: cluster.attributes("haproxy-status").get(name) == "up", 60, f"HAProxy on {name} is up")
 
 
-@pytest.mark.parametrize("addressed", ["pcs"], indirect=True)
-def test_any_two_of_three_haproxies_die_and_all_addresses_serve(addressed, observed):
-    """The observer writes through the floating address, which has to leave too."""
-    *dead, living = random.sample(list(HOMES.values()), 3)
-    print(f"only HAProxy on {living} lives")
-    for name in dead:
-        die(addressed, name)
-    stand(addressed, dict.fromkeys(HOMES, living))
-    addressed.wait(lambda: addressed.vip_node() == living, 60, "so does the floating one")
+@pytest.mark.parametrize("with_addresses", ["pcs"], indirect=True)
+def test_all_addresses_survive_the_loss_of_two_haproxies(with_addresses, observed):
+    """The observer writes to the virtual IP of the three-node example, which has to move as well."""
+    cluster = with_addresses
+    *broken, survivor = random.sample(list(HOME_NODES.values()), 3)
+    print(f"HAProxy survives only on {survivor}")
+    for name in broken:
+        break_haproxy(cluster, name)
+    wait_placement(cluster, dict.fromkeys(HOME_NODES, survivor))
+    cluster.wait(lambda: cluster.vip_node() == survivor, 60, f"the virtual IP is on {survivor}")
     observed.wait_writes_after(time.monotonic(), 30)
-    for name in dead:
-        revive(addressed, name)
-    stand(addressed, HOMES)
-    addressed.cleanup()
+
+    for name in broken:
+        repair_haproxy(cluster, name)
+    wait_placement(cluster, HOME_NODES)
+    cluster.cleanup()
     verdict = observed.finish()
     assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
 
 
-@pytest.mark.parametrize("addressed", ["crmsh"], indirect=True)
-def test_an_address_leaves_a_node_without_a_primary_in_sight_and_comes_home(addressed):
-    primary = addressed.wait_healthy()
-    blind = next(name for name in HOMES.values() if name != primary)
+@pytest.mark.parametrize("with_addresses", ["crmsh"], indirect=True)
+def test_address_leaves_a_node_that_cannot_reach_the_primary_and_returns(with_addresses):
+    cluster = with_addresses
+    primary = cluster.wait_healthy()
+    blocked = next(name for name in HOME_NODES.values() if name != primary)
 
-    addressed.node(blind).drop(addressed.redis_port)
-    addressed.wait(lambda: where(addressed).get(f"ip-{blind}") not in (None, blind), 60, f"it leaves {blind}")
-    stand(addressed, where(addressed))
+    cluster.node(blocked).drop(cluster.redis_port)
+    cluster.wait(lambda: placement(cluster).get(f"ip-{blocked}") not in (None, blocked), 60,
+                 f"the address has left {blocked}")
+    wait_placement(cluster, placement(cluster))
 
-    addressed.lab.clear()
-    stand(addressed, HOMES)
+    cluster.lab.clear()
+    wait_placement(cluster, HOME_NODES)

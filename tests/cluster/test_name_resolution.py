@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The example where corosync.conf has names in the place of addresses, and then no name resolves.
+"""The cluster keeps working when corosync.conf has host names and name resolution fails.
 
-     client: a name server that never answers
+     client: a DNS server that never responds
         |
-     n1 --- n2 --- n3      /etc/hosts has localhost alone
+     n1 --- n2 --- n3      /etc/hosts has only localhost
 """
 
 import subprocess
@@ -16,7 +16,7 @@ import pytest
 from .conftest import undeployed_cluster
 from .test_endpoint_probe import wait_status_contains
 
-SILENT = """import signal, socket, sys
+UNRESPONSIVE_DNS_SERVER = """import signal, socket, sys
 port = socket.socket(type=socket.SOCK_DGRAM)
 port.bind((sys.argv[1], 53))
 print(flush=True)
@@ -25,32 +25,34 @@ signal.pause()
 
 
 @pytest.fixture
-def named(pytestconfig):
-    with undeployed_cluster(pytestconfig, "names") as made:
-        names = [f"--expression=s/ring0_addr: {node.address}$/ring0_addr: {node.name}/" for node in made.lab.nodes]
-        for node in made.lab.nodes:
-            node.run(["sed", "-i", *names, "/etc/corosync/corosync.conf"])
+def named_cluster(pytestconfig):
+    with undeployed_cluster(pytestconfig, "names") as cluster:
+        edits = [f"--expression=s/ring0_addr: {node.address}$/ring0_addr: {node.name}/" for node in cluster.lab.nodes]
+        for node in cluster.lab.nodes:
+            node.run(["sed", "-i", *edits, "/etc/corosync/corosync.conf"])
             node.cluster_stop()
-        for node in made.lab.nodes:
+        for node in cluster.lab.nodes:
             node.cluster_start()
-        made.lab.wait_online()
-        assert made.node("n1").output("corosync-cmapctl -g nodelist.node.1.ring0_addr").endswith("= n2")
-        made.example.deploy("pcs")
-        made.wait_healthy()
-        yield made
+        cluster.lab.wait_online()
+        assert cluster.node("n1").output("corosync-cmapctl -g nodelist.node.1.ring0_addr").endswith("= n2")
+        cluster.example.deploy("pcs")
+        cluster.wait_healthy()
+        yield cluster
 
 
 @contextmanager
 def without_dns(lab):
-    """Each question for a name waits until the resolver gives up."""
+    """Makes every name lookup block until the resolver times out."""
     hosts = lab.node("n1").read("/etc/hosts")
-    with lab.client.popen([sys.executable, "-c", SILENT, lab.client.address], stdout=subprocess.PIPE) as server:
+    argv = [sys.executable, "-c", UNRESPONSIVE_DNS_SERVER, lab.client.address]
+    with lab.client.popen(argv, stdout=subprocess.PIPE) as server:
         try:
             assert server.stdout.readline()
             for node in lab.nodes:
                 node.write("/etc/resolv.conf", f"nameserver {lab.client.address}\n")
                 node.write("/etc/hosts", "127.0.0.1 localhost\n")
-            assert lab.node("n1").run("getent ahostsv4 n2", check=False, env={"RES_OPTIONS": "timeout:1 attempts:1"}).returncode == 2
+            lookup = lab.node("n1").run("getent ahostsv4 n2", check=False, env={"RES_OPTIONS": "timeout:1 attempts:1"})
+            assert lookup.returncode == 2
             yield
             for node in lab.nodes:
                 node.write("/etc/hosts", hosts)
@@ -59,13 +61,13 @@ def without_dns(lab):
 
 
 def restart_and_crash(cluster):
-    """A replica is restarted and the primary is killed, while clients write at the address. Returns the new primary."""
+    """Restarts a replica and kills the primary while clients write. Returns the new primary."""
     old, replica = cluster.wait_healthy(), cluster.replicas()[0]
     with cluster.observer() as observer:
         observer.wait_writes_after(0, 30)
-        before = cluster.run_id(replica)
+        old_id = cluster.run_id(replica)
         cluster.node(old).run(["redis-ha", "restart", replica], timeout=120)
-        assert cluster.wait_healthy() == old and cluster.run_id(replica) != before
+        assert cluster.wait_healthy() == old and cluster.run_id(replica) != old_id
         cluster.kill_redis(old)
         new = cluster.wait_promoted_elsewhere(old)
         observer.wait_writes_after(time.monotonic(), 30)
@@ -75,8 +77,8 @@ def restart_and_crash(cluster):
     return new
 
 
-def test_all_goes_on_while_no_name_resolves(named):
-    with without_dns(named.lab):
-        new = restart_and_crash(named)
-        named.wait_sentinels_report(new)
-        wait_status_contains(named, new, "OK Clients can write")
+def test_restart_and_failover_work_without_dns(named_cluster):
+    with without_dns(named_cluster.lab):
+        new = restart_and_crash(named_cluster)
+        named_cluster.wait_sentinels_report(new)
+        wait_status_contains(named_cluster, new, "OK Clients can write")

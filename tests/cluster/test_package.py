@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The package: an upgrade below a cluster that runs, a removal, and what either leaves. README's steps with it are
-test_tutorial's.
+"""The Debian package: its quality checks, and upgrades and removal on a running cluster.
+
+test_tutorial.py covers the first installation.
 """
 
 import filecmp
 import hashlib
 import json
 import os
+import re
 import shutil
 import subprocess
 
@@ -18,54 +20,56 @@ from cluster.example import EPOCHS
 from cluster.package import install, with_higher_version
 from documents import commands
 
-COMPANIONS = ("redis-watch", "sentinel-feed", "haproxy-watch")
+HELPER_DAEMONS = ("redis-watch", "sentinel-feed", "haproxy-watch")
 REMOVE, PURGE = "apt-get remove --yes redis-ha-agents", "apt-get purge --yes redis-ha-agents"
-KEPT = ("/etc/redis-ha", "/var/lib/redis-ha/redis")  # the operator's own files, and what belongs to the data
-# Of apt, dpkg and man-db, which remember what was there.
-LISTS = ("/var/cache/", "/var/lib/apt/", "/var/lib/dpkg/", "/var/log/")
+# A purge keeps the operator's files, and the state that belongs to the dataset.
+KEPT = ("/etc/redis-ha", "/var/lib/redis-ha/redis")
+# apt, dpkg and man-db keep records of removed packages here.
+PACKAGE_RECORDS = ("/var/cache/", "/var/lib/apt/", "/var/lib/dpkg/", "/var/log/")
 
 
 @pytest.fixture(scope="module")
 def packaged(pytestconfig, package):
-    """The example, with agents that came by the package."""
-    with undeployed_cluster(pytestconfig, "package", install_dir=None) as made:
-        for node in made.lab.nodes:
+    """The three-node example, with the agents installed from the package."""
+    with undeployed_cluster(pytestconfig, "package", install_dir=None) as cluster:
+        for node in cluster.lab.nodes:
             install(node, package)
-        made.example.deploy("pcs")
-        made.wait_healthy()
-        yield made
+        cluster.example.deploy("pcs")
+        cluster.wait_healthy()
+        yield cluster
 
 
-def running(cluster):
+def process_ids(cluster):
+    """Returns the PIDs of all servers and helper daemons, by node and program."""
     return cluster.server_processes() | {(node.name, program): cluster.processes(node.name, program)
-                                         for node in cluster.lab.nodes for program in COMPANIONS}
+                                         for node in cluster.lab.nodes for program in HELPER_DAEMONS}
 
 
 def files(node):
-    """But for /var/tmp, where a node sees what others do on this machine."""
-    found = node.output("find /etc /run /usr /var -path /var/tmp -prune -o -print").splitlines()
-    return {path for path in found if not path.startswith(LISTS)}
+    """Lists the files of a node, except in /var/tmp, which it shares with the host."""
+    paths = node.output("find /etc /run /usr /var -path /var/tmp -prune -o -print").splitlines()
+    return {path for path in paths if not path.startswith(PACKAGE_RECORDS)}
 
 
-def test_lintian_is_content(package):
-    done = subprocess.run(["lintian", "--allow-root", "--pedantic", package], stdout=subprocess.PIPE, text=True)
-    assert (done.returncode, done.stdout) == (0, "")
+def test_lintian_reports_nothing(package):
+    result = subprocess.run(["lintian", "--allow-root", "--pedantic", package], stdout=subprocess.PIPE, text=True)
+    assert (result.returncode, result.stdout) == (0, "")
 
 
-def test_the_same_source_gives_the_same_package(package):
-    """Built again: later, in another folder, where files, language and time are set in another way."""
+def test_build_is_reproducible(package):
+    """The second build uses a different time, directory, umask, locale and time zone."""
     with builds.copy() as top:
-        subprocess.run("umask 077 && ./autogen.sh && ./configure && make deb", shell=True, cwd=top, check=True, timeout=1800,
-                       env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck", "LC_ALL": "C", "TZ": "JST-9"})
-        (again,) = top.glob("*.deb")
-        assert again.name == package.name
-        assert filecmp.cmp(again, package, shallow=False)
+        subprocess.run("umask 077 && ./autogen.sh && ./configure && make deb", shell=True, cwd=top, check=True,
+                       timeout=1800, env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck", "LC_ALL": "C", "TZ": "JST-9"})
+        (rebuilt,) = top.glob("*.deb")
+        assert rebuilt.name == package.name
+        assert filecmp.cmp(rebuilt, package, shallow=False)
 
 
-def test_a_purge_leaves_nothing(pytestconfig, package):
+def test_purge_leaves_no_files(pytestconfig, package):
     with new_lab(pytestconfig, "purge", nodes=1, bare=True, install_dir=None) as lab:
         node = lab.node("n1")
-        node.write("/etc/apt/apt.conf.d/99lab", 'APT::Get::Upgrade "false";\n')  # there is no network
+        node.write("/etc/apt/apt.conf.d/99lab", 'APT::Get::Upgrade "false";\n')  # The lab has no Internet access.
         node.run("\n".join(commands("docs/dev/building.md", "Dependencies")))
         before = files(node)
         install(node, package)
@@ -74,30 +78,30 @@ def test_a_purge_leaves_nothing(pytestconfig, package):
         assert files(node) - before == set()
 
 
-def test_autopkgtest_is_content(pytestconfig, package):
-    """debian/tests on a node of a lab, which starts three nodes of its own. Nothing is installed on this machine."""
+def test_autopkgtest_passes(pytestconfig, package):
+    """Runs debian/tests inside a lab node, so that nothing is installed on the host. They start a nested lab."""
     with new_lab(pytestconfig, "autopkgtest", nodes=1, bare=True, install_dir=None) as lab, builds.copy() as source:
         node = lab.node("n1")
         shutil.copytree(source, f"/proc/{node.pid}/root/tmp/source", symlinks=True)
         shutil.copy(package, f"/proc/{node.pid}/root/tmp")
-        # A Debian source package has one.
+        # autopkgtest expects debian/changelog, which our build generates.
         node.run(f"dpkg-deb --fsys-tarfile /tmp/{package.name} | tar -xO ./usr/share/doc/redis-ha-agents/changelog.gz"
                  " | gunzip >/tmp/source/debian/changelog")
-        done = node.run(f"autopkgtest /tmp/{package.name} /tmp/source -- null", check=False, timeout=900)
-        assert done.returncode == 0, done.stdout[-4000:]
+        result = node.run(f"autopkgtest /tmp/{package.name} /tmp/source -- null", check=False, timeout=900)
+        assert result.returncode == 0, result.stdout[-4000:]
 
 
-def test_an_upgrade_touches_nothing_that_runs(packaged, package, tmp_path):
+def test_upgrade_restarts_no_process(packaged, package, tmp_path):
     cluster, newer = packaged, with_higher_version(package, tmp_path)
     cluster.settle()
-    before = running(cluster)
+    before = process_ids(cluster)
     assert all(before.values())
     with cluster.observer() as observer:
         observer.wait_writes_after(0, 30)
         for node in cluster.lab.nodes:
             install(node, newer)
         cluster.settle()
-        assert running(cluster) == before
+        assert process_ids(cluster) == before
         old = cluster.promoted()
         cluster.kill_redis(old)
         cluster.wait_promoted_elsewhere(old)
@@ -106,46 +110,52 @@ def test_an_upgrade_touches_nothing_that_runs(packaged, package, tmp_path):
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
 
 
-def crash(cluster):
-    """The primary. Every node's redis-ha asks the watch there, and `redis-ha check` those of all, whatever build they are of."""
+def verify_failover(cluster):
+    """Kills the primary, and verifies that `redis-ha` can query every redis-watch, whatever its version."""
     old = cluster.wait_healthy()
     cluster.kill_redis(old)
     cluster.wait_promoted_elsewhere(old)
     new = cluster.wait_healthy()
     for node in cluster.lab.nodes:
-        told = json.loads(node.run(["redis-ha", "--json"], check=False).stdout)
-        assert (told["primary"], told["replicas_linked"]) == (new, 2), told
-    assert "no answer" not in cluster.node(new).run(["redis-ha", "check"], check=False, timeout=60).stdout
-    cluster.cleanup()  # a server that crashes three times within ten minutes would stay down
+        status = json.loads(node.run(["redis-ha", "--json"], check=False).stdout)
+        assert (status["primary"], status["replicas_linked"]) == (new, 2), status
+    output = " ".join(cluster.node(new).run(["redis-ha", "check"], check=False, timeout=60).stdout.split())
+    # The previous release has no finding IDs, and words this differently.
+    assert not re.search("no answer|(did|does) not respond", output), output
+    cluster.cleanup()  # A server that crashes three times within ten minutes would stay stopped.
 
 
-def programs(cluster, name):
-    """The files that run there as companions; one that was replaced is marked as deleted."""
+def helper_executables(cluster, name):
+    """Returns the executable of each helper daemon on a node. The kernel marks a replaced file as deleted."""
     node = cluster.node(name)
     return {program: node.output(["readlink", f"/proc/{pid}/exe"])
-            for program in COMPANIONS for pid in cluster.processes(name, program)}
+            for program in HELPER_DAEMONS for pid in cluster.processes(name, program)}
 
 
-def step(cluster, name, package, command=None):
-    """The node gets that build. Its agents are new at once, its companions after a restart. The primary crashes beside either."""
-    before = running(cluster)
+def replace_package(cluster, name, package, command=None):
+    """Installs a package on one node, and tests a failover before and after restarting the cluster there.
+
+    The agents are replaced immediately, but the helper daemons only by the restart.
+    """
+    before = process_ids(cluster)
     install(cluster.node(name), package, command)
     cluster.settle()
-    assert running(cluster) == before
-    assert all(path.endswith(" (deleted)") for path in programs(cluster, name).values())
-    crash(cluster)
+    assert process_ids(cluster) == before
+    assert all(path.endswith(" (deleted)") for path in helper_executables(cluster, name).values())
+    verify_failover(cluster)
     for action in ("stop", "start"):
         cluster.node(name).run(["pcs", "cluster", action], timeout=240)
     cluster.lab.wait_online()
-    crash(cluster)
-    found = programs(cluster, name)
-    assert set(found) == set(COMPANIONS) and not any(path.endswith(" (deleted)") for path in found.values()), found
+    verify_failover(cluster)
+    paths = helper_executables(cluster, name)
+    assert set(paths) == set(HELPER_DAEMONS), paths
+    assert not any(path.endswith(" (deleted)") for path in paths.values()), paths
 
 
-def test_each_build_beside_the_one_before(pytestconfig, previous_package, next_package):
-    """From the former release to one that says more than this one, and back, node by node, under writers."""
-    [back] = commands("docs/how-to/upgrade.md", "Upgrade or downgrade the agents")
-    with undeployed_cluster(pytestconfig, "former", install_dir=None) as cluster:
+def test_rolling_upgrade_and_downgrade(pytestconfig, previous_package, next_package):
+    """Goes from the previous release to a build with additional message fields and back, while clients write."""
+    [downgrade] = commands("docs/how-to/upgrade.md", "Upgrade or downgrade the agents")
+    with undeployed_cluster(pytestconfig, "previous", install_dir=None) as cluster:
         for node in cluster.lab.nodes:
             install(node, previous_package)
         cluster.example.deploy("pcs")
@@ -153,22 +163,22 @@ def test_each_build_beside_the_one_before(pytestconfig, previous_package, next_p
         cluster.via_vip_retrying("EVAL", "for i = 1, 2000 do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
         with cluster.observer() as observer:
             observer.wait_writes_after(0, 30)
-            for package, command in ((next_package, None), (previous_package, back)):
+            for package, command in ((next_package, None), (previous_package, downgrade)):
                 for node in cluster.lab.nodes:
-                    step(cluster, node.name, package, command)
+                    replace_package(cluster, node.name, package, command)
             verdict = observer.finish()
         assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
         assert int(cluster.via_vip_retrying("DBSIZE")) >= 2000
 
 
-def test_an_archive_of_sos_has_what_support_needs_and_no_password(packaged):
-    """Not even one that the operator wrote in clear, or that Redis repeated as it refused its file."""
+def test_sos_report_is_complete_and_has_no_password(packaged):
+    """This includes passwords in configuration files, and those that Redis quotes in an error message."""
     node = packaged.node("n1")
     conf = node.read("/etc/redis/redis.conf")
     log = "/run/redis-ha/redis/redis/start.log"
     digest = hashlib.sha256(b"of-app").hexdigest()
-    node.write("/etc/redis/redis.conf", f"{conf}\nuser app on >of-app ~* +@read\nuser again on #{digest}\nMasterAuth of-replicas\n",
-               0o640, "root:redis")
+    secrets = f"user app on >of-app ~* +@read\nuser again on #{digest}\nMasterAuth of-replicas\n"
+    node.write("/etc/redis/redis.conf", f"{conf}\n{secrets}", 0o640, "root:redis")
     node.write("/etc/haproxy/redis.cfg", 'backend collected\n    tcp-check send "auth of-checks\\r\\n"\n')
     node.run(f"echo 'requirepass of-log too-many' | redis-server - 2>>{log}", check=False)
     node.write("/etc/only-for-root", "of-root\n", 0o600)
@@ -187,22 +197,24 @@ def test_an_archive_of_sos_has_what_support_needs_and_no_password(packaged):
     assert "backend collected" in lines("backend collected")
     assert "wrong number of arguments" in node.read(f"/tmp/sos{log}")
     assert "user app on" in lines("user app on")
-    assert node.run(["grep", "-rx", "of-root", "/tmp/sos"], check=False).stdout == "", "a link of Redis's user was followed"
+    leaked = node.run(["grep", "-rx", "of-root", "/tmp/sos"], check=False).stdout
+    assert leaked == "", "a symbolic link owned by the redis user was followed"
     for secret in (packaged.example.password, "of-app", digest, "of-replicas", "of-checks", "of-log", *identity[1:3]):
         assert lines(secret) == ""
 
 
-def test_a_removal_waits_for_the_servers_and_keeps_the_epochs(packaged, package):
-    cluster, before = packaged, running(packaged)
+def test_removal_is_refused_while_servers_run_and_keeps_the_epochs(packaged, package):
+    cluster, before = packaged, process_ids(packaged)
     node = cluster.node(cluster.replicas()[0])
     refused = node.run(REMOVE, check=False)
     assert refused.returncode != 0 and "pcs cluster stop" in refused.stdout
-    assert running(cluster) == before
+    assert process_ids(cluster) == before
 
     node.run("pcs cluster stop")
     epochs = node.read(EPOCHS)
     node.run(PURGE)
-    assert {path for path in files(node) if "redis-ha" in path and not path.startswith(KEPT)} == {"/var/lib/redis-ha"}
+    leftovers = {path for path in files(node) if "redis-ha" in path and not path.startswith(KEPT)}
+    assert leftovers == {"/var/lib/redis-ha"}
     install(node, package)
     assert node.read(EPOCHS) == epochs
     node.run("pcs cluster start")

@@ -1,158 +1,174 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Random events, one after the other, while applications that ask Sentinel write: redis-py and Perl's Redis.
+"""Injects random faults while two Sentinel clients, redis-py and Perl's Redis, keep writing.
 
-     client: redis_py, redis_perl -- "who is primary?" --> any Sentinel
-        |                                                     ^ told by
-        |    n1                   n2                   n3     | the promotion
-        +--> Redis, watch         Redis, watch         Redis, watch
-             Sentinel, feed       Sentinel, feed       Sentinel, feed
+     client: redis_py, redis_perl -- GET-MASTER-ADDR-BY-NAME --> any Sentinel
+        |
+        |    n1                        n2                        n3
+        +--> Redis, redis-watch        Redis, redis-watch        Redis, redis-watch
+             Sentinel, sentinel-feed   Sentinel, sentinel-feed   Sentinel, sentinel-feed
 
-Pacemaker decides. No Sentinel promotes a server or turns one around, each names the new primary, the attributes
-are what it says, and no application is told of a write by any other server than Pacemaker's primary. All times are seconds since 1970.
+The test verifies that no Sentinel promotes or reconfigures a server, that each reports the new primary, that the node
+attributes match the Sentinels, and that only Pacemaker's primary acknowledges writes. Times are Unix timestamps.
 """
 
 import random
+import re
 import statistics
 import time
+from collections import Counter, namedtuple
 
 import pytest
 
 from .clients import PROGRAMS, SentinelClient
 from .example import REDIS, SENTINEL_LOG, WATCH_LOG
-from .test_sentinel_attributes import wait_attributes_match_sentinels, sentinel_killed, sentinel_stopped
+from .test_sentinel_attributes import sentinel_killed, sentinel_stopped, wait_attributes_match_sentinels
 
-AHEAD = 1.0  # s; a line of a log is written after what it tells, and its writer may have to wait for a processor
-# What a Sentinel logs that promotes a server, or turns one around.
-FOUGHT = ("+convert-to-slave", "+fix-slave-config", "+selected-slave", "+failover-state-send-slaveof-noone",
-          "+promoted-slave")
+LOG_DELAY_S = 1.0  # On a busy machine, an event may be logged this long after it happened.
+RECONNECT_TIMEOUT_S = 60  # The actual times are reported as figures.
 CLIENTS = ("redis_py", "redis_perl")
-AGAIN_WITHIN = 60  # s; what it takes is printed
+# The events that Sentinel logs when it promotes or reconfigures a server.
+INTERFERENCE_EVENTS = ("+convert-to-slave", "+fix-slave-config", "+selected-slave",
+                       "+failover-state-send-slaveof-noone", "+promoted-slave")
+
+Term = namedtuple("Term", "server start end")  # The period during which a server was the primary.
 
 
-def crash(cluster, old):
-    cluster.kill_redis(old)
-    cluster.wait_promoted_elsewhere(old)
+def crash(cluster, primary):
+    cluster.kill_redis(primary)
+    cluster.wait_promoted_elsewhere(primary)
 
 
-def hang(cluster, old):
-    cluster.kill_redis(old, "STOP")
-    cluster.wait_promoted_elsewhere(old)
+def hang(cluster, primary):
+    cluster.kill_redis(primary, "STOP")
+    cluster.wait_promoted_elsewhere(primary)
 
 
-def cut(cluster, old):
-    node, before = cluster.node(old), cluster.node(old).pid
+def partition(cluster, primary):
+    node = cluster.node(primary)
+    old_pid = node.pid
     node.cut()
-    cluster.wait_promoted_elsewhere(old)
-    cluster.wait(lambda: node.pid not in (None, before), 60, f"{old} was fenced and boots")
+    cluster.wait_promoted_elsewhere(primary)
+    cluster.wait(lambda: node.pid not in (None, old_pid), 60, f"{primary} was fenced and is booting")
     cluster.lab.heal()
     cluster.lab.wait_online()
 
 
-def power(cluster, old):
-    cluster.node(old).power_off()
-    cluster.wait_promoted_elsewhere(old, deadline=60)
-    cluster.lab.wait_online(["n1", "n2", "n3"])  # the fence device has switched it on again
+def power_loss(cluster, primary):
+    cluster.node(primary).power_off()
+    cluster.wait_promoted_elsewhere(primary, deadline=60)
+    cluster.lab.wait_online(["n1", "n2", "n3"])  # The fence device powers the node on again.
 
 
-def switchover(cluster, old):
-    cluster.move_primary_to(random.choice([node.name for node in cluster.lab.nodes if node.name != old]))
+def switchover(cluster, primary):
+    cluster.move_primary_to(random.choice([node.name for node in cluster.lab.nodes if node.name != primary]))
 
 
-def at_random(event):
-    """The same on any node, whoever leads."""
-    def anywhere(cluster, _):
+def on_random_node(event):
+    """Returns a variant of an event that affects a random node instead of the primary."""
+    def variant(cluster, _):
         event(cluster, random.choice(cluster.lab.nodes).name)
-    anywhere.__name__ = event.__name__
-    return anywhere
+    variant.__name__ = event.__name__
+    return variant
 
 
-KINDS = (crash, hang, switchover, cut, power, at_random(sentinel_killed), at_random(sentinel_stopped))
+KINDS = (crash, hang, switchover, partition, power_loss, on_random_node(sentinel_killed),
+         on_random_node(sentinel_stopped))
 
 
-def in_words(seconds):
-    """A figure of a summary: how many, median and worst in ms."""
-    if not seconds:
+def summarize(durations):
+    """Formats the count, median and maximum of durations given in seconds."""
+    if not durations:
         return "none"
-    return (f"{len(seconds)}, median {statistics.median(seconds) * 1000:.0f} ms, "
-            f"worst {max(seconds) * 1000:.0f} ms")
+    return f"{len(durations)}, median {statistics.median(durations) * 1000:.0f} ms, max {max(durations) * 1000:.0f} ms"
 
 
-class Book:
-    """What the logs say of promotions and of Sentinels, gathered while their nodes are on."""
-
-    def __init__(self, cluster):
-        self.cluster = cluster
-        self.begun = time.time()
-        self.promoted = {}  # epoch -> (when, server), by the first watch that told
-        self.named, self.fought = set(), set()
-
-    def gather(self):
-        for told in self.cluster.log_lines_by_node(WATCH_LOG, " leads epoch ").values():
-            for line in told:
-                leader, epoch = line.split()[-4], int(line.split()[-1])
-                known = (logged_at(line), f"{self.cluster.host_of(leader)}:{REDIS}")
-                self.promoted[epoch] = min(known, self.promoted.get(epoch, known))
-        for name, told in self.cluster.log_lines_by_node(SENTINEL_LOG, "+switch-master", *FOUGHT).items():
-            for line in told:
-                words = line.split()
-                moment = _moment(" ".join(words[1:5]), "%d %b %Y %H:%M:%S")
-                if words[6] == "+switch-master":
-                    self._note(self.named, moment, name, f"{words[-2]}:{words[-1]}")
-                else:
-                    self._note(self.fought, moment, name, line)
-
-    def _note(self, book, moment, *what):
-        if moment >= self.begun:
-            book.add((moment, *what))
-
-    def reigns(self):
-        """(server, from, to) of each promotion within the soak, in order."""
-        ordered = sorted(known for known in self.promoted.values() if known[0] >= self.begun)
-        ends = [moment for moment, _ in ordered[1:]] + [float("inf")]
-        return [(server, moment, end) for (moment, server), end in zip(ordered, ends)]
-
-    def stale(self, client, first):
-        """Writes that a server acknowledged which Pacemaker had not promoted; `first` led when it all began."""
-        reigns, found, at = [(first, 0.0, self.reigns()[0][1] if self.reigns() else float("inf")), *self.reigns()], [], 0
-        for sent, answered, server in client.writes:
-            while reigns[at][2] < sent:
-                at += 1
-            if not any(server == who and start - AHEAD <= answered and end >= sent for who, start, end in reigns[max(0, at - 1):at + 3]):
-                found.append((sent, answered, server))
-        if found:
-            print(f"{client.name}: {len(found)} stale writes from {found[0]} to {found[-1]}; promotions: {self.reigns()}")
-        return found
-
-    def namings(self):
-        """How long after each promotion each Sentinel that heard of it named that server: seconds."""
-        told = ([moment - start for moment, name, what in self.named
-                 if (name, what) == (node.name, server) and start - AHEAD <= moment < end]
-                for server, start, end in self.reigns() for node in self.cluster.lab.nodes)
-        return [max(0.0, min(took)) for took in told if took]
+def parse_time(text, time_format):
+    seconds, _, milliseconds = text.partition(".")
+    return time.mktime(time.strptime(seconds, time_format)) + int(milliseconds) / 1000
 
 
 def logged_at(line):
-    """When a companion wrote that; its log names no year."""
-    return _moment(f"{time.strftime('%Y')} {line[:19]}", "%Y %b %d %H:%M:%S")
+    """Returns the time of a line in the log of a helper daemon. That log omits the year."""
+    return parse_time(f"{time.strftime('%Y')} {line[:19]}", "%Y %b %d %H:%M:%S")
 
 
-def _moment(text, form):
-    seconds, _, milliseconds = text.partition(".")
-    return time.mktime(time.strptime(seconds, form)) + int(milliseconds) / 1000
+class LogHistory:
+    """Promotions and Sentinel events, collected from the logs before a reboot discards them."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.start = time.time()
+        self.promotions = {}  # epoch -> (time, server), from the first redis-watch that logged it
+        self.switches = set()  # (time, node, server) of each +switch-master
+        self.interference = set()  # (time, node, log line)
+
+    def collect(self):
+        for lines in self.cluster.log_lines_by_node(WATCH_LOG, " is primary in epoch ").values():
+            for line in lines:
+                name, epoch = re.search(r"(\S+) is primary in epoch (\d+)", line).groups()
+                promotion = (logged_at(line), f"{self.cluster.host_of(name)}:{REDIS}")
+                self.promotions[epoch] = min(promotion, self.promotions.get(epoch, promotion))
+        for name, lines in self.cluster.log_lines_by_node(SENTINEL_LOG, "+switch-master", *INTERFERENCE_EVENTS).items():
+            for line in lines:
+                self._add_sentinel_event(name, line)
+
+    def _add_sentinel_event(self, name, line):
+        fields = line.split()
+        when = parse_time(" ".join(fields[1:5]), "%d %b %Y %H:%M:%S")
+        if when < self.start:
+            return
+        if fields[6] == "+switch-master":
+            self.switches.add((when, name, f"{fields[-2]}:{fields[-1]}"))
+        else:
+            self.interference.add((when, name, line))
+
+    def terms(self):
+        """Returns the terms that began during the test, in order."""
+        promotions = sorted((when, server) for when, server in self.promotions.values() if when >= self.start)
+        ends = [when for when, _ in promotions[1:]] + [float("inf")]
+        return [Term(server, when, end) for (when, server), end in zip(promotions, ends)]
+
+    def stale_writes(self, client, initial_primary):
+        """Returns the writes of a client that were acknowledged by a server outside its term."""
+        terms = self.terms()
+        terms.insert(0, Term(initial_primary, 0.0, terms[0].start if terms else float("inf")))
+        stale, index = [], 0
+        for sent, replied, server in client.writes:
+            while terms[index].end < sent:
+                index += 1
+            nearby = terms[max(0, index - 1):index + 3]
+            if not any(term.server == server and term.start - LOG_DELAY_S <= replied and sent <= term.end
+                       for term in nearby):
+                stale.append((sent, replied, server))
+        if stale:
+            print(f"{client.name}: {len(stale)} stale writes from {stale[0]} to {stale[-1]}; terms: {terms}")
+        return stale
+
+    def switch_delays(self):
+        """Returns the seconds from each promotion to +switch-master, for each Sentinel that logged one."""
+        delays = []
+        for term in self.terms():
+            for node in self.cluster.lab.nodes:
+                times = [when for when, name, server in self.switches
+                         if (name, server) == (node.name, term.server) and term.start - LOG_DELAY_S <= when < term.end]
+                if times:
+                    delays.append(max(0.0, min(times) - term.start))
+        return delays
 
 
 class Soak:
-    """A walk from event to event."""
+    """Runs the clients, and waits for the cluster to recover after each event."""
 
-    def __init__(self, cluster, folder):
-        self.cluster, self.book = cluster, Book(cluster)
-        self.first = self.server(cluster.wait_healthy())
-        self.clients = [SentinelClient(cluster, program, [PROGRAMS / program], folder) for program in CLIENTS]
-        self.count, self.again = {}, {name: [] for name in CLIENTS}
-        self.wait_clients(self.first, self.book.begun)
+    def __init__(self, cluster, directory):
+        self.cluster, self.history = cluster, LogHistory(cluster)
+        self.initial_primary = self.server(cluster.wait_healthy())
+        self.clients = [SentinelClient(cluster, program, [PROGRAMS / program], directory) for program in CLIENTS]
+        self.event_counts = Counter()
+        self.reconnect_times = {name: [] for name in CLIENTS}
+        self.wait_clients(self.initial_primary, self.history.start)
         wait_attributes_match_sentinels(cluster)
 
-    def end(self):
+    def stop(self):
         for client in self.clients:
             client.end()
 
@@ -161,53 +177,51 @@ class Soak:
 
     def wait_clients(self, server, since):
         for client in self.clients:
-            self.cluster.wait(lambda client=client: client.has_written(server, since), AGAIN_WITHIN,
+            self.cluster.wait(lambda client=client: client.has_written(server, since), RECONNECT_TIMEOUT_S,
                               f"{client.name} writes to {server}")
 
-    def play(self, event):
-        old, began = self.cluster.wait_healthy(), time.time()
-        print(f"{began:.3f} {event.__name__}, {old} leads", flush=True)
+    def inject(self, event):
+        old, start = self.cluster.wait_healthy(), time.time()
+        print(f"{start:.3f} {event.__name__}, primary {old}", flush=True)
         event(self.cluster, old)
         new = self.cluster.wait_healthy()
         self.cluster.wait_sentinels_report(new)
         self.wait_clients(self.server(new), time.time())
         wait_attributes_match_sentinels(self.cluster)
-        self.book.gather()
+        self.history.collect()
         self.cluster.cleanup()
-        self._note(event, self.server(old), self.server(new), began)
 
-    def _note(self, event, old, new, began):
-        self.count[event.__name__] = self.count.get(event.__name__, 0) + 1
+        self.event_counts[event.__name__] += 1
         if new != old:
             for client in self.clients:
-                self.again[client.name].append(client.first_after(new, began) - began)
+                self.reconnect_times[client.name].append(client.first_after(self.server(new), start) - start)
 
-    def stale(self):
-        return {client.name: self.book.stale(client.poll(), self.first) for client in self.clients}
+    def stale_writes(self):
+        return {client.name: self.history.stale_writes(client.poll(), self.initial_primary) for client in self.clients}
 
     def summary(self):
-        yield ", ".join(f"{count} {name}" for name, count in sorted(self.count.items()))
+        yield ", ".join(f"{count} {name}" for name, count in sorted(self.event_counts.items()))
         for client in self.clients:
-            yield (f"{client.name}: {len(client.writes)} writes, {len(client.failures)} refused or failed; from an event "
-                   f"to its first write to the new primary: {in_words(self.again[client.name])}")
-        yield f"from a promotion to +switch-master of each Sentinel that could be reached: {in_words(self.book.namings())}"
+            yield (f"{client.name}: {len(client.writes)} writes, {len(client.failures)} errors; from an event to the "
+                   f"first write to the new primary: {summarize(self.reconnect_times[client.name])}")
+        yield f"from a promotion to +switch-master on a reachable Sentinel: {summarize(self.history.switch_delays())}"
 
 
 @pytest.fixture
 def soak(cluster, tmp_path):
-    made = Soak(cluster, tmp_path)
-    yield made
-    made.end()
+    run = Soak(cluster, tmp_path)
+    yield run
+    run.stop()
 
 
-def test_clients_that_ask_sentinel_follow_pacemaker(soak, pytestconfig, report_figure):
+def test_sentinel_clients_write_only_to_the_promoted_server(soak, pytestconfig, report_figure):
     events = [KINDS[number % len(KINDS)] for number in range(pytestconfig.getoption("--events"))]
     random.shuffle(events)
     try:
         for event in events:
-            soak.play(event)
+            soak.inject(event)
     finally:
         for line in soak.summary():
             report_figure(line)
-    assert soak.book.fought == set()
-    assert soak.stale() == {name: [] for name in CLIENTS}
+    assert soak.history.interference == set()
+    assert soak.stale_writes() == {name: [] for name in CLIENTS}

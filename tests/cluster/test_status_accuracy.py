@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The first line of `redis-ha`, asked on all nodes without a pause, beside what clients see in the same second, while one
-thing after the other goes wrong.
+"""Compares the first line of `redis-ha` with what clients experience during a series of faults.
 
-     client: a writer for each way      n1, n2, n3: redis-ha, redis-ha, redis-ha ...
-        +--> the address, through HAProxy
-        +--> the same with a new connection for each write: a reload of HAProxy leaves old connections as they are
-        +--> the primary that Sentinel names
+`redis-ha` is polled continuously on all nodes, while the client machine runs one writer for each route:
+
+  persistent  One connection to the virtual IP, through HAProxy.
+  reconnect   A new connection to the virtual IP for each write. A reload of HAProxy affects only new connections.
+  sentinel    One connection to the primary that Sentinel reports.
 """
 
 import bisect
@@ -13,6 +13,7 @@ import random
 import sys
 import threading
 import time
+from collections import namedtuple
 from contextlib import contextmanager
 
 import pytest
@@ -21,222 +22,235 @@ from documents import TOP
 
 from .example import REDIS, SENTINEL, WRITES
 
-NOTICED = 3.0  # s; so long it may take redis-ha to see that clients cannot write any more
-SETTLED = 10.0  # and so long all ways have to work until it must say so
-SOON = 2.0  # an operator's command is known before it ends writes
+DETECTION_S = 3.0  # redis-ha may take this long to notice that writes fail.
+RECOVERY_S = 10.0  # Once all routes have worked for this long, redis-ha must report that clients can write.
+LOOKAHEAD_S = 2.0  # redis-ha may know of an operator's command this long before it interrupts writes.
+
+# Prints the time of each successful write.
 WRITER = f"""
 import sys, time
 sys.path.insert(0, {str(TOP / "tests")!r})
 from observer.resp import Connection, Refused
-password, way, *hosts = sys.argv[1:]
-password, made = open(password).read().strip(), None
+password_file, route, *hosts = sys.argv[1:]
+password, connection = open(password_file).read().strip(), None
 while True:
     try:
-        if made is None and way == "sentinel":
+        if connection is None and route == "sentinel":
             for host in hosts:
                 try:
-                    where = Connection((host, {SENTINEL}), None, 0.2, 0.2).call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
+                    sentinel = Connection((host, {SENTINEL}), None, 0.2, 0.2)
+                    primary = sentinel.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
+                    sentinel.close()
                     break
                 except (OSError, Refused):
                     continue
-            made = Connection((where[0], int(where[1])), password, 0.3, 0.5)
-        elif made is None:
-            made = Connection((hosts[0], {WRITES}), password, 0.3, 0.5)
-        if made.call("SET", "truth:" + way, "1") == "OK":
+            connection = Connection((primary[0], int(primary[1])), password, 0.3, 0.5)
+        elif connection is None:
+            connection = Connection((hosts[0], {WRITES}), password, 0.3, 0.5)
+        if connection.call("SET", "accuracy:" + route, "1") == "OK":
             print(time.monotonic(), flush=True)
-        if way == "newcomer":
-            made.close()
-            made = None
+        if route == "reconnect":
+            connection.close()
+            connection = None
     except (OSError, Refused, TypeError, NameError):
-        made = None
+        connection = None
     time.sleep(0.05)
 """
 
+Sample = namedtuple("Sample", "node start end first_line")
 
-class Clients:
-    """When writes came through, by each way."""
 
-    def __init__(self, cluster, folder):
-        hosts = {"address": [cluster.example.vip], "newcomer": [cluster.example.vip],
+class Writers:
+    """Runs one writer for each route."""
+
+    def __init__(self, cluster, directory):
+        hosts = {"persistent": [cluster.example.vip], "reconnect": [cluster.example.vip],
                  "sentinel": [node.address for node in cluster.lab.nodes]}
-        self.paths = {way: folder / way for way in hosts}
+        self.paths = {route: directory / route for route in hosts}
         self.processes = []
-        for way, path in self.paths.items():
+        for route, path in self.paths.items():
+            argv = [sys.executable, "-c", WRITER, str(cluster.example.password_file), route, *hosts[route]]
             with path.open("w") as out:
-                self.processes.append(cluster.lab.client.popen(
-                    [sys.executable, "-c", WRITER, str(cluster.example.password_file), way, *hosts[way]], stdout=out))
+                self.processes.append(cluster.lab.client.popen(argv, stdout=out))
 
-    def end(self):
+    def stop(self):
+        """Returns the times of the successful writes, by route."""
         for process in self.processes:
             process.kill()
             process.wait()
-        return {way: [float(line) for line in path.read_text().splitlines()] for way, path in self.paths.items()}
+        return {route: [float(line) for line in path.read_text().splitlines()] for route, path in self.paths.items()}
 
 
-class Askers:
-    """(node, begun, ended, first line) of each answer."""
+class StatusPollers:
+    """Runs `redis-ha` repeatedly on every node."""
 
     def __init__(self, cluster):
-        self.answers, self.over = [], threading.Event()
-        self.threads = [threading.Thread(target=self._ask, args=(node,)) for node in cluster.lab.nodes]
+        self.samples, self.stopping = [], threading.Event()
+        self.threads = [threading.Thread(target=self._poll, args=(node,)) for node in cluster.lab.nodes]
         for thread in self.threads:
             thread.start()
 
-    def _ask(self, node):
-        while not self.over.wait(0.3):
-            begun = time.monotonic()
+    def _poll(self, node):
+        while not self.stopping.wait(0.3):
+            start = time.monotonic()
             try:
-                said = node.run(["redis-ha"], check=False, timeout=60).stdout
-            except Exception:  # the node is off
+                output = node.run(["redis-ha"], check=False, timeout=60).stdout
+            except Exception:  # The node is powered off.
                 continue
-            if said:
-                self.answers.append((node.name, begun, time.monotonic(), said.splitlines()[0]))
+            if output:
+                self.samples.append(Sample(node.name, start, time.monotonic(), output.splitlines()[0]))
 
-    def end(self):
-        self.over.set()
+    def stop(self):
+        """Returns all samples."""
+        self.stopping.set()
         for thread in self.threads:
             thread.join()
-        return self.answers
+        return self.samples
 
 
-# Each takes the cluster and the primary, does its harm, and undoes it behind the `yield`.
+# Each fault is a context manager that takes the cluster and its primary, and undoes the fault on exit.
 
 @contextmanager
-def crash(cluster, old):
-    cluster.kill_redis(old)
+def crash(cluster, primary):
+    cluster.kill_redis(primary)
     yield
 
 
 @contextmanager
-def hang(cluster, old):
-    cluster.kill_redis(old, "STOP")
+def hang(cluster, primary):
+    cluster.kill_redis(primary, "STOP")
     yield
 
 
 @contextmanager
-def power(cluster, old):
-    cluster.node(old).power_off()
+def power_loss(cluster, primary):
+    cluster.node(primary).power_off()
     yield
-    cluster.node(old).power_on()
+    cluster.node(primary).power_on()
     cluster.lab.wait_online()
 
 
 @contextmanager
-def address_disabled(cluster, old):
+def vip_disabled(cluster, primary):
     cluster.pcs("resource", "disable", "floating-ip")
     yield
     cluster.pcs("resource", "enable", "floating-ip")
 
 
 @contextmanager
-def haproxy_killed(cluster, old):
+def haproxy_killed(cluster, primary):
     cluster.signal(cluster.vip_node(), "haproxy")
     yield
 
 
 @contextmanager
-def firewall(cluster, old):
-    cluster.node(old).drop(REDIS)
+def firewall(cluster, primary):
+    cluster.node(primary).drop(REDIS)
     yield
     cluster.lab.clear()
 
 
 @contextmanager
-def maintenance(cluster, old):
+def crash_in_maintenance(cluster, primary):
     cluster.pcs("property", "set", "maintenance-mode=true")
-    cluster.kill_redis(old)
+    cluster.kill_redis(primary)
     yield
     cluster.pcs("property", "set", "maintenance-mode=false")
 
 
 @contextmanager
-def switched_off(cluster, old):
+def redis_disabled(cluster, primary):
     cluster.pcs("resource", "disable", "redis-clone", "--wait=60")
     yield
     cluster.pcs("resource", "enable", "redis-clone")
 
 
 @contextmanager
-def moved(cluster, old):
-    cluster.node(old).run(["redis-ha", "switchover"], check=False, timeout=90)
+def switchover(cluster, primary):
+    cluster.node(primary).run(["redis-ha", "switchover"], check=False, timeout=90)
     yield
 
 
 @contextmanager
-def banned(cluster, resource, holder, *options):
-    """From all nodes. Its holder is the last one, so that nothing moves."""
-    for name in sorted((node.name for node in cluster.lab.nodes), key=lambda name: name == holder):
+def banned_everywhere(cluster, resource, current_node, *options):
+    """Bans the resource from its current node last, so that it stops without moving."""
+    for name in sorted((node.name for node in cluster.lab.nodes), key=lambda name: name == current_node):
         cluster.pcs("resource", "ban", resource, name, *options)
     yield
     cluster.pcs("resource", "clear", resource)
 
 
-def role_banned(cluster, old):
-    return banned(cluster, "redis-clone", old, "--promoted")
+def role_banned(cluster, primary):
+    return banned_everywhere(cluster, "redis-clone", primary, "--promoted")
 
 
-def address_banned(cluster, old):
-    return banned(cluster, "floating-ip", cluster.vip_node())
+def vip_banned(cluster, primary):
+    return banned_everywhere(cluster, "floating-ip", cluster.vip_node())
 
 
-def checks_fail(cluster, old):
-    return cluster.haproxy_config(cluster.example.text("haproxy.cfg").replace("string role:master", "string role:primary"), "blind")
+def health_checks_fail(cluster, primary):
+    config = cluster.example.text("haproxy.cfg").replace("string role:master", "string role:primary")
+    return cluster.haproxy_config(config, "wrong-check")
 
 
-FAULTS = (crash, address_disabled, hang, firewall, switched_off, power, haproxy_killed, maintenance, moved, role_banned,
-          address_banned, checks_fail)
+FAULTS = (crash, vip_disabled, hang, firewall, redis_disabled, power_loss, haproxy_killed, crash_in_maintenance,
+          switchover, role_banned, vip_banned, health_checks_fail)
 
 
-def worked(moments, since, until):
-    """Whether a write came through in that time."""
-    at = bisect.bisect_left(moments, since)
-    return at < len(moments) and moments[at] <= until
+def has_write_between(times, start, end):
+    index = bisect.bisect_left(times, start)
+    return index < len(times) and times[index] <= end
 
 
-def worked_on(moments, since, until):
-    """Whether writes came through all that time, each second."""
-    return all(worked(moments, second, second + 1) for second in (since + step for step in range(int(until - since))))
+def has_write_every_second(times, start, end):
+    return all(has_write_between(times, start + step, start + step + 1) for step in range(int(end - start)))
 
 
-def untrue(answers, writes, off, faults):
-    """Answers that clients prove wrong. A node that was off may know nothing. What is about to end writes may be known, and
-    what has ended them for less than a second."""
-    for name, begun, ended, line in answers:
-        has_begun = any(since <= ended and begun <= since + 1 for since in faults)
-        was_off = any(node == name and since <= begun <= until for node, since, until in off)
-        # The first line is about the address. Sentinel's clients may go on while that is closed.
-        some_worked = any(worked(moments, begun - NOTICED, ended) for way, moments in writes.items() if way != "sentinel")
-        all_worked = all(worked_on(moments, begun - SETTLED, ended + SOON) for moments in writes.values())
-        can_write = "Clients can write" in line
-        if (can_write and not some_worked) or (not can_write and all_worked and not was_off and not has_begun):
-            yield name, round(begun, 1), line
+def is_inaccurate(sample, writes, outages, fault_times):
+    """Returns true if the writers contradict a sample.
+
+    `outages` lists (node, start, end) for each power loss, and `fault_times` has the start of each fault.
+    """
+    if "Clients can write" in sample.first_line:
+        # The first line describes the virtual IP. Sentinel's clients may keep writing while that is down.
+        return not any(has_write_between(times, sample.start - DETECTION_S, sample.end)
+                       for route, times in writes.items() if route != "sentinel")
+
+    # A rebooting node may not know the state.
+    if any(node == sample.node and start <= sample.start <= end for node, start, end in outages):
+        return False
+    # redis-ha may correctly report an interruption that is too short for the writers to show.
+    if any(start <= sample.end and sample.start <= start + 1 for start in fault_times):
+        return False
+    return all(has_write_every_second(times, sample.start - RECOVERY_S, sample.end + LOOKAHEAD_S)
+               for times in writes.values())
 
 
 @pytest.fixture
-def drawn(pytestconfig):
-    """Which faults, in which order."""
-    made = [FAULTS[number % len(FAULTS)] for number in range(max(pytestconfig.getoption("--events"), 3))]
-    random.shuffle(made)
-    return made
+def faults(pytestconfig):
+    """The faults to inject, in random order."""
+    chosen = [FAULTS[number % len(FAULTS)] for number in range(max(pytestconfig.getoption("--events"), 3))]
+    random.shuffle(chosen)
+    return chosen
 
 
-def test_no_answer_is_untrue(unfenced, tmp_path, drawn, report_figure):
-    cluster, off, faults = unfenced, [], []
-    clients, askers = Clients(cluster, tmp_path), Askers(cluster)
+def test_first_line_agrees_with_clients(unfenced, tmp_path, faults, report_figure):
+    cluster, outages, fault_times = unfenced, [], []
+    writers, pollers = Writers(cluster, tmp_path), StatusPollers(cluster)
     try:
-        for fault in drawn:
-            old, since = cluster.wait_healthy(), time.monotonic()
-            print(f"{since:.1f} {fault.__name__}, {old} leads", flush=True)
-            faults.append(since)
-            with fault(cluster, old):
+        for fault in faults:
+            primary, start = cluster.wait_healthy(), time.monotonic()
+            print(f"{start:.1f} {fault.__name__}, primary {primary}", flush=True)
+            fault_times.append(start)
+            with fault(cluster, primary):
                 time.sleep(random.uniform(8, 16))
             cluster.wait_healthy(180)
-            if fault is power:
-                off.append((old, since, time.monotonic()))
+            if fault is power_loss:
+                outages.append((primary, start, time.monotonic()))
             cluster.cleanup()
     finally:
-        answers, writes = askers.end(), clients.end()
-    wrong = list(untrue(answers, writes, off, faults))
-    report_figure(f"{len(answers)} answers of redis-ha during {len(drawn)} faults, {len(wrong)} of them untrue")
-    print(*wrong, sep="\n")
-    assert wrong == []
+        samples, writes = pollers.stop(), writers.stop()
+    inaccurate = [sample for sample in samples if is_inaccurate(sample, writes, outages, fault_times)]
+    report_figure(f"{len(samples)} runs of redis-ha during {len(faults)} faults, {len(inaccurate)} of them inaccurate")
+    print(*inaccurate, sep="\n")
+    assert inaccurate == []

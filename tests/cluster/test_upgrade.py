@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A cluster on Debian 12 becomes one on Debian 13, node by node, under writers, with a crash of the primary after each
-step. Pacemaker 2.1 becomes 3.0, and Redis 7 becomes 8.
+"""A rolling upgrade from Debian 12 (Pacemaker 2.1, Redis 7) to Debian 13 (Pacemaker 3.0, Redis 8).
 
-The nodes get the programs of the system that `tests/on-debian trixie` keeps. Its first call makes it: some minutes.
+Clients write throughout, and the primary is killed after each node. The upgraded nodes use the system image of
+`tests/on-debian trixie`, which takes several minutes to create the first time.
 """
 
 import subprocess
@@ -17,14 +17,14 @@ from demo.screen import Screen
 from documents import commands
 
 TOP = Path(__file__).resolve().parents[2]
-NEXT = TOP / "build/debian/trixie"
+TRIXIE_DIR = TOP / "build/debian/trixie"
 
 
 @pytest.fixture
 def next_debian():
-    """Folders with its programs, ours on top."""
+    """The directory trees of Debian 13 and of our build for it, topmost first."""
     subprocess.run(["tests/on-debian", "trixie", "./quickstart", "demo"], cwd=TOP, check=True, timeout=1800)
-    return NEXT / "build/root", NEXT / "system"
+    return TRIXIE_DIR / "build/root", TRIXIE_DIR / "system"
 
 
 @pytest.fixture
@@ -37,7 +37,7 @@ def old_cluster(pytestconfig):
 
 
 def upgrade(cluster, name, systems):
-    """As docs/how-to/upgrade.md has it."""
+    """Upgrades one node as described in docs/how-to/upgrade.md."""
     node = cluster.node(name)
     node.run("\n".join(commands("docs/how-to/upgrade.md", "Upgrade from Debian 12 to 13")), timeout=240)
     node.power_off()
@@ -47,15 +47,15 @@ def upgrade(cluster, name, systems):
     cluster.wait(lambda: name in cluster.roles(), 90, f"Redis runs on {name} again")
 
 
-def test_debian_12_becomes_13_node_by_node(next_debian, old_cluster):
+def test_rolling_upgrade_from_debian_12_to_13(next_debian, old_cluster):
     cluster = old_cluster
-    last = cluster.wait_healthy()
+    primary = cluster.wait_healthy()
     with cluster.observer() as observer:
-        for name in [*cluster.replicas(), last]:
+        for name in [*cluster.replicas(), primary]:
             if name == cluster.promoted():
                 cluster.node(name).run(["redis-ha", "switchover"])
             upgrade(cluster, name, next_debian)
-            cluster.wait(cluster.promoted, 90, "somebody leads")
+            cluster.wait(cluster.promoted, 90, "there is a primary")
             cluster.kill_redis(cluster.promoted())
             observer.wait_writes_after(time.monotonic(), 120)
         cluster.wait_healthy()

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Libraries that applications use follow the primary through fifty moves, by what Sentinel tells them alone.
+"""Common client libraries find the primary through Sentinel across fifty failovers and switchovers.
 
-     client: redis-py, Perl's Redis, go-redis, ioredis, node-redis -- "who is primary?" --> any Sentinel
+     client: redis-py, Perl's Redis, go-redis, ioredis, node-redis -- GET-MASTER-ADDR-BY-NAME --> any Sentinel
         |
-        +--> the primary: killed, moved by pcs, moved by redis-ha
+        +--> primary: killed, moved with pcs, or moved with redis-ha
 
-Each has one client object for the whole time, with the library's own defaults where they are of use.
+Each program uses one client object throughout, with the library's default settings wherever possible.
 """
 
 import json
@@ -22,7 +22,7 @@ from ..clients import PROGRAMS, SentinelClient
 from ..example import REDIS
 
 MOVES, SEED = 50, 18
-AGAIN_WITHIN = 60  # s
+RECONNECT_TIMEOUT_S = 60
 PACKAGES = {"redis-py": "python3-redis", "perl-redis": "libredis-perl", "go-redis": "golang-gopkg-redis.v5-dev"}
 
 
@@ -39,11 +39,11 @@ def moved_by_redis_ha(cluster, old):
     cluster.lab.nodes[0].run(["redis-ha", "switchover"])
 
 
-def go_redis(folder):
-    """The program, built with Debian's go-redis."""
-    program = folder / "go_redis"
-    subprocess.run(["go", "build", "-o", program, PROGRAMS / "go_redis.go"], check=True,
-                   env=dict(os.environ, GO111MODULE="off", GOPATH="/usr/share/gocode", GOCACHE=str(folder / "cache")))
+def go_redis(directory):
+    """Builds the Go client with Debian's go-redis, and returns its path."""
+    program = directory / "go_redis"
+    env = dict(os.environ, GO111MODULE="off", GOPATH="/usr/share/gocode", GOCACHE=str(directory / "cache"))
+    subprocess.run(["go", "build", "-o", program, PROGRAMS / "go_redis.go"], check=True, env=env)
     return program
 
 
@@ -61,30 +61,32 @@ def clients(cluster, tmp_path, pytestconfig):
                 "node-redis": [PROGRAMS / "node_js", "redis"],
                 **{Path(program).name: [program] for program in pytestconfig.getoption("--client")}}
     cluster.wait_healthy()
-    made = [SentinelClient(cluster, name, command, tmp_path) for name, command in commands.items()]
-    yield made
-    for client in made:
+    started = [SentinelClient(cluster, name, command, tmp_path) for name, command in commands.items()]
+    yield started
+    for client in started:
         client.end()
 
 
-def test_clients_follow_the_primary_through_fifty_moves(cluster, clients, report_figure):
+def test_clients_reconnect_after_every_change_of_primary(cluster, clients, report_figure):
     random.seed(SEED)
     for _ in range(MOVES):
-        event, old, began = random.choice([crash, moved_by_pcs, moved_by_redis_ha]), cluster.wait_healthy(), time.time()
+        event = random.choice([crash, moved_by_pcs, moved_by_redis_ha])
+        old, start = cluster.wait_healthy(), time.time()
         event(cluster, old)
         new = cluster.wait_healthy()
-        print(f"{began:.3f} {event.__name__}: {old} -> {new}", flush=True)
+        print(f"{start:.3f} {event.__name__}: {old} -> {new}", flush=True)
         assert new != old
         server = f"{cluster.host_of(new)}:{REDIS}"
         for client in clients:
-            cluster.wait(lambda client=client: client.has_written(server, began), AGAIN_WITHIN,
-                         f"{client.name} writes to {new} by itself")
+            cluster.wait(lambda client=client: client.has_written(server, start), RECONNECT_TIMEOUT_S,
+                         f"{client.name} writes to {new}")
         if event is crash:
             cluster.cleanup()
 
     for client in clients:
         client.end()
         client.poll()
-        report_figure(f"{client.name} {version(client.name)}: {len(client.confirmed)} confirmed writes, {MOVES} moves; without one for"
-             f" {statistics.median(client.pauses()):.1f} s (median), {max(client.pauses()):.1f} s at most")
+        report_figure(f"{client.name} {version(client.name)}: {len(client.confirmed)} confirmed writes,"
+                      f" {MOVES} changes of primary; write downtime: median {statistics.median(client.pauses()):.1f} s,"
+                      f" max {max(client.pauses()):.1f} s")
     assert {client.name: client.lost() for client in clients} == {client.name: [] for client in clients}

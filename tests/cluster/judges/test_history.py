@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Jepsen's set test: is there one order of all operations that explains what every client was told?
+"""Jepsen's set test, which verifies that the operations of concurrent clients are linearizable.
 
      client: six processes add to sets, and read them
         |
-     floating address -> HAProxy -> the primary: killed, stopped, cut off while clients reach it, moved
+     virtual IP -> HAProxy -> primary: killed, stopped, partitioned from the other nodes, or switched over
 
-The history is Jepsen's (tests/clients/set_history). The judge is the solver Z3: it gets the definition of
-linearizability, and looks for a moment for each operation.
+tests/clients/set_history records the history in Jepsen's format. The Z3 solver then searches for a linearization
+point for each operation.
 """
 
 import random
@@ -18,7 +18,8 @@ from ..clients import PROGRAMS
 from ..example import WRITES
 
 EVENTS, SEED = 12, 18
-OPERATION = re.compile(r":time (\d+), :process (\d+), :type :(\w+), :f :(\w+), :value \[(\d+) (?:#\{)?([\d ]*|nil)\}?\]")
+OPERATION = re.compile(r":time (\d+), :process (\d+), :type :(\w+), :f :(\w+), "
+                       r":value \[(\d+) (?:#\{)?([\d ]*|nil)\}?\]")
 
 
 def crash(cluster, old):
@@ -29,8 +30,8 @@ def hang(cluster, old):
     cluster.kill_redis(old, "STOP")
 
 
-def cut(cluster, old):
-    """Until another has been promoted, and a moment on: clients reach both sides."""
+def partition(cluster, old):
+    """Partitions the primary until another node has been promoted. Clients can reach both sides."""
     cluster.node(old).cut()
     cluster.wait_promoted_elsewhere(old)
     cluster.lab.heal()
@@ -41,58 +42,61 @@ def switchover(cluster, old):
     cluster.lab.nodes[0].run(["redis-ha", "switchover"])
 
 
-def sets(history):
-    """set -> [(action, called, answered, type, element or elements)] of its operations."""
-    open_, found = {}, {}
+def operations_by_set(history):
+    """Returns (action, called, replied, type, value) for each operation, grouped by set."""
+    pending, by_set = {}, {}
     for line in history.splitlines():
-        moment, process, kind, action, name, value = OPERATION.search(line).groups()
+        point, process, kind, action, name, value = OPERATION.search(line).groups()
         if kind == "invoke":
-            open_[process] = int(moment)
+            pending[process] = int(point)
         else:
-            found.setdefault(name, []).append((action, open_.pop(process), int(moment), kind, value))
-    return found
+            by_set.setdefault(name, []).append((action, pending.pop(process), int(point), kind, value))
+    return by_set
 
 
-def definition(operations):
-    """In SMT-LIB. Each operation takes place at a moment between its call and its answer, or later where nobody knows
-    whether it did; a read has what was added before that moment, and nothing else."""
+def constraints(operations):
+    """Yields the conditions for linearizability in SMT-LIB.
+
+    Each operation takes effect between its call and its reply, or at any later time if its outcome is unknown. A read
+    returns exactly the elements that were added before it.
+    """
     added = {value: f"add{value}" for action, _, _, kind, value in operations if action == "add" and kind != "fail"}
     yield "(push)"
-    for number, (action, called, answered, kind, value) in enumerate(operations):
+    for number, (action, called, replied, kind, value) in enumerate(operations):
         if action == "add" and kind != "fail":
-            moment = added[value]
+            point = added[value]
         elif action == "read" and kind == "ok":
-            moment = f"read{number}"
+            point = f"read{number}"
         else:
             continue
-        yield f"(declare-const {moment} Int) (assert (< {called} {moment}))"
+        yield f"(declare-const {point} Int) (assert (< {called} {point}))"
         if kind == "ok":
-            yield f"(assert (< {moment} {answered}))"
+            yield f"(assert (< {point} {replied}))"
     for number, (action, _, _, kind, value) in enumerate(operations):
         if action == "read" and kind == "ok":
             seen = set(value.split())
-            order = [f"(< {moment} read{number})" if element in seen else f"(< read{number} {moment})"
-                     for element, moment in added.items()]
+            order = [f"(< {point} read{number})" if element in seen else f"(< read{number} {point})"
+                     for element, point in added.items()]
             yield f"(assert (and {str(seen <= set(added)).lower()} {' '.join(order)}))"
     yield "(check-sat) (pop)"
 
 
-def judge(histories):
-    """Z3's word for each: sat, it can be explained, or unsat."""
-    text = "\n".join(line for operations in histories for line in definition(operations))
-    return subprocess.run(["z3", "-in", "-T:600"], input=text, stdout=subprocess.PIPE, text=True, check=True).stdout.split()
+def solve(histories):
+    """Returns Z3's result for each history: `sat` if it is linearizable, and `unsat` if not."""
+    text = "\n".join(line for operations in histories for line in constraints(operations))
+    return subprocess.check_output(["z3", "-in", "-T:600"], input=text, text=True).split()
 
 
-def without(element, operations):
-    """The same history, had its last read missed that one."""
-    *most, (action, called, answered, kind, value) = operations
-    return [*most, (action, called, answered, kind, " ".join(set(value.split()) - {element}))]
+def with_lost_element(element, operations):
+    """Returns a copy of a history whose last read lacks an element."""
+    *earlier, (action, called, replied, kind, value) = operations
+    return [*earlier, (action, called, replied, kind, " ".join(set(value.split()) - {element}))]
 
 
-def test_every_history_can_be_explained(unfenced, tmp_path, report_figure):
+def test_history_is_linearizable(unfenced, tmp_path, report_figure):
     cluster, path = unfenced, tmp_path / "history.edn"
     random.seed(SEED)
-    events = [(crash, hang, cut, switchover)[number % 4] for number in range(EVENTS)]
+    events = [(crash, hang, partition, switchover)[number % 4] for number in range(EVENTS)]
     random.shuffle(events)
     cluster.wait_healthy()
     with open(path, "w") as out:
@@ -101,18 +105,19 @@ def test_every_history_can_be_explained(unfenced, tmp_path, report_figure):
         for event in events:
             time.sleep(random.uniform(0, 2))
             old = cluster.wait_healthy()
-            cluster.cleanup()  # for a failure of before Pacemaker may restart who takes over
-            print(f"{time.monotonic():.3f} {event.__name__}, {old} leads", flush=True)
+            cluster.cleanup()  # An old failure could make Pacemaker restart the successor.
+            print(f"{time.monotonic():.3f} {event.__name__}, primary {old}", flush=True)
             event(cluster, old)
             cluster.wait_promoted_elsewhere(old)
         cluster.wait_healthy()
         program.communicate(timeout=120)
     assert program.returncode == 0
 
-    found = sets(path.read_text())
-    confirmed = next(value for action, _, _, kind, value in found["0"] if (action, kind) == ("add", "ok"))
-    assert judge([without(confirmed, found["0"])]) == ["unsat"], "the judge misses a lost write"
-    told = [kind for operations in found.values() for _, _, _, kind, _ in operations]
-    report_figure(f"{len(told)} operations on {len(found)} sets through {EVENTS} events: {told.count('ok')} confirmed, "
-         f"{told.count('info')} in doubt, {told.count('fail')} refused; {subprocess.getoutput('z3 --version')}; {path}")
-    assert dict(zip(found, judge(found.values()))) == dict.fromkeys(found, "sat")
+    by_set = operations_by_set(path.read_text())
+    confirmed = next(value for action, _, _, kind, value in by_set["0"] if (action, kind) == ("add", "ok"))
+    assert solve([with_lost_element(confirmed, by_set["0"])]) == ["unsat"], "the solver does not detect a lost write"
+    outcomes = [kind for operations in by_set.values() for _, _, _, kind, _ in operations]
+    report_figure(f"{len(outcomes)} operations on {len(by_set)} sets during {EVENTS} events: "
+                  f"{outcomes.count('ok')} confirmed, {outcomes.count('info')} unknown, "
+                  f"{outcomes.count('fail')} rejected; {subprocess.getoutput('z3 --version')}; {path}")
+    assert dict(zip(by_set, solve(by_set.values()))) == dict.fromkeys(by_set, "sat")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Redis's own test suite, of the version that runs here, against the cluster as any client sees it.
+"""Runs the test suite of the installed Redis version against the cluster, before and after a switchover.
 
-     client: runtest --host FLOATING --port 6380 -> HAProxy -> the primary, then another one
+     client: runtest --host VIRTUAL_IP --port 6380 -> HAProxy -> primary
 """
 
 import os
@@ -13,29 +13,31 @@ from valkey import SERVER
 
 from ..example import WRITES
 
-SUITE_WITHIN = 1500  # s
+SUITE_TIMEOUT_S = 1500
 TAGS = "-slow -needs:debug -needs:repl -needs:pfdebug -needs:latency"
-# Why not: each needs a server that is its alone, or one without replicas and HAProxy's checks.
+# These tests need exclusive use of a server, without replicas, health checks or a proxy.
 SKIPPED = (
-    "/RESTORE.*invalid payload",  # ends a server of 7.0.15
-    "/(Blocking |.*blocked client|.*should unblock).*",  # through a proxy, another connection's command may overtake the one that is to block
-    "/.*key type changed with.*",  # counts all commands of the server
+    "/RESTORE.*invalid payload",  # Crashes Redis 7.0.15.
+    # Behind a proxy, a command on another connection may overtake the one that should block.
+    "/(Blocking |.*blocked client|.*should unblock).*",
+    "/.*key type changed with.*",  # Counts all commands that the server has run.
     "/UNSUBSCRIBE.*without arguments.*",
-    "/MONITOR.*",  # shows the checks' commands too
-    "/CLIENT KILL SKIPME.*",  # cuts the replicas and the watch off
-    "/.*not enough good replicas.*",  # sets min-replicas-to-write, which the cluster holds
-    "/NUMPATs returns.*",  # counts clients that have just left, of whom HAProxy tells a moment later
-    "/CONFIG SET rollback.*",  # finds no second port that is taken
-    "/.*(fuzz|stress|FUZZING|STRESS).*",  # minutes each
-    "/.*([Tt]imedout|script timeout|load timeout| kill |function kill).*",  # during a long script HAProxy gives the server no new clients
+    "/MONITOR.*",  # Also sees the commands of the health checks.
+    "/CLIENT KILL SKIPME.*",  # Disconnects the replicas and redis-watch.
+    "/.*not enough good replicas.*",  # Sets min-replicas-to-write, which the cluster manages.
+    "/NUMPATs returns.*",  # Counts clients whose disconnection HAProxy has not forwarded yet.
+    "/CONFIG SET rollback.*",  # Needs a second port that is in use.
+    "/.*(fuzz|stress|FUZZING|STRESS).*",  # Each takes minutes.
+    # HAProxy sends no new clients to a server that is running a long script.
+    "/.*([Tt]imedout|script timeout|load timeout| kill |function kill).*",
     "/HyperLogLog self test.*",
-    "/Keyspace notifications.*",  # hears Sentinel's messages too
+    "/Keyspace notifications.*",  # Also receives Sentinel's hello messages.
 )
 
 
-def source_of_redis(folder):
-    """Debian's source of the installed version, unpacked."""
-    sources, lists = folder / "sources.list", folder / "lists"
+def download_redis_source(directory):
+    """Downloads Debian's source package of the installed Redis. Returns its directory and the version."""
+    sources, lists = directory / "sources.list", directory / "lists"
     codename = subprocess.check_output(["sh", "-c", ". /etc/os-release; echo $VERSION_CODENAME"], text=True).strip()
     sources.write_text(f"deb-src http://deb.debian.org/debian {codename} main\n"
                        f"deb-src http://deb.debian.org/debian-security {codename}-security main\n")
@@ -44,26 +46,26 @@ def source_of_redis(folder):
     apt = ["apt-get", "-qq", "-o", f"Dir::Etc::sourcelist={sources}", "-o", "Dir::Etc::sourceparts=-",
            "-o", f"Dir::State::lists={lists}", "-o", "APT::Sandbox::User=root"]
     subprocess.run([*apt, "update"], check=True)
-    subprocess.run([*apt, "source", f"redis={version}"], check=True, cwd=folder, stdout=subprocess.DEVNULL)
-    [source] = [path.parent for path in folder.glob("*/runtest")]
+    subprocess.run([*apt, "source", f"redis={version}"], check=True, cwd=directory, stdout=subprocess.DEVNULL)
+    [source] = [path.parent for path in directory.glob("*/runtest")]
     os.chmod(source / "runtest", 0o755)
-    for program in ("redis-cli", "redis-benchmark"):  # it would have built them
+    for program in ("redis-cli", "redis-benchmark"):  # The suite expects them in its build tree.
         (source / "src" / program).symlink_to(f"/usr/bin/{program}")
     return source, version
 
 
-def judge(cluster, source, log):
-    """How many of its tests passed, and what it says of those that did not."""
-    skipped = [word for pattern in SKIPPED for word in ("--skiptest", pattern)]
-    # Lists are left out for the same reason as "Blocking": such a test may hang.
-    # The tests of pauses count blocked clients, and a pause blocks each Sentinel's hello too.
+def run_suite(cluster, source, log):
+    """Returns the number of tests that passed, and the messages of those that failed."""
+    skipped = [arg for pattern in SKIPPED for arg in ("--skiptest", pattern)]
+    # The list tests use blocking commands, and may hang behind a proxy.
+    # The pause tests count blocked clients, and a pause also blocks the hello message of each Sentinel.
     command = ["./runtest", "--host", cluster.example.vip, "--port", str(WRITES), "--durable",
                "--tags", TAGS, "--skipunit", "unit/type/list", "--skipunit", "unit/pause", *skipped]
     with open(log, "w") as out:
         process = cluster.lab.client.popen(["env", "-C", source, *command], stdin=subprocess.DEVNULL, stdout=out,
                                            stderr=subprocess.STDOUT)
         try:
-            process.wait(SUITE_WITHIN)
+            process.wait(SUITE_TIMEOUT_S)
         finally:
             process.kill()
     text = re.sub(r"\x1b\[[0-9;]*m", "", log.read_text(errors="replace"))
@@ -73,23 +75,24 @@ def judge(cluster, source, log):
 
 @pytest.fixture
 def open_cluster(cluster):
-    """The suite logs in nowhere: whoever comes may do everything."""
+    """The cluster without a password, because the suite does not authenticate."""
     for node in cluster.lab.nodes:
         cluster.redis(node.name, "CONFIG", "SET", "protected-mode", "no")
         cluster.redis(node.name, "ACL", "SETUSER", "default", "nopass")
-        cluster.redis(node.name, "CONFIG", "SET", "masterauth", "")  # such a primary refuses a replica that has one
+        # A primary without a password rejects a replica that sends one.
+        cluster.redis(node.name, "CONFIG", "SET", "masterauth", "")
     yield cluster
     for node in cluster.lab.nodes:
         for name in ("requirepass", "masterauth"):
             cluster.redis(node.name, "CONFIG", "SET", name, cluster.example.password)
 
 
-@pytest.mark.skipif(SERVER != "redis", reason="SKIPPED is of Redis's suite; Valkey's ends in other places")
-def test_redis_passes_its_own_suite_before_and_after_a_move(open_cluster, tmp_path, report_figure):
+@pytest.mark.skipif(SERVER != "redis", reason="SKIPPED applies to Redis's suite, not to Valkey's")
+def test_redis_suite_passes_before_and_after_a_switchover(open_cluster, tmp_path, report_figure):
     primary = open_cluster.wait_healthy()
-    source, version = source_of_redis(tmp_path)
+    source, version = download_redis_source(tmp_path)
     for name in (primary, open_cluster.replicas()[0]):
         open_cluster.move_primary_to(name)
-        passed, failed = judge(open_cluster, source, tmp_path / f"{name}.log")
-        report_figure(f"Redis's suite {version}, {name} leads: {passed} passed, {len(failed)} failed")
+        passed, failed = run_suite(open_cluster, source, tmp_path / f"{name}.log")
+        report_figure(f"Redis's suite {version}, primary {name}: {passed} passed, {len(failed)} failed")
         assert failed == [] and passed > 1000
