@@ -320,6 +320,7 @@ unit_tests = \
 	tests/unit/test_sockets \
 	tests/unit/test_transition \
 	tests/unit/test_util \
+	tests/unit/test_watch_downtime \
 	tests/unit/test_watch_failure \
 	tests/unit/test_watch_commands \
 	tests/unit/test_strlist

@@ -168,8 +168,13 @@ struct redis_state_message {
     uint32_t move_to;             /* Target of an automatic switchover, or 0 */
     bool moving;                  /* In a handover; replicas must report offsets immediately */
     struct redis_display_state display;
-    uint32_t unreachable_ms; /* See struct info_snapshot */
-    uint64_t led_epoch;      /* Last ended epoch of which this server was the primary, or 0 */
+    /*
+     * How long clients had not been served when a problem was detected, or 0. This is about the
+     * server if it has failed as a primary, and otherwise about the node (see struct
+     * info_snapshot).
+     */
+    uint32_t unreachable_ms;
+    uint64_t led_epoch; /* Last ended epoch of which this server was the primary, or 0 */
     struct redis_last_offset last_offset; /* The last write of that epoch */
     /* The position of what the server did load if `files_missing` is set, otherwise 0. It is shown
      * to the operator; no protocol rule depends on it. An epoch of 0 means that it is unknown. */

@@ -71,6 +71,7 @@ void protocol_on_snapshot(struct protocol *p, const struct info_snapshot *snapsh
     p->server.snapshot_ms = p->now_ms;
     p->server.refused_ms = 0;
     p->server.silent = false;
+    p->server.stalled_ms = 0;
     if (!snapshot->full)
         p->server.full_ms = 0;
     else if (!p->server.full_ms)
@@ -141,9 +142,26 @@ void protocol_on_silence(struct protocol *p, uint64_t silent_ms)
     p->server.silent = silent_ms * 2 >= p->config.down_after_ms;
 }
 
+/*
+ * Records how long a failing primary had not served INFO, for the reported write downtime. That can
+ * far exceed down_after, because neither a slow command nor a BUSY reply counts toward a hang.
+ */
+static void record_stall(struct protocol *p)
+{
+    uint64_t stalled_ms = p->now_ms - p->server.snapshot_ms;
+
+    if (!protocol_is_primary(p) || stalled_ms < p->config.down_after_ms)
+        return;
+    p->server.stalled_ms = stalled_ms < UINT32_MAX ? (uint32_t)stalled_ms : UINT32_MAX;
+}
+
 /* Declares the server hung, or revokes that and returns to the state of the last snapshot. */
 void protocol_set_hung(struct protocol *p, bool hung)
 {
+    p->server.stalled_ms = 0;
+    if (hung)
+        record_stall(p);
+
     if (hung)
         p->server.state = MEMBER_SERVER_HUNG;
     else if (!p->server.answered)
@@ -157,6 +175,8 @@ void protocol_set_hung(struct protocol *p, bool hung)
 /* Records that the server process has exited. */
 void protocol_on_server_exit(struct protocol *p)
 {
+    if (!p->server.stopping)
+        record_stall(p);
     p->server.state = p->server.stopping ? MEMBER_SERVER_STOPPED : MEMBER_SERVER_GONE;
     p->server.answered = false;
     p->server.silent = false;

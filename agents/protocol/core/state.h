@@ -126,6 +126,7 @@ struct protocol {
         bool live;            /* This process has been a primary or a connected replica */
         uint64_t refused_ms;  /* Since when it has refused our connection */
         uint64_t full_ms;     /* Since when its disk or memory has been full */
+        uint32_t stalled_ms;  /* How long a failed primary had not served commands, or 0 */
         bool silent;          /* It has not responded for half of down_after */
         bool stopping;        /* The agent is about to shut it down */
     } server;

@@ -43,7 +43,7 @@ static void fill_server(const struct protocol *p, struct redis_state_message *st
     state->ended = p->record.ended;
     state->eligible = is_eligible(p);
     state->full = snapshot->full;
-    state->unreachable_ms = snapshot->unreachable_ms;
+    state->unreachable_ms = p->server.stalled_ms ? p->server.stalled_ms : snapshot->unreachable_ms;
     state->priority = p->file.failed_ms ? 0 : snapshot->priority;
     state->memory_capacity = snapshot->memory_capacity;
     state->replid = snapshot->replid;

@@ -47,6 +47,14 @@ uint64_t history_last_writable_s(const struct protocol *p)
     return latest_s;
 }
 
+/* A hang lasts at least down_after. Release 1.0.0 does not report the actual duration. */
+static uint64_t hang_duration_ms(const struct protocol *p, const struct protocol_member *m)
+{
+    if (m->last.unreachable_ms > p->config.down_after_ms)
+        return m->last.unreachable_ms;
+    return p->config.down_after_ms;
+}
+
 /*
  * Returns how long the last primary had been failing, at least, before that was detected. Corosync,
  * for example, reports a lost node only after its timeouts have expired.
@@ -61,7 +69,9 @@ static uint64_t detection_delay_ms(const struct history *h, const struct protoco
     if (!m->in_ring)
         delay_ms = p->config.ring_change_ms;
     else if (m->last.server == MEMBER_SERVER_HUNG)
-        delay_ms = p->config.down_after_ms;
+        delay_ms = hang_duration_ms(p, m);
+    else if (m->last.server == MEMBER_SERVER_GONE)
+        delay_ms = m->last.unreachable_ms;
     else if (m->last.unreachable_ms)
         delay_ms = m->last.unreachable_ms + PROTOCOL_WAIT_MS;
     return delay_ms < p->now_ms ? delay_ms : 0;
