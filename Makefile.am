@@ -89,7 +89,9 @@ protocol_sources = \
 	agents/protocol/core/state.h \
 	agents/protocol/policy/early_promotion.c \
 	agents/protocol/policy/hang.c \
+	agents/protocol/policy/isolation.c \
 	agents/protocol/policy/policy.h \
+	agents/protocol/policy/reachability.c \
 	agents/protocol/policy/auto_switchover.c \
 	agents/protocol/policy/score.c \
 	agents/protocol/policy/state_message.c
@@ -158,7 +160,6 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/watch/clients/addresses.c agents/watch/clients/addresses.h \
 	agents/watch/clients/endpoint_probes.c agents/watch/clients/endpoint_probes.h \
 	agents/watch/clients/endpoints.c agents/watch/clients/endpoints.h \
-	agents/watch/clients/isolation.c agents/watch/clients/isolation.h \
 	agents/watch/clients/local_vips.c agents/watch/clients/local_vips.h \
 	agents/watch/clients/reachability.c agents/watch/clients/reachability.h \
 	agents/watch/clients/vips.c agents/watch/clients/vips.h \
@@ -363,6 +364,7 @@ tests_sim_sim_SOURCES = $(protocol_sources) \
 	tests/sim/sim_main.c \
 	tests/sim/sim_operator.c \
 	tests/sim/sim_pacemaker.c \
+	tests/sim/sim_probe.c \
 	tests/sim/sim_queue.c \
 	tests/sim/sim_redis.c \
 	tests/sim/sim_replication.c \

@@ -61,6 +61,30 @@ static void dispatch_silence(struct protocol *p, uint64_t silent_ms)
     protocol_detect_hang(p, silent_ms);
 }
 
+/* The reachability policy may amend a snapshot before the core records it. */
+static void dispatch_snapshot(struct protocol *p, const struct protocol_event *event)
+{
+    struct info_snapshot snapshot = event->snapshot;
+
+    protocol_check_reachability(p, &event->connectivity, &snapshot);
+    protocol_on_snapshot(p, &snapshot);
+}
+
+/* A pause and an isolation apply to one process, so they end with it. */
+static void dispatch_server_exit(struct protocol *p)
+{
+    protocol_on_server_exit(p);
+    protocol_reset_pause(p, true);
+    protocol_end_isolation(p);
+}
+
+/* Both policies share probe rounds. Each evaluates only one that it has requested. */
+static void dispatch_probe_round(struct protocol *p, const struct protocol_event *event)
+{
+    protocol_isolation_on_probe(p, &event->connectivity);
+    protocol_reachability_on_probe(p, &event->connectivity);
+}
+
 /* Passes a resource agent's request to the claim or the handover module. */
 static void dispatch_request(struct protocol *p, const struct protocol_event *event)
 {
@@ -85,7 +109,10 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
         p->commands.last_before_reconnect = p->commands.last;
         break;
     case PROTOCOL_EVENT_SNAPSHOT:
-        protocol_on_snapshot(p, &event->snapshot);
+        dispatch_snapshot(p, event);
+        break;
+    case PROTOCOL_EVENT_PROBED:
+        dispatch_probe_round(p, event);
         break;
     case PROTOCOL_EVENT_SERVER_REFUSES:
         protocol_on_refusal(p);
@@ -94,8 +121,7 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
         dispatch_silence(p, event->silent_ms);
         break;
     case PROTOCOL_EVENT_SERVER_GONE:
-        protocol_on_server_exit(p);
-        protocol_reset_pause(p, true);
+        dispatch_server_exit(p);
         break;
     case PROTOCOL_EVENT_RING:
         protocol_on_ring(p, &event->members);
@@ -176,5 +202,7 @@ void protocol_event(struct protocol *p, const struct protocol_event *event,
     protocol_update_position(p);
     if (p->file.loaded)
         reconcile(p);
+    if (event->kind == PROTOCOL_EVENT_SNAPSHOT)
+        protocol_check_isolation(p, &event->connectivity);
     p->effects = NULL;
 }

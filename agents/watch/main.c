@@ -11,7 +11,6 @@
 #include "watch/api/decision_log.h"
 #include "watch/api/report_socket.h"
 #include "watch/clients/addresses.h"
-#include "watch/clients/isolation.h"
 #include "watch/clients/reachability.h"
 #include "watch/cluster/config.h"
 #include "watch/cluster/membership.h"
@@ -60,6 +59,12 @@ static void apply_effect(struct watch *watch, const struct protocol_effect *effe
         break;
     case PROTOCOL_EFFECT_QUERY_SCHEDULER:
         early_promotion_query(watch->early_promotion, effect->number);
+        break;
+    case PROTOCOL_EFFECT_PROBE_ENDPOINTS:
+        reachability_start_probe(watch);
+        break;
+    case PROTOCOL_EFFECT_ISOLATE:
+        reachability_isolate_server(watch, effect->number);
         break;
     case PROTOCOL_EFFECT_WRITE_FILE:
         epoch_store_write(watch->epoch_store);
@@ -140,8 +145,6 @@ static int open_modules(void *data)
     watch->failure_reporter = failure_reporter_open(watch);
     watch->witness = witness_open(watch);
     watch->process_monitor = process_monitor_open(watch);
-    watch->isolation = isolation_open();
-    watch->reachability = reachability_open();
     watch->snapshots = snapshots_open(watch);
     watch->poller = poller_open(watch);
     watch->certificate_monitor = certificate_monitor_open(watch);

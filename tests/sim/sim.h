@@ -56,6 +56,7 @@ enum sim_event_kind {
     EV_FILE,
     EV_WITNESS,
     EV_PLAN,
+    EV_PROBED,
     EV_SIGNAL,
     EV_CONNECT,
     EV_SYNCED,
@@ -169,6 +170,7 @@ struct sim_server {
     bool saved, files_lost;    /* Shut down cleanly; lost data files since */
     enum protocol_files files; /* As found by the agent */
     uint64_t lag;              /* Additional replication delay */
+    int64_t changes;           /* Writes by clients */
     bool disk_full;
     uint64_t maxmemory;        /* maxmemory */
     uint64_t replied_at;       /* Last reply to its daemon */
@@ -191,6 +193,7 @@ struct sim_watch {
     size_t busy_wakeups;   /* Consecutive requests for a wakeup within 1 ms */
     uint64_t connected_to; /* The connected server process, or 0 */
     size_t unanswered;     /* Commands delivered over a connection that then broke */
+    struct connectivity connectivity;
     enum member_answer sentinel_sees, sentinel_reported;
     uint64_t sentinel_at; /* When Sentinel's view will be reported */
 };
@@ -216,6 +219,8 @@ struct sim_node {
     uint64_t partitioned_at;     /* Since when it has been fully partitioned, or 0 */
     bool device_unreachable;     /* Partitioned from the quorum device */
     uint64_t visible_at;         /* When its state last reached a working quorate ring */
+    bool clients_blocked;        /* Clients cannot connect to this node */
+    bool server_has_no_carrier, vips_have_no_carrier;
     int disturbances;
     uint64_t clock_offset, clock_stopped;
     struct sim_server server;
@@ -438,6 +443,11 @@ void watch_members(const struct sim *sim, int node, unsigned mask, struct protoc
 bool watch_sim_event(struct sim *sim, const struct sim_event *event);
 bool sim_has_sentinel(const struct sim *sim);
 
+/* sim_probe.c */
+struct connectivity probe_observe(struct sim *sim, int node);
+void probe_start(struct sim *sim, int node);
+void probe_finish(struct sim *sim, int node);
+
 /* sim_operator.c */
 void operator_visit(struct sim *sim);
 void operator_switchover(struct sim *sim, int to);
@@ -462,6 +472,7 @@ void agent_abandon(struct sim *sim, int node);
 void check_step(struct sim *sim);
 void check_pause(struct sim *sim, int node);
 void check_kill(struct sim *sim, int node);
+void check_isolation(struct sim *sim, int node);
 void check_promotion(struct sim *sim, int node);
 void check_adoption(struct sim *sim, int node);
 void check_available(struct sim *sim);

@@ -564,6 +564,53 @@ void check_promotion(struct sim *sim, int node)
     check_data(sim, node);
 }
 
+/* Returns the fault of a schedule in which exactly one has begun. */
+static const struct sim_fault *only_fault(const struct sim *sim)
+{
+    const struct sim_fault *fault = sim->fault;
+
+    while (!fault->phase || fault->phase > FAULT_ENDED)
+        fault++;
+    return fault;
+}
+
+/* Checks that no single fault makes a primary count as isolated while clients can write to it. */
+void check_isolation(struct sim *sim, int node)
+{
+    if (sim->faults_begun != 1 || !sim->was_healthy)
+        return;
+    const struct sim_fault *fault = only_fault(sim);
+    bool blocks_clients = fault->kind == FAULT_ISOLATION && !(fault->mask & FAULT_MASK_FIREWALL);
+
+    if (!blocks_clients || fault->node != node)
+        sim_violation(sim, "no needless isolation", "n%d is reachable for clients", node + 1);
+}
+
+/* Checks that the role leaves a node that clients cannot reach, while that fault lasts. */
+static void check_clients_served(struct sim *sim, const struct sim_fault *fault)
+{
+    const struct sim_node *n = &sim->node[fault->node];
+    /* Replicas count for 3 s. Confirmation takes 3 s, a probe 1.5 s, and the move a few more. */
+    const uint64_t time_limit = 14 * SECOND;
+    int successors = 0;
+
+    if (!n->clients_blocked || sim->now < sim->last_fault_at + time_limit)
+        return;
+    /* The probes need two other daemons, and proof that the virtual IP has worked before. */
+    if (!n->vips_have_no_carrier && sim_servers(sim) < 3)
+        return;
+    if (fault->kind == FAULT_UNREACHABLE && !n->vips_have_no_carrier &&
+        !n->watch.connectivity.vip_was_reachable)
+        return;
+    for (int i = 0; i < sim_servers(sim); i++)
+        successors += i != fault->node && sim->node[i].server.priority > 0;
+    if (!successors || sim->now < sim->served_at + SECOND)
+        return;
+    dump(sim);
+    sim_violation(sim, "failover", "clients still cannot reach the primary on n%d",
+                  fault->node + 1);
+}
+
 /* Checks that writes resume soon after a single failure that a replica and a quorum survive. */
 void check_available(struct sim *sim)
 {
@@ -571,18 +618,18 @@ void check_available(struct sim *sim)
         [FAULT_CRASH] = true,          [FAULT_HANG] = true,    [FAULT_POWER] = true,
         [FAULT_OLD_DISK] = true,       [FAULT_REPLACE] = true, [FAULT_GONE] = true,
         [FAULT_PARTITION_NODE] = true, [FAULT_FULL] = true};
-    const struct sim_fault *fault = sim->fault;
+    const struct sim_fault *fault;
     /* Allows a partitioned node to return and be fenced. */
     uint64_t time_limit = 6 * SECOND + 2 * sim->ring_change;
 
     for (int i = 0; i < sim->nodes; i++)
-        if (server_accepts(sim, i))
+        if (server_accepts(sim, i) && !sim->node[i].clients_blocked)
             sim->served_at = sim->now;
     if (sim->faults_begun != 1 || sim->banned || !sim->was_healthy || sim->healed ||
         sim_servers(sim) < 2 || sim->now < sim->last_fault_at + time_limit)
         return;
-    while (!fault->phase || fault->phase > FAULT_ENDED)
-        fault++;
+    fault = only_fault(sim);
+    check_clients_served(sim, fault);
     if (sim->now > fault->at + fault->length && sim->now < fault->at + fault->length + time_limit)
         return; /* The end of a partition is a disruption of its own. */
     if (!survivable[fault->kind] ||

@@ -45,6 +45,8 @@ const char *const fault_names[FAULT_KINDS] = {
     "disk full",
     "memory full",
     "manual promotion",
+    "node isolated",
+    "unreachable for clients",
 };
 
 static const uint8_t weight[FAULT_KINDS] = {
@@ -92,6 +94,8 @@ static uint64_t draw_length(struct sim *sim, enum sim_fault_kind kind)
         return 6 * SECOND;
     if (kind == FAULT_LINK_DOWN && sim->device && sim_chance(sim, 50))
         return sim_delay(sim, 10 * SECOND, 20 * SECOND);
+    if ((kind == FAULT_ISOLATION || kind == FAULT_UNREACHABLE) && sim_chance(sim, 70))
+        return sim_delay(sim, 8 * SECOND, 24 * SECOND);
     if (kind == FAULT_STANDBY && sim_chance(sim, 30))
         return sim_delay(sim, 10 * SECOND, 20 * SECOND);
     if (kind == FAULT_POWER || kind == FAULT_OLD_DISK || kind == FAULT_REPLACE ||
@@ -119,8 +123,8 @@ static void draw_fault(struct sim *sim, uint64_t at)
 }
 
 /*
- * Adds a manual promotion to one schedule in eight. A separate random sequence keeps the rest of
- * the schedule unchanged.
+ * Adds a manual promotion to one schedule in eight, and a network failure that corosync does not
+ * see to one in eight. A separate random sequence keeps the rest of the schedule unchanged.
  */
 static void draw_rare(struct sim *sim)
 {
@@ -129,6 +133,12 @@ static void draw_rare(struct sim *sim)
     sim->random = ~sim->seed * 3;
     if (sim_below(sim, 8) == 0)
         sim->fault[sim_below(sim, sim->fault_count)].kind = FAULT_MANUAL_PROMOTION;
+    if (sim_below(sim, 8) == 0) {
+        struct sim_fault *fault = &sim->fault[sim_below(sim, sim->fault_count)];
+
+        fault->kind = sim_chance(sim, 50) ? FAULT_ISOLATION : FAULT_UNREACHABLE;
+        fault->length = draw_length(sim, fault->kind);
+    }
     sim->random = random;
 }
 

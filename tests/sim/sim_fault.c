@@ -48,18 +48,43 @@ static void record_partitions(struct sim *sim)
     }
 }
 
+/* Applies a fault of the network that Redis or its clients use, but corosync does not. */
+static void apply_network_fault(struct sim *sim, const struct sim_fault *fault)
+{
+    struct sim_node *n = &sim->node[fault->node];
+    bool has_no_carrier = fault->mask & FAULT_MASK_NO_CARRIER;
+
+    if (fault->kind == FAULT_UNREACHABLE) {
+        n->clients_blocked = true;
+        n->vips_have_no_carrier |= has_no_carrier;
+    } else if (fault->kind == FAULT_ISOLATION) {
+        for (int i = 0; i < sim->nodes; i++)
+            drop_link(sim->redis_drops, fault->node, i, true);
+        if (fault->mask & FAULT_MASK_FIREWALL)
+            return;
+        n->clients_blocked = true;
+        n->server_has_no_carrier |= has_no_carrier;
+        n->vips_have_no_carrier |= has_no_carrier;
+    }
+}
+
 /* Rebuilds the link matrices from all active faults, since partitions can overlap. */
 static void update_partitions(struct sim *sim)
 {
     memset(sim->ring_drops, 0, sizeof(sim->ring_drops));
     memset(sim->redis_drops, 0, sizeof(sim->redis_drops));
-    for (int i = 0; i < sim->nodes; i++)
+    for (int i = 0; i < sim->nodes; i++) {
         sim->node[i].device_unreachable = false;
+        sim->node[i].clients_blocked = false;
+        sim->node[i].server_has_no_carrier = false;
+        sim->node[i].vips_have_no_carrier = false;
+    }
     for (size_t i = 0; i < sim->fault_count; i++) {
         const struct sim_fault *fault = &sim->fault[i];
         if (fault->dropped || fault->phase != FAULT_ACTIVE)
             continue;
         int node = fault->node, other = fault->other;
+        apply_network_fault(sim, fault);
         if (fault->kind == FAULT_PARTITION_NODE)
             sim->node[node].device_unreachable = true;
         for (int j = 0; j < sim->nodes; j++) {
@@ -90,7 +115,7 @@ static bool is_disruptive(enum sim_fault_kind kind)
            kind != FAULT_FALSE_SILENCE && kind != FAULT_SCRIPT && kind != FAULT_STANDBY &&
            kind != FAULT_STOP_ALL && kind != FAULT_ABANDON && kind != FAULT_FULL &&
            kind != FAULT_FULL_SYNC && kind != FAULT_MEMORY && kind != FAULT_RESET &&
-           kind != FAULT_FILE && kind != FAULT_REFUSAL;
+           kind != FAULT_FILE && kind != FAULT_REFUSAL && kind != FAULT_UNREACHABLE;
 }
 
 static void count_disruption(struct sim *sim, const struct sim_fault *fault, int by)
@@ -373,7 +398,7 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
         fault->kind == FAULT_MOVE || fault->kind == FAULT_STANDBY ||
         fault->kind == FAULT_STOP_ALL || fault->kind == FAULT_ABANDON ||
         fault->kind == FAULT_MANUAL_PROMOTION || fault->kind == FAULT_FULL ||
-        fault->kind == FAULT_MEMORY ||
+        fault->kind == FAULT_MEMORY || fault->kind == FAULT_UNREACHABLE ||
         fault->kind == FAULT_REDIS_LINK_DOWN || /* It can produce a second witness. */
         (fault->kind == FAULT_SCRIPT && sim_has_sentinel(sim));
     sim->moves_only = sim->moves_only && (fault->kind == FAULT_MOVE || fault->kind == FAULT_LAG ||
@@ -411,6 +436,8 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
     case FAULT_LINK_ONE_WAY:
     case FAULT_SPLIT:
     case FAULT_REDIS_LINK_DOWN:
+    case FAULT_ISOLATION:
+    case FAULT_UNREACHABLE:
         update_partitions(sim);
         break;
     case FAULT_LAG:
@@ -533,6 +560,8 @@ static void end_fault(struct sim *sim, struct sim_fault *fault)
     case FAULT_LINK_ONE_WAY:
     case FAULT_SPLIT:
     case FAULT_REDIS_LINK_DOWN:
+    case FAULT_ISOLATION:
+    case FAULT_UNREACHABLE:
         update_partitions(sim);
         break;
     case FAULT_FULL:

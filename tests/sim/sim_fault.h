@@ -55,8 +55,19 @@ enum sim_fault_kind {
     FAULT_MEMORY,          /* The dataset reaches this server's maxmemory */
     /* A manual promotion. Mask bit 1 restarts the server, and 2 enables maintenance mode. */
     FAULT_MANUAL_PROMOTION,
+    /*
+     * All of the node's Redis links fail while corosync works. With FAULT_MASK_FIREWALL, clients
+     * can still connect.
+     */
+    FAULT_ISOLATION,
+    FAULT_UNREACHABLE, /* Only the clients' network fails on this node */
     FAULT_KINDS
 };
+
+/* The mask bits of FAULT_ISOLATION and FAULT_UNREACHABLE. A firewall has no effect on the carrier.
+ */
+#define FAULT_MASK_NO_CARRIER 1
+#define FAULT_MASK_FIREWALL   2
 
 /* The values of sim_fault.phase. Before the fault begins, it holds a random number. */
 #define FAULT_ACTIVE 1

@@ -361,6 +361,7 @@ void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snap
 
     memset(snapshot, 0, sizeof(*snapshot));
     snapshot->run = server->run;
+    snapshot->changes = server->changes;
     snapshot->loading = server->loading;
     snapshot->empty = server->loading || server->length == 0;
     snapshot->is_persistent = sim->persistence != SIM_NOTHING;

@@ -244,6 +244,7 @@ static void append(struct sim *sim, int node, bool wait)
         return;
     sim->write[sim->write_count] = (struct sim_write){
         .at = sim->now, .position = length, .server = (uint8_t)node, .wait = wait};
+    sim->node[node].server.changes++;
     sim_hash_action(sim, node, EV_CLIENT, length);
     propagate(sim, node, sim->write_count++, wait);
 }
@@ -265,11 +266,11 @@ static void cron(struct sim *sim, const struct sim_event *event)
     sim_at(sim, sim->now + SECOND, EV_CRON, event->node)->a = event->a;
 }
 
-/* Writes to every server that accepts writes. Clients can reach all nodes. */
+/* Clients write to every server that accepts writes and that they can reach. */
 void server_client(struct sim *sim)
 {
     for (int i = 0; i < sim->nodes; i++)
-        if (server_accepts(sim, i)) {
+        if (server_accepts(sim, i) && !sim->node[i].clients_blocked) {
             const struct protocol *p = &sim->node[i].watch.protocol;
             if (!sim->node[i].server.priority && !check_is_manual_primary(sim, i))
                 sim_violation(sim, "priority 0", "n%d accepts writes", i + 1);

@@ -228,6 +228,7 @@ static void deliver_snapshot(struct sim *sim, int node)
     event.kind = PROTOCOL_EVENT_SNAPSHOT;
     server_snapshot(sim, node, &event.snapshot);
     event.snapshot.order = n->watch.last_command;
+    event.connectivity = probe_observe(sim, node);
     if (n->server.manual && !n->server.found_at)
         n->server.found_at = sim->now;
     watch_event(sim, node, &event);
@@ -295,12 +296,13 @@ static void poll_server(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
     uint64_t silent = sim->now - n->server.replied_at;
+    bool is_isolated = protocol_is_isolated(&n->watch.protocol, watch_clock(sim, node));
 
     if (!n->server.up) {
         struct protocol_event event = {.kind = PROTOCOL_EVENT_SERVER_GONE};
         n->server.replied_at = sim->now;
         watch_event(sim, node, &event);
-    } else if (server_runs(sim, node) && n->false_silence_until <= sim->now) {
+    } else if (server_runs(sim, node) && n->false_silence_until <= sim->now && !is_isolated) {
         connect_server(sim, node);
         deliver_snapshot(sim, node);
     } else if (silent >= 300 * MS || n->false_silence_until > sim->now) {
@@ -426,6 +428,9 @@ static void own_event(struct sim *sim, const struct sim_event *event)
     case EV_LINKS:
         ring_event(sim, event);
         break;
+    case EV_PROBED:
+        probe_finish(sim, event->node);
+        break;
     case EV_PLAN:
         pacemaker_query_reply(sim, event);
         break;
@@ -489,6 +494,7 @@ bool watch_sim_event(struct sim *sim, const struct sim_event *event)
     case EV_WITNESS:
     case EV_LINKS:
     case EV_PLAN:
+    case EV_PROBED:
         if (!defer_if_frozen(sim, event))
             own_event(sim, event);
         return true;

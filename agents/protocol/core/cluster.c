@@ -612,3 +612,13 @@ bool protocol_peer_claims(const struct protocol *p)
     }
     return false;
 }
+
+bool protocol_is_coordinator(const struct protocol *p)
+{
+    const struct protocol_member *primary = protocol_writable_primary(p);
+
+    for_each_member (p, m)
+        if (m->in_group && m != primary)
+            return is_self(p, m);
+    return true;
+}

@@ -117,6 +117,7 @@ struct info_snapshot {
     struct redis_replid replid;
     uint64_t offset;
     uint64_t keys;
+    int64_t changes; /* Changes since the last save; an increase shows that a client has written */
     /* The previous replication ID, and the offset up to which the data belongs to it. */
     struct redis_replid replid2;
     uint64_t replid2_offset;
@@ -127,8 +128,28 @@ struct info_snapshot {
     uint64_t stored_s;        /* Unix time at which the loaded data was saved, or 0 */
     bool full;                /* Disk or memory is full, or clients cannot reach the node */
     uint64_t memory_capacity; /* Memory limit in bytes; 0 if something else prevents writes */
-    /* How long the node had been unreachable for clients when detected; 0 if reachable. */
+    /*
+     * How long the node had been unreachable for clients when detected; 0 if reachable. This is set
+     * by policy/reachability.c, not by the caller.
+     */
     uint32_t unreachable_ms;
+};
+
+/* What redis-watch has observed about the network and the clients' virtual IPs (VIPs). */
+struct connectivity {
+    bool server_has_no_carrier; /* The interface with the server's address has no carrier */
+    bool vips_have_no_carrier;  /* No VIP would be on a local interface that has a carrier */
+    bool vip_follows_primary;   /* At least one VIP is colocated with the primary */
+    uint64_t vip_arrived_ms;    /* When a VIP arrived on this node, or 0 if none is here */
+    bool vip_was_reachable;     /* Another node has connected to it since then */
+
+    /* The results of the latest probe round. */
+    bool vip_is_reachable;   /* Another node has connected to the local VIP */
+    uint32_t failed_nodes;   /* Nodes that timed out or had no route to it */
+    bool primary_responds;   /* A connection from or to this node has reached the primary */
+    bool haproxy_is_stalled; /* HAProxy does not respond locally either, as at its maxconn */
+    bool local_link_works;   /* A Redis connection between this node and another works */
+    bool remote_link_works;  /* A Redis connection between two other nodes works */
 };
 
 /* A request from the resource agent. Each is answered by PROTOCOL_EFFECT_REPLY. */
@@ -162,6 +183,7 @@ enum protocol_event_kind {
      * if the scheduler promotes no server because the local one is banned.
      */
     PROTOCOL_EVENT_SCHEDULER,
+    PROTOCOL_EVENT_PROBED, /* A probe round has ended; `connectivity` has its results */
 };
 
 /* A list of node IDs: the members of a ring or of the CPG group, or the connected links. */
@@ -179,7 +201,10 @@ struct protocol_event {
     uint64_t unix_s; /* Wall clock, for display and for forced epochs */
     union {
         struct protocol_record record;
-        struct info_snapshot snapshot;
+        struct {
+            struct info_snapshot snapshot;
+            struct connectivity connectivity;
+        };
         struct protocol_members members;
         struct {
             uint32_t node;
@@ -233,12 +258,18 @@ enum protocol_effect_kind {
      * reply must carry `number`.
      */
     PROTOCOL_EFFECT_QUERY_SCHEDULER,
+    PROTOCOL_EFFECT_PROBE_ENDPOINTS, /* Run a probe round on all nodes */
     /* Outputs. */
     PROTOCOL_EFFECT_WRITE_FILE, /* Write protocol->file.writing to the epoch file */
     PROTOCOL_EFFECT_SEND_STATE, /* Send protocol->outgoing to the CPG group */
     PROTOCOL_EFFECT_TICK,       /* Send a tick with the time of this event */
     PROTOCOL_EFFECT_SCORE,      /* Publish `score` as the promotion score */
     PROTOCOL_EFFECT_REPLY,      /* Reply to the agent's request with `result` */
+    /*
+     * Disconnect from the server, and report it as silent for the past `number` milliseconds. It
+     * must not be polled while protocol_is_isolated() is true.
+     */
+    PROTOCOL_EFFECT_ISOLATE,
 };
 
 struct protocol_effect {

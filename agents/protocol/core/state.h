@@ -100,7 +100,7 @@ struct protocol {
 
     /*
      * Epochs (epochs.c) and their persistence (file.c). redis-watch sets the informational fields
-     * of `record`, `next` and `outgoing`, on which no decision depends.
+     * of `record`, `next` and `outgoing`. Only protocol_in_cooldown() depends on any of them.
      */
     struct protocol_record record; /* What the epoch file should contain */
     struct protocol_position own;  /* Position of the local data */
@@ -161,6 +161,27 @@ struct protocol {
         uint64_t probed_ms;
         enum member_answer sentinel; /* Whether the local server responds to Sentinel */
     } witness;
+
+    /* Detection of an isolated primary (policy/isolation.c). */
+    struct {
+        uint64_t since_ms; /* Since when no replica has acknowledged, or 0 */
+        int64_t changes;   /* The server's change counter in the previous snapshot */
+        bool has_writes;   /* A client has written since `since_ms` */
+        bool awaits_probe;
+        uint64_t probed_ms; /* When a probe round was last requested */
+        uint64_t until_ms;  /* The server is treated as unresponsive until then */
+    } isolation;
+
+    /* Detection of a node that clients cannot reach (policy/reachability.c). */
+    struct {
+        int64_t changes;     /* The server's change counter in the previous snapshot */
+        uint64_t written_ms; /* When it last increased */
+        bool awaits_probe;
+        uint64_t probed_ms;          /* When a probe round was last requested */
+        uint64_t next_idle_probe_ms; /* Earliest time to probe only for a lack of writes */
+        uint64_t until_ms;           /* The result of a failed probe round is valid until then */
+        uint32_t outage_ms; /* How long the node had been unreachable when detected, or 0 */
+    } reachability;
 
     /* The lease and its enforcement (lease.c). */
     struct {
@@ -309,6 +330,13 @@ static inline bool protocol_is_primary(const struct protocol *protocol)
 {
     return protocol->server.answered && protocol->server.snapshot.role == MEMBER_ROLE_PRIMARY;
 }
+
+/*
+ * Returns true if this node runs the tasks that only one daemon in the cluster needs to run. That
+ * is the first node in the CPG group, other than the primary's. During a membership change, two
+ * nodes may briefly both qualify.
+ */
+bool protocol_is_coordinator(const struct protocol *protocol);
 
 /*
  * Pointers returned by the functions below point into the state machine or to constants. They must

@@ -173,7 +173,7 @@ static void send_report(const struct watch *watch, struct request *request)
     request_reply(request, text);
 }
 
-static void on_probe_round_done(struct watch *watch, bool is_isolated)
+static void on_probe_round_done(struct watch *watch)
 {
     struct request *request;
 

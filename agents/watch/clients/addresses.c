@@ -66,7 +66,7 @@ static void reset_redis_clients(void *monitor)
 static void reset_haproxy_clients(void *data)
 {
     const struct address_monitor *monitor = data;
-    const struct ocf_context haproxy = {.run_dir = monitor->watch->clients.haproxy_run_dir};
+    const struct ocf_context haproxy = {.run_dir = monitor->watch->haproxy_run_dir};
     pid_t workers[HAPROXY_WORKERS_MAX];
     struct proc_id master;
 

@@ -53,8 +53,6 @@ struct endpoint_probes {
     struct loop_timer *round_timer;
     int awaited_nodes; /* Unsolicited results make this negative. */
     probe_round_fn *waiters[WAITERS_MAX];
-    bool local_link_works;  /* A connection between this node and another has succeeded. */
-    bool remote_link_works; /* A connection between two other nodes has succeeded. */
 };
 
 /* ---- This node's probes ---- */
@@ -216,15 +214,15 @@ static void publish_discovery(struct endpoint_probes *probes)
     const struct strlist *foreign = &probes->discovery.vips.foreign;
     const char *haproxy = probes->endpoints.haproxy;
     struct report *report = &probes->watch->diagnostics;
-    struct client_access *clients = &probes->watch->clients;
+    struct watch *watch = probes->watch;
 
     report->foreign_count = 0;
     for (size_t i = 0; i < foreign->count && i < ARRAY_SIZE(report->foreign); i++)
         snprintf(report->foreign[report->foreign_count++], sizeof(report->foreign[0]), "%s",
                  foreign->item[i]);
     memcpy(report->haproxy, haproxy, sizeof(report->haproxy));
-    free(clients->haproxy_run_dir);
-    clients->haproxy_run_dir = *haproxy ? xasprintf(HAPROXY_RUN_DIRS "%s", haproxy) : NULL;
+    free(watch->haproxy_run_dir);
+    watch->haproxy_run_dir = *haproxy ? xasprintf(HAPROXY_RUN_DIRS "%s", haproxy) : NULL;
 }
 
 static int run_discovery(void *data)
@@ -272,7 +270,7 @@ static void on_discovery_timer(void *data)
         return;
     if (is_period_over) {
         probes->next_periodic_ms = clock_ms() + PERIODIC_PROBE_MS;
-        if (watch_is_coordinator(probes->watch))
+        if (protocol_is_coordinator(&probes->watch->protocol))
             probes->is_probe_due = true;
     }
     endpoint_discovery_prepare(&probes->discovery, probes->watch);
@@ -287,12 +285,12 @@ static void start_round(struct endpoint_probes *probes)
     struct watch *watch = probes->watch;
 
     watch->diagnostics.endpoint_count = 0;
-    watch->clients.vip_is_reachable = false;
-    watch->clients.primary_responds = false;
-    watch->clients.haproxy_is_stalled = false;
-    watch->clients.failed_nodes = 0;
-    probes->local_link_works = false;
-    probes->remote_link_works = false;
+    watch->connectivity.vip_is_reachable = false;
+    watch->connectivity.primary_responds = false;
+    watch->connectivity.haproxy_is_stalled = false;
+    watch->connectivity.failed_nodes = 0;
+    watch->connectivity.local_link_works = false;
+    watch->connectivity.remote_link_works = false;
     probes->awaited_nodes = 0;
     for_each_member (&watch->protocol, m)
         probes->awaited_nodes += m->in_group;
@@ -302,7 +300,6 @@ static void start_round(struct endpoint_probes *probes)
 static void finish_round(void *data)
 {
     struct endpoint_probes *probes = data;
-    bool is_isolated = probes->remote_link_works && !probes->local_link_works;
 
     loop_timer_stop(probes->round_timer);
     for (size_t i = 0; i < WAITERS_MAX; i++) {
@@ -310,7 +307,7 @@ static void finish_round(void *data)
 
         probes->waiters[i] = NULL;
         if (on_done)
-            on_done(probes->watch, is_isolated);
+            on_done(probes->watch);
     }
 }
 
@@ -321,26 +318,26 @@ static void record_server_link(struct endpoint_probes *probes, bool is_from_self
     const struct protocol_member *primary = protocol_writable_primary(&watch->protocol);
 
     if (!is_from_self && target != watch->protocol.config.self) {
-        probes->remote_link_works = true;
+        watch->connectivity.remote_link_works = true;
         return;
     }
-    probes->local_link_works = true;
+    watch->connectivity.local_link_works = true;
     if (primary && primary->id == target)
-        watch->clients.primary_responds = true;
+        watch->connectivity.primary_responds = true;
 }
 
 /* Records whether a node has connected to the VIPs that are on this node. */
 static void record_vip_results(struct endpoint_probes *probes, const struct report *results,
                                bool is_from_self)
 {
-    struct client_access *clients = &probes->watch->clients;
+    struct connectivity *connectivity = &probes->watch->connectivity;
     bool is_unsolicited = probes->awaited_nodes <= 0;
     bool has_failed = false;
 
     /* A result outside a round supersedes the older results of the other nodes. */
     if (is_unsolicited && !is_from_self)
-        clients->vip_is_reachable = false;
-    if (!clients->vip_arrived_ms)
+        connectivity->vip_is_reachable = false;
+    if (!connectivity->vip_arrived_ms)
         return;
     for (size_t i = 0; i < results->endpoint_count; i++) {
         const struct report_endpoint_probe *probe = &results->endpoints[i];
@@ -350,16 +347,16 @@ static void record_vip_results(struct endpoint_probes *probes, const struct repo
             continue;
         if (is_from_self) {
             if (probe->error && !endpoint->is_direct)
-                clients->haproxy_is_stalled = true;
+                connectivity->haproxy_is_stalled = true;
         } else if (!probe->error) {
-            clients->vip_was_reachable = true;
-            clients->vip_is_reachable = true;
+            connectivity->vip_was_reachable = true;
+            connectivity->vip_is_reachable = true;
         } else if (probe->error == ETIMEDOUT || probe->error == EHOSTUNREACH) {
             has_failed = true; /* A refused connection does not count, since it got this far. */
         }
     }
     if (has_failed)
-        clients->failed_nodes++;
+        connectivity->failed_nodes++;
 }
 
 /* Replaces a node's earlier results. Only those for client endpoints are kept for redis-ha. */

@@ -2,7 +2,7 @@
 /*
  * Checks whether clients can connect to the primary. In a probe round, every node connects to the
  * client endpoints and to the other nodes' servers, and sends its results to all watches. The
- * results are kept in `watch->clients` and `watch->diagnostics`.
+ * results are kept in `watch->connectivity` and `watch->diagnostics`.
  */
 #ifndef RHA_WATCH_CLIENTS_ENDPOINT_PROBES_H
 #define RHA_WATCH_CLIENTS_ENDPOINT_PROBES_H
@@ -10,11 +10,7 @@
 #include "lib/corosync/cpg_group.h"
 #include "watch/core/watch.h"
 
-/*
- * `is_isolated` is true if no connection to or from this node's server succeeded, while connections
- * between other nodes did.
- */
-typedef void probe_round_fn(struct watch *watch, bool is_isolated);
+typedef void probe_round_fn(struct watch *watch);
 
 /* `group` is the helper daemons' CPG group. This also opens `watch->address_monitor`. */
 struct endpoint_probes *endpoint_probes_open(struct watch *watch, struct cpg_group *group);

@@ -87,26 +87,26 @@ static bool has_server_lost_carrier(const struct watch *watch)
 
 void local_vips_update(struct local_vips *vips)
 {
-    struct client_access *clients = &vips->watch->clients;
-    bool had_local_vip = clients->vip_arrived_ms != 0;
+    struct connectivity *connectivity = &vips->watch->connectivity;
+    bool had_local_vip = connectivity->vip_arrived_ms != 0;
     bool has_local_vip = false;
 
-    vips->watch->local.has_no_carrier = has_server_lost_carrier(vips->watch);
-    clients->vip_follows_primary = false;
-    clients->has_no_carrier = vips->endpoints->client_count > 0;
+    connectivity->server_has_no_carrier = has_server_lost_carrier(vips->watch);
+    connectivity->vip_follows_primary = false;
+    connectivity->vips_have_no_carrier = vips->endpoints->client_count > 0;
     for (size_t i = 0; i < vips->endpoints->client_count; i++) {
         const struct endpoint *endpoint = &vips->endpoints->endpoint[i];
 
         if (endpoint->is_direct)
-            clients->vip_follows_primary = true;
-        if (clients->has_no_carrier)
-            clients->has_no_carrier = address_is_unplugged(endpoint->probe.host);
+            connectivity->vip_follows_primary = true;
+        if (connectivity->vips_have_no_carrier)
+            connectivity->vips_have_no_carrier = address_is_unplugged(endpoint->probe.host);
         if (!has_local_vip)
             has_local_vip = address_is_local(endpoint->probe.host);
     }
     if (has_local_vip != had_local_vip) {
-        clients->vip_arrived_ms = has_local_vip ? clock_ms() : 0;
-        clients->vip_was_reachable = false;
+        connectivity->vip_arrived_ms = has_local_vip ? (uint64_t)clock_ms() : 0;
+        connectivity->vip_was_reachable = false;
     }
     local_vips_check_arrival(vips);
 }

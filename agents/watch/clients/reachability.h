@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Detects a node that clients cannot reach, although the other nodes can.
+ * Applies the decisions of protocol/policy/isolation.c and protocol/policy/reachability.c.
  */
 #ifndef RHA_WATCH_CLIENTS_REACHABILITY_H
 #define RHA_WATCH_CLIENTS_REACHABILITY_H
 
-#include "lib/redis/info.h"
 #include "watch/core/watch.h"
 
-struct reachability *reachability_open(void);
+/* Applies PROTOCOL_EFFECT_PROBE_ENDPOINTS. The result is delivered as PROTOCOL_EVENT_PROBED. */
+void reachability_start_probe(struct watch *watch);
 
-/* Evaluates an INFO reply. */
-void reachability_on_info(struct watch *watch, const struct redis_info *info);
+/* Applies PROTOCOL_EFFECT_ISOLATE: the server counts as unresponsive for the past `silent_ms`. */
+void reachability_isolate_server(struct watch *watch, uint64_t silent_ms);
 
-/* Returns how long the node had been unreachable when that was detected, or 0 if it is not. */
-uint32_t reachability_outage_ms(const struct watch *watch);
+/*
+ * Notifies HAProxy's agent if the node is unreachable for clients, and logs that unless it
+ * `was_unreachable` before. It must be called after each snapshot, since the notification expires.
+ */
+void reachability_publish(const struct watch *watch, bool was_unreachable);
 
 #endif

@@ -30,24 +30,8 @@ struct local_server {
     struct redis_stored stored;     /* The data files that the agent found at startup. */
     struct redis_async *connection; /* NULL unless connected or connecting. */
     bool is_connected;              /* The connection is ready for commands. */
-    bool has_no_carrier;            /* The interface with the server's address has no carrier. */
     int64_t last_response_ms;       /* The start of the period that counts as unresponsive. */
     uint64_t completed_order;       /* The last protocol order that was executed or rejected. */
-};
-
-/* What the endpoint probes have found out about the virtual IPs (VIPs) that clients use. */
-struct client_access {
-    bool vip_follows_primary; /* At least one VIP is colocated with the primary. */
-    bool has_no_carrier;      /* No VIP would be on a local interface that has a carrier. */
-    int64_t vip_arrived_ms;   /* When a VIP arrived on this node, or 0 if none is here. */
-    bool vip_was_reachable;   /* Another node has connected to that VIP since it arrived. */
-    char *haproxy_run_dir;    /* The run directory of this Redis's HAProxy, or NULL. */
-
-    /* These are the results of the latest probe round. */
-    bool vip_is_reachable;   /* Another node has connected to the local VIP. */
-    size_t failed_nodes;     /* The number of nodes that timed out or had no route to it. */
-    bool primary_responds;   /* This node has connected to the primary, or is the primary's. */
-    bool haproxy_is_stalled; /* HAProxy does not respond locally either, as at its maxconn. */
 };
 
 struct watch {
@@ -61,7 +45,8 @@ struct watch {
     struct protocol protocol;
     struct history history;
     struct local_server local;
-    struct client_access clients;
+    struct connectivity connectivity;
+    char *haproxy_run_dir;     /* The run directory of this Redis's HAProxy, or NULL. */
     struct report diagnostics; /* The report's probe results, tick latency and certificate. */
     bool has_fencing;          /* Pacemaker fences a lost node before it promotes a replica. */
     bool must_restart;         /* The loop was stopped because the node list has changed. */
@@ -80,8 +65,6 @@ struct watch {
     struct ticks *ticks;
     struct address_monitor *address_monitor;
     struct endpoint_probes *endpoint_probes;
-    struct isolation *isolation;
-    struct reachability *reachability;
     struct snapshots *snapshots;
     struct poller *poller;
     struct certificate_monitor *certificate_monitor;
@@ -106,23 +89,6 @@ static inline void watch_event(struct watch *watch, struct protocol_event *event
 static inline void watch_signal_event(struct watch *watch, enum protocol_event_kind kind)
 {
     watch_event(watch, &(struct protocol_event){.kind = kind});
-}
-
-/*
- * Returns true if this node runs the tasks that only one watch in the cluster needs to run. That is
- * the first node with a watch, other than the primary's. During a membership change, two nodes may
- * briefly both qualify.
- */
-static inline bool watch_is_coordinator(const struct watch *watch)
-{
-    const struct protocol *p = &watch->protocol;
-    const struct protocol_member *primary = protocol_writable_primary(p);
-
-    for_each_member (p, m) {
-        if (m->in_group && m != primary)
-            return m->id == p->config.self;
-    }
-    return true;
 }
 
 #endif

@@ -10,7 +10,6 @@
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/process/sockets.h"
-#include "watch/clients/isolation.h"
 #include "watch/monitor/snapshot.h"
 #include "watch/server/commands.h"
 #include "watch/server/process.h"
@@ -200,7 +199,7 @@ static bool send_poll(struct poller *poller)
     bool has_down_after_changed =
         poller->applied_down_after_ms != watch->protocol.config.down_after_ms;
 
-    if (isolation_is_active(watch))
+    if (protocol_is_isolated(&watch->protocol, (uint64_t)clock_ms()))
         return false;
     if (!watch->local.connection)
         connect_to_server(poller);

@@ -8,7 +8,6 @@
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/redis/info.h"
-#include "watch/clients/isolation.h"
 #include "watch/clients/reachability.h"
 #include "watch/core/node_map.h"
 #include "watch/monitor/backlog.h"
@@ -127,10 +126,10 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
         .stored_s = stored->until_s,
         .files = stored->files,
         .from_aof = stored->is_noted ? stored->from_aof : info->aof_enabled,
-        .unreachable_ms = watch->clients.vip_follows_primary ? reachability_outage_ms(watch) : 0,
+        .changes = info->changes,
+        .memory_capacity = memory_capacity(snapshots, info),
     };
 
-    snapshot.memory_capacity = snapshot.unreachable_ms ? 0 : memory_capacity(snapshots, info);
     snapshot.full = snapshot.memory_capacity == 0 || redis_info_is_out_of_memory(info);
     snapshot.lacks_replicas =
         snapshot.role == MEMBER_ROLE_PRIMARY && (int)snapshot.replicas < watch->server.min_replicas;
@@ -207,6 +206,7 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
     struct watch *watch = snapshots->watch;
     struct protocol_event event = {.kind = PROTOCOL_EVENT_SNAPSHOT};
     bool is_error_reply = reply->rc == -EREMOTEIO;
+    bool was_unreachable;
     struct redis_info info;
 
     snapshots->is_pending = false;
@@ -222,10 +222,11 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
         loop_timer_start(snapshots->backlog_timer, BACKLOG_POLL_MS);
         return;
     }
-    reachability_on_info(watch, &info);
+    was_unreachable = watch->protocol.reachability.outage_ms != 0;
+    event.connectivity = watch->connectivity;
     event.snapshot = make_snapshot(snapshots, &info);
     watch_event(watch, &event);
-    isolation_on_info(watch, &info, event.snapshot.replicas);
+    reachability_publish(watch, was_unreachable);
     process_monitor_set_memory(watch->process_monitor, info.memory);
 }
 

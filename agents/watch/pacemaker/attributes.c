@@ -51,7 +51,8 @@ void attributes_set_score(struct attributes *attributes, int score)
 static void on_refresh_timer(void *data)
 {
     struct attributes *attributes = data;
-    bool is_responsible = attributes->is_local_refresh || watch_is_coordinator(attributes->watch);
+    bool is_responsible =
+        attributes->is_local_refresh || protocol_is_coordinator(&attributes->watch->protocol);
 
     attributes->refreshes_left--;
     if (is_responsible || attributes->refreshes_left % BACKUP_REFRESH_RATIO == 0)
