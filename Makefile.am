@@ -311,6 +311,7 @@ unit_tests = \
 	tests/unit/test_redis_protocol_auto_switchover \
 	tests/unit/test_redis_protocol_lease \
 	tests/unit/test_redis_protocol_lost_writes \
+	tests/unit/test_redis_protocol_network \
 	tests/unit/test_redis_protocol_switchover \
 	tests/unit/test_redis_rank \
 	tests/unit/test_redis_tls \
