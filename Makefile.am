@@ -99,24 +99,43 @@ protocol_sources = \
 # Everything except the main programs.
 agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/protocol/core/record.c \
-	agents/cli/check.h \
-	agents/cli/check_cluster.c \
-	agents/cli/check_judge.c \
-	agents/cli/check_node.c \
-	agents/cli/facts.c agents/cli/facts.h \
-	agents/cli/json.c \
-	agents/cli/judge.c agents/cli/judge.h \
-	agents/cli/judge_led.c \
-	agents/cli/judge_ways.c \
-	agents/cli/metrics.c \
-	agents/cli/pacemaker.c \
 	agents/cli/verbs/plan.c agents/cli/verbs/plan.h \
 	agents/cli/verbs/template.c agents/cli/verbs/template.h \
-	agents/cli/print.c \
-	agents/cli/save_fit.c agents/cli/save_fit.h \
-	agents/cli/verdict.c \
+	agents/cli/facts/config.c \
+	agents/cli/facts/facts.c \
+	agents/cli/facts/facts.h \
+	agents/cli/facts/failures.c \
+	agents/cli/facts/pacemaker.c \
+	agents/cli/facts/private.h \
+	agents/cli/facts/save_fit.c \
+	agents/cli/facts/save_fit.h \
+	agents/cli/facts/simulation.c \
+	agents/cli/render/advice.c \
+	agents/cli/render/check.c \
+	agents/cli/render/json.c \
+	agents/cli/render/metrics.c \
+	agents/cli/render/reference.c \
+	agents/cli/render/render.h \
+	agents/cli/render/status.c \
+	agents/cli/render/tables.c \
+	agents/cli/render/terminal.c \
+	agents/cli/rules/check_cluster.c \
+	agents/cli/rules/check_node.c \
+	agents/cli/rules/cluster.c \
+	agents/cli/rules/common.c \
+	agents/cli/rules/election.c \
+	agents/cli/rules/endpoints.c \
+	agents/cli/rules/history.c \
+	agents/cli/rules/local.c \
+	agents/cli/rules/private.h \
+	agents/cli/rules/rules.c \
+	agents/cli/rules/rules.h \
+	agents/cli/rules/servers.c \
+	agents/cli/rules/services.c \
+	agents/cli/rules/writes.c \
 	agents/cli/text/format.c agents/cli/text/format.h \
 	agents/findings/findings.h agents/findings/table.def \
+	agents/findings/list.c agents/findings/list.h \
 	agents/findings/reason.c \
 	agents/findings/table.c \
 	agents/findings/template.c \
@@ -211,14 +230,18 @@ resident_PROGRAMS = agents/haproxy/haproxy-watch agents/watch/redis-watch agents
 agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/help.c agents/cli/help.h \
 	agents/cli/verb_table.c agents/cli/verb_table.h \
+	agents/cli/facts/gather.c \
+	agents/cli/facts/primary.c \
+	agents/cli/facts/selfchecks.c \
+	agents/cli/verbs/check.c \
+	agents/cli/verbs/findings.c \
+	agents/cli/verbs/status.c \
 	agents/cli/verbs/append_config.c \
 	agents/cli/verbs/backup.c \
 	agents/cli/verbs/backup_dir.c agents/cli/verbs/backup_dir.h \
-	agents/cli/check.c \
 	agents/cli/support/dump.c agents/cli/support/dump.h \
 	agents/cli/verbs/dump_cluster.c agents/cli/verbs/dump_cluster.h \
 	agents/cli/verbs/force_promote.c \
-	agents/cli/gather.c \
 	agents/cli/verbs/history.c \
 	agents/cli/verbs/maintenance_lock.c agents/cli/verbs/maintenance_lock.h \
 	agents/cli/support/paths.c \
@@ -232,10 +255,12 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/support/startable.c agents/cli/support/startable.h \
 	agents/cli/verbs/setup.c \
 	agents/cli/verbs/setup_survey.c agents/cli/verbs/setup_survey.h \
-	agents/cli/status.c \
 	agents/cli/verbs/switchover.c \
 	agents/cli/support/watch.c \
 	agents/cli/verbs/write_pause.c agents/cli/verbs/write_pause.h
+agents_cli_redis_selfcheck_SOURCES = agents/cli/redis-selfcheck.c \
+	agents/cli/support/dump.c agents/cli/support/progress.c agents/cli/support/scratch.c \
+	agents/cli/support/startable.c agents/cli/support/watch.c
 agents_haproxy_haproxy_watch_SOURCES = agents/haproxy/watch.c
 agents_sentinel_sentinel_feed_SOURCES = agents/sentinel/feed.c
 agents_watch_redis_watch_SOURCES = agents/watch/main.c
@@ -274,8 +299,8 @@ unit_tests = \
 	tests/unit/test_addresses \
 	tests/unit/test_attr \
 	tests/unit/test_request_server \
-	tests/unit/test_cli_check \
-	tests/unit/test_cli_judge \
+	tests/unit/test_cli_findings \
+	tests/unit/test_cli_report \
 	tests/unit/test_cli_pacemaker \
 	tests/unit/test_cli_plan \
 	tests/unit/test_cli_save_fit \
@@ -327,7 +352,7 @@ unit_tests = \
 	tests/unit/test_watch_commands \
 	tests/unit/test_strlist
 
-unit_headers = tests/unit/agent_call.h tests/unit/protocol_machine.h tests/unit/sample_agent.h tests/unit/scratch.h tests/unit/server_run.h
+unit_headers = tests/unit/agent_call.h tests/unit/finding_scenarios.h tests/unit/protocol_machine.h tests/unit/sample_agent.h tests/unit/scratch.h tests/unit/server_run.h
 
 # Each fuzz target has its own main(). `make check` runs them briefly. See docs/dev/building.md.
 fuzz_targets = tests/fuzz/fuzz_data_files tests/fuzz/fuzz_haproxy_answer tests/fuzz/fuzz_haproxy_conf \
@@ -410,7 +435,7 @@ source_dirs = lib/base lib/process lib/loop lib/ocf lib/corosync lib/pacemaker l
 	agents/watch agents/watch/api agents/watch/clients agents/watch/cluster agents/watch/core agents/watch/monitor \
 	agents/watch/pacemaker agents/watch/routing agents/watch/server \
 	agents/common agents/common/redis agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/sentinel agents/haproxy \
-	agents/cli agents/cli/support agents/cli/templates agents/cli/text agents/cli/verbs
+	agents/findings agents/cli agents/cli/facts agents/cli/render agents/cli/rules agents/cli/support agents/cli/templates agents/cli/text agents/cli/verbs
 EXTRA_DIST = $(unit_headers) $(source_dirs:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
 	.github mkdocs.yml tests/site \
 	tests/agent tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/demo tests/documents.py tests/compat tests/fuzz tests/lab tests/observer tests/on-debian tests/certificates.py tests/ports.py tests/probe tests/sim tests/valkey.py tests/waits.py

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * redis-selfcheck RESOURCE NODE: what this node knows of itself, a line NAME=VALUE for each fact
- * (common/redis/selfcheck.c). What may hang comes last. cli/check_node.c judges, and has the words.
- * A setting in tell_settings() is compared between nodes only if look_alike() in
- * cli/check_cluster.c names it. A unit in tell_units() needs a line in look_units() of
- * cli/check_node.c.
+ * redis-selfcheck RESOURCE NODE prints what only this node can find out about itself, as one line
+ * NAME=VALUE per fact. The rules in cli/rules/check_*.c evaluate these lines, possibly on a node
+ * with another release, so names and values must stay compatible. Steps that may hang come last,
+ * because the program is killed after SELFCHECK_MS.
  */
-#include "cli/facts.h"
+#include "cli/support/scratch.h"
+#include "cli/support/startable.h"
 #include "common/helper.h"
 #include "common/process.h"
 #include "common/redis/last_save.h"
@@ -29,36 +29,38 @@
 #include <sys/statvfs.h>
 #include <time.h>
 
-#define ANSWER_MS 500
-#define PEER_MS   1200 /* a lost SYN is sent again after a second */
-#define TOOL_MS   2000
+#define RESPONSE_MS 500
+#define PEER_MS     1200 /* A lost SYN is retransmitted after a second. */
+#define CONFIG_MAX  (1024 * 1024)
+#define TOOL_MS     2000
 
-/* Takes the value over. NULL: nothing is wrong. */
-static void tell_text(const char *name, char *value)
+/* Prints one fact, and frees `value`. NULL prints an empty value, which means "no problem". */
+static void print_owned(const char *name, char *value)
 {
     if (value)
         str_one_line(value);
-    printf("%s=%s\n", name, value ? text_own(value) : "");
+    printf("%s=%s\n", name, value ? value : "");
+    free(value);
 }
-#define tell(name, ...) tell_text(name, xasprintf(__VA_ARGS__))
+#define print_fact(name, ...) print_owned(name, xasprintf(__VA_ARGS__))
 
-/* ---- the machine ---- */
+/* ---- The machine ---- */
 
-static void tell_machine(void)
+static void report_machine(void)
 {
     cleanup_free char *overcommit = NULL;
-    cleanup_free char *processor = NULL;
+    cleanup_free char *cpuinfo = NULL;
 
-    tell("clock", "%" PRId64, (int64_t)time(NULL));
-    tell("memory", "%" PRId64, (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE));
+    print_fact("clock", "%" PRId64, (int64_t)time(NULL));
+    print_fact("memory", "%" PRId64, (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE));
     if (file_read("/proc/sys/vm/overcommit_memory", 16, &overcommit) == 0)
-        tell("overcommit", "%d", atoi(overcommit));
-    if (file_read("/proc/cpuinfo", 1 << 24, &processor) == 0 && strstr(processor, " hypervisor"))
-        tell("virtual", "1");
+        print_fact("overcommit", "%d", atoi(overcommit));
+    if (file_read("/proc/cpuinfo", 1 << 24, &cpuinfo) == 0 && strstr(cpuinfo, " hypervisor"))
+        print_fact("virtual", "1");
 }
 
-/* One of systemctl's blocks, a line for each property. */
-static void tell_unit(const char *block)
+/* Reports a unit if it is enabled or active. `block` has one line per property. */
+static void report_unit(const char *block)
 {
     cleanup_strlist struct strlist unit = {0};
     const char *id, *state, *file;
@@ -67,36 +69,37 @@ static void tell_unit(const char *block)
     id = strlist_lookup(&unit, "Id");
     state = strlist_lookup(&unit, "ActiveState");
     file = strlist_lookup(&unit, "UnitFileState");
-    if (id && state && file && !str_eq(file, "masked") &&
-        (str_starts(file, "enabled") || str_eq(state, "active")))
+    if (!id || !state || !file || str_eq(file, "masked"))
+        return;
+    if (str_starts(file, "enabled") || str_eq(state, "active"))
         printf("unit.%.*s=%s\n", (int)strcspn(id, "."), id, state);
 }
 
-/* Of what Pacemaker starts. */
-static void tell_units(void)
+/* These are the units of services that Pacemaker may manage. check_units() has the same list. */
+static void report_units(void)
 {
-    static const char *const ask[] = {"systemctl",
-                                      "show",
-                                      "--property=Id,ActiveState,UnitFileState",
-                                      "redis-server.service",
-                                      "redis.service",
-                                      "valkey-server.service",
-                                      "valkey.service",
-                                      "redis-sentinel.service",
-                                      "valkey-sentinel.service",
-                                      "haproxy.service",
-                                      NULL};
+    static const char *const argv[] = {"systemctl",
+                                       "show",
+                                       "--property=Id,ActiveState,UnitFileState",
+                                       "redis-server.service",
+                                       "redis.service",
+                                       "valkey-server.service",
+                                       "valkey.service",
+                                       "redis-sentinel.service",
+                                       "valkey-sentinel.service",
+                                       "haproxy.service",
+                                       NULL};
     cleanup_run struct run_result result = {0};
     char *block;
 
-    if (run_program(ask, deadline_in(TOOL_MS), &result) == 0 && !result.exit_code)
+    if (run_program(argv, deadline_in(TOOL_MS), &result) == 0 && !result.exit_code)
         for (const char *rest = result.output; (block = str_paragraph(&rest)); free(block))
-            tell_unit(block);
+            report_unit(block);
 }
 
-/* ---- the server that runs ---- */
+/* ---- The running server ---- */
 
-static void tell_version(const char *info)
+static void report_version(const char *info)
 {
     static const char *const names[] = {"\nvalkey_version:", "\nredis_version:"};
     const char *found = NULL;
@@ -104,27 +107,27 @@ static void tell_version(const char *info)
     for (size_t i = 0; !found && i < ARRAY_SIZE(names); i++) {
         found = strstr(info, names[i]);
         if (found)
-            tell("same.version", "%.*s", (int)strcspn(found + strlen(names[i]), "\r\n"),
-                 found + strlen(names[i]));
+            print_fact("same.version", "%.*s", (int)strcspn(found + strlen(names[i]), "\r\n"),
+                       found + strlen(names[i]));
     }
 }
 
-static void tell_saves(struct redis_client *client, const struct redis_info *info)
+static void report_persistence(struct redis_client *client, const struct redis_info *info)
 {
     cleanup_strlist struct strlist reply = {0};
 
-    if (redis_command_args(client, deadline_in(ANSWER_MS), &reply, "CONFIG", "GET", "save") == 0)
-        tell("saves", "%d", info->aof_enabled || !str_is_empty(redis_field(&reply, "save")));
+    if (redis_command_args(client, deadline_in(RESPONSE_MS), &reply, "CONFIG", "GET", "save") == 0)
+        print_fact("saves", "%d", info->aof_enabled || !str_is_empty(redis_field(&reply, "save")));
 }
 
-/* ---- The save at the next stop (cli/save_fit.c evaluates these facts) ---- */
+/* ---- The save at the next stop (cli/facts/save_fit.c evaluates these facts) ---- */
 
 /* Returns the running server's value of a setting, or NULL if the server does not report it. */
 static const char *running_setting(struct redis_client *client, const char *name)
 {
     cleanup_strlist struct strlist reply = {0};
 
-    if (redis_command_args(client, deadline_in(ANSWER_MS), &reply, "CONFIG", "GET", name) < 0)
+    if (redis_command_args(client, deadline_in(RESPONSE_MS), &reply, "CONFIG", "GET", name) < 0)
         return NULL;
     return text_own(xstrdup(redis_field(&reply, name)));
 }
@@ -136,8 +139,8 @@ static bool aof_has_failed(const struct redis_info *info)
 
 /*
  * After a full sync or `appendonly yes`, the append-only file lacks data until it has been
- * rewritten. INFO does not tell that from a routine rewrite, but since Redis 7 only this rewrite
- * collects new writes in a temporary file. With older servers every rewrite counts.
+ * rewritten. INFO does not distinguish that from a routine rewrite, but since Redis 7 only this
+ * rewrite collects new writes in a temporary file. With older servers every rewrite counts.
  */
 static bool aof_is_incomplete(const struct redis_server *server, struct redis_client *client,
                               const struct redis_info *info)
@@ -205,18 +208,18 @@ static void report_last_save(const struct redis_server *server, const struct red
 
     if (last.duration_s < 0)
         return;
-    tell("save.last-s", "%" PRId64, last.duration_s);
-    tell("save.last-bytes", "%" PRId64, last.bytes);
+    print_fact("save.last-s", "%" PRId64, last.duration_s);
+    print_fact("save.last-bytes", "%" PRId64, last.bytes);
 }
 
 static void report_save(const struct redis_server *server, struct redis_client *client,
                         const struct redis_info *info)
 {
-    tell("save.needed", "%d", stop_needs_save(server, client, info));
-    tell("save.fails", "%d", save_would_fail(server, client, info));
-    tell("save.least-ms", "%" PRId64, least_save_ms(client, info));
+    print_fact("save.needed", "%d", stop_needs_save(server, client, info));
+    print_fact("save.fails", "%d", save_would_fail(server, client, info));
+    print_fact("save.least-ms", "%" PRId64, least_save_ms(client, info));
     report_last_save(server, info);
-    tell("save.bytes", "%" PRId64, info->memory_used);
+    print_fact("save.bytes", "%" PRId64, info->memory_used);
 }
 
 /*
@@ -233,82 +236,126 @@ static void report_save_without_login(const struct redis_server *server)
         file_read(text_format("/proc/%d/statm", (int)process.pid), 256, &statm) < 0 ||
         sscanf(statm, "%*s %" SCNd64, &pages) != 1)
         return;
-    tell("save.needed", "1");
+    print_fact("save.needed", "1");
     report_last_save(server, NULL);
-    tell("save.bytes", "%" PRId64, pages * sysconf(_SC_PAGESIZE));
+    print_fact("save.bytes", "%" PRId64, pages * sysconf(_SC_PAGESIZE));
 }
 
-static void print_running_bind(struct redis_client *client)
+static void report_running_bind(struct redis_client *client)
 {
     cleanup_strlist struct strlist reply = {0};
 
-    if (redis_command_args(client, deadline_in(ANSWER_MS), &reply, "CONFIG", "GET", "bind") == 0)
-        tell_text("running-bind", xstrdup(redis_field(&reply, "bind")));
+    if (redis_command_args(client, deadline_in(RESPONSE_MS), &reply, "CONFIG", "GET", "bind") == 0)
+        print_owned("running-bind", xstrdup(redis_field(&reply, "bind")));
 }
 
-static void tell_running(const struct redis_server *server)
+static bool has_include(char *config)
+{
+    char *state = NULL;
+
+    for (char *line = strtok_r(config, "\n", &state); line; line = strtok_r(NULL, "\n", &state)) {
+        if (strncasecmp(line + strspn(line, " \t"), "include", strlen("include")) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Returns when redis.conf last changed, or -1 if that is unknown, as it is with included files. */
+static int64_t config_changed_s(const struct redis_server *server)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_free char *text = NULL;
+    struct stat file;
+
+    if (!server->conf || stat(server->config, &file) < 0 || !S_ISREG(file.st_mode))
+        return -1;
+    if (file_read(server->config, CONFIG_MAX, &text) < 0 || has_include(text))
+        return -1;
+    return file.st_ctime;
+}
+
+/* Returns false only if redis.conf is certainly as it was when the server started. */
+static bool may_config_be_modified(const struct redis_server *server)
+{
+    int64_t changed_s = config_changed_s(server);
+    struct proc_id process;
+
+    if (changed_s < 0 || server_recorded(server->context, &process) != PROC_ALIVE)
+        return true;
+    /* Both times are in whole seconds, hence the margin. */
+    return changed_s + 1 >= (int64_t)time(NULL) - (int64_t)proc_age_ms(&process) / 1000;
+}
+
+static void report_drift(const struct redis_server *server, struct redis_client *client,
+                         const struct redis_info *info)
+{
+    const struct redis_view view = {
+        .client = client, .state = info->loading ? REDIS_LOADING : REDIS_REPLICA, .info = *info};
+
+    print_owned("restart", redis_data_changes(server, &view));
+    print_fact("config-modified", "%d", may_config_be_modified(server));
+}
+
+static void report_running_server(const struct redis_server *server)
 {
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
     cleanup_strlist struct strlist reply = {0};
     struct redis_info info;
 
-    if (redis_client_open(&server->endpoint, deadline_in(ANSWER_MS), &client, &problem) < 0 ||
-        redis_command_args(client, deadline_in(ANSWER_MS), &reply, "INFO") < 0 ||
+    if (redis_client_open(&server->endpoint, deadline_in(RESPONSE_MS), &client, &problem) < 0 ||
+        redis_command_args(client, deadline_in(RESPONSE_MS), &reply, "INFO") < 0 ||
         redis_info_parse(reply.item[0], &info) < 0) {
         report_save_without_login(server);
         return;
     }
-    tell_version(reply.item[0]);
-    tell("data", "%" PRId64, info.memory_used);
-    tell("limit", "%" PRId64, info.memory_limit);
-    tell_saves(client, &info);
+    report_version(reply.item[0]);
+    print_fact("data", "%" PRId64, info.memory_used);
+    print_fact("limit", "%" PRId64, info.memory_limit);
+    report_persistence(client, &info);
     report_save(server, client, &info);
-    print_running_bind(client);
-    tell_text("restart",
-              redis_data_changes(server, &(struct redis_view){.client = client,
-                                                              .state = info.loading ? REDIS_LOADING
-                                                                                    : REDIS_REPLICA,
-                                                              .info = info}));
-    tell_text("right", redis_missing_permission(server, deadline_in(ANSWER_MS)));
+    report_running_bind(client);
+    report_drift(server, client, &info);
+    print_owned("right", redis_missing_permission(server, deadline_in(RESPONSE_MS)));
 }
 
 /* ---- redis.conf ---- */
 
-static void tell_disk(const struct redis_server *server)
+static void report_disk(const struct redis_server *server)
 {
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     const char *dir = redis_conf_value(server->conf, "dir");
     struct statvfs disk;
 
     if (dir && *dir == '/' && statvfs(dir, &disk) == 0)
-        tell("disk", "%" PRIu64 " %" PRIu64 " %s", (uint64_t)disk.f_bavail * disk.f_frsize,
-             (uint64_t)disk.f_blocks * disk.f_frsize, dir);
+        print_fact("disk", "%" PRIu64 " %" PRIu64 " %s", (uint64_t)disk.f_bavail * disk.f_frsize,
+                   (uint64_t)disk.f_blocks * disk.f_frsize, dir);
 }
 
-/* What clients would notice after a failover, with the values that Redis has by itself. */
-static void tell_settings(const struct redis_server *server)
+static void report_settings(const struct redis_server *server)
 {
+    /* Clients would notice if these differed between nodes. Each is listed with its default. */
     static const char *const settings[][2] = {
         {"maxmemory", "0"}, {"maxmemory-policy", "noeviction"}, {"databases", "16"}};
 
-    tell("config", "%s", server->config);
-    tell("cli", "%s-cli%s", server_is_valkey(server->binary) ? "valkey" : "redis",
-         server->uses_tls ? " --tls" : "");
-    tell("port", "%d", server->port);
-    tell("priority", "%d", server->priority);
-    tell("min-replicas", "%d", server->min_replicas);
+    print_fact("config", "%s", server->config);
+    print_fact("cli", "%s-cli%s", server_is_valkey(server->binary) ? "valkey" : "redis",
+               server->uses_tls ? " --tls" : "");
+    print_fact("port", "%d", server->port);
+    print_fact("priority", "%d", server->priority);
+    print_fact("min-replicas", "%d", server->min_replicas);
     for (size_t i = 0; i < ARRAY_SIZE(settings); i++) {
         const char *value = redis_conf_value(server->conf, settings[i][0]);
 
-        tell(text_format("same.%s", settings[i][0]), "%s", value ? value : settings[i][1]);
+        print_fact(text_format("same.%s", settings[i][0]), "%s", value ? value : settings[i][1]);
     }
-    tell_disk(server);
+    report_disk(server);
 }
 
-/* ---- the way to the others ---- */
+/* ---- The other servers, and HAProxy ---- */
 
-static const char *name_way(int rc)
+/* The results are part of the self-check format. */
+static const char *peer_result(int rc)
 {
     if (rc == -EACCES)
         return "refuses";
@@ -317,8 +364,8 @@ static const char *name_way(int rc)
     return rc == 0 || redis_client_was_refused(rc) ? "open" : "silent";
 }
 
-/* As a replica: by masterauth, or what the auth_file has for it. */
-static void tell_peers(const struct redis_server *server, const struct report *report)
+/* Connects to every other server with the credentials that a replica would use. */
+static void report_peers(const struct redis_server *server, const struct report *report)
 {
     for_each_node (peer, report) {
         const struct redis_endpoint endpoint = {
@@ -335,49 +382,78 @@ static void tell_peers(const struct redis_server *server, const struct report *r
         if (!*peer->host || str_eq(peer->name, report->node))
             continue;
         rc = redis_client_open(&endpoint, deadline_in(PEER_MS), &client, &problem);
-        tell(text_format("way.%s", peer->name), "%s %s %d", name_way(rc), peer->host, peer->port);
+        print_fact(text_format("way.%s", peer->name), "%s %s %d", peer_result(rc), peer->host,
+                   peer->port);
     }
 }
 
-/* HAPROXY BACKEND: haproxy-watch has noted that it leads to replicas too. */
-static void tell_mixed(void)
+/* Reports "RESOURCE BACKEND" if haproxy-watch has found that the backend routes to replicas. */
+static void report_haproxy_routing(void)
 {
-    glob_t notes = {0};
+    glob_t files = {0};
 
-    (void)glob(HAPROXY_RUN_DIRS "*/mixed", 0, NULL, &notes);
-    for (size_t i = 0; i < notes.gl_pathc; i++) {
-        const char *path = notes.gl_pathv[i], *name = path + strlen(HAPROXY_RUN_DIRS);
+    (void)glob(HAPROXY_RUN_DIRS "*/mixed", 0, NULL, &files);
+    for (size_t i = 0; i < files.gl_pathc; i++) {
+        const char *path = files.gl_pathv[i], *name = path + strlen(HAPROXY_RUN_DIRS);
         cleanup_free char *backend = NULL;
 
         if (file_read(path, 256, &backend) == 0)
-            tell("mixed", "%.*s %s", (int)strcspn(name, "/"), name, backend);
+            print_fact("mixed", "%.*s %s", (int)strcspn(name, "/"), name, backend);
     }
-    globfree(&notes);
+    globfree(&files);
 }
 
-/* ---- its next start ---- */
+/* ---- The next start ---- */
 
-/* The reason goes to standard error, as an agent's. */
-static void tell_start(struct redis_server *server)
+/* Reports what the remedy needs if the agent's validation has failed for a known reason. */
+static void report_remedy(const struct redis_server *server)
 {
+    if (server->auth_error == -EPERM) {
+        /* The remedy is chown and chmod, which another user must not be able to redirect. */
+        if (path_is_root_controlled(server->params->auth_file))
+            print_owned("auth-file", NULL);
+    } else if (server->conf &&
+               redis_conf_bind(server->conf, server->address) == REDIS_BIND_MISSING) {
+        print_fact("bind", "%s %s", text_own(redis_conf_bind_text(server->conf)), server->address);
+    }
+}
+
+/* Only redis-server knows all of its directives, so it has the last word on redis.conf. */
+static void report_scratch_start(const struct dump *dump)
+{
+    struct scratch_result result = scratch_test_config(dump);
+
+    if (result.outcome == SCRATCH_NOT_VERIFIED)
+        print_fact("start-unverified", "%s", result.reason);
+    print_fact("start", "%s", result.outcome == SCRATCH_FAILED ? result.reason : "");
+}
+
+static void report_start(struct dump *dump)
+{
+    struct redis_server *server = &dump->server;
     cleanup_free char *problem = NULL;
+    struct proc_id process;
+    const char *obstacle;
 
     if (str_eq(server->address, "127.0.0.1") && redis_server_locate(server, &problem) < 0)
         return;
-    if (redis_server_validate(server) == OCF_SUCCESS) {
-        tell_text("start", redis_data_owner(server, false));
-        tell_text("shared", redis_data_owner(server, true));
-    } else if (server->auth_error == -EPERM) {
-        /* The remedy is chown and chmod, which another user must not be able to redirect. */
-        if (path_is_root_controlled(server->params->auth_file))
-            tell_text("auth-file", NULL);
-    } else if (server->conf &&
-               redis_conf_bind(server->conf, server->address) == REDIS_BIND_MISSING) {
-        tell("bind", "%s %s", text_own(redis_conf_bind_text(server->conf)), server->address);
+    /* This prints its exit reason, which selfcheck_read() takes as the value of "start". */
+    if (redis_server_validate(server) != OCF_SUCCESS) {
+        report_remedy(server);
+        return;
     }
+    print_owned("shared", redis_data_owner(server, true));
+    obstacle = text_own(redis_data_owner(server, false));
+    if (!obstacle)
+        obstacle = startable_check_system(server,
+                                          server_recorded(server->context, &process) == PROC_ALIVE);
+    if (obstacle)
+        print_fact("start", "%s", obstacle);
+    else
+        report_scratch_start(dump);
 }
 
-/* ---- all ---- */
+/* ---- Certificates ---- */
 
 /* Returns why the files on disk are faulty, or NULL. The caller frees the text. */
 static char *test_certificates(const struct redis_server *server, const struct proc_id *process)
@@ -396,7 +472,7 @@ static char *test_certificates(const struct redis_server *server, const struct p
     return problem;
 }
 
-static void tell_refused_certificates(const struct redis_server *server)
+static void report_refused_certificates(const struct redis_server *server)
 {
     char *refusal = certificate_refusals(server->context->run_dir);
     struct proc_id process;
@@ -404,52 +480,61 @@ static void tell_refused_certificates(const struct redis_server *server)
     /* redis-watch may not be running, or may not have tested the files yet. */
     if (!refusal && server->uses_tls && server_recorded(server->context, &process) == PROC_ALIVE)
         refusal = test_certificates(server, &process);
-    tell_text("certificate-unfit", refusal);
+    print_owned("certificate-unfit", refusal);
 }
 
-static void tell_redis(const struct ocf_context *context, const struct redis_params *params)
+/* ---- The whole self-check ---- */
+
+static void report_from_watch(const struct report *report)
 {
-    cleanup_redis_server struct redis_server server = {0};
+    if (report->certificate_s)
+        print_fact("certificate-end", "%" PRIu64 " %s", report->certificate_s, report->certificate);
+    if (report->ticks_since_s)
+        print_fact("ticks", "%" PRId64 " %" PRId64,
+                   (int64_t)time(NULL) - (int64_t)report->ticks_since_s, report->late_ms);
+}
+
+static void report_redis(struct dump *dump)
+{
+    const struct redis_server *server = &dump->server;
     struct report report = {0};
     struct nodes nodes;
 
-    redis_server_open(&server, context, params);
-    if (server.conf)
-        tell_settings(&server);
-    tell_running(&server);
-    if (report_query(context->instance, REPORT_NOW, deadline_in(ANSWER_MS), &report) < 0)
+    if (server->conf)
+        report_settings(server);
+    report_running_server(server);
+    if (report_query(dump->context.instance, REPORT_NOW, deadline_in(RESPONSE_MS), &report) < 0)
         report.node_count = 0;
-    tell_refused_certificates(&server);
-    if (report.certificate_s)
-        tell("certificate-end", "%" PRIu64 " %s", report.certificate_s, report.certificate);
-    if (report.ticks_since_s)
-        tell("ticks", "%" PRId64 " %" PRId64, (int64_t)time(NULL) - (int64_t)report.ticks_since_s,
-             report.late_ms);
-    tell_mixed();
-    tell_start(&server);
+    report_refused_certificates(server);
+    report_from_watch(&report);
+    report_haproxy_routing();
+    report_start(dump);
     if (nodes_read(&nodes) == 0)
-        tell("ring-change", "%" PRIu32 " %" PRIu32, nodes.ring_change_ms, nodes.token_ms);
-    tell_units();
-    tell_peers(&server, &report);
+        print_fact("ring-change", "%" PRIu32 " %" PRIu32, nodes.ring_change_ms, nodes.token_ms);
+    report_units();
+    report_peers(server, &report);
 }
 
 int main(int argc, char **argv)
 {
-    struct redis_params params = {0};
-    struct ocf_context context;
+    struct dump dump = {0};
 
     if (argc != 3) {
-        fputs("usage: redis-selfcheck RESOURCE NODE\nFor `redis-ha check`.\n", stderr);
+        fputs("Usage: redis-selfcheck RESOURCE NODE\nThis program is run by `redis-ha check`.\n",
+              stderr);
         return 2;
     }
     signal(SIGPIPE, SIG_IGN);
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
-    context = helper_context("redis", argv[1], argv[2]);
-    context.deadline = deadline_in(SELFCHECK_MS);
-    tell("same.redis-ha", "%s", PACKAGE_VERSION);
-    tell_machine();
-    if (helper_params_read(&context, redis_param_table, &params) == 0)
-        tell_redis(&context, &params);
-    tell_text("end", NULL);
+    dump.context = helper_context("redis", argv[1], argv[2]);
+    dump.context.deadline = deadline_in(SELFCHECK_MS);
+    print_fact("same.redis-ha", "%s", PACKAGE_VERSION);
+    report_machine();
+    if (helper_params_read(&dump.context, redis_param_table, &dump.params) == 0) {
+        redis_server_open(&dump.server, &dump.context, &dump.params);
+        report_redis(&dump);
+        redis_server_close(&dump.server);
+    }
+    print_owned("end", NULL);
     return 0;
 }

@@ -9,6 +9,15 @@
         "resource", "ID", "Select the Redis resource, if the cluster has several."                 \
     }
 
+#define PCS_OPTION                                                                                 \
+    {                                                                                              \
+        "pcs", NULL, "Print remedies for pcs. This is the default if pcs is installed."            \
+    }
+#define CRMSH_OPTION                                                                               \
+    {                                                                                              \
+        "crmsh", NULL, "Print remedies for crmsh."                                                 \
+    }
+
 const struct verb verb_table[] = {
     {
         .name = "status",
@@ -28,6 +37,8 @@ const struct verb verb_table[] = {
                  "reports."},
                 {"json", NULL, "Print the same result as JSON."},
                 {"watch", NULL, "Refresh every two seconds until interrupted."},
+                PCS_OPTION,
+                CRMSH_OPTION,
                 RESOURCE_OPTION,
             },
         .exit_codes = {"OK: clients can write, and nothing needs attention.",
@@ -42,17 +53,35 @@ const struct verb verb_table[] = {
         .summary = "Find configuration problems before they cause an outage",
         .description =
             "Checks all nodes for problems that would make a failover, a restart or a restore "
-            "fail, and prints a remedy for each. Requires root.\n"
+            "fail, and prints a remedy for each. It includes the findings of `status`, and tests "
+            "each redis.conf with a scratch server. Requires root.\n"
             "Run a remedy on the node under which it is listed, and a remedy for all nodes on any "
             "one of them. A change to redis.conf takes effect when that server next starts. "
             "`redis-cli` reads the password from the environment variable `REDISCLI_AUTH`.",
         .options =
             {
                 {"all", NULL, "Also list the checks that passed."},
+                {"json", NULL, "Print the result as JSON, in the format of `status`."},
+                PCS_OPTION,
+                CRMSH_OPTION,
                 RESOURCE_OPTION,
             },
         .exit_codes = {"No problems were found.", "Problems were found, or the check did not run."},
         .example = "redis-ha check --all",
+    },
+    {
+        .name = "findings",
+        .run = cli_findings,
+        .operand = "ID",
+        .summary = "Explain a finding of status or check",
+        .description =
+            "Explains the finding ID and its remedy, or lists all findings. The IDs appear in the "
+            "output of `status` and `check`, in alerts, and in exit reasons.",
+        .options = {{"markdown", NULL, "Print the reference of all findings as Markdown."},
+                    PCS_OPTION,
+                    CRMSH_OPTION},
+        .exit_codes = {"The explanation was printed.", "There is no such finding."},
+        .example = "redis-ha findings fencing-failed",
     },
     {
         .name = "history",

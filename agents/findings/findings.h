@@ -43,6 +43,7 @@ enum finding_label {
     LABEL_ALTERNATIVE,
     LABEL_FOLLOW_UP,
     LABEL_NOTE,
+    LABEL_LOST, /* `status` prints this directly below its first line. */
 };
 
 /* One paragraph of advice. All texts are templates. */
@@ -58,6 +59,10 @@ struct finding_step {
 
 #define FINDING_STEPS_MAX 8
 
+/* The first line of `status` when nothing worse than a missing replica was found. */
+#define FINDING_HEADLINE_WRITABLE                                                                  \
+    "Clients can write. Primary: {primary}.[[ {linked} of {replicas} replicas connected.]]"
+
 /* One entry of the table. */
 struct finding_type {
     const char *id; /* Stable, in kebab case. It appears in JSON, metrics and exit reasons. */
@@ -65,7 +70,8 @@ struct finding_type {
     enum finding_time time;
     enum service_state state; /* The state that `status` reports at least. */
     const char *text;         /* The statement of the problem. */
-    const char *headline;     /* Replaces `text` in the first line of `status`, if set. */
+    const char *brief;        /* The clause that completes the first line of `status`. */
+    const char *headline;     /* The whole first line, for a finding that has no `brief`. */
     const char *reason;       /* The exit reason, for a finding that an agent or daemon raises. */
     const char *tag;          /* The arguments that the reason's tag carries, space-separated. */
     struct finding_step steps[FINDING_STEPS_MAX];
@@ -77,6 +83,9 @@ extern const struct finding_type *finding_table;
 
 /* Returns the entry with this ID, or FINDING_ID_COUNT if there is none. */
 enum finding_id finding_lookup(const char *id);
+
+/* The names of the enumerators above, as they are printed. */
+extern const char *const finding_severity_names[], *const finding_label_names[];
 
 /* ---- template.c ---- */
 
@@ -90,6 +99,12 @@ enum template_mode {
  * argument stays as it is. The caller frees the result.
  */
 char *template_expand(const char *template, const struct strlist *args, enum template_mode mode);
+
+/*
+ * Returns the template as documentation shows it: placeholders are in capitals, and optional parts
+ * in brackets. The caller frees the result.
+ */
+char *template_describe(const char *template);
 
 /* ---- reason.c ---- */
 

@@ -6,11 +6,13 @@
 #include "findings/findings.h"
 
 #include "lib/base/util.h"
+#include <ctype.h>
 #include <string.h>
 
 #define OPTIONAL_BEGIN "[["
 #define OPTIONAL_END   "]]"
 #define LIST_SUFFIX    "..."
+#define FLAG_SUFFIX    '?'
 
 struct expansion {
     FILE *out;
@@ -21,6 +23,7 @@ struct expansion {
 struct placeholder {
     char name[32];
     bool is_list;  /* The value is a list of shell words, as in "{constraints...}". */
+    bool is_flag;  /* The value is tested but not printed, as in "{is_recent?}". */
     size_t length; /* In the template, with the braces. */
 };
 
@@ -39,6 +42,9 @@ static bool parse_placeholder(const char *text, struct placeholder *placeholder)
     placeholder->is_list = str_starts(end, LIST_SUFFIX);
     if (placeholder->is_list)
         end += strlen(LIST_SUFFIX);
+    placeholder->is_flag = *end == FLAG_SUFFIX;
+    if (placeholder->is_flag)
+        end++;
     snprintf(placeholder->name, sizeof(placeholder->name), "%.*s", (int)name_length, text + 1);
     placeholder->length = (size_t)(end + 1 - text);
     return *end == '}';
@@ -80,7 +86,8 @@ static void expand_range(const struct expansion *expansion, const char *text, co
         if (parse_placeholder(text, &placeholder))
             value = strlist_lookup(expansion->args, placeholder.name);
         if (value) {
-            print_value(expansion, value, placeholder.is_list);
+            if (!placeholder.is_flag)
+                print_value(expansion, value, placeholder.is_list);
             text += placeholder.length;
         } else {
             fputc(*text++, expansion->out);
@@ -124,5 +131,27 @@ char *template_expand(const char *template, const struct strlist *args, enum tem
     expand_range(&expansion, template, template + strlen(template));
     if (fclose(expansion.out))
         abort();
+    return result;
+}
+
+char *template_describe(const char *template)
+{
+    char *result = xstrdup(template), *out = result;
+
+    while (*template) {
+        struct placeholder placeholder;
+
+        if (parse_placeholder(template, &placeholder)) {
+            for (const char *c = placeholder.name; *c && !placeholder.is_flag; c++)
+                *out++ = (char)toupper((unsigned char)*c);
+            template += placeholder.length;
+        } else if (str_starts(template, OPTIONAL_BEGIN) || str_starts(template, OPTIONAL_END)) {
+            *out++ = *template;
+            template += strlen(OPTIONAL_BEGIN);
+        } else {
+            *out++ = *template ++;
+        }
+    }
+    *out = '\0';
     return result;
 }

@@ -1,29 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Any bytes as what another node tells `redis-ha check`: root may paste each command that comes of
- * it.
+ * Feeds arbitrary bytes to `redis-ha check` as the self-check of another node. Every command that
+ * results must be safe for root to paste.
  */
 #include "replay.h"
 
-#include "cli/check.h"
-#include "common/redis/report.h"
+#include "cli/render/render.h"
+#include "cli/rules/rules.h"
 
-static const char status[] =
-    "<pacemaker-result><nodes><node name='n1' online='true'/><node name='n2' "
-    "online='true'/></nodes>"
-    "<resources><resource id='redis' active='true'><node name='n1'/><node name='n2'/></resource>"
-    "</resources></pacemaker-result>";
-static const char configuration[] =
-    "<configuration><resources><primitive id='redis' provider='redis-ha' type='redis'/>"
-    "<primitive id='haproxy' provider='redis-ha' type='haproxy'/></resources></configuration>";
-
-static void refuse(const char *line)
+static void reject(const char *line)
 {
     fprintf(stderr, "%s\n", line);
     abort();
 }
 
-/* Outside of single quotes there is nothing that a shell acts on, but where it was meant. */
+/* Outside single quotes, only the shell syntax that the table itself contains may appear. */
 static void check_line(char *line)
 {
     static const char du[] = " | sort -h | tail";
@@ -31,9 +22,9 @@ static void check_line(char *line)
     bool quoted = false;
 
     if (str_eq(line, "echo vm.overcommit_memory=1 >/etc/sysctl.d/redis.conf"))
-        return; /* the same whatever was told */
+        return; /* This command has no argument. */
     for (char *c = line; *c; c++) {
-        bool is_meant = (into && c >= into && c < into + 3) || (end && c >= end);
+        bool is_intended = (into && c >= into && c < into + 3) || (end && c >= end);
 
         if (!quoted && *c == '\\' && c[1] == '\'') {
             c++;
@@ -41,54 +32,52 @@ static void check_line(char *line)
         }
         if (*c == '\'')
             quoted = !quoted;
-        else if (!quoted && !is_meant && strchr("`$()&|;<>*?[]{}~#!\"\\\t", *c))
-            refuse(line);
+        else if (!quoted && !is_intended && strchr("`$()&|;<>*?[]{}~#!\"\\\t", *c))
+            reject(line);
         else if (quoted && *c == '\\' && str_starts(line, "echo "))
-            refuse(line); /* some shells make two lines of it */
+            reject(line); /* Some shells expand escapes in echo. */
     }
     if (quoted)
-        refuse(line);
+        reject(line);
 }
 
-/* They stand further in than the words for them. */
-static void check_remedies(char *text)
+static void check_remedy(const char *remedy)
 {
-    static const char before[] = "                 ";
+    cleanup_free char *copy = xstrdup(remedy);
+    char *rest = copy;
 
-    for (char *line; (line = strsep(&text, "\n"));)
-        if (str_starts(line, before))
-            check_line(line + strlen(before));
+    for (char *line; (line = strsep(&rest, "\n"));) {
+        if (str_starts(line, "#   "))
+            check_line(line + 1);
+        else if (*line != '#')
+            check_line(line);
+    }
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static struct cluster_status *monitor;
     static struct facts facts = {
         .resource = "redis",
         .managed = true,
+        .config = {.is_known = true,
+                   .has_haproxy = true,
+                   .has_stop_op = true,
+                   .has_promote_op = true},
         .node_count = 2,
         .nodes = {{.name = "n1", .has_redis = true, .online = true, .runs = true},
                   {.name = "n2", .has_redis = true, .online = true, .runs = true}},
     };
-    static struct check check;
+    cleanup_findings struct findings findings = {0};
     char node[SELFCHECK_NODE_SIZE];
-    cleanup_free char *text = NULL;
-    size_t length;
 
-    if (!monitor && cluster_status_parse(status, configuration, &monitor))
-        abort();
-    check = (struct check){.facts = &facts, .monitor = monitor};
-    if (selfcheck_read(data, size, "redis", node, &check.told[0])) {
-        FILE *out = open_memstream(&text, &length);
-
-        if (!out)
-            abort();
-        (void)check_judge(&check, check_of_node, check_of_cluster, out);
-        fclose(out);
-        check_remedies(text);
+    if (selfcheck_read(data, size, "redis", node, &facts.nodes[0].selfcheck)) {
+        rules_evaluate(&facts, &findings);
+        for_each_finding (finding, &findings) {
+            check_remedy(finding_remedy(finding, TOOL_PCS));
+            check_remedy(finding_remedy(finding, TOOL_CRMSH));
+        }
     }
-    for (size_t i = 0; i < FACTS_NODES_MAX; i++)
-        strlist_clear(&check.told[i]);
+    facts_clear(&facts);
     text_free_all();
     return 0;
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * What redis-ha reads out of crm_mon's and cibadmin's XML.
+ * Tests how the XML of crm_mon and cibadmin is read into facts.
  */
-#include "cli/facts.h"
+#include "cli/facts/facts.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,7 +18,7 @@
     "<resource id='redis' role='" role "' active='true' managed='true'><node name='" name          \
     "'/></resource>"
 
-/* A monitor of each: n1's finds a trouble, n2's no more, n4's was of the role before. */
+/* The monitor on n1 is degraded. That on n2 has recovered, and that on n4 is of a previous role. */
 #define MONITOR(call, rc, second)                                                                  \
     "<operation_history call='" call "' rc='" rc "' interval='3000ms' "                            \
     "last-rc-change='Tue Dec 22 18:40:" second " 2026'/>"
@@ -37,7 +37,8 @@
         HISTORY("n2", MONITOR("9", "190", "13") MONITOR("9", "0", "16"))                           \
             HISTORY("n4", MONITOR("3", "190", "13")) "</node_history>"
 
-/* Redis on n1 and n2, which is promoted. n3 votes, n4 is avoided, n5 is off. */
+/* Redis runs on n1 and is promoted on n2. It is banned from n3 and excluded from n4. n5 is offline.
+ */
 static const char status[] =
     "<pacemaker-result><summary><current_dc present='true' with_quorum='true'/>"
     "<cluster_options maintenance-mode='false'/></summary><nodes>" NODE("n1", "true")
@@ -92,32 +93,32 @@ static const char configuration[] =
 
 static void read_facts(struct facts *facts)
 {
-    cleanup_cluster_status struct cluster_status *monitor = NULL;
+    cleanup_cluster_status struct cluster_status *cluster = NULL;
 
     *facts = (struct facts){.resource = "redis", .watch = FACTS_ABSENT};
-    assert_int_equal(cluster_status_parse(status, configuration, &monitor), 0);
-    pacemaker_add_facts(monitor, facts);
+    assert_int_equal(cluster_status_parse(status, configuration, &cluster), 0);
+    pacemaker_add_facts(cluster, facts);
 }
 
-static void roles_and_attributes_are_those_of_the_node(void **unused)
+static void roles_and_attributes_are_read_per_node(void **unused)
 {
     struct facts facts;
 
     read_facts(&facts);
     assert_true(facts.quorate && facts.managed && !facts.disabled);
     assert_string_equal(facts.clone, "cache");
-    assert_string_equal(facts.sentinel, "watchers");
+    assert_string_equal(facts.sentinel.clone, "watchers");
     assert_int_equal(facts.node_count, 5);
     assert_string_equal(facts_primary(&facts)->name, "n2");
     assert_true(facts_find(&facts, "n2")->promoted && !facts_find(&facts, "n1")->promoted);
     assert_string_equal(facts_find(&facts, "n2")->score, "1000");
-    assert_string_equal(facts_find(&facts, "n1")->sentinel, "ok");
+    assert_string_equal(facts_find(&facts, "n1")->sentinel.status, "ok");
     assert_false(facts_find(&facts, "n5")->online);
     assert_int_equal(facts.backup_s, 100);
 }
 
-/* A ban is to go again; the rule of whoever wants Redis elsewhere stays. */
-static void redis_is_missed_where_it_should_run(void **unused)
+/* A ban is temporary, whereas any other location constraint is meant to stay. */
+static void redis_is_expected_unless_permanently_excluded(void **unused)
 {
     struct facts facts;
 
@@ -127,8 +128,7 @@ static void redis_is_missed_where_it_should_run(void **unused)
     assert_string_equal(facts_role(&facts, facts_find(&facts, "n3")), "down");
 }
 
-/* Whatever its type. */
-static void what_follows_the_primary_leads_clients_there(void **unused)
+static void any_resource_colocated_with_the_primary_is_an_endpoint(void **unused)
 {
     struct facts facts;
 
@@ -138,19 +138,20 @@ static void what_follows_the_primary_leads_clients_there(void **unused)
     assert_string_equal(facts.endpoints[0].node, "n2");
     assert_string_equal(facts.endpoints[1].id, "lb");
     assert_string_equal(facts.endpoints[1].node, "");
-    assert_string_equal(facts.endpoints[1].failed, "start on n2");
-    assert_string_equal(facts.endpoints[1].why, "nc is not installed");
+    assert_string_equal(facts.endpoints[1].failed_action, "start");
+    assert_string_equal(facts.endpoints[1].failed_node, "n2");
+    assert_string_equal(facts.endpoints[1].failure_reason, "nc is not installed");
 }
 
-static void a_trouble_lasts_until_its_monitor_is_content(void **unused)
+static void a_degraded_result_ends_when_its_monitor_succeeds(void **unused)
 {
     struct facts facts;
 
     read_facts(&facts);
-    assert_true(facts_find(&facts, "n1")->redis_trouble.lasts);
+    assert_true(facts_find(&facts, "n1")->redis_trouble.is_degraded);
     assert_string_equal(facts_find(&facts, "n1")->redis_trouble.why, "no 'x'");
-    assert_false(facts_find(&facts, "n2")->redis_trouble.lasts);
-    assert_false(facts_find(&facts, "n4")->redis_trouble.lasts);
+    assert_false(facts_find(&facts, "n2")->redis_trouble.is_degraded);
+    assert_false(facts_find(&facts, "n4")->redis_trouble.is_degraded);
 }
 
 static void the_last_attempt_to_fence_counts(void **unused)
@@ -175,15 +176,15 @@ static bool blames_crash(const char *action, int fail_count)
                           "exitcode='9' "
                           "exitreason='died'/></failures></pacemaker-result>",
         fail_count, action);
-    cleanup_cluster_status struct cluster_status *monitor = NULL;
+    cleanup_cluster_status struct cluster_status *cluster = NULL;
     struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
 
-    assert_int_equal(cluster_status_parse(xml, configuration, &monitor), 0);
-    pacemaker_add_facts(monitor, &facts);
+    assert_int_equal(cluster_status_parse(xml, configuration, &cluster), 0);
+    pacemaker_add_facts(cluster, &facts);
     return str_eq(facts_find(&facts, "n1")->redis_trouble.why, "died");
 }
 
-static void a_recovered_crash_is_no_cause(void **unused)
+static void a_recovered_crash_is_not_reported(void **unused)
 {
     assert_false(blames_crash("demote", 1));
     assert_false(blames_crash("promote", 1));
@@ -192,26 +193,69 @@ static void a_recovered_crash_is_no_cause(void **unused)
     assert_true(blames_crash("notify", 1));
 }
 
-static void what_is_no_xml_is_refused(void **unused)
+static void invalid_xml_is_rejected(void **unused)
 {
-    struct cluster_status *monitor = NULL;
+    struct cluster_status *cluster = NULL;
 
-    assert_int_equal(cluster_status_parse("crm_mon: not connected", configuration, &monitor),
+    assert_int_equal(cluster_status_parse("crm_mon: not connected", configuration, &cluster),
                      -EBADMSG);
-    assert_int_equal(cluster_status_parse(status, "", &monitor), -EBADMSG);
-    assert_null(monitor);
+    assert_int_equal(cluster_status_parse(status, "", &cluster), -EBADMSG);
+    assert_null(cluster);
+}
+
+/* Returns the facts of n1 after one failure, in a cluster with a disabled fence device. */
+static struct facts_node read_n1(const char *operation, const char *fenced_hosts)
+{
+    cleanup_free char *xml =
+        xasprintf("<pacemaker-result><nodes><node name='n1' online='true' type='member'/></nodes>"
+                  "<resources><resource id='pdu' target_role='Stopped'/></resources><failures>"
+                  "<failure node='n1' op_key='%s' exitcode='7' "
+                  "exitreason='gone'/></failures></pacemaker-result>",
+                  operation);
+    cleanup_free char *cib = xasprintf(
+        "<configuration><resources><primitive id='redis' provider='redis-ha' type='redis'/>"
+        "<primitive id='pdu' class='stonith'><nvpair name='pcmk_host_map' value='%s'/></primitive>"
+        "</resources></configuration>",
+        fenced_hosts);
+    cleanup_cluster_status struct cluster_status *cluster = NULL;
+    struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
+
+    assert_int_equal(cluster_status_parse(xml, cib, &cluster), 0);
+    pacemaker_add_facts(cluster, &facts);
+    return facts.nodes[0];
+}
+
+static void only_whole_ids_match(void **unused)
+{
+    static const char *const foreign[] = {"redis_vip_monitor_10000", "redis_start_monitor_0",
+                                          "redis_monitor_start_0", "redis2_monitor_1000"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(foreign); i++) {
+        struct facts_node node = read_n1(foreign[i], "n10:1;n11:2");
+
+        assert_false(node.has_past_failure);
+        assert_string_equal(node.redis_trouble.why, "");
+        assert_string_equal(node.disabled_device, "");
+    }
+
+    struct facts_node node = read_n1("redis:0_monitor_1000", "n10:1;n1:2");
+
+    assert_true(node.has_past_failure);
+    assert_string_equal(node.redis_trouble.why, "gone");
+    assert_string_equal(node.disabled_device, "pdu");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(roles_and_attributes_are_those_of_the_node),
-        cmocka_unit_test(redis_is_missed_where_it_should_run),
-        cmocka_unit_test(what_follows_the_primary_leads_clients_there),
-        cmocka_unit_test(a_trouble_lasts_until_its_monitor_is_content),
+        cmocka_unit_test(roles_and_attributes_are_read_per_node),
+        cmocka_unit_test(redis_is_expected_unless_permanently_excluded),
+        cmocka_unit_test(any_resource_colocated_with_the_primary_is_an_endpoint),
+        cmocka_unit_test(a_degraded_result_ends_when_its_monitor_succeeds),
         cmocka_unit_test(the_last_attempt_to_fence_counts),
-        cmocka_unit_test(a_recovered_crash_is_no_cause),
-        cmocka_unit_test(what_is_no_xml_is_refused),
+        cmocka_unit_test(a_recovered_crash_is_not_reported),
+        cmocka_unit_test(only_whole_ids_match),
+        cmocka_unit_test(invalid_xml_is_rejected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,7 +2,7 @@
 /*
  * Tests the prediction of whether a save fits in the stop timeout.
  */
-#include "cli/save_fit.h"
+#include "cli/facts/save_fit.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -46,15 +46,14 @@ static void verdicts(void **unused)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        cleanup_strlist struct strlist reported = {0};
+        struct facts_node node = {0};
         struct save_fit fit;
 
-        strlist_split(cases[i].reported, &reported);
-        fit = save_fit_evaluate(&reported, 120000);
+        strlist_split(cases[i].reported, &node.selfcheck);
+        fit = save_fit_evaluate(&node, 120000);
         if (fit.verdict != cases[i].verdict)
             fail_msg("'%s': verdict %d", cases[i].reported, fit.verdict);
-        assert_int_equal(save_fit_problem(&fit) == NULL,
-                         fit.verdict == SAVE_FITS || fit.verdict == SAVE_NOT_NEEDED);
+        strlist_clear(&node.selfcheck);
     }
 }
 
@@ -64,10 +63,10 @@ static int64_t timeout_ms(const char *operations, const char *defaults)
         xasprintf("<configuration><resources><primitive id='redis'><operations>%s</operations>"
                   "</primitive></resources><op_defaults>%s</op_defaults></configuration>",
                   operations, defaults);
-    cleanup_cluster_status struct cluster_status *monitor = NULL;
+    cleanup_cluster_status struct cluster_status *cluster = NULL;
 
-    assert_int_equal(cluster_status_parse("<pacemaker-result/>", configuration, &monitor), 0);
-    return save_fit_stop_timeout_ms(monitor, "redis");
+    assert_int_equal(cluster_status_parse("<pacemaker-result/>", configuration, &cluster), 0);
+    return pacemaker_stop_timeout_ms(cluster, "redis");
 }
 
 #define STOP(value) "<op name='stop' timeout='" value "'/>"

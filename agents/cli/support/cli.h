@@ -29,6 +29,7 @@ struct cli_args {
 int cli_status(const struct cli_args *args);
 int cli_switchover(const struct cli_args *args);
 int cli_check(const struct cli_args *args);
+int cli_findings(const struct cli_args *args);
 int cli_history(const struct cli_args *args);
 int cli_force_promote(const struct cli_args *args);
 int cli_metrics(const struct cli_args *args);

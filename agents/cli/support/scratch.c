@@ -9,12 +9,15 @@
 #include "lib/process/memory.h"
 #include "lib/process/run.h"
 #include <errno.h>
+#include <ftw.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/un.h>
 
-#define LOAD_MS (60 * 60 * 1000)
+#define LOAD_MS     (60 * 60 * 1000)
+#define START_MS    1500
+#define COMMANDS_MS 500
 /* This many bytes of memory remain for the real server and the rest of the node. */
 #define RESERVE (INT64_C(128) << 20)
 
@@ -24,6 +27,7 @@ struct scratch {
     struct progress progress;
     struct scratch_result result;
     bool is_decided;
+    bool tests_config; /* The server has no data. The question is whether the agent could use it. */
 };
 
 static struct scratch_result not_verified(const char *reason)
@@ -102,6 +106,18 @@ static void build_command(const struct scratch *scratch, const char *directory,
     strlist_add_pair(argv, "--aclfile", aclfile); /* It may be relative to the real directory. */
 }
 
+/* The agent's `start` fails if the server rejects a command that a change of its role needs. */
+static struct scratch_result test_commands(const struct scratch *scratch)
+{
+    struct redis_server server = scratch->dump->server;
+    const char *missing;
+
+    server.endpoint = scratch->endpoint;
+    missing = text_own(redis_missing_permission(&server, deadline_in(COMMANDS_MS)));
+    return (struct scratch_result){.outcome = missing ? SCRATCH_FAILED : SCRATCH_LOADED,
+                                   .reason = missing};
+}
+
 /* Checks whether the server has finished loading. Returns false to have it killed. */
 static bool poll_server(void *data)
 {
@@ -109,7 +125,9 @@ static bool poll_server(void *data)
     struct redis_info info = {0};
     int rc = dump_query_info(&scratch->endpoint, &info);
 
-    if (!rc && !info.loading) {
+    if (scratch->tests_config && (!rc || rc == -EREMOTEIO)) {
+        scratch->result = test_commands(scratch);
+    } else if (!rc && !info.loading) {
         scratch->result =
             (struct scratch_result){.outcome = SCRATCH_LOADED,
                                     .keys = info.keys,
@@ -119,6 +137,8 @@ static bool poll_server(void *data)
     } else if (memory_available() < RESERVE / 2) {
         scratch->result = not_verified("memory ran low while the scratch server was loading it");
     } else {
+        if (scratch->tests_config)
+            return true;
         progress_update(&scratch->progress, -1, -1);
         return scratch->dump->should_continue(scratch->dump->data);
     }
@@ -141,7 +161,8 @@ static const char *explain_exit(const struct redis_server *server, struct run_re
 static struct scratch_result run_server(struct scratch *scratch, const char *directory)
 {
     const struct redis_server *server = &scratch->dump->server;
-    const struct run_options options = {.deadline = deadline_in(LOAD_MS),
+    const struct run_options options = {.deadline =
+                                            deadline_in(scratch->tests_config ? START_MS : LOAD_MS),
                                         .should_continue = poll_server,
                                         .data = scratch,
                                         .user = &server->privileges};
@@ -151,29 +172,66 @@ static struct scratch_result run_server(struct scratch *scratch, const char *dir
     int rc;
 
     build_command(scratch, directory, &argv);
-    scratch->progress = progress_begin("Loading the file in a scratch server");
+    if (!scratch->tests_config)
+        scratch->progress = progress_begin("Loading the file in a scratch server");
     rc = run_program_as(&options, (const char *const *)argv.item, &run);
     if (scratch->is_decided)
         return scratch->result;
     if (!rc && run.exit_code == 128 + SIGKILL)
         return not_verified("the scratch server was killed, possibly for lack of memory");
+    if (scratch->tests_config && rc)
+        return not_verified(text_format("the scratch server did not start: %s", strerror(-rc)));
     failure.reason = rc ? strerror(-rc) : explain_exit(server, &run);
     return failure;
+}
+
+static struct scratch_result run_in(struct scratch *scratch, const char *directory)
+{
+    const char *obstacle = link_modules(&scratch->dump->server, directory);
+
+    if (obstacle)
+        return not_verified(obstacle);
+    scratch->endpoint = scratch->dump->server.endpoint;
+    scratch->endpoint.unix_path = text_format("%s/" SCRATCH_SOCKET, directory);
+    scratch->endpoint.tls = NULL;
+    if (strlen(scratch->endpoint.unix_path) >= sizeof(((struct sockaddr_un *)NULL)->sun_path))
+        return not_verified("the path of the data directory is too long for a Unix socket");
+    return run_server(scratch, directory);
 }
 
 struct scratch_result scratch_load(const struct dump *dump, const char *directory,
                                    const struct rdb_summary *summary)
 {
-    struct scratch scratch = {.dump = dump, .endpoint = dump->server.endpoint};
     const char *obstacle = check_memory(summary);
 
-    if (!obstacle)
-        obstacle = link_modules(&dump->server, directory);
     if (obstacle)
         return not_verified(obstacle);
-    scratch.endpoint.unix_path = text_format("%s/" SCRATCH_SOCKET, directory);
-    scratch.endpoint.tls = NULL;
-    if (strlen(scratch.endpoint.unix_path) >= sizeof(((struct sockaddr_un *)NULL)->sun_path))
-        return not_verified("the path of the data directory is too long for a Unix socket");
-    return run_server(&scratch, directory);
+    return run_in(&(struct scratch){.dump = dump}, directory);
+}
+
+static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *position)
+{
+    (void)remove(path);
+    return 0;
+}
+
+/* Redis's user creates and removes the directory, so root never follows a link in it. */
+struct scratch_result scratch_test_config(const struct dump *dump)
+{
+    char directory[] = "/tmp/redis-ha-check.XXXXXX";
+    struct scratch_result result;
+
+    {
+        cleanup_privileges struct privileges before = privileges_assume(&dump->server.privileges);
+
+        if (!mkdtemp(directory))
+            return not_verified(
+                text_format("cannot create a directory in /tmp: %s", strerror(errno)));
+    }
+    result = run_in(&(struct scratch){.dump = dump, .tests_config = true}, directory);
+
+    cleanup_privileges struct privileges before = privileges_assume(&dump->server.privileges);
+
+    (void)nftw(directory, remove_entry, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+    return result;
 }

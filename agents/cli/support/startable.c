@@ -107,13 +107,10 @@ static const char *check_writable(const struct redis_server *server, const char 
               : NULL;
 }
 
-const char *startable_find_obstacle(struct dump *dump, const char *node, bool is_running)
+const char *startable_check_system(const struct redis_server *server, bool is_running)
 {
-    const struct redis_server *server = &dump->server;
-    const char *obstacle = validate(dump, node);
+    const char *obstacle = check_addresses(server);
 
-    if (!obstacle)
-        obstacle = check_addresses(server);
     if (!obstacle)
         obstacle = check_port(server, is_running);
     if (!obstacle)
@@ -121,4 +118,11 @@ const char *startable_find_obstacle(struct dump *dump, const char *node, bool is
     if (!obstacle)
         obstacle = check_writable(server, "unixsocket");
     return obstacle;
+}
+
+const char *startable_find_obstacle(struct dump *dump, const char *node, bool is_running)
+{
+    const char *obstacle = validate(dump, node);
+
+    return obstacle ? obstacle : startable_check_system(&dump->server, is_running);
 }

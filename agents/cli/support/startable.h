@@ -16,4 +16,7 @@
  */
 const char *startable_find_obstacle(struct dump *dump, const char *node, bool is_running);
 
+/* Does the same for a server that the caller has already located and validated. */
+const char *startable_check_system(const struct redis_server *server, bool is_running);
+
 #endif

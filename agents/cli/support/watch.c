@@ -7,10 +7,13 @@
 
 #include "common/redis/watch_client.h"
 #include "config.h"
+#include "lib/pacemaker/cib.h"
+#include <errno.h>
 #include <glob.h>
 #include <string.h>
 
 #define REQUEST_MS       5000
+#define CIB_MS           2000
 #define POLL_MS          20
 #define SOCKET_DIRECTORY RHA_RUN_DIR "/" REPORT_DIRECTORY "/"
 
@@ -24,6 +27,22 @@ int cli_print_failure(bool changed, const char *reason)
     return changed ? CLI_FAILED : CLI_NOT_DONE;
 }
 
+/*
+ * A socket outlives its redis-watch. If nothing listens on it, only the CIB can tell a deleted
+ * resource from one that is merely stopped on this node.
+ */
+static bool is_socket_of_deleted_resource(const char *path, const char *resource)
+{
+    cleanup_close int fd = fd_unix_connect(path);
+    cleanup_strlist struct strlist configured = {0};
+
+    if (fd != -ECONNREFUSED)
+        return false;
+    if (cib_resources_of("redis", deadline_in(CIB_MS), &configured) < 0)
+        return false;
+    return !strlist_contains(&configured, resource);
+}
+
 struct strlist cli_resources(void)
 {
     struct strlist names = {0};
@@ -32,8 +51,10 @@ struct strlist cli_resources(void)
     (void)glob(SOCKET_DIRECTORY "*.sock", 0, NULL, &sockets);
     for (size_t i = 0; i < sockets.gl_pathc; i++) {
         const char *name = sockets.gl_pathv[i] + strlen(SOCKET_DIRECTORY);
+        cleanup_free char *resource = strndup(name, strlen(name) - strlen(".sock"));
 
-        strlist_add(&names, strndup(name, strlen(name) - strlen(".sock")));
+        if (!is_socket_of_deleted_resource(sockets.gl_pathv[i], resource))
+            strlist_add(&names, steal_pointer(&resource));
     }
     globfree(&sockets);
     return names;

@@ -131,6 +131,9 @@ const char *format_downtime(const struct report_promotion *promotion)
         return "-";
     if (promotion->cause == REDIS_CAUSE_STARTED)
         return text_format("up to %s", format_duration(promotion->downtime_ms));
+    /* The server may have been unusable for some time before its failure could be dated. */
+    if (promotion->cause != REDIS_CAUSE_MOVED)
+        return text_format("at least %s", format_duration(promotion->downtime_ms));
     return format_duration(promotion->downtime_ms);
 }
 

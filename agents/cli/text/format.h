@@ -60,7 +60,10 @@ bool promotion_was_slow(const struct report_promotion *promotion);
  * emptied, and otherwise a size or "unknown". Returns "-" if there was no previous primary.
  */
 const char *format_loss(const struct report_promotion *promotion);
-/* Formats the write downtime, as "up to 25 min" after a full outage. Returns "-" if unknown. */
+/*
+ * Formats the write downtime: "0.3 s" for a switchover, "at least 2.7 s" for a failover, and "up to
+ * 25 min" after a full outage. Returns "-" if it is unknown.
+ */
 const char *format_downtime(const struct report_promotion *promotion);
 /* Returns "n2 -> n3", or just "n3" if there was no previous primary or it was the same node. */
 const char *format_role_change(const struct report_promotion *promotion);

@@ -6,7 +6,7 @@
 #ifndef RHA_CLI_VERBS_BACKUP_DIR_H
 #define RHA_CLI_VERBS_BACKUP_DIR_H
 
-#include "cli/facts.h"
+#include "cli/facts/facts.h"
 #include "cli/support/dump.h"
 
 struct backup_dir {

@@ -5,7 +5,7 @@
 #ifndef RHA_CLI_VERBS_DUMP_CLUSTER_H
 #define RHA_CLI_VERBS_DUMP_CLUSTER_H
 
-#include "cli/facts.h"
+#include "cli/facts/facts.h"
 #include "cli/support/dump.h"
 
 /*

@@ -5,7 +5,7 @@
  * data with NODE's. So the command shows every dataset first, and the operator confirms each loss
  * by the name of its node, which cannot be typed out of habit.
  */
-#include "cli/judge.h"
+#include "cli/render/render.h"
 #include "cli/support/cli.h"
 
 #include "config.h"

@@ -4,7 +4,7 @@
  */
 #include "cli/support/cli.h"
 
-#include "cli/judge.h"
+#include "cli/render/render.h"
 #include <string.h>
 #include <sys/param.h>
 

@@ -6,7 +6,7 @@
  */
 #include "cli/verbs/maintenance_lock.h"
 
-#include "cli/save_fit.h"
+#include "cli/facts/facts.h"
 #include "config.h"
 #include "lib/process/run.h"
 #include <errno.h>
@@ -152,7 +152,7 @@ static struct deadline stop_deadline(const struct maintenance_lock *lock)
 
     if (cluster_status_query(deadline_in(PACEMAKER_MS), &monitor) < 0)
         return deadline_in(STOP_MS);
-    return deadline_in(STOP_MS + save_fit_stop_timeout_ms(monitor, lock->report.resource));
+    return deadline_in(STOP_MS + pacemaker_stop_timeout_ms(monitor, lock->report.resource));
 }
 
 bool lock_stop_servers(struct maintenance_lock *lock, enum lock_scope scope, const char *node)

@@ -9,7 +9,7 @@
 #ifndef RHA_CLI_VERBS_MAINTENANCE_LOCK_H
 #define RHA_CLI_VERBS_MAINTENANCE_LOCK_H
 
-#include "cli/facts.h"
+#include "cli/facts/facts.h"
 #include "cli/support/cli.h"
 
 enum lock_scope {

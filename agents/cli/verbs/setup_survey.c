@@ -4,7 +4,7 @@
  */
 #include "cli/verbs/setup_survey.h"
 
-#include "cli/facts.h"
+#include "cli/facts/facts.h"
 #include "cli/support/cli.h"
 #include "lib/pacemaker/cib.h"
 #include <string.h>
@@ -143,7 +143,9 @@ int setup_survey_cluster(struct plan *plan)
     plan->has.redis = find_resource(cib, "redis", "", &plan->redis);
     plan->has.haproxy = find_resource(cib, "haproxy", "", &plan->haproxy);
     if (!plan->has.redis && cluster_status_has(cib, PACEMAKER_HEARTBEAT))
-        return cli_refuse("this cluster runs Redis with ocf:heartbeat:redis. " FACTS_WAY_HERE);
+        return cli_refuse(
+            "this cluster runs Redis with ocf:heartbeat:redis. To move it to these agents while "
+            "clients keep writing, see \"Migrate from ocf:heartbeat:redis\" in the documentation.");
     if (!plan->has.redis && plan->second)
         return cli_refuse("--second: the cluster has no Redis resource yet. Omit this option.");
 

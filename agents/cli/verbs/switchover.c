@@ -8,7 +8,7 @@
  *
  * Everything that is printed has been read back from redis-watch or from the servers.
  */
-#include "cli/facts.h"
+#include "cli/facts/facts.h"
 #include "cli/support/cli.h"
 #include "cli/verbs/replica_lag.h"
 

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Derives simple values from the facts. Nothing here does any I/O.
+ */
+#include "cli/facts/facts.h"
+
+struct facts_node *facts_find(const struct facts *facts, const char *name)
+{
+    for_each_node (node, facts) {
+        if (str_eq(node->name, name))
+            return (struct facts_node *)node;
+    }
+    return NULL;
+}
+
+static bool has_primary_role(const struct facts_node *node)
+{
+    return node->redis.status == PROTOCOL_STATUS_PRIMARY ||
+           node->redis.status == PROTOCOL_STATUS_PAUSED;
+}
+
+const struct facts_node *facts_primary(const struct facts *facts)
+{
+    if (facts->watch == FACTS_ANSWERS)
+        return facts_find(facts, facts->report.primary);
+    for_each_node (node, facts) {
+        if (node->has_redis && has_primary_role(node))
+            return node;
+    }
+    return NULL;
+}
+
+bool facts_are_current(const struct facts *facts)
+{
+    if (facts->watch == FACTS_ANSWERS)
+        return facts->report.state < REPORT_NO_QUORUM;
+    if (facts->pacemaker != FACTS_ANSWERS || !*facts->resource)
+        return false;
+    return facts->has_dc && facts->quorate;
+}
+
+const struct facts_node *facts_active_primary(const struct facts *facts)
+{
+    if (facts->watch == FACTS_ANSWERS && facts->report.state != REPORT_HAS_PRIMARY)
+        return NULL;
+    return facts_are_current(facts) ? facts_primary(facts) : NULL;
+}
+
+const struct report_promotion *facts_last_change(const struct report *report)
+{
+    static const struct report_promotion never = {.lost = -1};
+
+    return report->promotion_count ? &report->promotions[report->promotion_count - 1] : &never;
+}
+
+uint64_t facts_no_primary_s(const struct facts *facts)
+{
+    const struct report_node *here = report_find(&facts->report, facts->here);
+    uint64_t since_s = facts->report.down_since_s;
+
+    /* After a full outage, only the time since the local server came back counts. */
+    if (here && here->since_s > since_s)
+        since_s = here->since_s;
+    if (!since_s || since_s >= facts->now_s)
+        return 0;
+    return facts->now_s - since_s;
+}
+
+bool facts_is_replicating(const struct facts_node *node)
+{
+    bool is_responding = node->redis.presence == REPORT_PRESENT && !node->redis.hangs;
+
+    return node->has_redis && is_responding && node->redis.status == PROTOCOL_STATUS_REPLICA;
+}
+
+size_t facts_count_linked(const struct facts *facts)
+{
+    const struct facts_node *primary = facts_primary(facts);
+    size_t count = 0;
+
+    for_each_node (node, facts)
+        count += node != primary && facts_is_replicating(node);
+    return count;
+}
+
+size_t facts_count_replicas(const struct facts *facts)
+{
+    const struct facts_node *primary = facts_primary(facts);
+    size_t count = 0;
+
+    for_each_node (node, facts)
+        count += node != primary && node->has_redis;
+    return count;
+}
+
+int64_t facts_lag_bytes(const struct facts *facts, const struct facts_node *node)
+{
+    const struct facts_node *primary = facts_primary(facts);
+
+    if (!primary || !primary->in_report || !facts_link(facts, node))
+        return -1;
+    /* Offsets of different epochs cannot be compared. */
+    if (node->redis.epoch != primary->redis.epoch || !node->redis.offset)
+        return -1;
+    if (node->redis.offset >= primary->redis.offset)
+        return 0;
+    return (int64_t)(primary->redis.offset - node->redis.offset);
+}
+
+const char *facts_role(const struct facts *facts, const struct facts_node *node)
+{
+    if (node == facts_primary(facts))
+        return "primary";
+    if (node->redis.presence == REPORT_OFFLINE)
+        return "offline";
+    if (node->redis.presence == REPORT_SILENT || node->redis.hangs)
+        return "down";
+    switch (node->redis.status) {
+    case PROTOCOL_STATUS_DOWN:
+        return "down";
+    case PROTOCOL_STATUS_SEALED:
+    case PROTOCOL_STATUS_LOADING:
+    case PROTOCOL_STATUS_PRIMARY: /* It is the primary of a past epoch, or of none. */
+    case PROTOCOL_STATUS_PAUSED:
+        return "waits";
+    case PROTOCOL_STATUS_REPLICA:
+    case PROTOCOL_STATUS_SYNCING:
+    case PROTOCOL_STATUS_DISCONNECTED:
+        break;
+    }
+    return "replica";
+}
+
+const char *facts_link(const struct facts *facts, const struct facts_node *node)
+{
+    if (!str_eq(facts_role(facts, node), "replica"))
+        return NULL;
+    if (node->redis.status == PROTOCOL_STATUS_SYNCING)
+        return "syncing";
+    return node->redis.status == PROTOCOL_STATUS_REPLICA ? "up" : "down";
+}
+
+bool facts_endpoint_is_reached(const struct facts *facts, const struct facts_endpoint *endpoint)
+{
+    for (size_t i = 0; i < facts->report.endpoint_count; i++) {
+        const struct report_endpoint_probe *probe = &facts->report.endpoints[i];
+        bool is_remote = !str_eq(probe->node, endpoint->node);
+
+        if (str_eq(probe->host, endpoint->ip) && is_remote && !probe->error)
+            return true;
+    }
+    return false;
+}
+
+const char *facts_selfcheck(const struct facts_node *node, const char *name)
+{
+    return strlist_lookup(&node->selfcheck, name);
+}
+
+int64_t facts_selfcheck_number(const struct facts_node *node, const char *name)
+{
+    const char *text = facts_selfcheck(node, name);
+    int64_t number;
+
+    if (!text || parse_int64(text, 0, INT64_MAX, &number) < 0)
+        return -1;
+    return number;
+}
+
+void facts_clear(struct facts *facts)
+{
+    for_each_node (node, facts)
+        strlist_clear(&node->selfcheck);
+    strlist_clear(&facts->config.stopped_devices);
+    strlist_clear(&facts->config.pinned_resources);
+}

@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Everything that a verb can know about one Redis resource, as seen from the local node. The
+ * sources are the report of the local redis-watch, Pacemaker, the primary itself and, for `check`,
+ * the self-check of every node. An empty string means that there is no such thing, or that it is
+ * not known.
+ */
+#ifndef RHA_CLI_FACTS_FACTS_H
+#define RHA_CLI_FACTS_FACTS_H
+
+#include "cli/text/format.h"
+#include "common/redis/report.h"
+#include "lib/pacemaker/cluster_status.h"
+
+#define FACTS_NODES_MAX     REDIS_NODES_MAX
+#define FACTS_ENDPOINTS_MAX 16
+#define FACTS_TEXT_SIZE     160
+
+/* The outcome of querying redis-watch or Pacemaker. */
+enum facts_source {
+    FACTS_ANSWERS, /* It responded. */
+    FACTS_ABSENT,  /* It is not running on this node. */
+    FACTS_SILENT,  /* It did not respond in time. */
+    FACTS_REFUSED, /* This user may not query it. */
+};
+
+/* The current failure or degraded result of a resource on one node. */
+struct facts_failure {
+    char why[FACTS_TEXT_SIZE]; /* The exit reason, with its tag. */
+    bool is_degraded;          /* The resource is running, and its monitor still reports this. */
+    int interval_s;            /* The interval of that monitor. */
+};
+
+/* The HAProxy or Sentinel instance of one node. */
+struct facts_service {
+    char status[16]; /* The value of its status attribute. */
+    bool is_missing; /* It should run on this node, and does not. */
+    struct facts_failure failure;
+};
+
+struct facts_node {
+    char name[REPORT_NAME_SIZE];
+    bool has_redis;           /* It runs Redis, did or should. Other nodes only provide a vote. */
+    bool in_report;           /* redis-watch reported on it. */
+    struct report_node redis; /* If not `in_report`, this has only what Pacemaker knows. */
+
+    /* The following come from Pacemaker. */
+    bool in_cib, online, standby, in_maintenance, unclean;
+    bool is_unhealthy;                      /* Its health is red, and a health strategy is set. */
+    bool is_joining, is_leaving;            /* Pacemaker is starting or shutting down there. */
+    bool runs, promoted;                    /* The state of its Redis instance. */
+    bool has_past_failure;                  /* A failed monitor of Redis is still in the history. */
+    bool fencing_failed;                    /* The last completed attempt to fence it failed. */
+    char disabled_device[REPORT_NAME_SIZE]; /* One of its fence devices, if all are disabled. */
+    char score[16];                         /* Its promotion score. */
+    char sentinel_primary[REPORT_NAME_SIZE]; /* The node that its Sentinel announces. */
+    struct facts_failure redis_trouble;
+    struct facts_service sentinel, haproxy;
+
+    struct strlist selfcheck; /* The NAME=VALUE lines of redis-selfcheck; empty without a reply. */
+};
+
+/* A virtual IP or another resource that clients depend on to reach the primary. */
+struct facts_endpoint {
+    char id[REPORT_NAME_SIZE];
+    char ip[REPORT_NAME_SIZE];   /* Empty if the resource has no address that can be probed. */
+    char node[REPORT_NAME_SIZE]; /* Where it runs; empty if it is stopped. */
+    bool is_settled;             /* `node` is reliable, because Pacemaker is not changing it. */
+    bool with_primary;           /* It is colocated with the primary, rather than with HAProxy. */
+    bool disabled, unmanaged;
+    char locked_to[REPORT_NAME_SIZE]; /* The node for which shutdown-lock reserves it. */
+    char failed_action[32], failed_node[REPORT_NAME_SIZE]; /* Its last failure. */
+    char failure_reason[FACTS_TEXT_SIZE];
+    bool lacks_interface; /* IPaddr2 found no matching interface. */
+};
+
+/* What Pacemaker's scheduler said about a resource that is not where it should be. */
+struct facts_simulation {
+    bool is_known;
+    char endpoint[REPORT_NAME_SIZE]; /* The resource in question; empty for Redis. */
+    char node[REPORT_NAME_SIZE];     /* Where it should run; empty for anywhere, or a promotion. */
+    bool is_scheduled;               /* Pacemaker is about to do that by itself. */
+    char constraints[FACTS_TEXT_SIZE]; /* The IDs of those that prevent it, as shell words. */
+
+    /* The following describe the first of those constraints. */
+    char dependency[REPORT_NAME_SIZE]; /* The resource that it requires. */
+    bool dependency_stopped, dependency_disabled;
+    bool can_colocate;                /* The dependency could be placed with the primary instead. */
+    char attribute[REPORT_NAME_SIZE]; /* The node attribute that its rule tests. */
+    char ping[REPORT_NAME_SIZE];      /* The ping resource that has set that attribute to 0. */
+    char ping_hosts[FACTS_TEXT_SIZE];
+};
+
+/* The result of a test write to the primary. */
+enum facts_write {
+    WRITE_NOT_TESTED, /* There were no credentials, or no connection. */
+    WRITE_ACCEPTED,
+    WRITE_BLOCKED, /* The server responds to other commands, but holds writes back. */
+    WRITE_OOM,
+    WRITE_MISCONF,
+    WRITE_NOREPLICAS,
+    WRITE_REJECTED, /* For any other reason. */
+};
+
+/* The parts of the cluster's configuration that only `check` needs. Strings are NULL if not set. */
+struct facts_config {
+    bool is_known;
+    const char *config_file, *binary, *user, *auth_file; /* Parameters of the Redis resource. */
+    bool has_stop_op, has_promote_op, promote_demotes_on_failure;
+    int64_t stop_timeout_ms; /* -1 if its value cannot be parsed. */
+    bool has_sentinel, has_haproxy;
+    bool haproxy_has_own_file; /* It leaves haproxy.cfg to another service's HAProxy. */
+    bool has_watchdog;
+    size_t device_count, onboard_device_count; /* All fence devices, and those like IPMI. */
+    struct strlist stopped_devices;
+    struct strlist pinned_resources; /* Those with a constraint from `move` or `ban`. */
+    const char *risk;                /* The result of cluster_risk(), as a tagged reason. */
+};
+
+/* The ID of a maintenance lock's date expression. The name of the owner's node follows it. */
+#define LOCK_OWNER_ID "%s-restart-by-"
+
+struct facts {
+    char resource[REPORT_NAME_SIZE]; /* The ID of the Redis primitive. */
+    char clone[REPORT_NAME_SIZE];
+    bool is_one_of_several; /* This node has other Redis resources, so verbs need --resource. */
+    uint64_t now_s;
+
+    /* The local node. */
+    char here[REPORT_NAME_SIZE];
+    bool has_corosync_conf, corosync_runs;
+    enum facts_source watch, pacemaker;
+    bool lacks_persistence;                  /* By the local redis.conf. */
+    char haproxy_check[2 * FACTS_TEXT_SIZE]; /* The local HAProxy's FAILED_CHECK_FILE. */
+
+    struct report report;  /* Empty unless redis-watch responded. */
+    bool probes_are_fresh; /* The endpoint probes in the report were run for this command. */
+
+    /* The primary, as seen from the local node. */
+    bool reaches_primary;
+    enum facts_write write;
+    char write_error[FACTS_TEXT_SIZE];
+    bool is_near_maxmemory; /* The test write was accepted, but a larger one might not be. */
+
+    /* The following come from Pacemaker. */
+    char version[REPORT_NAME_SIZE];
+    bool has_dc, quorate, maintenance_mode, fencing_disabled;
+    bool managed, disabled;                      /* The state of the Redis resource. */
+    char maintenance_resource[REPORT_NAME_SIZE]; /* Redis or its HAProxy, if in maintenance. */
+    char blocked_node[REPORT_NAME_SIZE];         /* Where on-fail=block leaves a failed primary. */
+    char locked_by[REPORT_NAME_SIZE];            /* The node that holds the maintenance lock. */
+    bool has_promotion_bans;                     /* A constraint may keep the role off a node. */
+    char legacy_resource[REPORT_NAME_SIZE];      /* A resource of ocf:heartbeat:redis. */
+    uint64_t backup_s;                           /* The Unix time of the last backup, or 0. */
+    struct facts_clone {
+        char id[REPORT_NAME_SIZE];    /* The ID of the primitive. */
+        char clone[REPORT_NAME_SIZE]; /* The ID of its clone, or of the primitive if it has none. */
+        bool disabled, unmanaged;
+    } sentinel, haproxy; /* Those that serve this Redis resource. */
+    char haproxy_file[FACTS_TEXT_SIZE];
+    struct facts_simulation placement; /* For something that is missing now. */
+    struct facts_simulation failover;  /* For a promotion after the loss of the primary. */
+    struct facts_config config;
+
+    size_t node_count;
+    struct facts_node nodes[FACTS_NODES_MAX]; /* Sorted by name. */
+    size_t endpoint_count;
+    struct facts_endpoint endpoints[FACTS_ENDPOINTS_MAX];
+    /* These virtual IPs are colocated with the primary, but are not configured for Redis. */
+    size_t foreign_count;
+    struct facts_foreign {
+        char id[REPORT_NAME_SIZE], ip[REPORT_NAME_SIZE];
+    } foreign[REPORT_FOREIGN_MAX];
+};
+
+#define for_each_endpoint(endpoint, facts)                                                         \
+    for (__auto_type endpoint = &(facts)->endpoints[0];                                            \
+         endpoint < (facts)->endpoints + (facts)->endpoint_count; endpoint++)
+
+/* ---- facts.c: what follows directly from the facts ---- */
+
+/* Returns the node of that name, or NULL. Like strchr(), it leaves constness to the caller. */
+struct facts_node *facts_find(const struct facts *facts, const char *name);
+/* Returns the node that has the primary role, whether or not it accepts writes, or NULL. */
+const struct facts_node *facts_primary(const struct facts *facts);
+/* Returns true if the local node has quorum and a current view of the resource. */
+bool facts_are_current(const struct facts *facts);
+/* Returns the primary, or NULL if the facts are not current or if the election is blocked. */
+const struct facts_node *facts_active_primary(const struct facts *facts);
+/* Returns for how many seconds the local node has seen no primary, or 0 if that is unknown. */
+uint64_t facts_no_primary_s(const struct facts *facts);
+/* Returns the last promotion. If there is none, its `when_s` is 0. */
+const struct report_promotion *facts_last_change(const struct report *report);
+
+/* Returns true if the node's server is a responding replica whose link is up. */
+bool facts_is_replicating(const struct facts_node *node);
+/* Returns the number of such replicas, and the number of nodes that should be one. */
+size_t facts_count_linked(const struct facts *facts);
+size_t facts_count_replicas(const struct facts *facts);
+/* Returns the replication lag in bytes, or -1 if it is unknown or the node is not a replica. */
+int64_t facts_lag_bytes(const struct facts *facts, const struct facts_node *node);
+/* Returns "primary", "replica", "waits", "down" or "offline". These are values of the JSON. */
+const char *facts_role(const struct facts *facts, const struct facts_node *node);
+/* Returns "up", "down" or "syncing" for a replica, and otherwise NULL. */
+const char *facts_link(const struct facts *facts, const struct facts_node *node);
+/* Returns true if a node other than the one that holds the address has got a reply from it. */
+bool facts_endpoint_is_reached(const struct facts *facts, const struct facts_endpoint *endpoint);
+
+/* Returns a value of the node's self-check, or NULL if it did not report that name. */
+const char *facts_selfcheck(const struct facts_node *node, const char *name);
+/* Returns the same as a number, or -1 if it is missing, negative or not a number. */
+int64_t facts_selfcheck_number(const struct facts_node *node, const char *name);
+
+/* Frees the lists in the facts, but not the struct itself. */
+void facts_clear(struct facts *facts);
+
+/* ---- gather.c: queries the sources ---- */
+
+#define GATHER_MAX      64  /* The most Redis resources in one cluster. */
+#define GATHER_WATCH_MS 200 /* A healthy redis-watch responds at once. */
+
+struct gathered {
+    size_t count; /* At least 1. If no resource is known, the facts have an empty `resource`. */
+    struct facts *facts[GATHER_MAX];
+    struct cluster_status *monitor; /* NULL if Pacemaker did not respond. */
+};
+
+/*
+ * Gathers the facts of one resource, or of all if `resource` is NULL. Each redis-watch gets
+ * `watch_ms` to respond, and Pacemaker's tools get `pacemaker_ms`; on a busy machine they need a
+ * second. The caller clears the result.
+ */
+void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms,
+            struct gathered *gathered);
+/* Does the same, and adds what the rules need: a test write, and the scheduler's explanations. */
+void gather_for_rules(const char *resource, int64_t pacemaker_ms, struct gathered *gathered);
+void gathered_clear(struct gathered *gathered);
+#define cleanup_gathered __attribute__((cleanup(gathered_clear)))
+
+/* ---- primary.c: contacts the primary directly ---- */
+
+/*
+ * Opens one connection to the primary, for a fraction of a second at most. Returns false if the
+ * server does not respond, and true if it does or if the report has no address to try.
+ */
+bool gather_probe_primary(const struct report *report, struct deadline deadline);
+/*
+ * Sets `write`, its details and `lacks_persistence`. This needs root and a local redis-watch, and
+ * takes a second if writes are paused.
+ */
+void gather_test_write(struct facts *facts);
+
+/* ---- selfchecks.c ---- */
+
+/*
+ * Fills in `selfcheck` of every node that responds within five seconds. It can be called once per
+ * process, and `facts` must stay valid until the process exits, because a thread may still read it.
+ */
+void gather_selfchecks(struct facts *facts);
+
+/* ---- pacemaker.c, config.c and simulation.c: read Pacemaker's XML ---- */
+
+/* Adds what Pacemaker knows about `facts->resource`. The report must already be filled in. */
+void pacemaker_add_facts(const struct cluster_status *cluster, struct facts *facts);
+/* Fills in `facts->config`, except for `risk`. */
+void pacemaker_add_config(const struct cluster_status *cluster, struct facts *facts);
+/* Fills in `facts->placement` if something is missing and the cause is not known yet. */
+void pacemaker_explain_placement(const struct cluster_status *cluster, struct deadline deadline,
+                                 struct facts *facts);
+/* Fills in `facts->failover` if there is a primary. */
+void pacemaker_simulate_failover(const struct cluster_status *cluster, struct deadline deadline,
+                                 struct facts *facts);
+
+/* Returns the resource's stop timeout in milliseconds, or -1 if its value cannot be parsed. */
+int64_t pacemaker_stop_timeout_ms(const struct cluster_status *cluster, const char *resource);
+/* Returns the IDs of all resources of ocf:redis-ha:redis. The caller clears them. */
+struct strlist pacemaker_resources(const struct cluster_status *cluster);
+/* Returns the ID of the clone that contains the primitive, or `id` if there is none. */
+const char *pacemaker_clone(const struct cluster_status *cluster, const char *id);
+/* Returns a parameter of a resource, or NULL if it is not set. The result need not be freed. */
+const char *pacemaker_param(const struct cluster_status *cluster, const char *resource,
+                            const char *name);
+
+/* This XPath selects the IDs of all resources of ocf:heartbeat:redis. */
+#define PACEMAKER_HEARTBEAT                                                                        \
+    "/all/configuration//primitive[@provider='heartbeat' and @type='redis']/@id"
+
+#endif

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Reads crm_mon's failed actions, and decides which of them still matter. crm_mon lists a failure
+ * until it is cleaned up, so the operation history has to show whether it is over.
+ */
+#include "cli/facts/private.h"
+
+#include "lib/ocf/ocf.h"
+#include <string.h>
+#include <time.h>
+
+/* Takes a node and a resource. */
+#define HISTORY STATUS "/node_history/node[@name='%s']/resource_history[@id='%s']/operation_history"
+/* Takes a resource. */
+#define MONITOR_OPS CONFIGURATION "//primitive[@id='%s']//op[@name='monitor']"
+
+/* Cuts the text at its last underscore, and returns what followed, or "" if there is none. */
+static const char *cut_last_part(char *text)
+{
+    char *separator = strrchr(text, '_');
+
+    if (!separator)
+        return "";
+    *separator = '\0';
+    return separator + 1;
+}
+
+/*
+ * An operation key is RESOURCE_ACTION_INTERVAL. The resource's ID may contain underscores, so the
+ * key is split from its end. Comparing a prefix would take `redis_vip` for `redis`.
+ */
+static void parse_operation_key(const char *text, struct failed_action *failure)
+{
+    char *key = xstrdup(text);
+
+    failure->interval_ms = atoi(cut_last_part(key));
+    failure->action = cut_last_part(key);
+    if (str_eq(failure->action, "to") || str_eq(failure->action, "from")) {
+        const char *direction = failure->action;
+
+        failure->action = text_format("%s_%s", cut_last_part(key), direction);
+    }
+    key[strcspn(key, ":")] = '\0';
+    failure->resource = text_own(key);
+}
+
+static const char *failure_attribute(const struct cluster_status *cluster, size_t index,
+                                     const char *name)
+{
+    const char *value = xpath_text(cluster, STATUS "/failures/failure[%zu]/@%s", index + 1, name);
+
+    return value ? value : "";
+}
+
+struct failed_actions failed_actions_read(const struct cluster_status *cluster)
+{
+    int count = cluster_status_find(cluster, NULL, xstrdup(STATUS "/failures/failure"));
+    struct failed_actions actions = {.count = count > 0 ? (size_t)count : 0};
+
+    actions.items = xcalloc(actions.count + 1, sizeof(*actions.items));
+    for (size_t i = 0; i < actions.count; i++) {
+        struct failed_action *failure = &actions.items[i];
+
+        parse_operation_key(failure_attribute(cluster, i, "op_key"), failure);
+        failure->node = failure_attribute(cluster, i, "node");
+        failure->reason = failure_attribute(cluster, i, "exitreason");
+        failure->call = atoi(failure_attribute(cluster, i, "call"));
+        failure->exit_code = atoi(failure_attribute(cluster, i, "exitcode"));
+    }
+    return actions;
+}
+
+void failed_actions_clear(struct failed_actions *actions)
+{
+    free(actions->items);
+    *actions = (struct failed_actions){0};
+}
+
+const struct failed_action *failed_actions_last(const struct failed_actions *actions,
+                                                const char *resource)
+{
+    for (size_t i = actions->count; i > 0; i--) {
+        if (str_eq(actions->items[i - 1].resource, resource))
+            return &actions->items[i - 1];
+    }
+    return NULL;
+}
+
+static bool is_failure_of(const struct failed_action *failure, const char *resource,
+                          const char *node)
+{
+    return str_eq(failure->resource, resource) && str_eq(failure->node, node);
+}
+
+/* crm_mon lists degraded results among the failures, although the resource is running. */
+static bool is_degraded_result(const struct failed_action *failure)
+{
+    return failure->exit_code >= OCF_DEGRADED;
+}
+
+/* Returns when the first operation at that XPath got its current result, or 0 if there is none. */
+static time_t result_time(const struct cluster_status *cluster, const char *operation)
+{
+    const char *text = xpath_text(cluster, "%s/@last-rc-change", operation);
+    struct tm when = {.tm_isdst = -1};
+
+    if (!text || !strptime(text, "%a %b %d %T %Y", &when))
+        return 0;
+    return mktime(&when);
+}
+
+/*
+ * Returns the interval of a monitor whose current result is degraded, or 0 if there is none. The
+ * history also keeps degraded results that are over, because the same monitor has succeeded since
+ * or because the role has changed.
+ */
+static int degraded_interval_ms(const struct cluster_status *cluster, const char *resource,
+                                const char *node)
+{
+    const char *degraded = text_format(
+        HISTORY "[@rc='190' or @rc='191'][not(@call < ../operation_history[not(@interval)]/@call)]",
+        node, resource);
+    const char *interval = xpath_text(cluster, "%s/@interval", degraded);
+    const char *succeeded;
+
+    if (!interval)
+        return 0;
+    succeeded =
+        text_format(HISTORY "[@interval='%s'][@rc='0' or @rc='8']", node, resource, interval);
+    if (result_time(cluster, degraded) < result_time(cluster, succeeded))
+        return 0;
+    return atoi(interval);
+}
+
+static bool succeeded_later(const struct cluster_status *cluster,
+                            const struct failed_action *failure, const char *action)
+{
+    return cluster_status_has(cluster, HISTORY "[@task='%s' and @rc='0' and @call > %d]",
+                              failure->node, failure->resource, action, failure->call);
+}
+
+static bool is_primary_crash(const struct failed_action *failure)
+{
+    return str_eq(failure->action, "monitor") && failure->exit_code == OCF_FAILED_PROMOTED;
+}
+
+/*
+ * Pacemaker recovers from a crash of the primary by a demotion. The history keeps only the last
+ * action, so a later promotion or stop counts too, unless that stop can be the result of the crash.
+ */
+static bool is_recovered(const struct cluster_status *cluster, const struct failed_action *failure)
+{
+    bool stays_stopped;
+
+    if (succeeded_later(cluster, failure, "start"))
+        return true;
+    if (!is_primary_crash(failure))
+        return false;
+    if (succeeded_later(cluster, failure, "demote") || succeeded_later(cluster, failure, "promote"))
+        return true;
+    stays_stopped =
+        cluster_status_has(cluster,
+                           HISTORY "/parent::*[@fail-count >= @migration-threshold] | " MONITOR_OPS
+                                   "[@on-fail='stop']",
+                           failure->node, failure->resource, failure->resource);
+    return !stays_stopped && succeeded_later(cluster, failure, "stop");
+}
+
+/* A failed start explains best why a resource is not running. Otherwise the last failure counts. */
+static const char *unresolved_reason(const struct cluster_status *cluster,
+                                     const struct failed_actions *actions, const char *resource,
+                                     const char *node)
+{
+    const char *start_reason = NULL, *last_reason = NULL;
+
+    for (size_t i = 0; i < actions->count; i++) {
+        const struct failed_action *failure = &actions->items[i];
+
+        if (!is_failure_of(failure, resource, node) || is_degraded_result(failure))
+            continue;
+        if (is_recovered(cluster, failure))
+            continue;
+        last_reason = failure->reason;
+        if (str_eq(failure->action, "start"))
+            start_reason = failure->reason;
+    }
+    return str_is_empty(start_reason) ? last_reason : start_reason;
+}
+
+static const char *monitor_reason(const struct failed_actions *actions, const char *resource,
+                                  const char *node, int interval_ms)
+{
+    for (size_t i = 0; i < actions->count; i++) {
+        const struct failed_action *failure = &actions->items[i];
+
+        if (is_failure_of(failure, resource, node) && failure->interval_ms == interval_ms)
+            return failure->reason;
+    }
+    return NULL;
+}
+
+struct facts_failure failed_actions_current(const struct cluster_status *cluster,
+                                            const struct failed_actions *actions,
+                                            const char *resource, const char *node)
+{
+    int interval_ms = degraded_interval_ms(cluster, resource, node);
+    struct facts_failure current = {.is_degraded = interval_ms > 0,
+                                    .interval_s = (interval_ms + 999) / 1000};
+
+    if (current.is_degraded)
+        COPY_TEXT(current.why, monitor_reason(actions, resource, node, interval_ms));
+    else
+        COPY_TEXT(current.why, unresolved_reason(cluster, actions, resource, node));
+    return current;
+}
+
+bool failed_actions_may_restart(const struct cluster_status *cluster,
+                                const struct failed_actions *actions, const char *resource,
+                                const char *node)
+{
+    for (size_t i = 0; i < actions->count; i++) {
+        const struct failed_action *failure = &actions->items[i];
+
+        if (!is_failure_of(failure, resource, node) || !str_eq(failure->action, "monitor"))
+            continue;
+        if (is_degraded_result(failure))
+            continue;
+        if (!is_primary_crash(failure))
+            return true;
+        /* With on-fail=demote, the demotion has settled the failure. */
+        if (cluster_status_has(
+                cluster, MONITOR_OPS "[@role='Promoted' or @role='Master'][not(@on-fail='demote')]",
+                resource))
+            return true;
+    }
+    return false;
+}

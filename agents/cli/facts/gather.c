@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Queries the sources of the facts. The local redis-watch comes first, because it knows the most
+ * and responds at once. Pacemaker's tools come last, because they hang when Pacemaker does.
+ */
+#include "cli/facts/private.h"
+
+#include "cli/support/cli.h"
+#include "common/state_file.h"
+#include "config.h"
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+#include <time.h>
+
+/* This is the budget for all watches and primaries together, beyond the timeout of one watch. */
+#define SERVERS_MS        700
+#define COROSYNC_CONF     "/etc/corosync/corosync.conf"
+#define COROSYNC_PID      "/run/corosync.pid"
+#define COROSYNC_CONF_MAX (1024 * 1024)
+
+struct query {
+    const char *resource; /* NULL selects all resources. */
+    int64_t watch_ms, pacemaker_ms;
+    bool tests_writes;
+};
+
+static enum facts_source source_status(int rc)
+{
+    switch (-rc) {
+    case 0:
+        return FACTS_ANSWERS;
+    case EACCES:
+    case EPERM:
+        return FACTS_REFUSED;
+    case ENOENT:
+    case ECONNREFUSED:
+    case ENOTCONN:
+        return FACTS_ABSENT;
+    default:
+        return FACTS_SILENT;
+    }
+}
+
+/* ---- redis-watch ---- */
+
+static void add_report(struct facts *facts, struct deadline deadline)
+{
+    facts->watch =
+        source_status(report_query(facts->resource, REPORT_NOW, deadline, &facts->report));
+    COPY_TEXT(facts->here, facts->report.node);
+    for (size_t i = 0; i < facts->report.node_count; i++) {
+        struct facts_node *node = &facts->nodes[facts->node_count++];
+
+        node->redis = facts->report.nodes[i];
+        COPY_TEXT(node->name, node->redis.name);
+        node->has_redis = true;
+        node->in_report = true;
+    }
+}
+
+/* Has every node probe the client endpoints now. Without a reply, the periodic results stay. */
+static void refresh_endpoint_probes(struct facts *facts)
+{
+    struct report fresh;
+
+    if (facts->watch != FACTS_ANSWERS || facts->report.state != REPORT_HAS_PRIMARY)
+        return;
+    if (report_query(facts->resource, REPORT_PROBE, deadline_in(REPORT_PROBE_MS), &fresh) < 0)
+        return;
+    facts->probes_are_fresh = true;
+    facts->report.endpoint_count = fresh.endpoint_count;
+    memcpy(facts->report.endpoints, fresh.endpoints, sizeof(fresh.endpoints));
+}
+
+/* ---- The local node ---- */
+
+/* Only root may read the pid file or signal the process, so a denial counts as running. */
+static bool is_corosync_running(void)
+{
+    cleanup_free char *text = NULL;
+    int rc = file_read(COROSYNC_PID, 32, &text);
+    pid_t pid;
+
+    if (rc < 0)
+        return rc == -EACCES;
+    pid = (pid_t)atoi(text);
+    if (pid <= 0)
+        return false;
+    return kill(pid, 0) == 0 || errno == EPERM;
+}
+
+static void add_nodes_from_corosync_conf(struct facts *facts, char *conf)
+{
+    char *state = NULL;
+
+    for (char *line = strtok_r(conf, "\n", &state); line; line = strtok_r(NULL, "\n", &state)) {
+        if (facts->node_count == FACTS_NODES_MAX)
+            break;
+        if (sscanf(line, " name: %63s", facts->nodes[facts->node_count].name) == 1)
+            facts->node_count++;
+    }
+    /* Debian installs an example with one node, which belongs to no cluster. */
+    if (facts->node_count == 1 && !facts->corosync_runs) {
+        facts->has_corosync_conf = false;
+        facts->node_count = 0;
+    }
+}
+
+static void add_local_name(struct facts *facts)
+{
+    (void)gethostname(facts->here, sizeof(facts->here) - 1);
+    /* Clusters usually name their nodes without the domain. */
+    if (!facts_find(facts, facts->here))
+        facts->here[strcspn(facts->here, ".")] = '\0';
+}
+
+static void add_local_facts(struct facts *facts)
+{
+    const char *haproxy_dir = text_format(HAPROXY_RUN_DIRS "%s", facts->haproxy.id);
+    cleanup_free char *conf = NULL;
+
+    COPY_TEXT(facts->haproxy_check, text_own(state_file_read(haproxy_dir, FAILED_CHECK_FILE)));
+    facts->corosync_runs = is_corosync_running();
+    facts->has_corosync_conf = file_read(COROSYNC_CONF, COROSYNC_CONF_MAX, &conf) == 0;
+    if (facts->has_corosync_conf && !facts->node_count)
+        add_nodes_from_corosync_conf(facts, conf);
+    if (!*facts->here)
+        add_local_name(facts);
+}
+
+/* ---- All resources ---- */
+
+static void add_resource(struct gathered *gathered, const char *resource)
+{
+    struct facts *facts;
+
+    for (size_t i = 0; i < gathered->count; i++) {
+        if (str_eq(gathered->facts[i]->resource, resource))
+            return;
+    }
+    if (gathered->count == GATHER_MAX)
+        return;
+    facts = xcalloc(1, sizeof(*facts));
+    COPY_TEXT(facts->resource, resource);
+    COPY_TEXT(facts->clone, resource); /* Pacemaker corrects this, if it responds. */
+    facts->now_s = (uint64_t)time(NULL);
+    facts->watch = FACTS_ABSENT;
+    gathered->facts[gathered->count++] = facts;
+}
+
+static void add_resources(struct gathered *gathered, const struct strlist *resources)
+{
+    for (size_t i = 0; i < resources->count; i++)
+        add_resource(gathered, resources->item[i]);
+}
+
+static int compare_nodes(const void *a, const void *b)
+{
+    return strverscmp(((const struct facts_node *)a)->name, ((const struct facts_node *)b)->name);
+}
+
+static int compare_resources(const void *a, const void *b)
+{
+    return strcmp((*(struct facts *const *)a)->resource, (*(struct facts *const *)b)->resource);
+}
+
+static void query_servers(const struct query *query, struct gathered *gathered)
+{
+    struct deadline deadline = deadline_in(SERVERS_MS + query->watch_ms);
+
+    for (size_t i = 0; i < gathered->count; i++) {
+        struct facts *facts = gathered->facts[i];
+
+        add_report(facts, deadline_min(deadline, deadline_in(query->watch_ms)));
+        facts->reaches_primary = gather_probe_primary(&facts->report, deadline);
+    }
+    /* This follows the reports closely, so that the primary is unlikely to change in between. */
+    for (size_t i = 0; query->tests_writes && i < gathered->count; i++)
+        gather_test_write(gathered->facts[i]);
+    for (size_t i = 0; i < gathered->count; i++)
+        refresh_endpoint_probes(gathered->facts[i]);
+}
+
+static void run_query(const struct query *query, struct gathered *gathered)
+{
+    cleanup_strlist struct strlist local = cli_resources();
+    enum facts_source pacemaker;
+
+    *gathered = (struct gathered){0};
+    if (query->resource)
+        add_resource(gathered, query->resource);
+    else
+        add_resources(gathered, &local);
+    query_servers(query, gathered);
+
+    pacemaker =
+        source_status(cluster_status_query(deadline_in(query->pacemaker_ms), &gathered->monitor));
+    if (gathered->monitor && !query->resource) {
+        cleanup_strlist struct strlist configured = pacemaker_resources(gathered->monitor);
+
+        add_resources(gathered, &configured);
+    }
+    if (!gathered->count)
+        add_resource(gathered, "");
+
+    for (size_t i = 0; i < gathered->count; i++) {
+        struct facts *facts = gathered->facts[i];
+
+        facts->pacemaker = pacemaker;
+        facts->is_one_of_several = local.count > 1;
+        if (gathered->monitor)
+            pacemaker_add_facts(gathered->monitor, facts);
+        add_local_facts(facts);
+        qsort(facts->nodes, facts->node_count, sizeof(facts->nodes[0]), compare_nodes);
+    }
+    qsort(gathered->facts, gathered->count, sizeof(struct facts *), compare_resources);
+}
+
+void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms, struct gathered *gathered)
+{
+    run_query(&(struct query){resource, watch_ms, pacemaker_ms, false}, gathered);
+}
+
+void gather_for_rules(const char *resource, int64_t pacemaker_ms, struct gathered *gathered)
+{
+    run_query(&(struct query){resource, GATHER_WATCH_MS, pacemaker_ms, true}, gathered);
+    if (!gathered->monitor)
+        return;
+    for (size_t i = 0; i < gathered->count; i++) {
+        struct facts *facts = gathered->facts[i];
+
+        pacemaker_explain_placement(gathered->monitor, deadline_in(pacemaker_ms), facts);
+        if (facts->has_promotion_bans && !facts->placement.is_known)
+            pacemaker_simulate_failover(gathered->monitor, deadline_in(pacemaker_ms), facts);
+    }
+}
+
+void gathered_clear(struct gathered *gathered)
+{
+    for (size_t i = 0; i < gathered->count; i++) {
+        facts_clear(gathered->facts[i]);
+        free(gathered->facts[i]);
+    }
+    gathered->count = 0;
+    cluster_status_free(&gathered->monitor);
+}

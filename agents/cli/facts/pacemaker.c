@@ -1,0 +1,451 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Reads the state of the cluster from the XML of crm_mon and cibadmin: the nodes and their
+ * attributes, the Redis, Sentinel and HAProxy resources, and the client endpoints.
+ */
+#include "cli/facts/private.h"
+
+#include "lib/pacemaker/cib.h"
+#include <string.h>
+#include <sys/param.h>
+
+/* Takes a node, and the two parts of an attribute's name. */
+#define ATTRIBUTE STATUS "/node_attributes/node[@name='%s']/attribute[@name='%s%s']/@value"
+/* Takes the ID of a primitive twice. Instances of a unique clone have a number after a colon. */
+#define ACTIVE_INSTANCES                                                                           \
+    STATUS "/resources//resource[@id='%s' or starts-with(@id, '%s:')][@active='true']"
+/* Takes the ID of a primitive, and that of its clone. */
+#define LOCATIONS CONFIGURATION "/constraints/rsc_location[@rsc='%s' or @rsc='%s']"
+/* Takes the ID of a primitive that is not cloned. */
+#define PLAIN_RESOURCE STATUS "/resources//resource[@id='%s']"
+/* The constraints that `move` and `ban` create are meant to be removed again. */
+#define IS_PERMANENT "[not(starts-with(@id, 'cli-'))]"
+
+struct reader {
+    const struct cluster_status *cluster;
+    struct failed_actions failures;
+    struct facts *facts;
+};
+
+struct strlist pacemaker_resources(const struct cluster_status *cluster)
+{
+    return cluster_status_all(cluster, OUR_PRIMITIVES "/@id", "redis");
+}
+
+const char *pacemaker_clone(const struct cluster_status *cluster, const char *id)
+{
+    const char *clone = xpath_text(cluster, CONFIGURATION "//clone[.//primitive/@id='%s']/@id", id);
+
+    return clone ? clone : id;
+}
+
+const char *pacemaker_param(const struct cluster_status *cluster, const char *resource,
+                            const char *name)
+{
+    return xpath_text(cluster,
+                      CONFIGURATION
+                      "//primitive[@id='%s']/instance_attributes/nvpair[@name='%s']/@value",
+                      resource, name);
+}
+
+static int64_t clone_max(const struct cluster_status *cluster, const char *clone)
+{
+    const char *value = xpath_text(
+        cluster, CONFIGURATION "//clone[@id='%s']/meta_attributes/nvpair[@name='clone-max']/@value",
+        clone);
+
+    return value ? strtoll(value, NULL, 10) : FACTS_NODES_MAX;
+}
+
+static bool is_active_on(const struct cluster_status *cluster, const char *id, const char *node)
+{
+    return cluster_status_has(cluster, ACTIVE_INSTANCES "/node[@name='%s']", id, id, node);
+}
+
+static bool is_excluded_from(const struct cluster_status *cluster, const char *id,
+                             const char *clone, const char *node)
+{
+    return cluster_status_has(cluster, LOCATIONS IS_PERMANENT "[@node='%s' and @score='-INFINITY']",
+                              id, clone, node);
+}
+
+/* When a node joins, Pacemaker briefly forgets what runs on the other nodes. */
+static bool is_reprobing(const struct cluster_status *cluster)
+{
+    return cluster_status_has(cluster, STATUS "/nodes/node[@type='member' and @online='true' and "
+                                              "not(@name=" STATUS "/node_history/node/@name)]");
+}
+
+/* ---- Nodes ---- */
+
+static bool node_flag(const struct reader *reader, const char *node, const char *attribute)
+{
+    return cluster_status_has(reader->cluster, STATUS "/nodes/node[@name='%s' and @%s='true']",
+                              node, attribute);
+}
+
+/*
+ * For a node that is not in the report of redis-watch, the status attribute is all there is. A
+ * probe writes that attribute also on nodes from which Redis is excluded.
+ */
+static void read_status_attribute(const struct reader *reader, struct facts_node *node)
+{
+    const struct facts *facts = reader->facts;
+    const char *status =
+        xpath_text(reader->cluster, ATTRIBUTE, node->name, facts->resource, "-status");
+
+    COPY_TEXT(node->redis.name, node->name);
+    node->redis.presence = node->online ? REPORT_PRESENT : REPORT_OFFLINE;
+    if (str_is_empty(status))
+        return;
+    for (int i = PROTOCOL_STATUS_DOWN; i <= (int)PROTOCOL_STATUS_SEALED; i++) {
+        if (str_eq(status, report_status_names[i]))
+            node->redis.status = (enum protocol_status)i;
+    }
+    if (!is_excluded_from(reader->cluster, facts->resource, facts->clone, node->name))
+        node->has_redis = true;
+}
+
+/* The attribute has the address and port of the server that the Sentinel announces. */
+static void read_sentinel_primary(const struct reader *reader, struct facts_node *node)
+{
+    const struct facts *facts = reader->facts;
+    const char *address =
+        xpath_text(reader->cluster, ATTRIBUTE, node->name, facts->sentinel.id, "-master");
+
+    for_each_node (other, facts) {
+        if (str_eq(text_format("%s:%d", other->redis.host, other->redis.port), address))
+            COPY_TEXT(node->sentinel_primary, other->name);
+    }
+}
+
+static void read_disabled_device(const struct reader *reader, struct facts_node *node)
+{
+    static const char is_disabled[] = "@id=" STATUS "/resources//*[@target_role='Stopped']/@id";
+    static const char host_lists[] = ".//nvpair[@name='pcmk_host_list' or @name='pcmk_host_map']";
+    /* A device without a list of hosts may be able to fence any node. */
+    const char *devices = text_format(
+        CONFIGURATION "//primitive[@class='stonith'][not(%s) or "
+                      "%s[contains(concat(' ', translate(@value, ',;:=', '    '), ' '), ' %s ')]]",
+        host_lists, host_lists, node->name);
+
+    if (reader->facts->fencing_disabled)
+        return;
+    if (!cluster_status_has(reader->cluster, HAS_WATCHDOG " | %s[not(%s)]", devices, is_disabled))
+        COPY_XPATH(node->disabled_device, reader->cluster, "%s/@id", devices);
+}
+
+static void read_membership(const struct reader *reader, struct facts_node *node)
+{
+    node->in_cib = true;
+    node->online = node_flag(reader, node->name, "online");
+    node->standby = node_flag(reader, node->name, "standby");
+    node->in_maintenance = node_flag(reader, node->name, "maintenance");
+    node->unclean = node_flag(reader, node->name, "unclean");
+    node->is_joining = node_flag(reader, node->name, "pending");
+    node->is_leaving = node_flag(reader, node->name, "shutdown");
+    node->is_unhealthy = cluster_status_has(
+        reader->cluster,
+        STATUS "/nodes/node[@name='%s' and @health='red'][" CONFIGURATION
+               "/crm_config//nvpair[@name='node-health-strategy' and @value!='none']]",
+        node->name);
+    /* The fencing history lists the newest event first. */
+    node->fencing_failed = cluster_status_has(
+        reader->cluster,
+        STATUS
+        "/fence_history/fence_event[@target='%s' and @status!='pending'][1][@status='failed']",
+        node->name);
+    read_disabled_device(reader, node);
+}
+
+static void read_service(const struct reader *reader, const char *id, const char *node,
+                         struct facts_service *service)
+{
+    if (!*id)
+        return;
+    COPY_XPATH(service->status, reader->cluster, ATTRIBUTE, node, id, "-status");
+    service->failure = failed_actions_current(reader->cluster, &reader->failures, id, node);
+}
+
+static void read_node(const struct reader *reader, const char *name)
+{
+    const struct cluster_status *cluster = reader->cluster;
+    struct facts *facts = reader->facts;
+    const char *id = facts->resource;
+    struct facts_node *node = facts_find(facts, name);
+
+    if (!node) {
+        if (facts->node_count == FACTS_NODES_MAX)
+            return;
+        node = &facts->nodes[facts->node_count++];
+        COPY_TEXT(node->name, name);
+    }
+    read_membership(reader, node);
+    node->runs = is_active_on(cluster, id, name);
+    node->promoted = cluster_status_has(
+        cluster, ACTIVE_INSTANCES "[@role='Promoted' or @role='Master']/node[@name='%s']", id, id,
+        name);
+    COPY_XPATH(node->score, cluster, ATTRIBUTE, name, "master-", id);
+    node->redis_trouble = failed_actions_current(cluster, &reader->failures, id, name);
+    node->has_past_failure = failed_actions_may_restart(cluster, &reader->failures, id, name);
+    read_service(reader, facts->sentinel.id, name, &node->sentinel);
+    read_service(reader, facts->haproxy.id, name, &node->haproxy);
+    read_sentinel_primary(reader, node);
+    if (!node->in_report)
+        read_status_attribute(reader, node);
+}
+
+/* Marks the nodes that should run Redis although no server has ever been seen there. */
+static void find_expected_servers(const struct reader *reader)
+{
+    struct facts *facts = reader->facts;
+    int64_t vacancies = clone_max(reader->cluster, facts->clone);
+
+    for_each_node (node, facts)
+        vacancies -= node->has_redis;
+    for_each_node (node, facts) {
+        if (vacancies <= 0 || node->has_redis || node->standby)
+            continue;
+        if (is_excluded_from(reader->cluster, facts->resource, facts->clone, node->name))
+            continue;
+        node->has_redis = true;
+        vacancies--;
+    }
+}
+
+/*
+ * Returns true if an instance of the clone should run on a node, and does not. Where rules or an
+ * opt-in cluster decide on the placement, that cannot be told from the configuration.
+ */
+static bool is_instance_missing(const struct reader *reader, const struct facts_clone *resource,
+                                const struct facts_node *node)
+{
+    const struct cluster_status *cluster = reader->cluster;
+    const char *id = resource->id;
+    bool is_cloned = !str_eq(id, resource->clone);
+
+    if (!is_cloned || !node->has_redis || is_active_on(cluster, id, node->name))
+        return false;
+    if (is_reprobing(cluster) || is_excluded_from(cluster, id, resource->clone, node->name))
+        return false;
+    if (cluster_status_has(cluster,
+                           LOCATIONS IS_PERMANENT
+                           "/rule | " CONFIGURATION
+                           "/crm_config//nvpair[@name='symmetric-cluster']" CIB_IS_FALSE,
+                           id, resource->clone))
+        return false;
+    return cluster_status_find(cluster, NULL, xasprintf(ACTIVE_INSTANCES, id, id)) <
+           clone_max(cluster, resource->clone);
+}
+
+static void read_nodes(const struct reader *reader)
+{
+    struct facts *facts = reader->facts;
+    cleanup_strlist struct strlist names =
+        cluster_status_all(reader->cluster, STATUS "/nodes/node[@type='member']/@name");
+
+    for (size_t i = 0; i < names.count; i++)
+        read_node(reader, names.item[i]);
+    find_expected_servers(reader);
+    for_each_node (node, facts) {
+        node->sentinel.is_missing = is_instance_missing(reader, &facts->sentinel, node);
+        node->haproxy.is_missing = is_instance_missing(reader, &facts->haproxy, node);
+    }
+}
+
+/* ---- Client endpoints ---- */
+
+static void read_endpoint_failure(const struct reader *reader, struct facts_endpoint *endpoint)
+{
+    const struct failed_action *failure = failed_actions_last(&reader->failures, endpoint->id);
+
+    if (!failure)
+        return;
+    COPY_TEXT(endpoint->failed_action, failure->action);
+    COPY_TEXT(endpoint->failed_node, failure->node);
+    COPY_TEXT(endpoint->failure_reason, failure->reason);
+    /* ocf:heartbeat:IPaddr2 reports nothing more specific than "[findif] failed". */
+    endpoint->lacks_interface = strstr(failure->reason, "[findif]") != NULL;
+}
+
+static void read_endpoint(const struct reader *reader, const char *id, bool with_primary)
+{
+    const struct cluster_status *cluster = reader->cluster;
+    struct facts *facts = reader->facts;
+    struct facts_endpoint *endpoint;
+
+    if (facts->endpoint_count == FACTS_ENDPOINTS_MAX)
+        return;
+    endpoint = &facts->endpoints[facts->endpoint_count++];
+    COPY_TEXT(endpoint->id, id);
+    COPY_TEXT(endpoint->ip, pacemaker_param(cluster, id, "ip"));
+    COPY_XPATH(endpoint->node, cluster, PLAIN_RESOURCE "[@active='true']/node/@name", id);
+    COPY_XPATH(endpoint->locked_to, cluster, PLAIN_RESOURCE "/@locked_to", id);
+    endpoint->with_primary = with_primary;
+    endpoint->is_settled =
+        !cluster_status_has(cluster, PLAIN_RESOURCE "[@pending]", id) && !is_reprobing(cluster);
+    endpoint->disabled = cluster_status_has(cluster, PLAIN_RESOURCE "[@target_role='Stopped']", id);
+    endpoint->unmanaged = cluster_status_has(cluster, PLAIN_RESOURCE "[@managed='false']", id);
+    read_endpoint_failure(reader, endpoint);
+}
+
+static bool is_grouped_with_address(const struct cluster_status *cluster, const char *id,
+                                    const char *address)
+{
+    return cluster_status_has(cluster,
+                              CONFIGURATION
+                              "//group[primitive/@id='%s']/primitive"
+                              "[instance_attributes/nvpair[@name='ip' and @value='%s']]",
+                              id, address);
+}
+
+/*
+ * Returns true for an address that redis-watch reports as foreign, and records it. Also returns
+ * true for the service behind such an address: a resource in its group that has no address itself.
+ */
+static bool record_if_foreign(const struct reader *reader, const char *id)
+{
+    struct facts *facts = reader->facts;
+    const char *ip = pacemaker_param(reader->cluster, id, "ip");
+
+    for (size_t i = 0; i < facts->report.foreign_count; i++) {
+        const char *address = facts->report.foreign[i];
+
+        if (!ip && is_grouped_with_address(reader->cluster, id, address))
+            return true;
+        if (!str_eq(ip, address) || facts->foreign_count == ARRAY_SIZE(facts->foreign))
+            continue;
+
+        struct facts_foreign *foreign = &facts->foreign[facts->foreign_count++];
+
+        COPY_TEXT(foreign->id, id);
+        COPY_TEXT(foreign->ip, ip);
+        return true;
+    }
+    return false;
+}
+
+static void read_endpoints(const struct reader *reader, const char *resource, bool with_primary)
+{
+    cleanup_free char *path = cib_endpoints_xpath(resource, with_primary);
+    cleanup_strlist struct strlist ids = cluster_status_all(reader->cluster, "%s/@id", path);
+
+    for (size_t i = 0; i < ids.count; i++) {
+        if (with_primary && record_if_foreign(reader, ids.item[i]))
+            continue;
+        read_endpoint(reader, ids.item[i], with_primary);
+    }
+}
+
+/* ---- Resources and cluster properties ---- */
+
+static void read_clone(const struct cluster_status *cluster, const char *id,
+                       struct facts_clone *resource)
+{
+    if (!id)
+        return;
+    COPY_TEXT(resource->id, id);
+    COPY_TEXT(resource->clone, pacemaker_clone(cluster, id));
+    resource->disabled =
+        cluster_status_has(cluster, INSTANCES_OF "[@target_role='Stopped']", resource->clone);
+    resource->unmanaged =
+        cluster_status_has(cluster, INSTANCES_OF "[@managed='false']", resource->clone);
+}
+
+static const char *find_haproxy(const struct cluster_status *cluster, const struct facts *facts)
+{
+    const char *reported =
+        xpath_text(cluster, OUR_PRIMITIVES "[@id='%s']/@id", "haproxy", facts->report.haproxy);
+
+    if (reported || cluster_status_has(cluster, "(" OUR_PRIMITIVES ")[2]", "redis"))
+        return reported;
+    /* With only one Redis resource, an HAProxy can serve no other. */
+    return xpath_text(cluster, OUR_PRIMITIVES "/@id", "haproxy");
+}
+
+static const char *find_sentinel(const struct cluster_status *cluster, const struct facts *facts)
+{
+    return xpath_text(cluster,
+                      OUR_PRIMITIVES "[not(.//nvpair[@name='redis']) or "
+                                     ".//nvpair[@name='redis'][@value='%s' or @value='%s']]/@id",
+                      "sentinel", facts->resource, facts->clone);
+}
+
+static void read_resources(const struct cluster_status *cluster, struct facts *facts)
+{
+    const char *id = facts->resource;
+
+    if (!cluster_status_has(cluster, OUR_PRIMITIVES "[@id='%s']", "redis", id))
+        facts->resource[0] = '\0';
+    COPY_TEXT(facts->clone, pacemaker_clone(cluster, id));
+    COPY_XPATH(facts->legacy_resource, cluster, PACEMAKER_HEARTBEAT);
+    read_clone(cluster, find_sentinel(cluster, facts), &facts->sentinel);
+    read_clone(cluster, find_haproxy(cluster, facts), &facts->haproxy);
+    COPY_TEXT(facts->haproxy_file, pacemaker_param(cluster, facts->haproxy.id, "config"));
+
+    facts->managed = !facts->maintenance_mode &&
+                     !cluster_status_has(cluster, PLAIN_RESOURCE "[@managed='false']", id);
+    facts->disabled = cluster_status_has(cluster, PLAIN_RESOURCE "[@target_role='Stopped']", id);
+    COPY_XPATH(facts->maintenance_resource, cluster,
+               CONFIGURATION "//*[descendant-or-self::primitive[@id='%s' or @id='%s']]"
+                             "[meta_attributes/nvpair[@name='maintenance']" CIB_IS_TRUE "]/@id",
+               id, facts->haproxy.id);
+    COPY_XPATH(facts->blocked_node, cluster,
+               PLAIN_RESOURCE "[@role='Promoted' or @role='Master']"
+                              "[@failed='true' and @blocked='true']/node/@name",
+               id);
+    facts->has_promotion_bans = cluster_status_has(
+        cluster,
+        LOCATIONS "/descendant-or-self::*[@score='-INFINITY'][@role='Promoted' or @role='Master']",
+        id, facts->clone);
+}
+
+static void read_summary(const struct cluster_status *cluster, struct facts *facts)
+{
+    COPY_XPATH(facts->version, cluster, STATUS "/summary/current_dc/@version");
+    facts->has_dc = cluster_status_has(cluster, STATUS "/summary/current_dc[@present='true']");
+    facts->quorate = cluster_status_has(cluster, STATUS "/summary/current_dc[@with_quorum='true']");
+    facts->maintenance_mode =
+        cluster_status_has(cluster, STATUS "/summary/cluster_options[@maintenance-mode='true']");
+    facts->fencing_disabled = cluster_status_has(
+        cluster,
+        STATUS "/summary/cluster_options[@stonith-enabled='false' or @fencing-enabled='false']");
+}
+
+/* XPath can only compare numbers, so the separators are removed from both dates. */
+static void read_maintenance_lock(const struct cluster_status *cluster, struct facts *facts)
+{
+    const char *prefix = text_format(LOCK_OWNER_ID, facts->resource);
+    const char *id =
+        xpath_text(cluster,
+                   CONFIGURATION "//date_expression[starts-with(@id, '%s')]"
+                                 "[translate(@end, '-:TZ', '') > translate('%s', '-:TZ', '')]/@id",
+                   prefix, format_utc(facts->now_s));
+
+    if (id)
+        COPY_TEXT(facts->locked_by, id + strlen(prefix));
+}
+
+/* Each node that has made a backup has an attribute with the time of its last one. */
+static void read_last_backup(const struct cluster_status *cluster, struct facts *facts)
+{
+    cleanup_strlist struct strlist times = cluster_status_all(
+        cluster, CONFIGURATION "/nodes//nvpair[@name='%s-backup']/@value", facts->resource);
+
+    for (size_t i = 0; i < times.count; i++)
+        facts->backup_s = MAX(facts->backup_s, strtoull(times.item[i], NULL, 10));
+}
+
+void pacemaker_add_facts(const struct cluster_status *cluster, struct facts *facts)
+{
+    struct reader reader = {cluster, failed_actions_read(cluster), facts};
+
+    read_summary(cluster, facts);
+    read_resources(cluster, facts);
+    read_maintenance_lock(cluster, facts);
+    read_last_backup(cluster, facts);
+    read_nodes(&reader);
+    read_endpoints(&reader, facts->resource, true);
+    read_endpoints(&reader, facts->haproxy.id, false);
+    failed_actions_clear(&reader.failures);
+}

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Runs Pacemaker's scheduler to find the constraints that keep something from running. One query
+ * takes up to a second, so it is made only for the first thing that is missing without a known
+ * cause.
+ */
+#include "cli/facts/private.h"
+
+#include <string.h>
+
+/* An election that takes longer than this may be blocked by constraints. */
+#define SLOW_ELECTION_S 2
+
+/* Takes the ID of a constraint. */
+#define CONSTRAINT CONFIGURATION "/constraints/*[@id='%s']"
+
+/* The ping resource is to blame only if it has reached none of its hosts on some node. */
+static void read_ping_resource(const struct cluster_status *cluster,
+                               struct facts_simulation *result)
+{
+    cleanup_strlist struct strlist ids =
+        cluster_status_all(cluster, CONFIGURATION "//primitive[@type='ping']/@id");
+
+    if (!cluster_status_has(cluster,
+                            STATUS "/node_attributes/node/attribute[@name='%s' and @value='0']",
+                            result->attribute))
+        return;
+    for (size_t i = 0; i < ids.count; i++) {
+        const char *attribute = pacemaker_param(cluster, ids.item[i], "name");
+
+        if (!str_eq(attribute ? attribute : "pingd", result->attribute))
+            continue;
+        COPY_TEXT(result->ping, ids.item[i]);
+        COPY_TEXT(result->ping_hosts, pacemaker_param(cluster, ids.item[i], "host_list"));
+    }
+}
+
+static void read_constraint(const struct cluster_status *cluster, const struct facts *facts,
+                            const char *id, struct facts_simulation *result)
+{
+    const char *dependency = result->dependency;
+
+    COPY_XPATH(result->dependency, cluster,
+               CONSTRAINT "/@*[name()='with-rsc' or name()='first'][.!='%s'][.!='%s']", id,
+               facts->resource, facts->clone);
+    result->dependency_stopped =
+        !cluster_status_has(cluster, INSTANCES_OF "[@active='true']", dependency);
+    result->dependency_disabled =
+        cluster_status_has(cluster, INSTANCES_OF "[@target_role='Stopped']", dependency);
+    result->can_colocate =
+        cluster_status_has(cluster, CONSTRAINT "[self::rsc_colocation]", id) &&
+        !cluster_status_has(cluster, CONFIGURATION "/constraints/rsc_colocation[@rsc='%s']",
+                            dependency);
+    COPY_XPATH(result->attribute, cluster,
+               CONSTRAINT "//expression[not(starts-with(@attribute, '#'))]/@attribute", id);
+    read_ping_resource(cluster, result);
+}
+
+static struct facts_simulation simulate(const struct cluster_status *cluster,
+                                        const struct facts *facts, const struct simulate_goal *goal,
+                                        struct deadline deadline)
+{
+    struct facts_simulation result = {0};
+    cleanup_strlist struct strlist ids = {0};
+
+    result.is_known = simulate_find_constraints(goal, deadline, &result.is_scheduled, &ids) == 0;
+    if (!str_eq(goal->resource, facts->resource))
+        COPY_TEXT(result.endpoint, goal->resource);
+    COPY_TEXT(result.node, goal->node);
+    for (size_t i = 0; i < ids.count; i++) {
+        const char *list = text_format("%s%s%s", result.constraints, *result.constraints ? " " : "",
+                                       shell_quoted(ids.item[i]));
+
+        /* An ID that does not fit is reported once the others have been deleted. */
+        if (strlen(list) < sizeof(result.constraints))
+            COPY_TEXT(result.constraints, list);
+    }
+    if (ids.count)
+        read_constraint(cluster, facts, ids.item[0], &result);
+    return result;
+}
+
+static bool is_stopped_without_cause(const struct facts_node *node)
+{
+    bool is_available = node->online && !node->standby && !node->is_leaving;
+
+    return node->has_redis && is_available && !node->runs && !*node->redis_trouble.why;
+}
+
+static bool is_misplaced_without_cause(const struct facts_endpoint *endpoint, const char *primary)
+{
+    if (!endpoint->is_settled || endpoint->disabled)
+        return false;
+    if (!*endpoint->node)
+        return !*endpoint->failed_node;
+    return endpoint->with_primary && !str_eq(endpoint->node, primary);
+}
+
+/* Looks for a missing promotion, then a missing server, then a misplaced endpoint. */
+static bool find_goal(const struct facts *facts, struct simulate_goal *goal)
+{
+    const struct facts_node *primary = facts_primary(facts);
+    bool has_report = facts->watch == FACTS_ANSWERS;
+    bool is_blocked = has_report && facts->report.state == REPORT_BLOCKED;
+
+    *goal = (struct simulate_goal){.resource = facts->resource};
+    if (!primary && !is_blocked)
+        return !has_report || facts_no_primary_s(facts) > SLOW_ELECTION_S;
+    for_each_node (node, facts) {
+        if (is_blocked && !node->redis.awaited)
+            continue;
+        if (is_stopped_without_cause(node)) {
+            goal->node = node->name;
+            return true;
+        }
+    }
+    for_each_endpoint (endpoint, facts) {
+        if (primary && is_misplaced_without_cause(endpoint, primary->name)) {
+            *goal = (struct simulate_goal){.resource = endpoint->id,
+                                           .node = endpoint->with_primary ? primary->name : NULL,
+                                           .keeps_ties = true};
+            return true;
+        }
+    }
+    return false;
+}
+
+/* In these states the scheduler would do nothing, whatever the constraints are. */
+static bool is_scheduler_in_charge(const struct facts *facts)
+{
+    if (!*facts->resource || facts->disabled || *facts->locked_by)
+        return false;
+    return facts->managed && facts->quorate;
+}
+
+void pacemaker_explain_placement(const struct cluster_status *cluster, struct deadline deadline,
+                                 struct facts *facts)
+{
+    struct simulate_goal goal;
+
+    if (is_scheduler_in_charge(facts) && find_goal(facts, &goal))
+        facts->placement = simulate(cluster, facts, &goal, deadline);
+}
+
+void pacemaker_simulate_failover(const struct cluster_status *cluster, struct deadline deadline,
+                                 struct facts *facts)
+{
+    const struct facts_node *primary = facts_primary(facts);
+    struct simulate_goal goal = {.resource = facts->resource};
+
+    if (!primary || !is_scheduler_in_charge(facts))
+        return;
+    goal.lost = primary->name;
+    facts->failover = simulate(cluster, facts, &goal, deadline);
+}

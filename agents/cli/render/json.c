@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Prints the JSON of `status` and `check`. Its keys and their values are an interface.
+ */
+#include "cli/render/render.h"
+
+#include <inttypes.h>
+
+/* Returns the length of the UTF-8 sequence at `text`, or 0 if it is malformed or truncated. */
+static int utf8_length(const unsigned char *text)
+{
+    int length = 0;
+
+    if (*text < 0x80)
+        return 1;
+    if (*text < 0xc2 || *text > 0xf4)
+        return 0;
+    while (*text & (0x80 >> length))
+        length++;
+    for (int i = 1; i < length; i++) {
+        if ((text[i] & 0xc0) != 0x80)
+            return 0;
+    }
+    return length;
+}
+
+/* Pacemaker truncates an exit reason at a byte, which may be in the middle of a character. */
+static void print_string(FILE *out, const char *text)
+{
+    fputc('"', out);
+    for (const unsigned char *c = (const unsigned char *)text; *c;) {
+        int length = utf8_length(c);
+
+        if (*c == '"' || *c == '\\')
+            fprintf(out, "\\%c", *c);
+        else if (*c == '\n')
+            fputs("\\n", out);
+        else if (*c < ' ')
+            fprintf(out, "\\u%04x", *c);
+        else if (length == 0)
+            fputc('?', out);
+        else
+            fwrite(c, 1, (size_t)length, out);
+        c += length ? length : 1;
+    }
+    fputc('"', out);
+}
+
+void print_json_text(FILE *out, const char *prefix, const char *text)
+{
+    fputs(prefix, out);
+    if (str_is_empty(text))
+        fputs("null", out);
+    else
+        print_string(out, text);
+}
+
+void print_json_number(FILE *out, const char *prefix, int64_t number)
+{
+    fputs(prefix, out);
+    if (number < 0)
+        fputs("null", out);
+    else
+        fprintf(out, "%" PRId64, number);
+}
+
+static void print_nodes(FILE *out, const struct facts *facts)
+{
+    const char *separator = "";
+
+    fputs(", \"nodes\": [", out);
+    for_each_node (node, facts) {
+        if (!node->has_redis)
+            continue;
+        fputs(separator, out);
+        print_json_text(out, "{\"name\": ", node->name);
+        print_json_text(out, ", \"role\": ", facts_role(facts, node));
+        print_json_text(out, ", \"link\": ", facts_link(facts, node));
+        print_json_number(out, ", \"behind_bytes\": ", facts_lag_bytes(facts, node));
+        print_json_text(out, ", \"since\": ", format_utc(node->redis.since_s));
+        fputc('}', out);
+        separator = ", ";
+    }
+    fputc(']', out);
+}
+
+static void print_findings(FILE *out, const struct view *view)
+{
+    fputs(", \"findings\": [", out);
+    for_each_finding (finding, view->findings) {
+        const struct finding_type *type = &finding_table[finding->id];
+
+        print_json_text(out, "{\"id\": ", type->id);
+        print_json_text(out, ", \"severity\": ", finding_severity_names[finding_severity(finding)]);
+        print_json_text(out, ", \"applies\": ", type->time == APPLIES_NOW ? "now" : "next-failure");
+        print_json_text(out, ", \"node\": ", finding_arg(finding, "node"));
+        print_json_text(out, ", \"text\": ", finding_description(finding));
+        print_json_text(out, ", \"remedy\": ", finding_remedy(finding, view->tool));
+        print_json_text(out, ", \"remedy_pcs\": ", finding_remedy(finding, TOOL_PCS));
+        print_json_text(out, ", \"remedy_crmsh\": ", finding_remedy(finding, TOOL_CRMSH));
+        fputs(finding->next ? "}, " : "}", out);
+    }
+    fputc(']', out);
+}
+
+void print_json(FILE *out, const struct view *view)
+{
+    static const char *const states[] = {[SERVICE_OK] = "ok",
+                                         [SERVICE_DEGRADED] = "degraded",
+                                         [SERVICE_DOWN] = "down",
+                                         [SERVICE_UNKNOWN] = "unknown"};
+    const struct facts *facts = view->facts;
+    const struct facts_node *primary = facts_primary(facts);
+
+    print_json_text(out, "{\"resource\": ", facts->resource);
+    print_json_text(out, ", \"state\": ", states[findings_state(view->findings)]);
+    print_json_text(out, ", \"says\": ", status_headline(view));
+    print_json_text(out, ", \"primary\": ", primary ? primary->name : NULL);
+    print_json_number(out, ", \"replicas_linked\": ", (int64_t)facts_count_linked(facts));
+    print_json_text(out, ", \"writes_off_since\": ", format_utc(view->findings->down_since_s));
+    print_nodes(out, facts);
+    print_findings(out, view);
+    fputc('}', out);
+}

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Prints the metrics in Prometheus's text format. A value that is unknown has no sample.
+ */
+#include "cli/render/render.h"
+
+#include <math.h>
+
+#define LOSS_WINDOW_S 3600
+
+static double if_known(bool is_known, double value)
+{
+    return is_known ? value : NAN;
+}
+
+/* ---- One sample per resource ---- */
+
+static double state(const struct view *view)
+{
+    return findings_state(view->findings);
+}
+
+static double downtime_s(const struct view *view)
+{
+    uint64_t since_s = view->findings->down_since_s;
+
+    if (view->facts->watch != FACTS_ANSWERS)
+        return NAN;
+    if (since_s)
+        return (double)view->facts->now_s - (double)since_s;
+    return if_known(findings_state(view->findings) != SERVICE_DOWN, 0);
+}
+
+static double last_change_time_s(const struct view *view)
+{
+    uint64_t when_s = facts_last_change(&view->facts->report)->when_s;
+
+    return if_known(when_s, (double)when_s);
+}
+
+static double last_change_downtime_s(const struct view *view)
+{
+    uint32_t downtime_ms = facts_last_change(&view->facts->report)->downtime_ms;
+
+    return if_known(downtime_ms, downtime_ms / 1000.0);
+}
+
+/* Sums the known losses of the last hour, so that a later switchover hides none. */
+static double lost_bytes(const struct view *view)
+{
+    const struct report *report = &view->facts->report;
+    bool may_have_lost = false;
+    double lost = 0;
+
+    if (!facts_last_change(report)->when_s)
+        return NAN;
+    for (size_t i = 0; i < report->promotion_count; i++) {
+        const struct report_promotion *promotion = &report->promotions[i];
+
+        if (view->facts->now_s >= promotion->when_s + LOSS_WINDOW_S)
+            continue;
+        if (promotion->lost > 0)
+            lost += (double)promotion->lost;
+        else if (promotion->lost < 0 && *promotion->from)
+            may_have_lost = true;
+    }
+    return if_known(lost > 0 || !may_have_lost, lost);
+}
+
+static double last_backup_time_s(const struct view *view)
+{
+    return if_known(view->facts->backup_s, (double)view->facts->backup_s);
+}
+
+static double certificate_expiry_s(const struct view *view)
+{
+    return if_known(view->facts->report.certificate_s, (double)view->facts->report.certificate_s);
+}
+
+/* ---- One sample per node ---- */
+
+static double is_primary(const struct facts *facts, const struct facts_node *node)
+{
+    return node == facts_primary(facts);
+}
+
+static double is_linked(const struct facts *facts, const struct facts_node *node)
+{
+    return if_known(node != facts_primary(facts), facts_is_replicating(node));
+}
+
+static double lag_bytes(const struct facts *facts, const struct facts_node *node)
+{
+    int64_t lag = facts_lag_bytes(facts, node);
+
+    return if_known(lag >= 0, (double)lag);
+}
+
+/* ---- Samples that carry text ---- */
+
+static void print_findings(FILE *out, const char *name, const struct view *view)
+{
+    for_each_finding (finding, view->findings) {
+        const char *node = finding_arg(finding, "node");
+
+        /* Prometheus rejects a file that has two samples with the same labels. */
+        if (findings_find(view->findings, finding->id, node) != finding)
+            continue;
+        fprintf(out, "%s{resource=\"%s\",id=\"%s\",severity=\"%s\",node=\"%s\"} 1\n", name,
+                view->facts->resource, finding_table[finding->id].id,
+                finding_severity_names[finding_severity(finding)], node);
+    }
+}
+
+static const char *first_action(const struct finding *finding, enum remedy_tool tool)
+{
+    for_each_step (step, finding) {
+        const char *text = fill_text(finding, step->text);
+        const char *commands = step_commands(finding, step, tool);
+
+        if (step->label == LABEL_ACTION)
+            return text_format("%s%s%s", text, *text && *commands ? "\n" : "", commands);
+    }
+    return "redis-ha";
+}
+
+/* The texts of alerts come from this sample. Label values are escaped like JSON strings. */
+static void print_alert_texts(FILE *out, const char *name, const struct view *view)
+{
+    const struct finding *worst = view->findings->first;
+
+    if (findings_state(view->findings) == SERVICE_OK)
+        return;
+    fprintf(out, "%s{resource=\"%s\"", name, view->facts->resource);
+    print_json_text(out, ",says=", status_headline(view));
+    print_json_text(out, ",do_now=", first_action(worst, view->tool));
+    print_json_text(out, ",finding=", finding_table[worst->id].id);
+    fputs("} 1\n", out);
+}
+
+/* ---- All metrics ---- */
+
+/* Exactly one of the functions is set. */
+static const struct metric {
+    const char *name, *help;
+    double (*of_resource)(const struct view *view);
+    double (*of_node)(const struct facts *facts, const struct facts_node *node);
+    void (*print)(FILE *out, const char *name, const struct view *view);
+} metrics[] = {
+    {"redis_ha_state", "Whether clients can write (0 OK, 1 degraded, 2 down, 3 unknown).",
+     .of_resource = state},
+    {"redis_ha_writes_off_seconds",
+     "Duration of the current write downtime, or 0 if there is none.", .of_resource = downtime_s},
+    {"redis_ha_last_change_time_seconds", "Unix time of the last promotion.",
+     .of_resource = last_change_time_s},
+    {"redis_ha_last_change_writes_off_seconds",
+     "Write downtime of the last promotion. For a failover this is a lower bound.",
+     .of_resource = last_change_downtime_s},
+    {"redis_ha_lost_bytes", "Lower bound of the writes that promotions lost in the last hour.",
+     .of_resource = lost_bytes},
+    {"redis_ha_last_backup_time_seconds", "Unix time of the last redis-ha backup.",
+     .of_resource = last_backup_time_s},
+    {"redis_ha_certificate_end_time_seconds",
+     "Unix time at which the local server's certificate expires.",
+     .of_resource = certificate_expiry_s},
+    {"redis_ha_primary", "Whether this node is the primary.", .of_node = is_primary},
+    {"redis_ha_replica_linked", "Whether this replica is connected to the primary.",
+     .of_node = is_linked},
+    {"redis_ha_replica_behind_bytes", "Replication lag of this replica.", .of_node = lag_bytes},
+    {"redis_ha_finding", "A finding that applies now. redis-ha findings ID explains it.",
+     .print = print_findings},
+    {"redis_ha_says",
+     "The first line of redis-ha status, the action to take, and the finding's ID.",
+     .print = print_alert_texts},
+};
+
+static void print_resource_sample(FILE *out, const struct metric *metric, const struct view *view)
+{
+    const struct report *report = &view->facts->report;
+    double value = metric->of_resource(view);
+
+    if (isnan(value))
+        return;
+    fprintf(out, "%s{resource=\"%s\"", metric->name, view->facts->resource);
+    if (metric->of_resource == certificate_expiry_s && *report->certificate)
+        print_json_text(out, ",file=", report->certificate);
+    fprintf(out, "} %.15g\n", value);
+}
+
+static void print_node_samples(FILE *out, const struct metric *metric, const struct facts *facts)
+{
+    for_each_node (node, facts) {
+        double value = metric->of_node(facts, node);
+
+        if (node->has_redis && !isnan(value))
+            fprintf(out, "%s{resource=\"%s\",node=\"%s\"} %.15g\n", metric->name, facts->resource,
+                    node->name, value);
+    }
+}
+
+void print_metrics(FILE *out, const struct view *views, size_t count)
+{
+    for (const struct metric *metric = metrics; metric < metrics + ARRAY_SIZE(metrics); metric++) {
+        fprintf(out, "# HELP %s %s\n# TYPE %s gauge\n", metric->name, metric->help, metric->name);
+        for (const struct view *view = views; view < views + count; view++) {
+            if (metric->of_resource)
+                print_resource_sample(out, metric, view);
+            else if (metric->of_node)
+                print_node_samples(out, metric, view->facts);
+            else
+                metric->print(out, metric->name, view);
+        }
+    }
+}

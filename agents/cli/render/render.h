@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Presents facts and findings as text for a terminal of 80 columns, as JSON, and for Prometheus.
+ * The findings must be sorted. Returned strings belong to the text pool.
+ */
+#ifndef RHA_CLI_RENDER_RENDER_H
+#define RHA_CLI_RENDER_RENDER_H
+
+#include "cli/facts/facts.h"
+#include "findings/list.h"
+
+/* The cluster shell for which remedies are written. */
+enum remedy_tool {
+    TOOL_PCS,
+    TOOL_CRMSH,
+};
+
+/* Everything that is rendered about one Redis resource. */
+struct view {
+    const struct facts *facts;
+    const struct findings *findings;
+    enum remedy_tool tool;
+};
+
+/* ---- advice.c: the texts of one finding ---- */
+
+/* Returns the tool that --pcs or --crmsh selects. By default it is crmsh if pcs is not installed.
+ */
+enum remedy_tool select_remedy_tool(const struct strlist *options);
+
+/* Iterates over the steps that apply to a finding. */
+#define for_each_step(step, finding)                                                               \
+    for (const struct finding_step *step = next_step(finding, NULL); step;                         \
+         step = next_step(finding, step))
+const struct finding_step *next_step(const struct finding *finding,
+                                     const struct finding_step *step);
+
+/* Fills a text of the table with the finding's arguments. Returns "" for NULL. */
+const char *fill_text(const struct finding *finding, const char *template);
+/* Returns the commands of a step, one per line, or "" if it has none. */
+const char *step_commands(const struct finding *finding, const struct finding_step *step,
+                          enum remedy_tool tool);
+/* Returns the finding's text, followed by its further causes. */
+const char *finding_description(const struct finding *finding);
+/*
+ * Returns the finding's advice as a shell script. Only the commands of its actions are active: all
+ * prose, and the commands of alternatives and notes, are comments.
+ */
+const char *finding_remedy(const struct finding *finding, enum remedy_tool tool);
+/* Returns the first line of `status` without the name of the state. */
+const char *status_headline(const struct view *view);
+/* Returns the command line that forces the promotion of `node`, ready to be pasted. */
+const char *force_promote_command(const struct facts *facts, const char *node);
+
+/* ---- terminal.c ---- */
+
+/* Prints text that begins at column `indent`, where the cursor is, wrapping it at 80 columns. */
+void print_wrapped(FILE *out, const char *text, int indent);
+/* Prints each command on a line of its own, unwrapped, so that it can be pasted. */
+void print_commands(FILE *out, const char *commands, int indent);
+/* Prints a paragraph and its commands, either of which may be empty, behind a label. */
+void print_labelled(FILE *out, const char *label, const char *text, const char *commands);
+/* Returns the width of a column that has the names of all nodes. */
+int node_column_width(const struct facts *facts);
+
+/* ---- tables.c ---- */
+
+/* These print one row per node. `is_marked` is indexed like `facts->nodes`. */
+void print_replication(FILE *out, const struct facts *facts, const bool *is_marked);
+void print_datasets(FILE *out, const struct facts *facts, const bool *is_marked);
+/* Prints everything that is known, with one column per node, for a bug report. */
+void print_all_facts(FILE *out, const struct facts *facts);
+
+/* ---- status.c and check.c ---- */
+
+/* Prints the first line of `status`, with `name` before the text unless that is empty. */
+void print_headline(FILE *out, const struct view *view, const char *name);
+/* Prints the rest of `status`: the table of nodes, and the findings. */
+void print_details(FILE *out, const struct view *view);
+/* Prints all findings grouped by node, and a summary. */
+void print_check(FILE *out, const struct view *view, bool lists_passed);
+
+/* ---- reference.c ---- */
+
+/* Prints one line for each finding of the table. */
+void print_finding_index(FILE *out);
+void print_finding_reference(FILE *out, enum finding_id id, enum remedy_tool tool);
+/* Prints the reference page of the documentation. */
+void print_findings_markdown(FILE *out);
+
+/* ---- json.c and metrics.c ---- */
+
+/* Prints one object, without a newline. */
+void print_json(FILE *out, const struct view *view);
+/* Prints `prefix` and a JSON string, or null if `text` is empty. */
+void print_json_text(FILE *out, const char *prefix, const char *text);
+/* Prints `prefix` and a JSON number, or null if it is negative. */
+void print_json_number(FILE *out, const char *prefix, int64_t number);
+/* Prints the metrics of `count` resources in Prometheus's text format. */
+void print_metrics(FILE *out, const struct view *views, size_t count);
+
+#endif

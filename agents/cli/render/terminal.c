@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Lays out text for a terminal of 80 columns.
+ */
+#include "cli/render/render.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#define WIDTH          80
+#define MARGIN         2
+#define LABEL_WIDTH    13
+#define COMMAND_INDENT 2
+
+void print_wrapped(FILE *out, const char *text, int indent)
+{
+    int column = indent;
+
+    while (*text) {
+        int length = (int)strcspn(text, " ");
+
+        if (column > indent && column + 1 + length > WIDTH) {
+            fprintf(out, "\n%*s", indent, "");
+            column = indent;
+        }
+        column += fprintf(out, "%s%.*s", column > indent ? " " : "", length, text);
+        text += length + (text[length] == ' ');
+    }
+    fputc('\n', out);
+}
+
+void print_commands(FILE *out, const char *commands, int indent)
+{
+    while (*commands) {
+        int length = (int)strcspn(commands, "\n");
+
+        fprintf(out, "%*s%.*s\n", indent + COMMAND_INDENT, "", length, commands);
+        commands += length + (commands[length] == '\n');
+    }
+}
+
+void print_labelled(FILE *out, const char *label, const char *text, const char *commands)
+{
+    fprintf(out, "%*s%-*s", MARGIN, "", LABEL_WIDTH, label);
+    print_wrapped(out, *text ? text : "Run:", MARGIN + LABEL_WIDTH);
+    print_commands(out, commands, MARGIN + LABEL_WIDTH);
+}
+
+int node_column_width(const struct facts *facts)
+{
+    size_t width = strlen("NODE");
+
+    for_each_node (node, facts)
+        width = MAX(width, strlen(node->name));
+    return (int)width;
+}

@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Finds what would go wrong in the cluster as a whole at the next failure: fencing, Corosync's
+ * token, Pacemaker's configuration, and differences between the nodes.
+ */
+#include "cli/rules/private.h"
+
+#include <inttypes.h>
+#include <sys/param.h>
+
+#define VM_TOKEN_MS       3000 /* A virtual machine may pause for seconds during a backup. */
+#define SHORTEST_TOKEN_MS 1000
+#define TOKEN_MARGIN      4 /* A suggested token is this many times the longest delay. */
+#define TOKEN_STEP_MS     500
+#define CONSENSUS_FACTOR  1.2 /* Corosync's default for consensus, relative to the token. */
+#define PROMOTION_MS      300 /* The rest of a failover, once the ring has changed. */
+#define DAY_S             86400
+#define OBSERVATION_S     (3 * DAY_S)
+
+/* ---- Fencing ---- */
+
+static bool has_fencing(const struct facts *facts)
+{
+    return !facts->fencing_disabled;
+}
+
+static void check_fencing(const struct facts *facts, struct findings *findings)
+{
+    const struct facts_config *config = &facts->config;
+    const char *risk = config->risk ? config->risk : "";
+    enum finding_id id;
+
+    if (finding_reason_is(risk, FINDING_QUORUM_IGNORED))
+        findings_add(findings, FINDING_QUORUM_IGNORED, NULL);
+    if (finding_reason_is(risk, FINDING_SPLIT_BRAIN_POSSIBLE))
+        id = FINDING_SPLIT_BRAIN_POSSIBLE;
+    else if (facts->fencing_disabled)
+        id = FINDING_FENCING_DISABLED;
+    else if (!config->device_count && !config->has_watchdog)
+        id = FINDING_NO_FENCE_DEVICE;
+    else
+        return;
+    findings_add(findings, id, NULL, "reason", reason_text(risk), "has_device",
+                 finding_flag(config->device_count > 0));
+}
+
+static bool is_device_reported(const struct findings *findings, const char *device)
+{
+    for_each_finding (finding, findings) {
+        if (str_eq(finding_arg(finding, "device"), device))
+            return true;
+    }
+    return false;
+}
+
+static void check_devices(const struct facts *facts, struct findings *findings)
+{
+    const struct strlist *stopped = &facts->config.stopped_devices;
+
+    for (size_t i = 0; i < stopped->count; i++) {
+        if (!is_device_reported(findings, stopped->item[i]))
+            findings_add(findings, FINDING_FENCE_DEVICE_STOPPED, NULL, "device", stopped->item[i]);
+    }
+}
+
+static bool has_fence_devices(const struct facts *facts)
+{
+    return has_fencing(facts) && facts->config.device_count > 0;
+}
+
+static void check_device_power(const struct facts *facts, struct findings *findings)
+{
+    const struct facts_config *config = &facts->config;
+
+    if (!config->has_watchdog && config->onboard_device_count == config->device_count)
+        findings_add(findings, FINDING_FENCING_SHARES_POWER, NULL);
+}
+
+/* ---- Corosync's token ---- */
+
+/* Returns a value that is the same on all nodes, from the first node that reported it, or NULL. */
+static const char *from_any_node(const struct facts *facts, const char *name)
+{
+    for_each_node (node, facts) {
+        if (!str_is_empty(facts_selfcheck(node, name)))
+            return facts_selfcheck(node, name);
+    }
+    return NULL;
+}
+
+static bool knows_token(const struct facts *facts)
+{
+    return from_any_node(facts, "ring-change") != NULL;
+}
+
+/* What the nodes have observed of Corosync's latency while they were the primary. */
+struct latency {
+    int64_t observed_s, longest_ms;
+};
+
+static struct latency observed_latency(const struct facts *facts)
+{
+    struct latency latency = {0};
+
+    for_each_node (node, facts) {
+        const char *ticks = facts_selfcheck(node, "ticks");
+        int64_t observed_s, longest_ms;
+
+        if (!ticks || sscanf(ticks, "%" SCNd64 " %" SCNd64, &observed_s, &longest_ms) != 2)
+            continue;
+        latency.observed_s = MAX(latency.observed_s, observed_s);
+        latency.longest_ms = MAX(latency.longest_ms, MIN(longest_ms, INT32_MAX));
+    }
+    return latency;
+}
+
+static const char *format_failover_s(double ring_change_ms)
+{
+    return text_format("%.1f", (ring_change_ms + PROMOTION_MS) / 1000);
+}
+
+static void suggest_shorter_token(struct latency latency, int token_ms, int ring_change_ms,
+                                  struct findings *findings)
+{
+    int64_t shorter_ms =
+        MAX(roundup(latency.longest_ms * TOKEN_MARGIN, TOKEN_STEP_MS), SHORTEST_TOKEN_MS);
+    double consensus_ms = (double)shorter_ms * CONSENSUS_FACTOR;
+    struct finding *finding;
+
+    /* A gain of less than a third is not worth a change. */
+    if (shorter_ms * 3 / 2 > token_ms)
+        return;
+    finding = findings_add(findings, FINDING_TOKEN_COULD_BE_SHORTER, NULL, "token",
+                           format_integer(shorter_ms));
+    finding_set(finding, "consensus", text_format("%.0f", consensus_ms));
+    finding_set(finding, "days", format_integer(latency.observed_s / DAY_S));
+    finding_set(finding, "delay", format_integer(latency.longest_ms));
+    finding_set(finding, "downtime", format_failover_s(ring_change_ms));
+    finding_set(finding, "shorter_downtime", format_failover_s((double)shorter_ms + consensus_ms));
+}
+
+static void check_token(const struct facts *facts, struct findings *findings)
+{
+    struct latency latency = observed_latency(facts);
+    int ring_change_ms, token_ms;
+
+    if (sscanf(from_any_node(facts, "ring-change"), "%d %d", &ring_change_ms, &token_ms) != 2 ||
+        token_ms <= 0)
+        return;
+    /* Enough measurements replace the general advice for virtual machines. */
+    if (latency.observed_s >= OBSERVATION_S)
+        suggest_shorter_token(latency, token_ms, ring_change_ms, findings);
+    else if (token_ms < VM_TOKEN_MS && has_fencing(facts) && from_any_node(facts, "virtual"))
+        findings_add(findings, FINDING_TOKEN_TOO_SHORT, NULL, "current", format_integer(token_ms),
+                     "token", format_integer(VM_TOKEN_MS));
+}
+
+/* ---- Pacemaker's configuration ---- */
+
+static void check_leftover_constraints(const struct facts *facts, struct findings *findings)
+{
+    const struct strlist *pinned = &facts->config.pinned_resources;
+
+    for (size_t i = 0; i < pinned->count; i++)
+        findings_add(findings, FINDING_LEFTOVER_CONSTRAINT, NULL, "target", pinned->item[i]);
+}
+
+static void check_promote_operation(const struct facts *facts, struct findings *findings)
+{
+    if (!facts->config.promote_demotes_on_failure)
+        findings_add(findings, FINDING_PROMOTE_FAILURE_RESTARTS, NULL,
+                     facts->config.has_promote_op ? "has_op" : "lacks_op", finding_flag(true));
+}
+
+/* ---- Differences between the nodes ---- */
+
+static bool has_several_replies(const struct facts *facts)
+{
+    size_t replies = 0;
+
+    for_each_node (node, facts)
+        replies += facts_selfcheck(node, "priority") != NULL;
+    return replies > 1;
+}
+
+static void check_priorities(const struct facts *facts, struct findings *findings)
+{
+    const struct facts_node *ineligible = NULL;
+    size_t eligible = 0;
+
+    for_each_node (node, facts) {
+        int64_t priority = facts_selfcheck_number(node, "priority");
+
+        if (priority > 0)
+            eligible++;
+        else if (priority == 0)
+            ineligible = node;
+    }
+    if (ineligible && eligible < 2)
+        set_config_line(findings_add(findings, FINDING_NO_PROMOTABLE_REPLICA, ineligible->name),
+                        facts, ineligible, "replica-priority 100");
+}
+
+/* Returns the value that most nodes have. In a tie, the first node's value wins. */
+static const char *most_common_value(const struct facts *facts, const char *name)
+{
+    const char *common = NULL;
+    size_t most = 0;
+
+    for_each_node (node, facts) {
+        const char *value = facts_selfcheck(node, name);
+        size_t count = 0;
+
+        for_each_node (other, facts)
+            count += value && str_eq(value, facts_selfcheck(other, name));
+        if (count > most) {
+            most = count;
+            common = value;
+        }
+    }
+    return common;
+}
+
+/* `software` is NULL if `name` is a setting of redis.conf rather than a version. */
+static void compare_nodes(const struct facts *facts, const char *name, const char *software,
+                          struct findings *findings)
+{
+    const char *key = text_format("same.%s", name);
+    const char *common = most_common_value(facts, key);
+
+    for_each_node (node, facts) {
+        const char *value = facts_selfcheck(node, key);
+        struct finding *finding;
+
+        if (!value || str_eq(value, common))
+            continue;
+        finding =
+            findings_add(findings, software ? FINDING_VERSION_MISMATCH : FINDING_SETTING_MISMATCH,
+                         node->name, "software", software, "setting", name);
+        finding_set(finding, "local", shell_quoted(value), "common", shell_quoted(common));
+        if (!software)
+            set_config_line(finding, facts, node, text_format("%s %s", name, common));
+    }
+}
+
+/* A setting can be compared only if redis-selfcheck reports it as "same.NAME". */
+static void check_consistency(const struct facts *facts, struct findings *findings)
+{
+    compare_nodes(facts, "redis-ha", "redis-ha-agents", findings);
+    compare_nodes(facts, "version", "Redis", findings);
+    compare_nodes(facts, "maxmemory", NULL, findings);
+    compare_nodes(facts, "maxmemory-policy", NULL, findings);
+    compare_nodes(facts, "databases", NULL, findings);
+}
+
+const struct cluster_check cluster_checks[] = {
+    {"fencing is configured", check_fencing, NULL},
+    {"no other fence device is stopped", check_devices, has_fence_devices},
+    {"fencing does not depend on a node's power", check_device_power, has_fence_devices},
+    {"Corosync's token timeout is suitable", check_token, knows_token},
+    {"no constraint is left from a manual move", check_leftover_constraints, NULL},
+    {"a failed promotion loses no data", check_promote_operation, NULL},
+    {"at least two servers can be promoted", check_priorities, has_several_replies},
+    {"versions and settings are the same on all nodes", check_consistency, NULL},
+    {0},
+};

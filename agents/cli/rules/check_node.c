@@ -1,0 +1,321 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Finds what would go wrong on one node at the next failure or restart. The facts come from
+ * redis-selfcheck on that node. They may be any text, because Redis's user can write redis.conf, so
+ * free text is quoted where it is shown, and never decides which command is advised.
+ */
+#include "cli/rules/private.h"
+
+#include "cli/facts/save_fit.h"
+#include <inttypes.h>
+#include <string.h>
+#include <sys/param.h>
+
+#define CERTIFICATE_WARNING_S (14 * 86400)
+#define CLOCK_SKEW_MAX_S      2
+#define DISK_FREE_DIVISOR     20 /* A twentieth of the file system should be free. */
+
+static bool is_in_service(const struct facts_node *node)
+{
+    return node->has_redis && node->online && !node->standby;
+}
+
+/* Adds a finding that quotes the node's own text, unless that is empty. */
+static struct finding *add_reported(struct findings *findings, enum finding_id id,
+                                    const struct facts_node *node, const char *name)
+{
+    const char *report = facts_selfcheck(node, name);
+
+    if (str_is_empty(report))
+        return NULL;
+    return findings_add(findings, id, node->name, "report", shell_quoted(reason_text(report)));
+}
+
+/* Adds a finding whose remedy changes a setting in the running server and in redis.conf. */
+static struct finding *add_with_setting(const struct facts *facts, const struct facts_node *node,
+                                        struct findings *findings, enum finding_id id,
+                                        const char *setting, const char *value)
+{
+    struct finding *finding = findings_add(findings, id, node->name, "cli", redis_cli_command(node),
+                                           "setting", setting, "value", value);
+
+    set_config_line(finding, facts, node, text_format("%s %s", setting, value));
+    return finding;
+}
+
+/* ---- Participation ---- */
+
+static void check_reply(const struct facts *facts, const struct facts_node *node,
+                        struct findings *findings)
+{
+    if (node->standby && !node->has_redis)
+        findings_add(findings, FINDING_SPARE_NODE_STANDBY, node->name);
+    if (!is_in_service(node))
+        return;
+    if (!facts_selfcheck(node, "same.redis-ha"))
+        findings_add(findings, FINDING_NODE_NOT_CHECKED, node->name);
+    else if (!facts_selfcheck(node, "end"))
+        findings_add(findings, FINDING_NODE_CHECK_INCOMPLETE, node->name);
+}
+
+static void check_past_failure(const struct facts *facts, const struct facts_node *node,
+                               struct findings *findings)
+{
+    if (node->runs && node->has_past_failure)
+        findings_add(findings, FINDING_PAST_FAILURE, node->name);
+}
+
+/* ---- The next start and the next failover ---- */
+
+static void check_start(const struct facts *facts, const struct facts_node *node,
+                        struct findings *findings)
+{
+    struct finding *finding = add_reported(findings, FINDING_START_WOULD_FAIL, node, "start");
+    const char *bind = facts_selfcheck(node, "bind");
+
+    if (!finding) {
+        add_reported(findings, FINDING_START_NOT_VERIFIED, node, "start-unverified");
+        return;
+    }
+    if (bind)
+        set_config_line(finding, facts, node, text_format("bind %s", bind));
+    else if (facts_selfcheck(node, "auth-file") && facts->config.auth_file)
+        finding_set(finding, "auth_file", facts->config.auth_file);
+    else
+        return;
+    finding_set(finding, "has_command", finding_flag(true));
+}
+
+static void check_shared_files(const struct facts *facts, const struct facts_node *node,
+                               struct findings *findings)
+{
+    add_reported(findings, FINDING_FILE_SHARED, node, "shared");
+}
+
+/* Reports only the first peer that fails, because the cause is usually the same for all. */
+static void check_peers(const struct facts *facts, const struct facts_node *node,
+                        struct findings *findings)
+{
+    for_each_node (peer, facts) {
+        const char *line = facts_selfcheck(node, text_format("way.%s", peer->name));
+        const char *cli = redis_cli_command(peer);
+        char result[16], host[256], port[8];
+
+        if (!is_in_service(node) || !line || !peer->runs)
+            continue;
+        if (sscanf(line, "%15s %255s %7s", result, host, port) != 3 || str_eq(result, "open"))
+            continue;
+        if (str_eq(result, "refuses"))
+            findings_add(findings, FINDING_PEER_AUTH_FAILED, node->name, "peer", peer->name);
+        else
+            findings_add(findings, FINDING_PEER_UNREACHABLE, node->name, "peer", peer->name,
+                         "program", text_format("%.*s", (int)strcspn(cli, " "), cli), "host", host,
+                         "port", port, str_eq(result, "closed") ? "is_refused" : "is_silent",
+                         finding_flag(true));
+        return;
+    }
+}
+
+static void check_min_replicas(const struct facts *facts, const struct facts_node *node,
+                               struct findings *findings)
+{
+    int64_t required = facts_selfcheck_number(node, "min-replicas");
+    int64_t servers = 0, remaining;
+
+    for_each_node (other, facts)
+        servers += other->has_redis;
+    /* One server fails, and one of the others is the primary. */
+    remaining = MAX(servers - 2, 0);
+    if (required > remaining)
+        finding_set(add_with_setting(facts, node, findings, FINDING_MIN_REPLICAS_TOO_HIGH,
+                                     "min-replicas-to-write", format_integer(remaining)),
+                    "current", format_integer(required));
+}
+
+static void check_persistence(const struct facts *facts, const struct facts_node *node,
+                              struct findings *findings)
+{
+    if (facts_selfcheck_number(node, "saves") == 0)
+        add_with_setting(facts, node, findings, FINDING_PERSISTENCE_DISABLED, "save",
+                         "3600 1 300 100 60 10000");
+}
+
+void rules_evaluate_save(const struct facts *facts, const struct facts_node *node,
+                         struct findings *findings)
+{
+    static const enum finding_id ids[] = {
+        [SAVE_TOO_SLOW] = FINDING_SAVE_TOO_SLOW,
+        [SAVE_UNMEASURED] = FINDING_SAVE_UNMEASURED,
+        [SAVE_FAILS] = FINDING_SAVE_WOULD_FAIL,
+        [SAVE_UNKNOWN] = FINDING_SAVE_DURATION_UNKNOWN,
+    };
+    struct save_fit fit = save_fit_evaluate(node, facts->config.stop_timeout_ms);
+    struct finding *finding;
+
+    if (fit.verdict == SAVE_NOT_NEEDED || fit.verdict == SAVE_FITS)
+        return;
+    finding = findings_add(findings, ids[fit.verdict], node->name, "resource", facts->resource);
+    finding_set(finding, "cli", redis_cli_command(node), "size", format_bytes(fit.bytes));
+    finding_set(finding, "duration", format_duration((uint64_t)fit.save_ms));
+    finding_set(finding, "timeout", text_format("%g s", (double)fit.timeout_ms / 1000));
+    finding_set(finding, "seconds", format_integer(save_fit_suggested_timeout_s(&fit)));
+    finding_set(finding, facts->config.has_stop_op ? "has_op" : "lacks_op", finding_flag(true));
+    finding_set(finding, fit.timeout_ms < 0 ? "bad_timeout" : "no_size", finding_flag(true));
+}
+
+static void check_save(const struct facts *facts, const struct facts_node *node,
+                       struct findings *findings)
+{
+    if (save_fit_applies(node))
+        rules_evaluate_save(facts, node, findings);
+}
+
+static bool is_foreign_address(const struct facts *facts, const char *address)
+{
+    for (size_t i = 0; i < facts->foreign_count; i++) {
+        if (str_eq(address, facts->foreign[i].ip))
+            return true;
+    }
+    return false;
+}
+
+static void check_foreign_bind(const struct facts *facts, const struct facts_node *node,
+                               struct findings *findings)
+{
+    cleanup_strlist struct strlist bound = {0}, own = {0}, foreign = {0};
+
+    strlist_split(facts_selfcheck(node, "running-bind"), &bound);
+    for (size_t i = 0; i < bound.count; i++) {
+        /* A leading dash marks an address as optional. */
+        const char *address = bound.item[i] + (bound.item[i][0] == '-');
+
+        if (is_foreign_address(facts, address))
+            strlist_add(&foreign, xstrdup(address));
+        else
+            strlist_add(&own, xstrdup(bound.item[i]));
+    }
+    if (foreign.count)
+        findings_add(findings, FINDING_FOREIGN_ADDRESS_BOUND, node->name, "cli",
+                     redis_cli_command(node), "bind",
+                     text_own(strlist_join((const char *const *)own.item, " ", " ")), "addresses",
+                     text_own(strlist_join((const char *const *)foreign.item, ", ", " and ")));
+}
+
+/* ---- The machine ---- */
+
+static void check_overcommit(const struct facts *facts, const struct facts_node *node,
+                             struct findings *findings)
+{
+    if (facts_selfcheck_number(node, "overcommit") == 0)
+        findings_add(findings, FINDING_OVERCOMMIT_DISABLED, node->name);
+}
+
+/* While a forked process saves the dataset, Redis may need twice its memory. */
+static void check_memory(const struct facts *facts, const struct facts_node *node,
+                         struct findings *findings)
+{
+    int64_t memory = facts_selfcheck_number(node, "memory");
+    int64_t used = facts_selfcheck_number(node, "data");
+    int64_t limit = facts_selfcheck_number(node, "limit");
+
+    if (memory <= 0)
+        return;
+    if (limit > memory / 2)
+        finding_set(add_with_setting(facts, node, findings, FINDING_MAXMEMORY_TOO_HIGH, "maxmemory",
+                                     text_format("%" PRId64 "mb", (memory / 2) >> 20)),
+                    "limit", format_bytes(limit), "memory", format_bytes(memory));
+    else if (used > memory / 2)
+        findings_add(findings, FINDING_MEMORY_LOW, node->name, "size", format_bytes(used), "memory",
+                     format_bytes(memory));
+}
+
+static void check_disk(const struct facts *facts, const struct facts_node *node,
+                       struct findings *findings)
+{
+    /* Redis's user chooses the directory, so the remedy lists it with that user's privileges. */
+    const char *user = facts->config.user;
+    int64_t available, size;
+    char dir[256];
+
+    if (sscanf(facts_selfcheck(node, "disk"), "%" SCNd64 " %" SCNd64 " %255s", &available, &size,
+               dir) != 3)
+        return;
+    if (available >= facts_selfcheck_number(node, "data") && available >= size / DISK_FREE_DIVISOR)
+        return;
+    if (!user)
+        user = str_starts(redis_cli_command(node), "valkey") ? "valkey" : "redis";
+    findings_add(findings, FINDING_DISK_SPACE_LOW, node->name, "dir", dir, "free",
+                 format_bytes(available), "user", user);
+}
+
+static void check_units(const struct facts *facts, const struct facts_node *node,
+                        struct findings *findings)
+{
+    const struct facts_config *config = &facts->config;
+    const struct {
+        const char *name;
+        bool is_managed; /* Pacemaker runs that service. */
+    } units[] = {
+        {"redis-server", true},
+        {"redis", true},
+        {"valkey-server", true},
+        {"valkey", true},
+        {"redis-sentinel", config->has_sentinel},
+        {"valkey-sentinel", config->has_sentinel},
+        {"haproxy", config->has_haproxy && !config->haproxy_has_own_file},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
+        if (units[i].is_managed && facts_selfcheck(node, text_format("unit.%s", units[i].name)))
+            findings_add(findings, FINDING_SYSTEMD_UNIT_ENABLED, node->name, "unit", units[i].name);
+    }
+}
+
+static void check_clock(const struct facts *facts, const struct facts_node *node,
+                        struct findings *findings)
+{
+    int64_t skew_s = facts_selfcheck_number(node, "clock-off");
+
+    if (skew_s > CLOCK_SKEW_MAX_S)
+        findings_add(findings, FINDING_CLOCK_SKEW, node->name, "seconds", format_integer(skew_s));
+}
+
+static void check_renewed_certificates(const struct facts *facts, const struct facts_node *node,
+                                       struct findings *findings)
+{
+    add_reported(findings, FINDING_CERTIFICATE_REJECTED, node, "certificate-unfit");
+}
+
+static void check_certificate_expiry(const struct facts *facts, const struct facts_node *node,
+                                     struct findings *findings)
+{
+    char file[256] = "";
+    uint64_t expires_s;
+
+    if (sscanf(facts_selfcheck(node, "certificate-end"), "%" SCNu64 " %255s", &expires_s, file) < 1)
+        return;
+    if (expires_s < facts->now_s + CERTIFICATE_WARNING_S)
+        findings_add(findings, FINDING_CERTIFICATE_EXPIRING, node->name, "file",
+                     *file ? shell_quoted(file) : NULL, "date",
+                     text_format("%.10s", format_utc(expires_s)));
+}
+
+const struct node_check node_checks[] = {
+    {"the node was checked", check_reply, NULL},
+    {"Pacemaker has no failure on record", check_past_failure, NULL},
+    {"Redis would start again", check_start, "start"},
+    {"no other Redis uses the same log or pid file", check_shared_files, "shared"},
+    {"Redis could replicate from every other node", check_peers, "port"},
+    {"writes continue after a single failure", check_min_replicas, "min-replicas"},
+    {"Redis persists its data", check_persistence, "saves"},
+    {"a save fits in the stop timeout", check_save, "end"},
+    {"Redis is not bound to another service's address", check_foreign_bind, "running-bind"},
+    {"vm.overcommit_memory is set", check_overcommit, "overcommit"},
+    {"there is enough memory for a save", check_memory, "data"},
+    {"there is enough disk space", check_disk, "disk"},
+    {"systemd leaves the servers to Pacemaker", check_units, "same.redis-ha"},
+    {"the clock is synchronized", check_clock, "clock-off"},
+    {"no new certificate was rejected", check_renewed_certificates, "certificate-unfit"},
+    {"the certificate is valid for two more weeks", check_certificate_expiry, "certificate-end"},
+    {0},
+};

@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Conditions and arguments that several rules share.
+ */
+#include "cli/rules/private.h"
+
+#include "common/redis/server.h"
+#include <inttypes.h>
+
+const char *list_nodes(const struct facts *facts,
+                       bool (*matches)(const struct facts *facts, const struct facts_node *node))
+{
+    const char *names[FACTS_NODES_MAX + 1] = {0};
+    size_t count = 0;
+
+    for_each_node (node, facts) {
+        if (matches(facts, node))
+            names[count++] = node->name;
+    }
+    return text_own(strlist_join(names, ", ", " and "));
+}
+
+const char *format_integer(int64_t number)
+{
+    return text_format("%" PRId64, number);
+}
+
+/* ---- Conditions ---- */
+
+bool has_just_changed(const struct facts *facts)
+{
+    return facts->now_s < facts_last_change(&facts->report)->when_s + SETTLE_S;
+}
+
+bool is_recent(const struct facts *facts, const struct facts_node *node)
+{
+    return facts->now_s < node->redis.since_s + SETTLE_S;
+}
+
+bool is_settled(const struct facts *facts, const struct facts_node *node)
+{
+    if (!node->online || node->is_leaving || node->standby)
+        return false;
+    return !has_just_changed(facts) && !is_recent(facts, node);
+}
+
+bool awaits_promotion(const struct facts *facts)
+{
+    if (facts->watch == FACTS_ANSWERS)
+        return facts->report.state == REPORT_ELECTING;
+    return facts_are_current(facts) && !facts_primary(facts);
+}
+
+bool primary_is_writable(const struct facts *facts)
+{
+    const struct facts_node *primary = facts_active_primary(facts);
+
+    return primary && primary->redis.status == PROTOCOL_STATUS_PRIMARY && !primary->redis.hangs;
+}
+
+bool is_managed(const struct facts *facts)
+{
+    return facts->pacemaker != FACTS_ANSWERS || facts->managed;
+}
+
+/* A node without quorum sees all others as unclean, and must not advise confirming that. */
+bool awaits_fencing(const struct facts *facts, const struct facts_node *node)
+{
+    return node->unclean && !facts->fencing_disabled && facts_are_current(facts);
+}
+
+/* ---- The arguments of every finding ---- */
+
+static bool is_failover_possible(const struct facts *facts)
+{
+    for_each_node (node, facts) {
+        if (awaits_fencing(facts, node))
+            return false;
+    }
+    if (*facts->failover.constraints)
+        return false;
+    return !facts->maintenance_mode && is_managed(facts);
+}
+
+static bool can_take_over(const struct facts *facts, const struct facts_node *node)
+{
+    bool is_eligible = !node->in_report || node->redis.priority > 0;
+
+    return node != facts_primary(facts) && facts_is_replicating(node) && is_eligible;
+}
+
+/* Prefers a node that runs Redis, or at least should, because it knows more. */
+static const char *best_other_node(const struct facts *facts)
+{
+    const struct facts_node *best = NULL;
+
+    for_each_node (node, facts) {
+        if (str_eq(node->name, facts->here))
+            continue;
+        if (!best || node->has_redis + node->runs > best->has_redis + best->runs)
+            best = node;
+    }
+    return best ? best->name : "";
+}
+
+static void set(struct findings *findings, const char *name, const char *value)
+{
+    strlist_assign(&findings->context, xasprintf("%s=%s", name, value));
+}
+
+void set_context(const struct facts *facts, struct findings *findings)
+{
+    const struct facts_node *primary = facts_active_primary(facts);
+    size_t replicas = facts_count_replicas(facts);
+
+    set(findings, "resource", facts->resource);
+    set(findings, "selector", facts->is_one_of_several ? facts->resource : "");
+    set(findings, "clone", facts->clone);
+    set(findings, "sentinel", facts->sentinel.clone);
+    set(findings, "haproxy", facts->haproxy.id);
+    set(findings, "here", facts->here);
+    set(findings, "other", best_other_node(facts));
+    set(findings, "primary", primary ? primary->name : "");
+    set(findings, "linked", format_integer((int64_t)facts_count_linked(facts)));
+    set(findings, "replicas", replicas ? format_integer((int64_t)replicas) : "");
+    if (primary) {
+        const char *successors =
+            is_failover_possible(facts) ? list_nodes(facts, can_take_over) : "";
+
+        set(findings, "successors", successors);
+        set(findings, "no_successor", finding_flag(!*successors));
+    }
+}
+
+/* ---- Findings that agents have raised ---- */
+
+enum finding_id degraded_id(const struct facts_failure *failure)
+{
+    const char *text;
+
+    return failure->is_degraded ? finding_parse_reason(failure->why, NULL, &text)
+                                : FINDING_ID_COUNT;
+}
+
+const char *reason_text(const char *reason)
+{
+    const char *text;
+
+    (void)finding_parse_reason(reason, NULL, &text);
+    return text;
+}
+
+struct finding *add_from_reason(struct findings *findings, enum finding_id id, const char *node,
+                                const char *reason)
+{
+    struct finding *finding = findings_find(findings, id, node);
+    const char *text;
+
+    if (finding)
+        return finding;
+    finding = findings_add(findings, id, node);
+    (void)finding_parse_reason(reason, &finding->args, &text);
+    finding_set(finding, "reason", text);
+    return finding;
+}
+
+struct finding *add_from_failure(struct findings *findings, enum finding_id id, const char *node,
+                                 const char *resource, const struct facts_failure *failure)
+{
+    struct finding *finding = add_from_reason(findings, id, node, failure->why);
+
+    if (!*failure->why)
+        return finding;
+    if (failure->is_degraded)
+        finding_set(finding, "interval", format_integer(failure->interval_s));
+    else
+        finding_set(finding, "failed", resource);
+    return finding;
+}
+
+/* ---- Commands ---- */
+
+/* The command is rebuilt from known parts, so that another node cannot choose what root runs. */
+const char *redis_cli_command(const struct facts_node *node)
+{
+    const char *reported = facts_selfcheck(node, "cli");
+    int64_t port = facts_selfcheck_number(node, "port");
+    const char *command = str_starts(reported, "valkey-cli") ? "valkey-cli" : "redis-cli";
+
+    if (str_eq(reported, text_format("%s --tls", command)))
+        command = reported;
+    if (port > 0 && port != REDIS_PORT)
+        return text_format("%s -p %" PRId64, command, port);
+    return command;
+}
+
+void set_config_line(struct finding *finding, const struct facts *facts,
+                     const struct facts_node *node, const char *line)
+{
+    const char *path = facts->config.config_file;
+    const char *reported = facts_selfcheck(node, "config");
+
+    /* With another binary the default file may differ. A node must not name an arbitrary one. */
+    if (!path && facts->config.binary)
+        path = redis_config_is_usual(reported) ? reported : "redis.conf";
+    finding_set(finding, "line", line, "config", path);
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Finds why there is no primary, as far as the cause is Redis or its election. The causes within
+ * Pacemaker are in cluster.c.
+ */
+#include "cli/rules/private.h"
+
+static bool are_all_in_standby(const struct facts *facts)
+{
+    bool has_standby = false;
+
+    for_each_node (node, facts) {
+        if (node->standby)
+            has_standby = true;
+        else if (node->online)
+            return false;
+    }
+    return has_standby;
+}
+
+void rule_stopped_on_purpose(const struct facts *facts, struct findings *findings)
+{
+    if (facts_primary(facts))
+        return;
+    if (facts->disabled)
+        findings_add(findings, FINDING_REDIS_DISABLED, NULL);
+    else if (*facts->locked_by)
+        finding_escalate(
+            findings_add(findings, FINDING_MAINTENANCE_LOCK_HELD, NULL, "owner", facts->locked_by),
+            SERVICE_DOWN);
+    if (facts_are_current(facts) && are_all_in_standby(facts))
+        findings_add(findings, FINDING_ALL_NODES_STANDBY, NULL);
+}
+
+static bool is_awaited(const struct facts *facts, const struct facts_node *node)
+{
+    return node->redis.awaited;
+}
+
+static enum finding_id blocked_id(enum rank_reason reason)
+{
+    switch (reason) {
+    case RANK_REASON_HOLDER_ABSENT:
+        return FINDING_NEWEST_DATA_UNAVAILABLE;
+    case RANK_REASON_AHEAD:
+        return FINDING_NEWEST_SERVER_UNUSABLE;
+    case RANK_REASON_FILES_MISSING:
+        return FINDING_DATA_FILES_MISSING;
+    case RANK_REASON_LAG:
+        return FINDING_MAX_LAG_EXCEEDED;
+    case RANK_REASON_UNRELATED_DATA:
+        return FINDING_DATASETS_UNRELATED;
+    case RANK_REASON_NO_POSITION:
+        return FINDING_POSITION_UNKNOWN;
+    default:
+        return FINDING_NO_ELIGIBLE_CANDIDATE;
+    }
+}
+
+static bool is_about_one_node(enum finding_id id)
+{
+    return id == FINDING_NEWEST_DATA_UNAVAILABLE || id == FINDING_NEWEST_SERVER_UNUSABLE ||
+           id == FINDING_DATA_FILES_MISSING;
+}
+
+static void describe_awaited_node(struct finding *finding, const struct facts_node *node)
+{
+    const struct facts_failure *failure = &node->redis_trouble;
+    cleanup_strlist struct strlist tag = {0};
+    const char *text;
+    const char *dir = NULL;
+
+    /* The exit reason reaches Pacemaker a few seconds after the election is blocked. */
+    if (finding_parse_reason(failure->why, &tag, &text) == FINDING_DATA_FILES_MISSING)
+        dir = strlist_lookup(&tag, "dir");
+    finding_set(finding, "node", node->name, "dir", str_starts(dir, "/") ? dir : NULL);
+    finding_set(finding, "reason", failure->is_degraded ? text : NULL);
+    finding_set(finding, "is_offline", finding_flag(node->redis.presence == REPORT_OFFLINE));
+    finding_set(finding, "is_unclean", finding_flag(node->unclean));
+}
+
+static void suggest_candidate(struct finding *finding, const struct report *report)
+{
+    const struct report_node *best = report_find_most_data(report);
+
+    if (!best)
+        return;
+    finding_set(finding, "candidate", best->name, "is_empty", finding_flag(!best->keys));
+    if (best->keys)
+        finding_set(finding, "keys", format_keys(best->keys));
+}
+
+void rule_blocked_election(const struct facts *facts, struct findings *findings)
+{
+    const char *awaited = list_nodes(facts, is_awaited);
+    const struct facts_node *node = facts_find(facts, awaited);
+    enum finding_id id = blocked_id(facts->report.reason);
+    struct finding *finding;
+
+    if (facts->watch != FACTS_ANSWERS || facts->report.state != REPORT_BLOCKED)
+        return;
+    /* While servers are stopped on purpose, a forced promotion would be harmful advice. */
+    if (findings_find(findings, FINDING_REDIS_DISABLED, NULL) ||
+        findings_find(findings, FINDING_MAINTENANCE_LOCK_HELD, NULL))
+        return;
+    finding = findings_add(findings, id, NULL, "awaited", awaited);
+    if (!node && is_about_one_node(id))
+        finding_set(finding, "is_offline", finding_flag(true));
+    else if (is_about_one_node(id))
+        describe_awaited_node(finding, node);
+    suggest_candidate(finding, &facts->report);
+}
+
+static bool is_starting_everywhere(const struct facts *facts)
+{
+    for_each_node (node, facts) {
+        if (node->runs)
+            return false;
+    }
+    return facts->placement.is_scheduled;
+}
+
+/* This runs last, and reports the outage if no other rule has found its cause. */
+void rule_no_primary(const struct facts *facts, struct findings *findings)
+{
+    bool has_report = facts->watch == FACTS_ANSWERS;
+
+    if (!facts_are_current(facts) || facts_active_primary(facts))
+        return;
+    if (findings_state(findings) == SERVICE_DOWN)
+        return;
+    if (has_report && facts_no_primary_s(facts) <= SETTLE_S)
+        findings_add(findings, FINDING_ELECTION_IN_PROGRESS, NULL);
+    else if (!has_report && is_starting_everywhere(facts))
+        findings_add(findings, FINDING_REDIS_STARTING, NULL);
+    else
+        findings_add(findings, FINDING_NO_PRIMARY, NULL);
+}

@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Finds out whether clients can reach the primary through the client endpoints, and if not, why.
+ * The nodes' probes count first. Where a probe has never succeeded, or there is no address to
+ * probe, Pacemaker's placement of the resource decides.
+ */
+#include "cli/rules/private.h"
+
+#include <errno.h>
+#include <string.h>
+
+enum reachability {
+    REACHABLE,
+    UNCONFIRMED,      /* It is moving, or only one node reports it as unreachable. */
+    PARTLY_REACHABLE, /* One of its ports is unreachable. */
+    UNREACHABLE,
+};
+
+/* The nodes that used to reach one port of an endpoint, if no node reaches it now. */
+struct failed_probes {
+    size_t count;
+    const char *nodes[FACTS_NODES_MAX + 1];
+    const struct report_endpoint_probe *latest; /* The one that succeeded most recently. */
+};
+
+struct assessment {
+    const struct facts_endpoint *endpoint;
+    enum reachability reachability;
+    bool is_placed;  /* It leads to the primary, as far as Pacemaker knows. */
+    bool is_unbound; /* Its own node gets "connection refused", so nothing listens on it. */
+    struct failed_probes failed;
+};
+
+/* ---- Reachability ---- */
+
+static bool is_placed(const struct facts *facts, const struct facts_endpoint *endpoint)
+{
+    const struct facts_node *node = facts_find(facts, endpoint->node);
+
+    /* Pacemaker lists the resources of a lost node as running until that node has been fenced. */
+    if (!node || (awaits_fencing(facts, node) && !facts_endpoint_is_reached(facts, endpoint)))
+        return false;
+    if (endpoint->with_primary)
+        return node == facts_primary(facts);
+    /* HAProxy's attribute follows a change of the primary a second later. */
+    if (has_just_changed(facts))
+        return true;
+    return !*node->haproxy.status || str_eq(node->haproxy.status, "up");
+}
+
+/* A probe from the node that holds the address proves nothing, because clients are elsewhere. */
+static struct failed_probes find_failed_probes(const struct report *report,
+                                               const struct facts_endpoint *endpoint, int port)
+{
+    struct failed_probes failed = {0};
+
+    for (size_t i = 0; i < report->endpoint_count; i++) {
+        const struct report_endpoint_probe *probe = &report->endpoints[i];
+
+        if (!str_eq(probe->host, endpoint->ip) || probe->port != port)
+            continue;
+        if (str_eq(probe->node, endpoint->node))
+            continue;
+        if (!probe->error)
+            return (struct failed_probes){0};
+        if (!probe->open_s || failed.count == FACTS_NODES_MAX)
+            continue;
+        failed.nodes[failed.count++] = probe->node;
+        if (!failed.latest || probe->open_s > failed.latest->open_s)
+            failed.latest = probe;
+    }
+    return failed;
+}
+
+static void read_probes(const struct facts *facts, struct assessment *result)
+{
+    const struct facts_endpoint *endpoint = result->endpoint;
+    bool should_be_bound = endpoint->with_primary && !has_just_changed(facts);
+
+    for (size_t i = 0; i < facts->report.endpoint_count; i++) {
+        const struct report_endpoint_probe *probe = &facts->report.endpoints[i];
+        struct failed_probes failed;
+
+        if (!str_eq(probe->host, endpoint->ip))
+            continue;
+        if (str_eq(probe->node, endpoint->node))
+            result->is_unbound = should_be_bound && probe->error == ECONNREFUSED;
+        failed = find_failed_probes(&facts->report, endpoint, probe->port);
+        if (failed.count > result->failed.count)
+            result->failed = failed;
+    }
+}
+
+static struct assessment assess(const struct facts *facts, const struct facts_endpoint *endpoint)
+{
+    struct assessment result = {.endpoint = endpoint, .is_placed = is_placed(facts, endpoint)};
+    /* An address that responds while Pacemaker shows it as stopped is just being started. */
+    bool may_lead_to_primary = result.is_placed || !*endpoint->node;
+
+    read_probes(facts, &result);
+    if (may_lead_to_primary && facts_endpoint_is_reached(facts, endpoint))
+        result.reachability = result.failed.count ? PARTLY_REACHABLE : REACHABLE;
+    else if (result.failed.count > 1 || result.is_unbound)
+        result.reachability = UNREACHABLE;
+    else if (result.is_placed)
+        result.reachability = result.failed.count ? UNCONFIRMED : REACHABLE;
+    else
+        result.reachability = endpoint->is_settled ? UNREACHABLE : UNCONFIRMED;
+    return result;
+}
+
+/* ---- Causes ---- */
+
+static struct finding *add_endpoint_finding(struct findings *findings, enum finding_id id,
+                                            const struct facts_endpoint *endpoint)
+{
+    return findings_add(findings, id, endpoint->node, "endpoint", endpoint->id, "ip", endpoint->ip,
+                        "address", *endpoint->ip ? endpoint->ip : endpoint->id);
+}
+
+static struct finding *report_misplaced(const struct facts_endpoint *endpoint, bool is_moving,
+                                        struct findings *findings)
+{
+    struct finding *finding = add_endpoint_finding(findings, FINDING_ENDPOINT_MISPLACED, endpoint);
+
+    finding_set(finding, "is_stopped", finding_flag(!*endpoint->node), "is_moving",
+                finding_flag(is_moving));
+    return finding;
+}
+
+/* Returns NULL unless the endpoint is stopped for a reason of its own. */
+static struct finding *explain_stopped(const struct facts_endpoint *endpoint,
+                                       struct findings *findings)
+{
+    struct finding *finding;
+
+    if (*endpoint->node)
+        return NULL;
+    if (endpoint->disabled)
+        return add_endpoint_finding(findings, FINDING_ENDPOINT_DISABLED, endpoint);
+    if (!*endpoint->failed_node)
+        return NULL;
+    finding = add_endpoint_finding(findings, FINDING_ENDPOINT_FAILED, endpoint);
+    finding_set(finding, "node", endpoint->failed_node, "action", endpoint->failed_action);
+    finding_set(finding, "reason", endpoint->failure_reason, "no_interface",
+                finding_flag(endpoint->lacks_interface));
+    return finding;
+}
+
+/* The endpoint is stopped, or runs on a node that does not lead to the primary. */
+static struct finding *explain_placement(const struct facts *facts,
+                                         const struct facts_endpoint *endpoint,
+                                         struct findings *findings)
+{
+    const struct facts_simulation *placement = &facts->placement;
+    bool is_simulated = placement->is_known && str_eq(placement->endpoint, endpoint->id);
+    bool is_running_cleanly = *endpoint->node && !*endpoint->failed_node;
+    struct finding *finding = find_fencing(findings, NULL);
+
+    if (facts->maintenance_mode || endpoint->unmanaged)
+        return report_unmanaged(facts, endpoint->id, findings);
+    if (*endpoint->locked_to) {
+        finding = add_endpoint_finding(findings, FINDING_ENDPOINT_SHUTDOWN_LOCKED, endpoint);
+        finding_set(finding, "node", endpoint->locked_to);
+        return finding;
+    }
+    if (is_simulated && *placement->constraints)
+        return find_placement_constraints(findings);
+    if (finding)
+        return finding;
+    if (is_simulated && !placement->is_scheduled && is_running_cleanly)
+        return add_endpoint_finding(findings, FINDING_ENDPOINT_NOT_COLOCATED, endpoint);
+    return report_misplaced(endpoint, is_simulated && placement->is_scheduled, findings);
+}
+
+static struct finding *explain_unreachable(const struct facts *facts,
+                                           const struct assessment *result,
+                                           struct findings *findings)
+{
+    const struct facts_endpoint *endpoint = result->endpoint;
+    const struct facts_node *node = facts_find(facts, endpoint->node);
+    struct finding *finding =
+        node ? find_fencing(findings, node->name) : explain_stopped(endpoint, findings);
+
+    if (finding)
+        return finding;
+    if (has_just_changed(facts) && !result->is_placed)
+        return report_misplaced(endpoint, true, findings);
+    if (result->is_unbound) {
+        finding = add_endpoint_finding(findings, FINDING_ENDPOINT_NOT_BOUND, endpoint);
+        finding_set(finding, "family", strchr(endpoint->ip, ':') ? "6" : "4");
+        return finding;
+    }
+    if (node && !endpoint->with_primary && !has_just_changed(facts))
+        finding = report_haproxy_outage(facts, node, findings);
+    if (finding)
+        return finding;
+    if (result->is_placed)
+        return add_endpoint_finding(findings, FINDING_ENDPOINT_UNREACHABLE, endpoint);
+    return explain_placement(facts, endpoint, findings);
+}
+
+static void add_probe_result(struct finding *finding, const struct facts *facts,
+                             const struct assessment *result)
+{
+    const struct report_endpoint_probe *latest = result->failed.latest;
+
+    if (!latest)
+        return;
+    finding_set(finding, "ip", latest->host, "port", format_integer(latest->port));
+    finding_set(finding, "probers", text_own(strlist_join(result->failed.nodes, ", ", " and ")));
+    finding_set(finding, "probe_error", strerror(latest->error));
+    finding_set(finding, "probe_time", format_time(latest->open_s, facts->now_s));
+}
+
+static void report_endpoint(const struct facts *facts, const struct assessment *result,
+                            bool is_any_reachable, struct findings *findings)
+{
+    struct finding *finding;
+
+    if (result->reachability == PARTLY_REACHABLE) {
+        finding = add_endpoint_finding(findings, FINDING_ENDPOINT_PORT_CLOSED, result->endpoint);
+    } else if (result->reachability == UNREACHABLE) {
+        finding = explain_unreachable(facts, result, findings);
+        if (!is_any_reachable) {
+            finding_escalate(finding, SERVICE_DOWN);
+            findings->down_since_s = result->failed.latest ? result->failed.latest->open_s : 0;
+        }
+    } else if (result->reachability == UNCONFIRMED && !is_any_reachable) {
+        finding = add_endpoint_finding(findings, FINDING_ENDPOINT_UNCONFIRMED, result->endpoint);
+        finding_set(finding, "is_moving", finding_flag(!result->failed.count));
+    } else {
+        return;
+    }
+    add_probe_result(finding, facts, result);
+}
+
+void rule_endpoints(const struct facts *facts, struct findings *findings)
+{
+    bool is_any_reachable = false;
+
+    if (!facts_are_current(facts))
+        return;
+    /* During an outage of the primary or of all proxies, only an endpoint's own faults matter. */
+    if (!primary_is_writable(facts) || findings_state(findings) == SERVICE_DOWN) {
+        for_each_endpoint (endpoint, facts)
+            explain_stopped(endpoint, findings);
+        return;
+    }
+    for_each_endpoint (endpoint, facts) {
+        enum reachability reachability = assess(facts, endpoint).reachability;
+
+        if (reachability == REACHABLE || reachability == PARTLY_REACHABLE)
+            is_any_reachable = true;
+    }
+    for_each_endpoint (endpoint, facts) {
+        struct assessment result = assess(facts, endpoint);
+
+        report_endpoint(facts, &result, is_any_reachable, findings);
+    }
+}
+
+/* If Redis has no other client endpoint, its clients may well be using such an address. */
+void rule_foreign_addresses(const struct facts *facts, struct findings *findings)
+{
+    enum finding_id id =
+        facts->endpoint_count ? FINDING_FOREIGN_ADDRESS : FINDING_ENDPOINT_UNDECLARED;
+
+    for (size_t i = 0; i < facts->foreign_count; i++)
+        findings_add(findings, id, NULL, "endpoint", facts->foreign[i].id, "ip",
+                     facts->foreign[i].ip);
+}

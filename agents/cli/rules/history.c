@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Reports the last promotion for an hour, if it was a failover, lost data or took long.
+ */
+#include "cli/rules/private.h"
+
+#include <time.h>
+
+#define RECENT_S 3600
+
+static bool is_failover(const struct report_promotion *promotion)
+{
+    switch (promotion->cause) {
+    case REDIS_CAUSE_CRASHED:
+    case REDIS_CAUSE_HUNG:
+    case REDIS_CAUSE_LOST:
+    case REDIS_CAUSE_DETACHED:
+    case REDIS_CAUSE_UNREACHABLE:
+    case REDIS_CAUSE_KILLED:
+        return true;
+    default:
+        return false;
+    }
+}
+
+static bool has_known_loss(const struct report_promotion *promotion)
+{
+    return promotion->lost > 0 || promotion_emptied_database(promotion);
+}
+
+/* A backup has some of the lost writes if it is newer than the data that are left. */
+static const char *useful_backup(const struct facts *facts, const struct report_promotion *last)
+{
+    bool is_dated = last->until_s || promotion_emptied_database(last);
+
+    if (!has_known_loss(last) || !is_dated)
+        return NULL;
+    if (facts->backup_s <= last->until_s || facts->backup_s >= last->when_s)
+        return NULL;
+    return format_time(facts->backup_s, facts->now_s);
+}
+
+/* The previous primary keeps its last writes until it comes back as a replica. */
+static const char *holder_of_lost_writes(const struct facts *facts,
+                                         const struct report_promotion *last)
+{
+    const struct facts_node *previous = facts_find(facts, last->from);
+
+    if (!previous || previous->redis.presence != REPORT_OFFLINE)
+        return NULL;
+    return previous->redis.epoch < facts_primary(facts)->redis.epoch ? previous->name : NULL;
+}
+
+static void describe_loss(struct finding *finding, const struct facts *facts,
+                          const struct report_promotion *last)
+{
+    if (last->until_s)
+        finding_set(finding, "complete_until", format_time(last->until_s, facts->now_s));
+    else
+        finding_set(finding, "is_undated", finding_flag(true));
+    if (!has_known_loss(last)) {
+        finding_set(finding, last->lost == 0 ? "is_lossless" : "is_loss_unknown",
+                    finding_flag(true));
+        return;
+    }
+    finding_set(finding, "is_loss_known", finding_flag(true), "holder",
+                holder_of_lost_writes(facts, last));
+    finding_set(finding, promotion_emptied_database(last) ? "lost_keys" : "lost_bytes",
+                format_loss(last));
+}
+
+/* journalctl takes local time. The minute is rounded down, so that the cause is included. */
+static const char *journal_time(uint64_t time_s)
+{
+    time_t time = (time_t)time_s;
+    struct tm local = {0};
+    char text[32] = "";
+
+    if (localtime_r(&time, &local))
+        (void)strftime(text, sizeof(text), "%Y-%m-%d %H:%M", &local);
+    return text_format("%s", text);
+}
+
+static void report_promotion(const struct facts *facts, const struct report_promotion *last,
+                             struct findings *findings)
+{
+    bool began_earlier = is_failover(last) || promotion_was_slow(last);
+    uint64_t began_s = last->when_s - (began_earlier ? last->downtime_ms / 1000 : 0);
+    const char *backup = promotion_emptied_database(last) ? NULL : useful_backup(facts, last);
+    bool is_resolved = !backup && findings_state(findings) == SERVICE_OK;
+    struct finding *finding = findings_add(findings, FINDING_RECENT_FAILOVER, last->from);
+
+    finding_set(finding, is_failover(last) ? "is_failover" : "is_other", finding_flag(true));
+    finding_set(finding, "ago", format_age(facts->now_s - last->when_s), "change",
+                format_role_change(last));
+    finding_set(finding, "time", format_time(began_s, facts->now_s), "cause", format_cause(last));
+    finding_set(finding, "journal_since", journal_time(began_s));
+    finding_set(finding, "backup", backup, "is_resolved", finding_flag(is_resolved));
+    if (last->downtime_ms)
+        finding_set(finding, "downtime", format_downtime(last));
+    describe_loss(finding, facts, last);
+}
+
+static void report_empty_database(const struct facts *facts, const struct report_promotion *last,
+                                  struct findings *findings)
+{
+    bool was_chosen = last->cause == REDIS_CAUSE_FORCED || last->cause == REDIS_CAUSE_MOVED;
+
+    findings_add(findings, FINDING_DATABASE_EMPTIED, NULL, "time",
+                 format_time(last->when_s, facts->now_s), "backup", useful_backup(facts, last),
+                 "is_accident", finding_flag(!was_chosen), "no_persistence",
+                 finding_flag(!was_chosen && facts->lacks_persistence));
+}
+
+void rule_recent_promotion(const struct facts *facts, struct findings *findings)
+{
+    const struct report_promotion *last = facts_last_change(&facts->report);
+
+    if (!facts_active_primary(facts) || !last->when_s || facts->now_s >= last->when_s + RECENT_S)
+        return;
+    if (promotion_emptied_database(last))
+        report_empty_database(facts, last, findings);
+    if (is_failover(last) || has_known_loss(last) || promotion_was_slow(last))
+        report_promotion(facts, last, findings);
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Finds the reasons why the local node knows the state of the cluster only in part, or not at all.
+ */
+#include "cli/rules/private.h"
+
+static bool is_other_node(const struct facts *facts, const struct facts_node *node)
+{
+    return !str_eq(node->name, facts->here);
+}
+
+static void report_no_quorum(const struct facts *facts, struct findings *findings)
+{
+    const struct report_node *local = report_find(&facts->report, facts->here);
+    bool is_writable = local && local->status == PROTOCOL_STATUS_PRIMARY;
+    struct finding *finding = findings_add(findings, FINDING_NO_QUORUM, facts->here, "others",
+                                           list_nodes(facts, is_other_node));
+
+    finding_set(finding, is_writable ? "is_writable" : "is_read_only", finding_flag(true));
+    if (local && local->since_s)
+        finding_set(finding, "time", format_time(local->since_s, facts->now_s));
+    if (!facts->corosync_runs)
+        finding_set(finding, "corosync_stopped", finding_flag(true));
+    else
+        finding_set(finding, facts->has_dc ? "is_partitioned" : "is_starting", finding_flag(true));
+}
+
+static struct finding *report_no_pacemaker(const struct facts *facts, struct findings *findings)
+{
+    if (facts->pacemaker == FACTS_SILENT)
+        return findings_add(findings, FINDING_PACEMAKER_UNRESPONSIVE, facts->here);
+    return findings_add(findings, FINDING_CLUSTER_STOPPED, facts->here, "service",
+                        facts->corosync_runs ? "Pacemaker" : "Corosync");
+}
+
+static void report_no_source(const struct facts *facts, struct findings *findings)
+{
+    if (facts->watch == FACTS_REFUSED)
+        findings_add(findings, FINDING_PERMISSION_DENIED, NULL);
+    else if (!facts->has_corosync_conf)
+        findings_add(findings, FINDING_NOT_IN_CLUSTER, NULL);
+    else
+        finding_escalate(report_no_pacemaker(facts, findings), SERVICE_UNKNOWN);
+}
+
+static void report_pacemaker_only(const struct facts *facts, struct findings *findings)
+{
+    if (!facts->has_dc)
+        findings_add(findings, FINDING_PACEMAKER_STARTING, facts->here);
+    else if (!facts->quorate)
+        report_no_quorum(facts, findings);
+    else if (!*facts->resource)
+        findings_add(findings, FINDING_RESOURCE_NOT_FOUND, NULL, "legacy", facts->legacy_resource);
+    else
+        findings_add(findings, FINDING_WATCH_UNAVAILABLE, facts->here);
+}
+
+void rule_local_view(const struct facts *facts, struct findings *findings)
+{
+    bool has_pacemaker = facts->pacemaker == FACTS_ANSWERS;
+
+    if (facts->watch != FACTS_ANSWERS) {
+        if (has_pacemaker)
+            report_pacemaker_only(facts, findings);
+        else
+            report_no_source(facts, findings);
+    } else if (!facts_are_current(facts)) {
+        report_no_quorum(facts, findings);
+    } else if (!has_pacemaker) {
+        report_no_pacemaker(facts, findings);
+    }
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The rules, and the conditions that several of them share. rules.c lists them in the order in
+ * which they run.
+ */
+#ifndef RHA_CLI_RULES_PRIVATE_H
+#define RHA_CLI_RULES_PRIVATE_H
+
+#include "cli/rules/rules.h"
+
+/* A state that is younger than this may be part of an ordinary change of the primary. */
+#define SETTLE_S 10
+
+typedef void rule_fn(const struct facts *facts, struct findings *findings);
+typedef void node_rule_fn(const struct facts *facts, const struct facts_node *node,
+                          struct findings *findings);
+
+/* A check has a title, which `check --all` prints if it applies and finds nothing. */
+struct cluster_check {
+    const char *title;
+    rule_fn *rule;
+    bool (*applies)(const struct facts *facts); /* NULL if it always applies. */
+};
+
+struct node_check {
+    const char *title;
+    node_rule_fn *rule;
+    const char *needs; /* The value of the self-check without which it does not apply, or NULL. */
+};
+
+/* Both lists end with an entry that has no title. */
+extern const struct cluster_check cluster_checks[];
+extern const struct node_check node_checks[];
+
+/* ---- local.c, election.c, writes.c, endpoints.c and history.c ---- */
+
+rule_fn rule_local_view;
+rule_fn rule_stopped_on_purpose, rule_blocked_election, rule_no_primary;
+rule_fn rule_writes, rule_primary_reachable;
+rule_fn rule_endpoints, rule_foreign_addresses;
+rule_fn rule_recent_promotion;
+
+/* ---- cluster.c ---- */
+
+rule_fn rule_management, rule_fencing, rule_constraints, rule_voters;
+
+/* Returns the finding that says why Pacemaker leaves that resource alone, and adds it if needed. */
+struct finding *report_unmanaged(const struct facts *facts, const char *id,
+                                 struct findings *findings);
+/* Returns the finding about the outstanding fencing of a node, or of any node if it is NULL. */
+struct finding *find_fencing(const struct findings *findings, const char *node);
+/* Returns the finding about the constraints in `facts->placement`, or NULL. */
+struct finding *find_placement_constraints(const struct findings *findings);
+
+/* ---- servers.c ---- */
+
+node_rule_fn rule_server_absent, rule_replication, rule_server_degraded;
+node_rule_fn rule_acl, rule_config_drift;
+
+/* ---- services.c ---- */
+
+rule_fn rule_haproxy_available, rule_haproxy_routing;
+node_rule_fn rule_haproxy, rule_sentinel;
+
+/*
+ * Returns the finding that says why the node's HAProxy forwards no clients, and adds it if needed.
+ * Returns NULL if nothing is known to keep clients out.
+ */
+struct finding *report_haproxy_outage(const struct facts *facts, const struct facts_node *node,
+                                      struct findings *findings);
+
+/* ---- common.c ---- */
+
+/* Sets the arguments that every finding has. */
+void set_context(const struct facts *facts, struct findings *findings);
+
+/* Returns the names of the nodes that match, as in "n1, n2 and n3", or "" if there are none. */
+const char *list_nodes(const struct facts *facts,
+                       bool (*matches)(const struct facts *facts, const struct facts_node *node));
+const char *format_integer(int64_t number);
+
+/* Returns true if the primary changed so recently that virtual IPs and proxies may lag behind. */
+bool has_just_changed(const struct facts *facts);
+/* Returns true if the node's server entered its current state less than SETTLE_S ago. */
+bool is_recent(const struct facts *facts, const struct facts_node *node);
+/* Returns true if the node is online, and neither it nor the primary role is in transition. */
+bool is_settled(const struct facts *facts, const struct facts_node *node);
+/* Returns true if there is no primary, and the election itself has no reason to wait. */
+bool awaits_promotion(const struct facts *facts);
+/* Returns true if redis-watch or Pacemaker regards the primary as accepting writes. */
+bool primary_is_writable(const struct facts *facts);
+/* Returns true unless Pacemaker has said that it does not manage Redis. */
+bool is_managed(const struct facts *facts);
+/* Returns true if Pacemaker is waiting for that node to be fenced. */
+bool awaits_fencing(const struct facts *facts, const struct facts_node *node);
+
+/* Returns the ID in the tag of a degraded result, or FINDING_ID_COUNT if there is none. */
+enum finding_id degraded_id(const struct facts_failure *failure);
+/* Returns an exit reason without its tag. */
+const char *reason_text(const char *reason);
+/*
+ * Adds a finding with the arguments of the reason's tag, and its text as "reason". If that finding
+ * already exists for the node, it is returned instead.
+ */
+struct finding *add_from_reason(struct findings *findings, enum finding_id id, const char *node,
+                                const char *reason);
+/* Does the same for a result of `resource`, with the arguments that say how it is cleared. */
+struct finding *add_from_failure(struct findings *findings, enum finding_id id, const char *node,
+                                 const char *resource, const struct facts_failure *failure);
+
+/* Returns the redis-cli command that reaches the server on its own node: "redis-cli -p 6380". */
+const char *redis_cli_command(const struct facts_node *node);
+/* Sets the arguments of the command that appends `line` to the node's redis.conf. */
+void set_config_line(struct finding *finding, const struct facts *facts,
+                     const struct facts_node *node, const char *line);
+
+#endif

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Runs all rules in every state of the cluster. Each rule tests its own preconditions. The order
+ * matters only where a rule builds on an earlier finding: rule_endpoints(), for example, escalates
+ * the finding about a node that cannot be fenced if that node holds the virtual IP.
+ */
+#include "cli/rules/private.h"
+
+static rule_fn *const cluster_rules[] = {
+    rule_local_view,        rule_stopped_on_purpose, rule_blocked_election, rule_management,
+    rule_fencing,           rule_constraints,        rule_voters,           rule_writes,
+    rule_haproxy_available, rule_haproxy_routing,    rule_endpoints,        rule_primary_reachable,
+    rule_foreign_addresses,
+};
+
+static node_rule_fn *const node_rules[] = {
+    rule_server_absent, rule_replication, rule_server_degraded, rule_acl,
+    rule_config_drift,  rule_haproxy,     rule_sentinel,
+};
+
+/* These depend on whether anything else was found. */
+static rule_fn *const final_rules[] = {rule_no_primary, rule_recent_promotion};
+
+static void record_passed(struct findings *findings, const char *node, const char *title)
+{
+    strlist_add(&findings->passed, xasprintf("%s=%s", node, title));
+}
+
+static void run_node_checks(const struct facts *facts, const struct facts_node *node,
+                            struct findings *findings)
+{
+    for (const struct node_check *check = node_checks; check->title; check++) {
+        size_t before = findings->count;
+
+        if (check->needs && !facts_selfcheck(node, check->needs))
+            continue;
+        check->rule(facts, node, findings);
+        if (findings->count == before && node->selfcheck.count)
+            record_passed(findings, node->name, check->title);
+    }
+}
+
+static void run_checks(const struct facts *facts, struct findings *findings)
+{
+    if (findings_state(findings) == SERVICE_OK)
+        record_passed(findings, "", "clients can write, and all services are running");
+    for_each_node (node, facts)
+        run_node_checks(facts, node, findings);
+    for (const struct cluster_check *check = cluster_checks; check->title; check++) {
+        size_t before = findings->count;
+
+        if (check->applies && !check->applies(facts))
+            continue;
+        check->rule(facts, findings);
+        if (findings->count == before)
+            record_passed(findings, "", check->title);
+    }
+    if (facts->failover.is_known && !*facts->failover.constraints)
+        record_passed(findings, "", "constraints allow a failover");
+}
+
+void rules_evaluate(const struct facts *facts, struct findings *findings)
+{
+    *findings = (struct findings){.down_since_s = facts->report.down_since_s};
+    set_context(facts, findings);
+    for (size_t i = 0; i < ARRAY_SIZE(cluster_rules); i++)
+        cluster_rules[i](facts, findings);
+    for_each_node (node, facts) {
+        for (size_t i = 0; i < ARRAY_SIZE(node_rules); i++)
+            node_rules[i](facts, node, findings);
+    }
+    for (size_t i = 0; i < ARRAY_SIZE(final_rules); i++)
+        final_rules[i](facts, findings);
+    if (facts->config.is_known)
+        run_checks(facts, findings);
+    findings_sort(findings);
+}

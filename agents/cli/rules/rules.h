@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Turns facts into findings. The rules do no I/O and contain no prose.
+ */
+#ifndef RHA_CLI_RULES_RULES_H
+#define RHA_CLI_RULES_RULES_H
+
+#include "cli/facts/facts.h"
+#include "findings/list.h"
+
+/*
+ * Runs every rule, and leaves the findings sorted worst first. The rules about the next failure
+ * find something only in the facts that `check` gathers. The caller clears the findings.
+ */
+void rules_evaluate(const struct facts *facts, struct findings *findings);
+
+/*
+ * Appends a finding unless the node's server could save its dataset within the stop timeout. A node
+ * that did not reply to the self-check counts as unable to. `facts->config` must be filled in.
+ */
+void rules_evaluate_save(const struct facts *facts, const struct facts_node *node,
+                         struct findings *findings);
+
+#endif

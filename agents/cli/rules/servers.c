@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Finds what is wrong with the Redis server of one node: why it is not running, why it does not
+ * replicate, and what its monitor reports.
+ */
+#include "cli/rules/private.h"
+
+#include "common/redis/server.h"
+#include <string.h>
+
+/* ---- The server is not running ---- */
+
+/* Returns true if the node is up but Redis is not running there, as opposed to hanging. */
+static bool is_stopped(const struct facts_node *node)
+{
+    if (node->redis.presence == REPORT_OFFLINE || node->redis.hangs)
+        return false;
+    return node->redis.presence == REPORT_SILENT || node->redis.status == PROTOCOL_STATUS_DOWN;
+}
+
+static void report_failed_server(const struct facts *facts, const struct facts_node *node,
+                                 struct findings *findings)
+{
+    struct finding *finding;
+
+    /* During an election Pacemaker is still recovering the server, or another finding covers it. */
+    if (awaits_promotion(facts) && node->runs)
+        return;
+    finding = add_from_reason(findings, FINDING_REDIS_FAILED, node->name, node->redis_trouble.why);
+    if (awaits_promotion(facts) && facts->watch != FACTS_ANSWERS)
+        finding_escalate(finding, SERVICE_DOWN);
+}
+
+static void explain_stopped_server(const struct facts *facts, const struct facts_node *node,
+                                   struct findings *findings)
+{
+    const struct facts_simulation *placement = &facts->placement;
+    bool is_simulated = !*placement->endpoint && str_eq(placement->node, node->name);
+
+    if (node->is_leaving)
+        findings_add(findings, FINDING_NODE_STOPPING, node->name);
+    else if (node->is_joining || (is_simulated && placement->is_scheduled))
+        findings_add(findings, FINDING_NODE_STARTING, node->name, "is_member",
+                     finding_flag(!node->is_joining));
+    else if (node->in_cib && !node->online)
+        findings_add(findings, FINDING_NODE_WITHOUT_PACEMAKER, node->name);
+    else if (is_simulated && *placement->constraints)
+        return; /* rule_constraints() reports that. */
+    else if (*node->redis_trouble.why)
+        report_failed_server(facts, node, findings);
+    else if (node->is_unhealthy)
+        findings_add(findings, FINDING_NODE_UNHEALTHY, node->name);
+    else if (!awaits_promotion(facts))
+        findings_add(findings, FINDING_REDIS_STOPPED, node->name);
+}
+
+static void report_offline(const struct facts *facts, const struct facts_node *node,
+                           struct findings *findings)
+{
+    /* The finding about the blocked election already says to start this node. */
+    if (!node->redis.awaited && node != facts_primary(facts))
+        findings_add(findings, FINDING_NODE_OFFLINE, node->name);
+}
+
+void rule_server_absent(const struct facts *facts, const struct facts_node *node,
+                        struct findings *findings)
+{
+    if (!node->has_redis || !facts_are_current(facts) || awaits_fencing(facts, node))
+        return;
+    if (node->standby) {
+        bool is_serving = node == facts_primary(facts) || facts_is_replicating(node);
+
+        if (!is_serving && !findings_find(findings, FINDING_ALL_NODES_STANDBY, NULL))
+            findings_add(findings, FINDING_NODE_STANDBY, node->name);
+        return;
+    }
+    if (node->redis.presence == REPORT_OFFLINE) {
+        report_offline(facts, node, findings);
+        return;
+    }
+    if (!is_stopped(node) || node == facts_active_primary(facts))
+        return;
+    if (findings_find(findings, FINDING_REDIS_DISABLED, NULL))
+        return;
+    if (!*facts->locked_by)
+        explain_stopped_server(facts, node, findings);
+    else if (!findings_find(findings, FINDING_MAINTENANCE_LOCK_HELD, NULL))
+        findings_add(findings, FINDING_MAINTENANCE_LOCK_HELD, NULL, "owner", facts->locked_by);
+}
+
+/* ---- The server is running, but does not replicate ---- */
+
+static bool is_replication_failure(enum finding_id id)
+{
+    switch (id) {
+    case FINDING_RDB_VERSION_UNSUPPORTED:
+    case FINDING_REPLICA_AUTH_FAILED:
+    case FINDING_REPLICA_LINK_DOWN:
+    case FINDING_FULL_SYNC_FAILED:
+        return true;
+    default:
+        return false;
+    }
+}
+
+static void explain_replica(const struct facts *facts, const struct facts_node *node,
+                            const struct facts_node *primary, struct findings *findings)
+{
+    enum protocol_status status = node->redis.status;
+    enum finding_id id = degraded_id(&node->redis_trouble);
+    const char *reason = is_replication_failure(id) ? node->redis_trouble.why : "";
+    bool has_no_link = status == PROTOCOL_STATUS_DISCONNECTED && !is_recent(facts, node);
+
+    if (id == FINDING_RDB_VERSION_UNSUPPORTED || id == FINDING_REPLICA_AUTH_FAILED) {
+        add_from_reason(findings, id, node->name, reason);
+    } else if (has_no_link && *primary->redis.host) {
+        finding_set(add_from_reason(findings, FINDING_REPLICA_LINK_DOWN, node->name, reason),
+                    "address", text_format("%s:%d", primary->redis.host, primary->redis.port));
+    } else if (*reason) {
+        add_from_reason(findings, FINDING_FULL_SYNC_FAILED, node->name, reason);
+    } else if (status == PROTOCOL_STATUS_LOADING) {
+        findings_add(findings, FINDING_REPLICA_SYNCING, node->name, "is_loading",
+                     finding_flag(true));
+    } else if (status == PROTOCOL_STATUS_SYNCING) {
+        findings_add(findings, FINDING_REPLICA_SYNCING, node->name, "is_syncing",
+                     finding_flag(true));
+    } else {
+        bool is_transient = is_recent(facts, node) || status == PROTOCOL_STATUS_PAUSED;
+
+        findings_add(findings, FINDING_REPLICA_DETACHED, node->name, "is_recent",
+                     finding_flag(is_transient));
+    }
+}
+
+void rule_replication(const struct facts *facts, const struct facts_node *node,
+                      struct findings *findings)
+{
+    const struct facts_node *primary = facts_active_primary(facts);
+    bool is_running =
+        node->has_redis && node->redis.presence != REPORT_OFFLINE && !is_stopped(node);
+
+    if (!is_running || !facts_are_current(facts) || node == facts_primary(facts))
+        return;
+    /* If Redis were managed, Pacemaker would have made such a server a replica. */
+    if (node->redis.status == PROTOCOL_STATUS_PAUSED && !node->redis.hangs && !is_managed(facts)) {
+        findings_add(findings, FINDING_UNEXPECTED_PRIMARY, node->name);
+        return;
+    }
+    if (!primary || node->standby || facts_is_replicating(node))
+        return;
+    if (node->redis.hangs)
+        findings_add(findings, FINDING_REPLICA_UNRESPONSIVE, node->name);
+    else if (degraded_id(&primary->redis_trouble) == FINDING_FULL_SYNC_ABORTED)
+        add_from_reason(findings, FINDING_FULL_SYNC_ABORTED, primary->name,
+                        primary->redis_trouble.why);
+    else
+        explain_replica(facts, node, primary, findings);
+}
+
+/* ---- What the monitor reports ---- */
+
+/*
+ * Returns the exit reason for something that both the monitor and the self-check can find, or NULL.
+ * The self-check has just run, so it overrides the monitor, and a remedy takes effect at once.
+ */
+static const char *current_reason(const struct facts *facts, const struct facts_node *node,
+                                  const char *name, enum finding_id id)
+{
+    const char *checked = facts_selfcheck(node, name);
+
+    if (checked)
+        return *checked ? checked : NULL;
+    if (degraded_id(&node->redis_trouble) == id && is_settled(facts, node))
+        return node->redis_trouble.why;
+    return NULL;
+}
+
+void rule_acl(const struct facts *facts, const struct facts_node *node, struct findings *findings)
+{
+    const char *reason = current_reason(facts, node, "right", FINDING_ACL_PERMISSION_MISSING);
+    cleanup_strlist struct strlist rules = {0};
+    struct finding *finding;
+
+    if (!reason)
+        return;
+    if (!finding_reason_is(reason, FINDING_ACL_PERMISSION_MISSING)) {
+        findings_add(findings, FINDING_COMMAND_REJECTED, node->name, "report",
+                     shell_quoted(reason));
+        return;
+    }
+    finding = add_from_reason(findings, FINDING_ACL_PERMISSION_MISSING, node->name, reason);
+    /* Another node must not get root to grant arbitrary permissions. */
+    if (!facts_selfcheck(node, "cli") || !redis_permission_is_known(finding_arg(finding, "rules")))
+        return;
+    /* Redis rejects a rule that the user already has in a wider form, so each gets a command. */
+    strlist_split(finding_arg(finding, "rules"), &rules);
+    finding_set(finding, "cli", redis_cli_command(node), "rule", rules.item[0], "second_rule",
+                rules.item[1]);
+}
+
+/* Only these settings may appear in a command. Any other could make Redis load a module. */
+static bool is_tracked_setting(const char *name)
+{
+    static const char *const names[] = {
+        "appendonly", "appendfilename", "appenddirname", "dbfilename", "dir", "port", "tls-port"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        if (str_eq(names[i], name))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * The server and its configuration differ, and one of them was changed on purpose. Writing the
+ * running value to the file is advised only if the file is known not to have been changed.
+ */
+void rule_config_drift(const struct facts *facts, const struct facts_node *node,
+                       struct findings *findings)
+{
+    const char *reason = current_reason(facts, node, "restart", FINDING_CONFIG_DRIFT);
+    cleanup_strlist struct strlist tag = {0};
+    enum finding_id id = FINDING_CONFIG_DRIFT;
+    const char *text, *setting;
+    struct finding *finding;
+
+    if (!reason)
+        return;
+    (void)finding_parse_reason(reason, &tag, &text);
+    setting = strlist_lookup(&tag, "setting");
+    if (!is_tracked_setting(setting)) {
+        findings_add(findings, id, node->name, "reason", shell_quoted(text));
+        return;
+    }
+    if (facts_selfcheck_number(node, "config-modified") == 0)
+        id = FINDING_CONFIG_NOT_SAVED;
+    else if (str_eq(setting, "appendonly"))
+        id = FINDING_RESTART_PENDING;
+    finding = add_from_reason(findings, id, node->name, reason);
+    /* Without the configuration, the path of redis.conf is not known. */
+    if (facts->config.is_known)
+        set_config_line(finding, facts, node,
+                        text_format("%s %s", setting, finding_arg(finding, "value")));
+}
+
+static bool has_outage_finding(const struct findings *findings, const struct facts_node *node)
+{
+    for_each_finding (finding, findings) {
+        if (finding->state == SERVICE_DOWN && str_eq(finding_arg(finding, "node"), node->name))
+            return true;
+    }
+    return false;
+}
+
+void rule_server_degraded(const struct facts *facts, const struct facts_node *node,
+                          struct findings *findings)
+{
+    const struct facts_failure *monitor = &node->redis_trouble;
+    enum finding_id id = degraded_id(monitor);
+    bool has_role = node == facts_active_primary(facts) || facts_is_replicating(node);
+
+    if (!monitor->is_degraded || !is_settled(facts, node) || has_outage_finding(findings, node))
+        return;
+    switch (id) {
+    case FINDING_ACL_PERMISSION_MISSING:
+    case FINDING_CONFIG_DRIFT:
+        break; /* These have rules of their own. */
+    case FINDING_SAVE_FAILED:
+    case FINDING_SAVE_DISK_FULL:
+    case FINDING_SAVE_DENIED:
+    case FINDING_MAXCLIENTS_REACHED:
+    case FINDING_FULL_SYNC_ABORTED:
+        add_from_reason(findings, id, node->name, monitor->why);
+        break;
+    default:
+        /* A server without a role reports only that, and other rules know more about the cause. */
+        if (has_role)
+            add_from_failure(findings, FINDING_REDIS_DEGRADED, node->name, facts->resource,
+                             monitor);
+        break;
+    }
+}

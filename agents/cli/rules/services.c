@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Finds what is wrong with HAProxy and Sentinel, from their status attributes and the results of
+ * their agents.
+ */
+#include "cli/rules/private.h"
+
+#define DEFAULT_HAPROXY_FILE "/etc/haproxy/haproxy.cfg"
+
+static bool has_status(const struct facts_service *service, const char *status)
+{
+    return str_eq(service->status, status);
+}
+
+/* A failure that Pacemaker has not recovered from counts at once. Anything else may be transient.
+ */
+static bool is_down(const struct facts *facts, const struct facts_node *node,
+                    const struct facts_service *service)
+{
+    bool has_failed = *service->failure.why && !service->failure.is_degraded;
+    bool is_stopped = service->is_missing || has_status(service, "down");
+
+    if (!node->online || node->standby || node->is_leaving)
+        return false;
+    /* The attribute of a Sentinel is deleted when it is stopped after a failure. */
+    if (has_failed && (is_stopped || !*service->status))
+        return true;
+    return is_stopped && facts_active_primary(facts) && is_settled(facts, node);
+}
+
+/* ---- HAProxy ---- */
+
+static struct finding *add_haproxy_failure(const struct facts *facts, const struct facts_node *node,
+                                           enum finding_id id, struct findings *findings)
+{
+    return add_from_failure(findings, id, node->name, facts->haproxy.id, &node->haproxy.failure);
+}
+
+static struct finding *report_haproxy_down(const struct facts *facts, const struct facts_node *node,
+                                           struct findings *findings)
+{
+    struct finding *finding = findings_find(findings, FINDING_HAPROXY_DISABLED, NULL);
+
+    if (finding)
+        return finding;
+    if (facts->haproxy.disabled)
+        return findings_add(findings, FINDING_HAPROXY_DISABLED, NULL, "target",
+                            facts->haproxy.clone);
+    return add_haproxy_failure(facts, node, FINDING_HAPROXY_DOWN, findings);
+}
+
+/* Only the node itself has the result of the failed health check. */
+static struct finding *report_no_server(const struct facts *facts, const struct facts_node *node,
+                                        struct findings *findings)
+{
+    const struct report_node *primary = &facts_primary(facts)->redis;
+    bool is_local = str_eq(node->name, facts->here);
+    bool has_check = is_local && *facts->haproxy_check;
+    struct finding *finding = add_from_reason(
+        findings, has_check ? FINDING_HAPROXY_CHECK_FAILED : FINDING_HAPROXY_NO_SERVER, node->name,
+        "");
+
+    finding_set(finding, "is_local", finding_flag(is_local), "check", facts->haproxy_check);
+    finding_set(finding, "file", *facts->haproxy_file ? facts->haproxy_file : DEFAULT_HAPROXY_FILE);
+    finding_set(finding, "address", text_format("%s:%d", primary->host, primary->port));
+    finding_set(finding, "token", format_integer((int64_t)facts->now_s));
+    /* HAProxy's check status begins with L4 if no connection was established. */
+    finding_set(finding, "no_connection", finding_flag(str_starts(facts->haproxy_check, "L4")));
+    return finding;
+}
+
+struct finding *report_haproxy_outage(const struct facts *facts, const struct facts_node *node,
+                                      struct findings *findings)
+{
+    const struct facts_node *primary = facts_primary(facts);
+    const struct facts_service *haproxy = &node->haproxy;
+    enum finding_id id = degraded_id(&haproxy->failure);
+
+    if (has_status(haproxy, "down"))
+        return *haproxy->failure.why ? report_haproxy_down(facts, node, findings) : NULL;
+    if (degraded_id(&primary->redis_trouble) == FINDING_MAXCLIENTS_REACHED)
+        return add_from_reason(findings, FINDING_MAXCLIENTS_REACHED, primary->name, "");
+    if (id == FINDING_HAPROXY_MAXCONN_REACHED)
+        return add_haproxy_failure(facts, node, id, findings);
+    if (!has_status(haproxy, "degraded"))
+        return NULL;
+    if (haproxy->failure.is_degraded && id != FINDING_HAPROXY_NO_SERVER)
+        return add_haproxy_failure(facts, node, FINDING_HAPROXY_DEGRADED, findings);
+    return report_no_server(facts, node, findings);
+}
+
+static bool is_no_haproxy_up(const struct facts *facts)
+{
+    bool has_haproxy = false;
+
+    for_each_node (node, facts) {
+        if (has_status(&node->haproxy, "up"))
+            return false;
+        if (*node->haproxy.status)
+            has_haproxy = true;
+    }
+    return has_haproxy;
+}
+
+/* The local HAProxy comes first, because the most is known about it. */
+static struct finding *explain_no_haproxy(const struct facts *facts, struct findings *findings)
+{
+    const struct facts_node *local = facts_find(facts, facts->here);
+    struct finding *finding = NULL;
+
+    if (facts->haproxy.disabled)
+        return report_haproxy_down(facts, local, findings);
+    if (facts->haproxy.unmanaged)
+        return report_unmanaged(facts, facts->haproxy.clone, findings);
+    if (has_just_changed(facts))
+        return NULL;
+    if (local)
+        finding = report_haproxy_outage(facts, local, findings);
+    for_each_node (node, facts) {
+        if (!finding)
+            finding = report_haproxy_outage(facts, node, findings);
+    }
+    return finding;
+}
+
+void rule_haproxy_available(const struct facts *facts, struct findings *findings)
+{
+    struct finding *cause;
+
+    if (!primary_is_writable(facts) || !is_no_haproxy_up(facts))
+        return;
+    cause = explain_no_haproxy(facts, findings);
+    if (cause)
+        finding_escalate(cause, SERVICE_DOWN);
+    else
+        findings_add(findings, FINDING_HAPROXY_UNAVAILABLE, NULL, "is_recent",
+                     finding_flag(has_just_changed(facts)));
+}
+
+/* A replica responds to an endpoint probe like the primary, so only HAProxy's agent notices this.
+ */
+void rule_haproxy_routing(const struct facts *facts, struct findings *findings)
+{
+    const enum finding_id id = FINDING_HAPROXY_ROUTES_TO_REPLICAS;
+
+    for_each_node (node, facts) {
+        const char *checked = facts_selfcheck(node, "mixed");
+        cleanup_strlist struct strlist words = {0};
+
+        /* The self-check reports the resource and the backend, and is newer than the monitor. */
+        if (checked)
+            strlist_split(checked, &words);
+        if (words.count >= 2)
+            findings_add(findings, id, node->name, "haproxy", words.item[0], "backend",
+                         words.item[1]);
+        else if (!facts_selfcheck(node, "end") && degraded_id(&node->haproxy.failure) == id)
+            add_haproxy_failure(facts, node, id, findings);
+    }
+}
+
+void rule_haproxy(const struct facts *facts, const struct facts_node *node,
+                  struct findings *findings)
+{
+    const struct facts_service *haproxy = &node->haproxy;
+    enum finding_id id = degraded_id(&haproxy->failure);
+    bool is_up = has_status(haproxy, "up") || !*haproxy->status;
+
+    if (!facts_are_current(facts))
+        return;
+    if (is_down(facts, node, haproxy)) {
+        report_haproxy_down(facts, node, findings);
+        return;
+    }
+    if (!is_settled(facts, node) || has_status(haproxy, "down"))
+        return;
+    if (has_status(haproxy, "degraded") || id == FINDING_HAPROXY_MAXCONN_REACHED) {
+        /* Without a writable primary, every HAProxy is degraded as a consequence. */
+        if (primary_is_writable(facts))
+            report_haproxy_outage(facts, node, findings);
+        return;
+    }
+    /* The first is over if the status is up again, and the second has a rule of its own. */
+    if (id == FINDING_HAPROXY_NO_SERVER || id == FINDING_HAPROXY_ROUTES_TO_REPLICAS)
+        return;
+    if (haproxy->failure.is_degraded || !is_up)
+        finding_set(add_haproxy_failure(facts, node, FINDING_HAPROXY_DEGRADED, findings), "status",
+                    is_up ? NULL : haproxy->status);
+}
+
+/* ---- Sentinel ---- */
+
+static void report_sentinel_down(const struct facts *facts, const struct facts_node *node,
+                                 struct findings *findings)
+{
+    if (!facts->sentinel.disabled)
+        add_from_failure(findings, FINDING_SENTINEL_DOWN, node->name, facts->sentinel.id,
+                         &node->sentinel.failure);
+    else if (!findings_find(findings, FINDING_SENTINEL_DISABLED, NULL))
+        findings_add(findings, FINDING_SENTINEL_DISABLED, NULL);
+}
+
+static void check_sentinel_status(const struct facts *facts, const struct facts_node *node,
+                                  struct findings *findings)
+{
+    const struct facts_service *sentinel = &node->sentinel;
+    /* TILT ends by itself after a node has stalled, and the Sentinel names the same primary. */
+    bool is_ok = !*sentinel->status || has_status(sentinel, "ok") || has_status(sentinel, "tilt");
+    bool sees_primary_down = has_status(sentinel, "sdown") || has_status(sentinel, "odown");
+    struct facts_failure failure = {0};
+    struct finding *finding;
+
+    if (sentinel->failure.is_degraded)
+        failure = sentinel->failure;
+    else if (is_ok)
+        return;
+    finding = add_from_failure(findings, FINDING_SENTINEL_DEGRADED, node->name, facts->sentinel.id,
+                               &failure);
+    finding_set(finding, "status", is_ok ? NULL : sentinel->status);
+    finding_set(finding, "primary_down", finding_flag(sees_primary_down));
+    finding_set(finding, "no_quorum", finding_flag(has_status(sentinel, "no-quorum")));
+    finding_set(finding, "is_unresponsive", finding_flag(has_status(sentinel, "unreachable")));
+}
+
+void rule_sentinel(const struct facts *facts, const struct facts_node *node,
+                   struct findings *findings)
+{
+    bool announces = node->in_report && *node->sentinel.status && *node->sentinel_primary;
+
+    if (!facts_are_current(facts))
+        return;
+    if (is_down(facts, node, &node->sentinel)) {
+        report_sentinel_down(facts, node, findings);
+        return;
+    }
+    /* Without a writable primary, every Sentinel reports that as a consequence. */
+    if (!primary_is_writable(facts))
+        return;
+    if (announces && !str_eq(node->sentinel_primary, facts_primary(facts)->name))
+        findings_add(findings, FINDING_SENTINEL_WRONG_PRIMARY, node->name, "announced",
+                     node->sentinel_primary);
+    if (is_settled(facts, node))
+        check_sentinel_status(facts, node, findings);
+}

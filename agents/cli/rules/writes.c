@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Finds out whether the primary accepts writes. There are three witnesses: our own test write,
+ * which is the most recent but needs root; redis-watch; and the agent's deep monitor, which can be
+ * some 15 s old. Writes count as unavailable if either of the first two says so, or if the monitor
+ * does and the test write does not contradict it.
+ */
+#include "cli/rules/private.h"
+
+static bool is_save_failure(enum finding_id id)
+{
+    return id == FINDING_SAVE_FAILED || id == FINDING_SAVE_DISK_FULL || id == FINDING_SAVE_DENIED;
+}
+
+static bool is_write_failure(enum finding_id id)
+{
+    switch (id) {
+    case FINDING_WRITES_REJECTED:
+    case FINDING_WRITES_REJECTED_OOM:
+    case FINDING_WRITES_REJECTED_NOREPLICAS:
+        return true;
+    default:
+        return is_save_failure(id);
+    }
+}
+
+static void report_rejection(const struct facts_node *primary, enum finding_id id,
+                             const char *reason, struct findings *findings)
+{
+    struct finding *finding = add_from_reason(findings, id, primary->name, reason);
+
+    finding_set(finding, "is_certain", finding_flag(true));
+    finding_escalate(finding, SERVICE_DOWN);
+}
+
+static void report_pause(const struct facts *facts, const struct facts_node *primary,
+                         struct findings *findings)
+{
+    struct finding *finding = findings_add(findings, FINDING_PRIMARY_PAUSED, primary->name);
+    bool is_dated = primary->redis.status == PROTOCOL_STATUS_PAUSED && primary->redis.since_s;
+
+    if (is_dated)
+        finding_set(finding, "time", format_time(primary->redis.since_s, facts->now_s));
+    finding_set(finding, "is_recent", finding_flag(!is_dated || is_recent(facts, primary)));
+}
+
+/* Returns false if the test write was not rejected for a lack of memory or of disk space. */
+static bool report_exhaustion(const struct facts *facts, const struct facts_node *primary,
+                              struct findings *findings)
+{
+    const struct facts_failure *monitor = &primary->redis_trouble;
+    enum finding_id id = degraded_id(monitor);
+
+    if (facts->write == WRITE_OOM)
+        report_rejection(primary, FINDING_WRITES_REJECTED_OOM, facts->write_error, findings);
+    else if (facts->write == WRITE_MISCONF && is_save_failure(id))
+        report_rejection(primary, id, monitor->why, findings);
+    else if (facts->write == WRITE_MISCONF)
+        report_rejection(primary, FINDING_SAVE_FAILED, facts->write_error, findings);
+    else
+        return false;
+    return true;
+}
+
+/* redis-watch reports that the primary does not accept writes, but not why. */
+static void explain_pause(const struct facts *facts, const struct facts_node *primary,
+                          struct findings *findings)
+{
+    const struct facts_failure *monitor = &primary->redis_trouble;
+    enum finding_id id = degraded_id(monitor);
+    bool lacks_replicas = facts_count_linked(facts) < facts_count_replicas(facts);
+
+    if (is_recent(facts, primary)) {
+        report_pause(facts, primary, findings);
+        return;
+    }
+    if (primary->redis.is_interim)
+        findings_add(findings, FINDING_INTERIM_PRIMARY, primary->name);
+    else if (facts->write == WRITE_NOREPLICAS)
+        report_rejection(primary, FINDING_WRITES_REJECTED_NOREPLICAS, "", findings);
+    else if (is_write_failure(id))
+        report_rejection(primary, id, monitor->why, findings);
+    else if (monitor->is_degraded)
+        report_rejection(primary, FINDING_WRITES_REJECTED, monitor->why, findings);
+    else if (lacks_replicas && facts->write != WRITE_BLOCKED)
+        findings_add(findings, FINDING_WRITES_REJECTED_NOREPLICAS, primary->name, "is_likely",
+                     finding_flag(true));
+    else
+        report_pause(facts, primary, findings);
+}
+
+/* redis-watch reports that the primary accepts writes. */
+static void verify_writes(const struct facts *facts, const struct facts_node *primary,
+                          struct findings *findings)
+{
+    const struct facts_failure *monitor = &primary->redis_trouble;
+    enum finding_id id = degraded_id(monitor);
+
+    switch (facts->write) {
+    case WRITE_BLOCKED:
+        report_pause(facts, primary, findings);
+        break;
+    case WRITE_NOREPLICAS:
+        report_rejection(primary, FINDING_WRITES_REJECTED_NOREPLICAS, "", findings);
+        break;
+    case WRITE_REJECTED:
+        report_rejection(primary, FINDING_WRITES_REJECTED, facts->write_error, findings);
+        break;
+    case WRITE_ACCEPTED:
+        /* Close to the limit, our empty write may pass while those of real clients do not. */
+        if (id == FINDING_WRITES_REJECTED_OOM && facts->is_near_maxmemory)
+            report_rejection(primary, id, monitor->why, findings);
+        break;
+    default:
+        if (is_write_failure(id))
+            report_rejection(primary, id, monitor->why, findings);
+        break;
+    }
+}
+
+void rule_writes(const struct facts *facts, struct findings *findings)
+{
+    const struct facts_node *primary = facts_active_primary(facts);
+
+    if (!primary)
+        return;
+    if (primary->redis.hangs) {
+        finding_escalate(findings_add(findings, FINDING_PRIMARY_UNRESPONSIVE, primary->name,
+                                      "is_managed", finding_flag(is_managed(facts))),
+                         SERVICE_DOWN);
+        return;
+    }
+    if (report_exhaustion(facts, primary, findings))
+        return;
+    if (primary_is_writable(facts))
+        verify_writes(facts, primary, findings);
+    else
+        explain_pause(facts, primary, findings);
+}
+
+/*
+ * Returns true if our failure to connect says nothing about the primary. That is so if a client
+ * endpoint has just responded, or if the local replica lost its link long ago: the cluster would
+ * have replaced a dead primary since.
+ */
+static bool is_local_network_problem(const struct facts *facts)
+{
+    const struct facts_node *local = facts_find(facts, facts->here);
+
+    for_each_endpoint (endpoint, facts) {
+        if (facts->probes_are_fresh && facts_endpoint_is_reached(facts, endpoint))
+            return true;
+    }
+    return local && local->redis.status == PROTOCOL_STATUS_DISCONNECTED && !is_recent(facts, local);
+}
+
+void rule_primary_reachable(const struct facts *facts, struct findings *findings)
+{
+    const struct facts_node *primary = facts_active_primary(facts);
+    enum finding_id id = FINDING_PRIMARY_UNREACHABLE;
+
+    if (!primary_is_writable(facts) || !primary->in_report)
+        return;
+    if (facts->reaches_primary || is_local_network_problem(facts))
+        return;
+    if (str_eq(primary->name, facts->here))
+        id = FINDING_PRIMARY_UNRESPONSIVE;
+    findings_add(findings, id, primary->name, "is_managed", finding_flag(is_managed(facts)));
+}

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * `redis-ha status` says whether clients can write, and what to do if not. Its first line and its
+ * exit code are those of a monitoring plugin. `redis-ha metrics` prints the same for Prometheus.
+ */
+#include "cli/support/cli.h"
+
+#include "cli/render/render.h"
+#include "cli/rules/rules.h"
+#include <string.h>
+
+#define PACEMAKER_MS   3000
+#define REFRESH_MS     2000
+#define SETTLE_POLL_MS 500
+
+/* The evaluated state of all selected resources. The arrays are indexed like `gathered.facts`. */
+struct status {
+    struct gathered gathered;
+    struct findings findings[GATHER_MAX];
+    struct view views[GATHER_MAX];
+    size_t worst; /* The index of the resource in the worst state. */
+};
+
+static enum service_state status_state(const struct status *status)
+{
+    return findings_state(&status->findings[status->worst]);
+}
+
+static void status_open(struct status *status, const char *resource, enum remedy_tool tool)
+{
+    gather_for_rules(resource, PACEMAKER_MS, &status->gathered);
+    for (size_t i = 0; i < status->gathered.count; i++) {
+        rules_evaluate(status->gathered.facts[i], &status->findings[i]);
+        status->views[i] = (struct view){status->gathered.facts[i], &status->findings[i], tool};
+        if (service_state_is_worse(findings_state(&status->findings[i]), status_state(status)))
+            status->worst = i;
+    }
+}
+
+static void status_close(struct status *status)
+{
+    for (size_t i = 0; i < status->gathered.count; i++)
+        findings_clear(&status->findings[i]);
+    gathered_clear(&status->gathered);
+}
+#define cleanup_status __attribute__((cleanup(status_close)))
+
+/* The worst resource comes first, because some readers see only the first line. */
+static void print_overview(const struct status *status)
+{
+    const char *worst = status->views[status->worst].facts->resource;
+
+    print_headline(stdout, &status->views[status->worst], worst);
+    for (size_t i = 0; i < status->gathered.count; i++) {
+        if (i != status->worst)
+            print_headline(stdout, &status->views[i], status->views[i].facts->resource);
+    }
+    printf("\n  For details, run: redis-ha --resource %s\n", shell_quoted(worst));
+}
+
+static void print_as_text(const struct status *status, bool shows_all)
+{
+    if (status->gathered.count > 1) {
+        print_overview(status);
+    } else {
+        print_headline(stdout, &status->views[0], "");
+        if (!shows_all)
+            print_details(stdout, &status->views[0]);
+    }
+    for (size_t i = 0; shows_all && i < status->gathered.count; i++)
+        print_all_facts(stdout, status->views[i].facts);
+}
+
+static void print_as_json(const struct status *status)
+{
+    bool is_list = status->gathered.count > 1;
+
+    if (is_list)
+        fputs("{\"resources\": [", stdout);
+    for (size_t i = 0; i < status->gathered.count; i++) {
+        if (i > 0)
+            fputs(", ", stdout);
+        print_json(stdout, &status->views[i]);
+    }
+    puts(is_list ? "]}" : "");
+}
+
+static int print_status(const struct cli_args *args, bool clears_screen)
+{
+    cleanup_status struct status status = {0};
+
+    status_open(&status, args->resource, select_remedy_tool(&args->options));
+    if (clears_screen)
+        fputs(isatty(STDOUT_FILENO) ? "\033[H\033[J" : "\n", stdout);
+    if (strlist_lookup(&args->options, "json"))
+        print_as_json(&status);
+    else
+        print_as_text(&status, strlist_lookup(&args->options, "all"));
+    fflush(stdout);
+    return (int)status_state(&status);
+}
+
+int cli_status(const struct cli_args *args)
+{
+    bool repeats = strlist_lookup(&args->options, "watch");
+
+    for (;;) {
+        int code = print_status(args, repeats);
+
+        if (!repeats || ferror(stdout) || !deadline_sleep(deadline_in(INT64_MAX), REFRESH_MS))
+            return code;
+        text_free_all();
+    }
+}
+
+int cli_print_state(const char *resource, int64_t settle_ms)
+{
+    struct deadline deadline = deadline_in(settle_ms);
+
+    for (;;) {
+        cleanup_status struct status status = {0};
+
+        status_open(&status, resource, TOOL_PCS);
+        if (status_state(&status) != SERVICE_OK && deadline_sleep(deadline, SETTLE_POLL_MS))
+            continue;
+        print_headline(stdout, &status.views[status.worst], "");
+        return service_state_is_worse(status_state(&status), SERVICE_DEGRADED) ? CLI_FAILED
+                                                                               : CLI_DONE;
+    }
+}
+
+/* The collector's directory usually belongs to its own user, who could replace it with a link. */
+static int write_metrics(const char *path, const char *text)
+{
+    const char *name;
+    cleanup_close int directory = cli_open_parent(path, &name);
+    int rc;
+
+    if (directory < 0)
+        return CLI_NOT_DONE;
+    rc = file_write_atomic(text_format("/proc/self/fd/%d/%s", directory, name), text, 0644);
+    if (rc < 0)
+        return cli_refuse("cannot write %s: %s", path, strerror(-rc));
+    return CLI_DONE;
+}
+
+int cli_metrics(const struct cli_args *args)
+{
+    const char *path = strlist_lookup(&args->options, "output");
+    cleanup_status struct status status = {0};
+    cleanup_free char *text = NULL;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+
+    if (!out)
+        abort();
+    status_open(&status, NULL, select_remedy_tool(&args->options));
+    print_metrics(out, status.views, status.gathered.count);
+    if (fclose(out))
+        abort();
+    if (path)
+        return write_metrics(path, text);
+    fputs(text, stdout);
+    return CLI_DONE;
+}

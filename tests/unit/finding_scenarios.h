@@ -1,0 +1,601 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The states of a cluster that test_cli_findings.c evaluates, and the findings that each must have.
+ * Every scenario changes a healthy cluster in which n2 is the primary, as seen from n1.
+ */
+#ifndef RHA_TESTS_UNIT_FINDING_SCENARIOS_H
+#define RHA_TESTS_UNIT_FINDING_SCENARIOS_H
+
+#include "cli/rules/rules.h"
+#include <errno.h>
+#include <string.h>
+
+#define NOW_S 1000000000 /* Sep 09 2001, 01:46:40 UTC */
+
+static struct facts facts;
+static struct facts_node *const n1 = &facts.nodes[0], *const n2 = &facts.nodes[1],
+                                *const n3 = &facts.nodes[2];
+static struct facts_endpoint *const vip = &facts.endpoints[0];
+static struct report_promotion *const promotion = &facts.report.promotions[0];
+
+static void reset_facts(void)
+{
+    facts_clear(&facts);
+    facts = (struct facts){
+        .resource = "redis",
+        .clone = "redis-clone",
+        .here = "n1",
+        .now_s = NOW_S,
+        .sentinel = {"sentinel", "sentinel-clone"},
+        .haproxy = {"haproxy", "haproxy-clone"},
+        .has_corosync_conf = true,
+        .corosync_runs = true,
+        .reaches_primary = true,
+        .has_dc = true,
+        .quorate = true,
+        .managed = true,
+        .node_count = 3,
+        .endpoint_count = 1,
+        .endpoints = {{.id = "vip", .ip = "192.0.2.10", .node = "n2", .is_settled = true}},
+        .report = {.resource = "redis", .node = "n1", .primary = "n2", .saw_end = true},
+    };
+    for_each_node (node, &facts) {
+        *node = (struct facts_node){
+            .has_redis = true,
+            .in_report = true,
+            .in_cib = true,
+            .online = true,
+            .runs = true,
+            .sentinel.status = "ok",
+            .haproxy.status = "up",
+            .sentinel_primary = "n2",
+            .redis = {.presence = REPORT_PRESENT,
+                      .status = PROTOCOL_STATUS_REPLICA,
+                      .since_s = NOW_S - 5000,
+                      .epoch = 7,
+                      .offset = 1000,
+                      .priority = 100,
+                      .host = "192.0.2.12",
+                      .port = 6379},
+        };
+        snprintf(node->name, sizeof(node->name), "n%d", (int)(node - n1) + 1);
+        memcpy(node->redis.name, node->name, sizeof(node->name));
+    }
+    n2->redis.status = PROTOCOL_STATUS_PRIMARY;
+    n2->promoted = true;
+}
+
+/* ---- Building blocks ---- */
+
+/* Takes ownership of `reason`. */
+static void degrade(struct facts_failure *failure, char *reason)
+{
+    *failure = (struct facts_failure){.is_degraded = true, .interval_s = 15};
+    snprintf(failure->why, sizeof(failure->why), "%.128s", text_own(reason));
+}
+
+static void lose_primary(uint64_t ago_s)
+{
+    facts.report.state = REPORT_ELECTING;
+    facts.report.primary[0] = '\0';
+    facts.report.down_since_s = NOW_S - ago_s;
+    for_each_node (node, &facts)
+        node->redis.status = PROTOCOL_STATUS_SEALED;
+}
+
+static void block_election(enum rank_reason reason)
+{
+    lose_primary(1500);
+    facts.report.state = REPORT_BLOCKED;
+    facts.report.reason = reason;
+    n2->redis.awaited = true;
+}
+
+static void power_off(struct facts_node *node)
+{
+    node->redis.presence = REPORT_OFFLINE;
+    node->online = node->runs = false;
+    node->haproxy = node->sentinel = (struct facts_service){0};
+}
+
+static void lose_uncleanly(struct facts_node *node, bool fencing_failed)
+{
+    power_off(node);
+    node->unclean = true;
+    node->fencing_failed = fencing_failed;
+}
+
+static void stop_redis(struct facts_node *node)
+{
+    node->redis.presence = REPORT_SILENT;
+    node->runs = false;
+}
+
+static void lose_watch(void)
+{
+    strcpy(facts.here, "n4");
+    facts.watch = FACTS_ABSENT;
+    facts.report = (struct report){0};
+    for_each_node (node, &facts)
+        node->in_report = false;
+}
+
+static void stop_all_servers(void)
+{
+    lose_watch();
+    for_each_node (node, &facts) {
+        node->redis.status = PROTOCOL_STATUS_DOWN;
+        node->runs = node->promoted = false;
+    }
+}
+
+static void set_all_haproxies(const char *status)
+{
+    for_each_node (node, &facts)
+        snprintf(node->haproxy.status, sizeof(node->haproxy.status), "%s", status);
+}
+
+static void add_probe(const char *node, int port, int error, uint64_t succeeded_s)
+{
+    struct report_endpoint_probe *probe = &facts.report.endpoints[facts.report.endpoint_count++];
+
+    *probe = (struct report_endpoint_probe){
+        .host = "192.0.2.10", .port = port, .error = error, .open_s = succeeded_s};
+    snprintf(probe->node, sizeof(probe->node), "%s", node);
+}
+
+static void fail_two_probes(void)
+{
+    add_probe("n1", 6379, ETIMEDOUT, NOW_S - 70);
+    add_probe("n3", 6379, EHOSTUNREACH, NOW_S - 60);
+}
+
+static void leave_vip_on_replica(void)
+{
+    vip->with_primary = true;
+    strcpy(vip->node, "n1");
+    facts.placement = (struct facts_simulation){.is_known = true, .endpoint = "vip", .node = "n2"};
+}
+
+static void add_promotion(enum redis_cause cause, uint64_t keys, int64_t lost, uint64_t until_s)
+{
+    facts.report.promotion_count = 1;
+    *promotion = (struct report_promotion){.when_s = NOW_S - 20,
+                                           .to = "n2",
+                                           .from = "n1",
+                                           .cause = cause,
+                                           .downtime_ms = 2700,
+                                           .keys = keys,
+                                           .keys_before = 2001,
+                                           .lost = lost,
+                                           .until_s = until_s};
+}
+
+static void report(struct facts_node *node, const char *lines)
+{
+    const char *reply = text_format("redis-ha-checked 1 redis %s\n%s", node->name, lines);
+    char name[SELFCHECK_NODE_SIZE];
+
+    if (!selfcheck_read(reply, strlen(reply), "redis", name, &node->selfcheck))
+        abort();
+}
+
+static void report_everywhere(const char *lines)
+{
+    for_each_node (node, &facts)
+        report(node, lines);
+}
+
+/* Adds the facts that `check` gathers in a healthy cluster. */
+static void add_check_facts(void)
+{
+    facts.config = (struct facts_config){.is_known = true,
+                                         .auth_file = "/etc/ha auth",
+                                         .has_stop_op = true,
+                                         .has_promote_op = true,
+                                         .promote_demotes_on_failure = true,
+                                         .stop_timeout_ms = 600000,
+                                         .device_count = 1};
+    report_everywhere(
+        "config=/etc/redis/redis.conf\ncli=redis-cli\nport=6379\nstart=\nrestart=\n"
+        "shared=\nright=\nmin-replicas=0\nsaves=1\nsave.needed=1\nsave.bytes=1000000000\n"
+        "overcommit=1\nmemory=8000000000\ndata=1000000000\nlimit=0\nconfig-modified=1\n"
+        "disk=9000000000 50000000000 /var/lib/redis\nclock-off=0\npriority=100\n"
+        "ring-change=6600 3000\nvirtual=1\nsame.version=7.0.15\nsame.redis-ha=1.0.0\n"
+        "same.maxmemory=0\nway.n1=open 192.0.2.11 6379\nway.n2=open 192.0.2.12 6379\nend=\n");
+}
+
+static void report_reason(const char *name, char *reason)
+{
+    report(n3, text_format("%s=%s", name, text_own(reason)));
+}
+
+#define DRIFT(setting, value)                                                                      \
+    finding_reason(FINDING_CONFIG_DRIFT, "setting", setting, "value", value, "place", "redis.conf")
+#define NO_ACL(user, rules)                                                                        \
+    finding_reason(FINDING_ACL_PERMISSION_MISSING, "user", user, "rules", rules, "error", "NOPERM")
+#define OOM finding_reason(FINDING_WRITES_REJECTED_OOM, "error", "OOM")
+
+/* ---- The scenarios ---- */
+
+/*
+ * Each entry has a name, the state, the findings and the statements that produce them. Findings are
+ * separated by "|" and listed worst first: an ID, followed by arguments that it must have.
+ */
+// clang-format off
+#define STATUS_SCENARIOS(X) \
+    X(healthy, OK, "", ) \
+    X(single_server, OK, "", facts.node_count = 2; n1->has_redis = false) \
+    /* The local node. */ \
+    X(no_permission, UNKNOWN, "permission-denied", \
+      lose_watch(); facts.watch = FACTS_REFUSED; facts.pacemaker = FACTS_ABSENT) \
+    X(no_cluster, UNKNOWN, "not-in-cluster", \
+      lose_watch(); facts.pacemaker = FACTS_ABSENT; facts.has_corosync_conf = false) \
+    X(nothing_runs_locally, UNKNOWN, "cluster-stopped service=Corosync other=n1", \
+      lose_watch(); facts.pacemaker = FACTS_ABSENT; facts.corosync_runs = false) \
+    X(partitioned, UNKNOWN, "no-quorum is_partitioned=yes is_read_only=yes", \
+      lose_primary(5); facts.report.state = REPORT_NO_QUORUM; lose_uncleanly(n2, true)) \
+    X(corosync_died, UNKNOWN, "no-quorum corosync_stopped=yes", \
+      lose_primary(5); facts.report.state = REPORT_NO_QUORUM; facts.corosync_runs = false; \
+      facts.pacemaker = FACTS_ABSENT) \
+    X(partitioned_voter, UNKNOWN, "no-quorum node=n4", lose_watch(); facts.quorate = false) \
+    X(no_dc, UNKNOWN, "pacemaker-starting", lose_watch(); facts.has_dc = false) \
+    X(no_resource, UNKNOWN, "resource-not-found", lose_watch(); facts.resource[0] = '\0') \
+    X(seen_from_voter, OK, "watch-unavailable other=n1", lose_watch()) \
+    X(pacemaker_hangs, DEGRADED, "pacemaker-unresponsive", facts.pacemaker = FACTS_SILENT) \
+    /* There is no primary. */ \
+    X(disabled, DOWN, "redis-disabled | watch-unavailable", \
+      stop_all_servers(); facts.disabled = true) \
+    X(starting, DOWN, "redis-starting | watch-unavailable", \
+      stop_all_servers(); facts.placement.is_scheduled = true) \
+    X(one_server_started, DOWN, "no-primary | watch-unavailable other=n3", \
+      stop_all_servers(); facts.placement.is_scheduled = true; n3->runs = true) \
+    X(first_start_fails, DOWN, "redis-failed node=n1 reason=bad | watch-unavailable", \
+      stop_all_servers(); strcpy(n1->redis_trouble.why, "bad")) \
+    X(all_in_standby, DOWN, "all-nodes-standby | watch-unavailable", \
+      stop_all_servers(); n1->standby = n2->standby = n3->standby = true) \
+    X(electing, DOWN, "election-in-progress", lose_primary(2)) \
+    X(electing_for_long, DOWN, "no-primary", lose_primary(130)) \
+    X(restoring, DOWN, "maintenance-lock-held owner=n1", \
+      block_election(RANK_REASON_HOLDER_ABSENT); strcpy(facts.locked_by, "n1")) \
+    X(unmanaged_without_primary, DOWN, "resource-unmanaged target=redis-clone", \
+      lose_primary(2); facts.managed = false) \
+    X(started_by_hand, DOWN, "cluster-maintenance | unexpected-primary node=n2", \
+      lose_primary(130); facts.managed = false; facts.maintenance_mode = true; \
+      n2->redis.status = PROTOCOL_STATUS_PAUSED) \
+    X(hung_primary_was_not_started_by_hand, DOWN, "resource-unmanaged", \
+      lose_primary(130); facts.managed = false; n2->redis.status = PROTOCOL_STATUS_PAUSED; \
+      n2->redis.hangs = true) \
+    X(on_fail_block, DOWN, "recovery-blocked node=n2", \
+      lose_primary(20); strcpy(facts.blocked_node, "n2")) \
+    X(promotion_banned, DOWN, "promotion-constrained constraints=ban can_colocate=yes", \
+      lose_primary(5); facts.placement = (struct facts_simulation){ \
+          .constraints = "ban", .dependency = "vip", .can_colocate = true}) \
+    X(dependency_disabled, DOWN, "dependency-stopped dependency=shop is_disabled=yes", \
+      lose_primary(5); facts.placement = (struct facts_simulation){.constraints = "c", \
+          .dependency = "shop", .dependency_stopped = true, .dependency_disabled = true}) \
+    X(ping_fails, DOWN, "ping-target-unreachable ping=ping", \
+      lose_primary(5); facts.placement = (struct facts_simulation){.constraints = "c", \
+          .attribute = "pingd", .ping = "ping", .ping_hosts = "192.0.2.1"}) \
+    X(awaited_node_offline, DOWN, "newest-data-unavailable node=n2 is_offline=yes candidate=n1", \
+      block_election(RANK_REASON_HOLDER_ABSENT); power_off(n2)) \
+    X(awaited_node_fails, DOWN, "newest-data-unavailable is_offline= | redis-failed node=n2", \
+      block_election(RANK_REASON_HOLDER_ABSENT); stop_redis(n2); facts.report.saw_end = false; \
+      strcpy(n2->redis_trouble.why, "move the files away")) \
+    X(awaited_node_banned, DOWN, "newest-data-unavailable | placement-constrained node=n2", \
+      block_election(RANK_REASON_HOLDER_ABSENT); stop_redis(n2); \
+      facts.placement = (struct facts_simulation){.node = "n2", .constraints = "cli-ban-2"}) \
+    X(newest_server_rejects_login, DOWN, "newest-server-unusable reason=password", \
+      block_election(RANK_REASON_AHEAD); degrade(&n2->redis_trouble, xstrdup("password"))) \
+    X(files_missing, DOWN, "data-files-missing node=n2 dir=", \
+      block_election(RANK_REASON_FILES_MISSING)) \
+    X(files_missing_in_known_directory, DOWN, "data-files-missing 'dir=/my data'", \
+      block_election(RANK_REASON_FILES_MISSING); degrade(&n2->redis_trouble, finding_reason( \
+          FINDING_DATA_FILES_MISSING, "dir", "/my data", "node", "n2", "successor", "n1"))) \
+    X(too_much_lag, DOWN, "max-lag-exceeded", block_election(RANK_REASON_LAG); n1->redis.keys = 5) \
+    X(unrelated_data, DOWN, "datasets-unrelated", block_election(RANK_REASON_UNRELATED_DATA)) \
+    X(no_position, DOWN, "position-unknown", block_election(RANK_REASON_NO_POSITION)) \
+    X(no_candidate, DOWN, "no-eligible-candidate", block_election(RANK_REASON_NO_CANDIDATE)) \
+    /* Fencing is a finding in every state. */ \
+    X(primary_is_being_fenced, DOWN, "fencing-pending node=n2", \
+      lose_primary(2); lose_uncleanly(n2, false)) \
+    X(fencing_is_stuck, DOWN, "fencing-failed node=n2", lose_primary(90); lose_uncleanly(n2, false)) \
+    X(replica_is_being_fenced, DEGRADED, "fencing-pending node=n3 successors=", \
+      lose_uncleanly(n3, false)) \
+    X(replica_cannot_be_fenced, DEGRADED, "fencing-failed node=n3 | replica-syncing successors=", \
+      lose_uncleanly(n3, true); n1->redis.status = PROTOCOL_STATUS_SYNCING) \
+    X(vip_holder_cannot_be_fenced, DOWN, "fencing-failed node=n3", \
+      lose_uncleanly(n3, true); strcpy(vip->node, "n3")) \
+    X(awaited_node_cannot_be_fenced, DOWN, "newest-data-unavailable is_unclean=yes | fencing-failed", \
+      block_election(RANK_REASON_HOLDER_ABSENT); lose_uncleanly(n2, true)) \
+    X(device_of_lost_node_disabled, DEGRADED, "fencing-failed device=pdu", \
+      lose_uncleanly(n3, false); strcpy(n3->disabled_device, "pdu")) \
+    X(device_disabled, DEGRADED, "fence-device-disabled 'nodes=n1, n3'", \
+      strcpy(n1->disabled_device, "pdu"); strcpy(n3->disabled_device, "pdu")) \
+    /* The primary does not accept writes. */ \
+    X(primary_hangs, DOWN, "primary-unresponsive", n2->redis.hangs = true) \
+    X(local_primary_begins_to_hang, UNKNOWN, "primary-unresponsive", \
+      strcpy(facts.here, "n2"); facts.reaches_primary = false) \
+    X(primary_just_lost, UNKNOWN, "primary-unreachable", facts.reaches_primary = false) \
+    X(firewall_between_nodes_only, OK, "", \
+      facts.reaches_primary = false; facts.probes_are_fresh = true; add_probe("n3", 6379, 0, NOW_S)) \
+    X(paused, DOWN, "primary-paused time=00:23:20", n2->redis.status = PROTOCOL_STATUS_PAUSED) \
+    X(interim, DOWN, "interim-primary | node-offline node=n3", \
+      n2->redis.status = PROTOCOL_STATUS_PAUSED; n2->redis.is_interim = true; power_off(n3)) \
+    X(paused_without_replica, DOWN, "writes-rejected-noreplicas linked=1 | node-offline", \
+      n2->redis.status = PROTOCOL_STATUS_PAUSED; power_off(n3)) \
+    X(test_write_blocks, DOWN, "primary-paused", facts.write = WRITE_BLOCKED) \
+    X(test_write_oom, DOWN, "writes-rejected-oom", facts.write = WRITE_OOM) \
+    X(test_write_misconf, DOWN, "save-failed", facts.write = WRITE_MISCONF) \
+    X(test_write_noreplicas, DOWN, "writes-rejected-noreplicas", facts.write = WRITE_NOREPLICAS) \
+    X(test_write_busy, DOWN, "writes-rejected reason=BUSY", \
+      facts.write = WRITE_REJECTED; strcpy(facts.write_error, "BUSY")) \
+    X(only_monitor_saw_oom, DOWN, "writes-rejected-oom", degrade(&n2->redis_trouble, OOM)) \
+    X(oom_is_over, DEGRADED, "redis-degraded", \
+      degrade(&n2->redis_trouble, OOM); facts.write = WRITE_ACCEPTED) \
+    X(oom_at_the_limit, DOWN, "writes-rejected-oom", \
+      degrade(&n2->redis_trouble, OOM); facts.write = WRITE_ACCEPTED; facts.is_near_maxmemory = true) \
+    X(disks_full, DOWN, "save-disk-full node=n2 | save-denied node=n3", \
+      facts.write = WRITE_MISCONF; \
+      degrade(&n2->redis_trouble, finding_reason(FINDING_SAVE_DISK_FULL, "dir", "/d")); \
+      degrade(&n3->redis_trouble, \
+              finding_reason(FINDING_SAVE_DENIED, "dir", "/d", "user", "redis", "error", "no"))) \
+    /* Replicas. */ \
+    X(replica_offline, DEGRADED, "node-offline node=n3 successors=n1", power_off(n3)) \
+    X(no_replica_runs, DEGRADED, "redis-stopped node=n1 no_successor=yes | redis-stopped node=n3", \
+      stop_redis(n1); stop_redis(n3)) \
+    X(replica_in_standby, DEGRADED, "node-standby node=n3", stop_redis(n3); n3->standby = true) \
+    X(node_stops, DEGRADED, "node-stopping", stop_redis(n3); n3->is_leaving = true) \
+    X(node_joins, DEGRADED, "node-starting is_member=", stop_redis(n3); n3->is_joining = true) \
+    X(replica_starts, DEGRADED, "node-starting is_member=yes", \
+      stop_redis(n3); facts.placement = (struct facts_simulation){.node = "n3", .is_scheduled = true}) \
+    X(only_corosync_runs, DEGRADED, "node-without-pacemaker", stop_redis(n3); n3->online = false) \
+    X(node_is_red, DEGRADED, "node-unhealthy", stop_redis(n3); n3->is_unhealthy = true) \
+    X(replica_banned, DEGRADED, "placement-constrained node=n3", \
+      stop_redis(n3); facts.placement = (struct facts_simulation){.node = "n3", .constraints = "b"}) \
+    X(replica_restarts, DEGRADED, "maintenance-lock-held", \
+      stop_redis(n3); strcpy(facts.locked_by, "n1")) \
+    X(replica_hangs, DEGRADED, "replica-unresponsive", n3->redis.hangs = true) \
+    X(second_primary, DEGRADED, "resource-unmanaged | unexpected-primary node=n3", \
+      facts.managed = false; n3->redis.status = PROTOCOL_STATUS_PAUSED) \
+    X(link_down, DEGRADED, "replica-link-down address=192.0.2.12:6379", \
+      n3->redis.status = PROTOCOL_STATUS_DISCONNECTED) \
+    X(local_link_down, DEGRADED, "replica-link-down node=n1", \
+      n1->redis.status = PROTOCOL_STATUS_DISCONNECTED; facts.reaches_primary = false) \
+    X(wrong_masterauth, DEGRADED, "replica-auth-failed", \
+      n3->redis.status = PROTOCOL_STATUS_DISCONNECTED; degrade(&n3->redis_trouble, \
+          finding_reason(FINDING_REPLICA_AUTH_FAILED, "address", "a", "log", "WRONGPASS"))) \
+    X(output_buffer_overflows, DEGRADED, "full-sync-aborted node=n2 mb=64", \
+      n3->redis.status = PROTOCOL_STATUS_SYNCING; \
+      degrade(&n2->redis_trouble, finding_reason(FINDING_FULL_SYNC_ABORTED, "mb", "64"))) \
+    X(full_sync_fails, DEGRADED, "full-sync-failed node=n3", \
+      n3->redis.status = PROTOCOL_STATUS_SEALED; degrade(&n3->redis_trouble, \
+          finding_reason(FINDING_FULL_SYNC_FAILED, "log", "No space", "detail", "x"))) \
+    X(replica_too_old, DEGRADED, "rdb-version-unsupported", \
+      n3->redis.status = PROTOCOL_STATUS_SYNCING; \
+      degrade(&n3->redis_trouble, finding_reason(FINDING_RDB_VERSION_UNSUPPORTED, "log", "11"))) \
+    X(replica_stays_detached, DEGRADED, "replica-detached is_recent=", \
+      n3->redis.status = PROTOCOL_STATUS_SEALED) \
+    X(untagged_reason, DEGRADED, "redis-degraded reason=odd | sentinel-wrong-primary node=n2", \
+      degrade(&n2->redis_trouble, xstrdup("odd")); strcpy(n2->sentinel_primary, "n1")) \
+    X(tag_of_newer_release, DEGRADED, "redis-degraded 'reason=[new x=1] odd'", \
+      degrade(&n3->redis_trouble, xstrdup("[new x=1] odd"))) \
+    /* HAProxy and Sentinel. */ \
+    X(sentinel_failed, DEGRADED, "sentinel-down node=n3 failed=sentinel", \
+      n3->sentinel = (struct facts_service){.failure.why = "timeout"}) \
+    X(sentinel_banned, DEGRADED, "sentinel-down", \
+      n3->sentinel = (struct facts_service){.is_missing = true}) \
+    X(sentinels_disabled, DEGRADED, "sentinel-disabled", facts.sentinel.disabled = true; \
+      n1->sentinel = n3->sentinel = (struct facts_service){.is_missing = true}) \
+    X(sentinel_sdown, DEGRADED, "sentinel-degraded primary_down=yes", \
+      strcpy(n3->sentinel.status, "sdown")) \
+    X(haproxy_without_server, DEGRADED, "haproxy-no-server node=n3 is_local=", \
+      strcpy(n3->haproxy.status, "degraded")) \
+    X(haproxy_had_no_server, OK, "", degrade(&n3->haproxy.failure, \
+          finding_reason(FINDING_HAPROXY_NO_SERVER, "backend", "w", "count", "3"))) \
+    X(haproxy_uses_replicas, DEGRADED, "haproxy-routes-to-replicas backend=w", degrade( \
+          &n3->haproxy.failure, finding_reason(FINDING_HAPROXY_ROUTES_TO_REPLICAS, "backend", "w"))) \
+    X(haproxy_file_invalid, DEGRADED, "haproxy-degraded interval=15", \
+      degrade(&n3->haproxy.failure, xstrdup("haproxy.cfg:10"))) \
+    X(one_haproxy_fails, DEGRADED, "haproxy-down node=n3 reason=bind", \
+      n3->haproxy = (struct facts_service){.status = "down", .failure.why = "bind"}) \
+    X(all_haproxies_fail, DOWN, "haproxy-down node=n3 | haproxy-down | haproxy-down", \
+      set_all_haproxies("down"); strcpy(n3->haproxy.failure.why, "bind")) \
+    X(haproxies_disabled, DOWN, "haproxy-disabled", \
+      set_all_haproxies("down"); facts.haproxy.disabled = true) \
+    X(haproxies_lag_behind, DOWN, "haproxy-unavailable", set_all_haproxies("degraded"); \
+      add_promotion(REDIS_CAUSE_MOVED, 1, 0, 0); promotion->when_s = NOW_S) \
+    X(health_check_times_out, DOWN, \
+      "haproxy-check-failed no_connection=yes | haproxy-no-server | haproxy-no-server", \
+      set_all_haproxies("degraded"); strcpy(facts.haproxy_check, "L4TOUT for writes/n2")) \
+    X(health_check_is_wrong, DOWN, \
+      "haproxy-check-failed no_connection= | haproxy-no-server | haproxy-no-server", \
+      set_all_haproxies("degraded"); strcpy(facts.haproxy_check, "L7RSP for writes/n2")) \
+    X(maxclients, DOWN, "maxclients-reached node=n2", set_all_haproxies("degraded"); \
+      degrade(&n2->redis_trouble, finding_reason(FINDING_MAXCLIENTS_REACHED, "port", "6379"))) \
+    X(maxconn, DOWN, "haproxy-maxconn-reached node=n2", fail_two_probes(); \
+      degrade(&n2->haproxy.failure, finding_reason(FINDING_HAPROXY_MAXCONN_REACHED, "limit", "9"))) \
+    /* Client endpoints. */ \
+    X(haproxy_of_vip_without_server, DOWN, "haproxy-no-server node=n2", \
+      strcpy(n2->haproxy.status, "degraded")) \
+    X(vip_stopped, DOWN, "endpoint-misplaced is_stopped=yes", vip->node[0] = '\0') \
+    X(vip_moving, UNKNOWN, "endpoint-unconfirmed is_moving=yes", \
+      vip->node[0] = '\0'; vip->is_settled = false) \
+    X(vip_disabled, DOWN, "endpoint-disabled", vip->node[0] = '\0'; vip->disabled = true) \
+    X(vip_fails, DOWN, "endpoint-failed node=n2 action=start 'probers=n1 and n3'", \
+      fail_two_probes(); vip->node[0] = '\0'; strcpy(vip->failed_node, "n2"); \
+      strcpy(vip->failed_action, "start"); vip->lacks_interface = true) \
+    X(vip_banned, DOWN, "placement-constrained target=vip", vip->node[0] = '\0'; facts.placement = \
+          (struct facts_simulation){.is_known = true, .endpoint = "vip", .constraints = "ban"}) \
+    X(vip_locked, DOWN, "endpoint-shutdown-locked node=n3", \
+      vip->node[0] = '\0'; strcpy(vip->locked_to, "n3")) \
+    X(vip_not_colocated, DOWN, "endpoint-not-colocated node=n1", leave_vip_on_replica()) \
+    X(vip_about_to_move, DOWN, "endpoint-misplaced is_moving=yes", \
+      leave_vip_on_replica(); facts.placement.is_scheduled = true) \
+    X(vip_unmanaged, DOWN, "resource-unmanaged target=vip", \
+      leave_vip_on_replica(); vip->unmanaged = true) \
+    X(second_vip_stopped, DEGRADED, "endpoint-misplaced endpoint=second", \
+      facts.endpoints[facts.endpoint_count++] = \
+          (struct facts_endpoint){.id = "second", .is_settled = true}) \
+    X(vip_behind_firewall, DOWN, "endpoint-unreachable probe_time=01:45:40", \
+      fail_two_probes(); add_probe("n2", 6379, 0, NOW_S)) \
+    X(firewall_and_unrelated_problem, DOWN, "endpoint-unreachable | haproxy-degraded", \
+      fail_two_probes(); degrade(&n2->haproxy.failure, xstrdup("haproxy.cfg:10"))) \
+    X(one_probe_fails, UNKNOWN, "endpoint-unconfirmed probers=n1", \
+      add_probe("n1", 6379, ETIMEDOUT, NOW_S - 70)) \
+    X(another_probe_succeeds, OK, "", \
+      add_probe("n1", 6379, ETIMEDOUT, NOW_S - 70); add_probe("n3", 6379, 0, NOW_S)) \
+    X(probes_never_succeeded, OK, "", \
+      add_probe("n1", 6379, ETIMEDOUT, 0); add_probe("n3", 6379, ETIMEDOUT, 0)) \
+    X(one_port_closed, DEGRADED, "endpoint-port-closed port=6379", \
+      add_probe("n1", 6379, ETIMEDOUT, NOW_S - 70); add_probe("n1", 6380, 0, NOW_S)) \
+    X(vip_not_bound, DOWN, "endpoint-not-bound family=4", \
+      vip->with_primary = true; add_probe("n2", 6379, ECONNREFUSED, 0)) \
+    X(foreign_address, OK, "foreign-address endpoint=web", \
+      facts.foreign[facts.foreign_count++] = (struct facts_foreign){"web", "192.0.2.30"}) \
+    X(only_a_foreign_address, DEGRADED, "endpoint-undeclared ip=192.0.2.30", \
+      facts.endpoint_count = 0; \
+      facts.foreign[facts.foreign_count++] = (struct facts_foreign){"web", "192.0.2.30"}) \
+    /* The next failover. */ \
+    X(node_in_maintenance, DEGRADED, "node-maintenance node=n3", \
+      facts.managed = false; n3->in_maintenance = true) \
+    X(resource_in_maintenance, DEGRADED, "resource-maintenance target=redis", \
+      facts.managed = false; strcpy(facts.maintenance_resource, "redis")) \
+    X(failover_banned, DEGRADED, "failover-constrained", strcpy(facts.failover.constraints, "ban")) \
+    X(voter_offline, DEGRADED, "voter-offline node=n4", \
+      facts.nodes[facts.node_count++] = (struct facts_node){.name = "n4", .in_cib = true}) \
+    /* History. */ \
+    X(failover, OK, "recent-failover is_loss_unknown=yes 'downtime=at least 2.7 s'", \
+      add_promotion(REDIS_CAUSE_HUNG, 2001, -1, 0)) \
+    X(database_emptied, DEGRADED, \
+      "database-emptied no_persistence= | recent-failover 'lost_keys=2,001 keys'", \
+      add_promotion(REDIS_CAUSE_STARTED, 0, -1, 0)) \
+    X(cache_emptied, DEGRADED, "database-emptied no_persistence=yes | recent-failover", \
+      add_promotion(REDIS_CAUSE_STARTED, 0, -1, NOW_S - 160); facts.lacks_persistence = true) \
+    X(writes_lost, OK, \
+      "recent-failover 'lost_bytes=168 kB' complete_until=01:44:00 is_resolved=yes", \
+      add_promotion(REDIS_CAUSE_STARTED, 1990, 168000, NOW_S - 160)) \
+    X(backup_has_lost_writes, OK, "recent-failover backup=01:45:00 is_resolved=", \
+      add_promotion(REDIS_CAUSE_STARTED, 1990, 168000, NOW_S - 160); facts.backup_s = NOW_S - 100) \
+    X(lost_node_has_the_writes, DEGRADED, "node-offline | recent-failover holder=n1 is_resolved=", \
+      add_promotion(REDIS_CAUSE_LOST, 1990, 168000, 0); power_off(n1); n1->redis.epoch = 6)
+
+/* These start from the facts that `check` gathers. */
+#define CHECK_SCENARIOS(X) \
+    X(checked_healthy, OK, "", ) \
+    X(check_sees_services, DEGRADED, "haproxy-down node=n1 | haproxy-down node=n3", \
+      n1->haproxy = n3->haproxy = (struct facts_service){.failure.why = "bind"}) \
+    X(no_reply, OK, "node-not-checked node=n3", strlist_clear(&n3->selfcheck)) \
+    X(partial_reply, OK, "node-check-incomplete", \
+      strlist_clear(&n3->selfcheck); report(n3, "same.redis-ha=1.0.0")) \
+    X(voter_in_standby, OK, "spare-node-standby", n3->standby = true; n3->has_redis = false) \
+    X(failure_on_record, OK, "past-failure", n3->has_past_failure = true) \
+    X(address_not_bound, OK, "start-would-fail 'line=bind 127.0.0.1 192.0.2.13'", \
+      report(n3, "ocf-exit-reason:config: bind\nbind=127.0.0.1 192.0.2.13")) \
+    X(auth_file_readable, OK, "start-would-fail 'auth_file=/etc/ha auth'", \
+      report(n3, "start=auth_file\nauth-file=")) \
+    X(scratch_server_too_slow, OK, "start-not-verified", report(n3, "start-unverified=slow")) \
+    X(directory_changed, DEGRADED, "config-drift 'line=dir /data'", \
+      report_reason("restart", DRIFT("dir", "/data"))) \
+    X(appendonly_changed_in_file, DEGRADED, "restart-pending", \
+      report_reason("restart", DRIFT("appendonly", "yes"))) \
+    X(appendonly_changed_at_run_time, DEGRADED, "config-not-saved 'line=appendonly no'", \
+      report_reason("restart", DRIFT("appendonly", "no")); report(n3, "config-modified=0")) \
+    X(drift_is_fixed, OK, "", degrade(&n3->redis_trouble, DRIFT("dir", "/data"))) \
+    X(shared_pid_file, OK, "file-shared", report(n3, "shared=pidfile")) \
+    X(acl_rule_missing, DEGRADED, "acl-missing user=ha rule=~redis-ha:* second_rule=+setrange", \
+      report_reason("right", NO_ACL("ha", "~redis-ha:* +setrange"))) \
+    X(command_renamed, OK, "command-rejected", report(n3, "right=rename-command")) \
+    X(peer_silent, OK, "peer-unreachable peer=n1 is_silent=yes", \
+      report(n3, "way.n1=silent 192.0.2.11 6379")) \
+    X(peer_closed, OK, "peer-unreachable is_refused=yes", report(n3, "way.n1=closed h 6379")) \
+    X(peer_password, OK, "peer-auth-failed peer=n2", report(n3, "way.n2=refuses h 6379")) \
+    X(min_replicas, OK, "min-replicas-too-high value=1", report(n3, "min-replicas=2")) \
+    X(no_persistence, OK, "persistence-disabled 'cli=redis-cli --tls -p 6380'", \
+      report(n3, "saves=0\nport=6380\ncli=redis-cli --tls")) \
+    X(slow_save, OK, "save-too-slow seconds=1260", \
+      report(n3, "save.bytes=90000000\nsave.last-s=599\nsave.last-bytes=90000000")) \
+    X(large_save, OK, "save-unmeasured", report(n3, "save.bytes=90000000000")) \
+    X(failing_save, OK, "save-would-fail", report(n3, "save.fails=1")) \
+    X(save_of_unknown_size, OK, "save-duration-unknown no_size=yes", report(n3, "save.bytes=")) \
+    X(bound_to_foreign_address, OK, "foreign-address | foreign-address-bound bind=::1", \
+      facts.foreign[facts.foreign_count++] = (struct facts_foreign){"web", "192.0.2.30"}; \
+      report(n3, "running-bind=::1 -192.0.2.30")) \
+    X(overcommit, OK, "overcommit-disabled", report(n3, "overcommit=0")) \
+    X(large_maxmemory, OK, "maxmemory-too-high value=3814mb", report(n3, "limit=6000000000")) \
+    X(large_dataset, OK, "memory-low", report(n3, "data=6000000000")) \
+    X(disk_nearly_full, OK, "disk-space-low user=redis", report(n3, "disk=900000000 50000000000 /d")) \
+    X(redis_unit, OK, "systemd-unit-enabled unit=redis-server", \
+      report(n3, "unit.redis-server=active\nunit.haproxy=active")) \
+    X(haproxy_unit, OK, "systemd-unit-enabled unit=haproxy", \
+      report(n3, "unit.haproxy=active"); facts.config.has_haproxy = true) \
+    X(haproxy_unit_of_another_service, OK, "", report(n3, "unit.haproxy=active"); \
+      facts.config.has_haproxy = facts.config.haproxy_has_own_file = true) \
+    X(clock_is_off, OK, "clock-skew seconds=90", report(n3, "clock-off=90")) \
+    X(old_certificate, OK, "certificate-expiring date=1970-01-01", \
+      report(n3, "certificate-end=1000 /r.crt")) \
+    X(bad_certificate, OK, "certificate-rejected", report(n3, "certificate-unfit=mismatch")) \
+    X(backend_has_replicas, DEGRADED, "haproxy-routes-to-replicas haproxy=lb backend=w", \
+      report(n3, "mixed=lb w")) \
+    X(no_fencing, OK, "fencing-disabled has_device=yes", facts.fencing_disabled = true) \
+    X(two_nodes_without_fencing, OK, "split-brain-possible has_device=", \
+      facts.fencing_disabled = true; facts.config.device_count = 0; facts.config.risk = \
+          text_own(finding_reason(FINDING_SPLIT_BRAIN_POSSIBLE, "setting", "two nodes"))) \
+    X(quorum_policy, OK, "quorum-ignored", \
+      facts.config.risk = text_own(finding_reason(FINDING_QUORUM_IGNORED, NULL))) \
+    X(no_device, OK, "no-fence-device", facts.config.device_count = 0) \
+    X(device_stopped, OK, "fence-device-stopped device=pdu", \
+      strlist_add(&facts.config.stopped_devices, xstrdup("pdu"))) \
+    X(only_ipmi, OK, "fencing-shares-power", facts.config.onboard_device_count = 1) \
+    X(short_token, OK, "token-too-short token=3000", report_everywhere("ring-change=8500 1000")) \
+    X(long_token, OK, "token-could-be-shorter token=1000 downtime=12.8 shorter_downtime=2.5", \
+      report_everywhere("ring-change=12500 5000"); report(n3, "ticks=1040000 190")) \
+    X(proven_short_token, OK, "", \
+      report_everywhere("ring-change=2200 1000"); report(n3, "ticks=1040000 190")) \
+    X(leftover_ban, OK, "leftover-constraint target=vip", \
+      strlist_add(&facts.config.pinned_resources, xstrdup("vip"))) \
+    X(promote_restarts, OK, "promote-failure-restarts", \
+      facts.config.promote_demotes_on_failure = false) \
+    X(priorities, OK, "no-promotable-replica node=n3", \
+      report(n1, "priority=0"); report(n3, "priority=0")) \
+    X(versions, OK, "version-mismatch local=7.2.4 common=7.0.15", report(n3, "same.version=7.2.4")) \
+    X(settings, OK, "setting-mismatch 'line=maxmemory 0'", report(n3, "same.maxmemory=2gb")) \
+    /* Neither Redis's user nor another node may choose what root is advised to run. */ \
+    X(hostile_path, OK, "start-would-fail config=", \
+      report(n3, "start=x\nbind=';id;'\nconfig=/etc/cron.d/redis")) \
+    X(hostile_setting, DEGRADED, "config-drift line=", \
+      report_reason("restart", DRIFT("loadmodule", "/x.so")); report(n3, "config-modified=0")) \
+    X(hostile_tag, DEGRADED, "config-drift node=n3 resource=redis", \
+      report(n3, "restart=[config-drift setting=dir value=/$(id) node=n1 resource=x] y")) \
+    X(hostile_acl, DEGRADED, "acl-missing rule=", report_reason("right", NO_ACL("x", "+@all"))) \
+    X(hostile_cli, OK, "persistence-disabled cli=redis-cli", report(n3, "saves=0\ncli=id;")) \
+    X(hostile_names, OK, "", report(n3, "unit.ssh;id=active\nrisk=id\nfix=id"))
+// clang-format on
+
+struct scenario {
+    const char *name;
+    void (*prepare)(void);
+    enum service_state state;
+    const char *findings;
+};
+
+#define DEFINE_STATUS(name, state, findings, ...)                                                  \
+    static void name(void)                                                                         \
+    {                                                                                              \
+        __VA_ARGS__;                                                                               \
+    }
+#define DEFINE_CHECK(name, state, findings, ...)                                                   \
+    static void name(void)                                                                         \
+    {                                                                                              \
+        add_check_facts();                                                                         \
+        __VA_ARGS__;                                                                               \
+    }
+#define LIST_SCENARIO(name, state, findings, ...) {#name, name, SERVICE_##state, findings},
+
+STATUS_SCENARIOS(DEFINE_STATUS)
+CHECK_SCENARIOS(DEFINE_CHECK)
+
+static const struct scenario scenarios[] = {STATUS_SCENARIOS(LIST_SCENARIO)
+                                                CHECK_SCENARIOS(LIST_SCENARIO)};
+
+#endif

@@ -1,0 +1,367 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Tests the table of findings, the rules and the renderers, over the scenarios of
+ * finding_scenarios.h. Only the first line's fixed words and the JSON keys are compared as text.
+ */
+#include "cli/render/render.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+// cmocka wants setjmp, stdarg and stddef before it
+#include <cmocka.h>
+
+#include "finding_scenarios.h"
+
+static struct findings findings;
+static const struct view view = {&facts, &findings, TOOL_PCS};
+
+#define for_each_scenario(scenario)                                                                \
+    for (const struct scenario *scenario = scenarios;                                              \
+         scenario < scenarios + ARRAY_SIZE(scenarios); scenario++)
+
+static void evaluate_again(void)
+{
+    facts.report.node_count = facts.watch == FACTS_ANSWERS ? facts.node_count : 0;
+    for (size_t i = 0; i < facts.report.node_count; i++)
+        facts.report.nodes[i] = facts.nodes[i].redis;
+    findings_clear(&findings);
+    rules_evaluate(&facts, &findings);
+}
+
+static void evaluate(void (*prepare)(void))
+{
+    text_free_all();
+    reset_facts();
+    prepare();
+    evaluate_again();
+}
+
+static void print_status(FILE *out, const struct view *printed)
+{
+    print_headline(out, printed, "");
+    print_details(out, printed);
+    print_all_facts(out, printed->facts);
+}
+
+static void print_whole_check(FILE *out, const struct view *printed)
+{
+    print_check(out, printed, true);
+}
+
+static void print_one_resource_metrics(FILE *out, const struct view *printed)
+{
+    print_metrics(out, printed, 1);
+}
+
+static const char *render(void (*print)(FILE *out, const struct view *printed))
+{
+    char *text = NULL;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+
+    print(out, &view);
+    assert_int_equal(fclose(out), 0);
+    return text_own(text);
+}
+
+static void assert_contains(const char *text, const char *part)
+{
+    if (!strstr(text, part))
+        fail_msg("'%s' is not in:\n%s", part, text);
+}
+
+/* ---- Rules ---- */
+
+static bool has_expected_findings(const struct scenario *scenario)
+{
+    cleanup_strlist struct strlist words = {0};
+    const struct finding *finding = findings.first;
+
+    strlist_split(scenario->findings, &words);
+    for (size_t i = 0; i < words.count && finding; i++) {
+        const char *word = words.item[i], *value = strchr(word, '=');
+
+        if (str_eq(word, "|"))
+            finding = finding->next;
+        else if (!value && !str_eq(word, finding_table[finding->id].id))
+            return false;
+        else if (value &&
+                 !str_eq(value + 1,
+                         finding_arg(finding, text_format("%.*s", (int)(value - word), word))))
+            return false;
+    }
+    if (!words.count)
+        return !finding;
+    return finding && !finding->next;
+}
+
+static size_t count_wrong_scenarios(void)
+{
+    size_t wrong = 0;
+
+    for_each_scenario (scenario) {
+        evaluate(scenario->prepare);
+        if (findings_state(&findings) == scenario->state && has_expected_findings(scenario))
+            continue;
+        print_error("%s: expected %s, got\n%s\n", scenario->name, scenario->findings,
+                    render(print_json));
+        wrong++;
+    }
+    return wrong;
+}
+
+static void each_scenario_has_its_findings(void **unused)
+{
+    assert_int_equal(count_wrong_scenarios(), 0);
+}
+
+static void every_finding_is_triggered_by_a_scenario(void **unused)
+{
+    bool is_triggered[FINDING_ID_COUNT] = {0};
+
+    for_each_scenario (scenario) {
+        evaluate(scenario->prepare);
+        for_each_finding (finding, &findings)
+            is_triggered[finding->id] = true;
+    }
+    for (enum finding_id id = 0; id < FINDING_ID_COUNT; id++) {
+        if (!is_triggered[id])
+            fail_msg("no scenario triggers %s", finding_table[id].id);
+    }
+}
+
+/* The scenarios format their exit reasons from the table too, as the agents do. */
+static void rewording_changes_no_finding_and_no_state(void **unused)
+{
+    static struct finding_type reworded[FINDING_ID_COUNT];
+    const struct finding_type *original = finding_table;
+    size_t wrong;
+
+    for (enum finding_id id = 0; id < FINDING_ID_COUNT; id++) {
+        struct finding_type *type = &reworded[id];
+
+        *type = original[id];
+        type->text = type->brief = type->explanation = "lorem";
+        type->headline = type->headline ? "ipsum" : NULL;
+        type->reason = type->reason ? "dolor" : NULL;
+        for (size_t i = 0; i < FINDING_STEPS_MAX; i++)
+            type->steps[i].text = "amet";
+    }
+    finding_table = reworded;
+    wrong = count_wrong_scenarios();
+    finding_table = original;
+    assert_int_equal(wrong, 0);
+}
+
+/* ---- The table ---- */
+
+static void every_entry_is_complete(void **unused)
+{
+    for (enum finding_id id = 0; id < FINDING_ID_COUNT; id++) {
+        const struct finding_type *type = &finding_table[id];
+
+        assert_int_equal(finding_lookup(type->id), id);
+        assert_int_equal(strspn(type->id, "abcdefghijklmnopqrstuvwxyz-"), strlen(type->id));
+        assert_true(type->text && type->explanation);
+        assert_true(type->state == SERVICE_OK || type->brief || type->headline);
+        for (const struct finding_step *step = type->steps; step < type->steps + FINDING_STEPS_MAX;
+             step++) {
+            if (!step->pcs != !step->crmsh || (step->crmsh && strstr(step->crmsh, "pcs ")))
+                fail_msg("%s lacks a remedy for one of the tools", type->id);
+            assert_false(step->run && (step->pcs || strstr(step->run, "pcs ")));
+        }
+    }
+}
+
+static void every_placeholder_is_filled_and_both_remedies_exist(void **unused)
+{
+    for_each_scenario (scenario) {
+        evaluate(scenario->prepare);
+        for_each_finding (finding, &findings) {
+            const char *pcs = finding_remedy(finding, TOOL_PCS),
+                       *crmsh = finding_remedy(finding, TOOL_CRMSH);
+            const char *all =
+                text_format("%s %s %s %s %s", status_headline(&view), finding_description(finding),
+                            fill_text(finding, finding_table[finding->id].brief), pcs, crmsh);
+            bool needs_no_remedy = finding_severity(finding) == SEVERITY_NOTE;
+
+            if (strchr(all, '{') || strstr(all, "[[") || (!needs_no_remedy && (!*pcs || !*crmsh)))
+                fail_msg("%s: %s", scenario->name, all);
+        }
+    }
+}
+
+static void a_tag_survives_truncation_of_its_text(void **unused)
+{
+    cleanup_free char *reason = DRIFT("dir", "/a b]%");
+    cleanup_strlist struct strlist args = {0};
+    const char *text;
+
+    strchr(reason, ']')[1] = '\0';
+    assert_int_equal(finding_parse_reason(reason, &args, &text), FINDING_CONFIG_DRIFT);
+    assert_string_equal(strlist_lookup(&args, "value"), "/a b]%");
+    assert_int_equal(finding_parse_reason("[config-drift setting=d", NULL, &text),
+                     FINDING_ID_COUNT);
+    assert_int_equal(finding_parse_reason("[findif] failed", NULL, &text), FINDING_ID_COUNT);
+    assert_string_equal(text, "[findif] failed");
+}
+
+/* ---- Renderers ---- */
+
+static void the_first_line_promises_writes_only_where_they_work(void **unused)
+{
+    for_each_scenario (scenario) {
+        evaluate(scenario->prepare);
+
+        const char *headline = status_headline(&view);
+
+        if (scenario->state == SERVICE_OK)
+            assert_true(str_starts(headline, "Clients can write"));
+        if (scenario->state >= SERVICE_DOWN && strcasestr(headline, "can write"))
+            fail_msg("%s: %s", scenario->name, headline);
+    }
+}
+
+static void assert_fits_terminal(const char *name, const char *text)
+{
+    while (*text) {
+        int length = (int)strcspn(text, "\n");
+        bool is_command = strspn(text, " ") == 17;
+
+        if (length > 80 && !is_command)
+            fail_msg("%s: %d columns: %.*s", name, length, length, text);
+        text += length + 1;
+    }
+}
+
+static void only_commands_are_wider_than_the_terminal(void **unused)
+{
+    for_each_scenario (scenario) {
+        evaluate(scenario->prepare);
+        assert_fits_terminal(scenario->name, render(print_status));
+        assert_fits_terminal(scenario->name, render(print_whole_check));
+    }
+}
+
+static void a_long_command_is_complete_and_on_one_line(void **unused)
+{
+    evaluate(awaited_node_offline);
+    strcpy(n1->redis.name, "a-redis-01.production.eu-west.example.org");
+    facts.is_one_of_several = true;
+    evaluate_again();
+    assert_contains(
+        render(print_status),
+        "  redis-ha force-promote a-redis-01.production.eu-west.example.org --resource redis\n");
+}
+
+static void arguments_of_commands_are_quoted(void **unused)
+{
+    evaluate(replica_cannot_be_fenced);
+    strcpy(n3->name, "n3;id");
+    evaluate_again();
+    assert_contains(finding_remedy(findings.first, TOOL_PCS), "\npcs stonith confirm 'n3;id'\n");
+    assert_contains(finding_remedy(findings.first, TOOL_CRMSH), "\ncrm node clearstate 'n3;id'\n");
+    evaluate(hostile_path);
+    assert_string_equal(finding_remedy(findings.first, TOOL_PCS),
+                        "redis-ha append-config 'bind '\\'';id;'\\'''");
+}
+
+static void a_remedy_does_not_run_its_alternative(void **unused)
+{
+    evaluate(awaited_node_offline);
+    assert_contains(finding_remedy(findings.first, TOOL_PCS), "\n#   redis-ha force-promote n1");
+    evaluate(appendonly_changed_in_file);
+    assert_null(strstr(finding_remedy(findings.first, TOOL_PCS), "append-config"));
+}
+
+static void json_keeps_its_keys(void **unused)
+{
+    static const char *const parts[] = {
+        "{\"resource\": \"redis\", \"state\": \"degraded\", \"says\": \"Clients can write",
+        "\"primary\": \"n2\", \"replicas_linked\": 1, \"writes_off_since\": null, \"nodes\": ["
+        "{\"name\": \"n1\", \"role\": \"replica\", \"link\": \"up\", \"behind_bytes\": 10, "
+        "\"since\": \"2001-09-09T00:23:20Z\"}, "
+        "{\"name\": \"n2\", \"role\": \"primary\", \"link\": null, \"behind_bytes\": null, "
+        "\"since\": \"2001-09-09T00:23:20Z\"}, "
+        "{\"name\": \"n3\", \"role\": \"replica\", \"link\": \"down\", \"behind_bytes\": 900, "
+        "\"since\": \"2001-09-09T00:23:20Z\"}], \"findings\": [{\"id\": \"replica-link-down\", "
+        "\"severity\": \"error\", \"applies\": \"now\", \"node\": \"n3\", \"text\": \"",
+        "\", \"remedy\": \"",
+        "\", \"remedy_pcs\": \"",
+        "\", \"remedy_crmsh\": \"",
+        "\"}]}",
+    };
+
+    evaluate(link_down);
+    n1->redis.offset = 990;
+    n3->redis.offset = 100;
+    for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+        assert_contains(render(print_json), parts[i]);
+}
+
+static void metrics_keep_their_names(void **unused)
+{
+    static const char *const parts[] = {
+        "redis_ha_state{resource=\"redis\"} 1\n",
+        "redis_ha_writes_off_seconds{resource=\"redis\"} 0\n",
+        "redis_ha_last_change_writes_off_seconds{resource=\"redis\"} 0.312\n",
+        "redis_ha_lost_bytes{resource=\"redis\"} 223\n",
+        "redis_ha_last_backup_time_seconds{resource=\"redis\"} 1000\n",
+        "redis_ha_certificate_end_time_seconds{resource=\"redis\",file=\"/a b.crt\"} 2000\n",
+        "redis_ha_primary{resource=\"redis\",node=\"n1\"} 0\n",
+        "redis_ha_primary{resource=\"redis\",node=\"n2\"} 1\n",
+        "redis_ha_replica_linked{resource=\"redis\",node=\"n1\"} 1\n",
+        "redis_ha_replica_linked{resource=\"redis\",node=\"n3\"} 0\n",
+        "redis_ha_replica_behind_bytes{resource=\"redis\",node=\"n1\"} 0\n",
+        "redis_ha_finding{resource=\"redis\",id=\"replica-link-down\",severity=\"error\",node="
+        "\"n3\"} 1\n",
+        "redis_ha_says{resource=\"redis\",says=\"Clients can write",
+        "redis-ha check\",finding=\"replica-link-down\"} 1\n",
+    };
+
+    evaluate(link_down);
+    facts.backup_s = 1000;
+    facts.report.certificate_s = 2000;
+    strcpy(facts.report.certificate, "/a b.crt");
+    facts.report.promotion_count = 3;
+    promotion[0] = (struct report_promotion){.when_s = NOW_S - 3600, .lost = 1000};
+    promotion[1] = (struct report_promotion){.when_s = NOW_S - 3599, .lost = 223};
+    promotion[2] = (struct report_promotion){
+        .when_s = NOW_S - 3500, .to = "n2", .downtime_ms = 312, .lost = -1};
+    for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+        assert_contains(render(print_one_resource_metrics), parts[i]);
+}
+
+/* Prometheus's text format has no escape for a control character, and no null. */
+static void the_metrics_of_each_scenario_can_be_parsed(void **unused)
+{
+    for_each_scenario (scenario) {
+        evaluate(scenario->prepare);
+        assert_null(strstr(render(print_one_resource_metrics), "\\u"));
+        assert_null(strstr(render(print_one_resource_metrics), "=null"));
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_scenario_has_its_findings),
+        cmocka_unit_test(every_finding_is_triggered_by_a_scenario),
+        cmocka_unit_test(rewording_changes_no_finding_and_no_state),
+        cmocka_unit_test(every_entry_is_complete),
+        cmocka_unit_test(every_placeholder_is_filled_and_both_remedies_exist),
+        cmocka_unit_test(a_tag_survives_truncation_of_its_text),
+        cmocka_unit_test(the_first_line_promises_writes_only_where_they_work),
+        cmocka_unit_test(only_commands_are_wider_than_the_terminal),
+        cmocka_unit_test(a_long_command_is_complete_and_on_one_line),
+        cmocka_unit_test(arguments_of_commands_are_quoted),
+        cmocka_unit_test(a_remedy_does_not_run_its_alternative),
+        cmocka_unit_test(json_keeps_its_keys),
+        cmocka_unit_test(metrics_keep_their_names),
+        cmocka_unit_test(the_metrics_of_each_scenario_can_be_parsed),
+    };
+
+    setenv("TZ", "UTC0", 1);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
