@@ -466,6 +466,7 @@ update-reference: $(ocf_PROGRAMS) $(sbin_PROGRAMS)
 	  agents/$$agent/$$agent markdown >'$(reference_dir)'/$$agent-agent.md || exit 1; \
 	done
 	agents/cli/redis-ha help --markdown >'$(reference_dir)/commands.md'
+	agents/cli/redis-ha findings --markdown >'$(reference_dir)/findings.md'
 .PHONY: docs update-reference
 
 dist_doc_DATA = README.md NEWS.md SECURITY.md CONTRIBUTING.md COPYING

@@ -81,6 +81,7 @@ nav:
   - Troubleshooting: troubleshooting.md
   - Reference:
       - reference/commands.md
+      - reference/findings.md
       - Resource agents:
           - reference/redis-agent.md
           - reference/haproxy-agent.md

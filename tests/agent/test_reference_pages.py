@@ -12,6 +12,7 @@ GENERATORS = {
     "sentinel-agent.md": [ocf.agent_path("sentinel"), "markdown"],
     "haproxy-agent.md": [ocf.agent_path("haproxy"), "markdown"],
     "commands.md": [REDIS_HA, "help", "--markdown"],
+    "findings.md": [REDIS_HA, "findings", "--markdown"],
 }
 
 

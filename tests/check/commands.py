@@ -15,6 +15,7 @@ HERE = "tests/check/commands.py"
 SPELLED_IN_TESTS = {
     "crm_resource --cleanup": '"crm_resource", "--cleanup"',
     "make check-valgrind": "check-valgrind",
+    "pcs resource cleanup redis-clone": "(pcs resource cleanup .*)",  # A test runs it as a printed remedy.
     "sudo ./quickstart deb": '"2. Install the agents"',
 }
 
