@@ -13,8 +13,8 @@ from .test_layouts import Layout, write_confirmed
 LIBRARY = "/usr/lib/broken_attrd_ipc.so"
 
 
-def break_ipc(lab, function, folder):
-    built = folder / "library.so"
+def break_ipc(lab, function, directory):
+    built = directory / "library.so"
     subprocess.run(["cc", "-shared", "-fPIC", "-D_GNU_SOURCE", f'-DBROKEN="{function}"', "-o", built,
                     Path(__file__).with_name("broken_attrd_ipc.c"), "-ldl"], check=True, timeout=120)
     for node in lab.nodes:
@@ -30,10 +30,10 @@ def status_of(lab, name):
 def test_scores_and_statuses_reach_pacemaker_without_the_private_ipc(pytestconfig, tmp_path, function):
     with new_lab(pytestconfig, "attrd") as lab:
         break_ipc(lab, function, tmp_path)
-        shape = Layout(lab, 3)
-        old = write_confirmed(lab, shape, "kept")
+        layout = Layout(lab, 3)
+        old = write_confirmed(lab, layout, "kept")
         lab.node(old).run("kill -KILL $(pidof redis-server)")
-        new = lab.wait(lambda: (name := shape.writable()) != old and name, 60, "another server accepts writes")
+        new = lab.wait(lambda: (name := layout.writable()) != old and name, 60, "another server accepts writes")
         lab.wait(lambda: 'value="primary"' in status_of(lab, new), 30, "its status is published")
         assert "using attrd_updater" in lab.node(new).read("/run/redis-ha/redis/redis/watch.log")
 

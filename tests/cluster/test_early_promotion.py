@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""After a crash the chosen server leads before Pacemaker has carried the move out, if Pacemaker's scheduler has named it.
+"""Early promotion: after a crash, the successor accepts writes before Pacemaker has promoted it, provided that
+Pacemaker's scheduler has chosen it in advance.
 
-     n1, primary          n2                          n3                  Pacemaker's scheduler
+     n1, primary          n2                              Pacemaker's scheduler
         crashes
-                          leads at once                                   stands still
-                                                                          goes on: promote n2, or n3
-                          stays, or hands over to n3
+                          is promoted early               is frozen
+                                                          resumes, and promotes n2 or n3
+                          stays, or switches over to n3
 """
 
 import random
@@ -17,9 +18,9 @@ from contextlib import contextmanager
 from .example import WATCH_LOG
 
 PREFERS = "pcs constraint location redis-clone rule id=prefers role=Promoted score=INFINITY '#uname' eq {}"
-LEADS = "it leads at once"
+PROMOTED_EARLY = "promoting it early"
 SIMULATE = "/usr/sbin/crm_simulate"
-QUIET_S = 6.0  # the watches ask the scheduler once two looks at the CIB agree, and rest after that
+QUIET_S = 6.0  # redis-watch runs the scheduler once two polls of the CIB agree, and then waits for a change.
 
 
 def change(cluster, command):
@@ -27,7 +28,7 @@ def change(cluster, command):
 
 
 def wait_successor_scheduled(cluster):
-    """Until each replica's watch has the scheduler's word for the cluster as it is. Name of the primary."""
+    """Waits until each replica's redis-watch has a prediction for the current CIB. Returns the primary's name."""
     primary, seen = cluster.wait_healthy(), [None, 0.0]
 
     def quiet():
@@ -42,22 +43,23 @@ def wait_successor_scheduled(cluster):
 
 @contextmanager
 def scheduler_frozen(cluster):
-    """On every node, since any may be the DC."""
-    for signal in ("STOP", "CONT"):
-        for node in cluster.lab.nodes_on():
-            cluster.signal(node.name, "pacemaker-schedulerd", signal)
-        if signal == "STOP":
-            yield
+    """Suspends the scheduler on every node, because any of them may be the DC."""
+    for node in cluster.lab.nodes_on():
+        cluster.signal(node.name, "pacemaker-schedulerd", "STOP")
+    yield
+    for node in cluster.lab.nodes_on():
+        cluster.signal(node.name, "pacemaker-schedulerd", "CONT")
 
 
 def wait_early_promotion(cluster, old):
-    """Name of the server that takes writes while Pacemaker still has the role on `old`."""
-    def leader():
-        return next((name for name in cluster.replicas() if name != old and cluster.info(name)["role"] == "master"), None)
-    return cluster.wait(leader, 30, "a replica leads")
+    """Returns the node that has become the primary while Pacemaker still has the role on `old`."""
+    def new_primary():
+        candidates = (name for name in cluster.replicas() if name != old)
+        return next((name for name in candidates if cluster.info(name)["role"] == "master"), None)
+    return cluster.wait(new_primary, 30, "a replica is promoted early")
 
 
-def test_writes_go_on_while_pacemakers_scheduler_stands_still(cluster, observed):
+def test_writes_resume_while_the_scheduler_is_frozen(cluster, observed):
     old = wait_successor_scheduled(cluster)
     with scheduler_frozen(cluster):
         cluster.kill_redis(old)
@@ -69,18 +71,18 @@ def test_writes_go_on_while_pacemakers_scheduler_stands_still(cluster, observed)
 
 
 @contextmanager
-def scheduler_cannot_be_asked(cluster):
-    for words in (["mv", SIMULATE, SIMULATE + ".aside"], ["mv", SIMULATE + ".aside", SIMULATE]):
-        for node in cluster.lab.nodes_on():
-            node.run(words)
-        if words[-1] != SIMULATE:
-            yield
+def crm_simulate_missing(cluster):
+    for node in cluster.lab.nodes_on():
+        node.run(["mv", SIMULATE, SIMULATE + ".aside"])
+    yield
+    for node in cluster.lab.nodes_on():
+        node.run(["mv", SIMULATE + ".aside", SIMULATE])
 
 
-def test_the_schedulers_word_holds_though_the_scores_have_changed(cluster, observed):
-    """As they do in the same milliseconds: the lost primary's falls."""
+def test_the_prediction_stays_valid_when_promotion_scores_change(cluster, observed):
+    """In a real failover, the score of the failed primary drops within milliseconds of the crash."""
     old = wait_successor_scheduled(cluster)
-    with scheduler_frozen(cluster), scheduler_cannot_be_asked(cluster):
+    with scheduler_frozen(cluster), crm_simulate_missing(cluster):
         cluster.node(old).run(["crm_attribute", "--node", old, "--name", "master-redis", "--lifetime", "reboot",
                                "--update=-INFINITY"])
         cluster.kill_redis(old)
@@ -89,7 +91,7 @@ def test_the_schedulers_word_holds_though_the_scores_have_changed(cluster, obser
     cluster.wait_healthy()
 
 
-def test_who_leads_early_hands_over_to_whom_pacemaker_promotes(cluster, observed):
+def test_an_early_primary_switches_over_to_the_node_that_pacemaker_promotes(cluster, observed):
     old = wait_successor_scheduled(cluster)
     with scheduler_frozen(cluster):
         cluster.kill_redis(old)
@@ -101,35 +103,35 @@ def test_who_leads_early_hands_over_to_whom_pacemaker_promotes(cluster, observed
     change(cluster, "pcs constraint delete prefers")
 
 
-def test_who_leads_early_and_is_barred_since_steps_down(cluster, observed):
-    """Pacemaker has nothing to demote, and promotes nobody beside it."""
+def test_an_early_primary_steps_down_when_it_is_banned(cluster, observed):
+    """Pacemaker does not know of this primary, so it neither demotes it nor can promote another server beside it."""
     old = wait_successor_scheduled(cluster)
     with scheduler_frozen(cluster):
         cluster.kill_redis(old)
         new = wait_early_promotion(cluster, old)
         change(cluster, f"pcs resource ban redis-clone {new} --promoted")
-    cluster.wait(lambda: cluster.promoted() not in (None, old, new), 60, "another is promoted")
+    cluster.wait(lambda: cluster.promoted() not in (None, old, new), 60, "another node is promoted")
     change(cluster, f"pcs resource clear redis-clone {new}")
     cluster.wait_healthy()
 
 
-def test_another_leads_where_a_rule_bars_the_chosen_one(cluster, observed):
+def test_another_replica_is_promoted_if_the_best_one_is_banned(cluster, observed):
     old = wait_successor_scheduled(cluster)
     best = min(name for name in cluster.replicas() if name != old)
     change(cluster, f"pcs resource ban redis-clone {best} --promoted")
     old = wait_successor_scheduled(cluster)
     cluster.kill_redis(old)
-    cluster.wait(lambda: cluster.promoted() not in (None, old), 60, "another is promoted")
+    cluster.wait(lambda: cluster.promoted() not in (None, old), 60, "another node is promoted")
     assert cluster.promoted() != best
     change(cluster, f"pcs resource clear redis-clone {best}")
     cluster.wait_healthy()
 
 
-def test_a_failure_that_pacemaker_remembers_restarts_no_new_primary(cluster, observed):
-    """It counts again between a replica's last monitor and its promotion, if Pacemaker plans anew then."""
+def test_a_recorded_failure_does_not_restart_a_new_primary(cluster, observed):
+    """An old failure counts again if the scheduler runs between a replica's last monitor and its promotion."""
     old, flaky = cluster.wait_healthy(), cluster.replicas()[0]
     cluster.kill_redis(flaky)
-    cluster.wait(lambda: any(node == flaky for node, *_ in cluster.failures()), 30, "Pacemaker remembers it")
+    cluster.wait(lambda: any(node == flaky for node, *_ in cluster.failures()), 30, "Pacemaker has the failure")
     cluster.wait_healthy()
     pid = cluster.pid(flaky)
     for target in (flaky, old) * 2:
@@ -139,7 +141,7 @@ def test_a_failure_that_pacemaker_remembers_restarts_no_new_primary(cluster, obs
     assert cluster.pid(flaky) == pid
 
 
-def test_maintenance_mode_begins_before_the_role_has_followed(cluster, observed):
+def test_maintenance_mode_begins_before_pacemaker_has_moved_the_role(cluster, observed):
     old = wait_successor_scheduled(cluster)
     with scheduler_frozen(cluster):
         cluster.kill_redis(old)
@@ -151,7 +153,7 @@ def test_maintenance_mode_begins_before_the_role_has_followed(cluster, observed)
     assert cluster.wait_promoted_elsewhere(old) == new
 
 
-# What an operator does at the same time, and takes back.
+# Each entry is a command that an operator runs during the failover, and the command that reverts it.
 CHANGES = {
     "nothing": ("true", "true"),
     "a preference": (PREFERS, "pcs constraint delete prefers"),
@@ -162,20 +164,20 @@ CHANGES = {
 
 
 def test_crashes_while_an_operator_changes_the_cluster(cluster, observed, pytestconfig, report_figure):
-    """At random instants around each crash. Pacemaker's wishes hold in the end, and the role comes to rest."""
+    """Each change is made at a random time around a crash. The role must settle where Pacemaker wants it."""
     for _ in range(pytestconfig.getoption("--events")):
         old, name = wait_successor_scheduled(cluster), random.choice(list(CHANGES))
         node, after = random.choice(cluster.lab.nodes).name, random.uniform(-2, 0.5)
         print(f"{name} of {node}, {after:.2f} s after the crash of {old}", flush=True)
-        begun, undone = (command.format(node) for command in CHANGES[name])
-        process = cluster.lab.node("n1").popen(["sh", "-c", f"sleep {max(after, 0):.2f}; {begun}"])
+        apply, revert = (command.format(node) for command in CHANGES[name])
+        process = cluster.lab.node("n1").popen(["sh", "-c", f"sleep {max(after, 0):.2f}; {apply}"])
         time.sleep(max(-after, 0))
         cluster.kill_redis(old)
         process.wait(90)
         if name != "maintenance mode":
             cluster.wait(cluster.promoted, 60, "a server is promoted")
-        change(cluster, undone)
+        change(cluster, revert)
         cluster.wait_healthy()
-        cluster.cleanup()  # a server that crashes three times within ten minutes would stay down
-    early = sum(len(told) for told in cluster.log_lines_by_node(WATCH_LOG, LEADS).values())
-    report_figure(f"{early} crashes after which a server led before Pacemaker had moved the role")
+        cluster.cleanup()  # A server that crashes three times within ten minutes would stay down.
+    early = sum(len(lines) for lines in cluster.log_lines_by_node(WATCH_LOG, PROMOTED_EARLY).values())
+    report_figure(f"{early} crashes were followed by an early promotion")

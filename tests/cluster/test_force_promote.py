@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""`redis-ha force-promote` after a power failure of all nodes in which the newest data file was lost. The command and
-the advice that names it must lead to the most data that are left, and must not discard any without confirmation.
+"""`redis-ha force-promote` after a power failure of all nodes in which the newest data file was lost. The command, and
+the advice to run it, must keep as much data as possible, and must not discard any without confirmation.
 
         n1 --- n2 --- n3      n1 saves last, and comes back without that file; fencing is off
 """
@@ -9,6 +9,7 @@ import re
 
 import pytest
 
+from .status_screen import ALTERNATIVE, remedy, wait_for_screen
 from .terminal import GIVE_UP, Terminal, confirm_all
 from .test_missing_data_files import power_cycle_all
 from .test_full_outage import wait_offset_persisted
@@ -30,8 +31,9 @@ def start_empty(cluster):
 def save(cluster, name):
     """Saves until the node's redis-watch has recorded that its file holds the current data."""
     offset, saved = cluster.offset(name), cluster.redis(name, "LASTSAVE")
-    for _ in range(2):  # The watch notices a save by its time, which has whole seconds.
-        cluster.wait(lambda last=saved: cluster.redis(name, "SAVE") and cluster.redis(name, "LASTSAVE") != last, 30, "it has saved")
+    for _ in range(2):  # redis-watch detects a save by its timestamp, which has a resolution of one second.
+        cluster.wait(lambda last=saved: cluster.redis(name, "SAVE") and cluster.redis(name, "LASTSAVE") != last,
+                     30, f"{name} has saved")
         saved = cluster.redis(name, "LASTSAVE")
     wait_offset_persisted(cluster, name, offset)
 
@@ -57,14 +59,14 @@ def lose_newest_file(cluster, replacement, keys_on_n3=200):
 
 
 def wait_for_advice(cluster, name="n1"):
-    """Returns the status that advises a forced promotion once all three servers are heard, and that command."""
+    """Returns the status once it shows the datasets of all three servers, and the command that it advises."""
     def advice():
-        text = cluster.node(name).run("redis-ha", check=False).stdout
-        command = re.search(r"^ +(?:.*: )?(redis-ha force-promote .*)$", text, re.M)
-        return command and len(re.findall(r"^. n\d +waits", text, re.M)) == 3 and (text, command[1])
-    text, command = cluster.wait(advice, 90, "redis-ha advises force-promote")
-    print(text)
-    return text, command
+        screen = wait_for_screen(cluster, name, "data-files-missing", "redis-ha force-promote")
+        return len(re.findall(r"^. n\d +waiting +\d", screen, re.M)) == len(NODES) and screen
+
+    screen = cluster.wait(advice, 90, "all servers have reported their datasets")
+    [command] = remedy(screen, ALTERNATIVE)
+    return screen, command
 
 
 def keys_by_node(cluster):
@@ -78,14 +80,14 @@ def assert_serves(cluster, keys):
 
 
 @pytest.mark.gate
-def test_an_empty_server_is_neither_suggested_nor_promoted_unasked(unfenced):
+def test_an_empty_server_is_neither_suggested_nor_promoted_without_confirmation(unfenced):
     lose_newest_file(unfenced, f"rm {DUMP}")
     status, command = wait_for_advice(unfenced)
     assert command == "redis-ha force-promote n2"
-    assert re.findall(r"^. (n\d) +waits +(\d+) ", status, re.M) == [("n1", "0"), ("n2", "200"), ("n3", "200")]
+    assert re.findall(r"^. (n\d) +waiting +(\d+) ", status, re.M) == [("n1", "0"), ("n2", "200"), ("n3", "200")]
 
-    for typed in (None, "n2\nn3\n"):
-        refused = unfenced.node("n1").run("redis-ha force-promote n1", input=typed, check=False)
+    for piped_input in (None, "n2\nn3\n"):
+        refused = unfenced.node("n1").run("redis-ha force-promote n1", input=piped_input, check=False)
         assert refused.returncode == 1 and "force-promote n1 --give-up n2 --give-up n3" in refused.stderr, refused
         assert "EMPTY" in refused.stdout and command in refused.stdout
     assert unfenced.node("n1").run("redis-ha force-promote n1 --give-up n1 --give-up n2", check=False).returncode == 1
@@ -101,14 +103,15 @@ def test_an_empty_server_is_neither_suggested_nor_promoted_unasked(unfenced):
     assert_serves(unfenced, 200)
 
 
-def test_an_older_file_counts_for_what_it_holds(unfenced):
-    """n1 loads 100 keys, but knows of 300. The operator overrides the advice, and gets exactly what was announced."""
+def test_an_older_file_is_ranked_by_its_contents(unfenced):
+    """n1 loads 100 keys of the 300 that it had saved. The operator overrides the advice, and gets what was shown."""
     lose_newest_file(unfenced, f"mv {DUMP}.old {DUMP}", keys_on_n3=250)
     status, command = wait_for_advice(unfenced, "n2")
     assert command == "redis-ha force-promote n3"
-    offsets = [int(offset) for offset in re.findall(r"^. n\d +waits +\d+ +\d+:(\d+)", status, re.M)]
+    offsets = [int(offset) for offset in re.findall(r"^. n\d +waiting +\d+ +\d+:(\d+)", status, re.M)]
     assert len(offsets) == 3 and offsets == sorted(set(offsets))
-    unfenced.wait(lambda: command in (unfenced.exit_reason("n2", "monitor") or ""), 90, "crm_mon gives the same advice")
+    unfenced.wait(lambda: command in (unfenced.exit_reason("n2", "monitor") or ""), 90,
+                  "crm_mon gives the same advice")
 
     refused = unfenced.node("n2").run("redis-ha force-promote n2 --give-up n1", check=False)
     assert refused.returncode == 1 and "n3 has 250 keys" in refused.stdout, refused

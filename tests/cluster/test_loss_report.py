@@ -3,7 +3,7 @@
 
      client: writes to the primary without WAIT
         |
-        n1 - - n2 - - n3      replication is held back, then the primary fails; fencing is off
+        n1 - - n2 - - n3      replication is blocked, then the primary fails; fencing is off
 """
 
 import json
@@ -12,6 +12,7 @@ import time
 
 import pytest
 
+from .status_screen import unwrapped, wait_for_screen
 from .test_missing_data_files import is_within
 
 CRASH, POWER_FAILURE = "crash", "power failure"
@@ -27,10 +28,8 @@ def fail(cluster, name, fault):
 def report(cluster, name):
     """Returns the status on one line, and the last entry of the history."""
     node = cluster.node(name)
-    cluster.wait(lambda: "Clients can write" in node.run("redis-ha", check=False).stdout, 60, "clients can write")
-    status = node.run("redis-ha", check=False).stdout
-    print(status)
-    return " ".join(status.split()), json.loads(node.output("redis-ha history --json"))["promotions"][0]
+    status = wait_for_screen(cluster, name, None, "Clients can write")
+    return unwrapped(status), json.loads(node.output("redis-ha history --json"))["promotions"][0]
 
 
 @pytest.mark.parametrize("fault, lag_s", [(POWER_FAILURE, 0), (CRASH, 0), (CRASH, 5)])
@@ -59,7 +58,7 @@ def test_lost_writes_are_within_the_reported_period(unfenced, fault, lag_s):
 
 
 def test_only_a_switchover_is_known_to_lose_nothing(cluster):
-    """The cluster is idle, so the crash loses nothing either. But nobody can know that."""
+    """The cluster is idle, so the crash loses nothing either, but the surviving nodes cannot know that."""
     old = cluster.wait_healthy()
     cluster.kill_redis(old)
     new = cluster.wait_promoted_elsewhere(old)

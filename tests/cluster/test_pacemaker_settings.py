@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Pacemaker's configuration holds when the primary fails: order constraints, on-fail, the fail count
+"""Pacemaker's configuration is respected when the primary fails: order constraints, on-fail, the fail count
 and alerts. All tests share one cluster, which is built as README describes.
 """
 
@@ -12,8 +12,9 @@ from bench.with_address import Readme
 
 from .conftest import new_lab
 from .example import WATCH_LOG
+from .status_screen import ACTION, finding_ids, remedy
 from .test_early_promotion import wait_early_promotion, scheduler_frozen, wait_successor_scheduled
-from .test_remedies import ACTION, remedy, run_as_printed
+from .test_remedies import run_as_printed
 
 OPEN, WAITING, ALERTS = "/run/gate-is-open", "/run/gate-is-waiting", "/tmp/alerts"
 
@@ -60,59 +61,59 @@ def _readme(pytestconfig, tmp_path_factory):
 @pytest.fixture
 def readme(_readme):
     """Provides the healthy cluster, and restores its configuration after the test."""
-    seed = _readme.seed
-    on_all(seed, f"rm -f {ALERTS} {WAITING} /run/redis-ha/redis/redis/crashes; touch {OPEN}")
-    yield seed
-    on_all(seed, f"touch {OPEN}")
-    first = seed.lab.nodes_on()[0]
+    cluster = _readme.seed
+    on_all(cluster, f"rm -f {ALERTS} {WAITING} /run/redis-ha/redis/redis/crashes; touch {OPEN}")
+    yield cluster
+    on_all(cluster, f"touch {OPEN}")
+    first = cluster.lab.nodes_on()[0]
     first.run(NO_OP_DEFAULTS)
-    first.run("cibadmin --replace --scope constraints --xml-pipe", input=seed.baseline["constraints"])
+    first.run("cibadmin --replace --scope constraints --xml-pipe", input=cluster.baseline["constraints"])
     _readme.restore()
 
 
-def on_all(seed, command):
-    for node in seed.lab.nodes_on():
+def on_all(cluster, command):
+    for node in cluster.lab.nodes_on():
         node.run(command)
 
 
-def run(seed, *commands):
+def run(cluster, *commands):
     for command in commands:
-        seed.lab.nodes_on()[0].run(command, timeout=90)
+        cluster.lab.nodes_on()[0].run(command, timeout=90)
 
 
-def exists(seed, node, path):
-    return seed.node(node).run(["test", "-e", path], check=False).returncode == 0
+def exists(cluster, node, path):
+    return cluster.node(node).run(["test", "-e", path], check=False).returncode == 0
 
 
-def primaries(seed, but):
-    return [node.name for node in seed.lab.nodes_on()
-            if node.name != but and seed.info(node.name)["role"] == "master"]
+def primaries(cluster, excluding):
+    return [node.name for node in cluster.lab.nodes_on()
+            if node.name != excluding and cluster.info(node.name)["role"] == "master"]
 
 
-def fail_count(seed, node):
-    said = seed.node(node).output(["crm_failcount", "--query", "--resource", "redis", "--node", node])
-    return int(said.rpartition("value=")[2])
+def fail_count(cluster, node):
+    output = cluster.node(node).output(["crm_failcount", "--query", "--resource", "redis", "--node", node])
+    return int(output.rpartition("value=")[2])
 
 
-def alerts(seed, node):
+def alerts(cluster, node):
     """Returns the exit codes of the failed monitors for which the alert agent has run on a node."""
-    return seed.node(node).run(["cat", ALERTS], check=False).stdout.split()
+    return cluster.node(node).run(["cat", ALERTS], check=False).stdout.split()
 
 
-def status(seed):
-    return json.loads(seed.lab.nodes_on()[0].run("redis-ha --json", check=False).stdout)
+def status(cluster):
+    return json.loads(cluster.lab.nodes_on()[0].run("redis-ha --json", check=False).stdout)
 
 
-def crash(seed, node):
-    seed.kill_redis(node)
+def crash(cluster, node):
+    cluster.kill_redis(node)
 
 
-def hang(seed, node):
-    seed.kill_redis(node, "STOP")
+def hang(cluster, node):
+    cluster.kill_redis(node, "STOP")
 
 
-def switch_over(seed, node):
-    seed.node(node).popen(["sh", "-c", "redis-ha switchover >/dev/null 2>&1"])
+def switch_over(cluster, node):
+    cluster.node(node).popen(["sh", "-c", "redis-ha switchover >/dev/null 2>&1"])
 
 
 # ---- order constraints ----
@@ -142,31 +143,31 @@ def test_no_successor_accepts_writes_before_an_action_that_is_ordered_first(read
 
     def is_blocked():
         return any(exists(readme, node.name, WAITING) for node in readme.lab.nodes)
-    readme.wait(lambda: is_blocked() or primaries(readme, but=old), 60, "Pacemaker has reached the gate")
+    readme.wait(lambda: is_blocked() or primaries(readme, excluding=old), 60, "Pacemaker has reached the gate")
     wait_until_quiet(readme)
-    assert primaries(readme, but=old) == []
+    assert primaries(readme, excluding=old) == []
     on_all(readme, f"touch {OPEN}")
     readme.wait_promoted_elsewhere(old, 60)
 
 
-def wait_until_quiet(seed):
+def wait_until_quiet(cluster):
     """Waits until the CIB stops changing, so that Pacemaker and the watches have done what they can."""
     last = {"version": None, "since": 0.0}
 
     def is_quiet():
-        version = seed.lab.nodes_on()[0].output(["cibadmin", "--query", "--no-children"])
+        version = cluster.lab.nodes_on()[0].output(["cibadmin", "--query", "--no-children"])
         if version != last["version"]:
             last.update(version=version, since=time.monotonic())
         return time.monotonic() > last["since"] + 3
-    seed.wait(is_quiet, 90, "the CIB does not change", every=0.5)
+    cluster.wait(is_quiet, 90, "the CIB does not change", every=0.5)
 
 
-def assert_promoted_early(seed, fault=crash):
-    old = wait_successor_scheduled(seed)
-    with scheduler_frozen(seed):
-        fault(seed, old)
-        new = wait_early_promotion(seed, old)
-    assert seed.wait_promoted_elsewhere(old) == new
+def assert_promoted_early(cluster, fault=crash):
+    old = wait_successor_scheduled(cluster)
+    with scheduler_frozen(cluster):
+        fault(cluster, old)
+        new = wait_early_promotion(cluster, old)
+    assert cluster.wait_promoted_elsewhere(old) == new
     return old
 
 
@@ -178,7 +179,7 @@ def test_an_action_that_is_ordered_after_the_promotion_allows_early_promotion(re
     old = assert_promoted_early(readme)
     readme.wait(lambda: fail_count(readme, old) and alerts(readme, old), 30, "the crash is counted and alerted")
     pids = readme.server_processes()
-    readme.wait(lambda: status(readme)["state"] == "ok", 30, "redis-ha says OK")
+    readme.wait(lambda: status(readme)["state"] == "ok", 30, "the status is OK")
     wait_until_quiet(readme)
     assert (fail_count(readme, old), readme.server_processes()) == (1, pids)
 
@@ -223,7 +224,7 @@ def test_early_promotion_is_switched_off_and_on_in_a_running_cluster(readme):
         crash(readme, old)
         readme.wait(lambda: any(readme.log_lines_by_node(WATCH_LOG, "early_promotion is false").values()),
                     30, "the successor has decided to wait")
-        assert primaries(readme, but=old) == []
+        assert primaries(readme, excluding=old) == []
     readme.wait_promoted_elsewhere(old)
     readme.wait_healthy()
     configure("true")
@@ -232,26 +233,27 @@ def test_early_promotion_is_switched_off_and_on_in_a_running_cluster(readme):
 
 # ---- on-fail ----
 
-def edit_monitor(seed, path, attribute="", children=""):
+def edit_monitor(cluster, path, attribute="", children=""):
     """Replaces on-fail=demote of a monitor with that attribute, and adds child elements."""
-    first = seed.lab.nodes_on()[0]
+    first = cluster.lab.nodes_on()[0]
     xml = first.output(["cibadmin", "--query", "--xpath", path]).replace('on-fail="demote"', attribute)
     xml = xml.removesuffix("/>") + ">" if xml.endswith("/>") else xml.removesuffix("</op>")
     first.run(["cibadmin", "--replace", "--xml-text", f"{xml}{children}</op>"])
 
 
-def set_in_op(seed, value):
-    edit_monitor(seed, FAST_MONITOR, f'on-fail="{value}"')
+def set_in_op(cluster, value):
+    edit_monitor(cluster, FAST_MONITOR, f'on-fail="{value}"')
 
 
-def set_in_meta_attributes(seed, value):
-    edit_monitor(seed, FAST_MONITOR, children=f'<meta_attributes id="meta"><nvpair id="meta-on-fail" name="on-fail"'
+def set_in_meta_attributes(cluster, value):
+    edit_monitor(cluster, FAST_MONITOR, children=f'<meta_attributes id="meta"><nvpair id="meta-on-fail" name="on-fail"'
                                               f' value="{value}"/></meta_attributes>')
 
 
-def set_in_op_defaults(seed, value):
-    edit_monitor(seed, FAST_MONITOR)
-    run(seed, f"pcs resource op defaults set create meta on-fail={value} rule resource ocf:redis-ha:redis and op monitor")
+def set_in_op_defaults(cluster, value):
+    edit_monitor(cluster, FAST_MONITOR)
+    rule = "resource ocf:redis-ha:redis and op monitor"
+    run(cluster, f"pcs resource op defaults set create meta on-fail={value} rule {rule}")
 
 
 @pytest.mark.parametrize("configure, value, fault", [
@@ -262,13 +264,14 @@ def test_nothing_is_recovered_until_the_operator_acts(readme, configure, value, 
     old = readme.wait_healthy()
     configure(readme, value)
     fault(readme, old)
-    readme.wait(lambda: fail_count(readme, old) or primaries(readme, but=old), 60, "Pacemaker has seen the failure")
+    readme.wait(lambda: fail_count(readme, old) or primaries(readme, excluding=old), 60,
+                "Pacemaker has seen the failure")
     wait_until_quiet(readme)
-    assert (primaries(readme, but=old), readme.promoted()) == ([], old)
+    assert (primaries(readme, excluding=old), readme.promoted()) == ([], old)
     assert "9" in alerts(readme, old)
     screen = readme.node(old).run("redis-ha", check=False).stdout
-    assert "SIGSTOP" in screen
-    commands = remedy(screen, ACTION)
+    assert finding_ids(screen)[0] == "recovery-blocked" and "SIGSTOP" in screen
+    commands = remedy(screen, ACTION, "recovery-blocked")
     assert commands == ["pcs resource cleanup redis"]
     if fault is hang:
         readme.signal(old, "redis-server")  # Otherwise the probe fails too, and op_defaults blocks again.
@@ -311,7 +314,7 @@ def test_on_fail_fence_fences_the_node_before_the_promotion(readme):
     old = readme.wait_healthy()
     set_in_op(readme, "fence")
     crash(readme, old)
-    readme.wait(lambda: primaries(readme, but=old), 90, "another server is the primary")
+    readme.wait(lambda: primaries(readme, excluding=old), 90, "another server is the primary")
     assert readme.was_fenced(old)
     readme.lab.wait_online()
 
@@ -336,7 +339,7 @@ def test_a_failure_is_counted_once_and_disturbs_nothing(readme, fault):
     wait_until_quiet(readme)
     assert (fail_count(readme, old), status(readme)["state"]) == (1, "ok")
     assert "9" in alerts(readme, old)
-    assert "Pacemaker remembers" not in readme.node(old).run("redis-ha check", check=False).stdout
+    assert "[past-failure]" not in readme.node(old).run("redis-ha check", check=False).stdout
     for target in (old, new, old):
         readme.node(old).run(["redis-ha", "switchover", target])
         assert readme.wait_healthy() == target
@@ -349,7 +352,7 @@ def test_the_commands_need_no_cleanup_after_a_crash(readme):
         count = fail_count(readme, old)
         crash(readme, old)
         readme.wait(lambda: fail_count(readme, old) > count, 30, "the crash is counted")
-        readme.wait(lambda: status(readme)["state"] == "ok", 30, "redis-ha says OK")
+        readme.wait(lambda: status(readme)["state"] == "ok", 30, "the status is OK")
         return readme.node(old)
 
     def findings():
@@ -367,7 +370,7 @@ def test_the_commands_need_no_cleanup_after_a_crash(readme):
     node.run("redis-ha restore /tmp/backups/*.rdb", input="restore\n", timeout=180)
     assert readme.via_vip_retrying("GET", "state") == "saved"
     crash_primary().run("redis-ha restart", input="restart\n", timeout=240)
-    readme.wait(lambda: status(readme)["state"] == "ok", 30, "redis-ha says OK")
+    readme.wait(lambda: status(readme)["state"] == "ok", 30, "the status is OK")
 
 
 def test_a_recovered_crash_is_not_given_as_the_cause_of_a_later_stop(readme):
@@ -379,7 +382,8 @@ def test_a_recovered_crash_is_not_given_as_the_cause_of_a_later_stop(readme):
     readme.wait(lambda: old not in readme.roles(), 60, f"Redis has stopped on {old}")
     readme.settle()
     for command in ("redis-ha", "redis-ha check"):
-        assert "died" not in readme.node(new).run(command, check=False).stdout
+        output = readme.node(new).run(command, check=False).stdout
+        assert "placement-constrained" in output and "redis-failed" not in output
 
 
 def test_an_earlier_degraded_result_does_not_swallow_the_alert(readme):

@@ -37,38 +37,40 @@ def use_lms_device(lab):
 
 
 def test_two_of_three_nodes_wait_for_the_one_that_the_device_let_continue(pytestconfig):
-    """With algorithm=lms, two nodes are no majority: the third may have accepted writes alone."""
+    """With algorithm=lms, two nodes are no majority: the third may have accepted writes on its own."""
     with new_lab(pytestconfig, "lms", nodes=4) as lab:
         use_lms_device(lab)
-        shape = Layout(lab, 3, members=3)
+        layout = Layout(lab, 3, members=3)
         lab.nodes[0].run("pcs property set no-quorum-policy=freeze")  # The servers keep running without quorum.
-        primary = write_confirmed(lab, shape, "first")
-        survivor, other = (name for name in shape.servers if name != primary)
+        primary = write_confirmed(lab, layout, "first")
+        survivor, other = (name for name in layout.servers if name != primary)
         for name in (other, primary):
             lab.node(name).cut()
-        lab.wait(lambda: shape.query(survivor, "SET", "confirmed", "second") == "OK", 90, "the last node accepts writes")
+        lab.wait(lambda: layout.query(survivor, "SET", "confirmed", "second") == "OK", 90,
+                 "the last node accepts writes")
         lab.node(survivor).run(["redis-cli", "SAVE"])
         lab.node(survivor).power_off()
-        # The device refuses its vote to a new partition as long as it believes in the old one.
+        # The device refuses its vote to a new partition as long as it considers the old one connected.
         lab.wait(lambda: "Node ID" not in lab.node("n4").output("corosync-qnetd-tool -l"), 60,
                  "the device has dropped all nodes")
         lab.heal()
 
         def waits():
             return f"{survivor} may have newer data" in lab.node(primary).read(WATCH_LOG)
-        lab.wait(lambda: shape.writable() or waits(), 45, "the two nodes have decided")
-        assert shape.writable() is None
+        lab.wait(lambda: layout.writable() or waits(), 45, "the two nodes have decided")
+        assert layout.writable() is None
 
         lab.node(survivor).power_on()
         join_quorum_device(lab.node(survivor))
-        assert shape.query(lab.wait(shape.writable, 90, "a server accepts writes"), "GET", "confirmed") == "second"
+        assert layout.query(lab.wait(layout.writable, 90, "a server accepts writes"), "GET", "confirmed") == "second"
 
 
 def test_a_change_of_expected_votes_reaches_the_running_watch(pytestconfig):
     with new_lab(pytestconfig, "expected") as lab:
-        shape = Layout(lab, 3)
-        primary = write_confirmed(lab, shape, "kept")
+        layout = Layout(lab, 3)
+        primary = write_confirmed(lab, layout, "kept")
         node = lab.node(primary)
-        node.run("corosync-quorumtool -e 5", check=False)  # Its exit code also says whether the node is quorate.
-        lab.wait(lambda: "a quorum needs at least 3 of 3 nodes" in node.read(WATCH_LOG), 30, "the watch has the new quorum")
-        lab.wait(lambda: shape.writable() == primary, 30, "the same primary accepts writes")
+        node.run("corosync-quorumtool -e 5", check=False)  # Its exit code also indicates whether the node is quorate.
+        lab.wait(lambda: "a quorum needs at least 3 of 3 nodes" in node.read(WATCH_LOG), 30,
+                 "redis-watch has the new quorum")
+        lab.wait(lambda: layout.writable() == primary, 30, "the same primary accepts writes")

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Every remedy that redis-ha prints while there is no primary is run exactly as printed. Afterwards clients must be
-able to write, and every server must have the data that were announced: all of them, unless the remedy named a loss.
-test_force_promote.py follows the remedy for lost files.
+able to write, and every server must have all data, except for a loss that the remedy announced.
+test_force_promote.py covers the remedy for lost files.
 
-        n1 --- n2 --- n3      n1 is the primary, with 200 keys, when the trouble begins
+        n1 --- n2 --- n3      n1 is the primary, with 200 keys, when the fault is injected
 """
 
 import re
@@ -12,34 +12,22 @@ import pytest
 
 from .conftest import new_lab
 from .setup_steps import run_with_fake_ssh
+from .status_screen import ACTION, ALTERNATIVE, finding_ids, remedy, wait_for_screen
 from .terminal import Terminal
-from .test_diagnosis import DAMAGE, MOVE_AWAY, wait_for_status
+from .test_diagnosis import DAMAGE, MOVE_AWAY
 from .test_missing_data_files import restore_data_dir, hide_data_dir
 from .test_force_promote import assert_serves, grow_to, save, start_empty
 from .test_layouts import PORT, Layout, write_confirmed
 from .test_full_outage import start_with_different_origins, wait_offset_persisted
 
 KEYS = 200
-ACTION, ALTERNATIVE = "Do now", "Or else"
-LABEL_WIDTH = 12
-COMMAND = re.compile(r"(?:^|: )((?:pcs|systemctl|redis-ha|crm_mon|cibadmin|ssh) .*)$")
-QUESTION = re.compile(r"Type (\S+) to give up its data: $|\[y/N\] *$|anything else to cancel: *$")
+QUESTION = re.compile(r"Type (\S+) to give up its data: $|\[y/N\] *$|\(y/n\)\? *$|anything else to cancel: *$")
 BOTH = pytest.mark.parametrize("label", [ACTION, ALTERNATIVE])
-
-
-def remedy(status, label):
-    """Returns the commands that the status lists under this label, in order."""
-    commands, current = [], None
-    for line in status.splitlines()[1:]:
-        current = line[:LABEL_WIDTH].strip() or current
-        if current == label and (command := COMMAND.search(line[LABEL_WIDTH:])):
-            commands.append(command[1])
-    assert commands, f"no command under '{label}'"
-    return commands
+AWAITED = "newest-data-unavailable"
 
 
 def run_as_printed(cluster, commands, name="n2"):
-    """Runs the commands on a terminal, and agrees to whatever they ask. Returns their output."""
+    """Runs the commands on a terminal, and confirms every prompt. Returns their output."""
     output = ""
     for command in commands:
         print(f"root@{name}:~# {command}")
@@ -51,13 +39,14 @@ def run_as_printed(cluster, commands, name="n2"):
     return output
 
 
-def follow_advice(cluster, label, *texts):
-    """Waits until redis-ha on n2 says all of the texts, and runs the remedy under the label."""
-    return run_as_printed(cluster, remedy(wait_for_status(cluster, "n2", "DOWN", *texts), label))
+def follow_advice(cluster, label, finding, *texts):
+    """Waits until redis-ha on n2 reports an outage with this finding and these texts, and runs its remedy."""
+    screen = wait_for_screen(cluster, "n2", finding, "DOWN", *texts)
+    return run_as_printed(cluster, remedy(screen, label, finding))
 
 
-def force_as_advised(cluster, label, target, keys, *texts):
-    output = follow_advice(cluster, label, f"{target} has the most data ({keys} key", *texts)
+def force_as_advised(cluster, label, target, keys, finding, *texts):
+    output = follow_advice(cluster, label, finding, f"{target} has the most data ({keys} key", *texts)
     assert f"promotes {target} with {keys} key" in output
     cluster.wait(lambda: cluster.promoted() == target, 30, f"{target} is promoted")
     assert int(cluster.via_vip_retrying("DBSIZE")) == keys
@@ -96,25 +85,36 @@ def wait_for_n1(cluster):
     """n2 and n3 have restarted, and wait for n1, which is off and has 100 keys more."""
     lose_power_with_newer_data_on_n1(cluster, KEYS + 100)
     power_on(cluster, "n2", "n3")
-    wait_for_status(cluster, "n2", "All wait for n1.")
+    wait_for_screen(cluster, "n2", AWAITED, "waiting for n1.")
 
 
 # Pacemaker does not promote a server.
 
 def test_redis_is_disabled(filled):
     filled.pcs("resource", "disable", "redis-clone", "--wait=60")
-    follow_advice(filled, ACTION, "switched off")
+    follow_advice(filled, ACTION, "redis-disabled")
     assert_serves(filled, KEYS)
 
 
-@pytest.mark.parametrize("cause", ["property set maintenance-mode=true", "node maintenance n1",
-                                   "resource meta redis-clone maintenance=true", "resource unmanage redis-clone"])
-def test_the_primary_crashes_while_it_is_not_managed(filled, cause):
-    filled.settle()
-    filled.pcs(*cause.split())
-    filled.settle()
-    filled.kill_redis("n1")
-    follow_advice(filled, ACTION, "Pacemaker promotes nobody.")
+UNMANAGED = {
+    "cluster-maintenance": "property set maintenance-mode=true",
+    "node-maintenance": "node maintenance n1",
+    "resource-maintenance": "resource meta redis-clone maintenance=true",
+    "resource-unmanaged": "resource unmanage redis-clone",
+}
+
+
+def crash_unmanaged_primary(cluster, finding):
+    cluster.settle()
+    cluster.pcs(*UNMANAGED[finding].split())
+    cluster.settle()
+    cluster.kill_redis("n1")
+
+
+@pytest.mark.parametrize("finding", UNMANAGED)
+def test_the_primary_crashes_while_it_is_not_managed(filled, finding):
+    crash_unmanaged_primary(filled, finding)
+    follow_advice(filled, ACTION, finding, "No primary")
     assert_serves(filled, KEYS)
 
 
@@ -122,7 +122,7 @@ def test_the_primary_crashes_while_it_is_not_managed(filled, cause):
 def test_the_fence_device_is_disabled(cluster, label):
     fill(cluster).pcs("stonith", "disable", "fence-lab")
     cluster.node("n1").power_off()
-    follow_advice(cluster, label, "n1 cannot be fenced.")
+    follow_advice(cluster, label, "fencing-failed", "n1 cannot be fenced.")
     cluster.wait_promoted_elsewhere("n1", 120)
     if label == ALTERNATIVE:
         cluster.pcs("stonith", "enable", "fence-lab")
@@ -137,17 +137,21 @@ def test_redis_depends_on_a_disabled_resource(filled, label):
     filled.pcs("constraint", "colocation", "add", "Promoted", "redis-clone", "with", "shop")
     filled.wait_healthy()
     filled.pcs("resource", "disable", "shop")
-    follow_advice(filled, label, "Redis needs shop")
+    follow_advice(filled, label, "dependency-stopped", "redis-clone depend on shop")
     assert_serves(filled, KEYS)
     filled.pcs("resource", "delete", "shop", "--force")
 
 
+def crash_primary_colocated_with_anchor(cluster):
+    cluster.pcs("resource", "create", "anchor", "ocf:pacemaker:Dummy")
+    cluster.pcs("constraint", "colocation", "add", "Promoted", "redis-clone", "with", "anchor")
+    cluster.settle()
+    cluster.kill_redis(cluster.wait_healthy())
+
+
 def test_the_primary_is_colocated_with_a_resource_that_does_not_move(filled):
-    filled.pcs("resource", "create", "anchor", "ocf:pacemaker:Dummy")
-    filled.pcs("constraint", "colocation", "add", "Promoted", "redis-clone", "with", "anchor")
-    filled.settle()
-    filled.kill_redis(filled.wait_healthy())
-    follow_advice(filled, ACTION, "No server may be promoted.", "pcs constraint colocation add")
+    crash_primary_colocated_with_anchor(filled)
+    follow_advice(filled, ACTION, "promotion-constrained", "pcs constraint colocation add")
     assert_serves(filled, KEYS)
     filled.pcs("resource", "delete", "anchor", "--force")
 
@@ -155,9 +159,11 @@ def test_the_primary_is_colocated_with_a_resource_that_does_not_move(filled):
 @BOTH
 def test_a_rule_requires_a_host_that_is_gone(filled, label):
     gone = filled.node("n1").address.removesuffix("1") + "77"
-    filled.pcs("resource", "create", "ping", "ocf:pacemaker:ping", f"host_list={gone}", "dampen=1s", "attempts=1", "clone")
+    filled.pcs("resource", "create", "ping", "ocf:pacemaker:ping", f"host_list={gone}", "dampen=1s",
+               "attempts=1", "clone")
     filled.pcs(*"constraint location redis-clone rule id=guard role=Promoted score=-INFINITY pingd lt 1".split())
-    commands = remedy(wait_for_status(filled, "n2", "DOWN", "host_list=HOST"), label)
+    screen = wait_for_screen(filled, "n2", "ping-target-unreachable", "DOWN", gone, "host_list=HOST")
+    commands = remedy(screen, label, "ping-target-unreachable")
     run_as_printed(filled, [command.replace("HOST", filled.lab.client.address) for command in commands])
     assert_serves(filled, KEYS)
     filled.node("n1").run("pcs constraint delete guard; pcs resource delete ping --force")
@@ -165,7 +171,7 @@ def test_a_rule_requires_a_host_that_is_gone(filled, label):
 
 def test_all_nodes_are_in_standby(filled):
     filled.pcs("node", "standby", "--all", "--wait=80")
-    follow_advice(filled, ACTION, "All nodes are in standby.")
+    follow_advice(filled, ACTION, "all-nodes-standby")
     assert_serves(filled, KEYS)
 
 
@@ -173,70 +179,109 @@ def test_the_cluster_is_stopped(filled):
     for name in ("n3", "n2", "n1"):
         filled.node(name).cluster_stop(120)
     for name in ("n1", "n2", "n3"):
-        status = wait_for_status(filled, name, "systemctl start corosync pacemaker")
+        status = wait_for_screen(filled, name, "cluster-stopped", "systemctl start corosync pacemaker")
         run_as_printed(filled, remedy(status, ACTION), name)
     assert_serves(filled, KEYS)
-    run_with_fake_ssh(filled.lab, "n3", *remedy(status, "Ask there"))
+    run_with_fake_ssh(filled.lab, "n3", *remedy(status, ALTERNATIVE))
 
 
 def test_the_primary_fails_with_on_fail_block(filled):
-    """Pacemaker obeys on-fail of the Promoted monitor."""
     monitor = "//primitive[@id='redis']//op[@name='monitor' and @role='Promoted']"
     before = filled.node("n1").output(["cibadmin", "--query", "--xpath", f"({monitor})[1]"])
     blocking = re.sub(r' on-fail="\w+"', "", before).replace("<op ", '<op on-fail="block" ')
     filled.node("n1").run(["cibadmin", "--replace", "--xml-text", blocking])
     filled.settle()
     filled.kill_redis("n1")
-    follow_advice(filled, ACTION, "on-fail is block")
+    follow_advice(filled, ACTION, "recovery-blocked", "primary on n1", "on-fail is block")
     assert_serves(filled, KEYS)
     filled.node("n1").run(["cibadmin", "--replace", "--xml-text", before])
 
 
 def test_pacemaker_does_not_respond(filled):
-    """The command only helps with the diagnosis, so the data must be as they were."""
+    """The command only helps with the diagnosis, and must not change the data."""
     filled.pcs("resource", "disable", "redis-clone", "--wait=60")
     filled.signal("n2", "pacemaker-based", "STOP")
     try:
-        status = wait_for_status(filled, "n2", "systemctl status pacemaker")
+        status = wait_for_screen(filled, "n2", "pacemaker-unresponsive", "systemctl status pacemaker")
         assert "active" in run_as_printed(filled, remedy(status, ACTION))
     finally:
         filled.signal("n2", "pacemaker-based", "CONT")
-    follow_advice(filled, ACTION, "switched off")
+    follow_advice(filled, ACTION, "redis-disabled")
     assert_serves(filled, KEYS)
 
 
-@pytest.mark.parametrize("cause, text", [
-    ("pcs node standby --all --wait=80", "is in standby"),
+@pytest.mark.parametrize("cause, finding", [
+    ("pcs node standby --all --wait=80", "all-nodes-standby"),
     ("pcs resource ban redis-clone n2 --promoted; pcs resource ban redis-clone n3 --promoted;"
-     " pcs resource ban redis-clone n1 --promoted", "A move by hand"),
-    ("pcs property set maintenance-mode=true", "does not manage"),
+     " pcs resource ban redis-clone n1 --promoted", "leftover-constraint"),
+    ("pcs property set maintenance-mode=true", "cluster-maintenance"),
 ], ids=["standby", "banned", "maintenance"])
-def test_the_remedies_of_check(filled, cause, text):
+def test_the_remedies_of_check(filled, cause, finding):
     def remedies():
-        lines = filled.node("n2").run("redis-ha check", check=False).stdout.splitlines()
-        print(*lines, sep="\n")
-        return text in " ".join(" ".join(lines).split()) and [
-            line.strip() for line in lines if re.match(r" +pcs (node unstandby|resource clear|property set maint)", line)]
+        output = filled.node("n2").run("redis-ha check", check=False).stdout
+        print(output)
+        commands = re.findall(r"^ +(pcs (?:node unstandby|resource clear|property set maint).*)", output, re.M)
+        return f"[{finding}]" in output and commands
 
     filled.settle()
     filled.node("n1").run(cause, timeout=120)
     if "maintenance" in cause:
         filled.settle()
         filled.kill_redis("n1")
-    wait_for_status(filled, "n2", "DOWN")
+    wait_for_screen(filled, "n2", None, "DOWN")
     run_as_printed(filled, filled.wait(remedies, 60, "check names the cause"))
     assert_serves(filled, KEYS)
 
 
+# The same remedies, for operators who use crmsh.
+
+def follow_crmsh_advice(cluster, finding):
+    screen = wait_for_screen(cluster, "n2", finding, "DOWN", options=["--crmsh"])
+    commands = remedy(screen, ACTION, finding)
+    assert "pcs" not in screen.split() and all(command.startswith("crm ") for command in commands)
+    run_as_printed(cluster, commands)
+
+
+def test_crmsh_enables_redis(filled):
+    filled.pcs("resource", "disable", "redis-clone", "--wait=60")
+    follow_crmsh_advice(filled, "redis-disabled")
+    assert_serves(filled, KEYS)
+    filled.pcs("resource", "enable", "redis-clone")  # This removes the target-role that crmsh has set.
+
+
+@pytest.mark.parametrize("finding", UNMANAGED)
+def test_crmsh_ends_maintenance(filled, finding):
+    crash_unmanaged_primary(filled, finding)
+    follow_crmsh_advice(filled, finding)
+    assert_serves(filled, KEYS)
+
+
+def test_crmsh_ends_the_standby_of_all_nodes(filled):
+    filled.pcs("node", "standby", "--all", "--wait=80")
+    follow_crmsh_advice(filled, "all-nodes-standby")
+    assert_serves(filled, KEYS)
+
+
+def test_crmsh_replaces_a_constraint_that_prevents_the_promotion(filled):
+    crash_primary_colocated_with_anchor(filled)
+    follow_crmsh_advice(filled, "promotion-constrained")
+    assert_serves(filled, KEYS)
+    locate = "crm_resource --locate --quiet --resource anchor"
+    filled.wait(lambda: filled.node("n1").output(locate) == filled.promoted(), 60, "the resource runs with the primary")
+    filled.pcs("resource", "delete", "anchor", "--force")
+
+
 # The newest data are on a node that does not run Redis.
 
-@pytest.mark.parametrize("cause, text", [("resource ban redis-clone n1", "Constraints keep Redis off n1."),
-                                         ("node standby n1", "n1 is in standby.")], ids=["banned", "standby"])
-def test_the_awaited_node_may_not_run_redis(filled, cause, text):
+@pytest.mark.parametrize("cause, finding, text", [
+    ("resource ban redis-clone n1", "placement-constrained", "Constraints keep redis-clone off n1."),
+    ("node standby n1", "node-standby", "n1 is in standby."),
+], ids=["banned", "standby"])
+def test_the_awaited_node_may_not_run_redis(filled, cause, finding, text):
     wait_for_n1(filled)
     filled.pcs(*cause.split())
     power_on(filled, "n1")
-    follow_advice(filled, ACTION, text)
+    follow_advice(filled, ACTION, finding, text)
     assert_serves(filled, KEYS + 100)
 
 
@@ -244,7 +289,7 @@ def test_pacemaker_does_not_run_on_the_awaited_node(filled):
     filled.node("n1").run("systemctl disable pacemaker")
     wait_for_n1(filled)
     filled.node("n1").power_on()
-    status = wait_for_status(filled, "n2", "Pacemaker does not run on n1")
+    status = wait_for_screen(filled, "n2", "node-without-pacemaker", "Pacemaker is not running on n1")
     run_as_printed(filled, remedy(status, ACTION), "n1")
     filled.node("n1").run("systemctl enable pacemaker")
     assert_serves(filled, KEYS + 100)
@@ -252,14 +297,15 @@ def test_pacemaker_does_not_run_on_the_awaited_node(filled):
 
 def test_the_awaited_node_is_shutting_down(filled):
     """A slow resource keeps n1 in that state. Redis has stopped there with data that the others lack."""
-    filled.pcs(*"resource create slow ocf:heartbeat:Delay startdelay=0 mondelay=0 stopdelay=25 op stop timeout=60s".split())
+    filled.pcs(*"resource create slow ocf:heartbeat:Delay startdelay=0 mondelay=0 stopdelay=25".split(),
+               "op", "stop", "timeout=60s")
     filled.pcs("constraint", "location", "slow", "prefers", "n1")
     wait_for_n1(filled)
     filled.pcs("resource", "ban", "redis-clone", "n1")
     power_on(filled, "n1")
     filled.settle()
     with filled.node("n1").popen(["systemctl", "stop", "pacemaker"]):
-        status = wait_for_status(filled, "n2", "n1 is stopping")
+        status = wait_for_screen(filled, "n2", "node-stopping", "shutting down on n1")
     filled.node("n2").run("pcs resource clear redis-clone")
     run_as_printed(filled, remedy(status, ACTION), "n1")
     assert_serves(filled, KEYS + 100)
@@ -271,7 +317,7 @@ def test_the_awaited_node_is_unhealthy(filled):
     wait_for_n1(filled)
     filled.node("n2").run(f"pcs property set node-health-strategy=migrate-on-red && {health} --update red")
     power_on(filled, "n1")
-    assert "#health-disk" in follow_advice(filled, ACTION, "The health of n1 is red")
+    assert "#health-disk" in follow_advice(filled, ACTION, "node-unhealthy", "The health of n1 is red")
     filled.node("n2").run(f"{health} --delete && pcs property set node-health-strategy=")
     assert_serves(filled, KEYS + 100)
 
@@ -280,19 +326,19 @@ def test_redis_fails_to_start_on_the_awaited_node(filled):
     filled.pcs("resource", "disable", "redis-clone", "--wait=60")
     filled.node("n1").run(DAMAGE["RDB"])
     filled.pcs("resource", "enable", "redis-clone")
-    status = wait_for_status(filled, "n2", "DOWN", "Redis does not run on n1: move the files")
+    status = wait_for_screen(filled, "n2", "redis-failed", "DOWN", "Redis is not running on n1:", "move the files")
     filled.node("n1").run(MOVE_AWAY)
     run_as_printed(filled, remedy(status, ACTION))
     assert_serves(filled, KEYS)
 
 
-def test_the_awaited_node_is_lost_for_good(filled):
+def test_the_awaited_node_is_permanently_lost(filled):
     """The commands that are only meant for diagnosis run first. They must change nothing."""
     wait_for_n1(filled)
     for command in ("crm_mon -1rf", "crm_mon -1A", "redis-ha check", "redis-ha status"):
         assert filled.node("n2").run(command, check=False).stdout
     assert filled.promoted() is None
-    force_as_advised(filled, ALTERNATIVE, "n2", KEYS, "If n1 is lost for good")
+    force_as_advised(filled, ALTERNATIVE, "n2", KEYS, AWAITED, "If n1 is permanently lost")
     power_on(filled, "n1")
     assert_serves(filled, KEYS)
 
@@ -305,8 +351,8 @@ def test_the_cluster_has_a_second_redis(filled):
     filled.settle()
     lose_power_with_newer_data_on_n1(filled, KEYS + 100)
     power_on(filled, "n2", "n3")
-    status = filled.wait(lambda: [text for text in [filled.node("n2").run("redis-ha --resource redis", check=False).stdout]
-                                  if "force-promote n2 --resource redis" in text], 90, "the remedy names the resource")[0]
+    status = wait_for_screen(filled, "n2", AWAITED, "force-promote n2 --resource redis",
+                             options=["--resource", "redis"])
     assert f"promotes n2 with {KEYS} keys" in run_as_printed(filled, remedy(status, ALTERNATIVE))
     power_on(filled, "n1")
     assert_serves(filled, KEYS)
@@ -317,7 +363,8 @@ def test_a_volume_is_mounted_again(filled):
     filled.node("n1").power_on()
     hide_data_dir(filled, ["n1"])  # Redis does not start there before the others are back.
     power_on(filled, "n2", "n3")
-    stop, start = remedy(wait_for_status(filled, "n2", "The files of n1 held more"), ACTION)
+    status = wait_for_screen(filled, "n2", "data-files-missing", "The data files on n1 held newer data")
+    stop, start = remedy(status, ACTION)
     run_as_printed(filled, [stop])
     restore_data_dir(filled, ["n1"])
     run_as_printed(filled, [start])
@@ -327,15 +374,15 @@ def test_a_volume_is_mounted_again(filled):
 # The election cannot decide.
 
 def test_the_newest_data_are_on_a_server_that_rejects_commands(filled):
-    """n3 alone has the last 100 keys, but cannot be promoted."""
+    """Only n3 has the last 100 keys, but cannot be promoted."""
     filled.redis("n3", "ACL", "SETUSER", "default", "-client|pause")
     filled.node("n2").drop(filled.redis_port)
     filled.redis("n1", "EVAL", "for i = 1, 100 do redis.call('SET', 'late' .. i, i) end", 0)
-    filled.wait(lambda: filled.redis("n3", "DBSIZE") == str(KEYS + 100), 30, "n3 has them")
+    filled.wait(lambda: filled.redis("n3", "DBSIZE") == str(KEYS + 100), 30, "n3 has the keys")
     filled.kill_redis("n1")
-    wait_for_status(filled, "n2", "All wait for n3.")
+    wait_for_screen(filled, "n2", "newest-server-unusable", "waiting for n3.")
     filled.lab.clear()
-    output = force_as_advised(filled, ALTERNATIVE, "n2", KEYS)
+    output = force_as_advised(filled, ALTERNATIVE, "n2", KEYS, "newest-server-unusable")
     assert f"n3 has {KEYS + 100} keys" in output
     filled.redis("n3", "ACL", "SETUSER", "default", "+@all")
     assert_serves(filled, KEYS)
@@ -343,7 +390,7 @@ def test_the_newest_data_are_on_a_server_that_rejects_commands(filled):
 
 def test_the_datasets_have_different_origins(unfenced):
     start_with_different_origins(unfenced)
-    force_as_advised(unfenced, ACTION, "n1", 1, "different origins")
+    force_as_advised(unfenced, ACTION, "n1", 1, "datasets-unrelated")
     unfenced.wait_healthy()
     assert [unfenced.redis(node.name, "GET", "origin") for node in unfenced.lab.nodes] == ["n1"] * 3
 
@@ -358,7 +405,7 @@ def test_append_only_files_have_no_position(unfenced, persistence):
     unfenced.node("n1").run("rm -rf /var/lib/redis-ha /var/lib/redis/*")
     unfenced.node("n1").power_off()
     power_on(unfenced, "n1", "n2", "n3")
-    force_as_advised(unfenced, ACTION, "n3", KEYS + 100, "Append only files")
+    force_as_advised(unfenced, ACTION, "n3", KEYS + 100, "position-unknown")
     assert_serves(unfenced, KEYS + 100)
 
 
@@ -366,10 +413,10 @@ def test_the_replicas_lag_and_the_primary_cannot_be_fenced(cluster):
     fill(cluster).pcs("stonith", "disable", "fence-lab")
     cluster.node("n1").drop(cluster.redis_port)
     cluster.redis("n1", "SET", "unreplicated", "x" * 100000)
-    wait_for_status(cluster, "n2", " kB ")
+    wait_for_screen(cluster, "n2", None, " kB ")
     cluster.node("n1").power_off()
-    wait_for_status(cluster, "n2", "All wait for n1.", "If n1 is surely off")
-    force_as_advised(cluster, ALTERNATIVE, "n2", KEYS)
+    wait_for_screen(cluster, "n2", AWAITED, "waiting for n1.", "If it is certainly powered off")
+    force_as_advised(cluster, ALTERNATIVE, "n2", KEYS, AWAITED)
     cluster.lab.clear()
     power_on(cluster, "n1")
     cluster.pcs("stonith", "enable", "fence-lab")
@@ -379,7 +426,7 @@ def test_the_replicas_lag_and_the_primary_cannot_be_fenced(cluster):
 def test_force_promote_is_refused_until_fencing_is_confirmed(cluster):
     fill(cluster).pcs("stonith", "disable", "fence-lab")
     cluster.node("n1").power_off()
-    wait_for_status(cluster, "n2", "n1 cannot be fenced.")
+    wait_for_screen(cluster, "n2", "fencing-failed", "n1 cannot be fenced.")
     refusal = cluster.node("n2").run("redis-ha force-promote n2", check=False)
     assert refusal.returncode == 1
     run_as_printed(cluster, [refusal.stderr.splitlines()[-1].strip()])
@@ -397,12 +444,13 @@ def test_every_replica_lags_by_more_than_max_lag(filled):
     filled.wait_replicated()
     n1 = filled.node("n1")
     n1.run(["nft", "-f", "-"], input=f"""table inet slow {{ chain out {{ type filter hook output priority 0;
-        oifname != lo tcp sport {filled.redis_port} meta length > 500 limit rate over 500 kbytes/second burst 200 kbytes drop; }}; }}""")
+        oifname != lo tcp sport {filled.redis_port} meta length > 500 \\
+        limit rate over 500 kbytes/second burst 200 kbytes drop; }}; }}""")
     filled.redis("n1", "-r", 2000, "SET", "key-large", "x" * 10000)
-    wait_for_status(filled, "n2", " MB ")
+    wait_for_screen(filled, "n2", None, " MB ")
     n1.power_off()
-    status = wait_for_status(filled, "n2", "DOWN", "max_lag")
-    assert f"with {KEYS + 1} keys" in run_as_printed(filled, remedy(status, ACTION))
+    status = wait_for_screen(filled, "n2", "max-lag-exceeded", "DOWN", "max_lag")
+    assert f"with {KEYS + 1} keys" in run_as_printed(filled, remedy(status, ACTION, "max-lag-exceeded"))
     power_on(filled, "n1")
     n1.run("nft delete table inet slow", check=False)
     filled.pcs("resource", "update", "redis", "max_lag=")
@@ -415,32 +463,30 @@ def test_every_replica_lags_by_more_than_max_lag(filled):
 def interim(pytestconfig):
     """n1 is the primary, and n3 has priority 0."""
     with new_lab(pytestconfig, "interim") as lab:
-        shape = Layout(lab, 3, own={"n3": "replica-priority 0\n"})
-        if write_confirmed(lab, shape, "first") != "n1":
-            lab.wait(lambda: lab.node("n1").run("redis-ha switchover n1", check=False).returncode == 0, 60, "n1 is primary")
-            write_confirmed(lab, shape, "second")
-        yield shape
+        layout = Layout(lab, 3, own={"n3": "replica-priority 0\n"})
+        if write_confirmed(lab, layout, "first") != "n1":
+            lab.wait(lambda: lab.node("n1").run("redis-ha switchover n1", check=False).returncode == 0,
+                     60, "n1 is primary")
+            write_confirmed(lab, layout, "second")
+        yield layout
 
 
-def await_interim_primary(shape, *texts):
-    """Returns the status of n3 once it is the primary and says all of the texts."""
-    def status():
-        printed = shape.lab.node("n3").run("redis-ha", check=False).stdout
-        print(printed)
-        return all(text in " ".join(printed.split()) for text in ("n3 is the primary", *texts)) and printed
-
-    return shape.lab.wait(status, 90, f"redis-ha says {texts}")
+def await_interim_primary(layout, *texts):
+    """Returns the status on n3 once that node is the interim primary and shows all of the texts."""
+    screen = wait_for_screen(layout.lab, "n3", "interim-primary", "Clients cannot write to n3", *texts)
+    assert finding_ids(screen)[0] == "interim-primary"
+    return screen
 
 
-def write_without_n2(shape):
-    shape.lab.node("n2").drop(PORT)
-    assert shape.query("n1", "SET", "last write", "kept") == "OK"
-    shape.lab.wait(lambda: shape.query("n3", "GET", "last write") == "kept", 30, "n3 has the write")
+def write_without_n2(layout):
+    layout.lab.node("n2").drop(PORT)
+    assert layout.query("n1", "SET", "last write", "kept") == "OK"
+    layout.lab.wait(lambda: layout.query("n3", "GET", "last write") == "kept", 30, "n3 has the write")
 
 
-def assert_last_write_is_served(shape):
-    primary = shape.lab.wait(shape.writable, 90, "a primary accepts writes")
-    assert primary != "n3" and shape.query(primary, "GET", "last write") == "kept"
+def assert_last_write_is_served(layout):
+    primary = layout.lab.wait(layout.writable, 90, "a primary accepts writes")
+    assert primary != "n3" and layout.query(primary, "GET", "last write") == "kept"
 
 
 def test_the_interim_primary_waits_for_a_node_without_cluster_services(interim):
@@ -465,7 +511,7 @@ def test_the_interim_primary_waits_for_a_node_in_standby(interim):
 
 
 def test_the_interim_primary_waits_for_a_replica_with_a_wrong_setting(interim):
-    """n1 is lost for good and is removed. n2 then replicates once it has been restarted."""
+    """n1 is permanently lost and is removed. n2 then replicates once it has been restarted."""
     lab = interim.lab
     for node in lab.nodes:
         node.run("echo PCSD_WORKER_COUNT=2 >>/etc/default/pcsd; echo hacluster:secret | chpasswd; systemctl start pcsd")
@@ -475,7 +521,7 @@ def test_the_interim_primary_waits_for_a_replica_with_a_wrong_setting(interim):
     write_without_n2(interim)
     lab.node("n1").power_off()
     lab.clear()
-    run_as_printed(lab, remedy(await_interim_primary(interim, "lost for good"), ALTERNATIVE), "n3")
+    run_as_printed(lab, remedy(await_interim_primary(interim, "n1 is permanently lost"), ALTERNATIVE), "n3")
     check, restart = remedy(await_interim_primary(interim, "redis-ha restart n2"), ACTION)
     assert "n2" in lab.node("n3").run(check, check=False).stdout
     run_as_printed(lab, [restart], "n3")

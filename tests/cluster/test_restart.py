@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""redis.conf is changed on all nodes while Redis runs, and then all servers are restarted at once. Nothing is lost, or the
-start names the line that keeps the data out. tests/agent/test_redis_restart.py has more of each line, on one machine.
+"""redis.conf is changed on all nodes while Redis runs, and then all servers are restarted at once. Either no data are
+lost, or the start fails and names the setting that would leave them behind. tests/agent/test_redis_restart.py covers
+each setting in more detail, on one machine.
 
         n1 --- n2 --- n3      pcs resource restart redis-clone
 """
@@ -10,6 +11,7 @@ import re
 import pytest
 
 from cluster.conftest import set_persistence
+from cluster.status_screen import unwrapped, wait_for_screen
 from documents import commands
 from observer.resp import fields
 from valkey import named
@@ -19,18 +21,25 @@ CONF = "/etc/redis/redis.conf"
 OTHER, USERS = "/var/lib/other", "/etc/redis/users.acl"
 USER = "user default on >other ~* &* +@all"
 
-# Each line says where the data are. The start may ask for the second one.
-PLACES = {f"dir {OTHER}": "dir /var/lib/redis", "dbfilename other.rdb": "dbfilename dump.rdb",
-          "appendfilename other.aof": "appendfilename appendonly.aof", "appenddirname other": "appenddirname appendonlydir"}
-# How clients reach the servers after the restart.
-LISTENS = {"bind {address}": {}, "port 6400": {"port": 6400},
-           **{f"{line}\nmasterauth other": {"password": "other"} for line in ("requirepass other", USER, f"aclfile {USERS}")}}
-LINES = [pytest.param("appendonly {other}", marks=pytest.mark.gate), *PLACES, *LISTENS]
+# Each key moves the data files. A refused start asks for the corresponding value.
+LOCATIONS = {
+    f"dir {OTHER}": "dir /var/lib/redis",
+    "dbfilename other.rdb": "dbfilename dump.rdb",
+    "appendfilename other.aof": "appendfilename appendonly.aof",
+    "appenddirname other": "appenddirname appendonlydir",
+}
+# Each key changes how clients connect. The value has the arguments of query() after the restart.
+CONNECTIONS = {
+    "bind {address}": {},
+    "port 6400": {"port": 6400},
+    **{f"{line}\nmasterauth other": {"password": "other"} for line in ("requirepass other", USER, f"aclfile {USERS}")},
+}
+LINES = [pytest.param("appendonly {other}", marks=pytest.mark.gate), *LOCATIONS, *CONNECTIONS]
 
 
 @pytest.fixture(params=["RDB", "AOF"])
-def kept(cluster, request):
-    """How the servers keep their data until the test changes that. Once its line is taken back, all keys are served."""
+def initial_mode(cluster, request):
+    """Sets the persistence mode before the test. Once the test's change is reverted, all keys must be served."""
     set_persistence(cluster, request.param)
     yield request.param
     assert is_served(cluster)
@@ -42,7 +51,7 @@ def kept(cluster, request):
 
 @pytest.fixture
 def conf(cluster):
-    """conf(LINE...): adds lines on all nodes; they are gone after the test, and the servers have what was there before."""
+    """Provides a function that appends lines to redis.conf on all nodes. The files are restored after the test."""
     before = {node.name: node.read(CONF) for node in cluster.lab.nodes}
 
     def write(*lines):
@@ -60,30 +69,30 @@ def conf(cluster):
 
 
 def restart(cluster):
-    """Without --wait pcs takes two minutes to say that a start was refused."""
+    """Without --wait, pcs takes two minutes to report that a start was refused."""
     cluster.node("n1").run("pcs resource restart redis-clone --wait=20", check=False, timeout=300)
 
 
-def ask(cluster, name, *words, port=6379, password=None):
-    return cluster.lab.client.run(["redis-cli", "-h", cluster.host_of(name), "-p", str(port), *words], check=False,
+def query(cluster, name, *command, port=6379, password=None):
+    return cluster.lab.client.run(["redis-cli", "-h", cluster.host_of(name), "-p", str(port), *command], check=False,
                                   env={"REDISCLI_AUTH": password or cluster.example.password}).stdout
 
 
-def is_served(cluster, **reached):
-    """Whether each server has all keys, and keeps them as redis.conf says."""
+def is_served(cluster, **connection):
+    """Returns whether each server has all keys, and uses the persistence mode of its redis.conf."""
     def serves(node):
-        info = fields(ask(cluster, node.name, "INFO", **reached))
+        info = fields(query(cluster, node.name, "INFO", **connection))
         keys = re.match(r"keys=(\d+)", info.get("db0", ""))
         wanted = re.findall("^appendonly (.*)", node.read(CONF), re.M)[-1]
         return keys and int(keys[1]) >= KEYS and info["aof_enabled"] == {"yes": "1", "no": "0"}[wanted]
     return all(serves(node) for node in cluster.lab.nodes)
 
 
-def is_named(cluster, line):
-    """Whether the start has failed on each node, and asks for that line."""
-    words = named(f"set `{line}` in {CONF}")
-    return {node for node, _, _, reason in cluster.failures() if words in (reason or "")} \
-        == {node.name for node in cluster.lab.nodes}
+def start_asks_for(cluster, line):
+    """Returns whether the start has failed on every node with an exit reason that asks for this line."""
+    advice = named(f"set `{line}` in {CONF}")
+    failed = {node for node, _, _, reason in cluster.failures() if advice in (reason or "")}
+    return failed == {node.name for node in cluster.lab.nodes}
 
 
 def keep_in_memory(cluster, conf):
@@ -95,21 +104,22 @@ def keep_in_memory(cluster, conf):
 
 
 @pytest.mark.parametrize("line", LINES, ids=lambda line: line.split()[0])
-def test_a_line_was_changed_on_all_nodes(cluster, kept, conf, line):
-    reached = LISTENS.get(line, {})
+def test_a_setting_was_changed_on_all_nodes(cluster, initial_mode, conf, line):
+    connection = CONNECTIONS.get(line, {})
     for node in cluster.lab.nodes:
         node.run(f"install -d -o redis -g redis {OTHER}")
         node.write(USERS, f"{USER}\n", 0o640, "root:redis")
-    conf(line.replace("{other}", {"RDB": "yes", "AOF": "no"}[kept]))
-    if "password" not in reached:  # of which each monitor tells
+    conf(line.replace("{other}", {"RDB": "yes", "AOF": "no"}[initial_mode]))
+    if "password" not in connection:  # Every monitor reports a changed password.
         cluster.settle()
-        assert cluster.persistent_failures(expected="a restart would change it") == [], "the servers are found where they listen"
+        assert cluster.persistent_failures(expected="[config-drift ") == [], "the agents must still find the servers"
     restart(cluster)
-    if line in PLACES:
-        cluster.wait(lambda: is_served(cluster) or is_named(cluster, PLACES[line]), 90, "the keys are served, or the line is named")
+    if line in LOCATIONS:
+        cluster.wait(lambda: is_served(cluster) or start_asks_for(cluster, LOCATIONS[line]), 90,
+                     "the keys are served, or the start names the setting")
     else:
-        cluster.wait(lambda: is_served(cluster, **reached), 90, "the keys are served")
-        cluster.wait(cluster.promoted, 60, "somebody leads")
+        cluster.wait(lambda: is_served(cluster, **connection), 90, "the keys are served")
+        cluster.wait(cluster.promoted, 60, "a server is promoted")
 
 
 def restart_with_command(cluster, command):
@@ -138,7 +148,8 @@ def test_the_documented_change_of_the_data_directory(cluster, conf):
         conf(f"dir {new}")
         restart_with_command(cluster, f"runuser -u redis -- mv {old}/dump.rdb {new}")
         assert is_served(cluster)
-        assert all(ask(cluster, node.name, "CONFIG", "GET", "dir").split() == ["dir", new] for node in cluster.lab.nodes)
+        for node in cluster.lab.nodes:
+            assert query(cluster, node.name, "CONFIG", "GET", "dir").split() == ["dir", new]
 
 
 def test_the_documented_change_of_the_port(cluster, conf):
@@ -162,21 +173,17 @@ def test_the_documented_change_of_the_port(cluster, conf):
         n1.run("pcs resource update haproxy reload_token= && crm_resource --wait", timeout=120)
 
 
-def test_an_empty_database_is_told_with_its_cause(cluster, conf):
-    cluster.via_vip_retrying("FLUSHALL")  # else the last file has keys
+def test_an_empty_database_is_reported_with_its_cause(cluster, conf):
+    cluster.via_vip_retrying("FLUSHALL")  # Otherwise the last RDB file would have keys.
     keep_in_memory(cluster, conf)
     restart(cluster)
     cluster.wait_healthy()
-
-    def said():
-        return cluster.node("n1").run(["redis-ha"], check=False).stdout
-    cluster.wait(lambda: "EMPTY" in said(), 60, "redis-ha tells of it")
-    print(said())
-    assert 'All copies were lost. Redis keeps nothing on disk here (save "").' in said()
+    screen = unwrapped(wait_for_screen(cluster, "n1", "database-emptied", "EMPTY"))
+    assert 'All copies of the data were lost. Redis does not persist its data on this node (save "").' in screen
 
 
-def test_saves_are_switched_on(cluster, conf):
-    """What was in memory only until then is saved by the stop."""
+def test_enabling_snapshots_keeps_the_data(cluster, conf):
+    """The stop saves the data that were only in memory until then."""
     keep_in_memory(cluster, conf)
     conf("save 3600 1")
     restart(cluster)
@@ -184,27 +191,28 @@ def test_saves_are_switched_on(cluster, conf):
     assert cluster.via_vip_retrying("GET", "kept") == "in memory"
 
 
-def test_a_port_that_running_servers_were_told(cluster, conf):
-    """By CONFIG SET, on all nodes. Nobody is ended, and one that comes back, at redis.conf's port, finds the primary."""
+def test_the_port_is_changed_at_run_time(cluster, conf):
+    """CONFIG SET on all nodes restarts no server. One that restarts on its configured port finds the primary."""
     primary, replica = cluster.promoted(), cluster.replicas()[0]
     servers = {node.name: cluster.processes(node.name, "redis-server") for node in cluster.lab.nodes}
     for node in cluster.lab.nodes:
         cluster.redis(node.name, "CONFIG", "SET", "port", "6500")
-    noted = "/run/redis-ha/redis/redis/endpoint"
-    cluster.wait(lambda: all(" 6500 " in node.read(noted) for node in cluster.lab.nodes), 60, "each agent has found its server")
+    endpoint_file = "/run/redis-ha/redis/redis/endpoint"
+    cluster.wait(lambda: all(" 6500 " in node.read(endpoint_file) for node in cluster.lab.nodes), 60,
+                 "each agent has found its server")
     assert {node.name: cluster.processes(node.name, "redis-server") for node in cluster.lab.nodes} == servers
     cluster.signal(replica, "redis-server")
 
     def is_linked():
-        info = fields(ask(cluster, replica, "INFO", "replication", port=6379))
+        info = fields(query(cluster, replica, "INFO", "replication", port=6379))
         return (info.get("master_port"), info.get("master_link_status")) == ("6500", "up")
-    cluster.wait(is_linked, 90, "it follows the primary")
+    cluster.wait(is_linked, 90, "the restarted server replicates from the primary")
     assert cluster.promoted() == primary
 
 
-def test_units_that_ran_beside_the_cluster(cluster, conf):
-    """Configuration management changes the port, and restarts the distribution's unit on all nodes. Those servers have what
-    there was then, and would save it over what came later."""
+def test_servers_started_by_systemd_do_not_overwrite_newer_data(cluster, conf):
+    """Configuration management changes the port, and restarts the distribution's unit on all nodes. Those servers hold
+    the data of that moment, and would save them over later writes."""
     conf("port 6400")
     for node in cluster.lab.nodes:
         node.run("systemctl start redis-server")
@@ -212,16 +220,16 @@ def test_units_that_ran_beside_the_cluster(cluster, conf):
     cluster.wait_replicated()
     restart(cluster)
     cluster.wait(lambda: is_served(cluster, port=6400), 90, "the cluster's servers have all keys")
-    cluster.wait(cluster.promoted, 60, "somebody leads")
-    assert ask(cluster, cluster.promoted(), "GET", "written", port=6400) == "later\n"
+    cluster.wait(cluster.promoted, 60, "a server is promoted")
+    assert query(cluster, cluster.promoted(), "GET", "written", port=6400) == "later\n"
 
 
-def test_another_password_before_the_restart(cluster, conf):
-    """The servers have the old one still, and what is in memory only would be lost with them."""
+def test_a_changed_password_does_not_restart_the_servers(cluster, conf):
+    """The servers still have the old password. A restart would lose the data, which are only in memory."""
     keep_in_memory(cluster, conf)
     servers = [cluster.run_id(node.name) for node in cluster.lab.nodes]
     conf('save ""', "requirepass other", "masterauth other")
     cluster.wait(lambda: cluster.node("n1").output("crm_mon -1rf").count("WRONGPASS") == len(servers), 90,
-                 "a monitor of each has said so")
+                 "every monitor has reported the wrong password")
     assert [cluster.run_id(node.name) for node in cluster.lab.nodes] == servers
     assert cluster.via_vip_retrying("GET", "kept") == "in memory"

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Clusters whose settings let both sides of a cut take writes: that is said before it happens, and so is what it
-cost after.
+"""Clusters whose settings allow split-brain. Every node warns of the risk beforehand, and logs the loss afterwards.
 
     client: writes to both          two_node in corosync.conf, no fencing
         |           |
-        n1   -/-    n2 (n3)         -/-: cut
+        n1   -/-    n2 (n3)         -/-: network partition
 """
 
 import re
@@ -13,16 +12,19 @@ import time
 import pytest
 
 from .conftest import new_lab
+from .example import WATCH_LOG
 from .test_layouts import Layout, write_confirmed
 
-RISK = "without fencing: after a cut both(?: sides)? may take writes"
-DROPPED = re.compile(r"writes were dropped: (\d+) bytes .* which (n\d) took from (.*) to (.*); the next")
+RISK = "without fencing: both sides of a network partition may accept writes"
+UNTIL_COLON = re.compile(r"(?:\[.*?\] )?([^:]*)")  # This skips the finding's ID.
+LOSS = re.compile(r"writes were lost: (\d+) bytes .* which (n\d) accepted from (.*) to (.*); the next")
 
 
-def let_both_be_quorate(lab):
-    """As in a cluster of two nodes that grew by hand."""
+def enable_two_node(lab):
+    """Sets two_node, as if it had been left behind when a third node was added by hand."""
     for node in lab.nodes:
-        node.run(["sed", "-i", "s/provider: corosync_votequorum/&\\n    two_node: 1/", "/etc/corosync/corosync.conf"])
+        node.run(["sed", "-i", "s/provider: corosync_votequorum/&\\n    two_node: 1/",
+                  "/etc/corosync/corosync.conf"])
         node.cluster_stop()
     for node in lab.nodes:
         node.cluster_start()
@@ -30,44 +32,44 @@ def let_both_be_quorate(lab):
 
 
 def warnings(lab):
-    """The attribute of each node."""
-    ask = ["attrd_updater", "--query", "--all", "--name", "redis-warning"]
-    return re.findall(r'value="([^"]+)"', lab.nodes[0].run(ask, check=False).stdout)
+    """Returns the values of redis-warning that are not empty."""
+    query = ["attrd_updater", "--query", "--all", "--name", "redis-warning"]
+    return re.findall(r'value="([^"]+)"', lab.nodes[0].run(query, check=False).stdout)
 
 
-def write_to(shape, name):
-    """How many of fifty writes were acknowledged."""
-    return [shape.query(name, "SET", f"{name}:{number}", "x" * 100) for number in range(50)].count("OK")
+def write_to(layout, name):
+    """Sends fifty writes, and returns how many were acknowledged."""
+    return [layout.query(name, "SET", f"{name}:{number}", "x" * 100) for number in range(50)].count("OK")
 
 
-@pytest.mark.parametrize("nodes, policy, left", [(2, "stop", []), (3, "ignore", ["no-quorum-policy=ignore"])])
-def test_both_sides_of_a_cut_take_writes_and_everybody_is_told(pytestconfig, nodes, policy, left):
-    with new_lab(pytestconfig, "promises", nodes=nodes) as lab:
+@pytest.mark.parametrize("nodes, policy, remaining", [(2, "stop", []), (3, "ignore", ["no-quorum-policy=ignore"])])
+def test_split_brain_is_predicted_and_its_loss_is_logged(pytestconfig, nodes, policy, remaining):
+    with new_lab(pytestconfig, "split", nodes=nodes) as lab:
         if nodes > 2:
-            let_both_be_quorate(lab)
-        shape = Layout(lab, nodes)
-        old = write_confirmed(lab, shape, "kept")
+            enable_two_node(lab)
+        layout = Layout(lab, nodes)
+        old = write_confirmed(lab, layout, "kept")
         first = lab.nodes[0]
-        lab.wait(lambda: len(warnings(lab)) == nodes and all(re.search(RISK, told) for told in warnings(lab)), 60,
-                 "each node warns of it")
+        lab.wait(lambda: len(warnings(lab)) == nodes and all(RISK in text for text in warnings(lab)), 60,
+                 "each node warns of split-brain")
 
         lab.node(old).cut()
-        other = lab.wait(lambda: next((name for name in shape.servers if name != old
-                                       and shape.query(name, "SET", "last", "written") == "OK"), None), 60,
-                         "the other side takes writes too")
+        other = lab.wait(lambda: next((name for name in layout.servers if name != old
+                                       and layout.query(name, "SET", "last", "written") == "OK"), None), 60,
+                         "the other side accepts writes too")
         began = time.time()
-        assert write_to(shape, old) and write_to(shape, other)
+        assert write_to(layout, old) and write_to(layout, other)
         lab.heal()
         lab.wait_online()
-        assert write_confirmed(lab, shape, "after") == other
+        assert write_confirmed(lab, layout, "after") == other
         for node in lab.nodes:
-            [told] = DROPPED.findall(node.output(["grep", "writes were dropped", "/run/redis-ha/redis/redis/watch.log"]))
-            assert 50 * 100 < int(told[0]) < 50 * 200 and told[1] == old
+            [(size, writer, *period)] = LOSS.findall(node.read(WATCH_LOG))
+            assert 50 * 100 < int(size) < 50 * 200 and writer == old
             since, until = (time.mktime(time.strptime(f"{time.localtime(began).tm_year} {text}", "%Y %b %d %H:%M:%S"))
-                            for text in told[2:])
+                            for text in period)
             assert since <= began and since < until
 
-        first.run(f"pcs stonith create fence fence_lab pcmk_host_list='{' '.join(shape.servers)}'")
+        first.run(f"pcs stonith create fence fence_lab pcmk_host_list='{' '.join(layout.servers)}'")
         first.run(f"pcs property set stonith-enabled=true no-quorum-policy={policy}")
-        lab.wait(lambda: [text.partition(":")[0] for text in warnings(lab)] == left * nodes, 90,
-                 "the warning follows the cluster's settings")
+        lab.wait(lambda: [UNTIL_COLON.match(text)[1] for text in warnings(lab)] == remaining * nodes, 90,
+                 "the warning reflects the new settings")

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""WAIT confirms only the writes of its own connection. The recipe in docs/how-to/clients.md must be safe where a repeated
-WAIT is not.
+"""WAIT confirms only the writes of its own connection. The recipe in docs/how-to/clients.md must be safe in cases where
+repeating only the WAIT is not.
 
-     client --- virtual IP --- n1 - - n2 - - n3      replication is held back while the client writes
+     client --- virtual IP --- n1 - - n2 - - n3      replication is blocked while the client writes
 """
 
 import re
@@ -32,8 +32,9 @@ def test_the_documented_recipe_is_safe_where_a_repeated_wait_is_not(cluster, rec
     with start_recipe(cluster, "recipe") as client:
         cluster.wait(lambda: cluster.redis(old, "GET", "recipe"), 30, "the recipe has written")
         if reconnects_first:
-            waiting = cluster.wait(lambda: re.search(r"^id=(\d+) .* cmd=wait ", cluster.redis(old, "CLIENT", "LIST"), re.M),
-                                   30, "it waits for a replica")
+            pattern = re.compile(r"^id=(\d+) .* cmd=wait ", re.M)
+            waiting = cluster.wait(lambda: pattern.search(cluster.redis(old, "CLIENT", "LIST")),
+                                   30, "the client waits for a replica")
             cluster.redis(old, "CLIENT", "KILL", "ID", waiting[1])
         assert client.poll() is None
         cluster.kill_redis(old)
