@@ -1,9 +1,9 @@
-# Lines for /etc/prometheus/prometheus.yml where Prometheus runs. alerts.yml stands beside it.
+# Add these lines to /etc/prometheus/prometheus.yml, and copy alerts.yml to the same directory.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
 rule_files: [alerts.yml]
 scrape_configs:
-  - job_name: redis  # each cluster needs a name of its own
+  - job_name: redis  # Each cluster needs its own job name.
     static_configs:
       - targets: [n1:9100, n2:9100, n3:9100]

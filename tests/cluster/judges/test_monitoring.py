@@ -25,7 +25,7 @@ def test_alerts_say_what_redis_ha_says():
 
 
 def test_all_metrics_are_there():
-    known = set(re.findall(r"redis_ha_\w+", (TOP / "agents/cli/metrics.c").read_text()))
+    known = set(re.findall(r"redis_ha_\w+", (TOP / "agents/cli/render/metrics.c").read_text()))
     rules = (MONITORING / "alerts.yml").read_text()
     known.update(re.findall(r"record: (\S+)", rules))
     dashboard = (MONITORING / "grafana.json").read_text()
@@ -62,10 +62,10 @@ def test_prometheus_gives_an_alert_by_the_files_as_they_are(tmp_path):
     (tmp_path / "prometheus.yml").write_text(lines)
     shutil.copy(MONITORING / "alerts.yml", tmp_path)
     (tmp_path / "redis-ha.prom").write_text('redis_ha_state{resource="redis"} 2\n'
-                                            'redis_ha_says{resource="redis",says="Nobody takes writes.",do_now="Start n1."} 1\n')
+                                            'redis_ha_says{resource="redis",says="No primary.",do_now="Start n1."} 1\n')
     with ExitStack() as stack:
         stack.enter_context(running("prometheus-node-exporter", f"--collector.textfile.directory={tmp_path}",
                                     f"--web.listen-address=localhost:{exporter}"))
         stack.enter_context(running("prometheus", f"--config.file={tmp_path}/prometheus.yml",
                                     f"--storage.tsdb.path={tmp_path}/data", f"--web.listen-address=localhost:{web}"))
-        until(lambda: alerts(web) == ["redis: Nobody takes writes."], "it says what redis-ha says")
+        until(lambda: alerts(web) == ["redis: No primary."], "it says what redis-ha says")
