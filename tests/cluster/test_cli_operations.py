@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""redis-ha, as an operator uses it: what it says in one situation after the other, beside the truth, and switchovers
-while clients write. tests/unit/test_cli_judge.c has the first line of every state.
+"""Runs `redis-ha` as an operator would, and compares its output with the samples in the documentation.
 
-        n1 --- n2 --- n3      fencing off
+The last tests perform switchovers and inject faults while clients write. tests/unit/test_cli_findings.c covers every
+finding without a cluster.
 """
 
 import json
@@ -11,88 +11,148 @@ import re
 import threading
 import time
 from bisect import bisect_left
-from collections import Counter
+from collections import Counter, namedtuple
 
 import pytest
 
-from documents import commands, sample_output, inline_command
+from documents import commands, inline_command, sample_output
 from lab import LabError
 
+from .harness import HAPROXY_CFG
 from .test_sentinel_attributes import wait_attributes_match_sentinels
 from .test_soak import KINDS
 
-CODES = {"OK": 0, "DEGRADED": 1, "DOWN": 2, "UNKNOWN": 3}
-COMPLETE = 'source /usr/share/bash-completion/completions/redis-ha; COMP_WORDS=({words} ""); COMP_CWORD={count}; ' \
-           '_redis_ha; echo "${{COMPREPLY[*]}}"'
-STATUS, TROUBLESHOOTING = "docs/how-to/status.md", "docs/troubleshooting.md"
-# What differs from one time to the next.
-FIGURES = ((r"([A-Z][a-z]{2} +\d+ )?\b(?<!\.)\d\d:\d\d(:\d\d)?\b", "TIME"), (r"\bn\d\b", "NODE"), (r"\d([\d.:]|,\d)*( ([kMG]?B|s|min|h)\b)?", "#"),
-           (r"# key\b", "# keys"))
+EXIT_CODES = {"OK": 0, "DEGRADED": 1, "DOWN": 2, "UNKNOWN": 3}
+STATUS_GUIDE, TROUBLESHOOTING = "docs/how-to/status.md", "docs/troubleshooting.md"
+NODES = ["n1", "n2", "n3"]
+
+# The parts of the output that vary between runs, and their placeholders.
+VARIABLE_PARTS = (
+    (r"([A-Z][a-z]{2} +\d+ )?\b(?<!\.)\d\d:\d\d(:\d\d)?\b", "TIME"),
+    (r"\bn\d\b", "NODE"),
+    (r"\d([\d.:]|,\d)*( ([kMG]?B|s|min|h)\b)?", "#"),
+    (r"# key\b", "# keys"),
+)
 
 
 def normalized_tokens(text):
-    """Without figures and names."""
-    for figure, name in FIGURES:
-        text = re.sub(figure, name, text)
+    """Splits output into words, with placeholders for times, node names and numbers."""
+    for pattern, placeholder in VARIABLE_PARTS:
+        text = re.sub(pattern, placeholder, text)
     return text.split()
 
 
-def matches_sample(said, wanted):
-    """The first line, and all words of the rest in any order: which node leads decides the order of the rows, and a
-    longer figure wraps a line. There may be more: an earlier failover."""
-    return (normalized_tokens(said.splitlines()[0]) == normalized_tokens(wanted.splitlines()[0])
-            and Counter(normalized_tokens(wanted)) <= Counter(normalized_tokens(said)))
+def matches_sample(output, sample):
+    """Returns true if the first lines are equal, and the output has every word of the sample.
+
+    The order of the words is ignored, because it depends on which node is the primary. The output may have additional
+    words, for example about an earlier failover.
+    """
+    if normalized_tokens(output.splitlines()[0]) != normalized_tokens(sample.splitlines()[0]):
+        return False
+    return Counter(normalized_tokens(sample)) <= Counter(normalized_tokens(output))
+
+
+def contains_all(output, texts):
+    """Returns true if the output has all of the texts, regardless of line breaks."""
+    unwrapped = " ".join(output.split())
+    return all(text in unwrapped for text in texts)
 
 
 class Operator:
-    """Asks on any node, and keeps what was answered: the longest time is told at the end."""
+    """Runs `redis-ha` on any node, and records the duration of the slowest status query."""
 
     def __init__(self, cluster):
-        self.cluster, self.longest = cluster, 0.0
+        self.cluster, self.slowest_s = cluster, 0.0
 
-    def run(self, name, *words, user="root", timeout=90):
-        return self.cluster.node(name).run(["runuser", "-u", user, "--", "redis-ha", *words], check=False, timeout=timeout)
+    def run(self, name, *args, user="root", timeout=90):
+        argv = ["runuser", "-u", user, "--", "redis-ha", *args]
+        return self.cluster.node(name).run(argv, check=False, timeout=timeout)
 
-    def query(self, name, **how):
-        """The whole answer. Its first word and the exit code always agree."""
-        begun = time.monotonic()
-        done = self.run(name, **how)
-        self.longest = max(self.longest, time.monotonic() - begun)
-        assert done.returncode == CODES[done.stdout.split()[0]], done
-        return done.stdout
-
-    def wait(self, name, heading, *more, document=TROUBLESHOOTING, block=0):
-        """Until it says all that the page shows below that heading, and these texts to the letter; returns it."""
-        wanted, said = sample_output(document, heading)[block], []
-
-        def says():
-            said[:] = [self.query(name)]
-            return matches_sample(said[0], wanted) and all(text in " ".join(said[0].split()) for text in more)
-        try:
-            self.cluster.wait(says, 60, f"redis-ha on {name} says what {document} shows below '{heading}', and {more}")
-        finally:
-            print(f"root@{name}:~# redis-ha\n{said[0]}")
-        return said[0]
+    def query(self, name, **options):
+        """Returns the status output, after verifying that its first word agrees with the exit code."""
+        start = time.monotonic()
+        result = self.run(name, **options)
+        self.slowest_s = max(self.slowest_s, time.monotonic() - start)
+        assert result.returncode == EXIT_CODES[result.stdout.split()[0]], result
+        return result.stdout
 
     def json(self, name):
         return json.loads(self.run(name, "--json").stdout)
 
+    def wait_until(self, name, condition, description, timeout=90):
+        """Waits until the status output satisfies a condition, and returns that output."""
+        output = ""
+
+        def is_satisfied():
+            nonlocal output
+            output = self.query(name)
+            return condition(output)
+
+        try:
+            self.cluster.wait(is_satisfied, timeout, f"redis-ha on {name} shows {description}")
+        finally:
+            print(f"root@{name}:~# redis-ha\n{output}")
+        return output
+
+    def wait_for(self, name, *texts):
+        """Waits until the status output has all of the texts, and returns it."""
+        return self.wait_until(name, lambda output: contains_all(output, texts), texts)
+
+    def wait_for_sample(self, name, heading, *texts, document=TROUBLESHOOTING, block=0):
+        """Waits until the status output matches the sample under a heading and has all of the texts."""
+        sample = sample_output(document, heading)[block]
+        return self.wait_until(name, lambda output: matches_sample(output, sample) and contains_all(output, texts),
+                               f"the sample of '{heading}' in {document}, and {texts}", timeout=60)
+
 
 @pytest.fixture
 def operator(cluster, report_figure):
-    asked = Operator(cluster)
-    yield asked
-    report_figure(f"the longest answer of redis-ha took {asked.longest:.1f} s, with the lab's way into the node")
+    instance = Operator(cluster)
+    yield instance
+    report_figure(f"the slowest redis-ha status took {instance.slowest_s:.1f} s, including the lab's overhead")
 
 
-def is_written(cluster):
-    return cluster.via_vip_retrying("SET", "probe:operator", "1") == "OK"
+def completions(node, line):
+    """Returns what bash completion offers for the last word of a command line."""
+    script = (f'source /usr/share/bash-completion/completions/redis-ha; COMP_WORDS=({line} ""); COMP_CWORD=2; '
+              '_redis_ha; echo "${COMPREPLY[*]}"')
+    return node.output(["bash", "-c", script])
 
 
-def switch_off_all(cluster):
-    """One after the other; the last ones need to be told that the quorum may go."""
+def verify_metrics_export(node, primary):
+    """Follows the monitoring guide. The lab has no systemd timers, so the unit's commands are run directly."""
+    copy_units, enable_timer, plugin = commands("docs/how-to/monitoring.md", "Export the status")
+    node.run(copy_units)
+    timer = enable_timer.removeprefix("systemctl enable --now ")
+    assert node.run(["systemd-analyze", "verify", timer]).stderr == ""
+    unit = node.read(f"/etc/systemd/system/{timer.replace('.timer', '.service')}")
+    for command in re.findall("^ExecStart(?:Pre)?=(.*)", unit, re.M):
+        node.run(command)
+    metrics = node.output("cat /var/lib/prometheus/node-exporter/*.prom")
+    assert 'redis_ha_state{resource="redis"} 0' in metrics
+    assert f'redis_ha_primary{{resource="redis",node="{primary}"}} 1' in metrics
+
+    unprivileged_plugin = ["runuser", "-u", "nobody", "--", "sh", "-c", plugin]
+    assert node.output(unprivileged_plugin) == "redis-ha: 0"
+    node.run("touch -d '1 hour ago' /var/lib/prometheus/node-exporter/*.prom")
+    assert node.run(unprivileged_plugin, check=False).returncode == 3
+
+
+def reboot_primary(cluster, primary):
+    assert commands("docs/how-to/reboot.md", "Reboot a node") == ["systemctl reboot"]
+    cluster.node(primary).run("systemctl stop pacemaker corosync", timeout=120)  # systemd does this in a reboot.
+    cluster.node(primary).power_off()
+    assert cluster.wait_promoted_elsewhere(primary)
+    cluster.node(primary).power_on()
+    cluster.lab.wait_online()
+    cluster.wait_healthy()
+
+
+def shut_down_and_boot_all(cluster):
+    """Stops one node after the other. pcs requires --force once that loses quorum."""
     [stop] = commands("docs/how-to/reboot.md", "Shut down the whole cluster")
-    cluster.via_vip("SET", "kept", "while all are off")
+    cluster.via_vip("SET", "kept", "across the shutdown")
     for name, force in (("n1", ""), ("n2", " --force"), ("n3", " --force")):
         cluster.node(name).run(stop + force, timeout=120)
         cluster.node(name).power_off()
@@ -100,164 +160,154 @@ def switch_off_all(cluster):
         node.power_on()
     cluster.lab.wait_online()
     cluster.wait_healthy()
-    assert cluster.via_vip("GET", "kept") == "while all are off"
+    assert cluster.via_vip("GET", "kept") == "across the shutdown"
 
 
-def test_the_commands_of_every_day(cluster, operator):
+def test_routine_commands(cluster, operator):
+    n1 = cluster.node("n1")
     cluster.move_primary_to("n2")
-    cluster.node("n1").run("\n".join(commands("docs/how-to/switchover.md", "Switch to another node")))
+    n1.run("\n".join(commands("docs/how-to/switchover.md", "Switch to another node")))
     cluster.wait_promoted_elsewhere("n2")
-    said = operator.wait("n1", "Show the current status", "Primary: n3.", "3 Sentinels agree on n3", document=STATUS)
-    assert cluster.node("n1").output(commands(STATUS, "Show the current status")[0]).startswith("OK ")
-    assert operator.query("n3", user="hacluster").splitlines()[0] == said.splitlines()[0]
+    output = operator.wait_for_sample("n1", "Show the current status", "Primary: n3.", "3 Sentinels agree on n3",
+                                      document=STATUS_GUIDE)
+    assert n1.output(commands(STATUS_GUIDE, "Show the current status")[0]).startswith("OK ")
+
+    # A member of the group haclient may read the status, but not change anything.
+    assert operator.query("n3", user="hacluster").splitlines()[0] == output.splitlines()[0]
     assert operator.run("n3", "switchover", user="hacluster").returncode == 1
     assert cluster.promoted() == "n3"
-    assert cluster.node("n1").output(["bash", "-c", COMPLETE.format(words="redis-ha switchover", count=2)]) == "n1 n2 n3"
-    assert cluster.node("n1").output(["bash", "-c", COMPLETE.format(words="redis-ha setup --r", count=2)]) == "--readers"
 
-    copy, enable, plugin = commands("docs/how-to/monitoring.md", "Export the status")
-    cluster.node("n2").run(copy)
-    timer = enable.removeprefix("systemctl enable --now ")  # the lab's nodes have no timers
-    assert cluster.node("n2").run(["systemd-analyze", "verify", timer]).stderr == ""
-    unit = cluster.node("n2").read(f"/etc/systemd/system/{timer.replace('.timer', '.service')}")
-    for command in re.findall("^ExecStart(?:Pre)?=(.*)", unit, re.M):
-        cluster.node("n2").run(command)
-    samples = cluster.node("n2").output("cat /var/lib/prometheus/node-exporter/*.prom")
-    assert 'redis_ha_state{resource="redis"} 0' in samples and 'redis_ha_primary{resource="redis",node="n3"} 1' in samples
-    as_nobody = ["runuser", "-u", "nobody", "--", "sh", "-c", plugin]
-    assert cluster.node("n2").output(as_nobody) == "redis-ha: 0"
-    cluster.node("n2").run("touch -d '1 hour ago' /var/lib/prometheus/node-exporter/*.prom")
-    assert cluster.node("n2").run(as_nobody, check=False).returncode == 3
-
-    assert commands("docs/how-to/reboot.md", "Reboot a node") == ["systemctl reboot"]
-    cluster.node("n3").run("systemctl stop pacemaker corosync", timeout=120)  # which systemd does then
-    cluster.node("n3").power_off()
-    assert cluster.wait_promoted_elsewhere("n3")
-    cluster.node("n3").power_on()
-    cluster.lab.wait_online()
-    cluster.wait_healthy()
-    switch_off_all(cluster)
+    assert completions(n1, "redis-ha switchover") == "n1 n2 n3"
+    assert completions(n1, "redis-ha setup --r") == "--readers"
+    verify_metrics_export(cluster.node("n2"), "n3")
+    reboot_primary(cluster, "n3")
+    shut_down_and_boot_all(cluster)
 
 
-def test_a_failover_and_a_hang(cluster, operator):
+def test_crash_and_hang_of_the_primary(cluster, operator):
     old = cluster.wait_healthy()
     cluster.kill_redis(old)
     primary = cluster.wait_promoted_elsewhere(old)
-    operator.wait(old, "A failover occurred", f"Primary: {primary}.", f"{old} -> {primary}: writes were off")
-    listed = cluster.node("n1").output(commands(TROUBLESHOOTING, "A failover occurred")[0])
-    assert f"{old} -> {primary}" in listed.splitlines()[1], listed
+    operator.wait_for_sample(old, "A failover occurred", f"Primary: {primary}.", f"{old} -> {primary}: write downtime")
+    history = cluster.node("n1").output(commands(TROUBLESHOOTING, "A failover occurred")[0])
+    assert f"{old} -> {primary}" in history.splitlines()[1], history
     last = json.loads(operator.run(old, "history", "--json").stdout)["promotions"][0]
     assert (last["from"], last["to"], last["why"]) == (old, primary, "crashed")
-    assert 0 < last["writes_off_ms"] < 60000 and is_written(cluster)
+    assert 0 < last["writes_off_ms"] < 60000
+    assert cluster.via_vip_retrying("SET", "probe:operator", "1") == "OK"
 
-    cluster.pcs("resource", "update", "redis", "down_after=10s")  # so that there is time to look
+    cluster.pcs("resource", "update", "redis", "down_after=10s")  # This leaves time to query the status.
     cluster.settle()
-    watch = cluster.processes(primary, "redis-watch")
+    watch_pids = cluster.processes(primary, "redis-watch")
     cluster.kill_redis(primary, "STOP")
-    operator.wait(primary, "The primary does not respond")
+    operator.wait_for_sample(primary, "The primary does not respond")
     cluster.wait_promoted_elsewhere(primary)
-    assert cluster.processes(primary, "redis-watch") == watch, "the monitor, which has 10 s as well, took it for dead"
+    # The timeout of the monitor is also 10 s, which must not make it restart redis-watch.
+    assert cluster.processes(primary, "redis-watch") == watch_pids
     assert cluster.failures_except_crashes() == []
     cluster.pcs("resource", "update", "redis", "down_after=")
     cluster.settle()
 
 
-def test_nobody_is_promoted_in_maintenance(cluster, operator):
+def test_crash_in_maintenance_mode(cluster, operator):
     old = cluster.wait_healthy()
     with cluster.maintenance():
         cluster.kill_redis(old)
-        operator.wait(old, "No primary: Pacemaker does not promote")
+        operator.wait_for_sample(old, "No primary: Pacemaker does not promote")
 
 
-def test_a_colleague_has_left_something(cluster, operator):
-    """A mistake in haproxy.cfg, and rules by which only the primary may lead."""
+def test_invalid_haproxy_config_and_constraints_that_prevent_a_failover(cluster, operator):
     primary = cluster.wait_healthy()
-    one, other = cluster.replicas()
-    good = cluster.node(one).read("/etc/haproxy/haproxy.cfg")
-    cluster.node(one).write("/etc/haproxy/haproxy.cfg", good.replace("maxconn 4096", "maxcon 4096"), 0o600)
+    replicas = cluster.replicas()
+    node = cluster.node(replicas[0])
+    config = node.read(HAPROXY_CFG)
+    node.write(HAPROXY_CFG, config.replace("maxconn 4096", "maxcon 4096"), 0o600)
     cluster.pcs("resource", "update", "haproxy", "reload_token=mistaken")
-    operator.wait(one, "A component needs attention")
-    cluster.node(one).write("/etc/haproxy/haproxy.cfg", good, 0o600)
+    operator.wait_for_sample(node.name, "A component needs attention")
+    node.write(HAPROXY_CFG, config, 0o600)
     cluster.pcs("resource", "update", "haproxy", "reload_token=")
-    cluster.wait(lambda: operator.query(one).startswith("OK"), 60, "all is well again")
+    operator.wait_for(node.name, "OK Clients can write.")
 
-    for name in (one, other):
-        cluster.pcs("constraint", "location", "redis-clone", "rule", "role=Promoted", "score=-INFINITY", "#uname", "eq", name)
-    assert "constraints would let nobody take over" in " ".join(operator.run("n1", "check").stdout.split())
+    for name in replicas:
+        cluster.pcs(*f"constraint location redis-clone rule role=Promoted score=-INFINITY #uname eq {name}".split())
+    assert "[failover-constrained]" in operator.run("n1", "check").stdout
     cluster.pcs("resource", "ban", "redis-clone", primary)
-    remedy = cluster.wait(lambda: re.search(r"(?s)No server may be promoted\..*?(pcs constraint delete [^\n]*)", operator.query(one)),
-                          60, "it tells that, and what to do")[1]
-    cluster.node(one).run(remedy)
+    output = operator.wait_for(node.name, "DOWN", "Finding promotion-constrained", "pcs constraint delete")
+    node.run(re.search(r"pcs constraint delete .*", output.partition("promotion-constrained")[2])[0])
     cluster.pcs("resource", "clear", "redis-clone")
 
 
-def test_a_lost_primary_is_fenced_before_another_leads(cluster, operator):
+def test_pending_and_failed_fencing(cluster, operator):
     cluster.pcs("stonith", "update", "fence-lab", "pcmk_delay_base=8s")
-    old = cluster.wait_healthy()
-    other = cluster.replicas()[0]
+    old, other = cluster.wait_healthy(), cluster.replicas()[0]
     cluster.node(old).power_off()
-    operator.wait(other, "No primary: a node is being fenced")
+    operator.wait_for_sample(other, "No primary: a node is being fenced")
     cluster.wait_promoted_elsewhere(old, deadline=60)
-    cluster.lab.wait_online(["n1", "n2", "n3"])
-    old = cluster.wait_healthy()
+    cluster.lab.wait_online(NODES)
+
+    old, other = cluster.wait_healthy(), cluster.replicas()[0]
     cluster.pcs("stonith", "update", "fence-lab", "pcmk_delay_base=", "pcmk_host_list=n9")
     cluster.node(old).power_off()
-    other = cluster.replicas()[0]
-    cluster.wait(lambda: f"{old} cannot be fenced." in operator.query(other), 60, "it tells that")
-    cluster.node(other).run(["pcs", "stonith", "confirm", old, "--force"])
+    confirm = f"pcs stonith confirm {old}"
+    operator.wait_until(other, lambda output: contains_all(output, (f"{old} cannot be fenced.", confirm)),
+                        "that fencing has failed", timeout=60)
+    cluster.node(other).run(f"{confirm} --force")
     cluster.wait_promoted_elsewhere(old, deadline=60)
     cluster.pcs("stonith", "update", "fence-lab", "pcmk_host_list=n1 n2 n3")
     cluster.node(old).power_on()
-    cluster.lab.wait_online(["n1", "n2", "n3"])
+    cluster.lab.wait_online(NODES)
 
 
-def test_a_replica_or_a_sentinel_is_astray(cluster, operator):
+def test_disconnected_replica_and_outdated_sentinel(cluster, operator):
     primary = cluster.wait_healthy()
-    lost, linked = cluster.replicas()
-    cluster.node(lost).drop(cluster.redis_port)
-    operator.wait(linked, "A replica is not replicating", f"Primary: {primary}.", f"> {lost} ",
-                  f"no link to {primary} at {cluster.host_of(primary)}", f"Nobody but {linked} can take over")
-    operator.wait(lost, "A replica is not replicating", f"Primary: {primary}.")
-    refused = operator.run(linked, "switchover", lost)
-    assert refused.returncode == 1 and f"redis-ha switchover {linked}" in refused.stderr, refused
-    state = operator.json(linked)
-    assert (state["state"], state["primary"], state["replicas_linked"], state["writes_off_since"]) == ("degraded", primary, 1, None)
-    assert {node["name"]: (node["role"], node["link"]) for node in state["nodes"]} == {
-        primary: ("primary", None), linked: ("replica", "up"), lost: ("replica", "down")}
+    blocked, connected = cluster.replicas()
+    cluster.node(blocked).drop(cluster.redis_port)
+    operator.wait_for_sample(connected, "A replica is not replicating", f"Primary: {primary}.", f"> {blocked} ",
+                             f"no replication link to {primary} at {cluster.host_of(primary)}",
+                             f"only {connected} can take over")
+    operator.wait_for_sample(blocked, "A replica is not replicating", f"Primary: {primary}.")
+    refused = operator.run(connected, "switchover", blocked)
+    assert refused.returncode == 1 and f"redis-ha switchover {connected}" in refused.stderr, refused
+    status = operator.json(connected)
+    assert (status["state"], status["primary"]) == ("degraded", primary)
+    assert (status["replicas_linked"], status["writes_off_since"]) == (1, None)
+    assert {node["name"]: (node["role"], node["link"]) for node in status["nodes"]} == {
+        primary: ("primary", None), connected: ("replica", "up"), blocked: ("replica", "down")}
+    assert ("replica-link-down", blocked) in [(finding["id"], finding["node"]) for finding in status["findings"]]
     cluster.lab.clear()
     cluster.wait_healthy()
 
-    cluster.signal(lost, "redis-sentinel", "STOP")
-    assert operator.run(lost, "switchover", linked).returncode == 0
-    operator.wait(linked, "A Sentinel reports the wrong primary")
+    cluster.signal(blocked, "redis-sentinel", "STOP")
+    assert operator.run(blocked, "switchover", connected).returncode == 0
+    operator.wait_for_sample(connected, "A Sentinel reports the wrong primary")
 
 
-def test_nodes_that_are_no_use_to_ask(unfenced, operator):
+def test_status_on_partitioned_and_stopped_nodes(unfenced, operator):
     cluster = unfenced
+    start_cluster = inline_command(TROUBLESHOOTING, "systemctl start corosync pacemaker")
     old = cluster.wait_healthy()
     cluster.node(old).cut()
-    other = cluster.wait_promoted_elsewhere(old)
-    operator.wait(old, "A node is offline or partitioned", f"{old} is cut off since", block=1)
-    operator.wait(other, "A node is offline or partitioned", f"Primary: {other}.", f"> {old} OFFLINE")
+    new = cluster.wait_promoted_elsewhere(old)
+    operator.wait_for_sample(old, "A node is offline or partitioned", f"{old} has no quorum since", block=1)
+    operator.wait_for_sample(new, "A node is offline or partitioned", f"Primary: {new}.", f"> {old} OFFLINE")
     cluster.lab.heal()
     cluster.wait_healthy()
 
     cluster.signal(old, "corosync")
-    cluster.wait(lambda: f"corosync does not run on {old}" in operator.query(old), 30, "it tells that")
-    cluster.node(old).run(inline_command(TROUBLESHOOTING, "systemctl start corosync pacemaker"))
+    operator.wait_for(old, f"Corosync is not running on {old}", start_cluster)
+    cluster.node(old).run(start_cluster)
     cluster.wait_healthy()
     cluster.node(old).cluster_stop()
-    alone = f"UNKNOWN +corosync does not run on {old}[.].*systemctl start corosync pacemaker"
-    cluster.wait(lambda: re.match(alone, operator.query(old), re.S), 60, "it tells that, and how to start it")
+    operator.wait_for(old, f"UNKNOWN Corosync is not running on {old}.", start_cluster)
     cluster.node(old).cluster_start()
 
     cluster.wait_healthy()
     cluster.pcs("resource", "disable", "redis-clone", "--wait=60")
-    operator.wait("n1", "Redis is disabled")
+    operator.wait_for_sample("n1", "Redis is disabled")
     cluster.pcs("resource", "enable", "redis-clone")
 
 
-def test_all_were_off_and_one_is_missing(unfenced, operator):
+def test_node_is_missing_after_a_full_outage(unfenced, operator):
     cluster = unfenced
     cluster.move_primary_to("n1")
     cluster.via_vip_retrying("MSET", "saved", "1", "also saved", "1")
@@ -268,91 +318,97 @@ def test_all_were_off_and_one_is_missing(unfenced, operator):
         cluster.node(name).power_off()
     for name in ("n2", "n3"):
         cluster.node(name).power_on()
-    operator.wait("n3", "No primary: waiting for a node", "All wait for n1.", "> n1 OFFLINE", "Start n1.")
+    operator.wait_for_sample("n3", "No primary: waiting for a node", "waiting for n1.", "> n1 OFFLINE", "Start n1.")
     assert operator.json("n2")["writes_off_since"]
     cluster.node("n1").power_on()
     cluster.lab.wait_online()
     cluster.wait_healthy()
-    cluster.wait(lambda: re.match("OK .*start after all had been off", operator.query("n2"), re.S), 30, "it tells that")
+    operator.wait_for("n2", "OK Clients can write.", "start after a full outage")
 
 
-def test_switchovers_lose_nothing_and_leave_nothing(cluster, observed, random_delay, pytestconfig, report_figure):
-    """Every second one is interrupted, somewhere on its way."""
-    operator, before = Operator(cluster), cluster.configuration()
+def test_switchovers_lose_no_write_and_leave_no_constraint(cluster, observed, random_delay, pytestconfig,
+                                                           report_figure):
+    """Every second switchover is interrupted at a random point."""
+    operator, configuration = Operator(cluster), cluster.configuration()
     for number in range(2 * pytestconfig.getoption("--events")):
         primary, target = cluster.wait_healthy(), cluster.replicas()[number % 2]
         assert f"{primary} is the primary." in operator.run("n1", "switchover", "--dry-run").stdout
         if number % 2:
-            cluster.node("n2").run(["timeout", f"{random_delay(0.02, 0.5):.3f}", "redis-ha", "switchover", target], check=False)
+            cluster.node("n2").run(f"timeout {random_delay(0.02, 0.5):.3f} redis-ha switchover {target}", check=False)
             cluster.wait_healthy()
         else:
-            done = operator.run("n3", "switchover", target)
-            assert done.returncode == 0 and "nothing was lost" in done.stdout, done
-            report_figure(done.stdout.splitlines()[-1])
+            result = operator.run("n3", "switchover", target)
+            assert result.returncode == 0 and "nothing was lost" in result.stdout, result
+            report_figure(result.stdout.splitlines()[-1])
             assert cluster.wait_healthy() == target
-    assert cluster.configuration() == before
+    assert cluster.configuration() == configuration
     verdict = observed.finish()
     assert verdict.lost_acknowledged == []
-    report_figure(f"writes that failed meanwhile: {verdict.errors}")
+    report_figure(f"writes that failed during the switchovers: {verdict.errors}")
 
 
-class Questions(threading.Thread):
-    """Asks one node after the other, without a pause, until end()."""
+Sample = namedtuple("Sample", "start end node first_line")
+
+
+class StatusPoller(threading.Thread):
+    """Queries one node after the other, without a pause, until stop() is called."""
 
     def __init__(self, cluster):
         super().__init__(daemon=True)
         self.operator, self.nodes = Operator(cluster), cluster.lab.nodes
-        self.answers = []  # (asked, answered, node, first line)
-        self._ending = threading.Event()
+        self.samples = []
+        self._stopping = threading.Event()
 
     def run(self):
-        while not self._ending.is_set():
+        while not self._stopping.is_set():
             for node in self.nodes:
-                asked = time.monotonic()
+                start = time.monotonic()
                 try:
-                    said = self.operator.query(node.name).splitlines()[0]
-                except (LabError, IndexError):  # the node is off, or loses its power
-                    self._ending.wait(0.1)
+                    first_line = self.operator.query(node.name).splitlines()[0]
+                except (LabError, IndexError):  # The node is powered off, or lost power during the query.
+                    self._stopping.wait(0.1)
                     continue
-                self.answers.append((asked, time.monotonic(), node.name, said))
+                self.samples.append(Sample(start, time.monotonic(), node.name, first_line))
 
-    def end(self):
-        self._ending.set()
+    def stop(self):
+        self._stopping.set()
         self.join(100)
 
 
-def is_misled(asked, answered, said, writes):
-    """Whoever reads that clients can write, though no write passed from a second before the question, in which a cut is
-    noticed, until half a second after the answer; or that nobody takes writes, though they passed all the time.
-    `writes`: when each was acknowledged."""
-    if said.startswith("UNKNOWN"):
+def is_misleading(sample, write_times):
+    """Returns true if the times of the acknowledged writes contradict the first line.
+
+    DOWN is wrong if writes never paused. OK and DEGRADED are wrong if no write succeeded between 1 s before the query,
+    which is the time needed to detect a partition, and 0.5 s after it.
+    """
+    if sample.first_line.startswith("UNKNOWN"):
         return False
-    if said.startswith("DOWN"):
-        near = writes[max(0, bisect_left(writes, asked - 1) - 1):bisect_left(writes, answered) + 1]
-        return all(late - early < 0.05 for early, late in zip(near, near[1:]))
-    after = bisect_left(writes, asked - 1)
-    return after == len(writes) or writes[after] > answered + 0.5
+    first = bisect_left(write_times, sample.start - 1)
+    if sample.first_line.startswith("DOWN"):
+        nearby = write_times[max(0, first - 1):bisect_left(write_times, sample.end) + 1]
+        return all(later - earlier < 0.05 for earlier, later in zip(nearby, nearby[1:]))
+    return first == len(write_times) or write_times[first] > sample.end + 0.5
 
 
-def test_the_first_line_misleads_nobody(cluster, observed, pytestconfig, report_figure):
+def test_first_line_is_never_misleading_during_faults(cluster, observed, pytestconfig, report_figure):
     events = [KINDS[number % len(KINDS)] for number in range(pytestconfig.getoption("--events"))]
     random.shuffle(events)
-    questions = Questions(cluster)
-    questions.start()
+    poller = StatusPoller(cluster)
+    poller.start()
     try:
         for event in events:
-            old = cluster.wait_healthy()
+            primary = cluster.wait_healthy()
             wait_attributes_match_sentinels(cluster)
             print(f"{time.monotonic():.3f} {event.__name__}", flush=True)
-            event(cluster, old)
+            event(cluster, primary)
         cluster.wait_healthy()
     finally:
-        questions.end()
-    writes = observed.finish().times["plain"]
-    misled = [answer for answer in questions.answers if is_misled(answer[0], answer[1], answer[3], writes)]
-    for answer in questions.answers:
-        asked, answered, name, said = answer
-        if answer in misled or not said.startswith("OK"):
-            print(f"{'MISLED ' if answer in misled else ''}{asked:.3f} to {answered:.3f}, on {name}: {said}")
-    report_figure(f"redis-ha was asked {len(questions.answers)} times")
-    assert misled == []
+        poller.stop()
+    write_times = observed.finish().times["plain"]
+    misleading = [sample for sample in poller.samples if is_misleading(sample, write_times)]
+    for sample in poller.samples:
+        if sample in misleading or not sample.first_line.startswith("OK"):
+            mark = "MISLEADING " if sample in misleading else ""
+            print(f"{mark}{sample.start:.3f} to {sample.end:.3f}, on {sample.node}: {sample.first_line}")
+    report_figure(f"redis-ha was run {len(poller.samples)} times")
+    assert misleading == []
