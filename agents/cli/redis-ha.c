@@ -87,7 +87,7 @@ static enum parse_result parse_arguments(const struct verb *verb, int argc, char
                           text_format("unexpected argument '%s'", argv[optind + operands_max]));
         return PARSE_ERROR;
     }
-    args->name = argv[optind];
+    args->operand = argv[optind];
     args->resource = strlist_lookup(&args->options, "resource");
     return PARSE_OK;
 }

@@ -152,7 +152,7 @@ static bool aof_is_incomplete(const struct redis_server *server, struct redis_cl
     struct stat file;
 
     if (!info->aof_rewriting)
-        return info->aof_rewrite_due;
+        return info->aof_rewrite_scheduled;
     if (!dir || !subdir || !name)
         return true;
     return stat(text_format("%s/%s/temp-%s.incr", dir, subdir, name), &file) == 0 ||
@@ -442,8 +442,8 @@ static void report_start(struct dump *dump)
         report_remedy(server);
         return;
     }
-    print_owned("shared", redis_data_owner(server, true));
-    obstacle = text_own(redis_data_owner(server, false));
+    print_owned("shared", redis_data_find_conflict(server, true));
+    obstacle = text_own(redis_data_find_conflict(server, false));
     if (!obstacle)
         obstacle = startable_check_system(server,
                                           server_recorded(server->context, &process) == PROC_ALIVE);

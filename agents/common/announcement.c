@@ -154,8 +154,8 @@ bool resignation_read(const void *bytes, size_t length, char resource[ANNOUNCEME
 static struct announcement *find_cached(struct announcement_cache *cache, const char *resource)
 {
     for (size_t i = 0; i < cache->count; i++) {
-        if (str_eq(cache->news[i].resource, resource))
-            return &cache->news[i];
+        if (str_eq(cache->latest[i].resource, resource))
+            return &cache->latest[i];
     }
     return NULL;
 }
@@ -176,7 +176,7 @@ const struct announcement *announcement_receive(struct announcement_cache *cache
     if (!entry) {
         if (cache->count == ANNOUNCEMENT_RESOURCES_MAX)
             return NULL;
-        entry = &cache->news[cache->count++];
+        entry = &cache->latest[cache->count++];
     }
     *entry = received;
     return entry;

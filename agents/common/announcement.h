@@ -73,7 +73,7 @@ bool resignation_read(const void *bytes, size_t length, char resource[ANNOUNCEME
 /* The latest announcement that a helper daemon has received for each Redis resource. */
 struct announcement_cache {
     size_t count;
-    struct announcement news[ANNOUNCEMENT_RESOURCES_MAX];
+    struct announcement latest[ANNOUNCEMENT_RESOURCES_MAX];
 };
 
 /*

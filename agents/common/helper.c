@@ -40,7 +40,7 @@ struct ocf_context helper_context(const char *agent, const char *instance, const
                                 .is_clone = true,
                                 .is_promotable = true,
                                 .params_valid = true,
-                                .params_name_server = true,
+                                .identity_params_valid = true,
                                 .run_dir = xasprintf("%s/%s/%s", RHA_RUN_DIR, agent, instance),
                                 .state_dir = xasprintf("%s/%s/%s", RHA_STATE_DIR, agent, instance)};
 }

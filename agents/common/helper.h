@@ -82,7 +82,7 @@ int helper_run(struct loop **loop, int (*open)(void *data), void *data);
  * Opens the request socket of a helper that supports no request but `ping`. Returns 0 or -errno. A
  * failure is logged.
  */
-int helper_answer_pings(struct loop *loop, const struct ocf_context *context);
+int helper_serve_pings(struct loop *loop, const struct ocf_context *context);
 
 /*
  * Connects to the attribute manager and logs every update. `description` names the attributes in

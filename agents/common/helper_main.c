@@ -19,7 +19,7 @@ bool helper_init(int argc, char **argv, const char *agent, struct ocf_context *c
                 program_invocation_short_name, agent);
         return false;
     }
-    log_open_resident(program_invocation_short_name);
+    log_open_daemon(program_invocation_short_name);
     /* A server may exit while the helper is writing to it. */
     signal(SIGPIPE, SIG_IGN);
     *context = helper_context(agent, argv[1], argv[2]);
@@ -46,7 +46,7 @@ static void handle_request(void *data, struct request *request, const char *line
     request_reply(request, str_starts(line, "ping") ? "done" : "refused unknown request");
 }
 
-int helper_answer_pings(struct loop *loop, const struct ocf_context *context)
+int helper_serve_pings(struct loop *loop, const struct ocf_context *context)
 {
     cleanup_free char *path = helper_path(context, "sock");
     struct request_server *server;

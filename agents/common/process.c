@@ -78,7 +78,7 @@ int server_record(const struct ocf_context *context, const struct proc_id *id)
     return proc_save(path, id);
 }
 
-void server_forget(const struct ocf_context *context)
+void server_remove_record(const struct ocf_context *context)
 {
     cleanup_free char *path = record_path(context);
     struct proc_id id;
@@ -171,7 +171,7 @@ const char *server_find_program(const char *name, const char *alternative)
  */
 static enum ocf_exit not_found_code(int error)
 {
-    if (error && ocf_fault(-error) == OCF_ERR_GENERIC)
+    if (error && ocf_exit_from_errno(-error) == OCF_ERR_GENERIC)
         return OCF_ERR_GENERIC;
     return OCF_ERR_INSTALLED;
 }

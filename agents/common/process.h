@@ -47,7 +47,7 @@ int server_record(const struct ocf_context *context, const struct proc_id *id);
  * Removes the record once no server is running. The record of a dying process is kept, because the
  * next start has to wait for its port.
  */
-void server_forget(const struct ocf_context *context);
+void server_remove_record(const struct ocf_context *context);
 
 /* Returns true if another instance of this agent has recorded the process as its server. */
 bool server_is_claimed(const struct ocf_context *context, const struct proc_id *id);

@@ -46,7 +46,7 @@ int cluster_risk(struct deadline deadline, char **risk, bool *is_fenced)
     rc = votes_read(&nodes, &votes);
     if (rc)
         return rc;
-    split = votes_split_by(&votes);
+    split = votes_split_brain_setting(&votes);
     if (split && is_unfenced)
         *risk = finding_reason(FINDING_SPLIT_BRAIN_POSSIBLE, "setting", split);
     else if (strlist_contains(&found, NO_QUORUM_POLICY))

@@ -98,13 +98,13 @@ static int64_t age_of(const char *certificate, const char *authority)
     cleanup_free char *key = certificate ? key_file_of(certificate) : NULL;
     const char *const paths[] = {certificate, key, authority};
 
-    return files_youngest_ms(paths, ARRAY_SIZE(paths), NULL);
+    return files_min_age_ms(paths, ARRAY_SIZE(paths), NULL);
 }
 
 static int64_t youngest_file_ms(const struct inspection *inspection)
 {
-    int64_t youngest_ms = files_youngest_ms((const char *const *)inspection->authorities.item,
-                                            inspection->authorities.count, NULL);
+    int64_t youngest_ms = files_min_age_ms((const char *const *)inspection->authorities.item,
+                                           inspection->authorities.count, NULL);
 
     for (size_t i = 0; i < inspection->certificates.count; i++) {
         int64_t age_ms = age_of(inspection->certificates.item[i], NULL);
@@ -365,9 +365,9 @@ static void test_server(const struct inspection *inspection, const struct haprox
     if (peer.rejection)
         problem = xasprintf("TLS: server %s rejects %s as a client certificate", name,
                             files->cert_file ? files->cert_file : "HAProxy");
-    else if (peer.distrust && files->ca_file)
-        problem =
-            xasprintf("TLS: %s does not verify server %s: %s", files->ca_file, name, peer.distrust);
+    else if (peer.verify_error && files->ca_file)
+        problem = xasprintf("TLS: %s does not verify server %s: %s", files->ca_file, name,
+                            peer.verify_error);
     else
         results->is_accepted = true;
 

@@ -31,7 +31,7 @@ static enum ocf_exit validate_all(const struct haproxy_server *server)
         return outcome;
     rc = haproxy_config_check(server, &problem);
     if (rc)
-        return ocf_fail(ocf_fault(rc), "%s", problem);
+        return ocf_fail(ocf_exit_from_errno(rc), "%s", problem);
     return OCF_SUCCESS;
 }
 

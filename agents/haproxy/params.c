@@ -12,7 +12,7 @@ const struct param haproxy_param_table[] = {
         .name = "binary",
         .type = PARAM_PATH,
         .offset = FIELD(binary),
-        .default_shown = "the installed haproxy",
+        .default_description = "the installed haproxy",
         .shortdesc = "HAProxy executable",
         .longdesc = "Absolute path of the HAProxy executable. Set this only if HAProxy is "
                     "installed in a non-standard location.",
@@ -34,7 +34,7 @@ const struct param haproxy_param_table[] = {
         .name = "extra_config",
         .type = PARAM_PATH,
         .offset = FIELD(extra_config),
-        .default_shown = "none",
+        .default_description = "none",
         .shortdesc = "Additional configuration file or directory",
         .longdesc = "Path of a second file or directory to load after config. This is equivalent "
                     "to a second -f option on HAProxy's command line.",
@@ -43,7 +43,7 @@ const struct param haproxy_param_table[] = {
         .name = "environment",
         .type = PARAM_STRING,
         .offset = FIELD(environment),
-        .default_shown = "none",
+        .default_description = "none",
         .shortdesc = "Environment variables (NAME=VALUE ...)",
         .longdesc = "Space-separated environment variables for use in the configuration, for "
                     "example REDIS_IP=192.0.2.10 for a line that contains ${REDIS_IP}. Quote "
@@ -54,7 +54,7 @@ const struct param haproxy_param_table[] = {
         .name = "user",
         .type = PARAM_STRING,
         .offset = FIELD(user),
-        .default_shown = "the user set in the configuration",
+        .default_description = "the user set in the configuration",
         .shortdesc = "User to run as",
         .longdesc = "System user that the HAProxy worker switches to after binding its listeners. "
                     "Overrides the user directive in the configuration.",
@@ -63,7 +63,7 @@ const struct param haproxy_param_table[] = {
         .name = "backend",
         .type = PARAM_STRING,
         .offset = FIELD(backend),
-        .default_shown = "all",
+        .default_description = "all",
         .shortdesc = "Backend that determines the status",
         .longdesc = "Name of the backend or listen section that must have a usable server for the "
                     "node attribute <resource>-status to be up. If not set, a usable server in any "

@@ -193,7 +193,7 @@ enum ocf_exit haproxy_terminate(struct haproxy_server *server)
     (void)state_file_write(server->context->run_dir, UNBOUND_VIP_FILE, NULL);
     (void)state_file_write(server->context->run_dir, MIXED_BACKEND_FILE, NULL);
     (void)state_file_write(server->context->run_dir, CERTIFICATE_REFUSAL_FILE, NULL);
-    server_forget(server->context);
+    server_remove_record(server->context);
     return OCF_SUCCESS;
 }
 

@@ -98,7 +98,7 @@ static bool record_failed_poll(struct haproxy_watch *watch)
 {
     uint64_t before = watch->cpu_time_ns;
 
-    watch->cpu_time_ns = proc_work_ns(&watch->last_worker);
+    watch->cpu_time_ns = proc_sched_time_ns(&watch->last_worker);
     watch->failed_polls++;
     return watch->failed_polls >= HUNG_POLLS && watch->cpu_time_ns == before;
 }
@@ -168,7 +168,7 @@ static void schedule_poll(void *data, int rc)
 static int watch_open(void *data)
 {
     struct haproxy_watch *watch = data;
-    int rc = helper_answer_pings(watch->loop, &watch->context);
+    int rc = helper_serve_pings(watch->loop, &watch->context);
 
     if (rc)
         return rc;

@@ -148,13 +148,13 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
         protocol_on_confirmed(p, event->number);
         break;
     case PROTOCOL_EVENT_WITNESS:
-        protocol_on_witness(p, event->of, event->answer);
+        protocol_on_witness(p, event->suspect, event->answer);
         break;
     case PROTOCOL_EVENT_REQUEST:
         dispatch_request(p, event);
         break;
     case PROTOCOL_EVENT_SCHEDULER:
-        protocol_on_scheduler(p, event->asked, event->promotes, event->barred);
+        protocol_on_scheduler(p, event->query_id, event->promotes, event->barred);
         break;
     }
 }

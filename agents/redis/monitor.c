@@ -246,7 +246,7 @@ static enum ocf_exit check_restart(const struct redis_server *server, const stru
         return rc;
     *reason = redis_data_changes(server, view);
     if (!*reason)
-        *reason = redis_data_owner(server, false);
+        *reason = redis_data_find_conflict(server, false);
     if (!*reason)
         return rc;
     return rc == OCF_RUNNING_PROMOTED ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED;

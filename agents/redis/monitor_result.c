@@ -109,7 +109,7 @@ static enum ocf_exit replica_result(const struct redis_monitor_input *input, cha
 {
     if (input->save_error)
         *reason = xstrdup(input->save_error);
-    else if (input->link_lost && input->watch->state != REDIS_WATCH_CHOSEN)
+    else if (input->link_lost && input->watch->state != REDIS_WATCH_ELECTED)
         *reason = replication_failure_reason(input);
     return *reason ? OCF_DEGRADED : OCF_SUCCESS;
 }

@@ -136,7 +136,7 @@ static enum ocf_exit redis_start(const struct ocf_context *context, const void *
  */
 static bool is_identified(const struct redis_server *server)
 {
-    return server->conf && server->context->params_name_server;
+    return server->conf && server->context->identity_params_valid;
 }
 
 /* Returns true if it is certain that a resource without a recorded, running process is stopped. */
@@ -173,7 +173,7 @@ static enum ocf_exit redis_stop(const struct ocf_context *context, const void *p
                         view.problem ? view.problem : "no response");
 
     /* The server is no longer running, so nothing below may fail the stop. */
-    server_forget(context);
+    server_remove_record(context);
     redis_flag_set(&server, REDIS_FLAG_RESTART, false);
     redis_flag_set(&server, REDIS_FLAG_PROMOTED, false);
     if (redis_server_is_watched(&server))

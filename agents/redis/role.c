@@ -31,8 +31,8 @@ static enum ocf_exit change_role(const struct redis_server *server, struct redis
     if (is_promotion)
         rc = redis_command_args(view->client, deadline, NULL, "REPLICAOF", "NO", "ONE");
     else
-        rc = redis_command_args(view->client, deadline, NULL, "REPLICAOF", REDIS_NOWHERE_HOST,
-                                REDIS_NOWHERE_PORT);
+        rc = redis_command_args(view->client, deadline, NULL, "REPLICAOF", REDIS_DETACHED_HOST,
+                                REDIS_DETACHED_PORT);
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "%s: REPLICAOF failed: %s", action,
                         redis_view_error(view, rc));
@@ -209,7 +209,7 @@ static bool may_restart(const struct redis_server *server, const struct redis_vi
 {
     if (!view->crashed || !redis_flag_is_set(server, REDIS_FLAG_PROMOTED))
         return false;
-    return server->context->params_name_server && redis_server_validate(server) == OCF_SUCCESS;
+    return server->context->identity_params_valid && redis_server_validate(server) == OCF_SUCCESS;
 }
 
 enum ocf_exit redis_demote_crashed(const struct redis_server *server,

@@ -33,7 +33,7 @@ static void add_base_options(const struct redis_server *server, struct strlist *
 static void add_role_options(const struct redis_server *server, struct strlist *command)
 {
     if (server->mode != REDIS_MODE_PLAIN)
-        strlist_append(command, "--replicaof", REDIS_NOWHERE_HOST, REDIS_NOWHERE_PORT, NULL);
+        strlist_append(command, "--replicaof", REDIS_DETACHED_HOST, REDIS_DETACHED_PORT, NULL);
     /* These are the values that redis-watch maintains at run time. */
     if (server->mode == REDIS_MODE_PROMOTABLE)
         strlist_append(command, "--replica-priority", "0", "--repl-backlog-ttl", "0", NULL);
@@ -129,7 +129,7 @@ static enum ocf_exit report_startup_exit(const struct redis_server *server, off_
     cleanup_free char *advice = format_corruption_advice(server, cause);
     cleanup_free char *log = redis_conf_path(server->conf, "logfile");
 
-    server_forget(server->context);
+    server_remove_record(server->context);
     if (in_config)
         return ocf_fail(OCF_ERR_ARGS, "config: %s", cause);
     if (advice)
@@ -158,7 +158,7 @@ static enum ocf_exit check_started(const struct redis_server *server, const stru
         return OCF_SUCCESS;
     rc = proc_terminate(id, SIGTERM, 500, deadline_in(1000));
     if (!rc)
-        server_forget(server->context);
+        server_remove_record(server->context);
     if (missing) {
         /* The tag of a finding is only recognized at the start of the reason. */
         bool is_tagged = finding_reason_is(missing, FINDING_ACL_PERMISSION_MISSING);

@@ -62,7 +62,7 @@ static int send_shutdown(const struct redis_server *server, struct redis_view *v
     int rc;
 
     /* While its first AOF is only scheduled, Redis would exit without writing it. */
-    if (view->info.aof_rewrite_due && !str_eq(view->info.aof_rewrite_status, "err"))
+    if (view->info.aof_rewrite_scheduled && !str_eq(view->info.aof_rewrite_status, "err"))
         return 0;
     rc = redis_command_args(view->client, deadline, NULL, "SHUTDOWN",
                             needs_explicit_save(server, view) ? "SAVE" : NULL);
@@ -120,10 +120,10 @@ static int64_t time_until_kill_ms(struct deadline deadline)
  */
 static bool is_working(const struct redis_view *view)
 {
-    uint64_t before = proc_work_ns(&view->process);
+    uint64_t before = proc_sched_time_ns(&view->process);
 
     (void)deadline_sleep(deadline_in(CPU_SAMPLE_MS), CPU_SAMPLE_MS);
-    return proc_work_ns(&view->process) - before >= CPU_SAMPLE_MS * 1000000 / 2;
+    return proc_sched_time_ns(&view->process) - before >= CPU_SAMPLE_MS * 1000000 / 2;
 }
 
 /*

@@ -98,7 +98,7 @@ static const char *address_of(const struct feed *feed, const struct sentinel_ent
 {
     for (size_t i = 0; i < feed->known.count; i++) {
         const struct announced_server *server =
-            find_server(&feed->known.news[i], primary->host, primary->port);
+            find_server(&feed->known.latest[i], primary->host, primary->port);
 
         if (server)
             return server->host;
@@ -199,7 +199,7 @@ static void announce_primary(struct feed *feed, const struct sentinel_entry *bef
     primary.epoch = announcement->epoch;
     primary.port = promoted->port;
     snprintf(primary.host, sizeof(primary.host), "%s",
-             address_is_number(before->host) ? promoted->host : promoted->node);
+             address_is_numeric(before->host) ? promoted->host : promoted->node);
     publish_hello(feed, sender, 0, &primary);
     publish_hello(feed, sender, primary.epoch, &primary);
     if (sender == &placeholder)
@@ -230,7 +230,7 @@ static const struct announcement *find_announcement(const struct feed *feed,
     bool is_ours = str_eq(primary->name, feed->params.master_name);
 
     for (size_t i = 0; i < feed->known.count; i++) {
-        const struct announcement *announcement = &feed->known.news[i];
+        const struct announcement *announcement = &feed->known.latest[i];
 
         if (is_ours && str_eq(announcement->resource, feed->server.redis))
             return announcement;
@@ -253,7 +253,7 @@ static bool apply_promotion(struct feed *feed, const struct sentinel_entry *prim
 
     if (!announcement)
         return false;
-    task = &feed->tasks[announcement - feed->known.news];
+    task = &feed->tasks[announcement - feed->known.latest];
     was_just_notified = task->notified_ms < now_ms && now_ms < task->notified_ms + POLL_MS;
     if (primary->epoch < announcement->epoch) {
         if (was_just_notified)
@@ -440,7 +440,7 @@ static void on_masters_reply(void *data, const struct redis_reply *reply)
     struct feed *feed = data;
     struct sentinel_entry entries[SENTINEL_ENTRIES_MAX];
     size_t count =
-        reply->rc ? 0 : sentinel_entries_read(reply->words, entries, ARRAY_SIZE(entries));
+        reply->rc ? 0 : sentinel_entries_read(reply->elements, entries, ARRAY_SIZE(entries));
     int64_t now_ms = clock_ms();
     bool was_notified = false;
 
@@ -466,7 +466,7 @@ static void on_replicas_reply(void *data, const struct redis_reply *reply)
     const struct sentinel_entry *primary = &feed->view.primary;
     struct sentinel_entry entries[SENTINEL_ENTRIES_MAX];
     size_t count =
-        reply->rc ? 0 : sentinel_entries_read(reply->words, entries, ARRAY_SIZE(entries));
+        reply->rc ? 0 : sentinel_entries_read(reply->elements, entries, ARRAY_SIZE(entries));
 
     for (size_t i = 0; i < count; i++) {
         if (!*entries[i].run_id || !str_eq(entries[i].run_id, primary->run_id))
@@ -569,7 +569,7 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
                   str_eq(announcement->server[announcement->previous].node, feed->context.node);
     log_info("%s is the primary of %s since epoch %" PRIu64 ", announced by node %u",
              announcement->server[0].node, announcement->resource, announcement->epoch, from.node);
-    feed->tasks[announcement - feed->known.news] =
+    feed->tasks[announcement - feed->known.latest] =
         (struct task){.disconnects_left = was_primary ? DISCONNECT_ROUNDS : 0};
     poll_sentinel(feed);
 }
@@ -580,7 +580,7 @@ static int feed_open(void *data)
 {
     static const struct cpg_group_events events = {.message = on_message, .members = on_membership};
     struct feed *feed = data;
-    int rc = helper_answer_pings(feed->loop, &feed->context);
+    int rc = helper_serve_pings(feed->loop, &feed->context);
 
     if (rc)
         return rc;

@@ -42,7 +42,7 @@ enum ocf_exit sentinel_read_config(const struct sentinel_server *server,
     int rc = path ? redis_conf_read(path, &server->privileges, config, &problem) : 0;
 
     if (rc)
-        return ocf_fail(ocf_fault(rc), "config: %s; expected a sentinel.conf", problem);
+        return ocf_fail(ocf_exit_from_errno(rc), "config: %s; expected a sentinel.conf", problem);
     if (!path)
         return OCF_SUCCESS;
     if (has_password(*config) && !redis->credentials.sentinel_password)

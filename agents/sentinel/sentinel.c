@@ -57,7 +57,7 @@ static enum ocf_exit validate_strings(const struct sentinel_params *params)
         return ocf_fail(OCF_ERR_CONFIGURED,
                         "master_name: \"%s\"; expected letters, digits and .-_ only",
                         params->master_name);
-    if (params->address && !address_is_number(params->address))
+    if (params->address && !address_is_numeric(params->address))
         return ocf_fail(
             OCF_ERR_CONFIGURED,
             "address: \"%s\"; expected an IP address, since Sentinel does not accept host names",
@@ -85,7 +85,7 @@ static enum ocf_exit validate_all(const struct sentinel_server *server,
     if (rc)
         return rc;
     if (redis->problem)
-        return ocf_fail(ocf_fault(redis->error), "auth_file: %s", redis->problem);
+        return ocf_fail(ocf_exit_from_errno(redis->error), "auth_file: %s", redis->problem);
     return sentinel_read_config(server, redis, config);
 }
 

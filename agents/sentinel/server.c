@@ -196,7 +196,7 @@ enum ocf_exit sentinel_launch(struct sentinel_server *server, struct redis_clien
     rc = wait_until_ready(server, client);
     if (rc == 0)
         return OCF_SUCCESS;
-    server_forget(server->context);
+    server_remove_record(server->context);
     return report_failed_launch(server, log_offset, rc);
 }
 
@@ -207,6 +207,6 @@ enum ocf_exit sentinel_terminate(const struct sentinel_server *server, const str
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "Could not stop Sentinel (PID %d): %s", (int)id->pid,
                         proc_terminate_error(rc));
-    server_forget(server->context);
+    server_remove_record(server->context);
     return OCF_SUCCESS;
 }

@@ -43,7 +43,7 @@ void log_open(const char *name, bool debug)
     state.facility = find_facility();
 }
 
-void log_open_resident(const char *name)
+void log_open_daemon(const char *name)
 {
     snprintf(state.name, sizeof(state.name), "%s", name);
     state.is_daemon = true;

@@ -14,7 +14,7 @@
 /* Sets the prefix of each line, and whether debug messages are logged. */
 void log_open(const char *name, bool debug);
 /* Sets up logging for a daemon whose standard error is its log file. Each line gets a timestamp. */
-void log_open_resident(const char *name);
+void log_open_daemon(const char *name);
 void log_write(int priority, const char *format, ...) PRINTF(2, 3);
 
 #define log_error(...)   log_write(LOG_ERR, __VA_ARGS__)

@@ -113,7 +113,7 @@ void privileges_restore(const struct privileges *previous)
         apply(previous);
 }
 
-int64_t files_youngest_ms(const char *const *paths, size_t count, const struct privileges *user)
+int64_t files_min_age_ms(const char *const *paths, size_t count, const struct privileges *user)
 {
     cleanup_privileges struct privileges previous = privileges_assume(user);
     int64_t youngest_ms = INT64_MAX;

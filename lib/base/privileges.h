@@ -51,7 +51,7 @@ void privileges_restore(const struct privileges *previous);
  * Returns the milliseconds since the latest change of any of these files, or INT64_MAX if none
  * exists. Paths that are NULL are skipped. The files are accessed with the privileges of `user`.
  */
-int64_t files_youngest_ms(const char *const *paths, size_t count, const struct privileges *user);
+int64_t files_min_age_ms(const char *const *paths, size_t count, const struct privileges *user);
 
 /*
  * Returns true if only root can change what an absolute path refers to: it contains no symbolic

@@ -90,7 +90,7 @@ bool nodes_lack_names(const struct nodes *nodes)
     return false;
 }
 
-bool address_is_number(const char *address)
+bool address_is_numeric(const char *address)
 {
     struct in6_addr number;
 
@@ -117,7 +117,7 @@ static int read_node(cmap_handle_t handle, uint32_t position, struct node *node)
         return rc;
     if (read_string(handle, NODE_LIST, position, "name", node->name)) {
         snprintf(node->name, sizeof(node->name), "%s", node->address);
-        node->is_unnamed = address_is_number(node->address);
+        node->is_unnamed = address_is_numeric(node->address);
     }
     snprintf(key, sizeof(key), NODE_LIST ".%u.nodeid", position);
     (void)corosync.cmap_get_uint32(handle, key, &node->id);
@@ -128,7 +128,7 @@ static int read_node(cmap_handle_t handle, uint32_t position, struct node *node)
      * corosync resolved the name at startup, so it knows the address even while DNS is unavailable.
      */
     if (read_string(handle, "runtime.members", node->id, "ip", links) == 0 &&
-        sscanf(links, "r(0) ip(%255[^)])", number) == 1 && address_is_number(number))
+        sscanf(links, "r(0) ip(%255[^)])", number) == 1 && address_is_numeric(number))
         snprintf(node->address, sizeof(node->address), "%s", number);
     return 0;
 }

@@ -37,7 +37,7 @@ struct nodes {
  */
 int nodes_read(struct nodes *nodes);
 /* Returns true for a numeric IPv4 or IPv6 address. */
-bool address_is_number(const char *address);
+bool address_is_numeric(const char *address);
 /* Returns true if `address` is the node's name, with or without a domain. */
 bool address_is_name_of(const char *address, const char *node);
 /*

@@ -27,7 +27,7 @@ static void report_change(struct quorum *quorum)
 {
     if (!quorum->view.ring || quorum->view.ring != quorum->listed_ring)
         return;
-    quorum->view.along = quorum->view.count - quorum->joined;
+    quorum->view.from_previous_ring = quorum->view.count - quorum->joined;
     quorum->reported = true;
     quorum->events.change(quorum->data, &quorum->view);
 }

@@ -23,7 +23,7 @@ struct quorum_view {
      * The number of members, including this node, that came directly from this node's previous
      * ring. A member that was in another ring in between is not counted.
      */
-    size_t along;
+    size_t from_previous_ring;
 };
 
 /* These run on the loop. */

@@ -98,7 +98,7 @@ uint32_t votes_smallest_quorum(const struct votes *votes)
     return nodes_needed(votes, needed);
 }
 
-const char *votes_split_by(const struct votes *votes)
+const char *votes_split_brain_setting(const struct votes *votes)
 {
     uint64_t total = votes->device;
 

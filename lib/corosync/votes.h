@@ -29,6 +29,6 @@ int votes_read(const struct nodes *nodes, struct votes *votes);
  */
 uint32_t votes_smallest_quorum(const struct votes *votes);
 /* Names the setting that lets both sides of a network partition be quorate, or returns NULL. */
-const char *votes_split_by(const struct votes *votes);
+const char *votes_split_brain_setting(const struct votes *votes);
 
 #endif

@@ -83,7 +83,8 @@ static void print_heading(FILE *out, const struct ocf_agent *agent)
 
 static void print_param_properties(FILE *out, const struct param *param)
 {
-    const char *value = param->default_shown ? param->default_shown : param->default_text;
+    const char *value =
+        param->default_description ? param->default_description : param->default_text;
     cleanup_free char *expected = param_expected(param);
     cleanup_free char *group =
         param->unique_group ? xasprintf("; unique in group %s", param->unique_group) : xstrdup("");

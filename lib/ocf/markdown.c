@@ -108,8 +108,8 @@ static void print_description(FILE *out, const char *text)
 /* Returns the default of a parameter, not yet escaped. The caller frees the result. */
 static char *format_default(const struct param *param)
 {
-    if (param->default_shown)
-        return xstrdup(param->default_shown);
+    if (param->default_description)
+        return xstrdup(param->default_description);
     if (!str_is_empty(param->default_text))
         return xasprintf("`%s`", param->default_text);
     return xstrdup("none");

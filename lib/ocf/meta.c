@@ -72,7 +72,8 @@ static void print_param_longdesc(FILE *out, const struct param *param)
     cleanup_free char *expected = param_expected(param);
     cleanup_free char *range = is_numeric ? xasprintf("\nExpected: %s.", expected) : xstrdup("");
     cleanup_free char *computed_default =
-        param->default_shown ? xasprintf("\nDefault: %s.", param->default_shown) : xstrdup("");
+        param->default_description ? xasprintf("\nDefault: %s.", param->default_description)
+                                   : xstrdup("");
     cleanup_free char *text = xasprintf("%s%s%s", param->longdesc, range, computed_default);
 
     print_element(out, "      ", "longdesc", text);
@@ -80,7 +81,7 @@ static void print_param_longdesc(FILE *out, const struct param *param)
 
 static void print_param(FILE *out, const struct param *table, const struct param *param)
 {
-    const char *value = param->default_text ? param->default_text : param->default_usual;
+    const char *value = param->default_text ? param->default_text : param->default_typical;
 
     fputs("    <parameter", out);
     print_attribute(out, "name", param->name);

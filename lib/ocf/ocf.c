@@ -85,7 +85,7 @@ enum ocf_exit ocf_fail(enum ocf_exit code, const char *format, ...)
     return code;
 }
 
-enum ocf_exit ocf_fault(int error)
+enum ocf_exit ocf_exit_from_errno(int error)
 {
     switch (-error) {
     case ENOENT:
@@ -214,7 +214,7 @@ static enum ocf_exit prepare_action(const struct ocf_context *context, bool must
      * then stop them on every node.
      */
     if (problem && must_be_valid)
-        return ocf_fail(context->params_name_server ? OCF_ERR_ARGS : OCF_ERR_CONFIGURED, "%s",
+        return ocf_fail(context->identity_params_valid ? OCF_ERR_ARGS : OCF_ERR_CONFIGURED, "%s",
                         problem);
     if (problem)
         log_warning("%s continues despite an invalid parameter: %s", context->action, problem);
@@ -288,7 +288,7 @@ static enum ocf_exit run_action(const struct ocf_agent *agent, const struct ocf_
     context->state_dir = state_dir;
     rc = params_parse(agent->params, params, param_from_env, NULL, &problem);
     context->params_valid = !rc;
-    context->params_name_server = rc != -EINVAL;
+    context->identity_params_valid = rc != -EINVAL;
     if (problem && str_eq(context->action, "reload-agent"))
         return ocf_fail(OCF_SUCCESS, "not reloaded, previous settings remain: %s", problem);
     code = prepare_action(context, action->needs_valid_params && !context->is_probe, problem);

@@ -52,15 +52,15 @@ struct ocf_context {
     bool is_remote;  /* Pacemaker Remote node or bundle, where corosync does not run. */
     /* The resource belongs to a cluster, but Pacemaker did not request this action. */
     bool is_forced;
-    bool is_clone;            /* OCF_RESKEY_CRM_meta_clone is set. */
-    bool is_promotable;       /* Meta attribute promotable, promoted_max or master_max is set. */
-    bool is_probe;            /* Monitor with no interval or an interval of 0. */
-    int64_t interval_ms;      /* Interval of a recurring monitor, otherwise 0. */
-    bool for_unpromoted;      /* Monitor for the Unpromoted role only (OCF_RESKEY_CRM_meta_role). */
-    int check_level;          /* OCF_CHECK_LEVEL, or 0 if unset. */
-    bool params_valid;        /* If false, invalid values were replaced by their defaults. */
-    bool params_name_server;  /* All parameters that identify the server are valid. */
-    struct deadline deadline; /* Action timeout minus a margin for reporting the result. */
+    bool is_clone;       /* OCF_RESKEY_CRM_meta_clone is set. */
+    bool is_promotable;  /* Meta attribute promotable, promoted_max or master_max is set. */
+    bool is_probe;       /* Monitor with no interval or an interval of 0. */
+    int64_t interval_ms; /* Interval of a recurring monitor, otherwise 0. */
+    bool for_unpromoted; /* Monitor for the Unpromoted role only (OCF_RESKEY_CRM_meta_role). */
+    int check_level;     /* OCF_CHECK_LEVEL, or 0 if unset. */
+    bool params_valid;   /* If false, invalid values were replaced by their defaults. */
+    bool identity_params_valid; /* All parameters that identify the server are valid. */
+    struct deadline deadline;   /* Action timeout minus a margin for reporting the result. */
     /* /run/redis-ha/<agent>/<instance>, created by ocf_main() with mode 0700. */
     const char *run_dir;
     /* /var/lib/redis-ha/<agent>/<instance>, which is like `run_dir` but survives a reboot. */
@@ -127,7 +127,7 @@ void ocf_capture_reasons(char **reason);
  *   - OCF_ERR_ARGS if something on this node is wrong until an operator fixes it;
  *   - OCF_ERR_GENERIC if a retry may succeed (slow disk, DNS failure, too many open files).
  */
-enum ocf_exit ocf_fault(int error);
+enum ocf_exit ocf_exit_from_errno(int error);
 
 /* Prints the agent's OCF 1.1 meta-data, with a prologue that ocf-tester accepts. */
 void ocf_print_metadata(const struct ocf_agent *agent, FILE *out);

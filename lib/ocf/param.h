@@ -26,12 +26,12 @@ enum param_type {
 struct param {
     const char *name;
     enum param_type type;
-    size_t offset;             /* Offset of the field in the agent's struct. */
-    const char *default_text;  /* Fixed default, parsed like a value, or NULL. */
-    const char *default_shown; /* Description of a default that is computed at run time. */
-    const char *default_usual; /* Typical value of such a default, for tools, or NULL. */
-    int64_t min, max;          /* Inclusive range of a number, in the unit of the field. */
-    const char *unique_group;  /* OCF unique-group, or NULL. */
+    size_t offset;                   /* Offset of the field in the agent's struct. */
+    const char *default_text;        /* Fixed default, parsed like a value, or NULL. */
+    const char *default_description; /* Description of a default that is computed at run time. */
+    const char *default_typical;     /* Typical value of such a default, for tools, or NULL. */
+    int64_t min, max;                /* Inclusive range of a number, in the unit of the field. */
+    const char *unique_group;        /* OCF unique-group, or NULL. */
     bool reloadable;
     const char *shortdesc;
     const char *longdesc;

@@ -449,7 +449,7 @@ void attr_manager_set(struct attr_manager *manager, const char *name, const char
     write_pending(manager);
 }
 
-void attr_manager_repeat(struct attr_manager *manager)
+void attr_manager_refresh(struct attr_manager *manager)
 {
     manager->needs_refresh = true;
     rewrite_all(manager);

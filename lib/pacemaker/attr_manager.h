@@ -54,7 +54,7 @@ void attr_manager_set(struct attr_manager *manager, const char *name, const char
  * CIB executes that request everywhere once the partition heals. attrd still considers the
  * attributes written, so setting the same value again has no effect.
  */
-void attr_manager_repeat(struct attr_manager *manager);
+void attr_manager_refresh(struct attr_manager *manager);
 
 /*
  * Calls `on_restart` on the loop whenever the local controller accepts connections again. When it

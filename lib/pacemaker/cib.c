@@ -131,7 +131,7 @@ int cib_is_managed(const char *node, const char *resource, struct deadline deadl
 
 /* ---- Node names: <node id="1" uname="n1"/>, where id is the corosync node ID ---- */
 
-void cib_names_read(const char *xml, struct nodes *nodes)
+void cib_parse_node_names(const char *xml, struct nodes *nodes)
 {
     for (; (xml = strstr(xml, "<node ")); xml++) {
         cleanup_free char *id = tag_value(xml, "id");
@@ -156,7 +156,7 @@ int cib_name_nodes(struct nodes *nodes, struct deadline deadline)
     int rc = nodes_lack_names(nodes) ? query("//nodes/node", deadline, &xml) : 0;
 
     if (xml)
-        cib_names_read(xml, nodes);
+        cib_parse_node_names(xml, nodes);
     return rc;
 }
 

@@ -76,7 +76,7 @@ int cib_primary_of(const char *resource, struct deadline deadline, char **node);
 int64_t cib_change_stamp(void);
 
 /* Fills in missing node names from cibadmin's output. This does no I/O. */
-void cib_names_read(const char *xml, struct nodes *nodes);
+void cib_parse_node_names(const char *xml, struct nodes *nodes);
 
 /* ---- Node attributes ---- */
 

@@ -59,9 +59,10 @@ struct simulate_goal {
      * node.
      */
     const char *node;
-    const char *lost; /* If set, the primary on this node is assumed to have just failed. */
+    const char
+        *failed_primary; /* If set, the primary on this node is assumed to have just failed. */
     bool promotes; /* It should be promoted on `node`, as the only candidate and after a cleanup. */
-    bool keeps_ties; /* Constraints that link it to Redis or HAProxy are never reported. */
+    bool keeps_dependencies; /* Constraints that link it to Redis or HAProxy are never reported. */
 };
 
 /*

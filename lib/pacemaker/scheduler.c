@@ -115,7 +115,7 @@ static bool move_scores(const struct scheduler *scheduler, xmlDoc *document)
 {
     cleanup_free char *promoted = xasprintf(
         "//node_state//nvpair[@name='master-%s'][@value='%s' or @value='%s']",
-        scheduler->query.resource, scheduler->query.best_score, scheduler->query.yielding_score);
+        scheduler->query.resource, scheduler->query.best_score, scheduler->query.step_down_score);
     cleanup_free char *own = xasprintf("//node_state[@uname='%s']//nvpair[@name='master-%s']",
                                        scheduler->query.node, scheduler->query.resource);
 

@@ -18,7 +18,7 @@ struct scheduler;
 struct scheduler_query {
     const char *node, *resource; /* The local node, and the resource ID without a clone number. */
     const char *best_score;      /* Promotion score of the primary and of its successor. */
-    const char *yielding_score;  /* Promotion score of a primary that is stepping down. */
+    const char *step_down_score; /* Promotion score of a primary that is stepping down. */
     const char *directory;       /* A directory that only root can read, for copies of the CIB. */
 };
 

@@ -118,7 +118,7 @@ static void simulate_primary_failure(const struct search *search)
     const struct simulate_goal *goal = search->goal;
     cleanup_free char *score =
         xasprintf("//nvpair[@name='master-%s'][@value!='-INFINITY']", goal->resource);
-    cleanup_free char *lost = xasprintf("//node_state[@uname='%s']%s", goal->lost, score);
+    cleanup_free char *lost = xasprintf("//node_state[@uname='%s']%s", goal->failed_primary, score);
 
     xml_find(search->cib, score, xml_set_value, "1000");
     xml_find(search->cib, lost, xml_set_value, "-INFINITY");
@@ -240,9 +240,10 @@ int simulate_find_constraints(const struct simulate_goal *goal, struct deadline 
     search.directory = mkdtemp(directory);
     if (!search.directory)
         search.rc = -errno;
-    xml_find(search.cib, goal->keeps_ties ? CONSTRAINTS UNRELATED_CONSTRAINTS : CONSTRAINTS "*",
+    xml_find(search.cib,
+             goal->keeps_dependencies ? CONSTRAINTS UNRELATED_CONSTRAINTS : CONSTRAINTS "*",
              add_constraint, &search);
-    if (goal->lost)
+    if (goal->failed_primary)
         simulate_primary_failure(&search);
     if (goal->promotes)
         make_only_candidate(&search);

@@ -213,7 +213,7 @@ bool proc_is_stuck(const struct proc_id *id)
     return false;
 }
 
-uint64_t proc_work_ns(const struct proc_id *id)
+uint64_t proc_sched_time_ns(const struct proc_id *id)
 {
     cleanup_free char *text = NULL;
     uint64_t running_ns, runnable_ns;

@@ -51,7 +51,7 @@ bool proc_is_stuck(const struct proc_id *id);
  * Returns the nanoseconds that the main thread has spent running or waiting for a CPU, or 0 if
  * unknown.
  */
-uint64_t proc_work_ns(const struct proc_id *id);
+uint64_t proc_sched_time_ns(const struct proc_id *id);
 /* Returns the age of the process in milliseconds, with the resolution of a clock tick (10 ms). */
 uint64_t proc_age_ms(const struct proc_id *id);
 /*

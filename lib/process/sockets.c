@@ -469,7 +469,7 @@ static bool is_connected_from(int fd, const char *address)
     return str_eq(str_starts(host, "::ffff:") ? host + strlen("::ffff:") : host, address);
 }
 
-size_t connections_take(pid_t pid, const char *address, int *fds, size_t capacity)
+size_t connections_duplicate(pid_t pid, const char *address, int *fds, size_t capacity)
 {
     cleanup_free char *directory = xasprintf("/proc/%d/fd", (int)pid);
     cleanup_close int process = pidfd_of(pid);
@@ -548,7 +548,7 @@ bool address_is_local(const char *address)
     return interface_flags(address, false) >= 0;
 }
 
-bool address_is_unplugged(const char *address)
+bool address_has_no_carrier(const char *address)
 {
     int flags = interface_flags(address, true);
 

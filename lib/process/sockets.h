@@ -39,7 +39,7 @@ bool address_is_local(const char *address);
  * Returns true if there are interfaces in the address's subnet, and all of them are down or have no
  * carrier.
  */
-bool address_is_unplugged(const char *address);
+bool address_has_no_carrier(const char *address);
 /* Returns true if a local address accepts connections on `port`. This does not block. */
 bool port_is_open(const char *address, int port);
 
@@ -91,10 +91,10 @@ int connection_reset(pid_t pid, int fd, const char *peer);
  * `capacity` are stored in `fds`, and the remaining connections are reset. A duplicate keeps its
  * connection open even if the process exits. Returns the number stored, which is also 0 on failure.
  */
-size_t connections_take(pid_t pid, const char *address, int *fds, size_t capacity);
+size_t connections_duplicate(pid_t pid, const char *address, int *fds, size_t capacity);
 /*
- * Resets a connection from connections_take() and closes `fd`. The peer is notified even if the
- * local address has been removed from this machine.
+ * Resets a connection from connections_duplicate() and closes `fd`. The peer is notified even if
+ * the local address has been removed from this machine.
  */
 void connection_abort(int fd);
 

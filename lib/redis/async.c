@@ -57,7 +57,7 @@ static void complete_command(struct pending_command *command, int rc, const stru
     if (fn)
         fn(command->data, &(struct redis_reply){.rc = rc,
                                                 .text = reply ? reply->item[0] : NULL,
-                                                .words = reply ? reply : &none});
+                                                .elements = reply ? reply : &none});
 }
 
 /* ---- Closing ---- */

@@ -59,7 +59,7 @@ struct redis_reply {
      */
     int rc;
     const char *text; /* The first element, or NULL for nil, an empty array or no reply. */
-    const struct strlist *words; /* All elements, as for redis_command(). This is never NULL. */
+    const struct strlist *elements; /* All elements, as for redis_command(). This is never NULL. */
 };
 /* Called on the loop exactly once per command. It may send commands or free the connection. */
 typedef void (*redis_reply_fn)(void *data, const struct redis_reply *reply);

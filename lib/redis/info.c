@@ -38,7 +38,7 @@ static const struct field info_fields[] = {
     {"loading", FIELD_BOOL, MEMBER(loading)},
     {"aof_enabled", FIELD_BOOL, MEMBER(aof_enabled)},
     {"aof_rewrite_in_progress", FIELD_BOOL, MEMBER(aof_rewriting)},
-    {"aof_rewrite_scheduled", FIELD_BOOL, MEMBER(aof_rewrite_due)},
+    {"aof_rewrite_scheduled", FIELD_BOOL, MEMBER(aof_rewrite_scheduled)},
     {"aof_last_bgrewrite_status", FIELD_TEXT, MEMBER(aof_rewrite_status)},
     {"aof_last_write_status", FIELD_TEXT, MEMBER(aof_write_status)},
     {"rdb_last_bgsave_status", FIELD_TEXT, MEMBER(rdb_save_status)},

@@ -40,7 +40,7 @@ struct redis_info {
     /* Persistence */
     bool loading, aof_enabled;
     /* After a full resynchronization, the AOF is stale until it has been rewritten. */
-    bool aof_rewriting, aof_rewrite_due;
+    bool aof_rewriting, aof_rewrite_scheduled;
     char aof_rewrite_status[8], aof_write_status[8]; /* "ok" or "err". */
     char rdb_save_status[8];
     bool rdb_saving;

@@ -326,7 +326,7 @@ int redis_tls_shutdown(struct redis_tls *tls, bool *wants_write)
     return 1;
 }
 
-const char *redis_tls_distrust(const struct redis_tls *tls)
+const char *redis_tls_verify_error(const struct redis_tls *tls)
 {
     long result = ssl.SSL_get_verify_result(tls->session);
 

@@ -48,7 +48,8 @@ const char *redis_tls_problem(const struct redis_tls *tls);
 enum redis_tls_side {
     REDIS_TLS_SERVER,
     REDIS_TLS_VERIFYING_SERVER,
-    REDIS_TLS_CLIENT, /* It completes the handshake with any server; see redis_tls_distrust(). */
+    REDIS_TLS_CLIENT, /* It completes the handshake with any server; see redis_tls_verify_error().
+                       */
     REDIS_TLS_VERIFYING_CLIENT,
     REDIS_TLS_ANY_CA_CLIENT, /* It verifies everything except that it knows the server's CA. */
 };
@@ -64,7 +65,7 @@ int redis_tls_handshake(struct redis_tls *tls, bool *wants_write);
  */
 int redis_tls_shutdown(struct redis_tls *tls, bool *wants_write);
 /* Returns a static text that says why the peer's certificate failed verification, or NULL. */
-const char *redis_tls_distrust(const struct redis_tls *tls);
+const char *redis_tls_verify_error(const struct redis_tls *tls);
 /* Adds the issuer of each certificate that the server has sent. */
 void redis_tls_peer_issuers(const struct redis_tls *tls, struct strlist *issuers);
 /* Writes the SHA-1 fingerprint of the peer's certificate in hexadecimal, or "" if there is none. */

@@ -38,12 +38,12 @@ static int open_side(const struct redis_tls_files *files, int fd, enum redis_tls
 static char *describe_failure(const struct tls_test *test, const struct redis_tls *server,
                               const struct redis_tls *client, const struct redis_tls *failed)
 {
-    if (failed == client && redis_tls_distrust(client))
+    if (failed == client && redis_tls_verify_error(client))
         return xasprintf("TLS: %s fails as a server certificate: %s", test->server->cert_file,
-                         redis_tls_distrust(client));
-    if (failed == server && redis_tls_distrust(server))
+                         redis_tls_verify_error(client));
+    if (failed == server && redis_tls_verify_error(server))
         return xasprintf("TLS: %s fails as a client certificate: %s", test->client->cert_file,
-                         redis_tls_distrust(server));
+                         redis_tls_verify_error(server));
     return xasprintf("%s (testing %s)", redis_tls_problem(failed), test->server->cert_file);
 }
 
@@ -90,7 +90,7 @@ int tls_test_locally(const struct tls_test *test, char **problem)
     if (rc)
         return rc;
     rc = run_handshake(test, server, client, problem);
-    if (!rc && test->unknown_issuers && redis_tls_distrust(client))
+    if (!rc && test->unknown_issuers && redis_tls_verify_error(client))
         redis_tls_peer_issuers(client, test->unknown_issuers);
     return rc;
 }
@@ -153,7 +153,7 @@ int tls_test_server(const struct redis_tls_files *client, const char *host, int 
     /* The server may have closed the connection before sending a certificate. */
     if (!redis_tls_certificate_expiry(tls))
         return -EPROTO;
-    peer->distrust = xstrdup(redis_tls_distrust(tls));
+    peer->verify_error = xstrdup(redis_tls_verify_error(tls));
     peer->rejection = rc ? xstrdup(redis_tls_problem(tls)) : NULL;
     peer->has_expired = redis_tls_certificate_expiry(tls) < (uint64_t)time(NULL);
     redis_tls_peer_fingerprint(tls, peer->fingerprint);
@@ -162,7 +162,7 @@ int tls_test_server(const struct redis_tls_files *client, const char *host, int 
 
 void tls_peer_clear(struct tls_peer *peer)
 {
-    free(peer->distrust);
+    free(peer->verify_error);
     free(peer->rejection);
     *peer = (struct tls_peer){0};
 }
@@ -196,7 +196,7 @@ static int64_t youngest_file_ms(const struct tls_renewal *renewal)
                                  renewal->server.ca_file,   renewal->server.ca_dir,
                                  renewal->client.cert_file, renewal->client.key_file};
 
-    return files_youngest_ms(paths, ARRAY_SIZE(paths), renewal->server.cert_user);
+    return files_min_age_ms(paths, ARRAY_SIZE(paths), renewal->server.cert_user);
 }
 
 /* The result borrows its strings from both arguments. */
@@ -226,7 +226,7 @@ static bool is_unknown_to_loaded_cas(const struct tls_renewal *renewal)
         return false;
     if (tls_test_server(&client, renewal->host, renewal->port, deadline_in(SERVER_MS), &running))
         return true;
-    return !running.distrust;
+    return !running.verify_error;
 }
 
 /*
@@ -242,7 +242,7 @@ static bool replaces_the_ca_abruptly(const struct tls_renewal *renewal)
     if (tls_test_server(&renewal->client, renewal->host, renewal->port, deadline_in(SERVER_MS),
                         &running))
         return false;
-    return running.distrust && running.rejection && !running.has_expired;
+    return running.verify_error && running.rejection && !running.has_expired;
 }
 
 enum tls_renewal_state tls_renewal_check(const struct tls_renewal *renewal, int64_t loaded_ms,

@@ -33,8 +33,8 @@ int tls_test_locally(const struct tls_test *test, char **problem);
 
 /* This is the outcome of a handshake with a running server. */
 struct tls_peer {
-    char *distrust;  /* Why we do not accept the server's certificate, or NULL. */
-    char *rejection; /* Why the server does not accept ours, or NULL. */
+    char *verify_error; /* Why we do not accept the server's certificate, or NULL. */
+    char *rejection;    /* Why the server does not accept ours, or NULL. */
     bool has_expired;
     char fingerprint[REDIS_TLS_FINGERPRINT_SIZE];
 };

@@ -35,7 +35,7 @@ static void on_reply(void *data, const struct redis_reply *answer)
 {
     struct sentinel_view view = {.usable = 0};
     struct sentinel_entry entries[4];
-    size_t count = sentinel_entries_read(answer->words, entries, ARRAY_SIZE(entries));
+    size_t count = sentinel_entries_read(answer->elements, entries, ARRAY_SIZE(entries));
 
     seen++;
     require(count <= ARRAY_SIZE(entries));

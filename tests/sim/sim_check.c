@@ -453,7 +453,7 @@ static void dump(struct sim *sim)
                   n->up, n->started, n->promoted, n->failed, n->act, n->watch.running, n->score,
                   n->server.up, n->server.role, n->server.link, n->server.stream, n->server.length,
                   p->election.in_progress, p->election.rank.verdict, p->election.rank.reason,
-                  p->election.rank.about, p->role.is, p->pause.reasons,
+                  p->election.rank.node, p->role.state, p->pause.reasons,
                   (unsigned long long)(p->record.timeline_count
                                            ? p->record.timelines[p->record.timeline_count - 1].epoch
                                            : 0));

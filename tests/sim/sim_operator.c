@@ -30,7 +30,7 @@ static int find_waiting(const struct sim *sim)
  */
 static bool needs_operator(const struct sim *sim, const struct protocol *p)
 {
-    bool absent = p->election.rank.about && !sim->node[p->election.rank.about - 1].up;
+    bool absent = p->election.rank.node && !sim->node[p->election.rank.node - 1].up;
 
     switch (p->election.rank.reason) {
     case RANK_REASON_NO_CANDIDATE:
@@ -113,7 +113,7 @@ void operator_visit(struct sim *sim)
     if (node < 0)
         return;
     const struct protocol *p = &sim->node[node].watch.protocol;
-    int about = (int)p->election.rank.about - 1;
+    int about = (int)p->election.rank.node - 1;
     if (p->election.rank.reason == RANK_REASON_HOLDER_ABSENT && !sim->node[about].up) {
         sim_trace(sim, node, "operator: writes off n%d", about + 1);
         sim->node[about].written_off = sim->loss_accepted = true;

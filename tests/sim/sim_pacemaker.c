@@ -214,7 +214,7 @@ void pacemaker_query_reply(struct sim *sim, const struct sim_event *event)
 {
     struct protocol_event input = {.kind = PROTOCOL_EVENT_SCHEDULER};
 
-    input.asked = event->b;
+    input.query_id = event->b;
     input.promotes = event->c;
     sim_trace(sim, event->node, "the scheduler: %s", event->c ? "yes" : "no");
     if (event->c) {

@@ -362,13 +362,13 @@ static void on_quorum(struct sim *sim, const struct sim_event *event)
     n->quorum_ring = n->ring;
     n->quorate = event->b;
     input.ring = event->a;
-    input.yes = event->b;
-    input.along = 0;
+    input.quorate = event->b;
+    input.stayed = 0;
     for (int i = 0; i < sim->nodes; i++)
-        input.along += (n->ring_members >> i & 1) && came_along(sim, event->node, i);
-    input.joined = (uint32_t)__builtin_popcount(n->ring_members) - input.along;
+        input.stayed += (n->ring_members >> i & 1) && came_along(sim, event->node, i);
+    input.joined = (uint32_t)__builtin_popcount(n->ring_members) - input.stayed;
     sim_trace(sim, event->node, "quorum callback: ring %llu %s", (unsigned long long)event->a,
-              input.yes ? "quorate" : "not quorate");
+              input.quorate ? "quorate" : "not quorate");
     watch_event(sim, event->node, &input);
     pacemaker_kick(sim, event->node);
 }

@@ -69,7 +69,7 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
         server_promoted(sim, node);
     if (watch->protocol.role.invalid_transition)
         sim_violation(sim, "role transitions", "n%d made an invalid transition to %d", node + 1,
-                      watch->protocol.role.is);
+                      watch->protocol.role.state);
     watch->busy_wakeups = event->kind == PROTOCOL_EVENT_WAKE && effects.wake_ms <= event->now_ms + 1
                               ? watch->busy_wakeups + 1
                               : 0;
@@ -139,8 +139,8 @@ void watch_start(struct sim *sim, int node)
         return;
     event = (struct protocol_event){.kind = PROTOCOL_EVENT_QUORUM}; /* Quorum is reported first. */
     event.ring = n->ring;
-    event.yes = n->quorate;
-    event.along = 0;
+    event.quorate = n->quorate;
+    event.stayed = 0;
     watch_event(sim, node, &event);
     event = (struct protocol_event){.kind = PROTOCOL_EVENT_RING};
     watch_members(sim, node, n->ring_members, &event.members);
@@ -351,7 +351,7 @@ static void on_file_written(struct sim *sim, const struct sim_event *event)
 static void on_probe_result(struct sim *sim, const struct sim_event *event)
 {
     int of = (int)event->b - 1;
-    struct protocol_event input = {.kind = PROTOCOL_EVENT_WITNESS, .of = (uint32_t)event->b};
+    struct protocol_event input = {.kind = PROTOCOL_EVENT_WITNESS, .suspect = (uint32_t)event->b};
     bool reached = !(sim->redis_drops[event->node] >> of & 1) &&
                    !(sim->redis_drops[of] >> event->node & 1) && server_runs(sim, of);
 

@@ -37,7 +37,7 @@ static void reset_facts(void)
         .node_count = 3,
         .endpoint_count = 1,
         .endpoints = {{.id = "vip", .ip = "192.0.2.10", .node = "n2", .is_settled = true}},
-        .report = {.resource = "redis", .node = "n1", .primary = "n2", .saw_end = true},
+        .report = {.resource = "redis", .node = "n1", .primary = "n2", .is_down_since_exact = true},
     };
     for_each_node (node, &facts) {
         *node = (struct facts_node){
@@ -71,7 +71,7 @@ static void reset_facts(void)
 static void degrade(struct facts_failure *failure, char *reason)
 {
     *failure = (struct facts_failure){.is_degraded = true, .interval_s = 15};
-    snprintf(failure->why, sizeof(failure->why), "%.128s", text_own(reason));
+    snprintf(failure->reason, sizeof(failure->reason), "%.128s", text_own(reason));
 }
 
 static void lose_primary(uint64_t ago_s)
@@ -140,7 +140,7 @@ static void add_probe(const char *node, int port, int error, uint64_t succeeded_
     struct report_endpoint_probe *probe = &facts.report.endpoints[facts.report.endpoint_count++];
 
     *probe = (struct report_endpoint_probe){
-        .host = "192.0.2.10", .port = port, .error = error, .open_s = succeeded_s};
+        .host = "192.0.2.10", .port = port, .error = error, .last_success_s = succeeded_s};
     snprintf(probe->node, sizeof(probe->node), "%s", node);
 }
 
@@ -242,7 +242,7 @@ static void report_reason(const char *name, char *reason)
     X(no_dc, UNKNOWN, "pacemaker-starting", lose_watch(); facts.has_dc = false) \
     X(no_resource, UNKNOWN, "resource-not-found", lose_watch(); facts.resource[0] = '\0') \
     X(seen_from_voter, OK, "watch-unavailable other=n1", lose_watch()) \
-    X(pacemaker_hangs, DEGRADED, "pacemaker-unresponsive", facts.pacemaker = FACTS_SILENT) \
+    X(pacemaker_hangs, DEGRADED, "pacemaker-unresponsive", facts.pacemaker = FACTS_TIMED_OUT) \
     /* There is no primary. */ \
     X(disabled, DOWN, "redis-disabled | watch-unavailable", \
       stop_all_servers(); facts.disabled = true) \
@@ -251,7 +251,7 @@ static void report_reason(const char *name, char *reason)
     X(one_server_started, DOWN, "no-primary | watch-unavailable other=n3", \
       stop_all_servers(); facts.placement.is_scheduled = true; n3->runs = true) \
     X(first_start_fails, DOWN, "redis-failed node=n1 reason=bad | watch-unavailable", \
-      stop_all_servers(); strcpy(n1->redis_trouble.why, "bad")) \
+      stop_all_servers(); strcpy(n1->redis_failure.reason, "bad")) \
     X(all_in_standby, DOWN, "all-nodes-standby | watch-unavailable", \
       stop_all_servers(); n1->standby = n2->standby = n3->standby = true) \
     X(electing, DOWN, "election-in-progress", lose_primary(2)) \
@@ -265,7 +265,7 @@ static void report_reason(const char *name, char *reason)
       n2->redis.status = PROTOCOL_STATUS_PAUSED) \
     X(hung_primary_was_not_started_by_hand, DOWN, "resource-unmanaged", \
       lose_primary(130); facts.managed = false; n2->redis.status = PROTOCOL_STATUS_PAUSED; \
-      n2->redis.hangs = true) \
+      n2->redis.is_hung = true) \
     X(on_fail_block, DOWN, "recovery-blocked node=n2", \
       lose_primary(20); strcpy(facts.blocked_node, "n2")) \
     X(promotion_banned, DOWN, "promotion-constrained constraints=ban can_colocate=yes", \
@@ -280,17 +280,17 @@ static void report_reason(const char *name, char *reason)
     X(awaited_node_offline, DOWN, "newest-data-unavailable node=n2 is_offline=yes candidate=n1", \
       block_election(RANK_REASON_HOLDER_ABSENT); power_off(n2)) \
     X(awaited_node_fails, DOWN, "newest-data-unavailable is_offline= | redis-failed node=n2", \
-      block_election(RANK_REASON_HOLDER_ABSENT); stop_redis(n2); facts.report.saw_end = false; \
-      strcpy(n2->redis_trouble.why, "move the files away")) \
+      block_election(RANK_REASON_HOLDER_ABSENT); stop_redis(n2); facts.report.is_down_since_exact = false; \
+      strcpy(n2->redis_failure.reason, "move the files away")) \
     X(awaited_node_banned, DOWN, "newest-data-unavailable | placement-constrained node=n2", \
       block_election(RANK_REASON_HOLDER_ABSENT); stop_redis(n2); \
       facts.placement = (struct facts_simulation){.node = "n2", .constraints = "cli-ban-2"}) \
     X(newest_server_rejects_login, DOWN, "newest-server-unusable reason=password", \
-      block_election(RANK_REASON_AHEAD); degrade(&n2->redis_trouble, xstrdup("password"))) \
+      block_election(RANK_REASON_AHEAD); degrade(&n2->redis_failure, xstrdup("password"))) \
     X(files_missing, DOWN, "data-files-missing node=n2 dir=", \
       block_election(RANK_REASON_FILES_MISSING)) \
     X(files_missing_in_known_directory, DOWN, "data-files-missing 'dir=/my data'", \
-      block_election(RANK_REASON_FILES_MISSING); degrade(&n2->redis_trouble, finding_reason( \
+      block_election(RANK_REASON_FILES_MISSING); degrade(&n2->redis_failure, finding_reason( \
           FINDING_DATA_FILES_MISSING, "dir", "/my data", "node", "n2", "successor", "n1"))) \
     X(too_much_lag, DOWN, "max-lag-exceeded", block_election(RANK_REASON_LAG); n1->redis.keys = 5) \
     X(unrelated_data, DOWN, "datasets-unrelated", block_election(RANK_REASON_UNRELATED_DATA)) \
@@ -313,7 +313,7 @@ static void report_reason(const char *name, char *reason)
     X(device_disabled, DEGRADED, "fence-device-disabled 'nodes=n1, n3'", \
       strcpy(n1->disabled_device, "pdu"); strcpy(n3->disabled_device, "pdu")) \
     /* The primary does not accept writes. */ \
-    X(primary_hangs, DOWN, "primary-unresponsive", n2->redis.hangs = true) \
+    X(primary_hangs, DOWN, "primary-unresponsive", n2->redis.is_hung = true) \
     X(local_primary_begins_to_hang, UNKNOWN, "primary-unresponsive", \
       strcpy(facts.here, "n2"); facts.reaches_primary = false) \
     X(primary_just_lost, UNKNOWN, "primary-unreachable", facts.reaches_primary = false) \
@@ -330,15 +330,15 @@ static void report_reason(const char *name, char *reason)
     X(test_write_noreplicas, DOWN, "writes-rejected-noreplicas", facts.write = WRITE_NOREPLICAS) \
     X(test_write_busy, DOWN, "writes-rejected reason=BUSY", \
       facts.write = WRITE_REJECTED; strcpy(facts.write_error, "BUSY")) \
-    X(only_monitor_saw_oom, DOWN, "writes-rejected-oom", degrade(&n2->redis_trouble, OOM)) \
+    X(only_monitor_saw_oom, DOWN, "writes-rejected-oom", degrade(&n2->redis_failure, OOM)) \
     X(oom_is_over, DEGRADED, "redis-degraded", \
-      degrade(&n2->redis_trouble, OOM); facts.write = WRITE_ACCEPTED) \
+      degrade(&n2->redis_failure, OOM); facts.write = WRITE_ACCEPTED) \
     X(oom_at_the_limit, DOWN, "writes-rejected-oom", \
-      degrade(&n2->redis_trouble, OOM); facts.write = WRITE_ACCEPTED; facts.is_near_maxmemory = true) \
+      degrade(&n2->redis_failure, OOM); facts.write = WRITE_ACCEPTED; facts.is_near_maxmemory = true) \
     X(disks_full, DOWN, "save-disk-full node=n2 | save-denied node=n3", \
       facts.write = WRITE_MISCONF; \
-      degrade(&n2->redis_trouble, finding_reason(FINDING_SAVE_DISK_FULL, "dir", "/d")); \
-      degrade(&n3->redis_trouble, \
+      degrade(&n2->redis_failure, finding_reason(FINDING_SAVE_DISK_FULL, "dir", "/d")); \
+      degrade(&n3->redis_failure, \
               finding_reason(FINDING_SAVE_DENIED, "dir", "/d", "user", "redis", "error", "no"))) \
     /* Replicas. */ \
     X(replica_offline, DEGRADED, "node-offline node=n3 successors=n1", power_off(n3)) \
@@ -355,7 +355,7 @@ static void report_reason(const char *name, char *reason)
       stop_redis(n3); facts.placement = (struct facts_simulation){.node = "n3", .constraints = "b"}) \
     X(replica_restarts, DEGRADED, "maintenance-lock-held", \
       stop_redis(n3); strcpy(facts.locked_by, "n1")) \
-    X(replica_hangs, DEGRADED, "replica-unresponsive", n3->redis.hangs = true) \
+    X(replica_hangs, DEGRADED, "replica-unresponsive", n3->redis.is_hung = true) \
     X(second_primary, DEGRADED, "resource-unmanaged | unexpected-primary node=n3", \
       facts.managed = false; n3->redis.status = PROTOCOL_STATUS_PAUSED) \
     X(link_down, DEGRADED, "replica-link-down address=192.0.2.12:6379", \
@@ -363,26 +363,26 @@ static void report_reason(const char *name, char *reason)
     X(local_link_down, DEGRADED, "replica-link-down node=n1", \
       n1->redis.status = PROTOCOL_STATUS_DISCONNECTED; facts.reaches_primary = false) \
     X(wrong_masterauth, DEGRADED, "replica-auth-failed", \
-      n3->redis.status = PROTOCOL_STATUS_DISCONNECTED; degrade(&n3->redis_trouble, \
+      n3->redis.status = PROTOCOL_STATUS_DISCONNECTED; degrade(&n3->redis_failure, \
           finding_reason(FINDING_REPLICA_AUTH_FAILED, "address", "a", "log", "WRONGPASS"))) \
     X(output_buffer_overflows, DEGRADED, "full-sync-aborted node=n2 mb=64", \
       n3->redis.status = PROTOCOL_STATUS_SYNCING; \
-      degrade(&n2->redis_trouble, finding_reason(FINDING_FULL_SYNC_ABORTED, "mb", "64"))) \
+      degrade(&n2->redis_failure, finding_reason(FINDING_FULL_SYNC_ABORTED, "mb", "64"))) \
     X(full_sync_fails, DEGRADED, "full-sync-failed node=n3", \
-      n3->redis.status = PROTOCOL_STATUS_SEALED; degrade(&n3->redis_trouble, \
+      n3->redis.status = PROTOCOL_STATUS_SEALED; degrade(&n3->redis_failure, \
           finding_reason(FINDING_FULL_SYNC_FAILED, "log", "No space", "detail", "x"))) \
     X(replica_too_old, DEGRADED, "rdb-version-unsupported", \
       n3->redis.status = PROTOCOL_STATUS_SYNCING; \
-      degrade(&n3->redis_trouble, finding_reason(FINDING_RDB_VERSION_UNSUPPORTED, "log", "11"))) \
+      degrade(&n3->redis_failure, finding_reason(FINDING_RDB_VERSION_UNSUPPORTED, "log", "11"))) \
     X(replica_stays_detached, DEGRADED, "replica-detached is_recent=", \
       n3->redis.status = PROTOCOL_STATUS_SEALED) \
     X(untagged_reason, DEGRADED, "redis-degraded reason=odd | sentinel-wrong-primary node=n2", \
-      degrade(&n2->redis_trouble, xstrdup("odd")); strcpy(n2->sentinel_primary, "n1")) \
+      degrade(&n2->redis_failure, xstrdup("odd")); strcpy(n2->sentinel_primary, "n1")) \
     X(tag_of_newer_release, DEGRADED, "redis-degraded 'reason=[new x=1] odd'", \
-      degrade(&n3->redis_trouble, xstrdup("[new x=1] odd"))) \
+      degrade(&n3->redis_failure, xstrdup("[new x=1] odd"))) \
     /* HAProxy and Sentinel. */ \
     X(sentinel_failed, DEGRADED, "sentinel-down node=n3 failed=sentinel", \
-      n3->sentinel = (struct facts_service){.failure.why = "timeout"}) \
+      n3->sentinel = (struct facts_service){.failure.reason = "timeout"}) \
     X(sentinel_banned, DEGRADED, "sentinel-down", \
       n3->sentinel = (struct facts_service){.is_missing = true}) \
     X(sentinels_disabled, DEGRADED, "sentinel-disabled", facts.sentinel.disabled = true; \
@@ -398,9 +398,9 @@ static void report_reason(const char *name, char *reason)
     X(haproxy_file_invalid, DEGRADED, "haproxy-degraded interval=15", \
       degrade(&n3->haproxy.failure, xstrdup("haproxy.cfg:10"))) \
     X(one_haproxy_fails, DEGRADED, "haproxy-down node=n3 reason=bind", \
-      n3->haproxy = (struct facts_service){.status = "down", .failure.why = "bind"}) \
+      n3->haproxy = (struct facts_service){.status = "down", .failure.reason = "bind"}) \
     X(all_haproxies_fail, DOWN, "haproxy-down node=n3 | haproxy-down | haproxy-down", \
-      set_all_haproxies("down"); strcpy(n3->haproxy.failure.why, "bind")) \
+      set_all_haproxies("down"); strcpy(n3->haproxy.failure.reason, "bind")) \
     X(haproxies_disabled, DOWN, "haproxy-disabled", \
       set_all_haproxies("down"); facts.haproxy.disabled = true) \
     X(haproxies_lag_behind, DOWN, "haproxy-unavailable", set_all_haproxies("degraded"); \
@@ -412,7 +412,7 @@ static void report_reason(const char *name, char *reason)
       "haproxy-check-failed no_connection= | haproxy-no-server | haproxy-no-server", \
       set_all_haproxies("degraded"); strcpy(facts.haproxy_check, "L7RSP for writes/n2")) \
     X(maxclients, DOWN, "maxclients-reached node=n2", set_all_haproxies("degraded"); \
-      degrade(&n2->redis_trouble, finding_reason(FINDING_MAXCLIENTS_REACHED, "port", "6379"))) \
+      degrade(&n2->redis_failure, finding_reason(FINDING_MAXCLIENTS_REACHED, "port", "6379"))) \
     X(maxconn, DOWN, "haproxy-maxconn-reached node=n2", fail_two_probes(); \
       degrade(&n2->haproxy.failure, finding_reason(FINDING_HAPROXY_MAXCONN_REACHED, "limit", "9"))) \
     /* Client endpoints. */ \
@@ -484,7 +484,7 @@ static void report_reason(const char *name, char *reason)
 #define CHECK_SCENARIOS(X) \
     X(checked_healthy, OK, "", ) \
     X(check_sees_services, DEGRADED, "haproxy-down node=n1 | haproxy-down node=n3", \
-      n1->haproxy = n3->haproxy = (struct facts_service){.failure.why = "bind"}) \
+      n1->haproxy = n3->haproxy = (struct facts_service){.failure.reason = "bind"}) \
     X(no_reply, OK, "node-not-checked node=n3", strlist_clear(&n3->selfcheck)) \
     X(partial_reply, OK, "node-check-incomplete", \
       strlist_clear(&n3->selfcheck); report(n3, "same.redis-ha=1.0.0")) \
@@ -501,7 +501,7 @@ static void report_reason(const char *name, char *reason)
       report_reason("restart", DRIFT("appendonly", "yes"))) \
     X(appendonly_changed_at_run_time, DEGRADED, "config-not-saved 'line=appendonly no'", \
       report_reason("restart", DRIFT("appendonly", "no")); report(n3, "config-modified=0")) \
-    X(drift_is_fixed, OK, "", degrade(&n3->redis_trouble, DRIFT("dir", "/data"))) \
+    X(drift_is_fixed, OK, "", degrade(&n3->redis_failure, DRIFT("dir", "/data"))) \
     X(shared_pid_file, OK, "file-shared", report(n3, "shared=pidfile")) \
     X(acl_rule_missing, DEGRADED, "acl-missing user=ha rule=~redis-ha:* second_rule=+setrange", \
       report_reason("right", NO_ACL("ha", "~redis-ha:* +setrange"))) \

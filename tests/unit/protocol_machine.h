@@ -96,7 +96,7 @@ static inline void inject_ring(uint64_t now, uint64_t ring, size_t count, bool q
     inject_members(now, PROTOCOL_EVENT_RING, ring, count);
     inject_members(now, PROTOCOL_EVENT_GROUP, ring, count);
     event.ring = ring;
-    event.yes = quorate;
+    event.quorate = quorate;
     inject(now, event);
 }
 

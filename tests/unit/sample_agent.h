@@ -25,7 +25,7 @@ static const struct param sample_params[] = {
         .name = "config",
         .type = PARAM_PATH,
         .offset = FIELD(config),
-        .default_shown = "the distribution's sample.conf",
+        .default_description = "the distribution's sample.conf",
         .unique_group = "instance",
         .shortdesc = "Configuration",
         .longdesc =
@@ -104,7 +104,8 @@ static inline enum ocf_exit sample_print(const struct ocf_context *context, cons
            context->in_cluster, context->is_clone, context->is_promotable, context->is_probe,
            (long long)context->interval_ms, context->check_level);
     printf("run_dir=%s state_dir=%s\n", context->run_dir, context->state_dir);
-    printf("params: valid=%d reloadable=%d\n", context->params_valid, context->params_name_server);
+    printf("params: valid=%d reloadable=%d\n", context->params_valid,
+           context->identity_params_valid);
     for (const struct param *param = sample_params; param->name; param++) {
         cleanup_free char *text = param_text(param, params);
 

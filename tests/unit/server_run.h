@@ -172,7 +172,7 @@ static inline pid_t unix_flood(const char *path, const char *first)
  * before or after reading a request. In the first case, the connection may close before the client
  * has sent anything.
  */
-static inline pid_t unix_say(const char *path, const char *text, bool reads_first)
+static inline pid_t unix_fake_server(const char *path, const char *text, bool reads_first)
 {
     char question[256];
     cleanup_close int listening = unix_listen(path);
@@ -191,7 +191,7 @@ static inline pid_t unix_say(const char *path, const char *text, bool reads_firs
     _exit(0);
 }
 
-static inline bool redis_answers(const struct redis_endpoint *endpoint)
+static inline bool redis_responds(const struct redis_endpoint *endpoint)
 {
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
@@ -218,7 +218,7 @@ static inline pid_t redis_spawn(const char *socket, ...)
         argc++;
     va_end(options);
     pid = server_spawn(argv);
-    wait_for(redis_answers(&endpoint));
+    wait_for(redis_responds(&endpoint));
     return pid;
 }
 

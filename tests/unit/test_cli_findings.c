@@ -22,7 +22,7 @@ static const struct view view = {&facts, &findings, TOOL_PCS};
 
 static void evaluate_again(void)
 {
-    facts.report.node_count = facts.watch == FACTS_ANSWERS ? facts.node_count : 0;
+    facts.report.node_count = facts.watch == FACTS_RESPONDED ? facts.node_count : 0;
     for (size_t i = 0; i < facts.report.node_count; i++)
         facts.report.nodes[i] = facts.nodes[i].redis;
     findings_clear(&findings);

@@ -148,10 +148,10 @@ static void a_degraded_result_ends_when_its_monitor_succeeds(void **unused)
     struct facts facts;
 
     read_facts(&facts);
-    assert_true(facts_find(&facts, "n1")->redis_trouble.is_degraded);
-    assert_string_equal(facts_find(&facts, "n1")->redis_trouble.why, "no 'x'");
-    assert_false(facts_find(&facts, "n2")->redis_trouble.is_degraded);
-    assert_false(facts_find(&facts, "n4")->redis_trouble.is_degraded);
+    assert_true(facts_find(&facts, "n1")->redis_failure.is_degraded);
+    assert_string_equal(facts_find(&facts, "n1")->redis_failure.reason, "no 'x'");
+    assert_false(facts_find(&facts, "n2")->redis_failure.is_degraded);
+    assert_false(facts_find(&facts, "n4")->redis_failure.is_degraded);
 }
 
 static void the_last_attempt_to_fence_counts(void **unused)
@@ -181,7 +181,7 @@ static bool blames_crash(const char *action, int fail_count)
 
     assert_int_equal(cluster_status_parse(xml, configuration, &cluster), 0);
     pacemaker_add_facts(cluster, &facts);
-    return str_eq(facts_find(&facts, "n1")->redis_trouble.why, "died");
+    return str_eq(facts_find(&facts, "n1")->redis_failure.reason, "died");
 }
 
 static void a_recovered_crash_is_not_reported(void **unused)
@@ -234,14 +234,14 @@ static void only_whole_ids_match(void **unused)
         struct facts_node node = read_n1(foreign[i], "n10:1;n11:2");
 
         assert_false(node.has_past_failure);
-        assert_string_equal(node.redis_trouble.why, "");
+        assert_string_equal(node.redis_failure.reason, "");
         assert_string_equal(node.disabled_device, "");
     }
 
     struct facts_node node = read_n1("redis:0_monitor_1000", "n10:1;n1:2");
 
     assert_true(node.has_past_failure);
-    assert_string_equal(node.redis_trouble.why, "gone");
+    assert_string_equal(node.redis_failure.reason, "gone");
     assert_string_equal(node.disabled_device, "pdu");
 }
 

@@ -19,13 +19,13 @@ static void a_report_survives_serialization(void **unused)
         .resource = "redis",
         .node = "n1",
         .state = REPORT_BLOCKED,
-        .saw_end = true,
+        .is_down_since_exact = true,
         .successor = "n3",
         .node_count = 2,
         .nodes = {{.name = "n1", .keys = 2001}, {.name = "n2", .awaited = true}},
         .endpoint_count = 1,
         .endpoints =
-            {{.node = "n1", .host = "192.0.2.10", .port = 6379, .error = 110, .open_s = 7}},
+            {{.node = "n1", .host = "192.0.2.10", .port = 6379, .error = 110, .last_success_s = 7}},
     };
     struct report read;
     cleanup_free char *text = NULL;
@@ -48,7 +48,7 @@ static void a_report_survives_serialization(void **unused)
     assert_string_equal(read.promotions[0].from, "");
     assert_string_equal(read.successor, "n3");
     assert_true(read.nodes[1].awaited);
-    assert_true(read.saw_end);
+    assert_true(read.is_down_since_exact);
     assert_int_equal(read.nodes[0].keys, 2001);
     for (size_t length = strlen(text) - 1; length > 0; length--) {
         text[length] = '\0';
@@ -68,7 +68,7 @@ static void unknown_fields_are_skipped(void **unused)
                      0);
     assert_string_equal(read.primary, "n1");
     assert_string_equal(read.nodes[0].host, "192.0.2.1");
-    assert_false(read.saw_end);
+    assert_false(read.is_down_since_exact);
     assert_int_equal(read.promotion_count, 1);
 }
 
@@ -131,9 +131,9 @@ static void selfcheck_messages_for_other_resources_are_ignored(void **unused)
     assert_true(
         selfcheck_read("redis-ha-checked 1 redis n1\na=\033[2J", 34, "redis", node, &values));
     assert_string_equal(strlist_lookup(&values, "a"), " [2J");
-    assert_true(request_matches("redis-ha-check 1 redis\n", SELFCHECK_WORD, "redis"));
-    assert_true(request_matches("redis-ha-check 1 redis later\n", SELFCHECK_WORD, "redis"));
-    assert_false(request_matches("redis-ha-check 1 redis2\n", SELFCHECK_WORD, "redis"));
+    assert_true(request_matches("redis-ha-check 1 redis\n", SELFCHECK_COMMAND, "redis"));
+    assert_true(request_matches("redis-ha-check 1 redis later\n", SELFCHECK_COMMAND, "redis"));
+    assert_false(request_matches("redis-ha-check 1 redis2\n", SELFCHECK_COMMAND, "redis"));
 }
 
 int main(void)

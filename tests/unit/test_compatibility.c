@@ -95,7 +95,7 @@ static void roundtrip_stored(struct bytes *bytes)
 
     put_file(path, bytes);
     stored = redis_stored_load(&context);
-    assert_true(stored.is_noted);
+    assert_true(stored.is_recorded);
     redis_stored_save(&context, &stored);
     text = scratch_text("stored");
     set(bytes, text);

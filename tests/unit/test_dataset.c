@@ -73,7 +73,7 @@ static void nothing_is_suggested_while_a_server_is_loading(void **unused)
     report.nodes[1] = server(200, 7, 500);
     report.nodes[2] = server(300, 7, 600);
     assert_ptr_equal(report_find_most_data(&report), &report.nodes[2]);
-    report.nodes[2].dataset.is_barred = true;
+    report.nodes[2].dataset.rejects_commands = true;
     assert_ptr_equal(report_find_most_data(&report), &report.nodes[1]);
     report.nodes[1].status = PROTOCOL_STATUS_LOADING;
     assert_null(report_find_most_data(&report));

@@ -86,7 +86,7 @@ static enum ocf_exit log_untrusted_text(const struct ocf_context *context, const
     static const char says[] = "ERR\nDec 22 12:00:00.000 notice: n2 leads\r\x1b[2J\x7f";
 
     log_warning("refused: %s", says);
-    log_open_resident("sample");
+    log_open_daemon("sample");
     log_warning("refused: %s", says);
     return OCF_SUCCESS;
 }
@@ -120,7 +120,7 @@ static enum ocf_exit log_from_threads(const struct ocf_context *context, const v
     pthread_t threads[THREADS];
     pthread_barrier_t barrier;
 
-    log_open_resident("sample");
+    log_open_daemon("sample");
     pthread_barrier_init(&barrier, NULL, THREADS);
     for (int i = 0; i < THREADS; i++)
         if (pthread_create(&threads[i], NULL, log_lines, &barrier))
@@ -144,7 +144,7 @@ static void concurrent_logging_loses_no_lines(void **state)
 
 static enum ocf_exit log_as_a_helper(const struct ocf_context *context, const void *params)
 {
-    log_open_resident("redis-watch");
+    log_open_daemon("redis-watch");
     return log_all(context, NULL);
 }
 
@@ -183,7 +183,7 @@ static void helper_notices_also_go_to_syslog(void **state)
 /* A hung journal accepts a few messages and then blocks. */
 static enum ocf_exit flood_log(const struct ocf_context *context, const void *params)
 {
-    log_open_resident("redis-watch");
+    log_open_daemon("redis-watch");
     for (int i = 0; i < 5000; i++)
         log_notice("line %d", i);
     return OCF_SUCCESS;

@@ -198,16 +198,16 @@ static void unnamed_node_gets_its_name_from_the_cib(void **state)
                                    {.id = 2, .name = "two", .address = "fd00::2"},
                                    {.id = 3, .name = "fd00::3", .address = "fd00::3", true}}};
 
-    cib_names_read("<xpath-query>\n"
-                   "  <node id=\"2\" uname=\"n2\"/>\n"
-                   "  <node id=\"1\" uname=\"n1\">\n"
-                   "    <instance_attributes id=\"nodes-1\">\n"
-                   "      <nvpair id=\"nodes-1-standby\" name=\"standby\" value=\"on\"/>\n"
-                   "    </instance_attributes>\n"
-                   "  </node>\n"
-                   "  <node type=\"remote\" id=\"r3\" uname=\"r3\"/>\n"
-                   "</xpath-query>\n",
-                   &nodes);
+    cib_parse_node_names("<xpath-query>\n"
+                         "  <node id=\"2\" uname=\"n2\"/>\n"
+                         "  <node id=\"1\" uname=\"n1\">\n"
+                         "    <instance_attributes id=\"nodes-1\">\n"
+                         "      <nvpair id=\"nodes-1-standby\" name=\"standby\" value=\"on\"/>\n"
+                         "    </instance_attributes>\n"
+                         "  </node>\n"
+                         "  <node type=\"remote\" id=\"r3\" uname=\"r3\"/>\n"
+                         "</xpath-query>\n",
+                         &nodes);
     assert_string_equal(nodes.node[0].name, "n1");
     assert_string_equal(nodes.node[1].name, "two");
     assert_string_equal(nodes.node[2].name, "fd00::3"); /* This node has never joined. */
@@ -248,7 +248,7 @@ static void assert_quorum(const struct nodes *nodes, uint32_t smallest, const ch
     struct votes votes;
 
     wait_for(votes_read(nodes, &votes) == 0 && votes_smallest_quorum(&votes) == smallest);
-    assert_true(str_eq(votes_split_by(&votes), split_by));
+    assert_true(str_eq(votes_split_brain_setting(&votes), split_by));
 }
 
 static void quorum_settings_match_votequorum(void **state)

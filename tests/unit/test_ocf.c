@@ -328,9 +328,9 @@ static void transient_errors_map_to_generic_failure(void **state)
     static const int missing[] = {EAGAIN, EIO, ENFILE, ENOMEM, ENOTCONN, ETIMEDOUT, ESTALE, ENOSPC};
 
     for (size_t i = 0; i < ARRAY_SIZE(missing); i++)
-        assert_int_equal(ocf_fault(-missing[i]), OCF_ERR_GENERIC);
-    assert_int_equal(ocf_fault(-ENOENT), OCF_ERR_INSTALLED);
-    assert_int_equal(ocf_fault(-EACCES), OCF_ERR_ARGS);
+        assert_int_equal(ocf_exit_from_errno(-missing[i]), OCF_ERR_GENERIC);
+    assert_int_equal(ocf_exit_from_errno(-ENOENT), OCF_ERR_INSTALLED);
+    assert_int_equal(ocf_exit_from_errno(-EACCES), OCF_ERR_ARGS);
 }
 
 int main(void)

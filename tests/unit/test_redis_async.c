@@ -152,8 +152,8 @@ static void on_reply(void *data, const struct redis_reply *reply)
 
     if (reply->rc)
         snprintf(line, sizeof(line), "%d%.8s ", reply->rc, reply->text ? reply->text : "");
-    else if (reply->words->count > 1)
-        snprintf(line, sizeof(line), "[%zu %s] ", reply->words->count, reply->text);
+    else if (reply->elements->count > 1)
+        snprintf(line, sizeof(line), "[%zu %s] ", reply->elements->count, reply->text);
     else
         snprintf(line, sizeof(line), "%.40s ", reply->text ? reply->text : "nil");
     record(line);

@@ -244,7 +244,7 @@ static void deadline_applies_while_data_arrives(void **state)
 static void non_redis_peer_is_reported(void **state)
 {
     struct redis_endpoint endpoint = {.unix_path = redis_sock};
-    pid_t pid = unix_say(redis_sock, "HTTP/1.1 400 Bad Request\r\n\r\n", true);
+    pid_t pid = unix_fake_server(redis_sock, "HTTP/1.1 400 Bad Request\r\n\r\n", true);
     cleanup_free char *problem = open_expecting_failure(&endpoint, patience(), -EPROTO);
 
     assert_non_null(strstr(problem, "does not speak the Redis protocol"));
@@ -290,7 +290,8 @@ static void server_with_too_many_clients_is_alive(void **state)
 static void early_refusal_is_read(void **state)
 {
     struct redis_endpoint endpoint = {.unix_path = redis_sock};
-    pid_t pid = unix_say(redis_sock, "-DENIED Redis is running in protected mode\r\n", false);
+    pid_t pid =
+        unix_fake_server(redis_sock, "-DENIED Redis is running in protected mode\r\n", false);
     cleanup_free char *problem = open_expecting_failure(&endpoint, patience(), -EACCES);
 
     assert_non_null(strstr(problem, "DENIED"));
@@ -375,7 +376,7 @@ static void sentinel_is_supported(void **state)
 
     assert_int_equal(file_write_atomic(config, text, 0600), 0);
     pid = server_spawn(argv);
-    wait_for(redis_answers(&endpoint));
+    wait_for(redis_responds(&endpoint));
     client = open_client(&endpoint);
     assert_int_equal(
         redis_command_args(client, patience(), &list, "SENTINEL", "MASTER", "mymaster"), 0);

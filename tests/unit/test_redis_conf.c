@@ -160,7 +160,7 @@ static void assert_server_agrees(const char *key, const char *line)
     cleanup_free char *theirs = NULL;
     pid_t pid = server_spawn(argv);
 
-    wait_for(redis_answers(&endpoint));
+    wait_for(redis_responds(&endpoint));
     theirs = server_value(&endpoint, key);
     if (redis_conf_value(conf, key))
         assert_string_equal(redis_conf_value(conf, key), theirs);
@@ -412,7 +412,7 @@ static void assert_login_matches_server(const char *text)
     struct redis_endpoint endpoint = {.unix_path = socket};
     pid_t pid = server_spawn(argv);
 
-    wait_for(redis_answers(&endpoint));
+    wait_for(redis_responds(&endpoint));
     for (int with_password = 0; with_password <= 1; with_password++) {
         cleanup_redis_client struct redis_client *client = NULL;
         cleanup_free char *problem = NULL;

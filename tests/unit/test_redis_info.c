@@ -106,7 +106,7 @@ static void replication_is_parsed_on_both_sides(void **state)
     assert_string_equal(info.replid, info_of(first).replid);
     wait_for(info_of(first).replica_count == 1 && info_of(first).replicas[0].online);
     info = info_of(first);
-    assert_true(info.aof_enabled && !info.aof_rewriting && !info.aof_rewrite_due);
+    assert_true(info.aof_enabled && !info.aof_rewriting && !info.aof_rewrite_scheduled);
     assert_string_equal(info.aof_rewrite_status, "ok");
     assert_string_equal(info.aof_write_status, "ok");
     run_command(second, away);
@@ -188,7 +188,7 @@ static void sentinel_is_detected(void **state)
 
     assert_int_equal(file_write_atomic(config, text, 0600), 0);
     pid = server_spawn(argv);
-    wait_for(redis_answers(&endpoint));
+    wait_for(redis_responds(&endpoint));
     assert_true(info_of(socket).is_sentinel);
     assert_int_equal(info_of(socket).role, REDIS_ROLE_UNKNOWN);
     assert_int_equal(info_of(socket).process_id, pid);

@@ -74,7 +74,7 @@ static const struct sample samples[] = {
      .code = OCF_DEGRADED, .reason = "full sync from n2:6379"},
     {REDIS_REPLICA, .input.link_lost = true, .view.info = {.link_up = true, .last_io_s = 40},
      .code = OCF_DEGRADED, .reason = "no traffic from the primary n2:6379; check"},
-    {REDIS_REPLICA, false, REDIS_WATCH_CHOSEN, .input.link_lost = true, .code = OCF_SUCCESS},
+    {REDIS_REPLICA, false, REDIS_WATCH_ELECTED, .input.link_lost = true, .code = OCF_SUCCESS},
     {REDIS_REPLICA, false, REDIS_WATCH_NO_PRIMARY, .input.link_lost = true,
      .view.info = {.primary_host = "127.0.0.1", .primary_port = 1}, .code = OCF_DEGRADED,
      .reason = "from redis-watch"},

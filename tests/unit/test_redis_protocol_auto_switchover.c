@@ -33,7 +33,7 @@ static void primary_with_full_disk_yields_to_replica_that_can_save(void **unused
     fill_primary(0, 0, UINT64_MAX);
     assert_int_equal(machine.outgoing.move_to, 3);
     assert_int_equal(score, RANK_SCORE_SECOND);
-    assert_int_equal(history.standing.status, PROTOCOL_STATUS_PAUSED);
+    assert_int_equal(history.current.status, PROTOCOL_STATUS_PAUSED);
     fill_primary(0, 0, 0);
     assert_int_equal(machine.outgoing.move_to, 0);
     assert_int_equal(score, RANK_SCORE_CHOSEN);

@@ -258,7 +258,7 @@ static void first_write_waits_briefly_for_a_replica(void **unused)
 static void take_over_from_node_2(bool is_out_of_reach)
 {
     start_as_replica();
-    history.is_out_of_reach = is_out_of_reach;
+    history.awaits_vip = is_out_of_reach;
     peer[2].display.status = PROTOCOL_STATUS_PRIMARY;
     inject_state(1015, 2, &peer[2]);
     lose_primary(); /* At 1020 ms */
@@ -282,7 +282,7 @@ static void downtime_lasts_until_virtual_ip_arrives(void **unused)
 {
     take_over_from_node_2(true);
     assert_int_equal(machine.record.timelines[1].downtime_ms, 0);
-    history.is_out_of_reach = false;
+    history.awaits_vip = false;
     wake(1620);
     assert_int_equal(machine.record.timelines[1].downtime_ms, 600);
 }

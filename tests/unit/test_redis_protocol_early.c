@@ -10,7 +10,7 @@ static void inject_scheduler_reply(uint64_t now, bool promotes)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_SCHEDULER};
 
-    event.asked = query_id;
+    event.query_id = query_id;
     event.promotes = promotes;
     inject(now, event);
 }
@@ -151,7 +151,7 @@ static void reply_to_earlier_query_is_ignored(void **unused)
     struct protocol_event event = {.kind = PROTOCOL_EVENT_SCHEDULER, .promotes = true};
 
     win_election();
-    event.asked = query_id - 1;
+    event.query_id = query_id - 1;
     inject(1030, event);
     advance_claim(1031);
     assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
@@ -203,7 +203,7 @@ static void hung_primary_is_not_recorded_as_crashed(void **unused)
     inject_tick(1025, 1024);
     write_file(1026);
     inject_scheduler_reply(1030, true);
-    assert_int_equal(machine.role.is, PROTOCOL_CLAIMING);
+    assert_int_equal(machine.role.state, PROTOCOL_CLAIMING);
     assert_int_equal(machine.next.cause, REDIS_CAUSE_HUNG);
 }
 
@@ -341,7 +341,7 @@ static void recovered_epoch_file_is_no_approval(void **unused)
         deliver_own_state(now);
         inject_snapshot(now);
     }
-    assert_int_equal(machine.role.is, PROTOCOL_PRIMARY);
+    assert_int_equal(machine.role.state, PROTOCOL_PRIMARY);
     assert_false(protocol_accepts_writes(&machine));
     assert_int_equal(score, RANK_SCORE_CHOSEN);
 }
@@ -397,7 +397,7 @@ static void promotion_waits_until_hung_primary_is_dead(void **unused)
     write_file(1025);
     inject_scheduler_reply(1030, true);
     advance_claim(1031);
-    assert_int_equal(machine.role.is, PROTOCOL_PREPARING);
+    assert_int_equal(machine.role.state, PROTOCOL_PREPARING);
     assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
     peer[2].server = MEMBER_SERVER_GONE;
     peer[2].role = MEMBER_ROLE_UNKNOWN;

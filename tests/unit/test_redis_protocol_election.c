@@ -40,7 +40,7 @@ static void disk_of_crashed_server_is_waited_for(void **unused)
     inject_state(1025, 3, &peer[3]);
     deliver_own_state(1026);
     assert_int_equal(machine.election.rank.verdict, RANK_BLOCKED);
-    assert_int_equal(machine.election.rank.about, 2);
+    assert_int_equal(machine.election.rank.node, 2);
 }
 
 /* The server on node 2 predates the cluster, and its daemon is started last. */
@@ -107,7 +107,7 @@ static void old_primary_score_drops_after_role_has_moved(void **unused)
     peer[2].newest = (struct redis_timeline){.epoch = 2, .replid = {{8}}, .primary = 2};
     inject_state(1100, 2, &peer[2]);
     assert_int_equal(score, RANK_SCORE_SECOND);
-    wake(1100 + PROTOCOL_BARRED_MS);
+    wake(1100 + PROTOCOL_PROMOTE_WAIT_MS);
     assert_int_equal(score, RANK_SCORE_NEVER); /* It is not connected yet. */
 }
 
@@ -173,7 +173,7 @@ static void crashed_primary_loses_score_after_timeout(void **unused)
 
 static void new_ring_keeps_score_until_quorum_is_known(void **unused)
 {
-    struct protocol_event event = {.kind = PROTOCOL_EVENT_QUORUM, .ring = 2, .yes = true};
+    struct protocol_event event = {.kind = PROTOCOL_EVENT_QUORUM, .ring = 2, .quorate = true};
 
     start_as_primary();
     seen = 0;
@@ -252,7 +252,7 @@ static void new_daemon_delays_its_first_score(void **unused)
     deliver_own_state(1003);
     inject_state(1004, 2, &peer[2]);
     assert_false(was_seen(PROTOCOL_EFFECT_SCORE));
-    wake(1000 + PROTOCOL_UNKNOWN_MS);
+    wake(1000 + PROTOCOL_FIRST_SCORE_MS);
     assert_true(was_seen(PROTOCOL_EFFECT_SCORE));
 }
 
@@ -385,7 +385,8 @@ static void new_daemon_knows_last_primary(void **unused)
     inject_snapshot(2001);
     inject_nodes(2002, PROTOCOL_EVENT_RING, 1, 3);
     inject_nodes(2002, PROTOCOL_EVENT_GROUP, 1, 3);
-    inject(2003, (struct protocol_event){.kind = PROTOCOL_EVENT_QUORUM, .ring = 2, .yes = true});
+    inject(2003,
+           (struct protocol_event){.kind = PROTOCOL_EVENT_QUORUM, .ring = 2, .quorate = true});
     peer[3].ring = 2;
     peer[3].link = MEMBER_LINK_DOWN;
     seal_node_3(2004);
@@ -395,7 +396,7 @@ static void new_daemon_knows_last_primary(void **unused)
     inject_tick(2008, 2007);
     assert_true(machine.election.in_progress);
     assert_int_equal(machine.election.rank.verdict, RANK_BLOCKED);
-    assert_int_equal(machine.election.rank.about, 2);
+    assert_int_equal(machine.election.rank.node, 2);
 }
 
 static void hung_server_is_current_after_catching_up(void **unused)
@@ -435,8 +436,8 @@ static void possible_unknown_promotion_blocks_election_with_voter(void **unused)
         inject_nodes(1016, PROTOCOL_EVENT_GROUP, 1, 0);
         inject(1016, (struct protocol_event){.kind = PROTOCOL_EVENT_QUORUM,
                                              .ring = 2,
-                                             .yes = true,
-                                             .along = along,
+                                             .quorate = true,
+                                             .stayed = along,
                                              .joined = 2 - along});
         snapshot.link = MEMBER_LINK_DOWN;
         snapshot.upstream = 0;
@@ -447,7 +448,7 @@ static void possible_unknown_promotion_blocks_election_with_voter(void **unused)
         deliver_own_state(2021);
         assert_int_equal(machine.election.rank.verdict, along == 2 ? RANK_DECIDED : RANK_BLOCKED);
         if (machine.election.rank.verdict == RANK_BLOCKED)
-            assert_int_equal(machine.election.rank.about, 2);
+            assert_int_equal(machine.election.rank.node, 2);
     }
 }
 
@@ -458,7 +459,7 @@ static void possible_unknown_promotion_blocks_election_with_voter(void **unused)
 static void node_returning_without_daemon_does_not_block(void **unused)
 {
     struct protocol_event quorum = {
-        .kind = PROTOCOL_EVENT_QUORUM, .ring = 3, .yes = true, .along = 2, .joined = 2};
+        .kind = PROTOCOL_EVENT_QUORUM, .ring = 3, .quorate = true, .stayed = 2, .joined = 2};
 
     start_as_replica();
     config.node_count = 4;

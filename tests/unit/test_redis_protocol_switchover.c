@@ -23,10 +23,10 @@ static void primary_scores_second_during_switchover(void **unused)
     move_to(1010, 2);
     assert_int_equal(score, RANK_SCORE_SECOND);
     assert_true(protocol_accepts_writes(&machine)); /* Until the demotion */
-    for (uint64_t now = 1100; now < 1010 + PROTOCOL_MOVE_MS; now += 100)
+    for (uint64_t now = 1100; now < 1010 + PROTOCOL_SWITCHOVER_MS; now += 100)
         inject_tick(now, now);
     assert_int_equal(score, RANK_SCORE_SECOND);
-    inject_tick(1010 + PROTOCOL_MOVE_MS, 1010 + PROTOCOL_MOVE_MS);
+    inject_tick(1010 + PROTOCOL_SWITCHOVER_MS, 1010 + PROTOCOL_SWITCHOVER_MS);
     assert_int_equal(score, RANK_SCORE_CHOSEN);
 }
 
@@ -78,12 +78,12 @@ static void handover_waits_for_named_target(void **unused)
     inject(1020, event);
     confirm_pause(1021);
     inject_snapshot(1022);
-    assert_int_equal(machine.role.is, PROTOCOL_HANDING_OVER);
+    assert_int_equal(machine.role.state, PROTOCOL_HANDING_OVER);
     wake(1200);
-    assert_int_equal(machine.role.is, PROTOCOL_HANDING_OVER);
+    assert_int_equal(machine.role.state, PROTOCOL_HANDING_OVER);
     peer[2].offset = 100;
     inject_state(1201, 2, &peer[2]);
-    assert_int_equal(machine.role.is, PROTOCOL_DETACHING);
+    assert_int_equal(machine.role.state, PROTOCOL_DETACHING);
 }
 
 static void switchover_waits_for_a_script(void **unused)
@@ -94,11 +94,11 @@ static void switchover_waits_for_a_script(void **unused)
     start_as_primary();
     move_to(1010, 2);
     inject(1020, event); /* The pause is not confirmed. */
-    for (uint64_t now = 1100; now < 1100 + 2 * PROTOCOL_MOVE_MS; now += 100) {
+    for (uint64_t now = 1100; now < 1100 + 2 * PROTOCOL_SWITCHOVER_MS; now += 100) {
         inject_tick(now, now);
         deliver_own_state(now);
     }
-    assert_int_equal(machine.role.is, PROTOCOL_PAUSING);
+    assert_int_equal(machine.role.state, PROTOCOL_PAUSING);
     assert_int_equal(machine.move.to, 2);
 }
 
@@ -160,7 +160,7 @@ static void downtime_of_lost_node_includes_detection_time(void **unused)
     inject_members(4990, PROTOCOL_EVENT_GROUP, 2, 1); /* The loss of its daemon is noticed first. */
     inject_members(5000, PROTOCOL_EVENT_RING, 2, 1);
     inject_members(5010, PROTOCOL_EVENT_RING, 2, 1);
-    assert_int_equal(history.lost_ms, 5000 - config.ring_change_ms);
+    assert_int_equal(history.outage_start_ms, 5000 - config.ring_change_ms);
 }
 
 /* Returns the cause of the next promotion if node 2, the last primary, has reported this state. */
@@ -270,10 +270,10 @@ static void replica_awaiting_full_sync_is_syncing(void **unused)
     start_as_replica();
     snapshot.link = MEMBER_LINK_DOWN;
     inject_snapshot(2000);
-    assert_int_equal(history.standing.status, PROTOCOL_STATUS_DISCONNECTED);
+    assert_int_equal(history.current.status, PROTOCOL_STATUS_DISCONNECTED);
     snapshot.awaits_full_sync = true;
     inject_snapshot(2010);
-    assert_int_equal(history.standing.status, PROTOCOL_STATUS_SYNCING);
+    assert_int_equal(history.current.status, PROTOCOL_STATUS_SYNCING);
     snapshot.awaits_full_sync = false;
 }
 

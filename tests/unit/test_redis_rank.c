@@ -203,7 +203,7 @@ static void loading_server_with_more_data_is_waited_for(void **unused)
     rank_candidates(&input, &answer);
     assert_int_equal(answer.verdict, RANK_BLOCKED);
     assert_int_equal(answer.reason, RANK_REASON_AHEAD);
-    assert_int_equal(answer.about, input.candidate[1].node);
+    assert_int_equal(answer.node, input.candidate[1].node);
     lasts[1].offset = lasts[0].offset;
     rank_candidates(&input, &answer);
     assert_int_equal(answer.verdict, RANK_DECIDED);
@@ -238,7 +238,7 @@ static void outdated_replica_waits_for_absent_primary(void **unused)
     lasts[1].offset = lasts[0].offset + 100;
     rank_candidates(&input, &answer);
     assert_int_equal(answer.verdict, RANK_BLOCKED);
-    assert_int_equal(answer.about, primary->node);
+    assert_int_equal(answer.node, primary->node);
     lasts[0].current = true; /* It was caught up until a moment ago. */
     rank_candidates(&input, &answer);
     assert_int_equal(answer.verdict, RANK_DECIDED);

@@ -57,7 +57,7 @@ static void sentinel_reports(const char *host, const char *epoch)
     const struct strlist words = {.item = items, .count = ARRAY_SIZE(items)};
 
     *sent = '\0';
-    on_masters_reply(&feed, &(struct redis_reply){.words = &words});
+    on_masters_reply(&feed, &(struct redis_reply){.elements = &words});
 }
 
 static void deliver(const char *text)

@@ -28,7 +28,7 @@ static void record_event(struct watch *data, struct protocol_event *event)
 {
     assert_ptr_equal(data, &watch);
     if (event->kind == PROTOCOL_EVENT_WITNESS) {
-        assert_int_equal(event->of, PEER_NODE);
+        assert_int_equal(event->suspect, PEER_NODE);
         ping_result = event->answer;
     } else {
         assert_int_equal(event->kind, PROTOCOL_EVENT_CONFIRMED);

@@ -32,7 +32,7 @@ static uint64_t outage_start_on_replica(uint64_t now)
     start_as_replica();
     state.newest.primary = 2;
     inject_state(now, 2, &state);
-    return history.lost_ms;
+    return history.outage_start_ms;
 }
 
 static void downtime_includes_the_busy_period_before_a_hang(void **unused)
@@ -64,7 +64,7 @@ static void a_hang_without_a_duration_counts_as_down_after(void **unused)
     start_as_replica();
     peer[2].server = MEMBER_SERVER_HUNG;
     inject_state(DETECTED_MS, 2, &peer[2]);
-    assert_int_equal(history.lost_ms, DETECTED_MS - config.down_after_ms);
+    assert_int_equal(history.outage_start_ms, DETECTED_MS - config.down_after_ms);
 }
 
 int main(void)

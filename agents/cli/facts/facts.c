@@ -21,7 +21,7 @@ static bool has_primary_role(const struct facts_node *node)
 
 const struct facts_node *facts_primary(const struct facts *facts)
 {
-    if (facts->watch == FACTS_ANSWERS)
+    if (facts->watch == FACTS_RESPONDED)
         return facts_find(facts, facts->report.primary);
     for_each_node (node, facts) {
         if (node->has_redis && has_primary_role(node))
@@ -32,21 +32,21 @@ const struct facts_node *facts_primary(const struct facts *facts)
 
 bool facts_are_current(const struct facts *facts)
 {
-    if (facts->watch == FACTS_ANSWERS)
+    if (facts->watch == FACTS_RESPONDED)
         return facts->report.state < REPORT_NO_QUORUM;
-    if (facts->pacemaker != FACTS_ANSWERS || !*facts->resource)
+    if (facts->pacemaker != FACTS_RESPONDED || !*facts->resource)
         return false;
     return facts->has_dc && facts->quorate;
 }
 
 const struct facts_node *facts_active_primary(const struct facts *facts)
 {
-    if (facts->watch == FACTS_ANSWERS && facts->report.state != REPORT_HAS_PRIMARY)
+    if (facts->watch == FACTS_RESPONDED && facts->report.state != REPORT_HAS_PRIMARY)
         return NULL;
     return facts_are_current(facts) ? facts_primary(facts) : NULL;
 }
 
-const struct report_promotion *facts_last_change(const struct report *report)
+const struct report_promotion *facts_last_promotion(const struct report *report)
 {
     static const struct report_promotion never = {.lost = -1};
 
@@ -68,7 +68,7 @@ uint64_t facts_no_primary_s(const struct facts *facts)
 
 bool facts_is_replicating(const struct facts_node *node)
 {
-    bool is_responding = node->redis.presence == REPORT_PRESENT && !node->redis.hangs;
+    bool is_responding = node->redis.presence == REPORT_PRESENT && !node->redis.is_hung;
 
     return node->has_redis && is_responding && node->redis.status == PROTOCOL_STATUS_REPLICA;
 }
@@ -113,7 +113,7 @@ const char *facts_role(const struct facts *facts, const struct facts_node *node)
         return "primary";
     if (node->redis.presence == REPORT_OFFLINE)
         return "offline";
-    if (node->redis.presence == REPORT_SILENT || node->redis.hangs)
+    if (node->redis.presence == REPORT_SILENT || node->redis.is_hung)
         return "down";
     switch (node->redis.status) {
     case PROTOCOL_STATUS_DOWN:

@@ -18,17 +18,17 @@
 
 /* The outcome of querying redis-watch or Pacemaker. */
 enum facts_source {
-    FACTS_ANSWERS, /* It responded. */
-    FACTS_ABSENT,  /* It is not running on this node. */
-    FACTS_SILENT,  /* It did not respond in time. */
-    FACTS_REFUSED, /* This user may not query it. */
+    FACTS_RESPONDED, /* It responded. */
+    FACTS_ABSENT,    /* It is not running on this node. */
+    FACTS_TIMED_OUT, /* It did not respond in time. */
+    FACTS_REFUSED,   /* This user may not query it. */
 };
 
 /* The current failure or degraded result of a resource on one node. */
 struct facts_failure {
-    char why[FACTS_TEXT_SIZE]; /* The exit reason, with its tag. */
-    bool is_degraded;          /* The resource is running, and its monitor still reports this. */
-    int interval_s;            /* The interval of that monitor. */
+    char reason[FACTS_TEXT_SIZE]; /* The exit reason, with its tag. */
+    bool is_degraded;             /* The resource is running, and its monitor still reports this. */
+    int interval_s;               /* The interval of that monitor. */
 };
 
 /* The HAProxy or Sentinel instance of one node. */
@@ -54,7 +54,7 @@ struct facts_node {
     char disabled_device[REPORT_NAME_SIZE]; /* One of its fence devices, if all are disabled. */
     char score[16];                         /* Its promotion score. */
     char sentinel_primary[REPORT_NAME_SIZE]; /* The node that its Sentinel announces. */
-    struct facts_failure redis_trouble;
+    struct facts_failure redis_failure;
     struct facts_service sentinel, haproxy;
 
     struct strlist selfcheck; /* The NAME=VALUE lines of redis-selfcheck; empty without a reply. */
@@ -190,7 +190,7 @@ const struct facts_node *facts_active_primary(const struct facts *facts);
 /* Returns for how many seconds the local node has seen no primary, or 0 if that is unknown. */
 uint64_t facts_no_primary_s(const struct facts *facts);
 /* Returns the last promotion. If there is none, its `when_s` is 0. */
-const struct report_promotion *facts_last_change(const struct report *report);
+const struct report_promotion *facts_last_promotion(const struct report *report);
 
 /* Returns true if the node's server is a responding replica whose link is up. */
 bool facts_is_replicating(const struct facts_node *node);
@@ -222,7 +222,7 @@ void facts_clear(struct facts *facts);
 struct gathered {
     size_t count; /* At least 1. If no resource is known, the facts have an empty `resource`. */
     struct facts *facts[GATHER_MAX];
-    struct cluster_status *monitor; /* NULL if Pacemaker did not respond. */
+    struct cluster_status *cluster; /* NULL if Pacemaker did not respond. */
 };
 
 /*

@@ -208,9 +208,9 @@ struct facts_failure failed_actions_current(const struct cluster_status *cluster
                                     .interval_s = (interval_ms + 999) / 1000};
 
     if (current.is_degraded)
-        COPY_TEXT(current.why, monitor_reason(actions, resource, node, interval_ms));
+        COPY_TEXT(current.reason, monitor_reason(actions, resource, node, interval_ms));
     else
-        COPY_TEXT(current.why, unresolved_reason(cluster, actions, resource, node));
+        COPY_TEXT(current.reason, unresolved_reason(cluster, actions, resource, node));
     return current;
 }
 

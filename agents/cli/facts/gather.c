@@ -29,7 +29,7 @@ static enum facts_source source_status(int rc)
 {
     switch (-rc) {
     case 0:
-        return FACTS_ANSWERS;
+        return FACTS_RESPONDED;
     case EACCES:
     case EPERM:
         return FACTS_REFUSED;
@@ -38,7 +38,7 @@ static enum facts_source source_status(int rc)
     case ENOTCONN:
         return FACTS_ABSENT;
     default:
-        return FACTS_SILENT;
+        return FACTS_TIMED_OUT;
     }
 }
 
@@ -64,7 +64,7 @@ static void refresh_endpoint_probes(struct facts *facts)
 {
     struct report fresh;
 
-    if (facts->watch != FACTS_ANSWERS || facts->report.state != REPORT_HAS_PRIMARY)
+    if (facts->watch != FACTS_RESPONDED || facts->report.state != REPORT_HAS_PRIMARY)
         return;
     if (report_query(facts->resource, REPORT_PROBE, deadline_in(REPORT_PROBE_MS), &fresh) < 0)
         return;
@@ -184,7 +184,7 @@ static void query_servers(const struct query *query, struct gathered *gathered)
 
 static void run_query(const struct query *query, struct gathered *gathered)
 {
-    cleanup_strlist struct strlist local = cli_resources();
+    cleanup_strlist struct strlist local = cli_local_resources();
     enum facts_source pacemaker;
 
     *gathered = (struct gathered){0};
@@ -195,9 +195,9 @@ static void run_query(const struct query *query, struct gathered *gathered)
     query_servers(query, gathered);
 
     pacemaker =
-        source_status(cluster_status_query(deadline_in(query->pacemaker_ms), &gathered->monitor));
-    if (gathered->monitor && !query->resource) {
-        cleanup_strlist struct strlist configured = pacemaker_resources(gathered->monitor);
+        source_status(cluster_status_query(deadline_in(query->pacemaker_ms), &gathered->cluster));
+    if (gathered->cluster && !query->resource) {
+        cleanup_strlist struct strlist configured = pacemaker_resources(gathered->cluster);
 
         add_resources(gathered, &configured);
     }
@@ -209,8 +209,8 @@ static void run_query(const struct query *query, struct gathered *gathered)
 
         facts->pacemaker = pacemaker;
         facts->is_one_of_several = local.count > 1;
-        if (gathered->monitor)
-            pacemaker_add_facts(gathered->monitor, facts);
+        if (gathered->cluster)
+            pacemaker_add_facts(gathered->cluster, facts);
         add_local_facts(facts);
         qsort(facts->nodes, facts->node_count, sizeof(facts->nodes[0]), compare_nodes);
     }
@@ -225,14 +225,14 @@ void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms, struct
 void gather_for_rules(const char *resource, int64_t pacemaker_ms, struct gathered *gathered)
 {
     run_query(&(struct query){resource, GATHER_WATCH_MS, pacemaker_ms, true}, gathered);
-    if (!gathered->monitor)
+    if (!gathered->cluster)
         return;
     for (size_t i = 0; i < gathered->count; i++) {
         struct facts *facts = gathered->facts[i];
 
-        pacemaker_explain_placement(gathered->monitor, deadline_in(pacemaker_ms), facts);
+        pacemaker_explain_placement(gathered->cluster, deadline_in(pacemaker_ms), facts);
         if (facts->has_promotion_bans && !facts->placement.is_known)
-            pacemaker_simulate_failover(gathered->monitor, deadline_in(pacemaker_ms), facts);
+            pacemaker_simulate_failover(gathered->cluster, deadline_in(pacemaker_ms), facts);
     }
 }
 
@@ -243,5 +243,5 @@ void gathered_clear(struct gathered *gathered)
         free(gathered->facts[i]);
     }
     gathered->count = 0;
-    cluster_status_free(&gathered->monitor);
+    cluster_status_free(&gathered->cluster);
 }

@@ -186,7 +186,7 @@ static void read_node(const struct reader *reader, const char *name)
         cluster, ACTIVE_INSTANCES "[@role='Promoted' or @role='Master']/node[@name='%s']", id, id,
         name);
     COPY_XPATH(node->score, cluster, ATTRIBUTE, name, "master-", id);
-    node->redis_trouble = failed_actions_current(cluster, &reader->failures, id, name);
+    node->redis_failure = failed_actions_current(cluster, &reader->failures, id, name);
     node->has_past_failure = failed_actions_may_restart(cluster, &reader->failures, id, name);
     read_service(reader, facts->sentinel.id, name, &node->sentinel);
     read_service(reader, facts->haproxy.id, name, &node->haproxy);

@@ -29,7 +29,7 @@ static bool can_reply(const struct facts *facts, const struct facts_node *node)
     if (str_eq(node->name, facts->here))
         return true;
     /* Without a local redis-watch, only Pacemaker knows where the others run. */
-    if (facts->watch != FACTS_ANSWERS)
+    if (facts->watch != FACTS_RESPONDED)
         return node->online && node->runs;
     return node->online && node->redis.presence == REPORT_PRESENT;
 }
@@ -80,7 +80,7 @@ static void handle_reply(const struct collector *collector, const void *bytes, s
 static void on_joined(void *data, struct cpg_group_member self)
 {
     const struct collector *collector = data;
-    cleanup_free char *request = xasprintf(SELFCHECK_QUESTION, collector->facts->resource);
+    cleanup_free char *request = xasprintf(SELFCHECK_REQUEST, collector->facts->resource);
 
     /* If this fails, the other nodes are reported as not checked. */
     (void)cpg_group_send(collector->group, request, strlen(request));

@@ -84,7 +84,7 @@ static bool is_stopped_without_cause(const struct facts_node *node)
 {
     bool is_available = node->online && !node->standby && !node->is_leaving;
 
-    return node->has_redis && is_available && !node->runs && !*node->redis_trouble.why;
+    return node->has_redis && is_available && !node->runs && !*node->redis_failure.reason;
 }
 
 static bool is_misplaced_without_cause(const struct facts_endpoint *endpoint, const char *primary)
@@ -100,7 +100,7 @@ static bool is_misplaced_without_cause(const struct facts_endpoint *endpoint, co
 static bool find_goal(const struct facts *facts, struct simulate_goal *goal)
 {
     const struct facts_node *primary = facts_primary(facts);
-    bool has_report = facts->watch == FACTS_ANSWERS;
+    bool has_report = facts->watch == FACTS_RESPONDED;
     bool is_blocked = has_report && facts->report.state == REPORT_BLOCKED;
 
     *goal = (struct simulate_goal){.resource = facts->resource};
@@ -118,7 +118,7 @@ static bool find_goal(const struct facts *facts, struct simulate_goal *goal)
         if (primary && is_misplaced_without_cause(endpoint, primary->name)) {
             *goal = (struct simulate_goal){.resource = endpoint->id,
                                            .node = endpoint->with_primary ? primary->name : NULL,
-                                           .keeps_ties = true};
+                                           .keeps_dependencies = true};
             return true;
         }
     }
@@ -150,6 +150,6 @@ void pacemaker_simulate_failover(const struct cluster_status *cluster, struct de
 
     if (!primary || !is_scheduler_in_charge(facts))
         return;
-    goal.lost = primary->name;
+    goal.failed_primary = primary->name;
     facts->failover = simulate(cluster, facts, &goal, deadline);
 }

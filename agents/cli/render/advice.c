@@ -110,7 +110,7 @@ static const char *describe_outage(const struct facts *facts)
     if (!since_s || since_s > facts->now_s)
         return "No primary";
     /* After a full outage, only a time at which writes were still accepted is known. */
-    if (!facts->report.saw_end)
+    if (!facts->report.is_down_since_exact)
         return text_format("No primary since %s or later", since);
     return text_format("No primary since %s (%s)", since, format_age(facts->now_s - since_s));
 }

@@ -24,7 +24,7 @@ static double downtime_s(const struct view *view)
 {
     uint64_t since_s = view->findings->down_since_s;
 
-    if (view->facts->watch != FACTS_ANSWERS)
+    if (view->facts->watch != FACTS_RESPONDED)
         return NAN;
     if (since_s)
         return (double)view->facts->now_s - (double)since_s;
@@ -33,14 +33,14 @@ static double downtime_s(const struct view *view)
 
 static double last_change_time_s(const struct view *view)
 {
-    uint64_t when_s = facts_last_change(&view->facts->report)->when_s;
+    uint64_t when_s = facts_last_promotion(&view->facts->report)->when_s;
 
     return if_known(when_s, (double)when_s);
 }
 
 static double last_change_downtime_s(const struct view *view)
 {
-    uint32_t downtime_ms = facts_last_change(&view->facts->report)->downtime_ms;
+    uint32_t downtime_ms = facts_last_promotion(&view->facts->report)->downtime_ms;
 
     return if_known(downtime_ms, downtime_ms / 1000.0);
 }
@@ -52,7 +52,7 @@ static double lost_bytes(const struct view *view)
     bool may_have_lost = false;
     double lost = 0;
 
-    if (!facts_last_change(report)->when_s)
+    if (!facts_last_promotion(report)->when_s)
         return NAN;
     for (size_t i = 0; i < report->promotion_count; i++) {
         const struct report_promotion *promotion = &report->promotions[i];

@@ -71,7 +71,7 @@ static void print_nodes(FILE *out, const struct view *view)
             is_marked[node - facts->nodes] = true;
     }
     /* Without a primary, what matters is which node has which data. */
-    if (facts->watch == FACTS_ANSWERS && !facts_active_primary(facts))
+    if (facts->watch == FACTS_RESPONDED && !facts_active_primary(facts))
         print_datasets(out, facts, is_marked);
     else
         print_replication(out, facts, is_marked);
@@ -148,7 +148,7 @@ static void add_healthy_summary(const struct facts *facts, struct strlist *lines
 static void print_summary(FILE *out, const struct view *view)
 {
     const struct facts *facts = view->facts;
-    const struct report_promotion *last = facts_last_change(&facts->report);
+    const struct report_promotion *last = facts_last_promotion(&facts->report);
     cleanup_strlist struct strlist lines = {0};
 
     if (!facts_active_primary(facts))

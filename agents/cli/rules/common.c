@@ -29,7 +29,7 @@ const char *format_integer(int64_t number)
 
 bool has_just_changed(const struct facts *facts)
 {
-    return facts->now_s < facts_last_change(&facts->report)->when_s + SETTLE_S;
+    return facts->now_s < facts_last_promotion(&facts->report)->when_s + SETTLE_S;
 }
 
 bool is_recent(const struct facts *facts, const struct facts_node *node)
@@ -46,7 +46,7 @@ bool is_settled(const struct facts *facts, const struct facts_node *node)
 
 bool awaits_promotion(const struct facts *facts)
 {
-    if (facts->watch == FACTS_ANSWERS)
+    if (facts->watch == FACTS_RESPONDED)
         return facts->report.state == REPORT_ELECTING;
     return facts_are_current(facts) && !facts_primary(facts);
 }
@@ -55,12 +55,12 @@ bool primary_is_writable(const struct facts *facts)
 {
     const struct facts_node *primary = facts_active_primary(facts);
 
-    return primary && primary->redis.status == PROTOCOL_STATUS_PRIMARY && !primary->redis.hangs;
+    return primary && primary->redis.status == PROTOCOL_STATUS_PRIMARY && !primary->redis.is_hung;
 }
 
 bool is_managed(const struct facts *facts)
 {
-    return facts->pacemaker != FACTS_ANSWERS || facts->managed;
+    return facts->pacemaker != FACTS_RESPONDED || facts->managed;
 }
 
 /* A node without quorum sees all others as unclean, and must not advise confirming that. */
@@ -138,7 +138,7 @@ enum finding_id degraded_id(const struct facts_failure *failure)
 {
     const char *text;
 
-    return failure->is_degraded ? finding_parse_reason(failure->why, NULL, &text)
+    return failure->is_degraded ? finding_parse_reason(failure->reason, NULL, &text)
                                 : FINDING_ID_COUNT;
 }
 
@@ -167,9 +167,9 @@ struct finding *add_from_reason(struct findings *findings, enum finding_id id, c
 struct finding *add_from_failure(struct findings *findings, enum finding_id id, const char *node,
                                  const char *resource, const struct facts_failure *failure)
 {
-    struct finding *finding = add_from_reason(findings, id, node, failure->why);
+    struct finding *finding = add_from_reason(findings, id, node, failure->reason);
 
-    if (!*failure->why)
+    if (!*failure->reason)
         return finding;
     if (failure->is_degraded)
         finding_set(finding, "interval", format_integer(failure->interval_s));
@@ -202,6 +202,6 @@ void set_config_line(struct finding *finding, const struct facts *facts,
 
     /* With another binary the default file may differ. A node must not name an arbitrary one. */
     if (!path && facts->config.binary)
-        path = redis_config_is_usual(reported) ? reported : "redis.conf";
+        path = redis_config_is_default_path(reported) ? reported : "redis.conf";
     finding_set(finding, "line", line, "config", path);
 }

@@ -65,13 +65,13 @@ static bool is_about_one_node(enum finding_id id)
 
 static void describe_awaited_node(struct finding *finding, const struct facts_node *node)
 {
-    const struct facts_failure *failure = &node->redis_trouble;
+    const struct facts_failure *failure = &node->redis_failure;
     cleanup_strlist struct strlist tag = {0};
     const char *text;
     const char *dir = NULL;
 
     /* The exit reason reaches Pacemaker a few seconds after the election is blocked. */
-    if (finding_parse_reason(failure->why, &tag, &text) == FINDING_DATA_FILES_MISSING)
+    if (finding_parse_reason(failure->reason, &tag, &text) == FINDING_DATA_FILES_MISSING)
         dir = strlist_lookup(&tag, "dir");
     finding_set(finding, "node", node->name, "dir", str_starts(dir, "/") ? dir : NULL);
     finding_set(finding, "reason", failure->is_degraded ? text : NULL);
@@ -97,7 +97,7 @@ void rule_blocked_election(const struct facts *facts, struct findings *findings)
     enum finding_id id = blocked_id(facts->report.reason);
     struct finding *finding;
 
-    if (facts->watch != FACTS_ANSWERS || facts->report.state != REPORT_BLOCKED)
+    if (facts->watch != FACTS_RESPONDED || facts->report.state != REPORT_BLOCKED)
         return;
     /* While servers are stopped on purpose, a forced promotion would be harmful advice. */
     if (findings_find(findings, FINDING_REDIS_DISABLED, NULL) ||
@@ -123,7 +123,7 @@ static bool is_starting_everywhere(const struct facts *facts)
 /* This runs last, and reports the outage if no other rule has found its cause. */
 void rule_no_primary(const struct facts *facts, struct findings *findings)
 {
-    bool has_report = facts->watch == FACTS_ANSWERS;
+    bool has_report = facts->watch == FACTS_RESPONDED;
 
     if (!facts_are_current(facts) || facts_active_primary(facts))
         return;

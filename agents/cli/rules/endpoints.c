@@ -63,10 +63,10 @@ static struct failed_probes find_failed_probes(const struct report *report,
             continue;
         if (!probe->error)
             return (struct failed_probes){0};
-        if (!probe->open_s || failed.count == FACTS_NODES_MAX)
+        if (!probe->last_success_s || failed.count == FACTS_NODES_MAX)
             continue;
         failed.nodes[failed.count++] = probe->node;
-        if (!failed.latest || probe->open_s > failed.latest->open_s)
+        if (!failed.latest || probe->last_success_s > failed.latest->last_success_s)
             failed.latest = probe;
     }
     return failed;
@@ -210,7 +210,7 @@ static void add_probe_result(struct finding *finding, const struct facts *facts,
     finding_set(finding, "ip", latest->host, "port", format_integer(latest->port));
     finding_set(finding, "probers", text_own(strlist_join(result->failed.nodes, ", ", " and ")));
     finding_set(finding, "probe_error", strerror(latest->error));
-    finding_set(finding, "probe_time", format_time(latest->open_s, facts->now_s));
+    finding_set(finding, "probe_time", format_time(latest->last_success_s, facts->now_s));
 }
 
 static void report_endpoint(const struct facts *facts, const struct assessment *result,
@@ -224,7 +224,8 @@ static void report_endpoint(const struct facts *facts, const struct assessment *
         finding = explain_unreachable(facts, result, findings);
         if (!is_any_reachable) {
             finding_escalate(finding, SERVICE_DOWN);
-            findings->down_since_s = result->failed.latest ? result->failed.latest->open_s : 0;
+            findings->down_since_s =
+                result->failed.latest ? result->failed.latest->last_success_s : 0;
         }
     } else if (result->reachability == UNCONFIRMED && !is_any_reachable) {
         finding = add_endpoint_finding(findings, FINDING_ENDPOINT_UNCONFIRMED, result->endpoint);

@@ -114,7 +114,7 @@ static void report_empty_database(const struct facts *facts, const struct report
 
 void rule_recent_promotion(const struct facts *facts, struct findings *findings)
 {
-    const struct report_promotion *last = facts_last_change(&facts->report);
+    const struct report_promotion *last = facts_last_promotion(&facts->report);
 
     if (!facts_active_primary(facts) || !last->when_s || facts->now_s >= last->when_s + RECENT_S)
         return;

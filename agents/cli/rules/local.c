@@ -27,7 +27,7 @@ static void report_no_quorum(const struct facts *facts, struct findings *finding
 
 static struct finding *report_no_pacemaker(const struct facts *facts, struct findings *findings)
 {
-    if (facts->pacemaker == FACTS_SILENT)
+    if (facts->pacemaker == FACTS_TIMED_OUT)
         return findings_add(findings, FINDING_PACEMAKER_UNRESPONSIVE, facts->here);
     return findings_add(findings, FINDING_CLUSTER_STOPPED, facts->here, "service",
                         facts->corosync_runs ? "Pacemaker" : "Corosync");
@@ -57,9 +57,9 @@ static void report_pacemaker_only(const struct facts *facts, struct findings *fi
 
 void rule_local_view(const struct facts *facts, struct findings *findings)
 {
-    bool has_pacemaker = facts->pacemaker == FACTS_ANSWERS;
+    bool has_pacemaker = facts->pacemaker == FACTS_RESPONDED;
 
-    if (facts->watch != FACTS_ANSWERS) {
+    if (facts->watch != FACTS_RESPONDED) {
         if (has_pacemaker)
             report_pacemaker_only(facts, findings);
         else

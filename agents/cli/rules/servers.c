@@ -13,7 +13,7 @@
 /* Returns true if the node is up but Redis is not running there, as opposed to hanging. */
 static bool is_stopped(const struct facts_node *node)
 {
-    if (node->redis.presence == REPORT_OFFLINE || node->redis.hangs)
+    if (node->redis.presence == REPORT_OFFLINE || node->redis.is_hung)
         return false;
     return node->redis.presence == REPORT_SILENT || node->redis.status == PROTOCOL_STATUS_DOWN;
 }
@@ -26,8 +26,9 @@ static void report_failed_server(const struct facts *facts, const struct facts_n
     /* During an election Pacemaker is still recovering the server, or another finding covers it. */
     if (awaits_promotion(facts) && node->runs)
         return;
-    finding = add_from_reason(findings, FINDING_REDIS_FAILED, node->name, node->redis_trouble.why);
-    if (awaits_promotion(facts) && facts->watch != FACTS_ANSWERS)
+    finding =
+        add_from_reason(findings, FINDING_REDIS_FAILED, node->name, node->redis_failure.reason);
+    if (awaits_promotion(facts) && facts->watch != FACTS_RESPONDED)
         finding_escalate(finding, SERVICE_DOWN);
 }
 
@@ -46,7 +47,7 @@ static void explain_stopped_server(const struct facts *facts, const struct facts
         findings_add(findings, FINDING_NODE_WITHOUT_PACEMAKER, node->name);
     else if (is_simulated && *placement->constraints)
         return; /* rule_constraints() reports that. */
-    else if (*node->redis_trouble.why)
+    else if (*node->redis_failure.reason)
         report_failed_server(facts, node, findings);
     else if (node->is_unhealthy)
         findings_add(findings, FINDING_NODE_UNHEALTHY, node->name);
@@ -107,8 +108,8 @@ static void explain_replica(const struct facts *facts, const struct facts_node *
                             const struct facts_node *primary, struct findings *findings)
 {
     enum protocol_status status = node->redis.status;
-    enum finding_id id = degraded_id(&node->redis_trouble);
-    const char *reason = is_replication_failure(id) ? node->redis_trouble.why : "";
+    enum finding_id id = degraded_id(&node->redis_failure);
+    const char *reason = is_replication_failure(id) ? node->redis_failure.reason : "";
     bool has_no_link = status == PROTOCOL_STATUS_DISCONNECTED && !is_recent(facts, node);
 
     if (id == FINDING_RDB_VERSION_UNSUPPORTED || id == FINDING_REPLICA_AUTH_FAILED) {
@@ -142,17 +143,18 @@ void rule_replication(const struct facts *facts, const struct facts_node *node,
     if (!is_running || !facts_are_current(facts) || node == facts_primary(facts))
         return;
     /* If Redis were managed, Pacemaker would have made such a server a replica. */
-    if (node->redis.status == PROTOCOL_STATUS_PAUSED && !node->redis.hangs && !is_managed(facts)) {
+    if (node->redis.status == PROTOCOL_STATUS_PAUSED && !node->redis.is_hung &&
+        !is_managed(facts)) {
         findings_add(findings, FINDING_UNEXPECTED_PRIMARY, node->name);
         return;
     }
     if (!primary || node->standby || facts_is_replicating(node))
         return;
-    if (node->redis.hangs)
+    if (node->redis.is_hung)
         findings_add(findings, FINDING_REPLICA_UNRESPONSIVE, node->name);
-    else if (degraded_id(&primary->redis_trouble) == FINDING_FULL_SYNC_ABORTED)
+    else if (degraded_id(&primary->redis_failure) == FINDING_FULL_SYNC_ABORTED)
         add_from_reason(findings, FINDING_FULL_SYNC_ABORTED, primary->name,
-                        primary->redis_trouble.why);
+                        primary->redis_failure.reason);
     else
         explain_replica(facts, node, primary, findings);
 }
@@ -170,8 +172,8 @@ static const char *current_reason(const struct facts *facts, const struct facts_
 
     if (checked)
         return *checked ? checked : NULL;
-    if (degraded_id(&node->redis_trouble) == id && is_settled(facts, node))
-        return node->redis_trouble.why;
+    if (degraded_id(&node->redis_failure) == id && is_settled(facts, node))
+        return node->redis_failure.reason;
     return NULL;
 }
 
@@ -255,7 +257,7 @@ static bool has_outage_finding(const struct findings *findings, const struct fac
 void rule_server_degraded(const struct facts *facts, const struct facts_node *node,
                           struct findings *findings)
 {
-    const struct facts_failure *monitor = &node->redis_trouble;
+    const struct facts_failure *monitor = &node->redis_failure;
     enum finding_id id = degraded_id(monitor);
     bool has_role = node == facts_active_primary(facts) || facts_is_replicating(node);
 
@@ -270,7 +272,7 @@ void rule_server_degraded(const struct facts *facts, const struct facts_node *no
     case FINDING_SAVE_DENIED:
     case FINDING_MAXCLIENTS_REACHED:
     case FINDING_FULL_SYNC_ABORTED:
-        add_from_reason(findings, id, node->name, monitor->why);
+        add_from_reason(findings, id, node->name, monitor->reason);
         break;
     default:
         /* A server without a role reports only that, and other rules know more about the cause. */

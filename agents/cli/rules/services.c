@@ -17,7 +17,7 @@ static bool has_status(const struct facts_service *service, const char *status)
 static bool is_down(const struct facts *facts, const struct facts_node *node,
                     const struct facts_service *service)
 {
-    bool has_failed = *service->failure.why && !service->failure.is_degraded;
+    bool has_failed = *service->failure.reason && !service->failure.is_degraded;
     bool is_stopped = service->is_missing || has_status(service, "down");
 
     if (!node->online || node->standby || node->is_leaving)
@@ -77,8 +77,8 @@ struct finding *report_haproxy_outage(const struct facts *facts, const struct fa
     enum finding_id id = degraded_id(&haproxy->failure);
 
     if (has_status(haproxy, "down"))
-        return *haproxy->failure.why ? report_haproxy_down(facts, node, findings) : NULL;
-    if (degraded_id(&primary->redis_trouble) == FINDING_MAXCLIENTS_REACHED)
+        return *haproxy->failure.reason ? report_haproxy_down(facts, node, findings) : NULL;
+    if (degraded_id(&primary->redis_failure) == FINDING_MAXCLIENTS_REACHED)
         return add_from_reason(findings, FINDING_MAXCLIENTS_REACHED, primary->name, "");
     if (id == FINDING_HAPROXY_MAXCONN_REACHED)
         return add_haproxy_failure(facts, node, id, findings);

@@ -48,13 +48,13 @@ static void report_pause(const struct facts *facts, const struct facts_node *pri
 static bool report_exhaustion(const struct facts *facts, const struct facts_node *primary,
                               struct findings *findings)
 {
-    const struct facts_failure *monitor = &primary->redis_trouble;
+    const struct facts_failure *monitor = &primary->redis_failure;
     enum finding_id id = degraded_id(monitor);
 
     if (facts->write == WRITE_OOM)
         report_rejection(primary, FINDING_WRITES_REJECTED_OOM, facts->write_error, findings);
     else if (facts->write == WRITE_MISCONF && is_save_failure(id))
-        report_rejection(primary, id, monitor->why, findings);
+        report_rejection(primary, id, monitor->reason, findings);
     else if (facts->write == WRITE_MISCONF)
         report_rejection(primary, FINDING_SAVE_FAILED, facts->write_error, findings);
     else
@@ -66,7 +66,7 @@ static bool report_exhaustion(const struct facts *facts, const struct facts_node
 static void explain_pause(const struct facts *facts, const struct facts_node *primary,
                           struct findings *findings)
 {
-    const struct facts_failure *monitor = &primary->redis_trouble;
+    const struct facts_failure *monitor = &primary->redis_failure;
     enum finding_id id = degraded_id(monitor);
     bool lacks_replicas = facts_count_linked(facts) < facts_count_replicas(facts);
 
@@ -79,9 +79,9 @@ static void explain_pause(const struct facts *facts, const struct facts_node *pr
     else if (facts->write == WRITE_NOREPLICAS)
         report_rejection(primary, FINDING_WRITES_REJECTED_NOREPLICAS, "", findings);
     else if (is_write_failure(id))
-        report_rejection(primary, id, monitor->why, findings);
+        report_rejection(primary, id, monitor->reason, findings);
     else if (monitor->is_degraded)
-        report_rejection(primary, FINDING_WRITES_REJECTED, monitor->why, findings);
+        report_rejection(primary, FINDING_WRITES_REJECTED, monitor->reason, findings);
     else if (lacks_replicas && facts->write != WRITE_BLOCKED)
         findings_add(findings, FINDING_WRITES_REJECTED_NOREPLICAS, primary->name, "is_likely",
                      finding_flag(true));
@@ -93,7 +93,7 @@ static void explain_pause(const struct facts *facts, const struct facts_node *pr
 static void verify_writes(const struct facts *facts, const struct facts_node *primary,
                           struct findings *findings)
 {
-    const struct facts_failure *monitor = &primary->redis_trouble;
+    const struct facts_failure *monitor = &primary->redis_failure;
     enum finding_id id = degraded_id(monitor);
 
     switch (facts->write) {
@@ -109,11 +109,11 @@ static void verify_writes(const struct facts *facts, const struct facts_node *pr
     case WRITE_ACCEPTED:
         /* Close to the limit, our empty write may pass while those of real clients do not. */
         if (id == FINDING_WRITES_REJECTED_OOM && facts->is_near_maxmemory)
-            report_rejection(primary, id, monitor->why, findings);
+            report_rejection(primary, id, monitor->reason, findings);
         break;
     default:
         if (is_write_failure(id))
-            report_rejection(primary, id, monitor->why, findings);
+            report_rejection(primary, id, monitor->reason, findings);
         break;
     }
 }
@@ -124,7 +124,7 @@ void rule_writes(const struct facts *facts, struct findings *findings)
 
     if (!primary)
         return;
-    if (primary->redis.hangs) {
+    if (primary->redis.is_hung) {
         finding_escalate(findings_add(findings, FINDING_PRIMARY_UNRESPONSIVE, primary->name,
                                       "is_managed", finding_flag(is_managed(facts))),
                          SERVICE_DOWN);

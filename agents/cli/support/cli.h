@@ -21,7 +21,7 @@ enum cli_exit {
 /* The parsed command line of a verb. */
 struct cli_args {
     struct strlist options; /* "NAME=VALUE" for each option, or "NAME=" for a flag. */
-    const char *name;       /* The positional argument, or NULL. */
+    const char *operand;    /* The positional argument, or NULL. */
     const char *resource;   /* The Redis resource. NULL if none was given or required. */
 };
 
@@ -74,11 +74,11 @@ int cli_require_accepted_certificates(const char *resource);
  * otherwise CLI_NOT_DONE. The macros take a printf format.
  */
 int cli_print_failure(bool changed, const char *reason);
-#define cli_end(changed, ...) cli_print_failure(changed, text_format(__VA_ARGS__))
-#define cli_refuse(...)       cli_end(false, __VA_ARGS__)
+#define cli_fail(changed, ...) cli_print_failure(changed, text_format(__VA_ARGS__))
+#define cli_refuse(...)        cli_fail(false, __VA_ARGS__)
 
 /* Returns the IDs of the resources that have a redis-watch on this node. The caller clears them. */
-struct strlist cli_resources(void);
+struct strlist cli_local_resources(void);
 
 /*
  * Returns the ID of the only resource that has a redis-watch on this node. If there is none, or

@@ -43,7 +43,7 @@ static bool is_socket_of_deleted_resource(const char *path, const char *resource
     return !strlist_contains(&configured, resource);
 }
 
-struct strlist cli_resources(void)
+struct strlist cli_local_resources(void)
 {
     struct strlist names = {0};
     glob_t sockets = {0};
@@ -64,7 +64,7 @@ const char *cli_find_resource(void)
 {
     static struct strlist names; /* The result must stay valid until the program exits. */
 
-    names = cli_resources();
+    names = cli_local_resources();
     if (names.count == 1)
         return names.item[0];
     if (names.count)

@@ -63,7 +63,7 @@ static int append(int fd, const char *path, const char *lines)
 
     /* Redis does not start with half a line in its configuration. */
     error = strerror(errno);
-    return cli_end(ftruncate(fd, size) < 0, "cannot write to %s: %s", path, error);
+    return cli_fail(ftruncate(fd, size) < 0, "cannot write to %s: %s", path, error);
 }
 
 int cli_append_config(const struct cli_args *args)
@@ -71,12 +71,12 @@ int cli_append_config(const struct cli_args *args)
     const char *given = strlist_lookup(&args->options, "file");
     const char *path = given ? given : redis_config_default();
     cleanup_secret char *input = xcalloc(INPUT_MAX + 1, 1);
-    const char *lines = args->name ? args->name : input;
+    const char *lines = args->operand ? args->operand : input;
     cleanup_close int fd = -1;
 
     if (!path)
         return cli_refuse("there is no redis.conf in the usual places. Specify it with --file.");
-    if (!args->name && !isatty(STDIN_FILENO) && fread(input, 1, INPUT_MAX, stdin) == INPUT_MAX)
+    if (!args->operand && !isatty(STDIN_FILENO) && fread(input, 1, INPUT_MAX, stdin) == INPUT_MAX)
         return cli_refuse("the input is longer than %d bytes.", INPUT_MAX - 1);
     if (!*lines)
         return cli_refuse("give one line as an argument, or pipe lines to standard input.");

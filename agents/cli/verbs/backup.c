@@ -157,11 +157,11 @@ int cli_backup(const struct cli_args *args)
     cleanup_gathered struct gathered gathered = {0};
     struct maintenance_lock unused_lock = {0}; /* It is never acquired, and only reports signals. */
     struct backup backup = {
-        .path = args->name,
+        .path = args->operand,
         .dump = {.should_continue = lock_keep_alive_callback, .data = &unused_lock}};
     int rc;
 
-    if (!args->name)
+    if (!args->operand)
         return cli_refuse("specify the directory for the backup.");
     if (geteuid() != 0)
         return cli_refuse("run this command as root.");

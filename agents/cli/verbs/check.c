@@ -50,7 +50,7 @@ int cli_check(const struct cli_args *args)
         return cli_refuse(
             "this command requires root, because it reads passwords and configuration files.");
     gather_for_rules(args->resource, PACEMAKER_MS, &gathered);
-    if (!gathered.monitor)
+    if (!gathered.cluster)
         return cli_refuse(
             "Pacemaker does not respond on this node. Run `redis-ha status`, or use another node.");
     if (gathered.count > 1)
@@ -59,7 +59,7 @@ int cli_check(const struct cli_args *args)
     if (!*gathered.facts[0]->resource)
         return cli_refuse("this cluster has no such ocf:redis-ha:redis resource.");
 
-    add_check_facts(gathered.monitor, gathered.facts[0]);
+    add_check_facts(gathered.cluster, gathered.facts[0]);
     view.facts = gathered.facts[0];
     rules_evaluate(view.facts, &findings);
     if (strlist_lookup(&args->options, "json")) {
@@ -110,7 +110,7 @@ static int query_save_fits(const void *data)
     bool any_selected = false;
 
     gather(query->resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
-    if (!gathered.monitor) {
+    if (!gathered.cluster) {
         fputs("Pacemaker does not respond, so the stop timeout is not known.\n", stderr);
         return EXIT_FAILURE;
     }
@@ -120,7 +120,7 @@ static int query_save_fits(const void *data)
     if (!any_selected)
         return EXIT_SUCCESS;
 
-    pacemaker_add_config(gathered.monitor, facts);
+    pacemaker_add_config(gathered.cluster, facts);
     gather_selfchecks(facts);
     for_each_node (node, facts) {
         if (is_selected(query, node))

@@ -15,14 +15,14 @@ static const char *param_from_cib(const char *name, void *data)
 {
     const struct gathered *gathered = data;
 
-    return pacemaker_param(gathered->monitor, gathered->facts[0]->resource, name);
+    return pacemaker_param(gathered->cluster, gathered->facts[0]->resource, name);
 }
 
 static int open_from_cib(struct dump *dump, const char *resource, const struct gathered *gathered)
 {
     cleanup_free char *problem = NULL;
 
-    if (!gathered->monitor)
+    if (!gathered->cluster)
         return cli_refuse("neither redis-watch nor Pacemaker responds on this node.");
     dump->context = helper_context("redis", resource, "");
     dump->context.deadline = deadline_in(OPEN_MS);
@@ -44,7 +44,7 @@ int dump_open_gathered(struct dump *dump, const struct gathered *gathered)
         return cli_refuse("there are several Redis resources. Add --resource ID.");
     if (!*facts->resource)
         return cli_refuse("no such Redis resource was found. See redis-ha status.");
-    if (facts->watch == FACTS_ANSWERS)
+    if (facts->watch == FACTS_RESPONDED)
         rc = dump_open(dump, resource);
     else
         rc = open_from_cib(dump, resource, gathered);
@@ -60,7 +60,7 @@ void dump_locate_servers(const struct dump *dump, struct facts *facts)
 {
     cleanup_free struct nodes *nodes = xcalloc(1, sizeof(*nodes));
 
-    if (facts->watch == FACTS_ANSWERS)
+    if (facts->watch == FACTS_RESPONDED)
         return;
     (void)nodes_read(nodes);
     for_each_node (node, facts) {

@@ -14,14 +14,14 @@ int cli_findings(const struct cli_args *args)
         print_findings_markdown(stdout);
         return CLI_DONE;
     }
-    if (!args->name) {
+    if (!args->operand) {
         print_finding_index(stdout);
         return CLI_DONE;
     }
-    id = finding_lookup(args->name);
+    id = finding_lookup(args->operand);
     if (id == FINDING_ID_COUNT)
         return cli_refuse("there is no finding %s. `redis-ha findings` lists them.",
-                          shell_quoted(args->name));
+                          shell_quoted(args->operand));
     print_finding_reference(stdout, id, select_remedy_tool(&args->options));
     return CLI_DONE;
 }

@@ -81,11 +81,11 @@ static int gather_settled(const char *resource, struct gathered *gathered)
 
         gather(resource, WATCH_MS, PACEMAKER_MS, gathered);
         facts = gathered->facts[0];
-        if (facts->watch != FACTS_ANSWERS)
+        if (facts->watch != FACTS_RESPONDED)
             return cli_refuse("redis-watch does not respond on this node. See redis-ha status.");
         if (facts->report.state == REPORT_NO_QUORUM)
             return cli_refuse("this node has no quorum. Start more nodes, or use another node.");
-        if (gathered->monitor && facts->report.state != REPORT_ELECTING)
+        if (gathered->cluster && facts->report.state != REPORT_ELECTING)
             return CLI_DONE;
         if (!deadline_sleep(deadline, POLL_MS))
             return cli_refuse("the cluster is not waiting for a decision about data. See redis-ha "
@@ -285,13 +285,13 @@ static int promote(const struct promotion *promotion, struct report *report)
         return cli_refuse("%s", error);
     while (!cli_accepts_writes(report)) {
         if (!deadline_sleep(deadline, POLL_MS))
-            return cli_end(true, "%s does not accept writes yet. See redis-ha status.", target);
+            return cli_fail(true, "%s does not accept writes yet. See redis-ha status.", target);
         (void)report_query(resource, REPORT_NOW, deadline, report); /* It is retried on failure. */
         give_up_awaited_node(promotion, report);
     }
     if (!str_eq(report->primary, target))
-        return cli_end(true, "%s has become the primary instead of %s. See redis-ha status.",
-                       report->primary, target);
+        return cli_fail(true, "%s has become the primary instead of %s. See redis-ha status.",
+                        report->primary, target);
     printf("%s is now the primary, with %s.\n", target,
            format_keys(report_find(report, target)->keys));
     return cli_print_state(resource, SETTLE_MS);
@@ -320,7 +320,7 @@ static int force(struct facts *facts, const char *name, const struct strlist *op
 int cli_force_promote(const struct cli_args *args)
 {
     cleanup_gathered struct gathered gathered = {0};
-    const char *resource = args->resource, *name = args->name;
+    const char *resource = args->resource, *name = args->operand;
     const struct report *report;
     bool is_other_primary;
 

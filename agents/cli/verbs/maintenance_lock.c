@@ -244,10 +244,10 @@ int lock_begin(struct maintenance_lock *lock, const char *resource)
         return cli_refuse("run this command as root.");
     gather(resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
     /* Another operator may stop the local server, and its redis-watch, at any time. */
-    if (gathered.facts[0]->watch == FACTS_ANSWERS)
+    if (gathered.facts[0]->watch == FACTS_RESPONDED)
         lock->report = gathered.facts[0]->report;
-    else if (gathered.monitor &&
-             cluster_status_has(gathered.monitor,
+    else if (gathered.cluster &&
+             cluster_status_has(gathered.cluster,
                                 "/all/configuration//rsc_location[@id='%s-restart']", resource))
         return cli_refuse(ALREADY_LOCKED);
     else if (!cli_query_report(resource, &lock->report))

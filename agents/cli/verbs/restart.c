@@ -174,8 +174,8 @@ static bool fail_not_replicating(struct restart *run, const char *name, const ch
         return fail(run, incident);
     if (node && node->standby)
         return fail(run, text_format("%s is in standby, so Redis does not run there.", name));
-    if (node && !facts_is_replicating(node) && *node->redis_trouble.why)
-        return fail(run, text_format("Redis on %s %s: %s", name, what, node->redis_trouble.why));
+    if (node && !facts_is_replicating(node) && *node->redis_failure.reason)
+        return fail(run, text_format("Redis on %s %s: %s", name, what, node->redis_failure.reason));
     return fail(run, text_format("Redis on %s %s.", name, what));
 }
 
@@ -261,7 +261,7 @@ static bool verify_stopped(struct restart *run, const char *name)
 
     gather(run->lock.report.resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
     node = facts_find(gathered.facts[0], name);
-    is_known = gathered.monitor && node && node->online;
+    is_known = gathered.cluster && node && node->online;
     if (!is_known || node->runs)
         return fail(run,
                     text_format("Pacemaker does not confirm that Redis on %s has stopped.", name));
@@ -465,7 +465,7 @@ static int prepare(struct restart *run)
     if (!run->skips_save_check && cli_require_accepted_certificates(report->resource))
         return CLI_NOT_DONE;
 
-    run->last_promotion_s = facts_last_change(report)->when_s;
+    run->last_promotion_s = facts_last_promotion(report)->when_s;
     for_each_node (node, report) {
         if (node->presence == REPORT_OFFLINE)
             strlist_add(&run->offline, xstrdup(node->name));
@@ -522,7 +522,7 @@ static int report_failure(struct restart *run)
     int rc;
 
     fflush(stdout);
-    rc = cli_end(run->changed, "%s", run->failure);
+    rc = cli_fail(run->changed, "%s", run->failure);
     for_each_node (node, report) {
         if (is_pending(run, node) && !str_eq(node->name, run->unfinished))
             strlist_add(&untouched, xstrdup(node->name));
@@ -562,7 +562,7 @@ int cli_restart(const struct cli_args *args)
 {
     const char *command = strlist_lookup(&args->options, "run");
     struct restart run = {.command = command ? command : "",
-                          .only = args->name,
+                          .only = args->operand,
                           .skips_save_check = strlist_lookup(&args->options, "force")};
     int rc = lock_begin(&run.lock, args->resource);
 

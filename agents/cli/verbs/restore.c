@@ -40,7 +40,7 @@ static const char *join_names(const struct strlist *names)
 static const char *find_ban(const struct restore *run, const char *node, const char *role)
 {
     return text_own(
-        cluster_status_text(run->gathered.monitor,
+        cluster_status_text(run->gathered.cluster,
                             "/all/configuration/constraints/rsc_location[@rsc='%s' or @rsc='%s']"
                             "[@node='%s' and @score='-INFINITY'][%s]/@id",
                             run->facts->resource, run->facts->clone, node, role));
@@ -50,7 +50,7 @@ static bool cannot_start(const struct restore *run, const struct facts_node *nod
 {
     return node->redis.status == PROTOCOL_STATUS_DOWN &&
            cluster_status_has(
-               run->gathered.monitor,
+               run->gathered.cluster,
                "/all/pacemaker-result/failures/failure[@node='%s'][@op_key='%s_start_0']",
                node->name, run->facts->resource);
 }
@@ -141,7 +141,7 @@ static int check_cluster(struct restore *run)
     const struct facts *facts = run->facts;
     const char *obstacle;
 
-    if (!run->gathered.monitor)
+    if (!run->gathered.cluster)
         return refuse_unchanged("Pacemaker does not respond on this node");
     if (!facts->quorate)
         return refuse_unchanged("this node has no quorum");
@@ -257,7 +257,7 @@ static void describe_cluster(const struct restore *run)
     if (has_primary && cannot_start(run, here))
         printf("Warning:  Redis failed to start on this node: %s\n"
                "          Unless its data files are the cause, run the restore on another node.\n",
-               here->redis_trouble.why);
+               here->redis_failure.reason);
     if (run->facts->disabled)
         printf("Note:     %s is disabled. The restore will enable it.\n", run->facts->clone);
 }
@@ -535,10 +535,10 @@ static int run_restore(struct restore *run)
 
 int cli_restore(const struct cli_args *args)
 {
-    struct restore run = {.source = args->name};
+    struct restore run = {.source = args->operand};
     int rc;
 
-    if (!args->name)
+    if (!args->operand)
         return cli_refuse("specify the file to restore.");
     if (geteuid() != 0)
         return cli_refuse("run this command as root.");

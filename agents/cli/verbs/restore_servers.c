@@ -111,8 +111,9 @@ static const char *explain_failed_start(const struct start *start)
 
     gather(start->run->facts->resource, GATHER_WATCH_MS, IDLE_MS, &gathered);
     node = facts_find(gathered.facts[0], start->here);
-    if (node && *node->redis_trouble.why)
-        return text_format("Redis on %s did not start: %s", start->here, node->redis_trouble.why);
+    if (node && *node->redis_failure.reason)
+        return text_format("Redis on %s did not start: %s", start->here,
+                           node->redis_failure.reason);
     return text_format("Redis on %s did not start", start->here);
 }
 

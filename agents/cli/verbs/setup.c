@@ -45,7 +45,7 @@ static bool is_valid_address(const struct plan_address *address)
 {
     int64_t max_length = strchr(address->ip, ':') ? 128 : 32, length;
 
-    if (!address_is_number(address->ip))
+    if (!address_is_numeric(address->ip))
         return false;
     return !address->prefix_length ||
            parse_int64(address->prefix_length, 1, max_length, &length) == 0;
@@ -312,7 +312,7 @@ static bool can_split(const struct nodes *nodes)
 {
     struct votes votes;
 
-    return votes_read(nodes, &votes) == 0 && votes_split_by(&votes);
+    return votes_read(nodes, &votes) == 0 && votes_split_brain_setting(&votes);
 }
 
 static void print_step(int *number, const char *text)

@@ -15,7 +15,7 @@
 #include <string.h>
 #include <time.h>
 
-#define DEMOTE_MS       (PROTOCOL_MOVE_MS + 2000) /* The request has expired after this time. */
+#define DEMOTE_MS       (PROTOCOL_SWITCHOVER_MS + 2000) /* The request has expired after this time. */
 #define PROMOTE_MS      60000 /* Once writes are paused, the target may still have to catch up. */
 #define REPLICA_MS      10000 /* The first replica gets this long to connect to the new primary. */
 #define ALL_REPLICAS_MS 2000  /* The others get this much longer before they are listed. */
@@ -35,7 +35,7 @@ struct switchover {
 
 static bool is_connected_replica(const struct report_node *node)
 {
-    if (node->presence != REPORT_PRESENT || node->hangs)
+    if (node->presence != REPORT_PRESENT || node->is_hung)
         return false;
     return node->status == PROTOCOL_STATUS_REPLICA;
 }
@@ -146,7 +146,7 @@ static const char *describe_non_replica(const struct report_node *node)
         return "offline";
     if (node->presence == REPORT_SILENT)
         return "redis-watch is not running or does not respond";
-    if (node->hangs)
+    if (node->is_hung)
         return "Redis does not respond";
     if (node->status == PROTOCOL_STATUS_SYNCING)
         return "full sync in progress";
@@ -244,7 +244,7 @@ static bool has_replica_if_possible(const struct report *report, const char *to)
 /* redis-watch records the downtime of a promotion once clients can reach the new primary. */
 static bool is_reachable_for_clients(const struct report *report, const char *to)
 {
-    const struct report_promotion *promotion = facts_last_change(report);
+    const struct report_promotion *promotion = facts_last_promotion(report);
 
     return str_eq(promotion->to, to) && promotion->downtime_ms != 0;
 }
@@ -253,8 +253,8 @@ static bool is_reachable_for_clients(const struct report *report, const char *to
 
 static int fail_other_primary(const struct switchover *run)
 {
-    return cli_end(true, "%s is the primary instead of %s. Run the switchover again.",
-                   run->report->primary, run->to);
+    return cli_fail(true, "%s is the primary instead of %s. Run the switchover again.",
+                    run->report->primary, run->to);
 }
 
 /* Waits for the replicas and the client endpoints of the new primary. Returns an exit code. */
@@ -265,20 +265,20 @@ static int wait_until_complete(struct switchover *run)
     if (!str_eq(report->primary, run->to))
         return fail_other_primary(run);
     if (!cli_wait(report, REPLICA_MS, run->to, has_replica_if_possible))
-        return cli_end(true,
-                       "%s accepts writes, but no replica is connected to it. If %s failed now, "
-                       "writes would be lost. See redis-ha status.",
-                       run->to, run->to);
+        return cli_fail(true,
+                        "%s accepts writes, but no replica is connected to it. If %s failed now, "
+                        "writes would be lost. See redis-ha status.",
+                        run->to, run->to);
     if (!cli_wait(report, ENDPOINT_MS, run->to, is_reachable_for_clients))
-        return cli_end(true,
-                       "%s was promoted, but clients may not be able to reach it. See redis-ha "
-                       "status.",
-                       run->to);
-    if (facts_last_change(report)->lost != 0)
-        return cli_end(true,
-                       "%s is the primary, but %s failed before the handover was complete. Its "
-                       "last writes may be lost. See redis-ha history.",
-                       run->to, run->from);
+        return cli_fail(true,
+                        "%s was promoted, but clients may not be able to reach it. See redis-ha "
+                        "status.",
+                        run->to);
+    if (facts_last_promotion(report)->lost != 0)
+        return cli_fail(true,
+                        "%s is the primary, but %s failed before the handover was complete. Its "
+                        "last writes may be lost. See redis-ha history.",
+                        run->to, run->from);
     return CLI_DONE;
 }
 
@@ -301,8 +301,8 @@ static int confirm_and_list_replicas(struct switchover *run)
         print_replicas(run, &meter);
     lag_meter_close(&meter);
     if (!is_primary)
-        return cli_end(true, "%s was promoted, but is no longer the primary. See redis-ha status.",
-                       run->to);
+        return cli_fail(true, "%s was promoted, but is no longer the primary. See redis-ha status.",
+                        run->to);
     return CLI_DONE;
 }
 
@@ -313,7 +313,7 @@ static int verify_and_report(struct switchover *run)
 
     if (rc)
         return rc;
-    downtime = format_duration(facts_last_change(run->report)->downtime_ms);
+    downtime = format_duration(facts_last_promotion(run->report)->downtime_ms);
     if (!run->is_verbose) {
         printf("%s takes over from %s: write downtime %s\n", run->to, run->from, downtime);
         return CLI_DONE;
@@ -360,7 +360,7 @@ static int switch_over(struct switchover *run)
     if (!cli_wait(report, PROMOTE_MS, NULL, accepts_writes)) {
         if (!cli_query_report(report->resource, report))
             return CLI_FAILED;
-        return cli_end(true, "no server accepts writes. See redis-ha status.");
+        return cli_fail(true, "no server accepts writes. See redis-ha status.");
     }
     print_event(run, report->primary, "accepts writes");
     return verify_and_report(run);
@@ -388,7 +388,7 @@ int cli_switchover(const struct cli_args *args)
 
     if (!cli_query_report(args->resource, &report))
         return CLI_NOT_DONE;
-    rc = choose_target(&run, args->name);
+    rc = choose_target(&run, args->operand);
     if (rc)
         return rc;
     print_plan(&run);

@@ -87,7 +87,7 @@ void redis_data_configured(const struct redis_server *server, struct strlist *se
     redis_add_auxiliary_files(server, settings);
 }
 
-char *redis_data_owner(const struct redis_server *server, bool may_be_shared)
+char *redis_data_find_conflict(const struct redis_server *server, bool may_be_shared)
 {
     cleanup_strlist struct strlist configured = {0};
 

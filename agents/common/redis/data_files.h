@@ -66,6 +66,6 @@ char *redis_data_changes(const struct redis_server *server, const struct redis_v
 void redis_data_configured(const struct redis_server *server, struct strlist *settings);
 
 /* Calls redis_find_file_conflict() with the current settings of redis.conf. */
-char *redis_data_owner(const struct redis_server *server, bool may_be_shared);
+char *redis_data_find_conflict(const struct redis_server *server, bool may_be_shared);
 
 #endif

@@ -10,7 +10,7 @@
 
 bool report_has_dataset(const struct report_node *node)
 {
-    if (node->presence != REPORT_PRESENT || node->hangs)
+    if (node->presence != REPORT_PRESENT || node->is_hung)
         return false;
     return node->status != PROTOCOL_STATUS_DOWN && node->status != PROTOCOL_STATUS_LOADING &&
            node->status != PROTOCOL_STATUS_SYNCING;
@@ -53,7 +53,7 @@ const struct report_node *report_find_most_data(const struct report *report)
 
         if (node->presence == REPORT_PRESENT && node->status == PROTOCOL_STATUS_LOADING)
             return NULL;
-        if (!report_has_dataset(node) || node->dataset.is_barred)
+        if (!report_has_dataset(node) || node->dataset.rejects_commands)
             continue;
         if (!best || report_has_more_data(node, best))
             best = node;

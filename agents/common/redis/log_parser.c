@@ -102,7 +102,7 @@ static bool is_transient_error(const char *text)
 {
     for (int error = 1; error <= EHWPOISON; error++) {
         if (ends_with(text, strerror(error)))
-            return ocf_fault(-error) == OCF_ERR_GENERIC;
+            return ocf_exit_from_errno(-error) == OCF_ERR_GENERIC;
     }
     return false;
 }
@@ -149,7 +149,7 @@ static const char *shorten(const char *message)
 
 char *redis_log_link_error(char *log)
 {
-    static const char detached[] = " " REDIS_NOWHERE_HOST ":" REDIS_NOWHERE_PORT;
+    static const char detached[] = " " REDIS_DETACHED_HOST ":" REDIS_DETACHED_PORT;
     const char *error = NULL, *previous_warning = NULL;
     bool is_detached = false;
     char *state = NULL;

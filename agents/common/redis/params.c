@@ -12,7 +12,7 @@ const struct param redis_param_table[] = {
         .name = "binary",
         .type = PARAM_PATH,
         .offset = FIELD(binary),
-        .default_shown = "redis-server if it is installed, otherwise valkey-server",
+        .default_description = "redis-server if it is installed, otherwise valkey-server",
         .shortdesc = "Server executable",
         .longdesc = "Full path of the Redis or Valkey server executable. It must be the server "
                     "itself and not a wrapper script, because the agent identifies the server's "
@@ -22,7 +22,7 @@ const struct param redis_param_table[] = {
         .name = "config",
         .type = PARAM_PATH,
         .offset = FIELD(config),
-        .default_shown = "the distribution's redis.conf",
+        .default_description = "the distribution's redis.conf",
         .unique_group = "instance",
         .shortdesc = "Configuration file",
         .longdesc = "Full path of redis.conf or valkey.conf. The agent reads this file but never "
@@ -33,7 +33,7 @@ const struct param redis_param_table[] = {
         .name = "user",
         .type = PARAM_STRING,
         .offset = FIELD(user),
-        .default_shown = "redis, or valkey for Valkey",
+        .default_description = "redis, or valkey for Valkey",
         .shortdesc = "System user",
         .longdesc = "The system user that the server runs as. This user must be able to read the "
                     "configuration file and to write to the data directory (`dir`).",
@@ -44,7 +44,7 @@ const struct param redis_param_table[] = {
         .offset = FIELD(port),
         .min = 1,
         .max = 65535,
-        .default_shown = "`port` in config, or `tls-port` if `port` is 0, otherwise 6379",
+        .default_description = "`port` in config, or `tls-port` if `port` is 0, otherwise 6379",
         .unique_group = "instance",
         .shortdesc = "TCP port",
         .longdesc = "The TCP port on which clients and replicas connect to the server. The port "
@@ -55,7 +55,7 @@ const struct param redis_param_table[] = {
         .name = "address",
         .type = PARAM_STRING,
         .offset = FIELD(address),
-        .default_shown = "this node's corosync link 0 address",
+        .default_description = "this node's corosync link 0 address",
         .shortdesc = "Replication address of this node",
         .longdesc =
             "The address at which the other nodes connect to this node's server. Because it "
@@ -67,7 +67,7 @@ const struct param redis_param_table[] = {
         .name = "auth_file",
         .type = PARAM_PATH,
         .offset = FIELD(auth_file),
-        .default_shown = "none; the credentials in config are used",
+        .default_description = "none; the credentials in config are used",
         .shortdesc = "Credentials file",
         .longdesc =
             "Full path of a file with the credentials for the agent and for replication. The file "
@@ -146,7 +146,7 @@ const struct param redis_param_table[] = {
         .name = "tls_ca_file",
         .type = PARAM_PATH,
         .offset = FIELD(tls_ca_file),
-        .default_shown = "`tls-ca-cert-file` and `tls-ca-cert-dir` in config",
+        .default_description = "`tls-ca-cert-file` and `tls-ca-cert-dir` in config",
         .shortdesc = "CA certificates for TLS",
         .longdesc =
             "Full path of the file with the CA certificates that the agent uses to verify servers.",
@@ -155,7 +155,7 @@ const struct param redis_param_table[] = {
         .name = "tls_cert_file",
         .type = PARAM_PATH,
         .offset = FIELD(tls_cert_file),
-        .default_shown = "`tls-client-cert-file` in config, otherwise `tls-cert-file`",
+        .default_description = "`tls-client-cert-file` in config, otherwise `tls-cert-file`",
         .shortdesc = "Client certificate for TLS",
         .longdesc = "Full path of the client certificate that the agent presents to servers.",
     },
@@ -163,7 +163,8 @@ const struct param redis_param_table[] = {
         .name = "tls_key_file",
         .type = PARAM_PATH,
         .offset = FIELD(tls_key_file),
-        .default_shown = "the matching key in config; if tls_cert_file is set, that file itself",
+        .default_description =
+            "the matching key in config; if tls_cert_file is set, that file itself",
         .shortdesc = "Key of the client certificate",
         .longdesc = "Full path of the private key that belongs to tls_cert_file.",
     },

@@ -71,7 +71,7 @@ static enum ocf_exit validate_server_certificates(const struct redis_server *ser
         int rc = path ? server_user_access(user, path, R_OK) : 0;
 
         if (rc)
-            return ocf_fail(ocf_fault(rc),
+            return ocf_fail(ocf_exit_from_errno(rc),
                             "config: %s: user %s cannot read \"%s\"; expected a readable file",
                             keys[i], user, path);
     }
@@ -93,7 +93,7 @@ static enum ocf_exit validate_tls(const struct redis_server *server)
                          params->tls_cert_file, params->tls_key_file, false, &files);
     rc = redis_tls_new(&files, &tls);
     if (rc)
-        code = ocf_fail(ocf_fault(rc), "%s", redis_tls_problem(tls));
+        code = ocf_fail(ocf_exit_from_errno(rc), "%s", redis_tls_problem(tls));
     redis_tls_free(tls);
     redis_tls_files_clear(&files);
     return code;

@@ -169,7 +169,7 @@ static bool matches_resource(const struct redis_server *server, const struct pro
 static bool may_adopt(const struct redis_server *server, const struct proc_id *id)
 {
     /* An invalid parameter falls back to its default, which may refer to an unrelated server. */
-    if (!server->context->params_name_server || !server->conf)
+    if (!server->context->identity_params_valid || !server->conf)
         return false;
     return matches_resource(server, id) && !redis_process_is_outdated(server->context, id);
 }

@@ -71,13 +71,13 @@ bool redis_find_running(const struct redis_server *server, struct proc_id *id);
  * A detached replica is one that is configured to replicate from this address. Connections to it
  * are refused immediately, and the replica keeps its data and its offset.
  */
-#define REDIS_NOWHERE_HOST "127.0.0.1"
-#define REDIS_NOWHERE_PORT "1"
+#define REDIS_DETACHED_HOST "127.0.0.1"
+#define REDIS_DETACHED_PORT "1"
 
 static inline bool redis_is_detached(const struct redis_info *info)
 {
-    return str_eq(info->primary_host, REDIS_NOWHERE_HOST) &&
-           info->primary_port == atoi(REDIS_NOWHERE_PORT);
+    return str_eq(info->primary_host, REDIS_DETACHED_HOST) &&
+           info->primary_port == atoi(REDIS_DETACHED_PORT);
 }
 
 /*

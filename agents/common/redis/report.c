@@ -64,10 +64,10 @@ static void write_node(FILE *out, const struct report_node *node)
     fprintf(out, "node %s %d %d %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu32,
             node->name, node->presence, node->status, node->since_s, node->until_s, node->epoch,
             node->offset, node->priority);
-    fprintf(out, " %d %d - %s %d %" PRIu64 " %d", node->hangs, node->awaited,
+    fprintf(out, " %d %d - %s %d %" PRIu64 " %d", node->is_hung, node->awaited,
             name_or_dash(node->host), node->port, node->keys, node->is_interim);
     fprintf(out, " %" PRIu64 " %" PRIu64 " %d %d %d\n", node->dataset.epoch, node->dataset.offset,
-            node->dataset.is_exact, node->dataset.files_missing, node->dataset.is_barred);
+            node->dataset.is_exact, node->dataset.files_missing, node->dataset.rejects_commands);
 }
 
 char *report_write(const struct report *report)
@@ -81,7 +81,7 @@ char *report_write(const struct report *report)
     fprintf(out, "redis-ha-report %d %s %s\n", TEXT_VERSION, report->resource, report->node);
     fprintf(out, "state %d %d 0 %" PRIu64 " %s %s %d\n", report->state, report->reason,
             report->down_since_s, name_or_dash(report->primary), name_or_dash(report->successor),
-            report->saw_end);
+            report->is_down_since_exact);
     for (size_t i = 0; i < report->node_count; i++)
         write_node(out, &report->nodes[i]);
     for (size_t i = 0; i < report->promotion_count; i++) {
@@ -96,7 +96,7 @@ char *report_write(const struct report *report)
     for (size_t i = 0; i < report->endpoint_count; i++)
         fprintf(out, KEYWORD_ENDPOINT " %s %s %d %d %" PRIu64 "\n", report->endpoints[i].node,
                 report->endpoints[i].host, report->endpoints[i].port, report->endpoints[i].error,
-                report->endpoints[i].open_s);
+                report->endpoints[i].last_success_s);
     fprintf(out, "ticks %" PRIu64 " %" PRId64 "\n", report->ticks_since_s, report->late_ms);
     fprintf(out, "certificate %" PRIu64 " %s\nhaproxy %s\n", report->certificate_s,
             name_or_dash(report->certificate), name_or_dash(report->haproxy));
@@ -129,7 +129,7 @@ static bool read_state(const char *line, struct report *report)
         return false;
     clear_unknown(report->primary);
     clear_unknown(report->successor);
-    report->saw_end = saw_end;
+    report->is_down_since_exact = saw_end;
     report->state = (enum report_state)state;
     report->reason = (enum rank_reason)enum_or_zero(reason, RANK_REASON_FILES_MISSING + 1);
     return state >= 0 && state < REPORT_STATES;
@@ -154,12 +154,12 @@ static bool read_node(const char *line, struct report *report)
     clear_unknown(node->host);
     node->presence = (enum report_presence)enum_or_zero(presence, REPORT_PRESENCES);
     node->status = (enum protocol_status)enum_or_zero(status, ARRAY_SIZE(report_status_names));
-    node->hangs = hangs;
+    node->is_hung = hangs;
     node->awaited = awaited;
     node->is_interim = is_interim;
     node->dataset.is_exact = is_exact;
     node->dataset.files_missing = files_missing;
-    node->dataset.is_barred = is_barred;
+    node->dataset.rejects_commands = is_barred;
     report->node_count++;
     return true;
 }
@@ -196,7 +196,7 @@ static bool read_endpoint(const char *line, struct report *report)
         return true;
     report->endpoint_count++;
     return sscanf(line, KEYWORD_ENDPOINT " %63s %63s %d %d %" SCNu64, probe->node, probe->host,
-                  &probe->port, &probe->error, &probe->open_s) == 5;
+                  &probe->port, &probe->error, &probe->last_success_s) == 5;
 }
 
 static void read_foreign(const char *line, struct report *report)

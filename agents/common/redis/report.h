@@ -40,7 +40,7 @@ enum report_presence {
 struct report_dataset {
     uint64_t epoch, offset; /* Its replication position. An epoch of 0 means that it is unknown. */
     bool is_exact;          /* False for an estimate: an append-only file records no position. */
-    bool is_barred;         /* The server rejects the commands of a promotion. */
+    bool rejects_commands;  /* The server rejects the commands of a promotion. */
     /* The node's files had newer data, up to `epoch` and `offset` of struct report_node. */
     bool files_missing;
 };
@@ -57,7 +57,7 @@ struct report_node {
     uint32_t priority;           /* Lower values are preferred, and 0 is never promoted. */
     char host[REPORT_HOST_SIZE]; /* The server's address, or empty if unknown. */
     int port;
-    bool hangs;      /* The server does not respond to its own redis-watch. */
+    bool is_hung;    /* The server does not respond to its own redis-watch. */
     bool awaited;    /* Promoting another server would lose data that this one has. */
     uint64_t keys;   /* 0 if the server is empty or the number is unknown. */
     bool is_interim; /* The server is a read-only primary until another has its data. */
@@ -81,8 +81,8 @@ struct report_promotion {
 struct report_endpoint_probe {
     char node[REPORT_NAME_SIZE], host[REPORT_NAME_SIZE];
     int port;
-    int error;       /* An errno value, or 0 if a Redis server responded. */
-    uint64_t open_s; /* The last successful probe from that node, or 0 if there was none. */
+    int error;               /* An errno value, or 0 if a Redis server responded. */
+    uint64_t last_success_s; /* The last successful probe from that node, or 0 if there was none. */
 };
 
 #define REPORT_FOREIGN_MAX 16
@@ -95,7 +95,7 @@ struct report {
     /* The start of the write downtime. This is 0 if writes are accepted, or never have been. */
     uint64_t down_since_s;
     /* True if redis-watch saw writes stop. Otherwise they may have continued after that time. */
-    bool saw_end;
+    bool is_down_since_exact;
     char primary[REPORT_NAME_SIZE];   /* Empty if there is no primary. */
     char successor[REPORT_NAME_SIZE]; /* The most up-to-date server that is present, or empty. */
     /* The nodes that run Redis or have done so. Nodes that only vote are not listed. */

@@ -17,8 +17,8 @@
 
 #define SELFCHECK_MS        4000 /* The time limit for redis-selfcheck. */
 #define SELFCHECK_NODE_SIZE 64
-#define SELFCHECK_WORD      "redis-ha-check"
-#define SELFCHECK_QUESTION  SELFCHECK_WORD " 1 %s\n" /* The argument is the resource. */
+#define SELFCHECK_COMMAND   "redis-ha-check"
+#define SELFCHECK_REQUEST   SELFCHECK_COMMAND " 1 %s\n" /* The argument is the resource. */
 
 /* Returns true if `text` is the request "COMMAND 1 RESOURCE". Any further fields are ignored. */
 bool request_matches(const char *text, const char *command, const char *resource);

@@ -33,7 +33,7 @@ static const char *const valkey_configs[] = {
     "/usr/local/etc/valkey/valkey.conf",
 };
 
-bool redis_config_is_usual(const char *path)
+bool redis_config_is_default_path(const char *path)
 {
     for (size_t i = 0; i < ARRAY_SIZE(redis_configs); i++) {
         if (str_eq(path, redis_configs[i]) || str_eq(path, valkey_configs[i]))
@@ -334,11 +334,12 @@ static enum ocf_exit validate_config(const struct redis_server *server)
             "config: not set, and no redis.conf was found in the default locations; set config");
     rc = server_user_access(user, server->config, R_OK);
     if (rc)
-        return ocf_fail(ocf_fault(rc),
+        return ocf_fail(ocf_exit_from_errno(rc),
                         "config: user %s cannot read \"%s\": %s; expected a redis.conf", user,
                         server->config, strerror(-rc));
     if (!server->conf)
-        return ocf_fail(ocf_fault(server->conf_error), "config: %s", server->conf_problem);
+        return ocf_fail(ocf_exit_from_errno(server->conf_error), "config: %s",
+                        server->conf_problem);
     return validate_paths(server, user);
 }
 
@@ -355,7 +356,7 @@ static enum ocf_exit validate_files(const struct redis_server *server)
     if (rc)
         return rc;
     if (server->auth_problem)
-        return ocf_fail(ocf_fault(server->auth_error), "%s", server->auth_problem);
+        return ocf_fail(ocf_exit_from_errno(server->auth_error), "%s", server->auth_problem);
     return OCF_SUCCESS;
 }
 

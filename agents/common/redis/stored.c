@@ -179,7 +179,7 @@ struct redis_stored redis_stored_load(const struct ocf_context *context)
         return (struct redis_stored){0};
     if (files < 0 || files > PROTOCOL_FILES_TRUNCATED)
         return (struct redis_stored){0};
-    stored.is_noted = true;
+    stored.is_recorded = true;
     stored.files = (enum protocol_files)files;
     stored.from_aof = from_aof;
     return stored;

@@ -34,7 +34,7 @@ struct redis_extent redis_stored_extent(const struct redis_server *server,
 
 /* The condition of the data files just before the server was started and began to modify them. */
 struct redis_stored {
-    bool is_noted;    /* True if the state file exists and is valid. */
+    bool is_recorded; /* True if the state file exists and is valid. */
     uint64_t until_s; /* The files contain every write up to this time; 0 if there are none. */
     enum protocol_files files;
     bool from_aof; /* True if the server loads the append-only files. */

@@ -511,15 +511,15 @@ static void step_claim(struct protocol *p)
 {
     if (p->claim.request_pending && !protocol_is_in_transition(p))
         handle_promote_request(p);
-    else if (p->role.is == PROTOCOL_PRIMARY)
+    else if (p->role.state == PROTOCOL_PRIMARY)
         consider_renewal(p);
-    else if (p->role.is == PROTOCOL_CLAIMING)
+    else if (p->role.state == PROTOCOL_CLAIMING)
         step_claiming(p);
-    else if (p->role.is == PROTOCOL_PREPARING)
+    else if (p->role.state == PROTOCOL_PREPARING)
         step_preparing(p);
-    else if (p->role.is == PROTOCOL_PROMOTING)
+    else if (p->role.state == PROTOCOL_PROMOTING)
         step_promoting(p);
-    else if (p->role.is == PROTOCOL_PERSISTING)
+    else if (p->role.state == PROTOCOL_PERSISTING)
         step_persisting(p);
 }
 
@@ -531,9 +531,9 @@ void protocol_reconcile_claim(struct protocol *p)
 
     validate_claim(p);
     do {
-        before = p->role.is;
+        before = p->role.state;
         step_claim(p);
-    } while (p->role.is > before);
+    } while (p->role.state > before);
 
     if (protocol_wants_promotion(p))
         protocol_wake_at(p, p->now_ms + CLAIM_POLL_MS);

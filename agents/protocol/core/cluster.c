@@ -159,8 +159,9 @@ void protocol_on_group_lost(struct protocol *p)
  */
 static void check_ring_merge(struct protocol *p, const struct protocol_event *event)
 {
-    bool others_had_quorum = event->joined && p->config.node_count >= event->along + p->ring.quorum;
-    bool all_present = p->config.node_count <= event->along + event->joined;
+    bool others_had_quorum =
+        event->joined && p->config.node_count >= event->stayed + p->ring.quorum;
+    bool all_present = p->config.node_count <= event->stayed + event->joined;
 
     p->ring.may_have_rivals = others_had_quorum && all_present;
     if (!p->ring.quorate)
@@ -177,12 +178,12 @@ void protocol_on_quorum(struct protocol *p, const struct protocol_event *event)
 
     if (event->ring != p->ring.quorum_number)
         check_ring_merge(p, event);
-    if (!event->yes)
+    if (!event->quorate)
         p->ring.current = false;
     else if (only_restarted)
         p->ring.current = true;
     p->ring.quorum_number = event->ring;
-    p->ring.quorate = event->yes;
+    p->ring.quorate = event->quorate;
 }
 
 /* Rule 1: only a node in a quorate ring acts. The notification must be for the present ring. */
@@ -258,7 +259,7 @@ static bool has_plausible_epochs(const struct protocol *p, const struct redis_st
     uint64_t highest = protocol_highest_epoch(p);
     uint64_t from_clock = (p->unix_s + UINT32_MAX) << PROTOCOL_PROMOTIONS_BITS;
     uint64_t limit = MAX(highest, from_clock) + (1 << PROTOCOL_PROMOTIONS_BITS);
-    const uint64_t epochs[] = {state->epoch, state->claim, state->ended, state->led_epoch,
+    const uint64_t epochs[] = {state->epoch, state->claim, state->ended, state->primary_epoch,
                                state->newest.epoch};
 
     for (size_t i = 0; i < ARRAY_SIZE(epochs); i++)
@@ -402,7 +403,7 @@ bool protocol_all_reported(const struct protocol *p)
         return false;
     if (!find_member(p, m, protocol_has_valid_report(m)))
         return false;
-    return !protocol_missing_watch(p);
+    return !protocol_missing_node(p);
 }
 
 /* Returns true if the last INFO shows a link to `primary` and data of the primary's epoch. */
@@ -518,7 +519,7 @@ static bool may_know_newer_epoch(const struct protocol *p, const struct protocol
  * can have been missed if the daemons here intersect every quorum, if one of them is current, or if
  * all nodes that may know more are present.
  */
-uint32_t protocol_missing_watch(const struct protocol *p)
+uint32_t protocol_missing_node(const struct protocol *p)
 {
     uint32_t missing = 0;
     uint32_t with_history = 0;

@@ -72,7 +72,7 @@ static void rank_members(struct protocol *p)
     input.count = p->member_count;
     input.max_lag = p->config.max_lag;
     input.primary_offset = 0;
-    input.missing = protocol_missing_watch(p);
+    input.missing = protocol_missing_node(p);
     input.grace_expired = has_elapsed(p, p->election.since_ms, PROTOCOL_WAIT_MS) &&
                           has_elapsed(p, p->ring.since_ms, PROTOCOL_WAIT_MS);
     for_each_member (p, m) {

@@ -181,7 +181,7 @@ uint64_t protocol_new_epoch_offset(const struct protocol *p)
 
     if (protocol_server_epoch(p))
         return snapshot->offset;
-    if (p->role.is == PROTOCOL_PROMOTING && !snapshot->from_aof)
+    if (p->role.state == PROTOCOL_PROMOTING && !snapshot->from_aof)
         return snapshot->offset;
     if (epoch_of(p, &snapshot->replid2, snapshot->replid2_offset))
         return snapshot->replid2_offset;

@@ -13,9 +13,9 @@
 #define PROTOCOL_RETRY_MS           200   /* Retry interval for a failed command */
 #define PROTOCOL_COMMAND_TIMEOUT_MS 1000  /* Time after which a command counts as lost */
 #define PROTOCOL_STATE_INTERVAL_MS  1000  /* Interval for reporting a changed offset */
-#define PROTOCOL_BARRED_MS          3000  /* Time for Pacemaker to promote the winner */
-#define PROTOCOL_UNKNOWN_MS         15000 /* Longest delay of the first score */
-#define PROTOCOL_MOVE_MS            10000 /* Time for Pacemaker to act on a switchover */
+#define PROTOCOL_PROMOTE_WAIT_MS    3000  /* Time for Pacemaker to promote the winner */
+#define PROTOCOL_FIRST_SCORE_MS     15000 /* Longest delay of the first score */
+#define PROTOCOL_SWITCHOVER_MS      10000 /* Time for Pacemaker to act on a switchover */
 #define PROTOCOL_SYNC_ATTEMPTS      3     /* Failed full syncs before a replica backs off */
 #define PROTOCOL_PROMOTIONS_BITS    16    /* Epoch bits for promotions within one ring */
 #define PROTOCOL_TIMELINES          8
@@ -212,12 +212,12 @@ struct protocol_event {
         };
         struct {
             uint64_t ring;
-            bool yes;        /* The ring is quorate */
-            uint32_t along;  /* Members from this node's previous ring, including itself */
+            bool quorate;    /* The ring is quorate */
+            uint32_t stayed; /* Members from this node's previous ring, including itself */
             uint32_t joined; /* Members from other rings */
         };
         struct {
-            uint32_t of; /* The probed node; 0 for Sentinel's view of the local server */
+            uint32_t suspect; /* The probed node; 0 for Sentinel's view of the local server */
             enum member_answer answer;
         };
         struct {
@@ -226,8 +226,8 @@ struct protocol_event {
             bool fenced;          /* Pacemaker fences lost nodes before it promotes */
         };
         struct {
-            uint64_t asked; /* The `number` of the query */
-            bool promotes;  /* The scheduler would promote the local server */
+            uint64_t query_id; /* The `number` of the query */
+            bool promotes;     /* The scheduler would promote the local server */
             bool barred;
         };
         uint64_t silent_ms;

@@ -24,7 +24,7 @@
 /* Returns true if the local server is pausing, handing over or detaching. */
 static bool handover_in_progress(const struct protocol *p)
 {
-    return p->role.is >= PROTOCOL_PAUSING;
+    return p->role.state >= PROTOCOL_PAUSING;
 }
 
 /* Ends the handover and replies to the agent's request, if one is pending. */
@@ -190,7 +190,7 @@ static void check_deadline(struct protocol *p)
 {
     bool must_detach = p->now_ms + DETACH_RESERVE_MS >= p->handover.deadline_ms;
 
-    if (must_detach && p->role.is != PROTOCOL_DETACHING)
+    if (must_detach && p->role.state != PROTOCOL_DETACHING)
         start_detaching(p, false);
     else if (has_elapsed(p, p->handover.deadline_ms, OVERRUN_MS))
         finish_handover(p, -ETIMEDOUT);
@@ -218,10 +218,10 @@ static void expire_switchover(struct protocol *p)
         p->move.since_ms = p->now_ms;
 
     bool succeeded = primary && primary->id == p->move.to;
-    if (succeeded || has_elapsed(p, p->move.since_ms, PROTOCOL_MOVE_MS))
+    if (succeeded || has_elapsed(p, p->move.since_ms, PROTOCOL_SWITCHOVER_MS))
         p->move.to = 0;
     else
-        protocol_wake_at(p, p->move.since_ms + PROTOCOL_MOVE_MS);
+        protocol_wake_at(p, p->move.since_ms + PROTOCOL_SWITCHOVER_MS);
 }
 
 /* Returns true if the operator has requested a switchover to a replica that can take over. */
@@ -263,14 +263,14 @@ void protocol_reconcile_handover(struct protocol *p)
 
     check_deadline(p);
     do {
-        before = p->role.is;
+        before = p->role.state;
         if (before == PROTOCOL_PAUSING)
             step_pausing(p);
         else if (before == PROTOCOL_HANDING_OVER)
             step_handing_over(p);
         else if (before == PROTOCOL_DETACHING)
             step_detaching(p);
-    } while (p->role.is > before);
+    } while (p->role.state > before);
     if (handover_in_progress(p))
         protocol_wake_at(p, p->now_ms + POLL_MS);
 }
@@ -294,7 +294,7 @@ static bool keeps_clients_blocked(const struct protocol *p)
 {
     if (!p->handover.yields || p->server.snapshot.link == MEMBER_LINK_SYNCING)
         return false;
-    return !has_elapsed(p, p->handover.began_ms, PROTOCOL_MOVE_MS);
+    return !has_elapsed(p, p->handover.began_ms, PROTOCOL_SWITCHOVER_MS);
 }
 
 /* Returns true if writes must be paused for a planned change or on an interim primary. */

@@ -269,7 +269,7 @@ void protocol_reset_pause(struct protocol *p, bool exited)
     /* A running process may have replied just before our SIGSTOP, and still needs SIGCONT. */
     if (exited)
         p->pause.stopped = false;
-    p->pause.doomed = false;
+    p->pause.must_kill = false;
     p->pause.killed_ms = 0;
 }
 
@@ -322,7 +322,7 @@ static void drop_waiting_clients(struct protocol *p)
 /* Marks the local server process for SIGKILL, which protocol_reconcile_pause() then sends. */
 void protocol_kill(struct protocol *p)
 {
-    p->pause.doomed = true;
+    p->pause.must_kill = true;
 }
 
 /*
@@ -377,7 +377,7 @@ static void kill_server(struct protocol *p)
  */
 static void enforce_pause(struct protocol *p)
 {
-    if (p->pause.doomed) {
+    if (p->pause.must_kill) {
         kill_server(p);
         return;
     }

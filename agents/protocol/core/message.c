@@ -73,7 +73,7 @@ static const struct field state_fields[] = {{NUMBER(state.ring)},
                                             {NUMBER(state.display.since_s)},
                                             {NUMBER(state.display.served_s)},
                                             {NUMBER(state.display.until_s)},
-                                            {NUMBER(state.led_epoch)},
+                                            {NUMBER(state.primary_epoch)},
                                             {NUMBER(state.last_offset.offset)},
                                             {NUMBER(state.last_offset.shared_s)},
                                             {NUMBER(state.last_offset.last_s)}};

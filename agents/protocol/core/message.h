@@ -174,7 +174,7 @@ struct redis_state_message {
      * info_snapshot).
      */
     uint32_t unreachable_ms;
-    uint64_t led_epoch; /* Last ended epoch of which this server was the primary, or 0 */
+    uint64_t primary_epoch; /* Last ended epoch of which this server was the primary, or 0 */
     struct redis_last_offset last_offset; /* The last write of that epoch */
     /* The position of what the server did load if `files_missing` is set, otherwise 0. It is shown
      * to the operator; no protocol rule depends on it. An epoch of 0 means that it is unknown. */

@@ -397,10 +397,10 @@ void rank_candidates(const struct rank_input *input, struct rank_result *result)
     if (unsealed) {
         result->verdict = RANK_WAIT;
         result->reason = RANK_REASON_NOT_FINAL;
-        result->about = unsealed;
+        result->node = unsealed;
         return;
     }
-    result->reason = select_winner(input, &best, &result->about);
+    result->reason = select_winner(input, &best, &result->node);
     if (result->reason != RANK_REASON_NONE) {
         result->verdict = RANK_BLOCKED;
         return;

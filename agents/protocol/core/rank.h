@@ -62,7 +62,7 @@ enum rank_reason {
 struct rank_result {
     enum rank_verdict verdict;
     enum rank_reason reason;
-    uint32_t about;             /* The node that `reason` refers to, or 0 */
+    uint32_t node;              /* The node that `reason` refers to, or 0 */
     size_t winner;              /* Index of the winning candidate, if decided */
     int score[REDIS_NODES_MAX]; /* RANK_SCORE_* of each candidate */
 };

@@ -52,9 +52,9 @@ static bool is_valid_transition(enum protocol_role from, enum protocol_role to)
 /* Changes the role state. An invalid transition is made too, but flagged for the simulation. */
 void protocol_transition(struct protocol *p, enum protocol_role to)
 {
-    if (!is_valid_transition(p->role.is, to))
+    if (!is_valid_transition(p->role.state, to))
         p->role.invalid_transition = true;
-    p->role.is = to;
+    p->role.state = to;
 }
 
 /* Enters the idle state that matches what the server currently is. */
@@ -187,7 +187,7 @@ static bool is_managed_replica(const struct protocol *p)
         return false;
     if (p->server.stopping || p->server.state != MEMBER_SERVER_RESPONDING)
         return false;
-    if (protocol_is_promoting(p) || p->role.is >= PROTOCOL_PAUSING)
+    if (protocol_is_promoting(p) || p->role.state >= PROTOCOL_PAUSING)
         return false;
     return !awaits_adoption(p);
 }

@@ -139,7 +139,7 @@ struct protocol {
 
     /* The role state, and the last seal, replicate or promote command (role.c). */
     struct {
-        enum protocol_role is;
+        enum protocol_role state;
         bool invalid_transition; /* One has occurred; the simulation fails on this */
         uint64_t sequence;       /* 0 if no command was sent to this process */
         uint64_t sent_ms;
@@ -196,7 +196,7 @@ struct protocol {
         unsigned reasons;        /* Mask of enum protocol_pause */
         bool stopped;            /* SIGSTOP is in effect */
         bool continued;          /* This daemon has sent SIGCONT at least once */
-        bool doomed;             /* The process must be killed */
+        bool must_kill;          /* The process must be killed */
         uint64_t killed_ms;      /* When SIGKILL was last sent */
         uint64_t unconfirmed_ms; /* Since when a pause has been waiting for confirmation */
         uint64_t blocked_ms;     /* Since when the lease or the epoch has forbidden writes */
@@ -292,13 +292,14 @@ struct protocol {
 /* Returns true from the claim of an epoch until writes are allowed in it. */
 static inline bool protocol_is_claiming(const struct protocol *protocol)
 {
-    return protocol->role.is >= PROTOCOL_CLAIMING && protocol->role.is <= PROTOCOL_PERSISTING;
+    return protocol->role.state >= PROTOCOL_CLAIMING && protocol->role.state <= PROTOCOL_PERSISTING;
 }
 
 /* Returns true from the promote command until writes are allowed. */
 static inline bool protocol_is_promoting(const struct protocol *protocol)
 {
-    return protocol->role.is == PROTOCOL_PROMOTING || protocol->role.is == PROTOCOL_PERSISTING;
+    return protocol->role.state == PROTOCOL_PROMOTING ||
+           protocol->role.state == PROTOCOL_PERSISTING;
 }
 
 /* Returns true if a claim is in progress or Pacemaker's promote request is pending. */
@@ -316,7 +317,7 @@ static inline bool protocol_is_paused(const struct protocol *protocol)
 /* Returns true if a claim or a handover is in progress. */
 static inline bool protocol_is_in_transition(const struct protocol *protocol)
 {
-    return protocol->role.is > PROTOCOL_PRIMARY;
+    return protocol->role.state > PROTOCOL_PRIMARY;
 }
 
 /* Returns true if no claim or handover is in progress and no promote request is pending. */
@@ -350,7 +351,7 @@ const struct protocol_member *protocol_find_member(const struct protocol *protoc
 bool protocol_quorate(const struct protocol *protocol);
 
 /* Returns an absent node that may know of a promotion unknown to this ring, or 0 (rule 3). */
-uint32_t protocol_missing_watch(const struct protocol *protocol);
+uint32_t protocol_missing_node(const struct protocol *protocol);
 
 /* Returns the primary of the newest epoch, or NULL if there is none or that epoch has ended. */
 const struct protocol_member *protocol_writable_primary(const struct protocol *protocol);

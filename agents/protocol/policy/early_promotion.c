@@ -22,7 +22,7 @@ bool protocol_role_is_moving(const struct protocol *p)
 
     if (p->move.to)
         return true;
-    if (has_elapsed(p, p->election.since_ms, PROTOCOL_BARRED_MS))
+    if (has_elapsed(p, p->election.since_ms, PROTOCOL_PROMOTE_WAIT_MS))
         return false;
     return p->election.in_progress || p->early.promoted || peer_is_early;
 }

@@ -46,7 +46,7 @@ static int primary_score(const struct protocol *p)
  */
 static int election_score(struct protocol *p)
 {
-    uint64_t barred_ms = p->election.since_ms + PROTOCOL_BARRED_MS;
+    uint64_t barred_ms = p->election.since_ms + PROTOCOL_PROMOTE_WAIT_MS;
 
     if (protocol_own_rank(p) != RANK_SCORE_EQUAL)
         return protocol_own_rank(p);
@@ -125,7 +125,7 @@ static bool is_losing_top_score(const struct protocol *p)
 static uint64_t publish_time_ms(const struct protocol *p, int score)
 {
     uint64_t since_ms = p->election.in_progress ? p->election.since_ms : p->published.outdated_ms;
-    uint64_t delay_ms = p->published.has_score ? PROTOCOL_WAIT_MS : PROTOCOL_UNKNOWN_MS;
+    uint64_t delay_ms = p->published.has_score ? PROTOCOL_WAIT_MS : PROTOCOL_FIRST_SCORE_MS;
 
     if (score == RANK_SCORE_CHOSEN)
         return 0;
@@ -133,7 +133,7 @@ static uint64_t publish_time_ms(const struct protocol *p, int score)
         if (is_losing_top_score(p))
             return 0;
         if (p->server.state == MEMBER_SERVER_RESPONDING && transition_in_progress(p))
-            return since_ms + PROTOCOL_BARRED_MS;
+            return since_ms + PROTOCOL_PROMOTE_WAIT_MS;
         if (!p->published.has_score || p->election.in_progress)
             return 0;
     }

@@ -75,7 +75,7 @@ static void fill_role(const struct protocol *p, struct redis_state_message *stat
     }
     state->role = p->server.snapshot.role;
     state->link = p->server.snapshot.link;
-    if (p->role.is == PROTOCOL_PROMOTING) {
+    if (p->role.state == PROTOCOL_PROMOTING) {
         /* No node knows the new timeline yet, so the server still appears as a sealed replica. */
         state->role = MEMBER_ROLE_REPLICA;
         state->final = true;
@@ -95,7 +95,7 @@ static void fill_record(const struct protocol *p, struct redis_state_message *st
 {
     const struct protocol_record *on_disk = &p->file.on_disk;
 
-    if (p->role.is == PROTOCOL_PERSISTING)
+    if (p->role.state == PROTOCOL_PERSISTING)
         state->newest = *protocol_newest_timeline(p);
     else
         state->newest = *protocol_newest_in(on_disk);
@@ -118,8 +118,8 @@ static void build_message(struct protocol *p)
     state->claim = protocol_is_claiming(p) ? p->claim.epoch : 0;
     state->early = p->early.promoted && protocol_is_primary(p);
     state->interim = state->early && protocol_is_interim_primary(p);
-    state->promote_requested = p->claim.request_pending && p->role.is < PROTOCOL_PRIMARY;
-    state->moving = p->role.is == PROTOCOL_PAUSING || p->role.is == PROTOCOL_HANDING_OVER;
+    state->promote_requested = p->claim.request_pending && p->role.state < PROTOCOL_PRIMARY;
+    state->moving = p->role.state == PROTOCOL_PAUSING || p->role.state == PROTOCOL_HANDING_OVER;
     state->switchover_target = p->move.to == p->config.self;
     state->move_to = protocol_auto_switchover_target(p);
     state->suspect = p->server.silent ? p->config.self : p->witness.node;

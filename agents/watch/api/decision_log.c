@@ -70,7 +70,7 @@ static void log_data_loss(const struct watch *watch, size_t index)
 {
     const struct redis_timeline *previous = &watch->protocol.record.timelines[index - 1];
     const char *node = node_map_name(watch->node_map, previous->primary);
-    uint64_t bytes = history_lost(&watch->protocol.record, index);
+    uint64_t bytes = history_lost_bytes(&watch->protocol.record, index);
     char since[32], until[32];
 
     if (!previous->last_offset.shared_s) {
@@ -155,7 +155,7 @@ static void log_local_server(const struct decision_log *log, const struct decisi
 
 static bool is_same_ranking(const struct rank_result *a, const struct rank_result *b)
 {
-    return a->verdict == b->verdict && a->reason == b->reason && a->about == b->about &&
+    return a->verdict == b->verdict && a->reason == b->reason && a->node == b->node &&
            a->winner == b->winner;
 }
 
@@ -176,7 +176,7 @@ static struct decisions current_decisions(const struct protocol *p, const struct
         .is_electing = p->election.in_progress,
         .primary = primary ? primary->id : 0,
         .rank = p->election.rank,
-        .role = p->role.is,
+        .role = p->role.state,
         .pause_reasons = p->pause.reasons,
         .is_local_primary = protocol_is_primary(p),
         .server = p->server.state,
@@ -196,8 +196,8 @@ void decision_log_update(struct decision_log *log)
     if (now.is_electing && !is_same_ranking(&now.rank, &log->last.rank))
         log_ranking(watch, &now.rank);
     log_local_server(log, &now);
-    if (watch->history.lacks)
-        log_data_loss(watch, watch->history.lacks);
+    if (watch->history.data_loss_index)
+        log_data_loss(watch, watch->history.data_loss_index);
     log->last = now;
 }
 
@@ -247,7 +247,7 @@ static enum redis_watch_state state_without_primary(const struct decision_log *l
     if (!is_decided)
         explain_missing_primary(log->watch, reason, size);
     if (has_lasted(p, log->last.no_primary_ms))
-        return is_decided ? REDIS_WATCH_CHOSEN : REDIS_WATCH_NO_PRIMARY;
+        return is_decided ? REDIS_WATCH_ELECTED : REDIS_WATCH_NO_PRIMARY;
     /* In a blocked election, no server is about to be promoted. */
     return is_blocked ? REDIS_WATCH_OK : REDIS_WATCH_MOVING;
 }

@@ -25,13 +25,13 @@ void explain_member(const struct protocol_member *member, const struct redis_sta
     node->priority = state->priority;
     node->keys = state->keys;
     node->is_interim = state->interim;
-    node->hangs = state->suspect == member->id || state->server == MEMBER_SERVER_HUNG;
+    node->is_hung = state->suspect == member->id || state->server == MEMBER_SERVER_HUNG;
     node->dataset = (struct report_dataset){
         .epoch = state->files_missing ? state->loaded_epoch : state->epoch,
         .offset = state->files_missing ? state->loaded_offset : state->offset,
         .is_exact = state->exact,
         /* A server that lacks its files is ineligible too, but its promotion can be forced. */
-        .is_barred = !state->eligible && !state->files_missing,
+        .rejects_commands = !state->eligible && !state->files_missing,
         .files_missing = state->files_missing,
     };
 }
@@ -81,7 +81,7 @@ void explain_absent_node(const struct watch *watch, uint32_t node, char *text, s
 void explain_election(const struct watch *watch, char *text, size_t size)
 {
     const struct rank_result *rank = &watch->protocol.election.rank;
-    const char *node = rank->about ? node_map_name(watch->node_map, rank->about) : "another node";
+    const char *node = rank->node ? node_map_name(watch->node_map, rank->node) : "another node";
     const char *successor = successor_or_placeholder(watch);
     cleanup_free char *reason = NULL;
 
@@ -93,7 +93,7 @@ void explain_election(const struct watch *watch, char *text, size_t size)
         snprintf(text, size, "waiting until the replication offset of %s is final", node);
         break;
     case RANK_REASON_HOLDER_ABSENT:
-        explain_absent_node(watch, rank->about, text, size);
+        explain_absent_node(watch, rank->node, text, size);
         break;
     case RANK_REASON_AHEAD:
         snprintf(text, size,
@@ -119,7 +119,7 @@ void explain_election(const struct watch *watch, char *text, size_t size)
         break;
     case RANK_REASON_FILES_MISSING:
         reason =
-            finding_reason(FINDING_DATA_FILES_MISSING, "dir", data_directory(watch, rank->about),
+            finding_reason(FINDING_DATA_FILES_MISSING, "dir", data_directory(watch, rank->node),
                            "node", node, "successor", successor);
         snprintf(text, size, "%s", reason);
         break;

@@ -48,7 +48,7 @@ static enum report_state cluster_state(const struct watch *watch, enum rank_reas
     *awaited = 0;
     if (!protocol_quorate(p))
         return REPORT_NO_QUORUM;
-    *awaited = protocol_missing_watch(p);
+    *awaited = protocol_missing_node(p);
     if (primary)
         return !primary->last.writable && *awaited ? REPORT_BLOCKED : REPORT_HAS_PRIMARY;
     if (decision_log_state(watch->decision_log, unused, sizeof(unused)) != REDIS_WATCH_NO_PRIMARY)
@@ -61,7 +61,7 @@ static enum report_state cluster_state(const struct watch *watch, enum rank_reas
     if (*reason == RANK_REASON_UNRELATED_DATA)
         *awaited = 0;
     else if (*reason != RANK_REASON_LAG)
-        *awaited = p->election.rank.about;
+        *awaited = p->election.rank.node;
     return p->election.rank.verdict == RANK_BLOCKED ? REPORT_BLOCKED : REPORT_ELECTING;
 }
 
@@ -111,7 +111,7 @@ static bool runs_redis(const struct protocol *p, const struct protocol_member *m
  */
 static int64_t lost_bytes(const struct protocol_record *record, size_t index)
 {
-    uint64_t lost = history_lost(record, index);
+    uint64_t lost = history_lost_bytes(record, index);
 
     if (lost)
         return (int64_t)lost;
@@ -150,7 +150,7 @@ static void build_report(const struct watch *watch, struct report *report)
     snprintf(report->node, sizeof(report->node), "%.63s", watch->context.node);
     report->state = cluster_state(watch, &report->reason, &awaited);
     report->down_since_s = is_writable ? 0 : history_last_writable_s(p);
-    report->saw_end = history->lost_ms != 0;
+    report->is_down_since_exact = history->outage_start_ms != 0;
     copy_node_name(watch, primary ? primary->id : 0, report->primary);
     snprintf(report->successor, sizeof(report->successor), "%.63s", explain_successor(watch));
     for_each_member (p, m) {

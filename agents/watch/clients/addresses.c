@@ -75,7 +75,7 @@ static void reset_haproxy_clients(void *data)
     if (address_is_local(monitor->removed))
         return;
     for (size_t i = proc_children(master.pid, workers, ARRAY_SIZE(workers)); i-- > 0;)
-        (void)connections_take(workers[i], monitor->removed, NULL, 0);
+        (void)connections_duplicate(workers[i], monitor->removed, NULL, 0);
 }
 
 /* Starts connecting to the local address of a socket. Errors show up when the result is polled. */
@@ -104,7 +104,7 @@ static void on_address_removed(struct address_monitor *monitor, const char *addr
     snprintf(monitor->removed, sizeof(monitor->removed), "%s", address);
     if (server)
         monitor->retained_count =
-            connections_take(server, address, monitor->retained, RETAINED_MAX);
+            connections_duplicate(server, address, monitor->retained, RETAINED_MAX);
     if (monitor->retained_count == 0)
         return;
     monitor->takeover_fd = connect_to_address_of(monitor->retained[0]);

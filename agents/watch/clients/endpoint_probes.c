@@ -70,7 +70,7 @@ static void send_results(const struct endpoint_probes *probes)
         const struct endpoint *endpoint = &probes->endpoints.endpoint[i];
         struct report_endpoint_probe *result;
 
-        if (!endpoint->is_direct && !endpoint->probe.open_s)
+        if (!endpoint->is_direct && !endpoint->probe.last_success_s)
             continue;
         result = &results.endpoints[results.endpoint_count++];
         *result = endpoint->probe;
@@ -110,13 +110,13 @@ static void on_probe_done(void *data, int rc, const char *error)
     probe->error = probe_error(endpoint, rc);
     if (rc ==
         -ENOKEY) /* This node's certificate is at fault, so the endpoint's state is unknown. */
-        probe->open_s = 0;
+        probe->last_success_s = 0;
 
     if (!probe->error) {
         /* A connection to a local VIP does not prove that clients can reach it. */
         if (!endpoint->is_direct || !address_is_local(probe->host))
-            probe->open_s = (uint64_t)time(NULL);
-    } else if (!probe->open_s) {
+            probe->last_success_s = (uint64_t)time(NULL);
+    } else if (!probe->last_success_s) {
         /* Until a frontend has responded, probes alternate between TLS and plaintext. */
         endpoint->is_plaintext = used_frontend_tls;
         if (used_frontend_tls && rc != -ETIMEDOUT)
@@ -170,7 +170,7 @@ static void add_peer_servers(struct endpoint_probes *probes)
 /* Returns true if another protocol has responded on this port. It is not probed again. */
 static bool is_other_service(const struct endpoint *endpoint)
 {
-    return endpoint->probe.error == EPROTO && !endpoint->probe.open_s;
+    return endpoint->probe.error == EPROTO && !endpoint->probe.last_success_s;
 }
 
 static void probe_all(struct endpoint_probes *probes)

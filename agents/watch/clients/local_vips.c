@@ -28,7 +28,7 @@ static void on_bind_set(void *data, const struct redis_reply *reply)
 static void on_bind_read(void *data, const struct redis_reply *reply)
 {
     const struct local_vips *vips = data;
-    const char *current = reply->rc ? NULL : redis_field(reply->words, "bind");
+    const char *current = reply->rc ? NULL : redis_field(reply->elements, "bind");
     cleanup_strlist struct strlist addresses = {0};
     cleanup_free char *value = NULL;
 
@@ -69,9 +69,9 @@ void local_vips_check_arrival(struct local_vips *vips)
     }
     if (needs_bind)
         (void)commands_send(watch->commands, on_bind_read, vips, COMMAND("CONFIG", "GET", "bind"));
-    if (watch->history.is_out_of_reach == awaits_vip)
+    if (watch->history.awaits_vip == awaits_vip)
         return;
-    watch->history.is_out_of_reach = awaits_vip;
+    watch->history.awaits_vip = awaits_vip;
     watch_signal_event(watch, PROTOCOL_EVENT_WAKE);
 }
 
@@ -82,7 +82,7 @@ static bool has_server_lost_carrier(const struct watch *watch)
 
     if (node_map_get_address(watch->node_map, watch->protocol.config.self, host, &port) < 0)
         return false;
-    return address_is_unplugged(host) && address_is_local(host);
+    return address_has_no_carrier(host) && address_is_local(host);
 }
 
 void local_vips_update(struct local_vips *vips)
@@ -100,7 +100,7 @@ void local_vips_update(struct local_vips *vips)
         if (endpoint->is_direct)
             connectivity->vip_follows_primary = true;
         if (connectivity->vips_have_no_carrier)
-            connectivity->vips_have_no_carrier = address_is_unplugged(endpoint->probe.host);
+            connectivity->vips_have_no_carrier = address_has_no_carrier(endpoint->probe.host);
         if (!has_local_vip)
             has_local_vip = address_is_local(endpoint->probe.host);
     }

@@ -179,12 +179,13 @@ static void on_quorum_changed(void *data, const struct quorum_view *view)
     struct membership *membership = data;
     struct protocol_event event = {.kind = PROTOCOL_EVENT_QUORUM,
                                    .ring = view->ring,
-                                   .yes = view->quorate,
-                                   .along = (uint32_t)view->along,
-                                   .joined = (uint32_t)(view->count - view->along)};
+                                   .quorate = view->quorate,
+                                   .stayed = (uint32_t)view->from_previous_ring,
+                                   .joined = (uint32_t)(view->count - view->from_previous_ring)};
 
     log_info("ring %llx is %squorate; %zu of %zu nodes were in the previous ring",
-             (unsigned long long)view->ring, view->quorate ? "" : "not ", view->along, view->count);
+             (unsigned long long)view->ring, view->quorate ? "" : "not ", view->from_previous_ring,
+             view->count);
     watch_event(membership->watch, &event);
     node_map_check(membership->watch->node_map); /* A new node may have joined. */
 }
@@ -198,7 +199,7 @@ static void on_quorum_unknown(void *data, int rc)
     log_warning("cannot determine whether this node has quorum: %s", strerror(-rc));
     watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_QUORUM,
                                                 .ring = watch->protocol.ring.number,
-                                                .yes = false});
+                                                .quorate = false});
 }
 
 /* This runs on the worker's thread. */

@@ -82,8 +82,8 @@ static uint64_t outage_duration_ms(const struct history *h, const struct protoco
 {
     uint64_t writable_s = history_last_writable_s(p);
 
-    if (h->lost_ms)
-        return p->now_ms - h->lost_ms;
+    if (h->outage_start_ms)
+        return p->now_ms - h->outage_start_ms;
     /* After an outage of the whole cluster, only the persisted wall-clock time is left. */
     if (!writable_s || writable_s >= p->unix_s)
         return 0;
@@ -101,7 +101,7 @@ static void record_downtime(struct history *h, struct protocol *p)
 
     if (duration_ms)
         h->pending_outage_ms = p->now_ms - duration_ms;
-    if (!h->pending_outage_ms || h->is_out_of_reach)
+    if (!h->pending_outage_ms || h->awaits_vip)
         return;
     duration_ms = p->now_ms - h->pending_outage_ms;
     h->pending_outage_ms = 0;
@@ -134,7 +134,7 @@ static void record_available(struct history *h, struct protocol *p,
     else
         track_remote_offset(p, primary);
     h->writes_unavailable = false;
-    h->lost_ms = 0;
+    h->outage_start_ms = 0;
     h->last_writable_node = primary->id;
     if (rounded_s <= p->record.served_s)
         return;
@@ -157,9 +157,9 @@ static void record_unavailable(struct history *h, struct protocol *p)
     h->writes_unavailable = true;
     if (!h->last_writable_node)
         return;
-    if (h->lost_ms && h->lost_ms <= start_ms)
+    if (h->outage_start_ms && h->outage_start_ms <= start_ms)
         return;
-    h->lost_ms = start_ms;
+    h->outage_start_ms = start_ms;
     p->record.served_s = p->unix_s - delay_ms / 1000;
 }
 
@@ -209,16 +209,16 @@ static void track_status(struct history *h, const struct protocol *p)
     struct status_period now = {
         .status = local_status(p), .run = p->server.snapshot.run, .since_s = p->unix_s};
     bool is_stable = now.status == PROTOCOL_STATUS_PRIMARY || now.status == PROTOCOL_STATUS_REPLICA;
-    bool predates_watch = is_stable && !h->standing.run;
+    bool predates_watch = is_stable && !h->current.run;
 
     if (predates_watch)
         now.since_s = 0;
     else if (is_same_status(&now, &h->stable))
         now.since_s = h->stable.since_s;
-    if (!is_same_status(&now, &h->standing))
-        h->standing = now;
-    if (is_stable || p->unix_s >= h->standing.since_s + TRANSIENT_S)
-        h->stable = h->standing;
+    if (!is_same_status(&now, &h->current))
+        h->current = now;
+    if (is_stable || p->unix_s >= h->current.since_s + TRANSIENT_S)
+        h->stable = h->current;
 }
 
 /*
@@ -283,7 +283,7 @@ static bool bypasses_previous_timeline(const struct protocol_record *record, siz
     return false;
 }
 
-uint64_t history_lost(const struct protocol_record *record, size_t index)
+uint64_t history_lost_bytes(const struct protocol_record *record, size_t index)
 {
     const struct redis_timeline *timeline = &record->timelines[index];
     const struct redis_timeline *previous;
@@ -341,8 +341,8 @@ static void merge_member_reports(struct protocol *p)
 {
     for_each_member (p, m) {
         merge_downtime(p, &m->last.newest);
-        if (m->last.led_epoch)
-            merge_last_offset(p, m->last.led_epoch, &m->last.last_offset);
+        if (m->last.primary_epoch)
+            merge_last_offset(p, m->last.primary_epoch, &m->last.last_offset);
     }
 }
 
@@ -404,14 +404,14 @@ static void detect_data_loss(struct history *h, struct protocol *p)
 {
     for (size_t i = 1; i < p->record.timeline_count; i++) {
         struct redis_timeline *timeline = &p->record.timelines[i];
-        uint64_t lost = history_lost(&p->record, i);
+        uint64_t lost = history_lost_bytes(&p->record, i);
         bool may_still_grow = protocol_is_primary(p) && timeline[-1].epoch == p->own.epoch;
 
         if (may_still_grow || lost <= timeline->lost)
             continue;
         timeline->lost = lost;
         if (h->started_ms)
-            h->lacks = i;
+            h->data_loss_index = i;
     }
 }
 
@@ -433,7 +433,7 @@ static void track_primary_failure(struct history *h, const struct protocol *p)
 {
     bool has_recovered = p->server.answered && p->server.live;
 
-    if (p->pause.doomed && protocol_is_primary(p))
+    if (p->pause.must_kill && protocol_is_primary(p))
         h->was_killed = true;
     else if (has_recovered)
         h->was_killed = false;
@@ -464,8 +464,8 @@ static enum redis_cause promotion_cause(const struct history *h, const struct pr
     if (protocol_is_primary(p))
         return REDIS_CAUSE_STAYED;
 
-    bool left_during_outage = h->lost_ms && previous->left_s > p->record.served_s;
-    bool outage_was_unobserved = !h->lost_ms && !previous->last.live;
+    bool left_during_outage = h->outage_start_ms && previous->left_s > p->record.served_s;
+    bool outage_was_unobserved = !h->outage_start_ms && !previous->last.live;
     bool was_stopped = previous->last.server == MEMBER_SERVER_STOPPED && !h->primary_crashed;
 
     if (!previous->in_ring || left_during_outage)
@@ -488,7 +488,7 @@ static enum redis_cause promotion_cause(const struct history *h, const struct pr
 /* Publishes the last offset of the latest finished epoch in which the local server was primary. */
 static void publish_last_offset(struct protocol *p)
 {
-    p->outgoing.led_epoch = 0;
+    p->outgoing.primary_epoch = 0;
     p->outgoing.last_offset = (struct redis_last_offset){0};
     for (size_t i = 0; i < p->record.timeline_count; i++) {
         const struct redis_timeline *timeline = &p->record.timelines[i];
@@ -496,20 +496,20 @@ static void publish_last_offset(struct protocol *p)
 
         if (is_ongoing || timeline->primary != p->config.self || !timeline->last_offset.offset)
             continue;
-        p->outgoing.led_epoch = timeline->epoch;
+        p->outgoing.primary_epoch = timeline->epoch;
         p->outgoing.last_offset = timeline->last_offset;
     }
 }
 
 static void publish(const struct history *h, struct protocol *p, uint64_t recovery_point_s)
 {
-    p->outgoing.display = (struct redis_display_state){.status = h->standing.status,
-                                                       .since_s = h->standing.since_s,
+    p->outgoing.display = (struct redis_display_state){.status = h->current.status,
+                                                       .since_s = h->current.since_s,
                                                        .served_s = p->record.served_s,
                                                        .until_s = recovery_point_s,
                                                        .killed = h->was_killed};
     publish_last_offset(p);
-    if (p->role.is <= PROTOCOL_CLAIMING)
+    if (p->role.state <= PROTOCOL_CLAIMING)
         p->next = (struct redis_timeline){.from = protocol_newest_timeline(p)->primary,
                                           .cause = promotion_cause(h, p),
                                           .keys = p->server.snapshot.keys,
@@ -521,7 +521,7 @@ void history_update(struct history *h, struct protocol *p)
 {
     const struct protocol_member *writable = find_writable_member(p);
 
-    h->lacks = 0;
+    h->data_loss_index = 0;
     if (!p->file.loaded)
         return;
     merge_member_reports(p);

@@ -30,9 +30,10 @@ struct history {
     /* Write availability. */
     uint32_t last_writable_node; /* The node that accepts writes or last did, or 0 if unknown. */
     bool writes_unavailable;
-    uint64_t lost_ms; /* When writes became unavailable; 0 if they are available, or if unknown. */
+    uint64_t outage_start_ms;   /* When writes became unavailable; 0 if they are available, or if
+                                   unknown. */
     uint64_t pending_outage_ms; /* The start of an outage whose duration is not recorded yet. */
-    bool is_out_of_reach;       /* Set by the caller while the VIP has yet to move to this node. */
+    bool awaits_vip;            /* Set by the caller while the VIP has yet to move to this node. */
 
     /* How the previous primary lost its role. These persist until the election ends. */
     bool primary_hung;        /* It may have been killed since. */
@@ -40,9 +41,9 @@ struct history {
     bool primary_handed_over; /* It may have been restarted since. */
 
     /* The local server. */
-    bool was_killed;               /* As in struct redis_display_state. */
-    struct status_period standing; /* The current status. */
-    struct status_period stable;   /* The last status that was not transient. */
+    bool was_killed;              /* As in struct redis_display_state. */
+    struct status_period current; /* The current status. */
+    struct status_period stable;  /* The last status that was not transient. */
 
     /* The local server as a replica. */
     uint64_t complete_s;          /* It has every write up to this time; 0 if unknown. */
@@ -55,7 +56,7 @@ struct history {
     bool was_paused;
 
     /* The index of the timeline for which the latest update discovered data loss, or 0. */
-    size_t lacks;
+    size_t data_loss_index;
 };
 
 /*
@@ -68,7 +69,7 @@ void history_update(struct history *history, struct protocol *protocol);
  * Returns how many bytes of the previous primary's replication stream are known to be missing from
  * the timeline at `index`. The details are in `last_offset` of the preceding timeline.
  */
-uint64_t history_lost(const struct protocol_record *record, size_t index);
+uint64_t history_lost_bytes(const struct protocol_record *record, size_t index);
 
 /* Returns the Unix time at which a primary was last known to accept writes, or 0 if none has. */
 uint64_t history_last_writable_s(const struct protocol *protocol);

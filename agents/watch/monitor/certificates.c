@@ -41,7 +41,7 @@ static bool can_connect_with(const struct tls_renewal *renewal)
     int rc = tls_test_server(&renewal->client, renewal->host, renewal->port,
                              deadline_in(HANDSHAKE_TIMEOUT_MS), &peer);
 
-    return !rc && !peer.distrust && !peer.rejection;
+    return !rc && !peer.verify_error && !peer.rejection;
 }
 
 /* This runs on a thread, because the files may be on a slow file system. */

@@ -33,7 +33,7 @@ struct poller {
 
     /* The CPU usage of an unresponsive server. */
     int64_t cpu_sampled_ms;
-    uint64_t cpu_ns; /* proc_work_ns() at that time. */
+    uint64_t cpu_ns; /* proc_sched_time_ns() at that time. */
     int64_t busy_ms; /* How long it has been busy since its last response. */
 };
 
@@ -158,7 +158,7 @@ static void connect_to_server(struct poller *poller)
 static int64_t sample_busy_time(struct poller *poller, int64_t now)
 {
     const struct local_server *local = &poller->watch->local;
-    uint64_t cpu_ns = proc_work_ns(&local->process);
+    uint64_t cpu_ns = proc_sched_time_ns(&local->process);
     int64_t elapsed_ms = now - poller->cpu_sampled_ms;
     bool is_first_sample = poller->cpu_sampled_ms <= local->last_response_ms;
 

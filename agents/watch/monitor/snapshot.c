@@ -69,7 +69,7 @@ static bool is_save_incomplete(const struct redis_info *info)
 {
     if (!info->aof_enabled)
         return info->rdb_saving;
-    if (info->aof_rewriting || info->aof_rewrite_due)
+    if (info->aof_rewriting || info->aof_rewrite_scheduled)
         return true;
     return str_eq(info->aof_rewrite_status, "err") || str_eq(info->aof_write_status, "err");
 }
@@ -125,7 +125,7 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
         .replicas_late = count_replicas(info, INT64_MAX) && !count_replicas(info, max_lag_s - 1),
         .stored_s = stored->until_s,
         .files = stored->files,
-        .from_aof = stored->is_noted ? stored->from_aof : info->aof_enabled,
+        .from_aof = stored->is_recorded ? stored->from_aof : info->aof_enabled,
         .changes = info->changes,
         .memory_capacity = memory_capacity(snapshots, info),
     };
@@ -148,7 +148,7 @@ static void on_role_reply(void *data, const struct redis_reply *reply)
     struct snapshots *snapshots = data;
 
     snapshots->is_in_handshake =
-        reply->words->count > 3 && str_eq(reply->words->item[3], "handshake");
+        reply->elements->count > 3 && str_eq(reply->elements->item[3], "handshake");
 }
 
 /* INFO does not distinguish a replica that awaits a full sync from one that cannot connect. */
@@ -164,7 +164,7 @@ static void query_handshake(struct snapshots *snapshots, const struct redis_info
 static void on_save_reply(void *data, const struct redis_reply *reply)
 {
     struct snapshots *snapshots = data;
-    const char *value = reply->rc ? NULL : redis_field(reply->words, "save");
+    const char *value = reply->rc ? NULL : redis_field(reply->elements, "save");
 
     if (value)
         snapshots->saves_rdb = *value != '\0';
@@ -177,7 +177,7 @@ static void on_save_reply(void *data, const struct redis_reply *reply)
 static void on_min_replicas_reply(void *data, const struct redis_reply *reply)
 {
     struct redis_server *server = data;
-    const char *value = reply->rc ? NULL : redis_field(reply->words, "min-replicas-to-write");
+    const char *value = reply->rc ? NULL : redis_field(reply->elements, "min-replicas-to-write");
 
     if (!value || atoi(value) >= server->min_replicas)
         return;

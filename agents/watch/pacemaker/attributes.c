@@ -56,7 +56,7 @@ static void on_refresh_timer(void *data)
 
     attributes->refreshes_left--;
     if (is_responsible || attributes->refreshes_left % BACKUP_REFRESH_RATIO == 0)
-        attr_manager_repeat(attributes->manager);
+        attr_manager_refresh(attributes->manager);
     if (attributes->refreshes_left > 0)
         loop_timer_start(attributes->refresh_timer, REFRESH_INTERVAL_MS);
     else
@@ -100,12 +100,12 @@ static bool awaits_first_status(const struct attributes *attributes)
         return true;
     if (attributes->status || p->server.state != MEMBER_SERVER_UNKNOWN)
         return false;
-    return p->now_ms < started_ms + PROTOCOL_UNKNOWN_MS;
+    return p->now_ms < started_ms + PROTOCOL_FIRST_SCORE_MS;
 }
 
 void attributes_update_status(struct attributes *attributes)
 {
-    const char *status = report_status_names[attributes->watch->history.standing.status];
+    const char *status = report_status_names[attributes->watch->history.current.status];
 
     if (status == attributes->status || awaits_first_status(attributes))
         return;

@@ -30,7 +30,7 @@ static void on_promotion_result(void *data, uint64_t query_number, const char *o
         log_notice("no early promotion: %s", obstacle);
     else
         log_notice("Pacemaker is about to promote this server; promoting it early");
-    event.asked = query_number;
+    event.query_id = query_number;
     event.promotes = !obstacle;
     watch_event(early->watch, &event);
 }
@@ -98,7 +98,7 @@ struct early_promotion *early_promotion_open(struct watch *watch)
         .node = watch->context.node,
         .resource = watch->context.instance,
         .best_score = xasprintf("%d", RANK_SCORE_CHOSEN),
-        .yielding_score = xasprintf("%d", RANK_SCORE_SECOND),
+        .step_down_score = xasprintf("%d", RANK_SCORE_SECOND),
         .directory = watch->context.run_dir,
     };
 

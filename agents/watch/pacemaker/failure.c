@@ -11,8 +11,9 @@
 
 #define RULES_TIMEOUT_MS     5000 /* The wait for the scheduler's result. */
 #define SUCCESSOR_TIMEOUT_MS 1000 /* The wait for another server's early promotion. */
-#define MONITOR_TIMEOUT_MS   2000 /* The wait for the monitor; less than PROTOCOL_BARRED_MS. */
-#define SCORE_INFINITY       1000000
+#define MONITOR_TIMEOUT_MS   2000 /* The wait for the monitor; less than PROTOCOL_PROMOTE_WAIT_MS. \
+                                   */
+#define SCORE_INFINITY 1000000
 
 enum failure_state {
     FAILURE_NONE,

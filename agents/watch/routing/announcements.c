@@ -157,7 +157,7 @@ static bool was_just_promoted(const struct announcer *announcer)
     const struct protocol *p = &announcer->watch->protocol;
     uint64_t epoch = protocol_newest_timeline(p)->epoch;
 
-    if (p->role.is != PROTOCOL_PERSISTING || protocol_is_interim_primary(p))
+    if (p->role.state != PROTOCOL_PERSISTING || protocol_is_interim_primary(p))
         return false;
     return epoch == p->claim.epoch && epoch != announcer->promoted_epoch;
 }
@@ -228,7 +228,7 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
     endpoint_probes_on_message(watch->endpoint_probes, text);
     haproxy_fallback_on_message(announcer->haproxy_fallback, text);
     /* If a self-check is already running, its result also serves this request. */
-    if (request_matches(text, SELFCHECK_WORD, watch->context.instance))
+    if (request_matches(text, SELFCHECK_COMMAND, watch->context.instance))
         (void)selfcheck_start(announcer->selfcheck_worker, watch->context.instance,
                               watch->context.node, on_selfcheck_done);
 }

@@ -204,7 +204,7 @@ void commands_execute(struct commands *commands, const struct protocol_effect *e
         const char *argv[8];
     } fixed_orders[] = {
         [PROTOCOL_EFFECT_SEAL] = {"sealing the server: detaching it from its primary",
-                                  {"REPLICAOF", REDIS_NOWHERE_HOST, REDIS_NOWHERE_PORT}},
+                                  {"REPLICAOF", REDIS_DETACHED_HOST, REDIS_DETACHED_PORT}},
         [PROTOCOL_EFFECT_PROMOTE] = {"promoting the server to primary", {"REPLICAOF", "NO", "ONE"}},
         [PROTOCOL_EFFECT_PAUSE] = {"pausing writes", {"CLIENT", "PAUSE", TEN_YEARS_MS, "WRITE"}},
         [PROTOCOL_EFFECT_RESUME] = {"resuming writes", {"CLIENT", "UNPAUSE"}},

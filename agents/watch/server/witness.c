@@ -22,8 +22,9 @@ struct witness {
 
 static void send_result(struct witness *witness, uint32_t node, enum member_answer result)
 {
-    watch_event(witness->watch, &(struct protocol_event){
-                                    .kind = PROTOCOL_EVENT_WITNESS, .of = node, .answer = result});
+    watch_event(witness->watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_WITNESS,
+                                                         .suspect = node,
+                                                         .answer = result});
 }
 
 static void set_local_result(struct witness *witness, enum member_answer result)
