@@ -376,8 +376,7 @@ static enum ocf_exit check_data_is_present(const struct redis_server *server,
     if (has_any_file(times) || !redis_data_had_clean_shutdown(recorded))
         return OCF_SUCCESS;
     return ocf_fail(OCF_ERR_GENERIC,
-                    "mount the volume of %s: the saved data files are missing; if they are lost, "
-                    "delete %s/data",
+                    "data files missing: mount %s, or if they are lost, delete %s/data",
                     strlist_lookup(configured, "dir"), server->context->state_dir);
 }
 

@@ -118,9 +118,8 @@ void explain_election(const struct watch *watch, char *text, size_t size)
                  "files do not show which is newest");
         break;
     case RANK_REASON_FILES_MISSING:
-        reason =
-            finding_reason(FINDING_DATA_FILES_MISSING, "dir", data_directory(watch, rank->node),
-                           "node", node, "successor", successor);
+        reason = finding_reason(FINDING_DATA_FILES_MISSING, "dir",
+                                data_directory(watch, rank->node), "node", node);
         snprintf(text, size, "%s", reason);
         break;
     case RANK_REASON_NO_CANDIDATE:
