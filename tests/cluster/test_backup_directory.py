@@ -10,13 +10,14 @@ from valkey import SERVER
 
 
 def back_up(backup_cluster, *options, directory=BACKUPS):
-    done = backup_cluster.command("n1", "backup", directory, *options)
-    assert done.returncode == 0
-    return done
+    result = backup_cluster.command("n1", "backup", directory, *options)
+    assert result.returncode == 0
+    return result
 
 
 def key_counts(backup_cluster):
-    return sorted(int(backup_cluster.query_file("n1", f"{BACKUPS}/{name}", "DBSIZE")) for name in backup_cluster.files("n1"))
+    return sorted(int(backup_cluster.query_file("n1", f"{BACKUPS}/{name}", "DBSIZE"))
+                  for name in backup_cluster.files("n1"))
 
 
 def test_empty_backups_do_not_replace_good_ones(backup_cluster):
@@ -27,8 +28,8 @@ def test_empty_backups_do_not_replace_good_ones(backup_cluster):
     backup_cluster.via_vip_retrying("FLUSHALL")
     backup_cluster.wait_replicated()
     for _ in range(3):
-        done = back_up(backup_cluster, "--keep", "2")
-    assert key_counts(backup_cluster) == [0, 0, *good] and "much smaller" in done.stderr
+        result = back_up(backup_cluster, "--keep", "2")
+    assert key_counts(backup_cluster) == [0, 0, *good] and "much smaller" in result.stderr
     backup_cluster.fill(200)
     for _ in range(2):
         back_up(backup_cluster, "--keep", "2")
@@ -58,7 +59,7 @@ def test_names_have_the_cluster_and_utc(backup_cluster):
 
 
 def test_backups_of_other_clusters_are_not_deleted(backup_cluster):
-    """With another UUID, the lab plays a second cluster of the same name."""
+    """With another UUID, the lab simulates a second cluster of the same name."""
     node = backup_cluster.node("n1")
     node.run("corosync-cmapctl -s totem.cluster_uuid str 0123")
     try:
@@ -103,8 +104,8 @@ def test_the_owner_of_the_directory_cannot_redirect_root(backup_cluster):
                 attacker.terminate()
         assert backup_cluster.files("n1", "/tmp/root") == ["file"] and node.read("/tmp/root/file") == "intact\n"
     node.run(f"runuser -u backup -- ln -s /tmp/root {BACKUPS}/daily")
-    done = backup_cluster.command("n1", "backup", f"{BACKUPS}/daily/redis")
-    assert done.returncode == 1 and backup_cluster.files("n1", "/tmp/root") == ["file"]
+    result = backup_cluster.command("n1", "backup", f"{BACKUPS}/daily/redis")
+    assert result.returncode == 1 and backup_cluster.files("n1", "/tmp/root") == ["file"]
     node.run(f"ln -s /tmp/root {BACKUPS}/by-root")
     back_up(backup_cluster, directory=f"{BACKUPS}/by-root/redis")
 
@@ -117,7 +118,7 @@ acl = struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *entry) for entry in e
 os.makedirs("{BACKUPS}")
 os.system("mount -t tmpfs tmpfs {BACKUPS}")
 os.setxattr("{BACKUPS}", "system.posix_acl_default", acl)"""])
-    done = backup_cluster.command("n1", "backup", BACKUPS)
-    assert done.returncode == 0 and "to the local disk" in done.stdout
+    result = backup_cluster.command("n1", "backup", BACKUPS)
+    assert result.returncode == 0 and "to the local disk" in result.stdout
     (name,) = backup_cluster.files("n1")
     assert backup_cluster.query_file("n1", f"{BACKUPS}/{name}", "DBSIZE") == backup_cluster.via_vip_retrying("DBSIZE")

@@ -49,9 +49,9 @@ CASES = [(fault, step) for fault in ("KILL", "TERM", "disk", "crash", "link") fo
 def test_a_fault_during_a_restore(backup_cluster, fault, step):
     backup_cluster.fill(3000)
     path, settings = backup_cluster.make_backup("n2"), backup_cluster.settings()
-    done = backup_cluster.command_with_fault("n2", ["restore", path], RESTORE_STEPS[step],
-                                   lambda pid: inject(backup_cluster, fault, step, pid))
-    if done.returncode == 0:
+    result = backup_cluster.command_with_fault("n2", ["restore", path], RESTORE_STEPS[step],
+                                               lambda pid: inject(backup_cluster, fault, step, pid))
+    if result.returncode == 0:
         assert backup_cluster.states() == ["good"] * 3
     backup_cluster.lab.clear()
     for name in NODES:
@@ -61,16 +61,16 @@ def test_a_fault_during_a_restore(backup_cluster, fault, step):
     backup_cluster.wait_healthy()
     backup_cluster.wait_replicated()
     (state,) = set(backup_cluster.states())
-    if done.returncode == 0:
-        assert state == "good" and "Restore complete" in done.stdout
-    elif done.returncode == 1:
-        assert state == "spoilt" and "othing was changed" in done.stdout and not backup_cluster.preserved_files("n2")
-    elif done.returncode == 2:
-        assert state == "spoilt" and "Rolled back" in done.stdout
+    if result.returncode == 0:
+        assert state == "good" and "Restore complete" in result.stdout
+    elif result.returncode == 1:
+        assert state == "spoilt" and "othing was changed" in result.stdout and not backup_cluster.preserved_files("n2")
+    elif result.returncode == 2:
+        assert state == "spoilt" and "Rolled back" in result.stdout
     else:
         assert fault == "KILL" and state in ("good", "spoilt")
-    if state == "good" or done.returncode == 2:
-        (saved,) = (file for file in backup_cluster.preserved_files("n2") if file in done.stdout)
+    if state == "good" or result.returncode == 2:
+        (saved,) = (file for file in backup_cluster.preserved_files("n2") if file in result.stdout)
         assert backup_cluster.query_file("n2", saved, "GET", "state") == "spoilt"
     assert int(backup_cluster.via_vip_retrying("DBSIZE")) > 3000 and backup_cluster.settings() == settings
     assert len(backup_cluster.processes("n2", "redis-server")) == 1, "no scratch server is left"
@@ -84,19 +84,20 @@ def test_a_fault_during_a_backup(backup_cluster, fault, step):
     node.run(f"mkdir -p {BACKUPS}; mount -t tmpfs -o size=32m tmpfs {BACKUPS}")
     backup_cluster.fill(3000)
     old = backup_cluster.make_backup()
-    faults = {"disk": lambda pid: backup_cluster.fill_disk("n1", BACKUPS), "crash": lambda pid: crash(backup_cluster, "n2"),
+    faults = {"disk": lambda pid: backup_cluster.fill_disk("n1", BACKUPS),
+              "crash": lambda pid: crash(backup_cluster, "n2"),
               "link": lambda pid: backup_cluster.node("n2").drop(REDIS)}
-    done = backup_cluster.command_with_fault("n1", ["backup", BACKUPS, "--keep", "1"], step,
-                                   faults.get(fault, lambda pid: node.run(["kill", f"-{fault}", pid])))
+    result = backup_cluster.command_with_fault("n1", ["backup", BACKUPS, "--keep", "1"], step,
+                                               faults.get(fault, lambda pid: node.run(["kill", f"-{fault}", pid])))
     node.run(["rm", "-f", f"{BACKUPS}/filler"])
     found = [f"{BACKUPS}/{name}" for name in backup_cluster.files("n1") if name.endswith(".rdb")]
     states = [backup_cluster.query_file("n1", path, "GET", "state") for path in found]
-    if done.returncode == 0:
-        assert states == ["spoilt"] and found[0] in done.stdout
+    if result.returncode == 0:
+        assert states == ["spoilt"] and found[0] in result.stdout
     elif fault == "KILL":
         assert states in (["good"], ["good", "spoilt"], ["spoilt"])
     else:
-        assert done.returncode == 1 and found == [old] and "No backup was" in done.stdout
+        assert result.returncode == 1 and found == [old] and "No backup was" in result.stdout
     backup_cluster.lab.clear()
     backup_cluster.wait_healthy()
     assert backup_cluster.command("n1", "backup", BACKUPS, "--keep", "1").returncode == 0

@@ -12,14 +12,14 @@ from valkey import SERVER, named
 PREFIX = "/var/server"
 
 
-class OpenCluster(BackupCluster):
+class PasswordlessCluster(BackupCluster):
     clones = ("redis-clone",)
 
-    def _cli(self, host, port, words, password=False):
-        return super()._cli(host, port, words, password=False)
+    def _cli(self, host, port, args, password=False):
+        return super()._cli(host, port, args, password=False)
 
-    def via_vip(self, *words, port=None):
-        return self.redis(self.promoted() or "n1", *words)
+    def via_vip(self, *args, port=None):
+        return self.redis(self.promoted() or "n1", *args)
 
     def _vip_problem(self):
         self.via_vip("SET", "probe:healthy", "1")
@@ -30,22 +30,22 @@ def pytest_generate_tests(metafunc):
                          ids=lambda path: path.parents[1].name if path else "installed")
 
 
-def deploy(made, server):
-    conf = re.sub(r"^(requirepass|masterauth) .*\n", "", made.example.text("redis.conf"), flags=re.M)
-    for node in made.lab.nodes:
+def deploy(undeployed, server):
+    conf = re.sub(r"^(requirepass|masterauth) .*\n", "", undeployed.example.text("redis.conf"), flags=re.M)
+    for node in undeployed.lab.nodes:
         node.write("/etc/redis/redis.conf", f"{conf}protected-mode no\n", 0o640, "root:redis")
         for part in ("bin", "lib") if server else ():
             shutil.copytree(server.parents[1] / part, Path(f"/proc/{node.pid}/root{PREFIX}/{part}"), symlinks=True)
     binary = [f"binary={PREFIX}/bin/{server.name}"] if server else []
-    made.pcs("property", "set", "stonith-enabled=false")
-    made.pcs("resource", "create", "redis", "ocf:redis-ha:redis", *binary, f"user={SERVER}",
-             named("config=/etc/redis/redis.conf"), "promotable")
-    return OpenCluster(made.lab, made.example)
+    undeployed.pcs("property", "set", "stonith-enabled=false")
+    undeployed.pcs("resource", "create", "redis", "ocf:redis-ha:redis", *binary, f"user={SERVER}",
+                   named("config=/etc/redis/redis.conf"), "promotable")
+    return PasswordlessCluster(undeployed.lab, undeployed.example)
 
 
 def test_backup_and_restore_without_a_password(pytestconfig, server):
-    with undeployed_cluster(pytestconfig, "open") as made:
-        cluster = deploy(made, server)
+    with undeployed_cluster(pytestconfig, "open") as undeployed:
+        cluster = deploy(undeployed, server)
         primary = cluster.wait_healthy()
         has_field_ttls = "hexpire" in cluster.redis(primary, "COMMAND", "INFO", "hexpire")
         cluster.via_vip_retrying("SET", "volatile", "value", "EX", 3600)
@@ -55,8 +55,8 @@ def test_backup_and_restore_without_a_password(pytestconfig, server):
         cluster.wait(lambda: cluster.node("n1").output("redis-ha"), 90, "the cluster is OK")
         path = cluster.make_backup()
         assert cluster.files("n1") == [path.removeprefix(f"{BACKUPS}/")]
-        done = cluster.command("n1", "restore", path)
-        assert done.returncode == 0 and "not verified" not in done.stdout
+        result = cluster.command("n1", "restore", path)
+        assert result.returncode == 0 and "not verified" not in result.stdout
         assert cluster.states() == ["good"] * 3
         for name in NODES if has_field_ttls else ():
             assert int(cluster.redis(name, "HTTL", "hash", "FIELDS", 1, "field")) > 0

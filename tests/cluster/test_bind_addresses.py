@@ -10,7 +10,6 @@ from cluster.example import REDIS
 from cluster.setup_cluster import WITHOUT_HAPROXY, cluster_from_setup, output_of
 
 CONF = "/etc/redis/redis.conf"
-FOREIGN = "is not configured for Redis"
 
 
 def running_bind(cluster, name):
@@ -25,7 +24,8 @@ def accepts_writes(cluster, address):
 def web_service(cluster):
     """A group of an address and a service is colocated with the primary. Yields the address."""
     address = cluster.example.vip.removesuffix("100") + "130"
-    cluster.pcs("resource", "create", "web-ip", "ocf:heartbeat:IPaddr2", f"ip={address}", "cidr_netmask=24", "--group", "web")
+    cluster.pcs("resource", "create", "web-ip", "ocf:heartbeat:IPaddr2", f"ip={address}", "cidr_netmask=24",
+                "--group", "web")
     cluster.pcs("resource", "create", "web-server", "ocf:pacemaker:Dummy", "--group", "web")
     cluster.pcs("constraint", "colocation", "add", "web", "with", "Promoted", "redis-clone")
     cluster.settle()
@@ -35,14 +35,17 @@ def web_service(cluster):
         cluster.pcs("resource", "delete", "web", "--force")
 
 
-def wait_for_verdict(cluster, address):
+def assert_not_bound(cluster, address):
     """Waits until every redis-watch has found the address, and asserts that none has bound it."""
     names = [node.name for node in cluster.lab.nodes]
 
     def bound():
         return [name for name in names if f"-{address}" in running_bind(cluster, name)]
-    cluster.wait(lambda: bound() or all(FOREIGN in output_of(cluster, name, "redis-ha") for name in names), 60,
-                 "the address was classified")
+
+    def is_reported(name):
+        status = output_of(cluster, name, "redis-ha")
+        return "Finding foreign-address" in status and f"{address} (web-ip)" in status
+    cluster.wait(lambda: bound() or all(map(is_reported, names)), 60, "the address was classified")
     assert bound() == []
 
 
@@ -51,52 +54,53 @@ def wait_for_status(cluster, start):
 
 
 @pytest.fixture(scope="module")
-def readme(pytestconfig):
-    with cluster_from_setup(pytestconfig, "bind") as made:
-        yield made
+def deployment(pytestconfig):
+    with cluster_from_setup(pytestconfig, "bind") as deployed:
+        yield deployed
 
 
-def test_another_services_address_is_never_bound_and_is_no_client_endpoint(readme):
-    with web_service(readme) as address:
-        wait_for_verdict(readme, address)
-        readme.node("n1").run("redis-ha switchover", timeout=120)
-        readme.settle()
-        wait_for_verdict(readme, address)
-        wait_for_status(readme, "OK Clients can write")
-        readme.pcs("resource", "disable", "web", "--wait")
-        wait_for_status(readme, "OK Clients can write")
+def test_another_services_address_is_never_bound_and_is_no_client_endpoint(deployment):
+    with web_service(deployment) as address:
+        assert_not_bound(deployment, address)
+        deployment.node("n1").run("redis-ha switchover", timeout=120)
+        deployment.settle()
+        assert_not_bound(deployment, address)
+        wait_for_status(deployment, "OK Clients can write")
+        deployment.pcs("resource", "disable", "web", "--wait")
+        wait_for_status(deployment, "OK Clients can write")
 
         # Release 1.0.0 has left the address in the running server.
-        own = " ".join(running_bind(readme, "n2"))
-        readme.redis("n2", "CONFIG", "SET", "bind", f"{own} -{address}")
-        said = readme.node("n1").run("redis-ha check", check=False, timeout=60).stdout
-        (remedy,) = re.findall(r"^ +(redis-cli CONFIG SET bind .*)$", said, re.M)
-        readme.node("n2").run(remedy, env={"REDISCLI_AUTH": readme.example.password})
-        assert " ".join(running_bind(readme, "n2")) == own
+        own = " ".join(running_bind(deployment, "n2"))
+        deployment.redis("n2", "CONFIG", "SET", "bind", f"{own} -{address}")
+        report = deployment.node("n1").run("redis-ha check", check=False, timeout=60).stdout
+        (remedy,) = re.findall(r"^ +(redis-cli CONFIG SET bind .*)$", report, re.M)
+        deployment.node("n2").run(remedy, env={"REDISCLI_AUTH": deployment.example.password})
+        assert " ".join(running_bind(deployment, "n2")) == own
 
-        readme.pcs("resource", "meta", "web", "redis-ha-endpoint=false")
-        assert FOREIGN not in output_of(readme, "n1", "redis-ha check")
+        deployment.pcs("resource", "meta", "web", "redis-ha-endpoint=false")
+        assert "foreign-address" not in output_of(deployment, "n1", "redis-ha check")
 
 
 @pytest.mark.parametrize("how", ["the remedy of check", "redis.conf"])
-def test_an_address_is_bound_once_it_is_configured_for_redis(readme, how):
-    before = {node.name: (node.read(CONF), running_bind(readme, node.name)) for node in readme.lab.nodes}
-    with web_service(readme) as address:
-        wait_for_verdict(readme, address)
+def test_an_address_is_bound_once_it_is_configured_for_redis(deployment, how):
+    before = {node.name: (node.read(CONF), running_bind(deployment, node.name)) for node in deployment.lab.nodes}
+    with web_service(deployment) as address:
+        assert_not_bound(deployment, address)
         if how == "redis.conf":
-            for node in readme.lab.nodes:
+            for node in deployment.lab.nodes:
                 node.run(["sed", "-i", f"s/^bind .*/& -{address}/", CONF])
         else:
-            said = readme.node("n1").run("redis-ha check", check=False, timeout=60).stdout
-            (remedy,) = re.findall(r"^ +(pcs resource meta .*)$", said, re.M)
+            report = deployment.node("n1").run("redis-ha check", check=False, timeout=60).stdout
+            (remedy,) = re.findall(r"^ +(pcs resource meta .*)$", report, re.M)
             assert remedy == "pcs resource meta web-ip redis-ha-endpoint=true"
-            readme.node("n1").run(remedy)
-        readme.wait(lambda: accepts_writes(readme, address), 60, "Redis accepts writes there")
-        readme.wait(lambda: f"Clients connect to {address}" in output_of(readme, "n1", "redis-ha"), 60, "it is monitored")
-    for node in readme.lab.nodes:
+            deployment.node("n1").run(remedy)
+        deployment.wait(lambda: accepts_writes(deployment, address), 60, "Redis accepts writes there")
+        deployment.wait(lambda: f"Clients connect to {address}" in output_of(deployment, "n1", "redis-ha"), 60,
+                        "the address is monitored")
+    for node in deployment.lab.nodes:
         text, bind = before[node.name]
         node.write(CONF, text, 0o640, "root:redis")
-        readme.redis(node.name, "CONFIG", "SET", "bind", " ".join(bind))
+        deployment.redis(node.name, "CONFIG", "SET", "bind", " ".join(bind))
 
 
 def test_the_address_of_setup_without_haproxy_is_bound_and_no_other(pytestconfig):
@@ -107,5 +111,5 @@ def test_the_address_of_setup_without_haproxy_is_bound_and_no_other(pytestconfig
         with web_service(cluster) as address:
             cluster.node("n1").run("redis-ha switchover", timeout=120)
             cluster.wait(lambda: accepts_writes(cluster, cluster.example.vip), 60, "the virtual IP works")
-            wait_for_verdict(cluster, address)
+            assert_not_bound(cluster, address)
             wait_for_status(cluster, "OK Clients can write")

@@ -31,10 +31,10 @@ def encrypted(pytestconfig):
 
 @pytest.fixture
 def authority(encrypted, tmp_path):
-    made = Authority(tmp_path)
+    result = Authority(tmp_path)
     for name in ("ca.crt", "ca.key"):
         (tmp_path / name).write_text(encrypted.node("n1").read(f"{TLS_DIR}/{name}"))
-    return made
+    return result
 
 
 def install(cluster, chain, key):
@@ -44,7 +44,8 @@ def install(cluster, chain, key):
 
 
 def subjects(cluster):
-    return {node.output(f"openssl s_client -connect {node.address}:{REDIS} </dev/null 2>&1 | openssl x509 -noout -subject")
+    return {node.output(f"openssl s_client -connect {node.address}:{REDIS} </dev/null 2>&1"
+                        " | openssl x509 -noout -subject")
             for node in cluster.lab.nodes}
 
 
@@ -62,7 +63,7 @@ def test_a_faulty_renewal_is_refused_and_a_corrected_one_is_loaded(encrypted, au
     install(encrypted, *renewal(authority, fault))
     encrypted.wait(lambda: workers(encrypted) != before
                    or sum("refused for Redis and HAProxy" in text for text in warnings(encrypted)) == len(NODES),
-                   90, "every node has a verdict")
+                   90, "every node has tested the certificate")
     assert (workers(encrypted), subjects(encrypted)) == (before, served)
     assert encrypted.via_vip("SET", "written", fault) == "OK"
     assert output_of(encrypted, "n1", "redis-ha check").count(f"{TLS_DIR}/redis.crt fails as a") == len(NODES)
@@ -74,9 +75,10 @@ def test_a_faulty_renewal_is_refused_and_a_corrected_one_is_loaded(encrypted, au
     assert encrypted.wait_healthy() != primary
 
     install(encrypted, *renewal(authority))
-    encrypted.wait(lambda: all(pids - before[name] for name, pids in workers(encrypted).items()), 90, "HAProxy has reloaded")
+    encrypted.wait(lambda: all(pids - before[name] for name, pids in workers(encrypted).items()), 90,
+                   "HAProxy has reloaded")
     encrypted.wait(lambda: not warnings(encrypted), 60, "the warnings are gone")
     assert subjects(encrypted) == {"subject=CN = renewed"} or subjects(encrypted) == {"subject=CN=renewed"}
     assert encrypted.via_vip_retrying("GET", "written") == fault
-    assert "refused" not in output_of(encrypted, "n1", "redis-ha check")
+    assert "[certificate-rejected]" not in output_of(encrypted, "n1", "redis-ha check")
     encrypted.cleanup()

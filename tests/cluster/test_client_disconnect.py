@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Clients of the address that follows the primary hear of each planned change, whatever they do: a subscriber, one that
-waits for an element, and an idle one never send anything that could tell them."""
+"""Every planned change of the primary disconnects the clients of a colocated virtual IP.
+
+Subscribers, blocked clients and idle clients send nothing, so they would not notice it otherwise.
+"""
 
 import subprocess
 import sys
@@ -13,14 +15,15 @@ from cluster.test_setup import GUIDE, WITHOUT_HAPROXY, status
 from documents import TOP, commands
 from observer import Observer
 
-KINDS = {"subscriber": ["SUBSCRIBE", "news"], "blocked": ["BLPOP", "jobs", "0"], "idle": ["PING"]}
-LISTEN = f"""
+COMMANDS = {"subscriber": ["SUBSCRIBE", "news"], "blocked": ["BLPOP", "jobs", "0"], "idle": ["PING"]}
+# The script sends one command, and prints the time at which its connection is closed.
+PASSIVE_CLIENT = f"""
 import sys, time
 sys.path.insert(0, {str(TOP / "tests")!r})
 from observer.resp import Connection, Refused
 connection = Connection((sys.argv[1], int(sys.argv[2])), sys.stdin.readline().strip(), answer_within=None)
 connection.send(*sys.argv[3:])
-print("there", flush=True)
+print("connected", flush=True)
 try:
     while True:
         connection.read()
@@ -30,43 +33,45 @@ except (OSError, Refused):
 
 
 class PassiveClients:
-    """One client of each kind, connected to that address."""
+    """One client of each kind, connected to the given address."""
 
     def __init__(self, lab, address, password, port=REDIS):
-        self.processes = {kind: lab.client.popen([sys.executable, "-c", LISTEN, address, str(port), *words], text=True,
-                                                 stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-                          for kind, words in KINDS.items()}
+        self.processes = {
+            kind: lab.client.popen([sys.executable, "-c", PASSIVE_CLIENT, address, str(port), *command], text=True,
+                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+            for kind, command in COMMANDS.items()}
         for process in self.processes.values():
             process.stdin.write(f"{password}\n")
             process.stdin.flush()
-            assert process.stdout.readline() == "there\n"
+            assert process.stdout.readline() == "connected\n"
 
     def still_connected(self):
         return [kind for kind, process in self.processes.items() if process.poll() is None]
 
     def disconnect_times(self):
-        """When each did."""
+        """Returns the monotonic time at which each client was disconnected."""
         return {kind: float(process.stdout.readline()) for kind, process in self.processes.items()}
 
 
-def test_all_clients_hear_of_a_planned_change(pytestconfig, tmp_path, report_figure):
+def test_planned_change_disconnects_all_clients(pytestconfig, tmp_path, report_figure):
     (command,) = commands(GUIDE, WITHOUT_HAPROXY)
-    with new_lab(pytestconfig, "told") as lab:
-        made = run_setup(lab, command)
+    with new_lab(pytestconfig, "disconnect") as lab:
+        setup = run_setup(lab, command)
         password = tmp_path / "password"
-        password.write_text(f"{made.password}\n")
+        password.write_text(f"{setup.password}\n")
         servers = {node.name: (node.address, REDIS) for node in lab.nodes}
-        for move in ("redis-ha switchover", "pcs node standby {old}", "pcs resource move redis-clone {other} --promoted"):
-            old = lab.wait(lambda: status(lab)["primary"], 90, "clients can write, and all is well")
-            listeners = PassiveClients(lab, made.address, made.password)
-            with Observer(lab.client, (made.address, REDIS), servers, password, patience=lab.patience) as observer:
+        for move in ("redis-ha switchover", "pcs node standby {old}",
+                     "pcs resource move redis-clone {other} --promoted"):
+            old = lab.wait(lambda: status(lab)["primary"], 90, "the status is OK")
+            clients = PassiveClients(lab, setup.address, setup.password)
+            with Observer(lab.client, (setup.address, REDIS), servers, password, patience=lab.patience) as observer:
                 observer.wait_writes_after(0, 30)
                 began = time.monotonic()
                 lab.node("n1").run(move.format(old=old, other="n2" if old == "n1" else "n1"))
                 observer.wait_writes_after(time.monotonic(), 30)
-                lab.wait(lambda: not listeners.still_connected(), 5, f"{move}: all have heard")
+                lab.wait(lambda: not clients.still_connected(), 5, f"{move}: all clients are disconnected")
                 verdict = observer.finish()
-            late = ", ".join(f"{kind} {when - began:.2f} s" for kind, when in listeners.disconnect_times().items())
-            report_figure(f"{move}: no write for {verdict.longest_gap('plain'):.2f} s, heard after: {late}")
+            delays = ", ".join(f"{kind} {when - began:.2f} s" for kind, when in clients.disconnect_times().items())
+            report_figure(f"{move}: write downtime {verdict.longest_gap('plain'):.2f} s, disconnected after: {delays}")
             assert verdict.lost_acknowledged == []
             lab.node("n1").run("pcs node unstandby --all")

@@ -1,12 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""README's steps 4 and 5 in clusters that others have built for something else, by public guides.
+"""Adds Redis, as the tutorial describes, to clusters that public guides have built for other services.
 
-    their address          that of Redis
-         |                       |
-        n1 theirs, Redis    n2 theirs, Redis    n3 theirs, Redis
-         +--------- one corosync, one Pacemaker ---------+
-
-The commands are those of the guides, with the lab's names and addresses, and the words that pcs has today.
+The commands are those of the guides, adapted to the lab's names and addresses and to current pcs.
+`{existing_vip}` stands for the virtual IP of the other service.
 """
 
 import json
@@ -28,20 +24,20 @@ cat <<EOP >>postgresql.conf
 listen_addresses = '*'
 hot_standby_feedback = on
 logging_collector = on
-primary_conninfo = 'host={theirs} application_name=$(hostname -s)'
+primary_conninfo = 'host={existing_vip} application_name=$(hostname -s)'
 EOP
 cat <<EOP >>pg_hba.conf
-host replication postgres {theirs}/32 reject
+host replication postgres {existing_vip}/32 reject
 host replication postgres $(hostname -s) reject
 host replication postgres 0.0.0.0/0 trust
 EOP
 version=$(basename $(dirname $PWD))
 if [ $(hostname -s) = n1 ]; then
     pg_ctlcluster $version main start
-    ip addr add {theirs}/24 dev eth0
+    ip addr add {existing_vip}/24 dev eth0
 else
     rm -rf /var/lib/postgresql/$version/main
-    su postgres -c "pg_basebackup -h {theirs} -D /var/lib/postgresql/$version/main -X stream"
+    su postgres -c "pg_basebackup -h {existing_vip} -D /var/lib/postgresql/$version/main -X stream"
     su postgres -c "touch /var/lib/postgresql/$version/main/standby.signal"
 fi
 """
@@ -49,7 +45,7 @@ fi
 PAF = r"""
 version=$(basename /etc/postgresql/*)
 pg_ctlcluster $version main stop
-ip addr del {theirs}/24 dev eth0
+ip addr del {existing_vip}/24 dev eth0
 pcs resource defaults update migration-threshold=5
 pcs resource defaults update resource-stickiness=10
 pcs cluster cib fencing.xml
@@ -60,11 +56,13 @@ done
 pcs cluster cib-push scope=configuration fencing.xml
 pcs cluster cib cluster1.xml
 pcs -f cluster1.xml resource create pgsqld ocf:heartbeat:pgsqlms \
-    bindir="/usr/lib/postgresql/$version/bin" pgdata="/etc/postgresql/$version/main" datadir="/var/lib/postgresql/$version/main" \
+    bindir="/usr/lib/postgresql/$version/bin" pgdata="/etc/postgresql/$version/main" \
+    datadir="/var/lib/postgresql/$version/main" \
     op start timeout=60s op stop timeout=60s op promote timeout=30s op demote timeout=120s \
     op monitor interval=15s timeout=10s role="Promoted" op monitor interval=16s timeout=10s role="Unpromoted" \
     op notify timeout=60s promotable notify=true
-pcs -f cluster1.xml resource create pgsql-pri-ip ocf:heartbeat:IPaddr2 ip={theirs} cidr_netmask=24 op monitor interval=10s
+pcs -f cluster1.xml resource create pgsql-pri-ip ocf:heartbeat:IPaddr2 ip={existing_vip} cidr_netmask=24 \
+    op monitor interval=10s
 pcs -f cluster1.xml constraint colocation add pgsql-pri-ip with Promoted pgsqld-clone INFINITY
 pcs -f cluster1.xml constraint order promote pgsqld-clone then start pgsql-pri-ip symmetrical=false kind=Mandatory
 pcs -f cluster1.xml constraint order demote pgsqld-clone then stop pgsql-pri-ip symmetrical=false kind=Mandatory
@@ -88,7 +86,7 @@ defaults
   timeout  client 1m
   timeout  server 1m
 listen galera_cluster
-  bind {theirs}:3306
+  bind {existing_vip}:3306
   balance  source
   server n1 n1:3306 check port 9200 inter 2000 rise 2 fall 5
   server n2 n2:3306 backup check port 9200 inter 2000 rise 2 fall 5
@@ -101,7 +99,8 @@ OPENSTACK = r"""
 crm configure property pe-warn-series-max="1000" pe-input-series-max="1000" pe-error-series-max="1000" \
     cluster-recheck-interval="5min"
 crm configure property stonith-enabled=false
-crm configure primitive vip ocf:heartbeat:IPaddr2 params ip="{theirs}" cidr_netmask="24" op monitor interval="30s"
+crm configure primitive vip ocf:heartbeat:IPaddr2 params ip="{existing_vip}" cidr_netmask="24" \
+    op monitor interval="30s"
 crm configure primitive haproxy lsb:haproxy op monitor interval="1s"
 crm configure clone haproxy-clone haproxy
 crm configure colocation vip-with-haproxy inf: vip haproxy-clone
@@ -119,7 +118,7 @@ primitive db2_db2inst1_db2inst1_SAMPLE ocf:pacemaker:Stateful \
     op stop interval=0s timeout=900s \
     meta resource-stickiness=5000 migration-threshold=0
 primitive db2_db2inst1_db2inst1_SAMPLE-primary-VIP IPaddr2 \
-    params ip={theirs} cidr_netmask=24 op monitor interval=30s meta is-managed=true
+    params ip={existing_vip} cidr_netmask=24 op monitor interval=30s meta is-managed=true
 primitive db2_n1_db2inst1_0 ocf:pacemaker:Dummy op monitor timeout=120s interval=10s on-fail=restart \
     meta migration-threshold=0 is-managed=true
 primitive db2_n1_eth0 ocf:pacemaker:Dummy op monitor timeout=30s interval=4 meta is-managed=true
@@ -155,95 +154,111 @@ END
 crm configure load update /tmp/db2.crm
 """
 
+# Each guide has a script for every node, a script for one node, and the errors that `check` may report.
 GUIDES = {
     # https://clusterlabs.github.io/PAF/Quick_Start-Debian-10-pcs.html
-    "PostgreSQL": (POSTGRESQL, PAF, []),
+    "PostgreSQL": (POSTGRESQL, PAF, set()),
     # https://github.com/openstack/openstack-manuals, doc/ha-guide/source/controller-ha-{pacemaker,vip,haproxy}.rst
-    "OpenStack": (HAPROXY, OPENSTACK, []),
-    # https://github.com/junsulee75/db2pcmkconfig, docs/hadr_pacemaker_manual_conf_V1155.md: what IBM's db2cm has made. Db2
-    # cannot be had here: Stateful and Dummy stand for its agents.
-    "Db2": ("", DB2, ["no-quorum-policy=ignore"]),
+    "OpenStack": (HAPROXY, OPENSTACK, set()),
+    # https://github.com/junsulee75/db2pcmkconfig, docs/hadr_pacemaker_manual_conf_V1155.md
+    # This is what IBM's db2cm creates. Db2 is not available here, so Stateful and Dummy replace its agents.
+    "Db2": ("", DB2, {"quorum-ignored"}),
 }
-PARTS = ("crm_config//nvpair", "rsc_defaults//nvpair", "op_defaults//nvpair", "resources/*", "constraints/*")
+CONFIG_PATHS = ("crm_config//nvpair", "rsc_defaults//nvpair", "op_defaults//nvpair", "resources/*", "constraints/*")
 
 
-def configured(node, known=None):
-    """What the cluster is told, by id; its resources' names; what was ever done with them: node, action, its number there."""
+def snapshot(node, names=None):
+    """Returns the configuration by element ID, the names of the resources, and the history of their actions.
+
+    An action is a tuple of node, operation and call ID. `names` selects the resources.
+    """
     cib = ElementTree.fromstring(node.output(["cibadmin", "--query"]))
-    found = {one.get("id"): ElementTree.tostring(one).strip() for part in PARTS for one in cib.iterfind(f"configuration/{part}")}
-    names = known or {one.get("id") for one in cib.iterfind("configuration/resources//primitive") if one.get("class") != "stonith"}
-    return found, names, {(member.get("uname"), done.get("id"), done.get("call-id")) for member in cib.iterfind("status/node_state")
-                          for one in member.iterfind(".//lrm_resource") if one.get("id").split(":")[0] in names
-                          for done in one.iterfind("lrm_rsc_op")}
+    config = {element.get("id"): ElementTree.tostring(element).strip()
+              for path in CONFIG_PATHS for element in cib.iterfind(f"configuration/{path}")}
+    names = names or {primitive.get("id") for primitive in cib.iterfind("configuration/resources//primitive")
+                      if primitive.get("class") != "stonith"}
+    actions = {(member.get("uname"), operation.get("id"), operation.get("call-id"))
+               for member in cib.iterfind("status/node_state")
+               for resource in member.iterfind(".//lrm_resource") if resource.get("id").split(":")[0] in names
+               for operation in resource.iterfind("lrm_rsc_op")}
+    return config, names, actions
 
 
-def led_by(lab):
-    """The primary's node, if clients can write and all is well; LabError otherwise."""
+def healthy_primary(lab):
+    """Returns the primary's name. Raises LabError unless the status is OK."""
     return json.loads(lab.nodes_on()[0].output("redis-ha --json"))["primary"]
 
 
+def run_script(node, script, existing_vip):
+    node.run(f"set -e; cd /tmp{script}".replace("{existing_vip}", existing_vip), timeout=180)
+
+
 @pytest.mark.parametrize("guide", GUIDES)
-def test_redis_joins_a_cluster_that_serves_others(pytestconfig, tmp_path, guide):
-    """Their services stay where they are, without a restart, and all that they have set stays as it is."""
-    on_each, on_one, complaints = GUIDES[guide]
-    (readme,), (look, check, switchover) = (commands("docs/tutorial.md", title) for title in ("4. Configure Redis", "6. Check the cluster and switch over"))
+def test_existing_services_are_not_disturbed(pytestconfig, tmp_path, guide):
+    """The other services are neither moved nor restarted, and their configuration does not change."""
+    node_script, cluster_script, allowed_errors = GUIDES[guide]
+    (setup_command,) = commands("docs/tutorial.md", "4. Configure Redis")
+    status, check, switchover = commands("docs/tutorial.md", "6. Check the cluster and switch over")
     with new_lab(pytestconfig, "neighbours") as lab:
         first = lab.node("n1")
         address = first.address.removesuffix("1") + "50"
         for node in lab.nodes:
-            node.run(f"set -e{on_each}".replace("{theirs}", address))
-        first.run(f"set -e; cd /tmp{on_one}crm_resource --wait --timeout=60".replace("{theirs}", address), timeout=180)
-        before, names, actions = configured(first)
-        written = "cat /etc/haproxy/haproxy.cfg" if on_each is HAPROXY else "true"
-        files = [node.output(written) for node in lab.nodes]
+            run_script(node, node_script, address)
+        run_script(first, f"{cluster_script}crm_resource --wait --timeout=60", address)
+        before, names, actions = snapshot(first)
+        read_config = "cat /etc/haproxy/haproxy.cfg" if node_script is HAPROXY else "true"
+        files = [node.output(read_config) for node in lab.nodes]
 
-        made = run_setup(lab, readme)
-        lab.wait(lambda: led_by(lab), 90, "clients can write, and all is well")
-        assert first.output(look).startswith("OK")
-        found = first.run(check, check=False).stdout
-        errors = [line for line in found.splitlines() if "ERROR" in line]
-        assert [line for line in errors if not any(one in line for one in complaints)] == [], found
+        setup = run_setup(lab, setup_command)
+        lab.wait(lambda: healthy_primary(lab), 90, "the status is OK")
+        assert first.output(status).startswith("OK")
+        report = json.loads(first.run(f"{check} --json", check=False).stdout)
+        errors = {finding["id"] for finding in report["findings"] if finding["severity"] == "error"}
+        assert errors <= allowed_errors, report
         password = tmp_path / "password"
-        password.write_text(f"{made.password}\n")
+        password.write_text(f"{setup.password}\n")
         servers = {node.name: (node.address, REDIS) for node in lab.nodes}
-        with Observer(lab.client, (made.address, REDIS), servers, password, patience=lab.patience) as observer:
+        with Observer(lab.client, (setup.address, REDIS), servers, password, patience=lab.patience) as observer:
             observer.wait_writes_after(0, 30)
             first.run(switchover)
-            old = lab.wait(lambda: led_by(lab), 60, "it is over")
+            old = lab.wait(lambda: healthy_primary(lab), 60, "the switchover is complete")
             lab.node(old).run("kill -KILL $(pidof redis-server)")
-            new = lab.wait(lambda: (led_by(lab) or old) != old and led_by(lab), 60, "another node leads, and all is well")
-            away = next(node for node in lab.nodes if f" {address}/" not in node.output("ip -brief address"))
-            if new != away.name:
-                first.run(f"{switchover} {away.name}")
-            after, _, done = configured(first, names)
-            assert (before, actions) == ({name: after.get(name) for name in before}, done)
-            assert [node.output(written) for node in lab.nodes] == files
-            away.power_off()
+            new = lab.wait(lambda: (name := healthy_primary(lab)) != old and name, 60, "the failover is complete")
+            victim = next(node for node in lab.nodes if f" {address}/" not in node.output("ip -brief address"))
+            if new != victim.name:
+                first.run(f"{switchover} {victim.name}")
+            after, _, actions_after = snapshot(first, names)
+            assert (before, actions) == ({name: after.get(name) for name in before}, actions_after)
+            assert [node.output(read_config) for node in lab.nodes] == files
+            victim.power_off()
             observer.wait_writes_after(time.monotonic(), 60)
             verdict = observer.finish()
         assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
-        after, _, done = configured(next(node for node in lab.nodes if node != away), names)
+        after, _, actions_after = snapshot(next(node for node in lab.nodes if node != victim), names)
         assert before == {name: after.get(name) for name in before}
-        assert {one for one in actions if one[0] != away.name} == {one for one in done if one[0] != away.name}
+        assert {node for node, _, _ in actions ^ actions_after} <= {victim.name}
 
 
-def test_a_second_redis_runs_where_nothing_runs_untold(pytestconfig):
-    """By Db2's defaults. One node only votes, for the second Redis, and runs the first as before."""
-    (readme,), (command,) = commands("docs/tutorial.md", "4. Configure Redis"), commands("docs/how-to/setup.md", "Add a second Redis instance")
-    with new_lab(pytestconfig, "untold") as lab:
+def test_second_resource_in_an_opt_in_cluster(pytestconfig):
+    """Db2's defaults make the cluster opt-in. n3 runs the first resource, but is only a voter for the second."""
+    (setup_command,) = commands("docs/tutorial.md", "4. Configure Redis")
+    (command,) = commands("docs/how-to/setup.md", "Add a second Redis instance")
+    with new_lab(pytestconfig, "opt-in") as lab:
         first = lab.node("n1")
-        first.run(f"set -e; cd /tmp{DB2}".replace("{theirs}", first.address.removesuffix("1") + "50"), timeout=180)
-        made = run_setup(lab, readme)
-        lab.wait(lambda: led_by(lab), 90, "clients can write, and all is well")
-        before, _, _ = configured(first)
+        run_script(first, DB2, first.address.removesuffix("1") + "50")
+        setup = run_setup(lab, setup_command)
+        lab.wait(lambda: healthy_primary(lab), 90, "the status is OK")
+        before, _, _ = snapshot(first)
         assert "port 6381" in first.run(f"redis-ha setup --readers {DOCUMENTED_READ_ONLY_VIP}", check=False).stderr
         extend_setup(lab, command.replace(" >", f" --voter n3 --readers {DOCUMENTED_READ_ONLY_VIP} >"))
 
-        def linked(name):
-            (found,) = (one for one in json.loads(first.output("redis-ha --json"))["resources"] if one["resource"] == name)
-            return found["primary"] and found["replicas_linked"]
-        lab.wait(lambda: linked("second") == 1, 90, "the second has a primary and a replica")
-        assert linked("redis") == 2
-        lab.wait(lambda: role_at_read_only_vip(lab, made.password, 6390) == "slave", 60, "its readers come to that replica")
-        after, _, _ = configured(first)
+        def connected_replicas(name):
+            resources = json.loads(first.output("redis-ha --json"))["resources"]
+            (resource,) = (resource for resource in resources if resource["resource"] == name)
+            return resource["primary"] and resource["replicas_linked"]
+        lab.wait(lambda: connected_replicas("second") == 1, 90, "the second resource has a primary and a replica")
+        assert connected_replicas("redis") == 2
+        lab.wait(lambda: role_at_read_only_vip(lab, setup.password, 6390) == "slave", 60,
+                 "the read-only virtual IP runs on that replica")
+        after, _, _ = snapshot(first)
         assert before == {name: after.get(name) for name in before}

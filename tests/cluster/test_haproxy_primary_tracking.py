@@ -1,10 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Ordinary files haproxy.cfg. The checks of the first find a new primary too late: here in an hour. Those of the second take
-any Redis for the primary. The cluster tells HAProxy.
+"""haproxy-watch routes writes to the primary even if the health checks in haproxy.cfg are inadequate.
 
-     client: writers, a reader
-        |
-     floating address -> HAProxy  <-  haproxy-watch  <-  "n2 leads", on the bus
+It learns of each promotion through the CPG group. In one configuration the checks would find a new
+primary only after an hour. In the other, they accept any Redis server as the primary.
 """
 
 import time
@@ -16,13 +14,12 @@ from cluster.test_endpoint_probe import wait_status_contains
 
 NODES = ("n1", "n2", "n3")
 
-# n3 is given by name.
-CONFIG = """global
+SLOW_CHECKS = """global
     stats socket /run/haproxy/admin.sock mode 600 level admin
     user haproxy
     group haproxy
     set-var proc.password str(password),map(/etc/redis-ha/auth)
-    # Without it the first checks would be spread over an hour, too.
+    # Without this, the first checks would be spread over an hour too.
     max-spread-checks 1
 defaults
     mode tcp
@@ -33,7 +30,7 @@ defaults
     tcp-check connect
     tcp-check send-lf "*2\\r\\n\\$4\\r\\nAUTH\\r\\n\\$%[var(proc.password),length]\\r\\n%[var(proc.password)]\\r\\n"
     tcp-check send INFO\\ replication\\r\\n
-    # Without it HAProxy would wait for another answer for as long as `inter` says.
+    # Without this, HAProxy would wait for more data until `inter` has passed.
     tcp-check send QUIT\\r\\n
     tcp-check expect string role:master
 listen writes
@@ -53,40 +50,40 @@ backend primary-in-sight
 
 
 @pytest.fixture
-def ordinary(cluster):
-    """Returns when the only checks that there will be have found the primary and its replicas."""
+def slow_checks(cluster):
+    """Loads SLOW_CHECKS, and waits for the only checks that will run. n3 is listed by its host name."""
     hosts = {name: cluster.node(name).address for name in NODES} | {"n3": "n3"}
     servers = "\n".join(f"    server {name} {host}:{REDIS} check inter 1h" for name, host in hosts.items())
     primary = cluster.wait_healthy()
-    with cluster.haproxy_config(CONFIG.format(writes=WRITES, reads=READS, servers=servers), "ordinary"):
+    with cluster.haproxy_config(SLOW_CHECKS.format(writes=WRITES, reads=READS, servers=servers), "slow-checks"):
         wait_usable(cluster, "writes", {primary})
         wait_usable(cluster, "reads", {*NODES} - {primary})
-        yield cluster
+        yield
 
 
 def wait_usable(cluster, backend, names):
     cluster.wait(lambda: all(cluster.usable_servers(node, backend) == names for node in NODES), 30,
-                 f"{backend} of every HAProxy goes to {names}")
+                 f"the backend {backend} of every HAProxy uses {names}")
 
 
-def test_writes_follow_the_primary_and_reads_stay(ordinary, observed):
-    """It crashes, then it is moved; both times to a server that HAProxy had found to be a replica."""
-    old = ordinary.wait_healthy()
+def test_writes_move_to_the_new_primary_before_the_next_health_check(cluster, slow_checks, observed):
+    """A failover and a switchover each promote a server that HAProxy last saw as a replica. Reads do not move."""
+    old = cluster.wait_healthy()
     readers = {*NODES} - {old}
-    ordinary.kill_redis(old)
-    new = ordinary.wait_promoted_elsewhere(old)
-    wait_usable(ordinary, "writes", {new})
-    told = time.monotonic()
-    observed.wait_writes_after(told, 60)
-    assert [event for event in observed.events if event["t"] > told and "READONLY" in event.get("why", "")] == []
+    cluster.kill_redis(old)
+    new = cluster.wait_promoted_elsewhere(old)
+    wait_usable(cluster, "writes", {new})
+    rerouted = time.monotonic()
+    observed.wait_writes_after(rerouted, 60)
+    assert [event for event in observed.events if event["t"] > rerouted and "READONLY" in event.get("why", "")] == []
 
-    ordinary.move_primary_to(old)
-    wait_usable(ordinary, "writes", {old})
-    wait_usable(ordinary, "reads", readers)
+    cluster.move_primary_to(old)
+    wait_usable(cluster, "writes", {old})
+    wait_usable(cluster, "reads", readers)
 
 
-# `option redis-check` is content with a PONG, and this with less.
-CONTENT = """global
+# These checks only connect. `option redis-check`, which expects a PONG, has the same flaw.
+TCP_CHECKS = """global
     stats socket /run/haproxy/admin.sock mode 600 level admin
 defaults
     mode tcp
@@ -101,21 +98,24 @@ backend primary-in-sight
 """
 
 
-def test_checks_that_take_a_replica_for_the_primary(cluster):
-    """`redis-ha` and its `check` name the backend, and the command that has the cluster keep it at the primary."""
+def test_health_check_that_accepts_replicas_is_reported(cluster):
+    """`status` and `check` print the command that lets the cluster route the backend to the primary."""
     servers = "\n".join(f"    server {name} {cluster.node(name).address}:{REDIS} check" for name in NODES)
     remedy = "pcs resource update haproxy backend=writes"
-    old = cluster.wait_healthy()
-    with cluster.haproxy_config(CONTENT.format(writes=WRITES, servers=servers), "content"):
-        check = cluster.node("n1")
-        cluster.wait(lambda: check.run("redis-ha check", check=False).stdout.count(remedy) == 3, 60, "each node names it")
-        wait_status_contains(cluster, "n1", f"DEGRADED {old} takes writes, but HAProxy may send them to a replica.", f"Do now {remedy}")
-        check.run(remedy)
+    old, node = cluster.wait_healthy(), cluster.node("n1")
+
+    def new_target():
+        usable = cluster.usable_servers("n1", "writes")
+        return usable if len(usable) == 1 and old not in usable else None
+    with cluster.haproxy_config(TCP_CHECKS.format(writes=WRITES, servers=servers), "tcp-checks"):
+        cluster.wait(lambda: node.run("redis-ha check", check=False).stdout.count(remedy) == 3, 60,
+                     "the check of each node prints the remedy")
+        wait_status_contains(cluster, "n1", f"DEGRADED {old} accepts writes, but HAProxy may send them to a replica.",
+                             "Finding haproxy-routes-to-replicas", remedy)
+        node.run(remedy)
         wait_usable(cluster, "writes", {old})
-        check.run("redis-ha switchover")
-        new = cluster.wait(lambda: next((name for name in NODES if cluster.usable_servers("n1", "writes") == {name} != {old}), None), 60,
-                           "it leads to another one")
-        wait_usable(cluster, "writes", {new})
+        node.run("redis-ha switchover")
+        wait_usable(cluster, "writes", cluster.wait(new_target, 60, "HAProxy uses another server"))
         assert cluster.via_vip("SET", "written", "here") == "OK"
-        assert remedy not in check.run("redis-ha check", check=False).stdout
-        check.run("pcs resource update haproxy backend=primary-in-sight")
+        assert remedy not in node.run("redis-ha check", check=False).stdout
+        node.run("pcs resource update haproxy backend=primary-in-sight")

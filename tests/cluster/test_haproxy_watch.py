@@ -1,78 +1,76 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""An HAProxy that dies or hangs at the floating address, and what haproxy-watch makes of it; what becomes of
-the watch itself, and of the attribute that it holds.
+"""haproxy-watch restarts an HAProxy that crashes or hangs, and reports repeated failures to Pacemaker.
 
-     client: writers
-        |
-     floating address -> HAProxy -> the primary
-                            |
-                       haproxy-watch -> haproxy-status, "it has failed"
+The daemon itself and its node attribute `haproxy-status` are restored after a crash too.
 """
 
 import time
 
 from .example import HAPROXY_LOG
 
-UP = dict.fromkeys(("n1", "n2", "n3"), "up")
+ALL_UP = dict.fromkeys(("n1", "n2", "n3"), "up")
+REPORTED = "Reported the failure to Pacemaker"
+NOT_REPORTED = "Not restarting HAProxy or reporting the failure"
 
 
-def said(cluster, name, words):
-    """How often the watches of that node have said so."""
-    return len(cluster.log_lines(name, HAPROXY_LOG, words))
+def count_logged(cluster, name, text):
+    """Returns the number of lines with that text in the log of haproxy-watch on a node."""
+    return len(cluster.log_lines(name, HAPROXY_LOG, text))
 
 
-def signal(cluster, name, program, signal="KILL"):
-    """Returns when none of those processes is left, and others run."""
+def signal_and_wait_replaced(cluster, name, program, signal="KILL"):
+    """Signals all processes of a program, and waits until only new ones are running."""
     old = set(cluster.processes(name, program))
     cluster.signal(name, program, signal)
     cluster.wait(lambda: (new := set(cluster.processes(name, program))) and not new & old, 120,
-                 f"another {program} runs on {name}")
+                 f"a new {program} runs on {name}")
 
 
 def is_monitored(cluster, name):
-    """Pacemaker's history has a recurring monitor until it is cancelled."""
+    """Returns whether Pacemaker's history has the recurring monitor, which is so until it is cancelled."""
     path = f"//node_state[@uname='{name}']//lrm_rsc_op[@operation_key='haproxy_monitor_5000']"
     return cluster.node(name).run(["cibadmin", "--query", "--xpath", path], check=False).returncode == 0
 
 
-def test_haproxy_dies_and_hangs_at_the_floating_address(cluster, observed):
-    cluster.wait_attributes("haproxy-status", UP)
-    for fault in ("KILL", "STOP"):
-        signal(cluster, cluster.vip_node(), "haproxy", fault)
+def test_haproxy_at_the_virtual_ip_is_restarted_after_a_crash_or_hang(cluster, observed):
+    cluster.wait_attributes("haproxy-status", ALL_UP)
+    for signal in ("KILL", "STOP"):
+        signal_and_wait_replaced(cluster, cluster.vip_node(), "haproxy", signal)
         observed.wait_writes_after(time.monotonic(), 60)
         cluster.wait_healthy()
-        cluster.wait_attributes("haproxy-status", UP)
+        cluster.wait_attributes("haproxy-status", ALL_UP)
         assert cluster.persistent_failures() == []
-    where = cluster.vip_node()
-    assert not said(cluster, where, "Pacemaker was told")
-    for _ in range(20):  # until it ends a fourth time within a minute
-        if said(cluster, where, "Pacemaker was told"):
+    name = cluster.vip_node()
+    assert not count_logged(cluster, name, REPORTED)
+    for _ in range(20):  # The fourth crash within a minute is reported.
+        if count_logged(cluster, name, REPORTED):
             break
-        signal(cluster, where, "haproxy")
-    assert said(cluster, where, "Pacemaker was told")
+        signal_and_wait_replaced(cluster, name, "haproxy")
+    assert count_logged(cluster, name, REPORTED)
     cluster.wait_healthy()
     cluster.cleanup()
     assert cluster.failures() == []
 
 
-def test_the_watch_and_the_attribute_manager_come_back(cluster):
+def test_attribute_is_restored_after_a_crash_of_haproxy_watch_or_attrd(cluster):
     name = cluster.vip_node()
     haproxy = cluster.processes(name, "haproxy")
-    question = ["attrd_updater", "--query", "--name=haproxy-status", f"--node={name}"]
+    query = ["attrd_updater", "--query", "--name=haproxy-status", f"--node={name}"]
     for program in ("haproxy-watch", "pacemaker-attrd"):
-        signal(cluster, name, program)
-        cluster.wait(lambda: 'value="up"' in cluster.node(name).output(question), 30, "the attribute is back")
+        signal_and_wait_replaced(cluster, name, program)
+        cluster.wait(lambda: 'value="up"' in cluster.node(name).output(query), 30, "the attribute is restored")
     assert cluster.processes(name, "haproxy") == haproxy
     assert cluster.persistent_failures() == []
 
 
-def test_what_an_operator_stops_in_maintenance_mode_is_no_failure(cluster):
-    name, words = cluster.vip_node(), "Pacemaker is not told"
-    before = said(cluster, name, words)
+def test_stopping_haproxy_in_maintenance_mode_is_not_a_failure(cluster):
+    name = cluster.vip_node()
+    before = count_logged(cluster, name, NOT_REPORTED)
     with cluster.maintenance():
         cluster.wait(lambda: not is_monitored(cluster, name), 60, "Pacemaker has cancelled its monitors")
         cluster.signal(name, "haproxy")
-        cluster.wait(lambda: said(cluster, name, words) > before, 30, "the watch knows, and keeps it to itself")
+        cluster.wait(lambda: count_logged(cluster, name, NOT_REPORTED) > before, 30,
+                     "haproxy-watch has noticed the exit without reporting it")
         assert cluster.persistent_failures() == []
     cluster.wait_healthy()
-    cluster.wait_attributes("haproxy-status", UP)
+    cluster.wait_attributes("haproxy-status", ALL_UP)

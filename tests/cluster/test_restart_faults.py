@@ -43,9 +43,9 @@ STEPS = {"n1-stopping": "n1", "n1-stopped": "n1", "n3-starting": "n3", "switchov
 class Restart:
     """One run of the command on n2."""
 
-    def __init__(self, readme, step, command="redis-ha restart --run upgrade"):
-        self.readme, self.node, self.step = readme, readme.node("n2"), step
-        self.before, self.crashed = readme.run_ids(), set()
+    def __init__(self, tutorial, step, command="redis-ha restart --run upgrade"):
+        self.node, self.step = tutorial.node("n2"), step
+        self.before, self.crashed = tutorial.run_ids(), set()
         self.node.run(f"rm -rf {GATE} /var/lib/redis-ha/redis/redis/restart; mkdir {GATE}; mkfifo {GATE}/resume")
         for name, text in (("pause", PAUSE), ("ssh", SSH), ("cibadmin", CIBADMIN), ("step", step), ("banned", "")):
             self.node.write(f"{GATE}/{name}", text, 0o755)
@@ -73,55 +73,55 @@ def primary_at(run):
     return "n1" if run.step == "n2-stopped" else "n2"
 
 
-def kill_command(readme, run):
+def kill_command(tutorial, run):
     run.signal("KILL")
 
 
-def interrupt_command(readme, run):
+def interrupt_command(tutorial, run):
     run.signal("TERM")
 
 
-def fill_disk(readme, run):
-    readme.node(STEPS[run.step]).run(f"cat /dev/zero >{DATA}/filler", check=False)
+def fill_disk(tutorial, run):
+    tutorial.node(STEPS[run.step]).run(f"cat /dev/zero >{DATA}/filler", check=False)
 
 
-def crash_primary(readme, run):
+def crash_primary(tutorial, run):
     run.crashed.add(primary_at(run))
-    readme.node(primary_at(run)).run("kill -KILL $(pidof redis-server)")
+    tutorial.node(primary_at(run)).run("kill -KILL $(pidof redis-server)")
 
 
-def crash_replica(readme, run):
+def crash_replica(tutorial, run):
     name = "n1" if run.step in ("n3-starting", "switchover") else "n3"
     run.crashed.add(name)
-    readme.node(name).run("kill -KILL $(pidof redis-server)")
+    tutorial.node(name).run("kill -KILL $(pidof redis-server)")
 
 
-def drop_link(readme, run):
-    readme.node(STEPS[run.step]).drop(6379)
+def drop_link(tutorial, run):
+    tutorial.node(STEPS[run.step]).drop(6379)
 
 
 @pytest.fixture(scope="module")
-def shared(pytestconfig):
+def tutorial(pytestconfig):
     with new_lab(pytestconfig, "restart-faults") as lab:
         for node in lab.nodes:
             node.run(SMALL_DISK)
         yield TutorialCluster(lab)
 
 
-def recover(readme):
-    readme.lab.clear()
-    for node in readme.lab.nodes:
+def recover(tutorial):
+    tutorial.lab.clear()
+    for node in tutorial.lab.nodes:
         node.run(f"rm -f {DATA}/filler")
-    readme.node("n1").run("crm_resource --cleanup")
-    return readme.wait_healthy()
+    tutorial.node("n1").run("crm_resource --cleanup")
+    return tutorial.wait_healthy()
 
 
-def prepare(readme, prefix, save=""):
-    recover(readme)
-    readme.configure(f'save "{save}"')
-    readme.set_everywhere("save", save)
-    readme.make_primary("n2")
-    readme.write(prefix, KEYS)
+def prepare(tutorial, prefix, save=""):
+    recover(tutorial)
+    tutorial.configure(f'save "{save}"')
+    tutorial.set_everywhere("save", save)
+    tutorial.make_primary("n2")
+    tutorial.write(prefix, KEYS)
 
 
 def listed(output, label):
@@ -129,20 +129,20 @@ def listed(output, label):
     return found[1].split(", ") if found else []
 
 
-def assert_report_is_true(readme, run, code, output):
+def assert_report_is_true(tutorial, run, code, output):
     """Compares the output with the servers, once the fault has been removed."""
-    now = readme.run_ids()
-    restarted = {name for name in readme.names if now[name] != run.before[name]}
+    now = tutorial.run_ids()
+    restarted = {name for name in tutorial.names if now[name] != run.before[name]}
     assert set(re.findall(r"^(n\d): started", output, re.M)) <= restarted
     if code == 0:
-        assert restarted == set(readme.names)
+        assert restarted == set(tutorial.names)
         assert "Clients can write" in output.splitlines()[-1]
         assert "may be lost" not in output
         if primary_at(run) in run.crashed:  # This is harmless only if it had already handed over.
             assert run.step == "switchover" and "takes over from n2" in output, "a failover was not reported"
     elif code == 2:
         done, incomplete, untouched = (listed(output, label) for label in ("Restarted", "Incomplete", "Not restarted"))
-        assert sorted(done + incomplete + untouched) == readme.names
+        assert sorted(done + incomplete + untouched) == tutorial.names
         assert set(done) <= restarted
         assert restarted & set(untouched) <= run.crashed
     else:
@@ -151,82 +151,79 @@ def assert_report_is_true(readme, run, code, output):
 
 @pytest.mark.parametrize("step", STEPS)
 @pytest.mark.parametrize("fault", [kill_command, interrupt_command, fill_disk, crash_primary, crash_replica, drop_link])
-def test_a_fault_at_each_step(shared, fault, step):
-    readme, prefix = shared, f"{fault.__name__}:{step}:"
-    prepare(readme, prefix, "900 1" if fault is fill_disk else "")
-    run = Restart(readme, step)
-    fault(readme, run)
+def test_a_fault_at_each_step(tutorial, fault, step):
+    prefix = f"{fault.__name__}:{step}:"
+    prepare(tutorial, prefix, "900 1" if fault is fill_disk else "")
+    run = Restart(tutorial, step)
+    fault(tutorial, run)
     code, output = run.finish()
     assert "pcs constraint" not in output, "no constraint is to blame"
     if fault is fill_disk and step in ("n1-stopped", "n3-starting"):
-        assert code == 2 and readme.status()["primary"] == "n2", "a switchover could promote the full node"
+        assert code == 2 and tutorial.status()["primary"] == "n2", "a switchover could promote the full node"
     if "Clients can write" in output:
-        assert readme.wait(lambda: readme.count(None, prefix), 30, "the keys are served") == KEYS
+        assert tutorial.wait(lambda: tutorial.count(None, prefix), 30, "the keys are served") == KEYS
 
     # The next run takes over the constraint of a killed one, if it can still run on this node.
     if fault is kill_command and step != "n2-stopped":
-        assert readme.wait(lambda: run.repeat() == 0, 120, "the next run completes")
-    recover(readme)
-    assert_report_is_true(readme, run, code, output)
-    assert [readme.count(name, prefix) for name in readme.names] == [KEYS] * 3
+        assert tutorial.wait(lambda: run.repeat() == 0, 120, "the next run completes")
+    recover(tutorial)
+    assert_report_is_true(tutorial, run, code, output)
+    assert [tutorial.count(name, prefix) for name in tutorial.names] == [KEYS] * 3
 
 
-def test_the_only_copy_is_not_stopped_while_the_primary_hangs(shared):
+def test_the_only_copy_is_not_stopped_while_the_primary_hangs(tutorial):
     """The primary hangs just before the first stop. A long `down_after` keeps the cluster from noticing."""
-    readme = shared
-    readme.shell("n1", "pcs resource update redis down_after=60000 && crm_resource --wait")  # This may move the primary.
-    prepare(readme, "hang:")
-    before, pid = readme.run_ids(), readme.info("n2")["process_id"]
-    readme.node("n2").write(f"{GATE}/ssh", f'#!/bin/sh\n[ "$5" = true ] && kill -STOP {pid}\nexit 0\n', 0o755)
-    readme.node("n2").run(f"rm -f {GATE}/cibadmin")
+    # This may move the primary, so it comes before prepare().
+    tutorial.shell("n1", "pcs resource update redis down_after=60000 && crm_resource --wait")
+    prepare(tutorial, "hang:")
+    before, pid = tutorial.run_ids(), tutorial.info("n2")["process_id"]
+    tutorial.node("n2").write(f"{GATE}/ssh", f'#!/bin/sh\n[ "$5" = true ] && kill -STOP {pid}\nexit 0\n', 0o755)
+    tutorial.node("n2").run(f"rm -f {GATE}/cibadmin")
     try:
-        done = readme.shell("n2", f"PATH={GATE}:$PATH redis-ha restart n1 --run upgrade", check=False)
+        done = tutorial.shell("n2", f"PATH={GATE}:$PATH redis-ha restart n1 --run upgrade", check=False)
     finally:
-        readme.node("n2").run(f"kill -CONT {pid}")
-        readme.shell("n1", "pcs resource update redis down_after= && crm_resource --wait")
+        tutorial.node("n2").run(f"kill -CONT {pid}")
+        tutorial.shell("n1", "pcs resource update redis down_after= && crm_resource --wait")
     assert done.returncode == 1 and "only up-to-date copy" in done.stderr
-    readme.wait_healthy()
-    assert readme.run_ids()["n1"] == before["n1"]
+    tutorial.wait_healthy()
+    assert tutorial.run_ids()["n1"] == before["n1"]
 
 
-def test_a_short_pause_of_the_primary_does_not_end_the_run(shared):
+def test_a_short_pause_of_the_primary_does_not_abort_the_run(tutorial):
     """The primary pauses just before the stop, as it does when it forks with a large dataset."""
-    readme = shared
-    prepare(readme, "pause:")
-    pid = readme.info("n2")["process_id"]
+    prepare(tutorial, "pause:")
+    pid = tutorial.info("n2")["process_id"]
     pause = f"kill -STOP {pid}; (sleep 1; kill -CONT {pid}) >/dev/null 2>&1 &"
-    readme.node("n2").write(f"{GATE}/ssh", f'#!/bin/sh\n[ "$5" = true ] || exit 0\n{pause}\n', 0o755)
-    readme.node("n2").run(f"rm -f {GATE}/cibadmin")
-    assert "n1: started" in readme.shell("n2", f"PATH={GATE}:$PATH redis-ha restart n1 --run upgrade").stdout
+    tutorial.node("n2").write(f"{GATE}/ssh", f'#!/bin/sh\n[ "$5" = true ] || exit 0\n{pause}\n', 0o755)
+    tutorial.node("n2").run(f"rm -f {GATE}/cibadmin")
+    assert "n1: started" in tutorial.shell("n2", f"PATH={GATE}:$PATH redis-ha restart n1 --run upgrade").stdout
 
 
-def test_the_remedy_works_when_the_local_server_does_not_start(shared):
-    readme = shared
-    prepare(readme, "typo:")
-    readme.configure('save ""', "no-such-setting 1")
-    failed = readme.shell("n1", "redis-ha restart n1", check=False)
-    readme.configure('save ""')
-    refused = readme.shell("n1", "redis-ha restart n1", check=False)
+def test_the_remedy_works_when_the_local_server_does_not_start(tutorial):
+    prepare(tutorial, "typo:")
+    tutorial.configure('save ""', "no-such-setting 1")
+    failed = tutorial.shell("n1", "redis-ha restart n1", check=False)
+    tutorial.configure('save ""')
+    refused = tutorial.shell("n1", "redis-ha restart n1", check=False)
     assert (failed.returncode, refused.returncode) == (2, 1)
     remedy = re.search(r"^ +(pcs resource cleanup .*)$", failed.stderr, re.M)[1]
     assert remedy in refused.stderr
 
-    readme.shell("n1", remedy)
-    readme.wait_healthy()
-    readme.shell("n1", "redis-ha restart n1")
-    assert readme.count("n1", "typo:") == KEYS
+    tutorial.shell("n1", remedy)
+    tutorial.wait_healthy()
+    tutorial.shell("n1", "redis-ha restart n1")
+    assert tutorial.count("n1", "typo:") == KEYS
 
 
-def test_a_node_that_goes_offline_is_not_reported_as_restarted(shared):
-    readme = shared
-    prepare(readme, "offline:")
-    run = Restart(readme, "n1-stopped")
-    readme.node("n3").cluster_stop()
+def test_a_node_that_goes_offline_is_not_reported_as_restarted(tutorial):
+    prepare(tutorial, "offline:")
+    run = Restart(tutorial, "n1-stopped")
+    tutorial.node("n3").cluster_stop()
     try:
         code, output = run.finish()
         assert code == 2 and "n3 went offline" in output and listed(output, "Not restarted") == ["n2", "n3"]
-        assert readme.shell("n2", "redis-ha restart n3", check=False).returncode == 1
+        assert tutorial.shell("n2", "redis-ha restart n3", check=False).returncode == 1
         assert run.repeat() == 2, "the command has not run on n3"
-        assert readme.count(None, "offline:") == KEYS
+        assert tutorial.count(None, "offline:") == KEYS
     finally:
-        readme.node("n3").cluster_start()
+        tutorial.node("n3").cluster_start()

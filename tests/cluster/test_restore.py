@@ -11,7 +11,7 @@ from cluster.backup_kit import BACKUPS, DATA, NODES
 from cluster.example import REDIS
 from valkey import SERVER
 
-GOOD, SPOILT = ["good"] * 3, ["spoilt"] * 3
+GOOD, MODIFIED = ["good"] * 3, ["spoilt"] * 3
 
 
 def make_file(backup_cluster, options, *command):
@@ -36,17 +36,18 @@ def little_memory(backup_cluster):
 
 def test_every_acknowledged_write_is_in_the_saved_dataset(backup_cluster):
     """The writer never reconnects, so all its writes are from before the restore."""
-    path, settings, configured = backup_cluster.make_backup("n2"), backup_cluster.settings(), backup_cluster.configuration()
+    path = backup_cluster.make_backup("n2")
+    settings, configured = backup_cluster.settings(), backup_cluster.configuration()
     script = ("import redis, sys\nc = redis.Connection(sys.argv[1], password=sys.argv[2]); n = 0\n"
               "try:\n while True:\n  c.send_command('INCR', 'counter'); n = c.read_response()\n"
               "except redis.RedisError: print(n)")
-    with backup_cluster.lab.client.popen(["/usr/bin/python3", "-c", script, backup_cluster.host_of("n1"), backup_cluster.example.password],
-                               stdout=subprocess.PIPE, text=True) as writer:
+    command = ["/usr/bin/python3", "-c", script, backup_cluster.host_of("n1"), backup_cluster.example.password]
+    with backup_cluster.lab.client.popen(command, stdout=subprocess.PIPE, text=True) as writer:
         backup_cluster.wait(lambda: backup_cluster.redis("n1", "GET", "counter"), 30, "the client writes")
-        done = backup_cluster.command("n2", "restore", path)
+        result = backup_cluster.command("n2", "restore", path)
         last = writer.communicate(timeout=60)[0].strip()
-    assert done.returncode == 0 and backup_cluster.states() == GOOD and "Warning" not in done.stdout
-    (saved,) = (file for file in backup_cluster.preserved_files("n2") if file in done.stdout)
+    assert result.returncode == 0 and backup_cluster.states() == GOOD and "Warning" not in result.stdout
+    (saved,) = (file for file in backup_cluster.preserved_files("n2") if file in result.stdout)
     assert backup_cluster.query_file("n2", saved, "GET", "counter") == last
     assert (backup_cluster.settings(), backup_cluster.configuration()) == (settings, configured)
     assert sorted(backup_cluster.files("n2", DATA)) == ["before-restore", "dump.rdb"]
@@ -57,9 +58,9 @@ def test_an_overwrite_during_the_pause_is_noticed(backup_cluster):
     path = backup_cluster.make_backup("n2")
     overwrite = (f"printf 'CLIENT UNPAUSE\\nSET state latest\\n' |"
                  f" REDISCLI_AUTH={backup_cluster.example.password} redis-cli -h {backup_cluster.host_of('n1')}")
-    done = backup_cluster.command_with_fault("n2", ["restore", path], "Copying the dataset",
-                                   lambda pid: backup_cluster.node("n1").run(overwrite))
-    assert done.returncode == 1 and "did not stay paused" in done.stdout
+    result = backup_cluster.command_with_fault("n2", ["restore", path], "Copying the dataset",
+                                               lambda pid: backup_cluster.node("n1").run(overwrite))
+    assert result.returncode == 1 and "did not stay paused" in result.stdout
     assert backup_cluster.via_vip_retrying("GET", "state") == "latest"
 
 
@@ -76,18 +77,20 @@ exec /usr/sbin/cibadmin "$@"
             running = pool.submit(backup_cluster.command, "n2", "restore", path)
             backup_cluster.wait(lambda: node.run("ls /tmp/stopping"), 60, "the backup is complete")
             node.drop(REDIS)
-            backup_cluster.wait(lambda: backup_cluster.redis("n1", "SET", "state", "latest") == "OK", 30, "the pause expires")
+            backup_cluster.wait(lambda: backup_cluster.redis("n1", "SET", "state", "latest") == "OK", 30,
+                                "the pause expires")
             node.run("touch /tmp/go")
-            backup_cluster.wait(lambda: not backup_cluster.processes("n1", "redis-server"), 60, "the primary has stopped")
+            backup_cluster.wait(lambda: not backup_cluster.processes("n1", "redis-server"), 60,
+                                "the primary has stopped")
             backup_cluster.lab.clear()
-            done = running.result()
+            result = running.result()
     finally:
         node.run("rm -f /usr/local/sbin/cibadmin /tmp/stopping /tmp/go")
-    assert done.returncode == 0 and "may lack the last writes" in done.stdout
+    assert result.returncode == 0 and "may lack the last writes" in result.stdout
     assert backup_cluster.states() == GOOD and backup_cluster.preserved_values("n1") == ["latest"]
 
 
-def test_a_disk_without_room_for_the_previous_dataset_is_refused(backup_cluster):
+def test_a_disk_without_space_for_the_previous_dataset_is_refused(backup_cluster):
     backup_cluster.fill(5000)
     path = backup_cluster.make_backup()
     backup_cluster.set_state("saved")
@@ -96,9 +99,9 @@ def test_a_disk_without_room_for_the_previous_dataset_is_refused(backup_cluster)
     size = int(backup_cluster.node("n1").output(["stat", "-c", "%s", path]))
     backup_cluster.node("n1").run(f"mount -o remount,size={size * 5 // 2} {DATA}")
     servers = backup_cluster.server_processes()
-    done = backup_cluster.command("n1", "restore", path)
-    assert done.returncode == 1 and "space" in done.stderr
-    assert backup_cluster.states() == SPOILT and backup_cluster.server_processes() == servers
+    result = backup_cluster.command("n1", "restore", path)
+    assert result.returncode == 1 and "space" in result.stderr
+    assert backup_cluster.states() == MODIFIED and backup_cluster.server_processes() == servers
     assert backup_cluster.files("n1", DATA) == ["dump.rdb"]
     assert backup_cluster.via_vip_retrying("SET", "writes", "resume") == "OK"
 
@@ -116,10 +119,10 @@ def test_another_replica_without_a_link_is_refused_with_a_remedy(backup_cluster)
     path = backup_cluster.make_backup("n2")
     backup_cluster.redis("n3", "CONFIG", "SET", "masterauth", "wrong")
     backup_cluster.redis("n3", "CLIENT", "KILL", "TYPE", "master")
-    done = backup_cluster.command("n2", "restore", path)
+    result = backup_cluster.command("n2", "restore", path)
     try:
-        assert done.returncode == 1 and "to continue" not in done.stdout
-        backup_cluster.node("n2").run(done.stderr.splitlines()[-1], timeout=60)
+        assert result.returncode == 1 and "to continue" not in result.stdout
+        backup_cluster.node("n2").run(result.stderr.splitlines()[-1], timeout=60)
         backup_cluster.wait(lambda: not backup_cluster.processes("n3", "redis-server"), 60, "n3 has stopped")
         assert backup_cluster.command("n2", "restore", path).returncode == 0
     finally:
@@ -131,8 +134,8 @@ def test_another_replica_without_a_link_is_refused_with_a_remedy(backup_cluster)
 def test_a_node_that_cannot_reach_the_primary_refuses(backup_cluster):
     path, settings = backup_cluster.make_backup("n2"), backup_cluster.settings()
     backup_cluster.node("n2").drop(REDIS)
-    done = backup_cluster.command("n2", "restore", path)
-    assert done.returncode == 1 and backup_cluster.states() == SPOILT and backup_cluster.settings() == settings
+    result = backup_cluster.command("n2", "restore", path)
+    assert result.returncode == 1 and backup_cluster.states() == MODIFIED and backup_cluster.settings() == settings
 
 
 # Success and rollback
@@ -141,20 +144,20 @@ def test_a_crash_before_the_replicas_have_synced_is_not_reported_as_success(back
     path = backup_cluster.make_backup()
     with backup_cluster.configured_with("repl-diskless-sync-delay 5", ["n1"]), ThreadPoolExecutor(1) as pool:
         running = pool.submit(backup_cluster.command, "n1", "restore", path)
-        backup_cluster.wait(lambda: backup_cluster.redis("n1", "GET", "state") == "good" and backup_cluster.info("n1")["role"] == "master",
-                  120, "n1 is primary with the backup")
+        backup_cluster.wait(lambda: backup_cluster.redis("n1", "GET", "state") == "good"
+                            and backup_cluster.info("n1")["role"] == "master", 120, "n1 is primary with the backup")
         backup_cluster.kill_redis("n1")
-        done = running.result()
-    assert done.returncode == 2 and "the cluster serves the previous dataset" in done.stderr
-    assert backup_cluster.states() == SPOILT
+        result = running.result()
+    assert result.returncode == 2 and "the cluster serves the previous dataset" in result.stderr
+    assert backup_cluster.states() == MODIFIED
 
 
 def test_a_file_that_does_not_load_is_refused_before_anything_stops(backup_cluster):
     backup_cluster.set_state("spoilt")
     path, servers = make_file(backup_cluster, "--databases 32", "-n 20 SET a b"), backup_cluster.server_processes()
-    done = backup_cluster.command("n1", "restore", path)
-    assert done.returncode == 1 and "databases" in done.stderr
-    assert backup_cluster.states() == SPOILT and backup_cluster.server_processes() == servers
+    result = backup_cluster.command("n1", "restore", path)
+    assert result.returncode == 1 and "databases" in result.stderr
+    assert backup_cluster.states() == MODIFIED and backup_cluster.server_processes() == servers
     assert not [name for name in backup_cluster.files("n1", DATA) if name != "dump.rdb"]
 
 
@@ -163,7 +166,7 @@ def test_a_configuration_that_does_not_start_is_refused(backup_cluster, line):
     path, servers = backup_cluster.make_backup(), backup_cluster.server_processes()
     with backup_cluster.configured_with(line, ["n1"]):
         assert backup_cluster.command("n1", "restore", path).returncode == 1
-    assert backup_cluster.states() == SPOILT and backup_cluster.server_processes() == servers
+    assert backup_cluster.states() == MODIFIED and backup_cluster.server_processes() == servers
 
 
 def test_a_module_with_a_relative_path_is_loaded_by_the_scratch_server(backup_cluster):
@@ -178,8 +181,8 @@ def test_a_module_with_a_relative_path_is_loaded_by_the_scratch_server(backup_cl
     try:
         for module, is_verified in (("./modules/empty.so", True), ("../redis/modules/empty.so", False)):
             with backup_cluster.configured_with(f"loadmodule {module}", ["n1"]):
-                said = backup_cluster.command("n1", "restore", path, answer="").stdout
-            assert "to continue" in said and ("not verified" not in said) == is_verified
+                output = backup_cluster.command("n1", "restore", path, answer="").stdout
+            assert "to continue" in output and ("not verified" not in output) == is_verified
         assert backup_cluster.files("n1", f"{DATA}/modules") == ["empty.so"]
     finally:
         node.run(f"rm -r {DATA}/modules")
@@ -191,9 +194,9 @@ def test_without_memory_the_file_is_not_verified_and_a_failure_is_rolled_back(ba
     declined = backup_cluster.command("n1", "restore", path, answer="no\n")
     assert declined.returncode == 1 and "not verified" in declined.stdout
     assert "Loading the file" not in declined.stdout
-    done = backup_cluster.command("n1", "restore", path)
-    assert done.returncode == 2 and "the cluster serves the previous dataset" in done.stderr
-    assert backup_cluster.states() == SPOILT and backup_cluster.via_vip_retrying("SET", "writes", "resume") == "OK"
+    result = backup_cluster.command("n1", "restore", path)
+    assert result.returncode == 2 and "the cluster serves the previous dataset" in result.stderr
+    assert backup_cluster.states() == MODIFIED and backup_cluster.via_vip_retrying("SET", "writes", "resume") == "OK"
 
 
 @pytest.mark.parametrize("name, line, cause", [
@@ -207,9 +210,9 @@ def test_a_node_where_redis_would_not_start_is_refused_before_anything_stops(bac
     """The scratch server has no port, socket or log file, so it notices none of these."""
     path, servers = backup_cluster.make_backup(name), backup_cluster.server_processes()
     with backup_cluster.configured_with(line.format(host=backup_cluster.host_of(name)), [name]):
-        done = backup_cluster.command(name, "restore", path)
-    assert done.returncode == 1 and "would not start" in done.stderr and cause in done.stderr
-    assert backup_cluster.server_processes() == servers and backup_cluster.states() == SPOILT
+        result = backup_cluster.command(name, "restore", path)
+    assert result.returncode == 1 and "would not start" in result.stderr and cause in result.stderr
+    assert backup_cluster.server_processes() == servers and backup_cluster.states() == MODIFIED
 
 
 @pytest.mark.parametrize("name", ["n2", "n1"], ids=["replica", "primary"])
@@ -217,18 +220,20 @@ def test_the_printed_remedy_works_if_redis_conf_breaks_during_the_restore(backup
     path = backup_cluster.make_backup(name)
     bind = f"bind 127.0.0.1 {backup_cluster.host_of(name)} 203.0.113.99"
     with ExitStack() as broken:
-        done = backup_cluster.command_with_fault(name, ["restore", path], "Pausing writes",
-                                       lambda _: broken.enter_context(backup_cluster.configured_with(bind, [name])))
-        assert done.returncode == 2 and "The rollback failed" in done.stdout
-        (printed,) = [line for line in done.stdout.splitlines() if line.startswith("redis-ha force-promote")]
+        def break_config(_):
+            broken.enter_context(backup_cluster.configured_with(bind, [name]))
+        result = backup_cluster.command_with_fault(name, ["restore", path], "Pausing writes", break_config)
+        assert result.returncode == 2 and "The rollback failed" in result.stdout
+        (printed,) = [line for line in result.stdout.splitlines() if line.startswith("redis-ha force-promote")]
         _, *remedy = printed.split()
         target = remedy[1]
-        backup_cluster.wait_attributes("redis-status", {other: "down" if other == name else "waiting" for other in NODES}, 60)
-        backup_cluster.wait(lambda: backup_cluster.command(target, *remedy, "--give-up", name).returncode == 0, 60, "the remedy works")
+        backup_cluster.wait_attributes("redis-status", {**dict.fromkeys(NODES, "waiting"), name: "down"}, 60)
+        backup_cluster.wait(lambda: backup_cluster.command(target, *remedy, "--give-up", name).returncode == 0, 60,
+                            "the remedy works")
         assert [backup_cluster.redis(other, "GET", "state") for other in NODES if other != name] == ["spoilt"] * 2
     backup_cluster.pcs("resource", "cleanup")
     backup_cluster.wait_healthy()
-    assert backup_cluster.states() == SPOILT
+    assert backup_cluster.states() == MODIFIED
 
 
 def test_a_rule_that_forbids_the_promotion_is_found_before_anything_stops(backup_cluster):
@@ -237,22 +242,23 @@ def test_a_rule_that_forbids_the_promotion_is_found_before_anything_stops(backup
         <rsc_location id="not-n2" rsc="redis-clone"><rule id="not-n2-rule" role="Promoted" score="-INFINITY">
         <expression id="not-n2-name" attribute="#uname" operation="eq" value="n2"/></rule></rsc_location>"""])
     try:
-        done = backup_cluster.command("n2", "restore", path)
-        assert "to continue" in backup_cluster.command("n3", "restore", backup_cluster.make_backup("n3"), answer="").stdout
+        result = backup_cluster.command("n2", "restore", path)
+        allowed = backup_cluster.command("n3", "restore", backup_cluster.make_backup("n3"), answer="")
+        assert "to continue" in allowed.stdout
     finally:
         backup_cluster.pcs("constraint", "delete", "not-n2")
-    assert done.returncode == 1 and "not-n2" in done.stderr and backup_cluster.server_processes() == servers
+    assert result.returncode == 1 and "not-n2" in result.stderr and backup_cluster.server_processes() == servers
 
 
 @pytest.mark.parametrize("hangup, step, code, states", [
     ("ignore", "Stopping Redis", 0, GOOD),
-    ("default", "Stopping Redis", 2, SPOILT),
+    ("default", "Stopping Redis", 2, MODIFIED),
     ("default", "is primary and accepts", 0, GOOD),
 ], ids=["nohup", "early", "late"])
 def test_a_hangup_interrupts_only_before_the_promotion_and_without_nohup(backup_cluster, hangup, step, code, states):
-    done = backup_cluster.command_with_fault("n1", ["restore", backup_cluster.make_backup()], step,
-                                   lambda pid: backup_cluster.node("n1").run(["kill", "-HUP", pid]), hangup)
-    assert (done.returncode, backup_cluster.states()) == (code, states)
+    result = backup_cluster.command_with_fault("n1", ["restore", backup_cluster.make_backup()], step,
+                                               lambda pid: backup_cluster.node("n1").run(["kill", "-HUP", pid]), hangup)
+    assert (result.returncode, backup_cluster.states()) == (code, states)
 
 
 def test_a_dataset_above_maxmemory_gets_a_warning(backup_cluster):
@@ -275,24 +281,25 @@ def test_a_cluster_without_persistence_is_restored(backup_cluster):
 
 # Redis is down
 
-def damage(backup_cluster, names):
+def corrupt_data_files(backup_cluster, names):
     """Leaves Redis down on these nodes, with files that it cannot load and an empty /run."""
     backup_cluster.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
     for name in names:
         backup_cluster.node(name).run(f"echo damaged on {name} >{DATA}/dump.rdb;"
-                            " rm -r /run/redis-ha/redis /run/redis-ha/status")
+                                      " rm -r /run/redis-ha/redis /run/redis-ha/status")
     backup_cluster.pcs("resource", "enable", "redis-clone")
-    backup_cluster.wait(lambda: all(backup_cluster.exit_reason(name, "start") for name in names), 90, "the starts have failed")
+    backup_cluster.wait(lambda: all(backup_cluster.exit_reason(name, "start") for name in names), 90,
+                        "the starts have failed")
     backup_cluster.settle()
 
 
 def test_a_restore_works_when_no_server_can_start_and_keeps_all_files(backup_cluster):
     path = backup_cluster.make_backup("n2")
-    damage(backup_cluster, NODES)
-    done = backup_cluster.command("n2", "restore", path)
-    assert done.returncode == 0 and backup_cluster.states() == GOOD
+    corrupt_data_files(backup_cluster, NODES)
+    result = backup_cluster.command("n2", "restore", path)
+    assert result.returncode == 0 and backup_cluster.states() == GOOD
     for name in NODES:
-        assert f"files of {name} are in {DATA}/before-restore." in done.stdout
+        assert f"files of {name} are in {DATA}/before-restore." in result.stdout
         assert backup_cluster.node(name).read(f"{DATA}/before-restore/dump.rdb") == f"damaged on {name}\n"
 
 
@@ -310,28 +317,28 @@ def test_backup_and_restore_work_when_redis_is_down_on_this_node_only(backup_clu
     assert banned.returncode == 1 and "cli-ban-redis-clone-on-n3" in banned.stderr
     backup_cluster.wait(lambda: backup_cluster.exit_reason("n3", "start"), 90, "the start has failed")
     backup_cluster.settle()
-    done = backup_cluster.command("n3", "restore", path)
-    assert done.returncode == 0 and backup_cluster.states() == GOOD
-    (saved,) = (file for file in backup_cluster.preserved_files("n3") if file in done.stdout)
+    result = backup_cluster.command("n3", "restore", path)
+    assert result.returncode == 0 and backup_cluster.states() == GOOD
+    (saved,) = (file for file in backup_cluster.preserved_files("n3") if file in result.stdout)
     assert backup_cluster.query_file("n3", saved, "GET", "state") == "spoilt"
 
 
 def test_a_disabled_resource_is_enabled_after_confirmation(backup_cluster):
     path = backup_cluster.make_backup()
     backup_cluster.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
-    done = backup_cluster.command("n1", "restore", path)
-    if done.returncode:
+    result = backup_cluster.command("n1", "restore", path)
+    if result.returncode:
         backup_cluster.pcs("resource", "enable", "redis-clone")
-    assert done.returncode == 0 and "will enable it" in done.stdout and backup_cluster.states() == GOOD
+    assert result.returncode == 0 and "will enable it" in result.stdout and backup_cluster.states() == GOOD
     assert [backup_cluster.preserved_values(name) for name in NODES] == [["spoilt"]] * 3
 
 
 def test_an_interrupted_restore_waits_until_the_other_nodes_have_kept_their_files(backup_cluster):
     path = backup_cluster.make_backup()
     backup_cluster.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
-    done = backup_cluster.command_with_fault("n1", ["restore", path], "is primary and accepts",
-                                   lambda pid: backup_cluster.node("n1").run(["kill", "-TERM", pid]))
-    assert done.returncode == 2 and "did not confirm" not in done.stdout
+    result = backup_cluster.command_with_fault("n1", ["restore", path], "is primary and accepts",
+                                               lambda pid: backup_cluster.node("n1").run(["kill", "-TERM", pid]))
+    assert result.returncode == 2 and "did not confirm" not in result.stdout
     assert [backup_cluster.preserved_values(name) for name in NODES] == [["spoilt"]] * 3
 
 
@@ -357,22 +364,26 @@ def test_a_failure_while_redis_is_down_puts_the_files_back(backup_cluster, littl
     backup_cluster.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
     checksum = backup_cluster.node("n1").output(f"cksum {DATA}/dump.rdb")
     try:
-        done = backup_cluster.command("n1", "restore", path)
-        assert done.returncode == 2 and "in place again" in done.stderr
+        result = backup_cluster.command("n1", "restore", path)
+        assert result.returncode == 2 and "in place again" in result.stderr
         assert backup_cluster.node("n1").output(f"cksum {DATA}/dump.rdb") == checksum
         assert "Stopped" in backup_cluster.configuration()["resources"] and not backup_cluster.roles()
     finally:
         backup_cluster.pcs("resource", "cleanup")
         backup_cluster.pcs("resource", "enable", "redis-clone")
     backup_cluster.wait_healthy()
-    assert backup_cluster.states() == SPOILT
+    assert backup_cluster.states() == MODIFIED
 
 
 def test_a_killed_restore_can_be_repeated_at_once(backup_cluster):
     path = backup_cluster.make_backup()
-    backup_cluster.command_with_fault("n1", ["restore", path], "Stopping Redis", lambda pid: backup_cluster.node("n1").run(
-        f"kill -CONT {pid}; while pidof redis-server; do sleep 0.01; done; kill -KILL {pid}"))
-    backup_cluster.wait(lambda: backup_cluster.command("n1", "restore", path).returncode == 0, 45, "the restore succeeds")
+
+    def kill_after_stop(pid):
+        backup_cluster.node("n1").run(f"kill -CONT {pid}; while pidof redis-server; do sleep 0.01; done;"
+                                      f" kill -KILL {pid}")
+    backup_cluster.command_with_fault("n1", ["restore", path], "Stopping Redis", kill_after_stop)
+    backup_cluster.wait(lambda: backup_cluster.command("n1", "restore", path).returncode == 0, 45,
+                        "the restore succeeds")
     assert backup_cluster.states() == GOOD and "spoilt" in backup_cluster.preserved_values("n1")
 
 
@@ -419,8 +430,8 @@ def test_a_link_of_another_user_does_not_reveal_a_file_of_root(backup_cluster, l
         node.run(f"ln {secret}/x.rdb {own}/x.rdb")
     else:
         node.run(f"cd {own} && runuser -u {SERVER} -- {link.replace('/root-only', secret)}")
-    done = backup_cluster.command("n1", "restore", f"{own}/d/x.rdb" if link.endswith(" d") else f"{own}/x.rdb")
-    assert done.returncode == 1 and "Permission denied" in done.stderr and backup_cluster.states() == SPOILT
+    result = backup_cluster.command("n1", "restore", f"{own}/d/x.rdb" if link.endswith(" d") else f"{own}/x.rdb")
+    assert result.returncode == 1 and "Permission denied" in result.stderr and backup_cluster.states() == MODIFIED
 
 
 def test_files_in_another_users_directory_can_be_restored(backup_cluster):

@@ -1,12 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What Sentinel says, as node attributes, compared with what it says when it is asked.
+"""The node attributes that sentinel-feed sets match what each Sentinel reports when it is queried.
 
-        n1                    n2                    n3
-        Sentinel              Sentinel              Sentinel
-           |  events, answers    |                     |
-        sentinel-feed         sentinel-feed         sentinel-feed
-           |                     |                     |
-        sentinel-status, sentinel-master, sentinel-sentinels of each node
+The attributes are sentinel-status, sentinel-master and sentinel-sentinels.
 """
 
 import re
@@ -18,13 +13,13 @@ from lab import LabError
 NODES = ("n1", "n2", "n3")
 
 
-def said_by_sentinel(cluster, name):
-    """What the three attributes of a node have to be; None where its Sentinel gives no answer."""
-    ask = ["redis-cli", "-p", "26379"]
+def expected_attributes(cluster, name):
+    """Queries the Sentinel of a node for the values of the attributes. Returns None if it does not respond."""
+    cli = ["redis-cli", "-p", "26379"]
     try:
         master = cluster.sentinel_master(name)
-        quorum = cluster.node(name).output([*ask, "SENTINEL", "CKQUORUM", "mymaster"])
-        info = cluster.node(name).output([*ask, "INFO", "sentinel"])
+        quorum = cluster.node(name).output([*cli, "SENTINEL", "CKQUORUM", "mymaster"])
+        info = cluster.node(name).output([*cli, "INFO", "sentinel"])
     except LabError:
         return None
     if not master or not info.startswith("# Sentinel"):
@@ -33,23 +28,23 @@ def said_by_sentinel(cluster, name):
     status = next(status for status, applies in (
         ("tilt", "sentinel_tilt:1" in info), ("no-quorum", not quorum.startswith("OK")),
         ("odown", "o_down" in flags), ("sdown", "s_down" in flags), ("ok", True)) if applies)
-    return {"status": status, "master": f"{master['ip']}:{master['port']}", "sentinels": usable[1] if usable else None}
+    return {"status": status, "master": f"{master['ip']}:{master['port']}", "sentinels": usable and usable[1]}
 
 
-def agreed(cluster):
-    """Attributes are what Sentinel says, both before and after they were read; LabError: where they are not."""
+def compare_attributes(cluster):
+    """Raises LabError unless the attributes match Sentinel's replies both before and after they were read."""
     for node in cluster.lab.nodes_on():
-        before = said_by_sentinel(cluster, node.name)
-        shown = {what: cluster.attributes(f"sentinel-{what}").get(node.name)
-                 for what in ("status", "master", "sentinels")}
-        after = said_by_sentinel(cluster, node.name)
-        if after is None or after != before or after != shown:
-            raise LabError(f"{node.name}: Sentinel says {after}, the attributes {shown}")
+        before = expected_attributes(cluster, node.name)
+        actual = {suffix: cluster.attributes(f"sentinel-{suffix}").get(node.name)
+                  for suffix in ("status", "master", "sentinels")}
+        after = expected_attributes(cluster, node.name)
+        if after is None or after != before or after != actual:
+            raise LabError(f"{node.name}: Sentinel reports {after}, but the attributes are {actual}")
     return True
 
 
 def wait_attributes_match_sentinels(cluster):
-    cluster.wait(lambda: agreed(cluster), 60, "attributes are what Sentinels say")
+    cluster.wait(lambda: compare_attributes(cluster), 60, "the attributes match the Sentinels")
 
 
 def sentinel_killed(cluster, name):
@@ -57,67 +52,70 @@ def sentinel_killed(cluster, name):
 
 
 def sentinel_stopped(cluster, name):
-    """Long enough to be told as unreachable; it finds itself in TILT when it goes on."""
+    """Suspends Sentinel until it is reported as unreachable. It enters TILT mode when it resumes."""
     cluster.signal(name, "redis-sentinel", "STOP")
     cluster.wait(lambda: cluster.attributes("sentinel-status").get(name) == "unreachable", 30,
-                 f"the Sentinel of {name} is told as unreachable")
+                 f"the Sentinel of {name} is reported as unreachable")
     cluster.signal(name, "redis-sentinel", "CONT")
 
 
-def feed_replaced(cluster, name, signal):
-    """The agent's next monitor launches another."""
+def replace_feed(cluster, name, signal):
+    """Signals sentinel-feed, and waits until the agent's next monitor has started a new one."""
     old = cluster.processes(name, "sentinel-feed")
     cluster.signal(name, "sentinel-feed", signal)
     cluster.wait(lambda: cluster.processes(name, "sentinel-feed") not in ([], old), 30,
-                 f"another sentinel-feed runs on {name}")
+                 f"a new sentinel-feed runs on {name}")
 
 
 def feed_killed(cluster, name):
-    feed_replaced(cluster, name, "KILL")
+    replace_feed(cluster, name, "KILL")
 
 
 def feed_stopped(cluster, name):
-    feed_replaced(cluster, name, "STOP")
+    replace_feed(cluster, name, "STOP")
 
 
-@pytest.mark.parametrize("event", [sentinel_killed, sentinel_stopped, feed_killed, feed_stopped], ids=lambda event: event.__name__)
-def test_attributes_are_what_sentinel_says_and_nothing_moves(cluster, event):
-    """On the primary's node, whose server a wrong word could depose."""
+@pytest.mark.parametrize("fault", [sentinel_killed, sentinel_stopped, feed_killed, feed_stopped])
+def test_attributes_recover_from_a_fault_without_a_failover(cluster, fault):
+    """The fault is on the primary's node, where a false report could cause a failover."""
     primary = cluster.wait_healthy()
-    process = cluster.run_id(primary)
-    event(cluster, primary)
-    assert cluster.wait_healthy() == primary and cluster.run_id(primary) == process
+    run_id = cluster.run_id(primary)
+    fault(cluster, primary)
+    assert cluster.wait_healthy() == primary and cluster.run_id(primary) == run_id
     wait_attributes_match_sentinels(cluster)
 
 
-def test_a_sentinel_that_its_peers_do_not_reach_is_counted_out(cluster):
-    lonely = cluster.replicas()[0]
+def test_unreachable_sentinel_is_not_counted(cluster):
+    stopped = cluster.replicas()[0]
 
-    def counted(number):
-        shown = cluster.attributes("sentinel-sentinels")
-        return all(shown.get(name) == number for name in NODES if name != lonely)
+    def others_count(number):
+        actual = cluster.attributes("sentinel-sentinels")
+        return all(actual.get(name) == number for name in NODES if name != stopped)
 
-    # One that stalled before (TILT) calls nobody down for 30 s.
+    # A Sentinel that an earlier test has put into TILT mode marks no peer as down for 30 s.
     cluster.wait_attributes("sentinel-status", dict.fromkeys(NODES, "ok"), 60)
-    cluster.signal(lonely, "redis-sentinel", "STOP")
-    cluster.wait(lambda: counted("2"), 30, "the others count on two")
-    cluster.signal(lonely, "redis-sentinel", "CONT")
-    cluster.wait(lambda: counted("3"), 30, "the others count on three")
+    cluster.signal(stopped, "redis-sentinel", "STOP")
+    cluster.wait(lambda: others_count("2"), 30, "the others count two usable Sentinels")
+    cluster.signal(stopped, "redis-sentinel", "CONT")
+    cluster.wait(lambda: others_count("3"), 30, "the others count three usable Sentinels")
     wait_attributes_match_sentinels(cluster)
 
 
-def test_no_client_can_tell_sentinels_of_another_primary(cluster):
-    """They would send all clients there, and Redis's password. Who has that password may publish at every server."""
+def test_client_cannot_announce_another_primary_to_the_sentinels(cluster):
+    """Anyone with Redis's password can publish a hello message on any server.
+
+    A Sentinel that believed it would send all clients, and that password, to the announced address.
+    """
     primary = cluster.wait_healthy()
     epoch = 2 ** 62
     for node in cluster.lab.nodes:
         hello = ("PUBLISH", "__sentinel__:hello",
                  f"{node.address},26379,{'a' * 40},{epoch},mymaster,{cluster.lab.client.address},6379,{epoch}")
-        assert cluster.redis(node.name, *hello) == "3", "all Sentinels hear what is published there"
+        assert cluster.redis(node.name, *hello) == "3", "all Sentinels are subscribed"
         for user in ("default", "redis-ha", "redis-ha-sentinels"):
-            said = cluster.lab.client.output(["redis-cli", "-h", node.address, "-p", "26379", "--user", user, *hello],
-                                             env={"REDISCLI_AUTH": cluster.example.password})
-            assert "NOPERM" in said, (user, said)
+            command = ["redis-cli", "-h", node.address, "-p", "26379", "--user", user, *hello]
+            reply = cluster.lab.client.output(command, env={"REDISCLI_AUTH": cluster.example.password})
+            assert "NOPERM" in reply, (user, reply)
     new = cluster.move_primary_to(cluster.replicas()[0])
     assert new != primary
     cluster.wait_sentinels_report(new)

@@ -1,12 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""docs/how-to/migrate-from-sentinel.md, command by command: an installation in use becomes a cluster, fails over, and becomes
-stand-alone again, while clients write.
+"""Migrates a Sentinel installation to Pacemaker and back, as docs/how-to/migrate-from-sentinel.md describes.
 
-     client: writers and pollers all the time
-        |
-     floating address, held by hand -> HAProxy -> the primary
-        n1 Redis, Sentinel, HAProxy     n2 the same     n3 the same      started by Debian's units
-        +---------- corosync and Pacemaker, with nothing to manage yet -----------+
+At the start, Debian's units run Redis, Sentinel and HAProxy on each node, the virtual IP is assigned
+manually, and Pacemaker has no resources. Clients write throughout.
 """
 
 import time
@@ -22,229 +18,236 @@ from observer import Visits
 
 GUIDE = "docs/how-to/migrate-from-sentinel.md"
 SCRIPT = "cluster.pcs.sh"
-EXPORT = "Prepare the shell"
-USERS = {"n1": "100", "n2": "150", "n3": "200"}
-GUESTS = 20
-UNDER_WAY = 4  # of them may wait for an answer when the address leaves: they see an error, and the write is done
+SHELL_SETUP = "Prepare the shell"
+PRIORITIES = {"n1": "100", "n2": "150", "n3": "200"}
+PERSISTENT_CLIENTS = 20
+# This many clients may be waiting for a reply when the virtual IP moves. They get an error for a completed write.
+LOST_REPLIES_MAX = 4
 
 
 @pytest.fixture(scope="module")
-def field(bare_cluster):
-    return in_use(bare_cluster)
+def site(bare_cluster):
+    return deploy_after_failover(bare_cluster)
 
 
-def in_use(seed):
-    """For long: Sentinel has failed over from n1, and so rewritten each redis.conf."""
-    field = Standalone(seed.lab, seed.example)
-    field.deploy_standalone()
-    for node in field.lab.nodes:
-        node.write("/etc/redis-ha/auth", f"password {field.example.password}\n", 0o600)
-    field.speed_up_sentinels()
-    field.sentinel_command("n1", "SENTINEL", "FAILOVER", MASTER)
-    field.wait(lambda: field.is_healthy("n2"), 90, "Sentinel has promoted n2")
-    assert "replicaof" in field.node("n1").read("/etc/redis/redis.conf")
-    field.node("n2").run(f"echo 'slaveof {field.host_of('n1')} 6379' >>/etc/redis/redis.conf")  # long out of date
-    return field
+def deploy_after_failover(bare):
+    """Deploys an installation in which Sentinel has failed over from n1, and has rewritten every redis.conf."""
+    site = Standalone(bare.lab, bare.example)
+    site.deploy_standalone()
+    for node in site.lab.nodes:
+        node.write("/etc/redis-ha/auth", f"password {site.example.password}\n", 0o600)
+    site.speed_up_sentinels()
+    site.sentinel_command("n1", "SENTINEL", "FAILOVER", MASTER)
+    site.wait(lambda: site.is_healthy("n2"), 90, "Sentinel has promoted n2")
+    assert "replicaof" in site.node("n1").read("/etc/redis/redis.conf")
+    site.node("n2").run(f"echo 'slaveof {site.host_of('n1')} 6379' >>/etc/redis/redis.conf")  # This is a stale line.
+    return site
 
 
-def typed(node, title, guide=GUIDE):
-    """What stands below that title, typed on a node; what it said. It must succeed."""
-    lines = ["set -eu", *commands(guide, EXPORT), *commands(guide, title)]
+def run_section(node, title, guide=GUIDE):
+    """Runs the commands under a heading of the guide on a node, and returns their output."""
+    lines = ["set -eu", *commands(guide, SHELL_SETUP), *commands(guide, title)]
     return node.run("\n".join(lines), timeout=300).stdout
 
 
-def everywhere(field, title, guide=GUIDE):
-    for node in field.lab.nodes:
-        typed(node, title, guide)
+def run_section_everywhere(site, title, guide=GUIDE):
+    for node in site.lab.nodes:
+        run_section(node, title, guide)
 
 
-def listed(said):
-    """The replicas' priorities that `grep -A 1` left of three Sentinels' answers; LabError unless all six are there."""
-    numbers = [line for line in said.splitlines() if line.isdigit()]
+def parse_priorities(output):
+    """Returns the replica priorities that three Sentinels report. Raises LabError unless there are six."""
+    numbers = [line for line in output.splitlines() if line.isdigit()]
     if len(numbers) != 6:
-        raise LabError(f"not six priorities: {numbers}")
+        raise LabError(f"expected six priorities: {numbers}")
     return set(numbers)
 
 
-def look_until_priorities(field, title, fit):
-    """The operator looks again and again."""
-    looks = commands(GUIDE, title)[-1:]
-    lines = "\n".join([*commands(GUIDE, EXPORT), *looks])
-    field.wait(lambda: fit(listed(field.node("n1").run(lines).stdout)), 30, f"Sentinel has seen the priorities: {title}")
+def wait_for_priorities(site, title, is_expected):
+    """Repeats the last command of a section until the Sentinels report the expected priorities."""
+    query = commands(GUIDE, title)[-1:]
+    lines = "\n".join([*commands(GUIDE, SHELL_SETUP), *query])
+    site.wait(lambda: is_expected(parse_priorities(site.node("n1").run(lines).stdout)), 30,
+              f"Sentinel has seen the priorities: {title}")
 
 
-def prepare(field, hold_pacemaker, guide=GUIDE):
-    """Steps 1 to 5; the cluster of step 2 is there, perhaps in maintenance mode already."""
-    n1 = field.node("n1")
-    assert typed(n1, "1. Verify the current state", guide).count("OK 3 usable Sentinels") == 3
-    everywhere(field, "3. Disable restarts by systemd", guide)
+def prepare(site, enter_maintenance, guide=GUIDE):
+    """Runs steps 1 to 5. The cluster of step 2 already exists, and may be in maintenance mode."""
+    n1 = site.node("n1")
+    assert run_section(n1, "1. Verify the current state", guide).count("OK 3 usable Sentinels") == 3
+    run_section_everywhere(site, "3. Disable restarts by systemd", guide)
     assert n1.output(["systemctl", "is-active", *SERVICES]).split() == ["active"] * 3
-    if hold_pacemaker:
-        typed(n1, "4. Enter maintenance mode", guide)
-    typed(n1, "5. Disable Sentinel failover", guide)
-    look_until_priorities(field, "5. Disable Sentinel failover", lambda seen: seen == {"0"})
-    assert "NOGOODSLAVE" in field.sentinel_command("n1", "SENTINEL", "FAILOVER", MASTER), "from here on, whoever asks"
+    if enter_maintenance:
+        run_section(n1, "4. Enter maintenance mode", guide)
+    run_section(n1, "5. Disable Sentinel failover", guide)
+    wait_for_priorities(site, "5. Disable Sentinel failover", lambda seen: seen == {"0"})
+    assert "NOGOODSLAVE" in site.sentinel_command("n1", "SENTINEL", "FAILOVER", MASTER)
 
 
-def create(field, guide=GUIDE):
-    """Steps 1 to 6, but for the last look, which is returned."""
-    n1 = field.node("n1")
-    prepare(field, True, guide)
-    *lines, look = commands(guide, "6. Create the resources")
-    n1.write(f"{NODE_COPY}/{SCRIPT}", field.example.text(SCRIPT))
+def create_resources(site, guide=GUIDE):
+    """Runs steps 1 to 6, except for the final status command, which it returns."""
+    n1 = site.node("n1")
+    prepare(site, True, guide)
+    *lines, status_command = commands(guide, "6. Create the resources")
+    n1.write(f"{NODE_COPY}/{SCRIPT}", site.example.text(SCRIPT))
     n1.run("\n".join(["set -eu", f"cd {NODE_COPY}", *lines]), timeout=900)
-    return look
+    return status_command
 
 
-def take_over(field):
-    """Steps 1 to 8."""
-    let_go(field, create(field), "n2")
+def migrate(site):
+    """Runs steps 1 to 8."""
+    finish_migration(site, create_resources(site), "n2")
 
 
-def replace_haproxy(field):
-    """Step 8, with the address where it stands."""
-    end, *lines = commands(GUIDE, "8. Hand over HAProxy and the virtual IP")
-    here, second = field.vip_node(), lines.index(end)
-    for node in field.lab.nodes:
-        if node.name != here:
-            node.run(end)
-    way = field.example.vip, WRITES
-    with Visits(field.lab.client, way, way, field.example.password_file, guests=GUESTS) as clients:
+def replace_haproxy(site):
+    """Runs step 8, adapted to the node that has the virtual IP."""
+    stop_command, *lines = commands(GUIDE, "8. Hand over HAProxy and the virtual IP")
+    vip_node, second = site.vip_node(), lines.index(stop_command)
+    for node in site.lab.nodes:
+        if node.name != vip_node:
+            node.run(stop_command)
+    endpoint = site.example.vip, WRITES
+    with Visits(site.lab.client, endpoint, endpoint, site.example.password_file, guests=PERSISTENT_CLIENTS) as clients:
         clients.wait_served()
-        for name, some in (("n1", lines[:second]), (here, [end]), ("n1", lines[second + 1:])):
-            field.node(name).run("\n".join(["set -eu", *commands(GUIDE, EXPORT), *some])
-                                 .replace("haproxy-clone n1", f"haproxy-clone {here}"), timeout=300)
+        for name, step in (("n1", lines[:second]), (vip_node, [stop_command]), ("n1", lines[second + 1:])):
+            script = "\n".join(["set -eu", *commands(GUIDE, SHELL_SETUP), *step])
+            site.node(name).run(script.replace("haproxy-clone n1", f"haproxy-clone {vip_node}"), timeout=300)
             clients.wait_served()
-        told = clients.finish()["guests"]
-    assert told["cut"] <= GUESTS and told.get("lost", 0) <= UNDER_WAY, told
-    assert field.vip_node() != here
+        counts = clients.finish()["guests"]
+    assert counts["cut"] <= PERSISTENT_CLIENTS and counts.get("lost", 0) <= LOST_REPLIES_MAX, counts
+    assert site.vip_node() != vip_node
 
 
-def wait_seen(field, look, primary, stopped):
-    """The last look of step 6, until it shows what the step tells: so many clones do not run yet."""
-    def seen():
-        said = field.node("n1").run(look).stdout
-        assert field.persistent_failures() == [], said
-        return (f"Promoted {primary} (unmanaged)" in said and said.count("Unpromoted n") == 2
-                and said.count("Stopped: [") == stopped
-                and sorted(field.attributes("redis-status").values()) == ["primary", "replica", "replica"]
-                and field.attributes("master-redis")[primary] == "1000")
-    field.wait(seen, 60, "Pacemaker and redis-watch have seen all of it")
+def wait_adopted(site, status_command, primary, stopped):
+    """Repeats the status command of step 6 until Redis is adopted, and `stopped` clones are not running yet."""
+    def is_adopted():
+        output = site.node("n1").run(status_command).stdout
+        assert site.persistent_failures() == [], output
+        return (f"Promoted {primary} (unmanaged)" in output and output.count("Unpromoted n") == 2
+                and output.count("Stopped: [") == stopped
+                and sorted(site.attributes("redis-status").values()) == ["primary", "replica", "replica"]
+                and site.attributes("master-redis")[primary] == "1000")
+    site.wait(is_adopted, 60, "Pacemaker and redis-watch have adopted all servers")
 
 
-def let_go(field, look, primary):
-    """The last look of step 6, and steps 7 and 8."""
-    n1 = field.node("n1")
-    wait_seen(field, look, primary, stopped=2)
-    typed(n1, "7. Leave maintenance mode")
-    replace_haproxy(field)
-    look = "\n".join([*commands(GUIDE, EXPORT), commands(GUIDE, "8. Hand over HAProxy and the virtual IP")[-1]])
-    field.wait(lambda: n1.run(look).stdout.count("OK 3 usable Sentinels") == 3, 60, "the cluster's Sentinels know each other")
-    field.wait_healthy()
-    assert field.persistent_failures() == []
-    field.is_managed = True
+def finish_migration(site, status_command, primary):
+    """Runs the status command of step 6, and steps 7 and 8."""
+    n1 = site.node("n1")
+    wait_adopted(site, status_command, primary, stopped=2)
+    run_section(n1, "7. Leave maintenance mode")
+    replace_haproxy(site)
+    query = commands(GUIDE, "8. Hand over HAProxy and the virtual IP")[-1]
+    script = "\n".join([*commands(GUIDE, SHELL_SETUP), query])
+    site.wait(lambda: n1.run(script).stdout.count("OK 3 usable Sentinels") == 3, 60,
+              "the cluster's Sentinels have discovered each other")
+    site.wait_healthy()
+    assert site.persistent_failures() == []
+    site.is_managed = True
 
 
-def once_more(field):
-    """Steps 1, 3 and 5, 17, and the rest from the look of step 6 on; Sentinel has promoted n1 meanwhile."""
-    prepare(field, hold_pacemaker=False)
+def migrate_again(site):
+    """Runs steps 1, 3, 5 and 17, and continues at the end of step 6. Sentinel has promoted n1 in the meantime."""
+    prepare(site, enter_maintenance=False)
     with ThreadPoolExecutor(3) as pool:
-        list(pool.map(lambda node: typed(node, "17. Start the cluster"), field.lab.nodes))
-    field.lab.wait_online()
-    let_go(field, commands(GUIDE, "6. Create the resources")[-1], "n1")
+        list(pool.map(lambda node: run_section(node, "17. Start the cluster"), site.lab.nodes))
+    site.lab.wait_online()
+    finish_migration(site, commands(GUIDE, "6. Create the resources")[-1], "n1")
 
 
-def give_back(field):
-    """Steps 9 to 16."""
-    n1 = field.node("n1")
-    typed(n1, "9. Enter maintenance mode again")
-    everywhere(field, "10. Stop the helper daemons")
-    everywhere(field, "11. Restore the server settings")
-    look_until_priorities(field, "12. Wait for Sentinel to see the priorities", lambda seen: seen <= set(USERS.values()))
-    everywhere(field, "13. Stop the cluster")
-    everywhere(field, "14. Return the services to systemd")
-    for node in field.lab.nodes:
-        typed(node, "15. Start your own Sentinels")
-        look = commands(GUIDE, "15. Start your own Sentinels")[-1]
-        field.wait(lambda node=node: node.output(look).split() == [field.host_of("n3"), "6379"], 30, f"{node.name} names the primary")
-    field.wait(lambda: typed(n1, "16. Verify the standalone installation").count("OK 3 usable Sentinels") == 3, 60, "yours know each other again")
-    field.is_managed = False
+def roll_back(site):
+    """Runs steps 9 to 16."""
+    n1 = site.node("n1")
+    run_section(n1, "9. Enter maintenance mode again")
+    run_section_everywhere(site, "10. Stop the helper daemons")
+    run_section_everywhere(site, "11. Restore the server settings")
+    wait_for_priorities(site, "12. Wait for Sentinel to see the priorities",
+                        lambda seen: seen <= set(PRIORITIES.values()))
+    run_section_everywhere(site, "13. Stop the cluster")
+    run_section_everywhere(site, "14. Return the services to systemd")
+    for node in site.lab.nodes:
+        run_section(node, "15. Start your own Sentinels")
+        status_command = commands(GUIDE, "15. Start your own Sentinels")[-1]
+        site.wait(lambda node=node: node.output(status_command).split() == [site.host_of("n3"), "6379"], 30,
+                  f"the Sentinel of {node.name} announces the primary")
+    site.wait(lambda: run_section(n1, "16. Verify the standalone installation").count("OK 3 usable Sentinels") == 3,
+              60, "the standalone Sentinels have discovered each other")
+    site.is_managed = False
 
 
-def told(field, word):
-    return [line for node in field.lab.nodes
-            for line in node.output(["cat", "/var/log/redis/redis-sentinel.log"]).splitlines() if word in line]
+def sentinel_log_lines(site, text):
+    return [line for node in site.lab.nodes
+            for line in node.output(["cat", "/var/log/redis/redis-sentinel.log"]).splitlines() if text in line]
 
 
-def servers(field):
-    """What goes on through all of it: process and run id."""
-    return {name: found["redis"] for name, found in field.identities().items()}
+def server_identities(site):
+    """Returns the PID and run ID of each Redis server, which a migration must not change."""
+    return {name: identity["redis"] for name, identity in site.identities().items()}
 
 
-def follows(field, name):
-    """What redis.conf would have that server do at a boot."""
-    words = [line.split() for line in field.node(name).read("/etc/redis/redis.conf").splitlines()]
-    return [line[1] for line in words if line[:1] in (["replicaof"], ["slaveof"])]
+def configured_primaries(site, name):
+    """Returns the hosts that redis.conf would make a server replicate from after a reboot."""
+    directives = [line.split() for line in site.node(name).read("/etc/redis/redis.conf").splitlines()]
+    return [line[1] for line in directives if line[:1] in (["replicaof"], ["slaveof"])]
 
 
-def test_there_and_back_while_clients_write(field):
-    before, promotions = servers(field), told(field, "+promoted-slave")
-    with field.observer() as observer:
+def test_migration_and_rollback_while_clients_write(site):
+    before, promotions = server_identities(site), sentinel_log_lines(site, "+promoted-slave")
+    with site.observer() as observer:
         observer.wait_writes_after(0, 30)
-        take_over(field)
+        migrate(site)
         observer.wait_writes_after(time.monotonic(), 30)
-        assert servers(field) == before, "adopted, not started again"
+        assert server_identities(site) == before, "the servers were adopted without a restart"
 
-        assert field.move_primary_to("n3") == "n3"
+        assert site.move_primary_to("n3") == "n3"
         observer.wait_writes_after(time.monotonic(), 30)
 
-        give_back(field)
-        assert servers(field) == before
-        field.wait(lambda: field.is_healthy("n3"), 60, "all is whole, by itself")
+        roll_back(site)
+        assert server_identities(site) == before
+        site.wait(lambda: site.is_healthy("n3"), 60, "the standalone installation is healthy")
         observer.wait_writes_after(time.monotonic(), 30)
         verdict = observer.finish()
     assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
-    assert told(field, "+promoted-slave") == promotions, "Sentinel promoted nobody meanwhile"
-    assert {name: follows(field, name) for name in USERS} == {
-        "n1": [field.host_of("n3")], "n2": [field.host_of("n3")], "n3": []}
+    assert sentinel_log_lines(site, "+promoted-slave") == promotions, "Sentinel has promoted no server"
+    assert {name: configured_primaries(site, name) for name in PRIORITIES} == {
+        "n1": [site.host_of("n3")], "n2": [site.host_of("n3")], "n3": []}
 
-    field.sentinel_command("n1", "SENTINEL", "FAILOVER", MASTER)
-    field.wait(lambda: field.is_healthy("n1"), 90, "Sentinel promotes again, the lowest priority first")
-    with field.observer() as observer:
+    site.sentinel_command("n1", "SENTINEL", "FAILOVER", MASTER)
+    site.wait(lambda: site.is_healthy("n1"), 90, "Sentinel has promoted the replica with the lowest priority value")
+    with site.observer() as observer:
         observer.wait_writes_after(0, 30)
-        once_more(field)
+        migrate_again(site)
         observer.wait_writes_after(time.monotonic(), 30)
         verdict = observer.finish()
-    assert servers(field) == before
+    assert server_identities(site) == before
     assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
 
 
-def test_what_was_taken_over_is_the_clusters(field):
-    """Sentinel's settings are the resource's, and what systemd had started is the agents' to start again."""
-    if not field.is_managed:  # the scenario before was left out
-        take_over(field)
-    identity, old = field.sentinel_command("n1", "SENTINEL", "MYID"), field.wait_healthy()
-    field.node("n1").run(inline_command(GUIDE, "pcs resource update sentinel down_after=1000"))
-    field.wait(lambda: {field.sentinel_master(name)["down-after-milliseconds"] for name in USERS} == {"1000"}, 30,
-               "every Sentinel has the new value")
+def test_adopted_services_are_managed_by_the_cluster(site):
+    """The resource's parameters apply to Sentinel, and the agents restart what systemd had started."""
+    if not site.is_managed:  # The previous test was not selected.
+        migrate(site)
+    identity, old = site.sentinel_command("n1", "SENTINEL", "MYID"), site.wait_healthy()
+    site.node("n1").run(inline_command(GUIDE, "pcs resource update sentinel down_after=1000"))
+    site.wait(lambda: {site.sentinel_master(name)["down-after-milliseconds"] for name in PRIORITIES} == {"1000"}, 30,
+              "every Sentinel has the new value")
 
-    with field.observer() as observer:
+    with site.observer() as observer:
         observer.wait_writes_after(0, 30)
-        field.kill_redis(old)
-        field.wait_promoted_elsewhere(old)
+        site.kill_redis(old)
+        site.wait_promoted_elsewhere(old)
         observer.wait_writes_after(time.monotonic(), 30)
-        field.signal("n1", "redis-sentinel")
-        field.wait(lambda: field.sentinel_master("n1")["num-other-sentinels"] == "2" and
-                   field.sentinel_command("n1", "SENTINEL", "MYID") == identity, 60,
-                   "the agent has started the same Sentinel there, and the others know it")
-        before = set(field.processes("n1", "haproxy"))
-        field.signal("n1", "haproxy")
-        field.wait(lambda: not before & {*field.processes("n1", "haproxy")} and field.accepts_write_via("n1"), 60,
-                   "another HAProxy serves there, with both files and the variable")
-        field.wait_healthy()
+        site.signal("n1", "redis-sentinel")
+        site.wait(lambda: site.sentinel_master("n1")["num-other-sentinels"] == "2" and
+                  site.sentinel_command("n1", "SENTINEL", "MYID") == identity, 60,
+                  "the agent has restarted Sentinel with the same ID and peers")
+        before = set(site.processes("n1", "haproxy"))
+        site.signal("n1", "haproxy")
+        site.wait(lambda: not before & {*site.processes("n1", "haproxy")} and site.accepts_write_via("n1"), 60,
+                  "a new HAProxy runs with both configuration files and the environment variable")
+        site.wait_healthy()
         observer.wait_writes_after(time.monotonic(), 60)
         verdict = observer.finish()
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
     for name, unit in ((old, "redis-server"), ("n1", "redis-sentinel")):
-        assert field.node(name).run(["systemctl", "is-active", unit], check=False).stdout != "active\n"
-        field.wait(lambda name=name, unit=unit: len(field.processes(name, unit)) == 1, 30, f"{unit} runs on {name}")
+        assert site.node(name).run(["systemctl", "is-active", unit], check=False).stdout != "active\n"
+        site.wait(lambda name=name, unit=unit: len(site.processes(name, unit)) == 1, 30, f"{unit} runs on {name}")

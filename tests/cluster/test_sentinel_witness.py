@@ -1,11 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A Sentinel on another node as the second witness of a hang; and what is no hang, whatever Sentinel says.
+"""A Sentinel on another node can be the second witness that confirms a hung primary.
 
-        n1                    n2                    n3
-        Redis, watch          Redis, watch          Redis, watch
-           ^                     |                     |
-           |                  Sentinel              Sentinel
-           '--- "down" ------ sentinel-feed         sentinel-feed
+The sentinel-feed of that node passes Sentinel's verdict to the primary's redis-watch. A primary
+that is merely busy is not replaced, even if Sentinel considers it down.
 """
 
 import pytest
@@ -13,94 +10,102 @@ import pytest
 from cluster.example import WATCH_LOG
 from cluster.harness import DEGRADED
 
-NO_ANSWER = "the second witness has no answer from the server here"
-NOTHING = "the second witness says nothing more of the server here"
-WRITE_AND_RUN = ("redis.call('SET', KEYS[1], 1) local begun = redis.call('TIME')[1] "
-                 "while redis.call('TIME')[1] - begun < 9 do end return 'ran'")
+HANG_CONFIRMED = "a second witness reports that the local server does not respond"
+HANG_WITHDRAWN = "the second witness no longer reports the local server as unresponsive"
+WRITE_AND_LOOP = ("redis.call('SET', KEYS[1], 1) local begun = redis.call('TIME')[1] "
+                  "while redis.call('TIME')[1] - begun < 9 do end return 'ran'")
 
 
-def said(cluster, name, words):
-    """How often the watch of a node has said that."""
-    return len(cluster.log_lines(name, WATCH_LOG, words))
+def count_logged(cluster, name, text):
+    """Returns the number of lines with that text in the log of redis-watch on a node."""
+    return len(cluster.log_lines(name, WATCH_LOG, text))
 
 
-def wait_said(cluster, name, words, before):
-    cluster.wait(lambda: said(cluster, name, words) > before, 30, f"the watch of {name} says: {words}")
+def wait_logged(cluster, name, text, previous_count):
+    cluster.wait(lambda: count_logged(cluster, name, text) > previous_count, 30, f"redis-watch on {name} logs: {text}")
+
+
+def set_down_after(cluster, name, value, effective_ms):
+    """Updates the parameter, and waits until redis-watch on a node has reloaded it."""
+    message = f"reloaded parameters: down_after is {effective_ms} ms"
+    before = count_logged(cluster, name, message)
+    cluster.pcs("resource", "update", "redis", f"down_after={value}")
+    wait_logged(cluster, name, message, before)
 
 
 @pytest.fixture
-def unmoved(cluster):
-    """The primary, which is the same process afterwards, and no action has failed."""
+def stable_primary(cluster):
+    """Yields the primary's name. The test fails if it is replaced or restarted, or if an action fails."""
     primary = cluster.wait_healthy()
-    process = cluster.run_id(primary)
+    run_id = cluster.run_id(primary)
     yield primary
     assert cluster.wait_healthy() == primary
-    assert cluster.run_id(primary) == process
+    assert cluster.run_id(primary) == run_id
     cluster.settle()
     assert [failure for failure in cluster.failures()
             if failure[1].startswith("redis_") and failure[2] not in DEGRADED] == []
 
 
 @pytest.fixture
-def alone(cluster):
-    """The primary is the only server, so no other watch can be asked; every Sentinel runs."""
+def sole_server(cluster):
+    """Stops the replicas, so that no other redis-watch can be a witness. All Sentinels keep running."""
     primary = cluster.wait_healthy()
     for name in cluster.replicas():
         cluster.pcs("resource", "ban", "redis-clone", name)
-    cluster.wait(lambda: sorted(cluster.roles()) == [primary], 60, f"the only server is that of {primary}")
+    cluster.wait(lambda: sorted(cluster.roles()) == [primary], 60, f"Redis runs only on {primary}")
     cluster.settle()
     yield primary
     cluster.pcs("resource", "clear", "redis-clone")
 
 
-def test_where_no_other_watch_runs_sentinels_word_ends_a_hang(cluster, alone):
-    process, before = cluster.run_id(alone), said(cluster, alone, NO_ANSWER)
-    cluster.kill_redis(alone, "STOP")
+@pytest.fixture
+def tolerant_primary(cluster, stable_primary):
+    """Raises down_after to 10 s, so that a test can observe the witnesses before a failover begins."""
+    set_down_after(cluster, stable_primary, "10000", 10000)
+    yield stable_primary
+    set_down_after(cluster, stable_primary, "", 2000)
 
-    cluster.wait(lambda: cluster.run_id(alone) != process, 60, "another process answers")
-    assert said(cluster, alone, NO_ANSWER) > before
+
+def assert_hung_server_is_restarted(cluster, name, deadline):
+    run_id, before = cluster.run_id(name), count_logged(cluster, name, HANG_CONFIRMED)
+    cluster.kill_redis(name, "STOP")
+    cluster.wait(lambda: cluster.run_id(name) != run_id, deadline, "a new server responds")
+    assert count_logged(cluster, name, HANG_CONFIRMED) > before
 
 
-def test_where_nobody_else_can_look_a_hang_ends_all_the_same(cluster, alone):
-    """By a second connection of this node's own, after half a minute."""
+def test_sentinel_confirms_a_hang_when_no_other_redis_watch_runs(cluster, sole_server):
+    assert_hung_server_is_restarted(cluster, sole_server, 60)
+
+
+def test_hang_is_recovered_without_any_remote_witness(cluster, sole_server):
+    """After half a minute, a second connection from the same node counts as the witness."""
     cluster.pcs("resource", "disable", "sentinel-clone", "--wait=60")
     try:
-        process, before = cluster.run_id(alone), said(cluster, alone, NO_ANSWER)
-        cluster.kill_redis(alone, "STOP")
-        cluster.wait(lambda: cluster.run_id(alone) != process, 120, "another process answers")
-        assert said(cluster, alone, NO_ANSWER) > before
+        assert_hung_server_is_restarted(cluster, sole_server, 120)
     finally:
         cluster.pcs("resource", "enable", "sentinel-clone")
 
 
-@pytest.fixture
-def patient(cluster, unmoved):
-    """A watch that believes in no hang for ten seconds, so that there is time to look at what it is told."""
-    for value, shown in (("10000", "10000"), ("", "2000")):
-        before = said(cluster, unmoved, f"from now on down_after is {shown} ms")
-        cluster.pcs("resource", "update", "redis", f"down_after={value}")
-        wait_said(cluster, unmoved, f"from now on down_after is {shown} ms", before)
-        if value:
-            yield unmoved
-
-
 @pytest.mark.parametrize("signal", ["STOP", "KILL"])
-def test_feeds_that_are_dead_or_stopped_leave_no_verdict_behind(cluster, patient, signal):
-    """In maintenance no monitor runs, so nobody launches another feed."""
-    told, forgotten = said(cluster, patient, NO_ANSWER), said(cluster, patient, NOTHING)
+def test_verdict_of_a_dead_or_stopped_feed_expires(cluster, tolerant_primary, signal):
+    """In maintenance mode no monitor runs, so sentinel-feed is not restarted."""
+    confirmed = count_logged(cluster, tolerant_primary, HANG_CONFIRMED)
+    withdrawn = count_logged(cluster, tolerant_primary, HANG_WITHDRAWN)
     with cluster.maintenance():
-        cluster.kill_redis(patient, "STOP")
+        cluster.kill_redis(tolerant_primary, "STOP")
         try:
-            wait_said(cluster, patient, NO_ANSWER, told)
+            wait_logged(cluster, tolerant_primary, HANG_CONFIRMED, confirmed)
             for name in cluster.replicas():
                 cluster.signal(name, "sentinel-feed", signal)
-            wait_said(cluster, patient, NOTHING, forgotten)
+            wait_logged(cluster, tolerant_primary, HANG_WITHDRAWN, withdrawn)
         finally:
-            cluster.signal(patient, "redis-server", "CONT")
+            cluster.signal(tolerant_primary, "redis-server", "CONT")
 
 
-def test_a_long_script_on_the_primary_moves_nothing(cluster, unmoved):
-    """Four times down_after, and longer than Redis waits by itself until it answers BUSY (5 s). It has
-    written, so that Sentinel, to which BUSY is no answer, cannot end it."""
-    command = ["redis-cli", "-h", cluster.host_of(unmoved), "EVAL", WRITE_AND_RUN, "1", "witness:script"]
+def test_long_script_on_the_primary_causes_no_failover(cluster, stable_primary):
+    """The script runs for four times down_after, and beyond the 5 s after which Redis replies BUSY.
+
+    Sentinel treats BUSY as no reply. It cannot kill the script, because that has already written.
+    """
+    command = ["redis-cli", "-h", cluster.host_of(stable_primary), "EVAL", WRITE_AND_LOOP, "1", "witness:script"]
     assert cluster.lab.client.output(command, env={"REDISCLI_AUTH": cluster.example.password}, timeout=60) == "ran"

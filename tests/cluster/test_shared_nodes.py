@@ -1,9 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Two promotable Redis on the same nodes, both led from one of them.
+"""Two promotable Redis resources, on ports 6379 and 6390, share the same nodes.
 
-        n1 Redis 6379, Redis 6390   n2 ...   n3 ...
-           redis-watch of each
-        +-- corosync, Pacemaker on each --+
+Each resource has its own redis-watch on every node. Both primaries start on the same node.
 """
 
 import json
@@ -22,149 +20,156 @@ WATCH_LOG = "/run/redis-ha/redis/{}/watch.log"
 
 
 @pytest.fixture
-def second(cluster):
-    """Another clone, made as docs/how-to/setup.md says, and promoted where the first is; the node's name."""
+def primary_node(cluster):
+    """Adds a second resource as docs/how-to/setup.md describes. Yields the node that has both primaries."""
     (command,) = commands("docs/how-to/setup.md", "Add a second Redis instance")
     primary = cluster.wait_healthy()
     cluster.node("n1").run(["mkdir", "-p", SETUP_DIR])
     extend_setup(cluster.lab, command)
     try:
-        cluster.wait(lambda: sorted(cluster.attributes("second-status").values()) == ["primary", "replica", "replica"], 60,
-                     "the second has a primary and linked replicas")
+        cluster.wait(lambda: sorted(cluster.attributes("second-status").values()) == ["primary", "replica", "replica"],
+                     60, "the second resource has a primary and two replicas")
         if cluster.roles("second-clone")[primary] != "Promoted":
             cluster.pcs("resource", "move", "second-clone", primary, "--promoted")
-        cluster.wait(lambda: cluster.roles("second-clone").get(primary) == "Promoted", 60, f"both lead on {primary}")
+        cluster.wait(lambda: cluster.roles("second-clone").get(primary) == "Promoted", 60,
+                     f"both primaries are on {primary}")
         yield primary
     finally:
         cluster.pcs("resource", "delete", "second-clone")
-        cluster.wait(lambda: len(cluster.processes(primary, "redis-watch")) == 1, 60, "the second is gone")
+        cluster.wait(lambda: len(cluster.processes(primary, "redis-watch")) == 1, 60, "the second resource has stopped")
 
 
-def requests(cluster, node):
-    """How many requests to its group service corosync has counted of each redis-watch of that node."""
-    counted = Counter()
+def cpg_requests(cluster, node):
+    """Returns the number of CPG requests that Corosync has counted for each redis-watch of a node, by PID."""
+    counts = Counter()
     for pid, number in re.findall(r"service2\.(\d+)\.\S+\.requests \(u64\) = (\d+)",
                                   cluster.node(node).output(["corosync-cmapctl", "-m", "stats"])):
-        counted[int(pid)] += int(number)
-    return {pid: counted[pid] for pid in cluster.processes(node, "redis-watch")}
+        counts[int(pid)] += int(number)
+    return {pid: counts[pid] for pid in cluster.processes(node, "redis-watch")}
 
 
-def pauses(cluster, node, name):
+def count_lease_expiries(cluster, node, name):
     log = cluster.node(node).output(["cat", WATCH_LOG.format(name)])
     return len(re.findall(r"reasons to pause writes: .*no lease", log))
 
 
-def busiest(cluster, node):
-    """(a watch that has sent 30 messages since now, messages of the others meanwhile): 3 s of ticks."""
-    before = requests(cluster, node)
+def busiest_sender(cluster, node):
+    """Waits until one redis-watch has sent 30 messages, which is 3 s of lease renewals.
+
+    Returns its PID, and the number of messages that the others have sent in that time.
+    """
+    before = cpg_requests(cluster, node)
 
     def sent():
-        now = {pid: number - before.get(pid, number) for pid, number in requests(cluster, node).items()}
-        ticker = max(now, key=now.get)
-        return now[ticker] >= 30 and (ticker, sum(now.values()) - now[ticker])
+        now = {pid: number - before.get(pid, number) for pid, number in cpg_requests(cluster, node).items()}
+        sender = max(now, key=now.get)
+        return now[sender] >= 30 and (sender, sum(now.values()) - now[sender])
 
-    return cluster.wait(sent, 30, "somebody ticks")
-
-
-def only_ticker(cluster, node):
-    """The one watch that ticks, when what a change has everybody say is said."""
-    def alone():
-        ticker, others = busiest(cluster, node)
-        return others < 10 and ticker
-
-    return cluster.wait(alone, 60, "one watch ticks, and no other")
+    return cluster.wait(sent, 30, "one redis-watch renews the lease")
 
 
-def keeps_its_lease(cluster, node):
-    """Whether the other watch has one all the time while the one that ticks is killed and comes back."""
-    ticker = only_ticker(cluster, node)
+def wait_sole_sender(cluster, node):
+    """Waits until the messages about the last change have subsided, and returns the PID that renews the lease."""
+    def sole_sender():
+        sender, others = busiest_sender(cluster, node)
+        return others < 10 and sender
+
+    return cluster.wait(sole_sender, 60, "only one redis-watch renews the lease")
+
+
+def lease_survives_crash(cluster, node):
+    """Kills the redis-watch that renews the lease. Returns whether the other one has kept its lease throughout."""
+    sender = wait_sole_sender(cluster, node)
     name = {pid: cluster.node(node).output(["cat", f"/proc/{pid}/cmdline"]).split("\0")[1]
             for pid in cluster.processes(node, "redis-watch")}
-    [other] = set(name.values()) - {name[ticker]}
-    before = pauses(cluster, node, other)
-    cluster.node(node).run(["kill", "-KILL", str(ticker)])
-    cluster.wait(lambda: len(cluster.processes(node, "redis-watch")) == 2, 30, "the killed watch is back")
-    return pauses(cluster, node, other) == before
+    [other] = set(name.values()) - {name[sender]}
+    before = count_lease_expiries(cluster, node, other)
+    cluster.node(node).run(["kill", "-KILL", str(sender)])
+    cluster.wait(lambda: len(cluster.processes(node, "redis-watch")) == 2, 30, "redis-watch was restarted")
+    return count_lease_expiries(cluster, node, other) == before
 
 
-def test_one_of_a_nodes_watches_ticks_for_all(cluster, second):
-    """A machine that stands still for half a second takes the lease as well, but not each time."""
-    assert any(keeps_its_lease(cluster, second) for _ in range(3))
-    only_ticker(cluster, second)
-    assert cluster.wait_healthy() == second
-    assert cluster.roles("second-clone")[second] == "Promoted"
+def test_one_redis_watch_per_node_renews_the_lease_for_all(cluster, primary_node):
+    """A machine that stalls for half a second also loses the lease, so the test makes three attempts."""
+    assert any(lease_survives_crash(cluster, primary_node) for _ in range(3))
+    wait_sole_sender(cluster, primary_node)
+    assert cluster.wait_healthy() == primary_node
+    assert cluster.roles("second-clone")[primary_node] == "Promoted"
 
 
-def test_a_copied_redis_conf_takes_no_data_from_the_first(cluster, second):
-    """Somebody forgot the line `dir`; and both are stopped, and started at once."""
+def test_second_resource_cannot_use_the_data_directory_of_the_first(cluster, primary_node):
+    """`dir` was not changed in a copied redis.conf, and both resources start at the same time."""
     cluster.via_vip_retrying("SET", "mine", "kept")
-    wrong = "sed -i 's,^dir .*,dir /var/lib/redis,' /etc/redis/second.conf"
-    right = "sed -i 's,^dir .*,dir /var/lib/redis-second,' /etc/redis/second.conf"
+    share_dir = "sed -i 's,^dir .*,dir /var/lib/redis,' /etc/redis/second.conf"
+    separate_dir = "sed -i 's,^dir .*,dir /var/lib/redis-second,' /etc/redis/second.conf"
     cluster.pcs("resource", "disable", "second-clone", "redis-clone", "--wait=60")
     try:
         for node in cluster.lab.nodes:
-            node.run(wrong)
+            node.run(share_dir)
         cluster.pcs("resource", "enable", "second-clone", "redis-clone")
-        cluster.wait(lambda: all("resource redis has the same `dir /var/lib/redis`" in
-                                 node.output("crm_mon -1rf --exclude=none; true") for node in cluster.lab.nodes[:1]), 60,
-                     "the second says whose data these are")
+        cluster.wait(lambda: "resource redis also uses `dir /var/lib/redis`"
+                     in cluster.node("n1").output("crm_mon -1rf --exclude=none; true"), 60, "the conflict is reported")
         cluster.wait_healthy()
         assert cluster.via_vip_retrying("GET", "mine") == "kept"
     finally:
         for node in cluster.lab.nodes:
-            node.run(right)
+            node.run(separate_dir)
         cluster.cleanup()
-    cluster.wait(lambda: "Promoted" in cluster.roles("second-clone").values(), 60, "the second is back")
+    cluster.wait(lambda: "Promoted" in cluster.roles("second-clone").values(), 60, "the second resource runs again")
 
 
-def test_redis_ha_tells_of_each(cluster, second):
-    def asked(*words):
-        return cluster.node("n1").output(["redis-ha", *words])
-    primaries = {each["resource"]: each["primary"] for each in json.loads(asked("--json"))["resources"]}
-    assert primaries == {"redis": second, "second": second}
-    assert sorted(line.split()[:2] for line in asked().splitlines() if line.startswith("OK")) == [["OK", "redis:"], ["OK", "second:"]]
-    assert json.loads(asked("--json", "--resource", "second"))["resource"] == "second"
-    refused = cluster.node("n1").run(["redis-ha", "history"], check=False)
-    assert refused.returncode == 1 and "Add --resource ID" in refused.stderr
+def test_status_reports_each_resource(cluster, primary_node):
+    def redis_ha(*args):
+        return cluster.node("n1").output(["redis-ha", *args])
+    primaries = {each["resource"]: each["primary"] for each in json.loads(redis_ha("--json"))["resources"]}
+    assert primaries == {"redis": primary_node, "second": primary_node}
+    headlines = [line.split()[:2] for line in redis_ha().splitlines() if line.startswith("OK")]
+    assert sorted(headlines) == [["OK", "redis:"], ["OK", "second:"]]
+    assert json.loads(redis_ha("--json", "--resource", "second"))["resource"] == "second"
+    result = cluster.node("n1").run(["redis-ha", "history"], check=False)
+    assert result.returncode == 1 and "Add --resource ID" in result.stderr
 
 
-def test_a_sentinel_added_to_two_redis_wants_to_know_which(cluster, second):
-    """The one that was there before goes on with the only one of that time."""
+def test_new_sentinel_must_name_its_redis_resource(cluster, primary_node):
+    """The existing Sentinel keeps monitoring the resource that was the only one when it was created."""
     cluster.pcs("resource", "create", "another", "ocf:redis-ha:sentinel", "port=26390")
     try:
-        cluster.wait(lambda: "redis: not given; expected the id" in cluster.node("n1").output(["crm_mon", "-1"]), 60, "it says so")
+        cluster.wait(lambda: "redis: not set; expected the ID" in cluster.node("n1").output(["crm_mon", "-1"]), 60,
+                     "the missing parameter is reported")
     finally:
         cluster.pcs("resource", "delete", "another")
     cluster.pcs("resource", "restart", "sentinel-clone")
-    cluster.wait_sentinels_report(second)
+    cluster.wait_sentinels_report(primary_node)
 
 
-def test_setup_gives_the_second_a_sentinel_of_its_own(cluster, second):
+def test_setup_adds_a_sentinel_for_the_second_resource(cluster, primary_node):
     extend_setup(cluster.lab, f"redis-ha setup --second second:{PORT} --sentinel >more.sh")
     try:
-        address = ["redis-cli", "-p", "26390", "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster"]
-        cluster.wait(lambda: cluster.node("n1").output(address).split() == [cluster.host_of(second), str(PORT)], 60,
-                     "it names the second's primary")
+        query = ["redis-cli", "-p", "26390", "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster"]
+        cluster.wait(lambda: cluster.node("n1").output(query).split() == [cluster.host_of(primary_node), str(PORT)],
+                     60, "the new Sentinel announces the second primary")
     finally:
         cluster.pcs("resource", "delete", "sentinel-2-clone")
 
 
-def test_one_sentinel_a_node_is_told_of_the_moves_of_both(cluster, second):
-    """As Sentinel is meant to be used: its `config` has it watch the second primary too."""
-    other = next(name for name in cluster.replicas() if name != second)
+def test_one_sentinel_per_node_tracks_both_primaries(cluster, primary_node):
+    """The file in its parameter `config` makes Sentinel monitor the second primary too."""
+    other = next(name for name in cluster.replicas() if name != primary_node)
 
-    def said():
-        return {tuple(cluster.sentinel(node.name, "GET-MASTER-ADDR-BY-NAME", "second").splitlines()) for node in cluster.lab.nodes}
+    def announced():
+        return {tuple(cluster.sentinel(node.name, "GET-MASTER-ADDR-BY-NAME", "second").splitlines())
+                for node in cluster.lab.nodes}
     for node in cluster.lab.nodes:
-        node.write(CONFIG, f"sentinel monitor second {cluster.host_of(second)} {PORT} 2\n"
-                           f"sentinel auth-pass second {cluster.example.password}\n", 0o640, "root:redis")
+        node.write(CONFIG, f"sentinel monitor second {cluster.host_of(primary_node)} {PORT} 2\n"
+                   f"sentinel auth-pass second {cluster.example.password}\n", 0o640, "root:redis")
     cluster.pcs("resource", "update", "sentinel", f"config={CONFIG}")
     try:
         for node in cluster.lab.nodes:
-            cluster.wait(lambda node=node: cluster.sentinel(node.name, "CKQUORUM", "second").startswith("OK 3 usable"), 60,
-                         f"{node.name}'s Sentinel is let in by the second, and finds the others there")
+            cluster.wait(lambda node=node: cluster.sentinel(node.name, "CKQUORUM", "second").startswith("OK 3 usable"),
+                         60, f"the Sentinel of {node.name} has found its peers through the second resource")
         cluster.pcs("resource", "move", "second-clone", other, "--promoted")
-        cluster.wait(lambda: said() == {(cluster.host_of(other), str(PORT))}, 60, "each Sentinel names the second's new primary")
-        cluster.wait_sentinels_report(second)
+        cluster.wait(lambda: announced() == {(cluster.host_of(other), str(PORT))}, 60,
+                     "every Sentinel announces the new primary of the second resource")
+        cluster.wait_sentinels_report(primary_node)
     finally:
         cluster.pcs("resource", "update", "sentinel", "config=")

@@ -19,7 +19,7 @@ from cluster.harness import HAPROXY_CFG, STATS_SOCKET
 
 ATTEMPTS = 300  # This is how many writes the client tries in each phase of a test.
 
-# It prints one line for each line on its standard input: its attempts and acknowledged writes.
+# The script prints one line for each line on its standard input: its attempts and acknowledged writes.
 WRITER = f"""
 import itertools, socket, sys, threading, time
 password, counts = sys.stdin.readline().strip(), [0, 0]
@@ -38,7 +38,7 @@ for _ in sys.stdin:
     print(*counts, flush=True)
 """
 
-# It has a separate frontend, other names, slow checks, and no rule that delays new connections.
+# This configuration has a separate frontend, other names, slow checks, and no rule that delays new connections.
 OWN_CONFIG = """global
     stats socket /run/haproxy/admin.sock mode 600 level admin
     user haproxy
@@ -120,13 +120,13 @@ def standby(cluster, name):
 
 @pytest.fixture(scope="module")
 def shared_cluster(pytestconfig):
-    with cluster_from_setup(pytestconfig, "routing") as made:
-        made.pcs("resource", "update", "haproxy", "drain_timeout=1")
-        yield made
+    with cluster_from_setup(pytestconfig, "routing") as deployed:
+        deployed.pcs("resource", "update", "haproxy", "drain_timeout=1")
+        yield deployed
 
 
 @pytest.fixture
-def readme(shared_cluster):
+def routed(shared_cluster):
     shared_cluster.wait_healthy()
     shared_cluster.cleanup()
     return shared_cluster
@@ -159,89 +159,90 @@ def reload_and_restart_haproxy(cluster, names, wait_for_client, rogue_keys):
         assert rogue_keys() == 0, title
 
 
-def test_a_rogue_server_on_a_standby_node_gets_no_writes(readme):
-    name = readme.replicas()[-1]
-    with standby(readme, name) as active, rogue_server(readme, name) as rogue_keys, writing(readme) as writer:
+def test_a_rogue_server_on_a_standby_node_gets_no_writes(routed):
+    name = routed.replicas()[-1]
+    with standby(routed, name) as active, rogue_server(routed, name) as rogue_keys, writing(routed) as writer:
         writer.wait_for_writes()
-        reload_and_restart_haproxy(readme, active, writer.wait_for_writes, rogue_keys)
-        old = readme.promoted()
-        readme.kill_redis(old)
-        readme.wait_promoted_elsewhere(old)
+        reload_and_restart_haproxy(routed, active, writer.wait_for_writes, rogue_keys)
+        old = routed.promoted()
+        routed.kill_redis(old)
+        routed.wait_promoted_elsewhere(old)
         writer.wait_for_writes()
         assert rogue_keys() == 0
 
 
-def test_a_rogue_server_in_place_of_the_last_primary_gets_no_writes(readme):
+def test_a_rogue_server_in_place_of_the_last_primary_gets_no_writes(routed):
     """There is no primary, so the rogue server is the only one that passes the health check."""
-    name, names = readme.promoted(), [node.name for node in readme.lab.nodes]
-    readme.pcs("resource", "disable", "redis-clone", "--wait", timeout=180)
+    name, names = routed.promoted(), [node.name for node in routed.lab.nodes]
+    routed.pcs("resource", "disable", "redis-clone", "--wait", timeout=180)
     try:
-        with rogue_server(readme, name) as rogue_keys, writing(readme) as writer:
-            reload_and_restart_haproxy(readme, names, writer.wait_for_attempts, rogue_keys)
+        with rogue_server(routed, name) as rogue_keys, writing(routed) as writer:
+            reload_and_restart_haproxy(routed, names, writer.wait_for_attempts, rogue_keys)
     finally:
-        readme.pcs("resource", "enable", "redis-clone")
-    readme.wait_healthy()
+        routed.pcs("resource", "enable", "redis-clone")
+    routed.wait_healthy()
 
 
-def test_a_users_own_configuration_is_protected_from_its_first_connection(readme):
-    name, original = readme.replicas()[-1], readme.node("n1").read(HAPROXY_CFG)
-    servers = "\n".join(f"    server redis_{node.name} {node.address}:{REDIS} check inter 1s" for node in readme.lab.nodes)
-    own = OWN_CONFIG.format(vip=readme.example.vip, password=readme.example.password, servers=servers)
+def test_a_users_own_configuration_is_protected_from_its_first_connection(routed):
+    name, original = routed.replicas()[-1], routed.node("n1").read(HAPROXY_CFG)
+    servers = "\n".join(f"    server redis_{node.name} {node.address}:{REDIS} check inter 1s"
+                        for node in routed.lab.nodes)
+    own = OWN_CONFIG.format(vip=routed.example.vip, password=routed.example.password, servers=servers)
     try:
-        with standby(readme, name) as active, rogue_server(readme, name) as rogue_keys, writing(readme) as writer:
-            for node in readme.lab.nodes:
+        with standby(routed, name) as active, rogue_server(routed, name) as rogue_keys, writing(routed) as writer:
+            for node in routed.lab.nodes:
                 node.write(HAPROXY_CFG, own, 0o600)
-            reload_and_restart_haproxy(readme, active, writer.wait_for_writes, rogue_keys)
+            reload_and_restart_haproxy(routed, active, writer.wait_for_writes, rogue_keys)
     finally:
-        for node in readme.lab.nodes:
+        for node in routed.lab.nodes:
             node.write(HAPROXY_CFG, original, 0o644)
-    readme.wait_healthy()
-    readme.reload_haproxy("original")
+    routed.wait_healthy()
+    routed.reload_haproxy("original")
 
 
-def test_a_failover_succeeds_without_haproxy_watch(readme):
+def test_a_failover_succeeds_without_haproxy_watch(routed):
     """In maintenance mode no monitor of HAProxy restarts the helper daemon."""
-    old = readme.promoted()
-    readme.pcs("resource", "meta", "haproxy-clone", "maintenance=true", "--wait")
+    old = routed.promoted()
+    routed.pcs("resource", "meta", "haproxy-clone", "maintenance=true", "--wait")
     try:
-        for node in readme.lab.nodes:
-            readme.signal(node.name, "haproxy-watch")
-        readme.kill_redis(old)
-        new = readme.wait_promoted_elsewhere(old)
-        readme.wait(lambda: all(readme.usable_servers(node.name, "writes") == {new} for node in readme.lab.nodes), 30,
+        for node in routed.lab.nodes:
+            routed.signal(node.name, "haproxy-watch")
+        routed.kill_redis(old)
+        new = routed.wait_promoted_elsewhere(old)
+        routed.wait(lambda: all(routed.usable_servers(node.name, "writes") == {new} for node in routed.lab.nodes), 30,
                     "every HAProxy uses the new primary")
-        assert readme.via_vip_retrying("SET", "written", "without the helper") == "OK"
-        assert not any(readme.processes(node.name, "haproxy-watch") for node in readme.lab.nodes)
+        assert routed.via_vip_retrying("SET", "written", "without the helper") == "OK"
+        assert not any(routed.processes(node.name, "haproxy-watch") for node in routed.lab.nodes)
     finally:
-        readme.pcs("resource", "meta", "haproxy-clone", "maintenance=")
+        routed.pcs("resource", "meta", "haproxy-clone", "maintenance=")
 
 
-def test_stopping_haproxy_watch_in_maintenance_mode_unblocks_all_servers(readme):
-    """The way back to Sentinel in docs/how-to/migrate-from-sentinel.md relies on this."""
-    name, replica = readme.promoted(), readme.replicas()[0]
-    with readme.maintenance():
-        readme.signal(name, "haproxy-watch", "TERM")
-        readme.wait(lambda: not readme.processes(name, "haproxy-watch"), 30, "haproxy-watch has exited")
-        readme.wait(lambda: is_checked(readme, name, replica), 30, "HAProxy checks the replica again")
-    readme.wait(lambda: not is_checked(readme, name, replica), 60, "the replica is blocked again")
+def test_stopping_haproxy_watch_in_maintenance_mode_unblocks_all_servers(routed):
+    """The rollback to Sentinel in docs/how-to/migrate-from-sentinel.md relies on this."""
+    name, replica = routed.promoted(), routed.replicas()[0]
+    with routed.maintenance():
+        routed.signal(name, "haproxy-watch", "TERM")
+        routed.wait(lambda: not routed.processes(name, "haproxy-watch"), 30, "haproxy-watch has exited")
+        routed.wait(lambda: is_checked(routed, name, replica), 30, "HAProxy checks the replica again")
+    routed.wait(lambda: not is_checked(routed, name, replica), 60, "the replica is blocked again")
 
 
-def test_a_rogue_server_gets_no_writes_after_the_primarys_node_is_lost(readme):
+def test_a_rogue_server_gets_no_writes_after_the_primarys_node_is_lost(routed):
     """The lost primary cannot resign, and a ban keeps the others from being promoted."""
-    name, others = readme.promoted(), readme.replicas()
+    name, others = routed.promoted(), routed.replicas()
     for other in others:
-        readme.pcs("resource", "ban", "redis-clone", other, "--promoted")
+        routed.pcs("resource", "ban", "redis-clone", other, "--promoted")
     try:
-        readme.node(name).power_off()
-        readme.node(others[0]).run(["pcs", "node", "standby", name])
-        readme.wait(lambda: readme.was_fenced(name), 120, "the node was fenced")
-        readme.node(name).power_on()
-        readme.lab.wait_online()
-        with rogue_server(readme, name) as rogue_keys, writing(readme) as writer:
+        routed.node(name).power_off()
+        routed.node(others[0]).run(["pcs", "node", "standby", name])
+        routed.wait(lambda: routed.was_fenced(name), 120, "the node was fenced")
+        routed.node(name).power_on()
+        routed.lab.wait_online()
+        with rogue_server(routed, name) as rogue_keys, writing(routed) as writer:
             writer.wait_for_attempts()
-            readme.reload_haproxy("lost", others)
+            routed.reload_haproxy("lost", others)
             writer.wait_for_attempts()
             assert rogue_keys() == 0
     finally:
-        readme.pcs("resource", "clear", "redis-clone")
-        readme.pcs("node", "unstandby", name)
+        routed.pcs("resource", "clear", "redis-clone")
+        routed.pcs("node", "unstandby", name)
