@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Prometheus's own promtool judges the alerts, and each file for monitoring asks for metrics that there are.
+"""Tests the files in crm-examples/monitoring with promtool and with a real Prometheus.
 
-     redis-ha.prom -> node exporter -> Prometheus, with the given lines and rules -> an alert
+     redis-ha.prom -> node exporter -> Prometheus, with the example configuration and rules -> alert
 """
 
 import json
@@ -19,12 +19,12 @@ from waits import until
 MONITORING = TOP / "crm-examples/monitoring"
 
 
-def test_alerts_say_what_redis_ha_says():
+def test_alert_rules_pass_their_unit_tests():
     subprocess.run(["promtool", "check", "rules", MONITORING / "alerts.yml"], check=True)
     subprocess.run(["promtool", "test", "rules", TOP / "tests/cluster/judges/alerts.test.yml"], check=True)
 
 
-def test_all_metrics_are_there():
+def test_rules_and_dashboard_use_only_existing_metrics():
     known = set(re.findall(r"redis_ha_\w+", (TOP / "agents/cli/render/metrics.c").read_text()))
     rules = (MONITORING / "alerts.yml").read_text()
     known.update(re.findall(r"record: (\S+)", rules))
@@ -45,21 +45,21 @@ def running(*argv):
 
 
 def alerts(port):
-    """Summaries of those that fire."""
+    """Returns the summaries of the alerts that are firing."""
     try:
-        with urlopen(f"http://localhost:{port}/api/v1/alerts", timeout=10) as answer:
-            found = json.load(answer)["data"]["alerts"]
-    except URLError:  # it is starting
+        with urlopen(f"http://localhost:{port}/api/v1/alerts", timeout=10) as response:
+            found = json.load(response)["data"]["alerts"]
+    except URLError:  # Prometheus is still starting.
         return []
     return [alert["annotations"]["summary"] for alert in found if alert["state"] == "firing"]
 
 
-def test_prometheus_gives_an_alert_by_the_files_as_they_are(tmp_path):
+def test_example_configuration_raises_an_alert(tmp_path):
     exporter, web = unused_port(), unused_port()
-    lines = (MONITORING / "prometheus.yml").read_text().replace("15s", "1s")
-    lines, count = re.subn(r"targets: .*", f"targets: [localhost:{exporter}]", lines)
+    config = (MONITORING / "prometheus.yml").read_text().replace("15s", "1s")
+    config, count = re.subn(r"targets: .*", f"targets: [localhost:{exporter}]", config)
     assert count == 1
-    (tmp_path / "prometheus.yml").write_text(lines)
+    (tmp_path / "prometheus.yml").write_text(config)
     shutil.copy(MONITORING / "alerts.yml", tmp_path)
     (tmp_path / "redis-ha.prom").write_text('redis_ha_state{resource="redis"} 2\n'
                                             'redis_ha_says{resource="redis",says="No primary.",do_now="Start n1."} 1\n')
@@ -68,4 +68,4 @@ def test_prometheus_gives_an_alert_by_the_files_as_they_are(tmp_path):
                                     f"--web.listen-address=localhost:{exporter}"))
         stack.enter_context(running("prometheus", f"--config.file={tmp_path}/prometheus.yml",
                                     f"--storage.tsdb.path={tmp_path}/data", f"--web.listen-address=localhost:{web}"))
-        until(lambda: alerts(web) == ["redis: No primary."], "it says what redis-ha says")
+        until(lambda: alerts(web) == ["redis: No primary."], "the alert fires with the text of redis-ha")
