@@ -351,6 +351,18 @@ static inline bool sim_is_voter(const struct sim *sim, int node)
     return node >= sim_servers(sim);
 }
 
+/* Returns true if the node is powered on and not frozen. */
+static inline bool node_runs(const struct sim_node *node)
+{
+    return node->up && !node->frozen;
+}
+
+/* Returns true if the daemon has been started and is not frozen. */
+static inline bool watch_runs(const struct sim_watch *watch)
+{
+    return watch->running && !watch->frozen;
+}
+
 /* Returns a strict majority of the nodes, regardless of two_node. */
 static inline int sim_majority(const struct sim *sim)
 {
@@ -390,7 +402,7 @@ void server_end(struct sim *sim, int node, bool clean, bool power);
 bool server_runs(const struct sim *sim, int node);
 bool server_accepts(const struct sim *sim, int node);
 bool server_is_full(const struct sim *sim, int node);
-void server_command(struct sim *sim, int node, const struct protocol_effect *order, bool *done);
+void server_command(struct sim *sim, int node, const struct protocol_effect *command, bool *done);
 void server_seal(struct sim *sim, int node);
 void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snapshot);
 bool redis_connected(const struct sim *sim, int a, int b);
@@ -493,7 +505,7 @@ struct sim_campaign {
     bool action_hash; /* Print an action hash for every 1,000 seeds */
     struct sim_options options;
 };
-int campaign_run(const struct sim_campaign *asked);
+int campaign_run(const struct sim_campaign *config);
 
 /* sim_run.c */
 void sim_run(struct sim *sim, uint64_t seed, const struct sim_options *options,

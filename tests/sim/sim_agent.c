@@ -53,6 +53,7 @@ static void request(struct sim *sim, int node, enum protocol_request request, ui
     watch_event(sim, node, &event);
 }
 
+/* Delivers the daemon's reply to the agent action that is waiting for it. */
 void pacemaker_reply(struct sim *sim, int node, const struct protocol_effect *effect)
 {
     struct sim_node *n = &sim->node[node];
@@ -65,6 +66,7 @@ void pacemaker_reply(struct sim *sim, int node, const struct protocol_effect *ef
     step_later(sim, node, sim_delay(sim, 100, MS));
 }
 
+/* Starts the server and its daemon, unless they are running. */
 static void start_server(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];

@@ -21,6 +21,15 @@ static void broadcast(struct sim *sim, int node, bool tick, uint64_t value)
     }
 }
 
+/* Returns true if `ring` works and has been announced on this node. */
+static bool can_broadcast(const struct sim *sim, int node, const struct sim_ring *ring)
+{
+    if (!ring || ring->broken)
+        return false;
+    return ring_runs(sim, node) && sim->node[node].ring == ring->id;
+}
+
+/* Broadcasts a tick or a stored message, or queues it while there is no working ring. */
 static void send(struct sim *sim, int node, bool tick, uint64_t value)
 {
     struct sim_node *n = &sim->node[node];
@@ -29,7 +38,7 @@ static void send(struct sim *sim, int node, bool tick, uint64_t value)
     if (!n->corosync || n->watch.off_group)
         return;
     /* Messages are queued until the new ring has been announced on this node. */
-    if (!ring || ring->broken || !ring_runs(sim, node) || n->ring != ring->id) {
+    if (!can_broadcast(sim, node, ring)) {
         if (n->outbox_count < SIM_OUTBOX) {
             n->outbox[n->outbox_count].tick = tick;
             n->outbox[n->outbox_count++].value = value;
@@ -50,6 +59,7 @@ void group_flush(struct sim *sim, int node)
         send(sim, node, n->outbox[i].tick, n->outbox[i].value);
 }
 
+/* Initializes the next entry in the circular buffer of messages in transit. */
 static struct redis_message *new_message(struct sim *sim, int node, enum redis_message_kind kind)
 {
     struct protocol_event *event = &sim->message[sim->message_next % SIM_MESSAGES];
@@ -78,6 +88,14 @@ void ring_tick(struct sim *sim, int node, uint64_t tick_ms)
     send(sim, node, true, tick_ms);
 }
 
+/* Returns true if the node can receive a CPG event that belongs to the given ring. */
+static bool receives_from_ring(const struct sim_node *n, uint64_t ring)
+{
+    bool is_connected = n->up && n->corosync && !n->watch.off_group;
+
+    return is_connected && n->ring == ring;
+}
+
 /* Delivers a message, unless it is delayed or lost in a ring change. */
 void group_message(struct sim *sim, const struct sim_event *event)
 {
@@ -86,8 +104,7 @@ void group_message(struct sim *sim, const struct sim_event *event)
     struct sim_ring *ring = ring_of(sim, event->node);
     struct protocol_event tick;
 
-    if (!n->up || !n->corosync || n->watch.off_group || n->ring != event->a ||
-        sim->now == n->stale_at)
+    if (!receives_from_ring(n, event->a) || sim->now == n->stale_at)
         return;
     if (n->corosync_stopped || n->frozen) /* Delivered later if the ring survives. */
         n->delay_until = sim->now + 20 * MS;
@@ -128,7 +145,7 @@ void group_membership(struct sim *sim, const struct sim_event *event)
     struct sim_node *n = &sim->node[event->node];
     struct protocol_event input = {.kind = PROTOCOL_EVENT_GROUP};
 
-    if (!n->up || !n->corosync || n->watch.off_group || n->ring != event->a)
+    if (!receives_from_ring(n, event->a))
         return;
     if (sim->now < n->delay_until) {
         sim_again(sim, event, n->delay_until);

@@ -65,6 +65,7 @@ static void record_failure(struct shared *shared, uint64_t seed)
         ;
 }
 
+/* Runs the schedule of one seed and adds its results to the worker's totals. */
 static void run_one(const struct sim_campaign *config, struct shared *shared, struct worker *own,
                     uint64_t seed)
 {
@@ -91,9 +92,12 @@ static void run_one(const struct sim_campaign *config, struct shared *shared, st
 /* Returns true if this seed still needs to be run. */
 static bool is_wanted(const struct sim_campaign *config, const struct shared *shared, uint64_t seed)
 {
-    return seed <= config->to && !shared->stop && (config->keep_going || seed < shared->lowest);
+    if (seed > config->to || shared->stop)
+        return false;
+    return config->keep_going || seed < shared->lowest;
 }
 
+/* Takes ranges of seeds and runs them until none is left or the campaign stops. */
 static void work(const struct sim_campaign *config, struct shared *shared, struct worker *own)
 {
     for (;;) {
@@ -134,6 +138,7 @@ static void start_worker(struct campaign *campaign, int number)
     _exit(0);
 }
 
+/* Returns the number of schedules that all workers have completed. */
 static uint64_t count_run(const struct shared *shared)
 {
     uint64_t run = 0;
@@ -143,6 +148,7 @@ static uint64_t count_run(const struct shared *shared)
     return run;
 }
 
+/* Prints the progress and an estimate of the remaining time. */
 static void progress(const struct campaign *campaign)
 {
     const struct sim_campaign *config = campaign->config;
@@ -154,6 +160,7 @@ static void progress(const struct campaign *campaign)
             run ? (double)(all - run) / speed : 0.0);
 }
 
+/* Records that a worker has exited. An abnormal exit stops the campaign. */
 static void on_worker_exit(struct campaign *campaign, int number, int status)
 {
     unsigned long long seed = campaign->shared->worker[number].seed;
@@ -169,6 +176,7 @@ static void on_worker_exit(struct campaign *campaign, int number, int status)
             WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status), seed);
 }
 
+/* Collects all workers that have exited, without blocking. */
 static void reap(struct campaign *campaign)
 {
     int status;
@@ -193,6 +201,7 @@ static void catch_signals(struct campaign *campaign)
     sigprocmask(SIG_BLOCK, &campaign->signals, &campaign->before);
 }
 
+/* Waits until all workers have exited, printing progress and handling signals. */
 static void wait_for_workers(struct campaign *campaign)
 {
     while (campaign->alive) {
@@ -218,6 +227,7 @@ static uint64_t first_unfinished(const struct campaign *campaign)
     return first;
 }
 
+/* Prints the totals of all workers, and how to resume an interrupted campaign. */
 static void print_summary(const struct campaign *campaign)
 {
     const struct sim_campaign *config = campaign->config;

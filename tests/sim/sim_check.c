@@ -44,9 +44,9 @@ static bool is_excused(const struct sim *sim, int node)
     bool froze = n->freeze_end && sim->now < n->freeze_end + 700 * MS;
     /* If the server does not respond, a new daemon must read its file before it can pause it. */
     uint64_t pausing = n->watch.connected_to ? 120 * MS : 320 * MS;
-    bool watchless = !n->watch.running || n->watch.frozen ||
-                     sim->now < n->watch.joined_at + pausing ||
-                     sim->now < n->watch.frozen_until + 300 * MS;
+    bool just_started = sim->now < n->watch.joined_at + pausing;
+    bool just_thawed = sim->now < n->watch.frozen_until + 300 * MS;
+    bool watchless = !watch_runs(&n->watch) || just_started || just_thawed;
 
     if (froze || check_is_manual_primary(sim, node))
         return true;
@@ -54,9 +54,10 @@ static bool is_excused(const struct sim *sim, int node)
      * Without a daemon, min-replicas-to-write must stop writes after 3 s without replicas, unless
      * the daemon had disabled it.
      */
-    bool isolated = n->partitioned_at && sim->now >= n->partitioned_at + 3600 * MS &&
-                    !sim->external_replica && n->server.min_replicas && !has_just_linked(sim, node);
-    return watchless && !isolated;
+    bool long_partitioned = n->partitioned_at && sim->now >= n->partitioned_at + 3600 * MS;
+    bool has_replica = sim->external_replica || has_just_linked(sim, node);
+    bool must_reject_writes = long_partitioned && !has_replica && n->server.min_replicas;
+    return watchless && !must_reject_writes;
 }
 
 /* Checks that no two servers accept writes at the same time. */
@@ -78,10 +79,13 @@ void check_step(struct sim *sim)
                       first + 1);
 }
 
+/* Returns true if the node is out of service or has had a fault since `at`. */
 static bool is_disturbed_since(const struct sim *sim, int node, uint64_t at)
 {
     const struct sim_node *n = &sim->node[node];
-    return n->disturbances || n->disturbed_at >= at || !n->up || n->standby;
+    bool had_fault = n->disturbances || n->disturbed_at >= at;
+
+    return had_fault || !n->up || n->standby;
 }
 
 /* Returns true if two witnesses may have wrongly declared the server hung. */
@@ -104,9 +108,11 @@ static bool was_restarted(const struct sim *sim, int node, uint64_t at)
 {
     const struct sim_server *server = &sim->node[node].server;
     bool keeps_nothing = sim->persistence == SIM_NOTHING;
+    bool may_lose_data = sim->faults_begun > 1 || keeps_nothing;
+    bool reloaded = server->up_since > at || server->emptied_at > at;
+    bool lost_everything = keeps_nothing && !server->up;
 
-    return (sim->faults_begun > 1 || keeps_nothing) &&
-           (server->up_since > at || server->emptied_at > at || (keeps_nothing && !server->up));
+    return may_lose_data && (reloaded || lost_everything);
 }
 
 /* Returns true if the node had a recent fault and has not joined a ring since. */
@@ -136,19 +142,22 @@ bool check_is_unprotected(struct sim *sim, int primary, int replica)
     /* A daemon that is refused cannot disconnect waiting clients. */
     bool refuses = sim->now < sim->node[primary].server.refuses_until;
 
-    return is_in_no_ring(sim, replica) || (old && is_excused(sim, primary)) ||
-           check_is_of_no_epoch(sim, server->stream) ||
-           (refuses && sim->node[primary].disturbed_at);
+    if (is_in_no_ring(sim, replica) || check_is_of_no_epoch(sim, server->stream))
+        return true;
+    if (old && is_excused(sim, primary))
+        return true;
+    return refuses && sim->node[primary].disturbed_at;
 }
 
 /* Returns true if neither the holder's daemon nor the primary's could report the write. */
 static bool is_unwatched(const struct sim *sim, int holder, const struct sim_write *write)
 {
     const struct sim_watch *primary = &sim->node[write->server].watch;
+    bool daemon_interrupted =
+        !primary->running || primary->frozen_until > write->at || primary->joined_at > write->at;
+    bool server_restarted = sim->node[write->server].server.up_since > write->at;
 
-    return !sim->node[holder].watch.running &&
-           (primary->frozen_until > write->at || primary->joined_at > write->at ||
-            !primary->running || sim->node[write->server].server.up_since > write->at);
+    return !sim->node[holder].watch.running && (daemon_interrupted || server_restarted);
 }
 
 /*
@@ -181,6 +190,26 @@ static bool is_of_unknown_origin(const struct sim *sim, int node)
            check_is_of_no_epoch(sim, server->stream);
 }
 
+/*
+ * Returns true if `holder` received the write and has been healthy since, so that the promotion of
+ * `promoted` had to take its data into account.
+ */
+static bool is_healthy_holder(struct sim *sim, int holder, const struct sim_write *write,
+                              int promoted)
+{
+    const struct sim_node *n = &sim->node[holder];
+
+    if (!(write->holders >> holder & 1))
+        return false;
+    if (is_disturbed_since(sim, holder, write->at) || is_taken_for_dead(sim, holder))
+        return false;
+    if (was_restarted(sim, holder, write->at) || is_unwatched(sim, holder, write))
+        return false;
+    if (check_is_of_no_epoch(sim, n->server.stream) || n->written_off)
+        return false;
+    return !is_partitioned_with(sim, holder, write->server, promoted);
+}
+
 /* Checks that the new primary has every confirmed write that survived on a healthy server. */
 static void check_confirmed(struct sim *sim, int node)
 {
@@ -188,18 +217,14 @@ static void check_confirmed(struct sim *sim, int node)
 
     for (uint32_t i = 0; i < sim->write_count; i++) {
         struct sim_write *write = &sim->write[i];
-        if (!write->confirmed || write->unprotected || write->lost || is_passed_over(sim, write) ||
+        bool must_survive = write->confirmed && !write->unprotected && !write->lost;
+        if (!must_survive || is_passed_over(sim, write) ||
             data_has(sim, server->stream, server->length, i))
             continue;
         write->lost = true;
         sim->counters[COUNTER_LOST_WRITES]++;
         for (int holder = 0; holder < sim->nodes; holder++)
-            if ((write->holders >> holder & 1) && !is_disturbed_since(sim, holder, write->at) &&
-                !is_taken_for_dead(sim, holder) && !was_restarted(sim, holder, write->at) &&
-                !is_unwatched(sim, holder, write) &&
-                !check_is_of_no_epoch(sim, sim->node[holder].server.stream) &&
-                !sim->node[holder].written_off &&
-                !is_partitioned_with(sim, holder, write->server, node))
+            if (is_healthy_holder(sim, holder, write, node))
                 sim_violation(
                     sim, "confirmed write survives",
                     "n%d was promoted without write %u, confirmed at %.3f s; healthy n%d had it",
@@ -224,10 +249,13 @@ static bool is_visible(const struct sim *sim, int other, int node)
     /* Its daemon has not had a reply from this process yet. */
     if (o->false_silence_until > o->server.up_since && o->false_silence_until > since)
         since = o->false_silence_until;
-    return o->up && o->ring == n->ring && server_runs(sim, other) && !o->server.loading &&
-           !o->server.script && o->server.link != MEMBER_LINK_SYNCING && o->watch.running &&
-           !o->watch.frozen && sim->now > since + 1500 * MS && !o->disturbances &&
-           sim->now > o->disturbed_at + 1500 * MS;
+
+    bool in_same_ring = o->up && o->ring == n->ring;
+    bool is_busy = o->server.loading || o->server.script || o->server.link == MEMBER_LINK_SYNCING;
+    bool is_reporting = server_runs(sim, other) && !is_busy && watch_runs(&o->watch);
+    bool is_stable =
+        sim->now > since + 1500 * MS && !o->disturbances && sim->now > o->disturbed_at + 1500 * MS;
+    return in_same_ring && is_reporting && is_stable;
 }
 
 /*
@@ -250,8 +278,9 @@ static void check_newest(struct sim *sim, int node)
 
     for (int i = 0; i < sim->nodes; i++) {
         const struct sim_server *other = &sim->node[i].server;
-        if (i == node || !is_visible(sim, i, node) || is_taken_for_dead(sim, i) ||
-            sim->node[i].written_off || other->files_lost)
+        if (i == node || !is_visible(sim, i, node))
+            continue;
+        if (is_taken_for_dead(sim, i) || sim->node[i].written_off || other->files_lost)
             continue;
         /* It died before its timeline was persisted, so its replication ID is unknown. */
         if (!other->live && sim->node[i].watch.protocol.outgoing.epoch == 0)
@@ -291,9 +320,11 @@ static void check_reported(struct sim *sim, int node)
     for (size_t i = 0; i < p->member_count; i++) {
         const struct redis_state_message *report = &p->member[i].last;
         int other = (int)p->member[i].id - 1;
-        if (i == p->self || !p->member[i].has_state || !p->member[i].in_ring || !report->exact ||
-            !own->epoch || report->epoch != own->epoch || report->offset <= own->offset ||
-            !server_runs(sim, other) ||
+        bool is_present_peer = i != p->self && p->member[i].has_state && p->member[i].in_ring;
+        bool is_comparable = report->exact && own->epoch && report->epoch == own->epoch;
+        if (!is_present_peer || !is_comparable || report->offset <= own->offset)
+            continue;
+        if (!server_runs(sim, other) ||
             sim->node[other].watch.protocol.server.state == MEMBER_SERVER_HUNG)
             continue;
         if (sim->now < sim->node[other].ring_at + 1500 * MS ||
@@ -307,6 +338,17 @@ static void check_reported(struct sim *sim, int node)
     }
 }
 
+/* Returns true if the only change was one switchover, to an eligible node other than `node`. */
+static bool had_switchover_from(const struct sim *sim, int node)
+{
+    bool is_only_change = sim->planned_moves == 1 && sim->moves_only && !sim->lagged;
+    bool has_other_target = sim->moved_to >= 0 && sim->moved_to != node;
+
+    if (!is_only_change || !has_other_target)
+        return false;
+    return node == sim->last_primary && sim->node[sim->moved_to].server.priority;
+}
+
 /* Checks that planned changes and delays alone cause no data loss and no unrequested promotion. */
 static void check_planned(struct sim *sim, int node)
 {
@@ -318,9 +360,7 @@ static void check_planned(struct sim *sim, int node)
         sim_violation(sim, "no needless failover", "n%d was promoted without a cause", node + 1);
     /* Pacemaker may choose the old primary based on old scores, but the ranking must not. */
     const struct protocol *p = &sim->node[node].watch.protocol;
-    if (sim->planned_moves == 1 && sim->moves_only && !sim->lagged && node == sim->last_primary &&
-        sim->moved_to >= 0 && sim->moved_to != node && sim->node[sim->moved_to].server.priority &&
-        p->election.rank.score[p->self] == RANK_SCORE_CHOSEN)
+    if (had_switchover_from(sim, node) && p->election.rank.score[p->self] == RANK_SCORE_CHOSEN)
         sim_violation(sim, "switchover succeeds", "n%d was promoted instead of n%d", node + 1,
                       sim->moved_to + 1);
     if (sim->save_interrupted || sim->loss_accepted)
@@ -342,10 +382,14 @@ void check_pause(struct sim *sim, int node)
     const struct sim_node *n = &sim->node[node];
     const struct protocol *p = &n->watch.protocol;
 
-    if (!protocol_accepts_writes(p) && (p->pause.reasons & PROTOCOL_PAUSE_LEASE) &&
-        sim->disturbing == 1 && sim->powered_off == 1 && !n->disturbed_at && !n->disturbances &&
-        !sim->fencing && p->server.snapshot.role == MEMBER_ROLE_PRIMARY &&
-        sim->quorum < sim->nodes && !sim->device)
+    bool one_node_died = sim->disturbing == 1 && sim->powered_off == 1;
+    bool is_undisturbed = !n->disturbed_at && !n->disturbances;
+    bool must_keep_lease = !sim->fencing && sim->quorum < sim->nodes && !sim->device;
+    if (!one_node_died || !is_undisturbed || !must_keep_lease)
+        return;
+
+    bool lost_lease = !protocol_accepts_writes(p) && (p->pause.reasons & PROTOCOL_PAUSE_LEASE);
+    if (lost_lease && p->server.snapshot.role == MEMBER_ROLE_PRIMARY)
         sim_violation(sim, "no needless pause", "n%d pauses because another node died", node + 1);
 }
 
@@ -360,10 +404,12 @@ void check_kill(struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
     const struct sim_server *server = &n->server;
+    bool is_paused = server_runs(sim, node) && server->paused && !server->script;
+    bool is_responsive = n->watch.connected_to == server->run &&
+                         n->false_silence_until + 1500 * MS < sim->now &&
+                         server->responsive_since + 1500 * MS < sim->now;
 
-    if (server_runs(sim, node) && server->paused && !server->script &&
-        n->watch.connected_to == server->run && n->false_silence_until + 1500 * MS < sim->now &&
-        server->responsive_since + 1500 * MS < sim->now && !has_just_woken(sim, node))
+    if (is_paused && is_responsive && !has_just_woken(sim, node))
         sim_violation(sim, "no needless kill", "n%d was killed although responsive and paused",
                       node + 1);
 }
@@ -375,19 +421,23 @@ static void check_absent(struct sim *sim, int node)
 
     if (server->live || sim->persistence != SIM_RDB)
         return;
-    for (int i = 0; i < sim->nodes; i++)
-        if (i != node && sim->node[i].ring == sim->node[node].ring && sim->node[i].server.up &&
-            sim->node[i].server.live)
+    for (int i = 0; i < sim->nodes; i++) {
+        const struct sim_node *n = &sim->node[i];
+        bool is_ring_peer = i != node && n->ring == sim->node[node].ring;
+        if (is_ring_peer && n->server.up && n->server.live)
             return;
+    }
     for (int i = 0; i < sim->nodes; i++) {
         const struct sim_server *other = &sim->node[i].server;
         const struct sim_node *n = &sim->node[i];
         /* A long script kept its daemon from seeing which data it had. */
         if (n->watch.protocol.own.epoch < protocol_newest_timeline(&n->watch.protocol)->epoch)
             continue;
-        if (i == node || n->up || n->written_off || other->disk_stream < 0 || !other->live ||
-            other->live_since + 3 * SECOND > other->ended_at ||
-            other->live_since + 3 * SECOND > n->visible_at)
+        bool is_absent = i != node && !n->up && !n->written_off;
+        bool has_data = other->disk_stream >= 0 && other->live;
+        uint64_t known_at = other->live_since + 3 * SECOND;
+        bool is_known = known_at <= other->ended_at && known_at <= n->visible_at;
+        if (!is_absent || !has_data || !is_known)
             continue;
         if (data_compare(sim, other->disk_stream, other->disk_length, server->stream,
                          server->length) > 0)
@@ -396,6 +446,16 @@ static void check_absent(struct sim *sim, int node)
                           server->stream, server->length, i + 1, other->disk_stream,
                           other->disk_length);
     }
+}
+
+/* Returns true if `other` is outside the ring of `node`, and the cluster knows of its data. */
+static bool is_known_absent(const struct sim *sim, int other, int node)
+{
+    const struct sim_node *o = &sim->node[other];
+
+    if (other == node || o->ring == sim->node[node].ring)
+        return false;
+    return !o->written_off && o->server.live_since <= o->visible_at;
 }
 
 /*
@@ -417,26 +477,30 @@ static void check_left_behind(struct sim *sim, int node)
         int stream = other->up ? other->stream : other->disk_stream;
         uint32_t length = other->up ? other->length : other->disk_length;
         uint64_t last = 0;
-        if (i == node || sim->node[i].written_off || stream < 0 ||
-            check_is_of_no_epoch(sim, stream) || sim->node[i].ring == sim->node[node].ring ||
-            other->live_since > sim->node[i].visible_at ||
-            data_compare(sim, stream, length, server->stream, server->length) <= 0 ||
-            (partition && data_promotion(sim, stream, length) ==
-                              data_promotion(sim, server->stream, server->length)))
+        if (!is_known_absent(sim, i, node) || stream < 0 || check_is_of_no_epoch(sim, stream))
+            continue;
+        if (data_compare(sim, stream, length, server->stream, server->length) <= 0)
+            continue;
+        if (partition && data_promotion(sim, stream, length) ==
+                             data_promotion(sim, server->stream, server->length))
             continue;
         for (uint32_t w = 0; w < sim->write_count; w++)
             if (sim->write[w].server == i)
                 last = sim->write[w].at;
-        for (uint32_t w = 0; w < sim->write_count; w++)
-            if (sim->write[w].server == i && sim->write[w].at + 6 * SECOND < last &&
-                !(server->live && server->live_since > sim->write[w].at) &&
-                data_has(sim, stream, length, w) &&
+        for (uint32_t w = 0; w < sim->write_count; w++) {
+            const struct sim_write *write = &sim->write[w];
+            bool is_old = write->server == i && write->at + 6 * SECOND < last;
+            bool joined_later = server->live && server->live_since > write->at;
+            if (!is_old || joined_later)
+                continue;
+            if (data_has(sim, stream, length, w) &&
                 !data_has(sim, server->stream, server->length, w)) {
                 sim_violation(sim, "newest data wins",
                               "n%d was promoted without write %u, which n%d took 6 s earlier",
                               node + 1, w, i + 1);
                 return;
             }
+        }
     }
 }
 
@@ -471,6 +535,12 @@ static void dump(struct sim *sim)
     }
 }
 
+/* Returns true if exactly one fault has struck a healthy cluster without a ban. */
+static bool is_single_failure(const struct sim *sim)
+{
+    return sim->faults_begun == 1 && sim->was_healthy && !sim->banned;
+}
+
 /*
  * Checks that a full disk or memory moves the role once. One more move is allowed, because
  * Pacemaker may act before it has all scores.
@@ -479,7 +549,7 @@ static void check_moves_once(struct sim *sim)
 {
     const struct sim_fault *fault = sim->fault;
 
-    if (sim->faults_begun != 1 || !sim->was_healthy || sim->banned || sim->moved_to >= 0)
+    if (!is_single_failure(sim) || sim->moved_to >= 0)
         return;
     while (!fault->phase || fault->phase > FAULT_ENDED)
         fault++;
@@ -625,15 +695,17 @@ void check_available(struct sim *sim)
     for (int i = 0; i < sim->nodes; i++)
         if (server_accepts(sim, i) && !sim->node[i].clients_blocked)
             sim->served_at = sim->now;
-    if (sim->faults_begun != 1 || sim->banned || !sim->was_healthy || sim->healed ||
-        sim_servers(sim) < 2 || sim->now < sim->last_fault_at + time_limit)
+    if (!is_single_failure(sim) || sim->healed)
+        return;
+    if (sim_servers(sim) < 2 || sim->now < sim->last_fault_at + time_limit)
         return;
     fault = only_fault(sim);
     check_clients_served(sim, fault);
     if (sim->now > fault->at + fault->length && sim->now < fault->at + fault->length + time_limit)
         return; /* The end of a partition is a disruption of its own. */
-    if (!survivable[fault->kind] ||
-        (sim->quorum == sim->nodes && fault->kind != FAULT_CRASH && fault->kind != FAULT_HANG))
+    bool is_server_fault = fault->kind == FAULT_CRASH || fault->kind == FAULT_HANG;
+    bool loses_quorum = sim->quorum == sim->nodes && !is_server_fault;
+    if (!survivable[fault->kind] || loses_quorum)
         return;
     int able = 0;
     for (int i = 0; i < sim_servers(sim); i++)
@@ -659,9 +731,11 @@ bool check_is_healthy(const struct sim *sim)
         return false;
     for (int i = 0; i < sim->nodes; i++) {
         const struct sim_server *server = &sim->node[i].server;
-        if (i != primary && !sim_is_voter(sim, i) && !sim->node[i].gone &&
-            sim->now >= server->refuses_until &&
-            (!server->up || server->link != MEMBER_LINK_UP || server->upstream != primary))
+        if (i == primary || sim_is_voter(sim, i) || sim->node[i].gone)
+            continue;
+        bool replicates =
+            server->up && server->link == MEMBER_LINK_UP && server->upstream == primary;
+        if (!replicates && sim->now >= server->refuses_until)
             return false;
     }
     return true;

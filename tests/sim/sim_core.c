@@ -42,6 +42,7 @@ void sim_hash_action(struct sim *sim, int node, uint64_t kind, uint64_t number)
     }
 }
 
+/* Prints a line with the simulated time if tracing is on. `node` is -1 for the cluster. */
 void sim_trace(struct sim *sim, int node, const char *format, ...)
 {
     va_list arguments;

@@ -35,6 +35,7 @@ bool device_votes(struct sim *sim, uint64_t ring)
     return sim->device_ring == ring;
 }
 
+/* Notifies the ring's members of their quorum, with or without the device's vote. */
 static void notify_quorum(struct sim *sim, uint64_t ring, bool votes)
 {
     for (int i = 0; i < sim->nodes; i++) {

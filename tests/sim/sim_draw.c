@@ -54,6 +54,7 @@ static const uint8_t weight[FAULT_KINDS] = {
     5,  5,  2, 3, 6, 4, 3, 2, 3, 2, 2, 4, 4, 4, 3, 3, 4, 2,
 };
 
+/* Returns one of the fault kinds given with --aim, all with equal probability. */
 static enum sim_fault_kind draw_aimed(struct sim *sim)
 {
     uint64_t left = sim->options.aim;
@@ -63,6 +64,7 @@ static enum sim_fault_kind draw_aimed(struct sim *sim)
     return (enum sim_fault_kind)__builtin_ctzll(left);
 }
 
+/* Returns a random fault kind, by weight or from those given with --aim. */
 static enum sim_fault_kind draw_kind(struct sim *sim)
 {
     unsigned total = 0;
@@ -88,6 +90,24 @@ static uint64_t draw_gap(struct sim *sim)
     return gap + sim_below(sim, gap);
 }
 
+/* Returns true if the fault takes whole nodes out of service. */
+static bool takes_node_down(enum sim_fault_kind kind)
+{
+    switch ((int)kind) {
+    case FAULT_POWER:
+    case FAULT_OLD_DISK:
+    case FAULT_REPLACE:
+    case FAULT_GONE:
+    case FAULT_OUTAGE:
+    case FAULT_STANDBY:
+    case FAULT_STOP_ALL:
+        return true;
+    default:
+        return false;
+    }
+}
+
+/* Returns a random duration that suits the kind of fault. */
 static uint64_t draw_length(struct sim *sim, enum sim_fault_kind kind)
 {
     if (kind == FAULT_COROSYNC_STOP && sim_chance(sim, 50))
@@ -98,15 +118,14 @@ static uint64_t draw_length(struct sim *sim, enum sim_fault_kind kind)
         return sim_delay(sim, 8 * SECOND, 24 * SECOND);
     if (kind == FAULT_STANDBY && sim_chance(sim, 30))
         return sim_delay(sim, 10 * SECOND, 20 * SECOND);
-    if (kind == FAULT_POWER || kind == FAULT_OLD_DISK || kind == FAULT_REPLACE ||
-        kind == FAULT_GONE || kind == FAULT_OUTAGE || kind == FAULT_STANDBY ||
-        kind == FAULT_STOP_ALL)
+    if (takes_node_down(kind))
         return sim_delay(sim, 2 * SECOND, 10 * SECOND);
     if (sim_chance(sim, 40))
         return sim_delay(sim, 3 * SECOND, 6 * SECOND);
     return 20 * MS + draw_gap(sim);
 }
 
+/* Appends a random fault that begins at `at` to the schedule. */
 static void draw_fault(struct sim *sim, uint64_t at)
 {
     struct sim_fault *fault = &sim->fault[sim->fault_count++];
@@ -114,9 +133,12 @@ static void draw_fault(struct sim *sim, uint64_t at)
     fault->kind = draw_kind(sim);
     fault->at = at;
     fault->length = draw_length(sim, fault->kind);
-    fault->node = sim_chance(sim, 55)   ? AT_PRIMARY
-                  : sim_chance(sim, 50) ? AT_REPLICA
-                                        : (int)sim_below(sim, (uint64_t)sim->nodes);
+    if (sim_chance(sim, 55))
+        fault->node = AT_PRIMARY;
+    else if (sim_chance(sim, 50))
+        fault->node = AT_REPLICA;
+    else
+        fault->node = (int)sim_below(sim, (uint64_t)sim->nodes);
     fault->other = (int)sim_below(sim, (uint64_t)sim->nodes - 1);
     fault->mask = (unsigned)sim_below(sim, 1U << sim->nodes);
     fault->phase = sim_random(sim);
@@ -142,6 +164,7 @@ static void draw_rare(struct sim *sim)
     sim->random = random;
 }
 
+/* Generates the faults of a schedule. Most follow each other closely, so that they overlap. */
 void fault_generate(struct sim *sim)
 {
     uint64_t at = sim_delay(sim, 3500 * MS, 7 * SECOND);
@@ -154,6 +177,7 @@ void fault_generate(struct sim *sim)
     draw_rare(sim);
 }
 
+/* Prints the cluster's configuration and the faults of the schedule. */
 void fault_print(const struct sim *sim)
 {
     static const char *const persistence[] = {"RDB", "AOF", "nothing"};

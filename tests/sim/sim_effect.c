@@ -21,6 +21,7 @@ static void queue_command(struct sim *sim, int node, const struct protocol_effec
     sim_at(sim, at, EV_COMMAND, node)->a = watch->generation;
 }
 
+/* Disconnects the daemon from an isolated server, which then counts as unresponsive. */
 static void isolate_server(struct sim *sim, int node, uint64_t silent)
 {
     sim_trace(sim, node, "ISOLATED");
@@ -56,6 +57,7 @@ static void schedule_query(struct sim *sim, int node, const struct protocol_effe
     event->b = effect->node;
 }
 
+/* Applies one effect of the protocol to the models, as redis-watch does to the real system. */
 void effect_execute(struct sim *sim, int node, const struct protocol_effect *effect)
 {
     struct sim_watch *watch = &sim->node[node].watch;
@@ -71,7 +73,7 @@ void effect_execute(struct sim *sim, int node, const struct protocol_effect *eff
     case PROTOCOL_EFFECT_RESUME:
     case PROTOCOL_EFFECT_MIN_REPLICAS:
     case PROTOCOL_EFFECT_DROP_CLIENTS:
-        sim_trace(sim, node, "order %llu kind %d node %u number %llu",
+        sim_trace(sim, node, "command %llu kind %d node %u number %llu",
                   (unsigned long long)effect->order, effect->kind, effect->node,
                   (unsigned long long)effect->number);
         sim_hash_action(sim, node, effect->kind, effect->node ^ effect->number << 8);

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+/* Returns the node that a fault affects, resolving AT_PRIMARY and AT_REPLICA. */
 static int resolve_target(const struct sim *sim, const struct sim_fault *fault)
 {
     int primary = -1, servers = sim_servers(sim);
@@ -24,6 +25,7 @@ static int resolve_target(const struct sim *sim, const struct sim_fault *fault)
     return (primary + 1 + fault->other % (servers - 1)) % servers;
 }
 
+/* Drops the packets from `a` to `b`, and the reverse direction too if `both` is set. */
 static void drop_link(unsigned *matrix, int a, int b, bool both)
 {
     if (a == b) /* This happens in a single-node cluster. */
@@ -33,6 +35,7 @@ static void drop_link(unsigned *matrix, int a, int b, bool both)
         matrix[b] |= 1U << a;
 }
 
+/* Records when each node lost a Redis link or became fully partitioned. */
 static void record_partitions(struct sim *sim)
 {
     for (int i = 0; i < sim->nodes; i++) {
@@ -108,16 +111,35 @@ static void update_partitions(struct sim *sim)
     ring_check(sim);
 }
 
+/* Returns true if the fault counts as a failure of the nodes that it affects. */
 static bool is_disruptive(enum sim_fault_kind kind)
 {
-    return kind != FAULT_REDIS_LINK_DOWN && kind != FAULT_LAG && kind != FAULT_SLOW_SCHEDULER &&
-           kind != FAULT_SLOW_FILE && kind != FAULT_LATE_GROUP && kind != FAULT_MOVE &&
-           kind != FAULT_FALSE_SILENCE && kind != FAULT_SCRIPT && kind != FAULT_STANDBY &&
-           kind != FAULT_STOP_ALL && kind != FAULT_ABANDON && kind != FAULT_FULL &&
-           kind != FAULT_FULL_SYNC && kind != FAULT_MEMORY && kind != FAULT_RESET &&
-           kind != FAULT_FILE && kind != FAULT_REFUSAL && kind != FAULT_UNREACHABLE;
+    switch ((int)kind) {
+    case FAULT_REDIS_LINK_DOWN:
+    case FAULT_LAG:
+    case FAULT_SLOW_SCHEDULER:
+    case FAULT_SLOW_FILE:
+    case FAULT_LATE_GROUP:
+    case FAULT_MOVE:
+    case FAULT_FALSE_SILENCE:
+    case FAULT_SCRIPT:
+    case FAULT_STANDBY:
+    case FAULT_STOP_ALL:
+    case FAULT_ABANDON:
+    case FAULT_FULL:
+    case FAULT_FULL_SYNC:
+    case FAULT_MEMORY:
+    case FAULT_RESET:
+    case FAULT_FILE:
+    case FAULT_REFUSAL:
+    case FAULT_UNREACHABLE:
+        return false;
+    default:
+        return true;
+    }
 }
 
+/* Updates the affected nodes' fault counts. `by` is 1 when a fault begins and -1 when it ends. */
 static void count_disruption(struct sim *sim, const struct sim_fault *fault, int by)
 {
     unsigned mask = 1U << fault->node;
@@ -163,6 +185,7 @@ static void full_outage(struct sim *sim, struct sim_fault *fault)
     }
 }
 
+/* Powers a node off and erases its data, its epoch file and its ring sequence. */
 static void replace(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
@@ -252,6 +275,7 @@ static void lose_node(struct sim *sim, int node)
     node_power_off(sim, node);
 }
 
+/* Injects a fault that affects a single node or one of its processes. */
 static void begin_process_fault(struct sim *sim, struct sim_fault *fault)
 {
     struct sim_node *n = &sim->node[fault->node];
@@ -374,6 +398,7 @@ static void request_switchover(struct sim *sim, const struct sim_fault *fault)
     pacemaker_kick(sim, to);
 }
 
+/* Sets or clears standby on the fault's node, or on all nodes for FAULT_STOP_ALL. */
 static void set_standby(struct sim *sim, const struct sim_fault *fault, bool standby)
 {
     for (int i = 0; i < sim->nodes; i++)
@@ -383,6 +408,42 @@ static void set_standby(struct sim *sim, const struct sim_fault *fault, bool sta
         }
 }
 
+/* Returns true if the fault is a legitimate cause for a promotion although no node has failed. */
+static bool justifies_promotion(const struct sim *sim, enum sim_fault_kind kind)
+{
+    switch ((int)kind) {
+    case FAULT_MOVE:
+    case FAULT_STANDBY:
+    case FAULT_STOP_ALL:
+    case FAULT_ABANDON:
+    case FAULT_MANUAL_PROMOTION:
+    case FAULT_FULL:
+    case FAULT_MEMORY:
+    case FAULT_UNREACHABLE:
+    case FAULT_REDIS_LINK_DOWN: /* It can produce a second witness. */
+        return true;
+    case FAULT_SCRIPT:
+        return sim_has_sentinel(sim);
+    default:
+        return false;
+    }
+}
+
+/* Returns true if the fault causes at most a switchover, which must not lose a write. */
+static bool is_switchover_or_lag(enum sim_fault_kind kind)
+{
+    switch ((int)kind) {
+    case FAULT_MOVE:
+    case FAULT_LAG:
+    case FAULT_FULL:
+    case FAULT_MEMORY:
+        return true;
+    default:
+        return false;
+    }
+}
+
+/* Injects a fault, records it for the invariant checks and schedules its end. */
 static void begin_fault(struct sim *sim, struct sim_fault *fault)
 {
     fault->node = resolve_target(sim, fault);
@@ -394,15 +455,8 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
     sim->faults_begun++;
     sim->last_fault_at = sim->now;
     sim->was_healthy = check_is_healthy(sim);
-    sim->planned_moves +=
-        fault->kind == FAULT_MOVE || fault->kind == FAULT_STANDBY ||
-        fault->kind == FAULT_STOP_ALL || fault->kind == FAULT_ABANDON ||
-        fault->kind == FAULT_MANUAL_PROMOTION || fault->kind == FAULT_FULL ||
-        fault->kind == FAULT_MEMORY || fault->kind == FAULT_UNREACHABLE ||
-        fault->kind == FAULT_REDIS_LINK_DOWN || /* It can produce a second witness. */
-        (fault->kind == FAULT_SCRIPT && sim_has_sentinel(sim));
-    sim->moves_only = sim->moves_only && (fault->kind == FAULT_MOVE || fault->kind == FAULT_LAG ||
-                                          fault->kind == FAULT_FULL || fault->kind == FAULT_MEMORY);
+    sim->planned_moves += justifies_promotion(sim, fault->kind);
+    sim->moves_only = sim->moves_only && is_switchover_or_lag(fault->kind);
     sim->powered_off += fault->kind == FAULT_POWER;
     count_disruption(sim, fault, 1);
     switch (fault->kind) {
@@ -476,6 +530,7 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
     sim->disturbing += is_unreachable(sim, fault->node);
 }
 
+/* Resumes a frozen node, unless a later freeze is still in effect. */
 static void thaw(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
@@ -491,6 +546,7 @@ static void thaw(struct sim *sim, int node)
     ring_check(sim);
 }
 
+/* Removes the delay that the fault had added. */
 static void end_slowness(struct sim *sim, const struct sim_fault *fault)
 {
     if (fault->kind == FAULT_LAG)
@@ -503,6 +559,7 @@ static void end_slowness(struct sim *sim, const struct sim_fault *fault)
         sim->late_group = 0;
 }
 
+/* Reverts the effects of a fault that do not end by themselves. */
 static void end_fault(struct sim *sim, struct sim_fault *fault)
 {
     struct sim_node *n = &sim->node[fault->node];
@@ -591,6 +648,7 @@ static void end_fault(struct sim *sim, struct sim_fault *fault)
     }
 }
 
+/* Handles the beginning or end of a fault. Returns false for any other kind of event. */
 bool fault_event(struct sim *sim, const struct sim_event *event)
 {
     struct sim_fault *fault = &sim->fault[event->a];

@@ -59,6 +59,7 @@ static bool parse_number(const char *text, uint64_t *number)
     return *text >= '0' && *text <= '9' && !*end;
 }
 
+/* Parses the value of --jobs. Prints an error and returns false if it is invalid. */
 static bool parse_jobs(const char *text, struct sim_campaign *campaign)
 {
     uint64_t jobs;
@@ -71,12 +72,15 @@ static bool parse_jobs(const char *text, struct sim_campaign *campaign)
     return true;
 }
 
+/* Parses the value of --nodes. Returns false if it is invalid. */
 static bool parse_nodes(const char *text, struct sim_options *options)
 {
-    bool any = strcmp(text, "any") == 0;
-
-    options->nodes = any ? 0 : text[0] - '0';
-    return any || (options->nodes >= 1 && options->nodes <= SIM_NODES && !text[1]);
+    if (strcmp(text, "any") == 0) {
+        options->nodes = 0;
+        return true;
+    }
+    options->nodes = text[0] - '0';
+    return options->nodes >= 1 && options->nodes <= SIM_NODES && !text[1];
 }
 
 /* Runs one schedule and prints every step. */
@@ -116,6 +120,7 @@ static bool parse_option(const char *name, const char *value, struct sim_campaig
     return parse_number(value, schedule);
 }
 
+/* Runs a campaign, or traces a single schedule. */
 int main(int argc, char **argv)
 {
     struct sim_campaign campaign = {.from = 1, .to = 1000, .jobs = 1};
@@ -124,7 +129,7 @@ int main(int argc, char **argv)
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--keep-going") == 0)
             campaign.keep_going = true;
-        else if (strcmp(argv[i], "--hashes") == 0 || strcmp(argv[i], "--deeds") == 0)
+        else if (strcmp(argv[i], "--hashes") == 0)
             campaign.action_hash = true;
         else if (i + 1 < argc && parse_option(argv[i], argv[i + 1], &campaign, &schedule))
             i++;

@@ -7,6 +7,12 @@
 
 #include "protocol/core/core.h"
 
+/* Returns true if an election is in progress and no node can win it. */
+static bool election_is_blocked(const struct protocol *p)
+{
+    return p->election.in_progress && p->election.rank.verdict == RANK_BLOCKED;
+}
+
 /* Returns the server with the most data among those in a blocked election, or -1. */
 static int find_waiting(const struct sim *sim)
 {
@@ -15,10 +21,11 @@ static int find_waiting(const struct sim *sim)
     for (int i = 0; i < sim->nodes; i++) {
         const struct sim_node *n = &sim->node[i];
         const struct protocol *p = &n->watch.protocol;
-        if (n->watch.running && !n->watch.frozen && protocol_quorate(p) &&
-            p->election.in_progress && p->election.rank.verdict == RANK_BLOCKED &&
-            server_runs(sim, i) && n->server.priority &&
-            (node < 0 || n->server.length > sim->node[node].server.length))
+        bool is_blocked = watch_runs(&n->watch) && protocol_quorate(p) && election_is_blocked(p);
+        bool is_eligible = server_runs(sim, i) && n->server.priority;
+        if (!is_blocked || !is_eligible)
+            continue;
+        if (node < 0 || n->server.length > sim->node[node].server.length)
             node = i;
     }
     return node;
@@ -88,8 +95,9 @@ static void fix_refusals(struct sim *sim)
 
     for (int i = 0; i < sim->nodes; i++) {
         const struct protocol *p = &sim->node[i].watch.protocol;
-        waits = waits || (p->election.in_progress && p->election.rank.verdict == RANK_BLOCKED) ||
-                (protocol_is_primary(p) && protocol_is_interim_primary(p));
+        bool is_read_only = protocol_is_primary(p) && protocol_is_interim_primary(p);
+        if (election_is_blocked(p) || is_read_only)
+            waits = true;
     }
     for (int i = 0; i < sim->nodes; i++)
         if (waits || sim->node[i].server.role == MEMBER_ROLE_PRIMARY)

@@ -45,6 +45,7 @@ void pacemaker_score(struct sim *sim, int node, int score)
     spread_score(sim, node);
 }
 
+/* Aborts the transition and redistributes the scores after a membership change. */
 void pacemaker_ring(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
@@ -58,6 +59,7 @@ void pacemaker_ring(struct sim *sim, int node)
     pacemaker_kick(sim, node);
 }
 
+/* Sends an action from the DC to a node. The scheduler is busy until it arrives. */
 static void schedule_action(struct sim *sim, int dc, int node, enum sim_act act)
 {
     struct sim_node *n = &sim->node[dc];
@@ -104,9 +106,10 @@ static bool repair(struct sim *sim, int dc)
         if (n->act != ACT_NONE)
             return true;
         enum sim_act act = ACT_NONE;
+        bool must_stop = n->failed || (n->started && n->standby);
         if (n->demotes)
             act = ACT_DEMOTE;
-        else if (n->failed || (n->started && n->standby))
+        else if (must_stop)
             act = n->promoted && !n->failed ? ACT_DEMOTE : ACT_STOP;
         else if (!n->started && !n->standby && !sim_is_voter(sim, i))
             act = ACT_START;
@@ -135,8 +138,9 @@ static int choose(const struct sim *sim, int dc)
     for (int i = 0; i < sim->nodes; i++) {
         const struct sim_node *n = &sim->node[i];
         int score = sim->node[dc].seen[i];
-        if (!(sim->node[dc].ring_members >> i & 1) || !n->started || n->failed || n->standby ||
-            is_banned(sim, i))
+        bool in_ring = sim->node[dc].ring_members >> i & 1;
+        bool is_active = n->started && !n->failed && !n->standby;
+        if (!in_ring || !is_active || is_banned(sim, i))
             continue;
         if (score > RANK_SCORE_NEVER && sim->moved_to == i)
             score += 1000000;
@@ -148,13 +152,21 @@ static int choose(const struct sim *sim, int dc)
     return best;
 }
 
+/* Returns true if the node that the DC had planned to promote can still be promoted. */
+static bool plan_is_feasible(const struct sim *sim, const struct sim_node *dc)
+{
+    if (dc->planned < 0 || !(dc->ring_members >> dc->planned & 1))
+        return false;
+    return sim->node[dc->planned].started && !sim->node[dc->planned].failed;
+}
+
+/* Schedules the next demotion or, if none is needed, the promotion of the best node. */
 static void schedule_roles(struct sim *sim, int dc)
 {
     struct sim_node *n = &sim->node[dc];
     int best = n->quorate ? choose(sim, dc) : -1;
 
-    if (n->planned >= 0 && sim->node[n->planned].started && !sim->node[n->planned].failed &&
-        (n->ring_members >> n->planned & 1) && sim_chance(sim, 50))
+    if (plan_is_feasible(sim, n) && sim_chance(sim, 50))
         best = n->planned; /* The transition was computed from older scores. */
     for (int i = 0; i < sim->nodes; i++)
         if ((n->ring_members >> i & 1) && sim->node[i].promoted && i != best) {
@@ -167,13 +179,17 @@ static void schedule_roles(struct sim *sim, int dc)
         schedule_action(sim, dc, best, ACT_PROMOTE);
 }
 
+/* Runs the scheduler on the DC: fencing comes first, then recovery, then roles. */
 static void schedule(struct sim *sim, int dc)
 {
     struct sim_node *n = &sim->node[dc];
 
     n->scheduler_due = false;
-    if (!n->up || n->frozen || !n->corosync || n->scheduler_busy || sim->maintenance ||
-        (n->ring_members & ((1U << dc) - 1)))
+    if (!node_runs(n) || !n->corosync)
+        return;
+    if (n->scheduler_busy || sim->maintenance)
+        return;
+    if (n->ring_members & ((1U << dc) - 1))
         return; /* Only the lowest node of the ring, the DC, decides. */
     if (n->quorum_ring != n->ring)
         return; /* Pacemaker learns of membership and quorum together. */
@@ -192,11 +208,15 @@ static void schedule(struct sim *sim, int dc)
 void pacemaker_query(struct sim *sim, int node, uint64_t number)
 {
     const struct sim_node *n = &sim->node[node];
-    bool promotes = n->started && !n->failed && !n->standby && n->quorate && !sim->maintenance &&
-                    !is_banned(sim, node) && (sim->moved_to < 0 || sim->moved_to == node) &&
-                    !sim_chance(sim, 10);
-    uint64_t late = sim_chance(sim, 20) ? sim_below(sim, sim_chance(sim, 20) ? 10 * SECOND : SECOND)
-                                        : 0; /* The scheduler may be busy with another query. */
+    bool is_active = n->started && !n->failed && !n->standby;
+    bool is_managed = n->quorate && !sim->maintenance;
+    bool is_allowed = !is_banned(sim, node) && (sim->moved_to < 0 || sim->moved_to == node);
+    bool is_candidate = is_active && is_managed && is_allowed;
+    bool promotes = is_candidate && !sim_chance(sim, 10);
+    uint64_t late = 0;
+
+    if (sim_chance(sim, 20)) /* The scheduler may be busy with another query. */
+        late = sim_below(sim, sim_chance(sim, 20) ? 10 * SECOND : SECOND);
     struct sim_event *event =
         sim_at(sim, sim->now + sim_delay(sim, 10 * MS, 80 * MS) + late, EV_PLAN, node);
 
@@ -233,6 +253,7 @@ void pacemaker_query_reply(struct sim *sim, const struct sim_event *event)
     watch_event(sim, event->node, &input);
 }
 
+/* Starts an action that has arrived from the DC, if the node can execute it. */
 static void run_action(struct sim *sim, const struct sim_event *event)
 {
     struct sim_node *n = &sim->node[event->node];
@@ -241,7 +262,8 @@ static void run_action(struct sim *sim, const struct sim_event *event)
         if (sim->node[i].ring == event->b)
             sim->node[i].scheduler_busy = false;
     bool is_late = sim_chance(sim, 30); /* Corosync queued the action during a ring change. */
-    if ((n->ring == event->b || is_late) && n->up && !n->frozen && n->act == ACT_NONE)
+    bool arrives = n->ring == event->b || is_late;
+    if (arrives && node_runs(n) && n->act == ACT_NONE)
         agent_begin(sim, event->node, (enum sim_act)event->a);
     pacemaker_kick(sim, event->node);
 }
@@ -261,6 +283,7 @@ static bool is_dead(const struct sim *sim, int node)
                : sim->now > n->server.replied_at + 4 * SECOND;
 }
 
+/* Returns true if the monitor fails: the server is dead, deposed or in the wrong role. */
 static bool is_failed(const struct sim *sim, int node, bool dead)
 {
     const struct sim_node *n = &sim->node[node];
@@ -271,8 +294,8 @@ static bool is_failed(const struct sim *sim, int node, bool dead)
         return dead;
     if (n->watch.running && p->early.promoted && is_primary) /* Pacemaker's promotion follows. */
         return dead;
-    return dead || is_primary != n->promoted ||
-           (n->watch.running && is_primary && protocol_is_deposed(p));
+    bool is_deposed = n->watch.running && is_primary && protocol_is_deposed(p);
+    return dead || is_primary != n->promoted || is_deposed;
 }
 
 /* Reports the result of the daemon's periodic query if the early primary is banned. */
@@ -291,20 +314,29 @@ static void report_ban(struct sim *sim, int node)
     watch_event(sim, node, &input);
 }
 
+/* Returns true if the server is a primary by early promotion, which Pacemaker has yet to follow. */
+static bool awaits_promote_action(const struct sim_node *n)
+{
+    bool promoted_early = n->watch.running && n->watch.protocol.early.promoted;
+
+    return promoted_early && !n->promoted && n->server.role == MEMBER_ROLE_PRIMARY;
+}
+
+/* Runs the recurring monitor, which also restarts the daemon, and schedules the next one. */
 static void monitor(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
-    bool idle = n->up && !n->frozen && n->corosync && n->started && n->act == ACT_NONE &&
-                !n->failed && !sim->maintenance;
+    bool is_managed = node_runs(n) && n->corosync && !sim->maintenance;
+    bool is_idle = n->started && n->act == ACT_NONE && !n->failed;
 
-    if (idle) {
+    if (is_managed && is_idle) {
         /* All nodes see the old daemon leave the group before a new one joins. */
         if (!n->watch.running && n->server.up && sim->now > n->watch.ended_at + 5 * MS)
             watch_start(sim, node);
         bool dead = is_dead(sim, node);
         /* After `crm_resource --refresh`, a probe finds the primary and counts it as promoted. */
-        if (!dead && n->watch.running && n->watch.protocol.early.promoted && !n->promoted &&
-            n->server.role == MEMBER_ROLE_PRIMARY && !sim->healed && sim_chance(sim, 10)) {
+        bool may_be_probed = !dead && awaits_promote_action(n) && !sim->healed;
+        if (may_be_probed && sim_chance(sim, 10)) {
             sim_trace(sim, node, "probe: promoted");
             n->promoted = true;
         }
@@ -319,6 +351,7 @@ static void monitor(struct sim *sim, int node)
     sim_at(sim, sim->now + sim_delay(sim, 1500 * MS, longest), EV_MONITOR, node);
 }
 
+/* Cuts a node's power. Whatever has not been synced to disk may be lost. */
 void node_power_off(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
@@ -341,6 +374,7 @@ void node_power_off(struct sim *sim, int node)
     ring_leave(sim, node);
 }
 
+/* Boots a node with a new monotonic clock, unless it is up or permanently lost. */
 void node_boot(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
@@ -363,6 +397,7 @@ void node_boot(struct sim *sim, int node)
     ring_check(sim);
 }
 
+/* Reboots a node, if the request still stands and the requesting node is up. */
 static void fence(struct sim *sim, const struct sim_event *event)
 {
     struct sim_node *n = &sim->node[event->node];
@@ -380,6 +415,7 @@ static void fence(struct sim *sim, const struct sim_event *event)
     pacemaker_kick(sim, (int)event->a);
 }
 
+/* Handles an event that concerns Pacemaker. Returns false for any other kind. */
 bool pacemaker_event(struct sim *sim, const struct sim_event *event)
 {
     struct sim_node *n = &sim->node[event->node];

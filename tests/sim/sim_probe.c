@@ -39,6 +39,7 @@ struct connectivity probe_observe(struct sim *sim, int node)
     return *c;
 }
 
+/* Probes the virtual IP on `node` from the node `from`, and records the result. */
 static void probe_vip(struct sim *sim, int from, int node)
 {
     struct connectivity *c = &sim->node[node].watch.connectivity;
@@ -53,6 +54,7 @@ static void probe_vip(struct sim *sim, int from, int node)
     }
 }
 
+/* Probes the other servers from the node `from`, and records the results on `node`. */
 static void probe_servers(struct sim *sim, int from, int node)
 {
     struct sim_watch *watch = &sim->node[node].watch;

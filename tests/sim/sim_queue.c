@@ -13,6 +13,7 @@
 #define SEQUENCE_BITS 24
 #define NONE          UINT32_MAX
 
+/* Discards all pending events. */
 void queue_clear(struct sim_queue *queue)
 {
     memset(queue->used, 0, sizeof(queue->used));
@@ -31,6 +32,7 @@ static uint64_t make_key(struct sim_queue *queue, uint64_t at)
     return at << SEQUENCE_BITS | queue->sequence++;
 }
 
+/* Allocates an event slot. Aborts if the queue is full. */
 static uint32_t take_slot(struct sim_queue *queue)
 {
     uint32_t slot = queue->free;
@@ -109,6 +111,7 @@ static uint32_t *first_of(struct sim_queue *queue, size_t bucket)
     return best;
 }
 
+/* Returns the node whose daemon is the next to wake up. */
 static int first_wake(const struct sim *sim)
 {
     int first = 0;

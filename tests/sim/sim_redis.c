@@ -19,6 +19,7 @@ uint32_t data_promotion(const struct sim *sim, int stream, uint32_t length)
     return s->promotion;
 }
 
+/* Creates a stream that forks from `parent` at `length`, and returns its index. */
 static int stream_new(struct sim *sim, int parent, uint32_t length)
 {
     if (sim->stream_count == SIM_STREAMS) {
@@ -60,18 +61,25 @@ bool data_has(const struct sim *sim, int stream, uint32_t length, uint32_t write
     return position < length && sim->stream[stream].write[position] == write;
 }
 
+/* Returns true if the server process exists and is able to run. */
 bool server_runs(const struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
-    return n->up && !n->frozen && n->server.up && !n->server.hung && !n->server.stopped;
+
+    if (!node_runs(n))
+        return false;
+    return n->server.up && !n->server.hung && !n->server.stopped;
 }
 
+/* Returns true if both nodes are up and Redis traffic passes in both directions. */
 bool redis_connected(const struct sim *sim, int a, int b)
 {
-    return !(sim->redis_drops[a] >> b & 1) && !(sim->redis_drops[b] >> a & 1) && sim->node[a].up &&
-           sim->node[b].up;
+    bool drops = (sim->redis_drops[a] >> b & 1) || (sim->redis_drops[b] >> a & 1);
+
+    return !drops && sim->node[a].up && sim->node[b].up;
 }
 
+/* Counts the replicas that satisfy min-replicas-to-write. */
 static int good_replicas(const struct sim *sim, int node)
 {
     const struct sim_server *server = &sim->node[node].server;
@@ -96,13 +104,16 @@ bool server_is_full(const struct sim *sim, int node)
     return cannot_save(sim, server) || sim->data_size >= server->maxmemory;
 }
 
+/* Returns true if the server would accept a client's write now. */
 bool server_accepts(const struct sim *sim, int node)
 {
     const struct sim_server *server = &sim->node[node].server;
 
-    return server_runs(sim, node) && server->role == MEMBER_ROLE_PRIMARY && !server->paused &&
-           !server->loading && !server->script && !server_is_full(sim, node) &&
-           good_replicas(sim, node) >= server->min_replicas;
+    if (server->role != MEMBER_ROLE_PRIMARY || !server_runs(sim, node))
+        return false;
+    if (server->paused || server->loading || server->script)
+        return false;
+    return !server_is_full(sim, node) && good_replicas(sim, node) >= server->min_replicas;
 }
 
 static void set_role(struct sim *sim, struct sim_server *server, enum member_role role)
@@ -111,6 +122,7 @@ static void set_role(struct sim *sim, struct sim_server *server, enum member_rol
     server->role = role;
 }
 
+/* Starts a new server process from the data on disk. */
 void server_start(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
@@ -185,12 +197,15 @@ static void keep_on_disk(struct sim *sim, int node, bool clean, bool power)
         }
         server->disk_stream = server->stream;
         server->disk_length = server->length;
-        while (power && server->disk_length > 0 && is_fresh(sim, node) && sim_chance(sim, 80))
+        if (!power)
+            break;
+        while (server->disk_length > 0 && is_fresh(sim, node) && sim_chance(sim, 80))
             server->disk_length--; /* appendfsync everysec */
         break;
     }
 }
 
+/* Closes the server's replication links. The replicas notice after a delay. */
 static void drop_replicas(struct sim *sim, int node)
 {
     for (int i = 0; i < sim->nodes; i++) {
@@ -201,6 +216,7 @@ static void drop_replicas(struct sim *sim, int node)
     }
 }
 
+/* Terminates the server: by SHUTDOWN if `clean`, by power loss if `power`, or by a crash. */
 void server_end(struct sim *sim, int node, bool clean, bool power)
 {
     struct sim_server *server = &sim->node[node].server;
@@ -221,6 +237,7 @@ void server_end(struct sim *sim, int node, bool clean, bool power)
         sim_at(sim, sim->now + sim_delay(sim, 100, 3 * MS), EV_GONE, node)->a = server->run;
 }
 
+/* Closes the link to the server's primary and stops reconnecting. */
 static void detach(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
@@ -250,6 +267,7 @@ static void become_primary(struct sim *sim, int node)
     sim_trace(sim, node, "PROMOTED stream %d:%u", server->stream, server->length);
 }
 
+/* Executes an operator's REPLICAOF NO ONE, which begins a stream without an epoch. */
 void server_promote_manually(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
@@ -263,6 +281,7 @@ void server_promote_manually(struct sim *sim, int node)
     sim->stream[server->stream].manual = true;
 }
 
+/* Executes the daemon's REPLICAOF NO ONE, after checking the invariants of a promotion. */
 static void promote(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
@@ -293,6 +312,7 @@ void server_promoted(struct sim *sim, int node)
     server->epoch_pending = false;
 }
 
+/* Turns the server into a replica without a primary, so that its offset cannot change. */
 void server_seal(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
@@ -303,6 +323,7 @@ void server_seal(struct sim *sim, int node)
     set_role(sim, server, MEMBER_ROLE_REPLICA);
 }
 
+/* Executes REPLICAOF. The connection attempt follows after a delay. */
 static void replicate_from(struct sim *sim, int node, int primary)
 {
     struct sim_server *server = &sim->node[node].server;
@@ -317,19 +338,19 @@ static void replicate_from(struct sim *sim, int node, int primary)
 }
 
 /* Executes a command. `*done` is set to false if the server replies -BUSY. */
-void server_command(struct sim *sim, int node, const struct protocol_effect *order, bool *done)
+void server_command(struct sim *sim, int node, const struct protocol_effect *command, bool *done)
 {
     struct sim_server *server = &sim->node[node].server;
 
     *done = !server->script;
     if (!*done)
         return;
-    switch (order->kind) {
+    switch (command->kind) {
     case PROTOCOL_EFFECT_SEAL:
         server_seal(sim, node);
         break;
     case PROTOCOL_EFFECT_REPLICATE:
-        replicate_from(sim, node, (int)order->node - 1);
+        replicate_from(sim, node, (int)command->node - 1);
         break;
     case PROTOCOL_EFFECT_PROMOTE:
         if (server->role != MEMBER_ROLE_PRIMARY)
@@ -342,7 +363,7 @@ void server_command(struct sim *sim, int node, const struct protocol_effect *ord
         server->paused = false;
         break;
     case PROTOCOL_EFFECT_MIN_REPLICAS:
-        server->min_replicas = (int)order->number;
+        server->min_replicas = (int)command->number;
         break;
     case PROTOCOL_EFFECT_DROP_CLIENTS:
         server_drop_clients(sim, node);
@@ -352,6 +373,7 @@ void server_command(struct sim *sim, int node, const struct protocol_effect *ord
     }
 }
 
+/* Fills in what the daemon would read from the server's INFO. */
 void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snapshot)
 {
     const struct sim_server *server = &sim->node[node].server;

@@ -19,6 +19,7 @@ static bool is_partial(const struct sim *sim, int node, int primary)
            stream->shift == sim->stream[replica->stream].shift;
 }
 
+/* Establishes the replication link after a partial or full resynchronization. */
 static void link_up(struct sim *sim, int node, int primary, bool partial)
 {
     struct sim_server *replica = &sim->node[node].server, *from = &sim->node[primary].server;
@@ -45,6 +46,15 @@ static void link_up(struct sim *sim, int node, int primary, bool partial)
     event->b = from->length;
 }
 
+/* Returns true if the server is a running primary that has loaded its data. */
+static bool accepts_replicas(const struct sim *sim, int node)
+{
+    const struct sim_server *server = &sim->node[node].server;
+
+    return server_runs(sim, node) && !server->loading && server->role == MEMBER_ROLE_PRIMARY;
+}
+
+/* Connects a replica to its primary and starts to resynchronize, or retries in a second. */
 static void connect_to(struct sim *sim, const struct sim_event *event)
 {
     int node = event->node;
@@ -53,10 +63,8 @@ static void connect_to(struct sim *sim, const struct sim_event *event)
 
     if (event->a != replica->link_generation || !replica->up || primary < 0)
         return;
-    bool reached = server_runs(sim, node) && redis_connected(sim, node, primary) &&
-                   server_runs(sim, primary) && !sim->node[primary].server.loading &&
-                   !replica->loading && sim->node[primary].server.role == MEMBER_ROLE_PRIMARY;
-    if (!reached) {
+    bool is_ready = server_runs(sim, node) && !replica->loading;
+    if (!is_ready || !redis_connected(sim, node, primary) || !accepts_replicas(sim, primary)) {
         sim_at(sim, sim->now + SECOND, EV_CONNECT, node)->a = event->a;
         return;
     }
@@ -85,6 +93,7 @@ static void forget_holder(struct sim *sim, int node)
             sim->write[i].holders = (uint8_t)(sim->write[i].holders & ~(1U << node));
 }
 
+/* Completes a full sync. A failed one is retried and may leave the replica empty. */
 static void synced(struct sim *sim, const struct sim_event *event)
 {
     struct sim_server *replica = &sim->node[event->node].server;
@@ -93,9 +102,10 @@ static void synced(struct sim *sim, const struct sim_event *event)
     if (event->a != replica->link_generation || !replica->up || primary < 0)
         return;
     struct sim_server *from = &sim->node[primary].server;
-    if (!redis_connected(sim, event->node, primary) || from->run != event->b || !from->up ||
-        from->role != MEMBER_ROLE_PRIMARY || !server_runs(sim, event->node) || replica->disk_full ||
-        sim->now < replica->sync_fails_until) {
+    bool is_same_primary = from->up && from->run == event->b && from->role == MEMBER_ROLE_PRIMARY;
+    bool can_load = server_runs(sim, event->node) && !replica->disk_full &&
+                    sim->now >= replica->sync_fails_until;
+    if (!redis_connected(sim, event->node, primary) || !is_same_primary || !can_load) {
         replica->link = MEMBER_LINK_DOWN;
         if (replica->length && sim_chance(sim, 30)) {
             replica->emptied = true;
@@ -111,7 +121,7 @@ static void synced(struct sim *sim, const struct sim_event *event)
     if (check_is_of_no_epoch(sim, replica->stream))
         forget_holder(sim, event->node);
     if (sim->persistence == SIM_RDB) {
-        replica->disk_stream = replica->stream; /* a full resync leaves its RDB behind */
+        replica->disk_stream = replica->stream; /* A full sync leaves its RDB file on disk. */
         replica->disk_length = replica->length;
     }
     if (sim->persistence == SIM_AOF)
@@ -119,6 +129,7 @@ static void synced(struct sim *sim, const struct sim_event *event)
     sim_trace(sim, event->node, "full resync to %d:%u", replica->stream, replica->length);
 }
 
+/* Sends REPLCONF ACK with the replica's offset to its primary. */
 static void send_ack(struct sim *sim, int node)
 {
     struct sim_server *replica = &sim->node[node].server;
@@ -183,13 +194,16 @@ static void confirm(struct sim *sim, int primary, int replica)
     }
 }
 
+/* Processes a replica's acknowledgment on the primary, which may confirm writes. */
 static void ack_arrives(struct sim *sim, const struct sim_event *event)
 {
     struct sim_server *server = &sim->node[event->node].server;
     int replica = (int)event->a;
+    bool is_same_primary =
+        server->up && server->run == event->c && server->role == MEMBER_ROLE_PRIMARY;
 
-    if (!server->up || server->run != event->c || server->role != MEMBER_ROLE_PRIMARY ||
-        !redis_connected(sim, event->node, replica) || server->stream != (int)event->d)
+    if (!is_same_primary || !redis_connected(sim, event->node, replica) ||
+        server->stream != (int)event->d)
         return;
     if (!server_runs(sim, event->node)) {
         sim_again(sim, event, sim->now + 10 * MS);
@@ -207,11 +221,12 @@ static void record_visibility(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
     const struct sim_ring *ring = ring_of(sim, node);
-    /* Quorate through two_node */
+    /* A single node can be quorate through two_node. */
     bool single_node = ring && ring->members == 1U << node && !sim->device;
+    bool ring_works = ring && ring->id == n->ring && !ring->broken;
+    bool has_quorate_peers = n->quorate && ring_works && !single_node;
 
-    if (n->quorate && ring && !single_node && ring->id == n->ring && !ring->broken &&
-        n->watch.running && !n->watch.frozen)
+    if (has_quorate_peers && watch_runs(&n->watch))
         n->visible_at = sim->now;
 }
 
@@ -225,8 +240,8 @@ static void propagate(struct sim *sim, int node, uint32_t write, bool wait)
     stream->length = server->length;
     for (int i = 0; i < sim->nodes; i++) {
         struct sim_server *replica = &sim->node[i].server;
-        if (i == node || replica->upstream != node || replica->link != MEMBER_LINK_UP ||
-            replica->stream != server->stream)
+        bool is_linked = i != node && replica->upstream == node && replica->link == MEMBER_LINK_UP;
+        if (!is_linked || replica->stream != server->stream)
             continue;
         struct sim_event *event =
             sim_at(sim, sim->now + sim_delay(sim, 200, 2 * MS) + replica->lag, EV_STREAM, i);
@@ -236,6 +251,7 @@ static void propagate(struct sim *sim, int node, uint32_t write, bool wait)
     }
 }
 
+/* Records a client's write and replicates it. With `wait`, the client also sends WAIT. */
 static void append(struct sim *sim, int node, bool wait)
 {
     uint32_t length = sim->node[node].server.length;
@@ -249,18 +265,20 @@ static void append(struct sim *sim, int node, bool wait)
     propagate(sim, node, sim->write_count++, wait);
 }
 
+/* Runs the server's replication tasks, once per second. */
 static void cron(struct sim *sim, const struct sim_event *event)
 {
     struct sim_server *server = &sim->node[event->node].server;
 
     if (!server->up || server->run != event->a)
         return;
-    if (server_runs(sim, event->node) && !server->script && server->link == MEMBER_LINK_UP &&
+    bool is_responsive = server_runs(sim, event->node) && !server->script;
+    if (is_responsive && server->link == MEMBER_LINK_UP &&
         !sim->node[server->upstream].server.paused)
         send_ack(sim, event->node);
     /* A primary sends PING about every 10 s, even while paused. */
-    if (server_runs(sim, event->node) && !server->script && server->role == MEMBER_ROLE_PRIMARY &&
-        server->length < SIM_WRITES && sim_chance(sim, 10))
+    bool may_ping = is_responsive && server->role == MEMBER_ROLE_PRIMARY;
+    if (may_ping && server->length < SIM_WRITES && sim_chance(sim, 10))
         propagate(sim, event->node, SIM_PING, false);
     record_visibility(sim, event->node);
     sim_at(sim, sim->now + SECOND, EV_CRON, event->node)->a = event->a;
@@ -280,6 +298,7 @@ void server_client(struct sim *sim)
         }
 }
 
+/* Breaks the replica's link and schedules a reconnection. */
 static void link_down(struct sim *sim, const struct sim_event *event)
 {
     struct sim_server *server = &sim->node[event->node].server;
@@ -293,6 +312,7 @@ static void link_down(struct sim *sim, const struct sim_event *event)
             server->link_generation;
 }
 
+/* Handles an event that concerns a Redis server. Returns false for any other kind. */
 bool server_event(struct sim *sim, const struct sim_event *event)
 {
     struct sim_server *server = &sim->node[event->node].server;
@@ -323,10 +343,12 @@ bool server_event(struct sim *sim, const struct sim_event *event)
         }
         return true;
     case EV_SCRIPT_END: /* A script's writes take effect even during a pause. */
-        if (server->up && server->run == event->a && server->script && server->stopped) {
+        if (!server->up || server->run != event->a || !server->script)
+            return true;
+        if (server->stopped) {
             uint64_t run = event->a;
             sim_at(sim, sim->now + 50 * MS, EV_SCRIPT_END, event->node)->a = run;
-        } else if (server->up && server->run == event->a && server->script) {
+        } else {
             server->script = false;
             server->responsive_since = sim->now;
             if (server->role == MEMBER_ROLE_PRIMARY)

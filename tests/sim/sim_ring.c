@@ -7,16 +7,21 @@
 
 #include <string.h>
 
+/* Returns true if corosync is running on the node. */
 bool ring_runs(const struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
-    return n->up && !n->frozen && n->corosync && !n->corosync_stopped;
+    return node_runs(n) && n->corosync && !n->corosync_stopped;
 }
 
+/* Returns true if corosync on the two nodes can communicate in both directions. */
 bool ring_connected(const struct sim *sim, int a, int b)
 {
-    return a == b || (!(sim->ring_drops[a] >> b & 1) && !(sim->ring_drops[b] >> a & 1) &&
-                      ring_runs(sim, a) && ring_runs(sim, b));
+    if (a == b)
+        return true;
+    if ((sim->ring_drops[a] >> b & 1) || (sim->ring_drops[b] >> a & 1))
+        return false;
+    return ring_runs(sim, a) && ring_runs(sim, b);
 }
 
 struct sim_ring *ring_of(struct sim *sim, int node)
@@ -27,16 +32,19 @@ struct sim_ring *ring_of(struct sim *sim, int node)
     return NULL;
 }
 
+/* Returns true if all members of the ring run and can communicate with each other. */
 static bool is_whole(const struct sim *sim, const struct sim_ring *ring)
 {
     for (int a = 0; a < sim->nodes; a++)
-        for (int b = a; b < sim->nodes; b++)
-            if ((ring->members >> a & 1) && (ring->members >> b & 1) &&
-                (!ring_runs(sim, a) || !ring_connected(sim, a, b)))
+        for (int b = a; b < sim->nodes; b++) {
+            bool are_members = (ring->members >> a & 1) && (ring->members >> b & 1);
+            if (are_members && (!ring_runs(sim, a) || !ring_connected(sim, a, b)))
                 return false;
+        }
     return true;
 }
 
+/* Returns true if every node in mask `a` can communicate with every node in mask `b`. */
 static bool can_merge(const struct sim *sim, unsigned a, unsigned b)
 {
     for (int i = 0; i < sim->nodes; i++)
@@ -46,6 +54,7 @@ static bool can_merge(const struct sim *sim, unsigned a, unsigned b)
     return true;
 }
 
+/* Schedules a membership change at `at`, unless an earlier one is pending. */
 static void want_reform(struct sim *sim, uint64_t at)
 {
     if (sim->reform_pending && sim->reform_at <= at)
@@ -55,6 +64,7 @@ static void want_reform(struct sim *sim, uint64_t at)
     sim_at(sim, at, EV_REFORM, 0)->a = at;
 }
 
+/* Records when each link changed. The lowest bit of the time holds the link's state. */
 static void record_link_changes(struct sim *sim)
 {
     for (int a = 0; a < sim->nodes; a++)
@@ -121,6 +131,7 @@ void ring_check(struct sim *sim)
             want_reform(sim, sim->now + sim_delay(sim, 200 * MS, 400 * MS));
 }
 
+/* Returns the mask of the `members` whose daemons are in the CPG group. */
 unsigned ring_group(const struct sim *sim, unsigned members)
 {
     unsigned group = 0;
@@ -131,6 +142,7 @@ unsigned ring_group(const struct sim *sim, unsigned members)
     return group;
 }
 
+/* Reserves a delivery time, no earlier than `earliest`, that keeps a node's events in order. */
 uint64_t ring_delivery(struct sim *sim, int node, uint64_t earliest)
 {
     struct sim_node *n = &sim->node[node];
@@ -178,6 +190,7 @@ static uint64_t next_ring(struct sim *sim, unsigned members)
     return sequence << 32 | (uint64_t)__builtin_ctz(members) | 0x100;
 }
 
+/* Creates a ring and announces it to each member after a random delay. */
 static void form(struct sim *sim, unsigned members)
 {
     struct sim_ring *ring = free_ring(sim);
@@ -201,9 +214,9 @@ static void reform(struct sim *sim)
         if (!ring->id)
             continue;
         bool merges = false;
-        for (int j = 0; j < SIM_NODES * 2; j++)
-            merges = merges || (j != i && sim->ring[j].id &&
-                                can_merge(sim, ring->members, sim->ring[j].members));
+        for (int j = 0; j < SIM_NODES * 2 && !merges; j++)
+            merges =
+                j != i && sim->ring[j].id && can_merge(sim, ring->members, sim->ring[j].members);
         for (int n = 0; n < sim->nodes && !merges; n++)
             merges =
                 ring_runs(sim, n) && !ring_of(sim, n) && can_merge(sim, ring->members, 1U << n);
@@ -254,18 +267,21 @@ static void announce_ring(struct sim *sim, int node)
     watch_event(sim, node, &input);
 }
 
+/* Breaks the daemon's CPG connection while corosync keeps running. */
 void ring_break_group(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
     struct protocol_event lost = {.kind = PROTOCOL_EVENT_GROUP_LOST};
 
-    if (!n->watch.running || n->watch.frozen || n->frozen || !n->ring || n->watch.off_group)
+    bool is_in_group = n->ring && !n->watch.off_group;
+    if (!watch_runs(&n->watch) || n->frozen || !is_in_group)
         return;
     n->watch.off_group = true;
     watch_event(sim, node, &lost);
     ring_join_group(sim, node);
 }
 
+/* Reconnects a daemon whose CPG connection was broken. */
 static void rejoin_group(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
@@ -300,12 +316,14 @@ void ring_notify_quorum(struct sim *sim, int node, uint64_t wait, bool quorate)
     event->b = quorate;
 }
 
+/* Installs a new ring on a node. The quorum notification follows separately. */
 static void on_ring(struct sim *sim, const struct sim_event *event)
 {
     struct sim_node *n = &sim->node[event->node];
     unsigned members = (unsigned)event->b;
+    bool is_outdated = event->a <= n->ring || event->c != n->clock_offset;
 
-    if (!n->up || !n->corosync || event->a <= n->ring || event->c != n->clock_offset)
+    if (!n->up || !n->corosync || is_outdated)
         return;
     n->ring_before = n->ring;
     n->ring = event->a;
@@ -322,9 +340,8 @@ static void on_ring(struct sim *sim, const struct sim_event *event)
         }
     uint64_t wait = sim_chance(sim, 10) ? sim_below(sim, 800 * MS) : sim_below(sim, 50 * MS);
     n->saw_all = n->saw_all || __builtin_popcount(members) == sim->listed;
-    ring_notify_quorum(sim, event->node, wait,
-                       is_quorate(sim, event->node) &&
-                           (n->saw_all || sim->quorum == sim_majority(sim) || sim->device));
+    bool waits_for_all = !n->saw_all && sim->quorum != sim_majority(sim) && !sim->device;
+    ring_notify_quorum(sim, event->node, wait, is_quorate(sim, event->node) && !waits_for_all);
     pacemaker_ring(sim, event->node);
 }
 
@@ -352,6 +369,7 @@ static bool came_along(const struct sim *sim, int node, int other)
     return n->ring_before && (o->ring == n->ring ? o->ring_before : o->ring) == n->ring_before;
 }
 
+/* Delivers a quorum notification, unless its ring has been superseded. */
 static void on_quorum(struct sim *sim, const struct sim_event *event)
 {
     struct sim_node *n = &sim->node[event->node];
@@ -384,6 +402,7 @@ void ring_remove_node(struct sim *sim, int node)
     }
 }
 
+/* Reports corosync's link status, which lags behind the network by 200 to 600 ms. */
 static void on_links(struct sim *sim, const struct sim_event *event)
 {
     struct protocol_event input = {.kind = PROTOCOL_EVENT_LINKS};
@@ -403,6 +422,7 @@ static void on_links(struct sim *sim, const struct sim_event *event)
     watch_event(sim, event->node, &input);
 }
 
+/* Handles an event that concerns corosync. Returns false for any other kind. */
 bool ring_event(struct sim *sim, const struct sim_event *event)
 {
     switch ((int)event->kind) {

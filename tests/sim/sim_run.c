@@ -98,6 +98,17 @@ static void client(struct sim *sim)
         sim->ended = true;
 }
 
+/* Passes an event to the first model that handles its kind. */
+static void dispatch_to_model(struct sim *sim, const struct sim_event *event)
+{
+    if (watch_sim_event(sim, event) || server_event(sim, event))
+        return;
+    if (ring_event(sim, event) || pacemaker_event(sim, event))
+        return;
+    fault_event(sim, event);
+}
+
+/* Processes one event. */
 static void step(struct sim *sim, const struct sim_event *event)
 {
     if (event->kind == EV_CLIENT) {
@@ -112,9 +123,8 @@ static void step(struct sim *sim, const struct sim_event *event)
     } else if (event->kind == EV_END) {
         sim->ended = true;
         check_end(sim);
-    } else if (!watch_sim_event(sim, event) && !server_event(sim, event) &&
-               !ring_event(sim, event) && !pacemaker_event(sim, event)) {
-        fault_event(sim, event);
+    } else {
+        dispatch_to_model(sim, event);
     }
 }
 

@@ -16,6 +16,7 @@ uint64_t watch_clock(const struct sim *sim, int node)
     return (sim->now + n->clock_offset - n->clock_stopped) / MS;
 }
 
+/* Converts a mask of nodes to the member list that corosync would report to `node`. */
 void watch_members(const struct sim *sim, int node, unsigned mask, struct protocol_members *out)
 {
     memset(out, 0, sizeof(*out));
@@ -26,15 +27,22 @@ void watch_members(const struct sim *sim, int node, unsigned mask, struct protoc
             out->id[out->count++] = (uint32_t)i + 1;
 }
 
+/* Returns true if the server responds and no election, role change or full sync is in progress. */
+static bool is_steady(const struct protocol *p)
+{
+    if (!p->file.loaded || !p->server.answered || p->server.state != MEMBER_SERVER_RESPONDING)
+        return false;
+    if (p->election.in_progress || protocol_role_is_moving(p) || p->early.promoted)
+        return false;
+    return protocol_is_idle(p) && p->server.snapshot.link != MEMBER_LINK_SYNCING;
+}
+
 /* Updates the epoch attribute as redis-watch does. Quorate rings share a node and thus the CIB. */
 static void write_cib(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
     const struct protocol *p = &n->watch.protocol;
-    bool due = p->outgoing.epoch != n->epoch_in_cib && n->quorate && p->file.loaded &&
-               p->server.answered && p->server.state == MEMBER_SERVER_RESPONDING &&
-               !p->election.in_progress && !protocol_role_is_moving(p) && !p->early.promoted &&
-               protocol_is_idle(p) && p->server.snapshot.link != MEMBER_LINK_SYNCING;
+    bool due = p->outgoing.epoch != n->epoch_in_cib && n->quorate && is_steady(p);
 
     if (!due) {
         n->epoch_due_at = 0;
@@ -53,7 +61,7 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
     struct sim_watch *watch = &n->watch;
     struct protocol_effects effects;
 
-    if (!watch->running || !n->up || watch->frozen || n->frozen)
+    if (!watch_runs(watch) || !node_runs(n))
         return;
     event->now_ms = watch_clock(sim, node);
     event->unix_s = 86400 + sim->now / SECOND;
@@ -95,18 +103,19 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
     sim_wake(sim, wake, node);
 }
 
+/* Starts a daemon, which then loads its epoch file, polls Redis and joins the CPG group. */
 void watch_start(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
     struct sim_watch *watch = &n->watch;
+    bool was_promoted = n->promoted || n->promoted_early;
+    bool is_promoted_process = n->server.up && n->promoted_run == n->server.run;
     struct protocol_config config = {.self = (uint32_t)node + 1,
                                      .down_after_ms = 1000,
                                      .priority = n->server.priority,
                                      .ring_change_ms = (uint32_t)(sim->ring_change / MS),
                                      .was_promoted_early = n->promoted_early && n->server.up,
-                                     .was_primary = (n->promoted || n->promoted_early) &&
-                                                    n->server.up &&
-                                                    n->promoted_run == n->server.run,
+                                     .was_primary = was_promoted && is_promoted_process,
                                      .current_ring = n->current_ring};
     uint64_t generation = watch->generation + 1;
 
@@ -148,6 +157,7 @@ void watch_start(struct sim *sim, int node)
     ring_join_group(sim, node);
 }
 
+/* Kills the daemon, which invalidates its pending events and changes the CPG group. */
 void watch_end(struct sim *sim, int node)
 {
     struct sim_watch *watch = &sim->node[node].watch;
@@ -170,6 +180,14 @@ void watch_reset(struct sim *sim, int node)
     watch->unanswered = watch->command_count = sim_below(sim, watch->command_count + 1);
 }
 
+/* Returns true if the command changes a setting, whose execution the protocol waits for. */
+static bool needs_confirmation(enum protocol_effect_kind kind)
+{
+    return kind == PROTOCOL_EFFECT_PAUSE || kind == PROTOCOL_EFFECT_RESUME ||
+           kind == PROTOCOL_EFFECT_MIN_REPLICAS;
+}
+
+/* Lets the server execute the daemon's oldest pending command. The reply may be lost. */
 static void execute_command(struct sim *sim, int node)
 {
     struct sim_watch *watch = &sim->node[node].watch;
@@ -185,13 +203,13 @@ static void execute_command(struct sim *sim, int node)
                 watch->generation;
         return;
     }
-    struct protocol_effect order = watch->commands[watch->command_head];
+    struct protocol_effect command = watch->commands[watch->command_head];
     bool lost = watch->command_run[watch->command_head] != sim->node[node].server.run;
     watch->command_head = (watch->command_head + 1) % SIM_COMMANDS;
     watch->command_count--;
     if (lost)
         return; /* The command was for a previous process. */
-    server_command(sim, node, &order, &done);
+    server_command(sim, node, &command, &done);
     if (watch->unanswered) {
         watch->unanswered--;
         return;
@@ -200,15 +218,15 @@ static void execute_command(struct sim *sim, int node)
         watch_reset(sim, node);
         return;
     }
-    watch->last_command = order.order;
-    if (done && (order.kind == PROTOCOL_EFFECT_PAUSE || order.kind == PROTOCOL_EFFECT_RESUME ||
-                 order.kind == PROTOCOL_EFFECT_MIN_REPLICAS)) {
-        struct protocol_event event = {.kind = PROTOCOL_EVENT_CONFIRMED, .number = order.order};
+    watch->last_command = command.order;
+    if (done && needs_confirmation(command.kind)) {
+        struct protocol_event event = {.kind = PROTOCOL_EVENT_CONFIRMED, .number = command.order};
         watch_event(sim, node, &event);
     }
     sim_at(sim, sim->now + sim_delay(sim, 100, 500), EV_INFO, node)->a = watch->generation;
 }
 
+/* Delivers the reply to INFO, if the daemon is connected and the server responds. */
 static void deliver_snapshot(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
@@ -223,7 +241,8 @@ static void deliver_snapshot(struct sim *sim, int node)
         return;
     }
     const struct sim_ring *ring = ring_of(sim, node);
-    if (!n->server.loading && ring && !ring->broken && ring->members != 1U << node)
+    bool has_peers = ring && !ring->broken && ring->members != 1U << node;
+    if (!n->server.loading && has_peers)
         n->written_off = false; /* It reports its own data again. */
     event.kind = PROTOCOL_EVENT_SNAPSHOT;
     server_snapshot(sim, node, &event.snapshot);
@@ -276,6 +295,7 @@ static void reload_node_list(struct sim *sim, int node)
     sim_at(sim, sim->now + sim_delay(sim, 10 * MS, 60 * MS), EV_WATCH_RESTART, node);
 }
 
+/* Connects the daemon to the running server process, which may refuse. */
 static void connect_server(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
@@ -292,6 +312,7 @@ static void connect_server(struct sim *sim, int node)
                                                          : PROTOCOL_EVENT_CONNECTED});
 }
 
+/* Reports the server's state or silence to the protocol, and schedules the next poll. */
 static void poll_server(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
@@ -319,6 +340,7 @@ static void poll_server(struct sim *sim, int node)
         n->watch.generation;
 }
 
+/* Delivers SIGSTOP, SIGCONT or SIGKILL, unless the target process has exited. */
 static void deliver_signal(struct sim *sim, const struct sim_event *event)
 {
     struct sim_server *server = &sim->node[event->node].server;
@@ -337,6 +359,7 @@ static void deliver_signal(struct sim *sim, const struct sim_event *event)
     }
 }
 
+/* Completes a write of the epoch file and reports success or failure. */
 static void on_file_written(struct sim *sim, const struct sim_event *event)
 {
     struct sim_node *n = &sim->node[event->node];
@@ -348,6 +371,7 @@ static void on_file_written(struct sim *sim, const struct sim_event *event)
     watch_event(sim, event->node, &input);
 }
 
+/* Reports to a witness whether the suspected server responded to its probe. */
 static void on_probe_result(struct sim *sim, const struct sim_event *event)
 {
     int of = (int)event->b - 1;
@@ -387,8 +411,8 @@ static void load_record(struct sim *sim, int node)
         while (at < record->holder_count && record->holders[at].node != id)
             at++;
         uint64_t epoch = sim->node[i].epoch_in_cib;
-        if (!sim->node[i].is_in_cib || sim->node[i].removed ||
-            (at < record->holder_count && record->holders[at].epoch >= epoch))
+        bool is_recorded = at < record->holder_count && record->holders[at].epoch >= epoch;
+        if (!sim->node[i].is_in_cib || sim->node[i].removed || is_recorded)
             continue;
         record->holders[at] = (struct redis_holder){.node = id, .epoch = epoch};
         record->holder_count += at == record->holder_count;
@@ -462,6 +486,7 @@ static bool knows_server(const struct sim_node *n)
     return n->server.up && n->watch.connected_to == n->server.run;
 }
 
+/* Handles an event that concerns the daemon. Returns false for any other kind. */
 bool watch_sim_event(struct sim *sim, const struct sim_event *event)
 {
     struct protocol_event input;
