@@ -147,6 +147,14 @@ def test_primary_whose_writes_are_paused(redis):
     assert "CLIENT PAUSE" in one.monitor(ocf.DEGRADED_PROMOTED, level=10, down_after=3000).reason[:128]
 
 
+def test_write_check_key_of_another_type_is_harmless(redis):
+    one = promoted(redis)
+    one.call("LPUSH", "redis-ha:write-check", "x")
+    one.monitor(ocf.RUNNING_PROMOTED, level=10)
+    one.call("CONFIG", "SET", "min-replicas-to-write", "3")
+    assert "NOREPLICAS" in one.monitor(ocf.DEGRADED_PROMOTED, level=10).reason
+
+
 @pytest.mark.gate
 def test_write_check_leaves_no_key(redis):
     one = promoted(redis)
