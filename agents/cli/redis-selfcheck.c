@@ -418,24 +418,45 @@ static void report_remedy(const struct redis_server *server)
     }
 }
 
+/* The rules evaluate "start-unverified" only if "start" is present and empty. */
+static void report_start_unverified(const char *reason)
+{
+    print_fact("start-unverified", "%s", reason);
+    print_owned("start", NULL);
+}
+
+/* Returns false, and reports why, if the address that the server would announce is not known. */
+static bool locate_server(struct redis_server *server)
+{
+    cleanup_free char *problem = NULL;
+    int rc = str_eq(server->address, "127.0.0.1") ? redis_server_locate(server, &problem) : 0;
+
+    /* A query of Pacemaker has failed. The agent would have more time for it than we have. */
+    if (rc == -EIO)
+        report_start_unverified(problem);
+    else if (rc < 0)
+        print_fact("start", "%s", problem);
+    return rc == 0;
+}
+
 /* Only redis-server knows all of its directives, so it has the last word on redis.conf. */
 static void report_scratch_start(const struct dump *dump)
 {
     struct scratch_result result = scratch_test_config(dump);
 
     if (result.outcome == SCRATCH_NOT_VERIFIED)
-        print_fact("start-unverified", "%s", result.reason);
-    print_fact("start", "%s", result.outcome == SCRATCH_FAILED ? result.reason : "");
+        report_start_unverified(result.reason);
+    else
+        print_fact("start", "%s", result.outcome == SCRATCH_FAILED ? result.reason : "");
 }
 
 static void report_start(struct dump *dump)
 {
     struct redis_server *server = &dump->server;
-    cleanup_free char *problem = NULL;
     struct proc_id process;
     const char *obstacle;
 
-    if (str_eq(server->address, "127.0.0.1") && redis_server_locate(server, &problem) < 0)
+    if (!locate_server(server))
         return;
     /* This prints its exit reason, which selfcheck_read() takes as the value of "start". */
     if (redis_server_validate(server) != OCF_SUCCESS) {
@@ -534,6 +555,8 @@ int main(int argc, char **argv)
         redis_server_open(&dump.server, &dump.context, &dump.params);
         report_redis(&dump);
         redis_server_close(&dump.server);
+    } else {
+        report_start_unverified("the parameters of the resource cannot be read");
     }
     print_owned("end", NULL);
     return 0;

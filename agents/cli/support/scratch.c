@@ -6,6 +6,7 @@
 
 #include "cli/support/progress.h"
 #include "common/redis/log_parser.h"
+#include "common/redis/probe.h"
 #include "lib/process/memory.h"
 #include "lib/process/run.h"
 #include <errno.h>
@@ -77,6 +78,33 @@ static const char *link_modules(const struct redis_server *server, const char *d
     return NULL;
 }
 
+static bool needs_tls(const struct redis_server *server)
+{
+    if (server->params->tls || redis_conf_number(server->conf, "tls-port", 0, 65535, 0))
+        return true;
+    return redis_conf_equals(server->conf, "tls-replication", "yes");
+}
+
+/* `tls-replication yes` makes Redis load its TLS settings although it has no TLS port. */
+static void add_tls_options(const struct redis_server *server, const char *directory,
+                            struct strlist *argv)
+{
+    /* These may be relative to the real directory. */
+    static const char *const paths[] = {
+        "tls-cert-file",    "tls-key-file",    "tls-client-cert-file", "tls-client-key-file",
+        "tls-ca-cert-file", "tls-ca-cert-dir", "tls-dh-params-file"};
+
+    strlist_add_pair(argv, "--tls-replication", "yes");
+    for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
+        cleanup_free char *path = redis_conf_path(server->conf, paths[i]);
+
+        strlist_add_pair(argv, text_format("--%s", paths[i]), path);
+    }
+    /* TLS replication requires a CA, but the real server may not need one. */
+    if (!server->uses_tls && redis_conf_equals(server->conf, "tls-auth-clients", "no"))
+        strlist_add_pair(argv, "--tls-ca-cert-dir", directory);
+}
+
 /* Options on the command line override redis.conf. */
 static void build_command(const struct scratch *scratch, const char *directory,
                           struct strlist *argv)
@@ -89,7 +117,12 @@ static void build_command(const struct scratch *scratch, const char *directory,
     strlist_append(argv, server->binary, server->config, NULL);
     strlist_append(argv, "--dir", directory, "--dbfilename", SCRATCH_RDB, NULL);
     strlist_append(argv, "--port", "0", "--unixsocket", scratch->endpoint.unix_path, NULL);
-    strlist_append(argv, "--unixsocketperm", "700", "--replicaof", "no", "one", NULL);
+    strlist_append(argv, "--unixsocketperm", "700", NULL);
+    /* The agent starts a detached replica, which rejects PSYNC instead of starting a full sync. */
+    if (scratch->tests_config)
+        strlist_append(argv, "--replicaof", REDIS_DETACHED_HOST, REDIS_DETACHED_PORT, NULL);
+    else
+        strlist_append(argv, "--replicaof", "no", "one", NULL);
     strlist_append(argv, "--appendonly", "no", "--save", "", "--pidfile", "", NULL);
     strlist_append(argv, "--daemonize", "no", "--supervised", "no", NULL);
     strlist_append(argv, "--logfile", "", "--syslog-enabled", "no", NULL);
@@ -101,7 +134,9 @@ static void build_command(const struct scratch *scratch, const char *directory,
         if (redis_conf_value(server->conf, other_ports[i]))
             strlist_add_pair(argv, text_format("--%s", other_ports[i]), "0");
     }
-    if (redis_conf_value(server->conf, "tls-replication"))
+    if (scratch->tests_config && needs_tls(server))
+        add_tls_options(server, directory, argv);
+    else if (redis_conf_value(server->conf, "tls-replication"))
         strlist_add_pair(argv, "--tls-replication", "no");
     strlist_add_pair(argv, "--aclfile", aclfile); /* It may be relative to the real directory. */
 }
@@ -110,12 +145,26 @@ static void build_command(const struct scratch *scratch, const char *directory,
 static struct scratch_result test_commands(const struct scratch *scratch)
 {
     struct redis_server server = scratch->dump->server;
+    struct deadline deadline = deadline_in(COMMANDS_MS);
     const char *missing;
 
     server.endpoint = scratch->endpoint;
-    missing = text_own(redis_missing_permission(&server, deadline_in(COMMANDS_MS)));
+    missing = text_own(redis_missing_permission(&server, deadline));
+    if (!missing)
+        missing = text_own(redis_missing_replication_permission(&server, deadline));
     return (struct scratch_result){.outcome = missing ? SCRATCH_FAILED : SCRATCH_LOADED,
                                    .reason = missing};
+}
+
+static struct scratch_result credentials_rejected(const struct redis_server *server)
+{
+    const char *reason = "the server would reject the agent's credentials; expected a user and "
+                         "password in auth_file that redis.conf or its ACL file accepts";
+
+    if (!server->params->auth_file)
+        reason = "the server would reject the agent, because `requirepass` is not a password of "
+                 "the default user; correct redis.conf, or set auth_file";
+    return (struct scratch_result){.outcome = SCRATCH_FAILED, .reason = reason};
 }
 
 /* Checks whether the server has finished loading. Returns false to have it killed. */
@@ -127,6 +176,8 @@ static bool poll_server(void *data)
 
     if (scratch->tests_config && (!rc || rc == -EREMOTEIO)) {
         scratch->result = test_commands(scratch);
+    } else if (scratch->tests_config && rc == -EACCES) {
+        scratch->result = credentials_rejected(&scratch->dump->server);
     } else if (!rc && !info.loading) {
         scratch->result =
             (struct scratch_result){.outcome = SCRATCH_LOADED,

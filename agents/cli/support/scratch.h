@@ -30,8 +30,9 @@ struct scratch_result scratch_load(const struct dump *dump, const char *director
                                    const struct rdb_summary *summary);
 
 /*
- * Starts a scratch server in an empty temporary directory, to see whether Redis accepts redis.conf
- * and the commands that the agent needs. Takes two seconds at most, and prints nothing.
+ * Starts a scratch server in an empty temporary directory, to see whether Redis accepts redis.conf,
+ * the credentials and the commands that the agent and replicas need. Takes two seconds at most, and
+ * prints nothing.
  */
 struct scratch_result scratch_test_config(const struct dump *dump);
 

@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Tests that redis-selfcheck, which `redis-ha check` runs on every node, predicts whether Redis would start."""
+
+import subprocess
+
+import pytest
+
+import ocf
+from certificates import Authority
+
+PASSWORD = ("requirepass old-secret", "masterauth old-secret")
+
+
+def run_selfcheck(one):
+    """Returns the facts about a resource, whose parameters are saved first as the agent does for redis-watch."""
+    agent = one.agent
+    agent.run_dir.mkdir(parents=True, exist_ok=True)
+    (agent.run_dir / "watch.params").write_text("".join(f"{key} {value}\n" for key, value in agent.params.items()))
+    output = subprocess.run([ocf.INSTALLED / "usr/libexec/redis-ha/redis-selfcheck", agent.instance, "n1"],
+                            env=agent.extra, capture_output=True, text=True, timeout=60, check=True).stdout
+    assert "secret" not in output
+    return dict(line.split("=", 1) for line in output.splitlines())
+
+
+@pytest.fixture
+def obstacle(until):
+    """obstacle(REDIS) returns why the server would not start, or "". A loaded machine may need several attempts."""
+    def verified_facts(one):
+        facts = run_selfcheck(one)
+        return None if "start-unverified" in facts else facts
+    return lambda one: until(lambda: verified_facts(one), "the start has been verified")["start"]
+
+
+def write_auth_file(directory, password):
+    path = directory / "auth"
+    path.write_text(f"password {password}\n")
+    path.chmod(0o600)
+    return path
+
+
+def test_credentials_that_redis_conf_rejects(node, directory, obstacle):
+    one = node(*PASSWORD, auth_file=write_auth_file(directory, "new-secret"))
+    assert "auth_file" in obstacle(one)
+    one.must("start", ocf.ERR_GENERIC)
+
+
+def test_replication_password_that_redis_conf_rejects(node, obstacle):
+    one = node("requirepass old-secret", "masterauth new-secret")
+    assert "masterauth" in obstacle(one)
+
+
+def test_planned_password_change_is_no_obstacle(node, directory, obstacle):
+    """This follows steps 2 and 3 of docs/how-to/passwords.md."""
+    one = node(*PASSWORD, auth_file=write_auth_file(directory, "old-secret"))
+    one.must("start")
+    one.call("ACL", "SETUSER", "default", ">new-secret", password="old-secret")
+    one.call("CONFIG", "SET", "masterauth", "new-secret", password="old-secret")
+    assert obstacle(one) == ""
+    write_auth_file(directory, "new-secret")
+    one.conf = ["requirepass new-secret", "masterauth new-secret"]
+    one.write()
+    assert obstacle(one) == ""
+
+
+def test_invalid_tls_setting(node, directory, port, obstacle):
+    """The paths are relative to the data directory, in which the scratch server does not run."""
+    authority, number = Authority(directory), port()
+    crt, key, ca = (str(path).replace(str(directory), "..") for path in (*authority.sign("server"), authority.file))
+    one = node("port 0", f"tls-port {number}", f"tls-cert-file {crt}", f"tls-key-file {key}", f"tls-ca-cert-file {ca}",
+               at=number)
+    assert obstacle(one) == ""
+    one.conf.append('tls-protocols "TLSv1.4"')
+    one.write()
+    assert "tls" in obstacle(one).lower()
+
+
+def test_tls_port_for_clients_only_needs_no_ca(node, directory, port, obstacle):
+    crt, key = Authority(directory).sign("server")
+    one = node(f"tls-port {port()}", f"tls-cert-file {crt}", f"tls-key-file {key}", "tls-auth-clients no")
+    assert obstacle(one) == ""
+
+
+def test_address_that_cannot_be_resolved(node):
+    one = node()
+    one.set_attribute_value("no..such..host")
+    assert "no..such..host" in run_selfcheck(one)["start"]
+
+
+def test_address_that_cannot_be_queried(node):
+    one = node()
+    one.set_attribute_error(102)
+    facts = run_selfcheck(one)
+    assert facts["start"] == "" and "cannot query" in facts["start-unverified"]
