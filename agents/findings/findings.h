@@ -71,7 +71,7 @@ struct finding_type {
     enum service_state state; /* The state that `status` reports at least. */
     const char *text;         /* The statement of the problem. */
     const char *brief;        /* The clause that completes the first line of `status`. */
-    const char *headline;     /* The whole first line, for a finding that has no `brief`. */
+    const char *headline;     /* The whole first line. If it is empty, `brief` is used. */
     const char *reason;       /* The exit reason, for a finding that an agent or daemon raises. */
     const char *tag;          /* The arguments that the reason's tag carries, space-separated. */
     struct finding_step steps[FINDING_STEPS_MAX];

@@ -193,6 +193,24 @@ static void a_recovered_crash_is_not_reported(void **unused)
     assert_true(blames_crash("notify", 1));
 }
 
+/* A remedy may be run on a node that has only the other resource. */
+static void a_second_resource_anywhere_requires_a_selector(void **unused)
+{
+    static const char two[] = "<configuration><resources>"
+                              "<primitive id='redis' provider='redis-ha' type='redis'/>"
+                              "<primitive id='queue' provider='redis-ha' type='redis'/>"
+                              "</resources></configuration>";
+    cleanup_cluster_status struct cluster_status *cluster = NULL;
+    struct facts facts;
+
+    read_facts(&facts);
+    assert_false(facts.is_one_of_several);
+    facts = (struct facts){.resource = "redis", .watch = FACTS_ABSENT};
+    assert_int_equal(cluster_status_parse(status, two, &cluster), 0);
+    pacemaker_add_facts(cluster, &facts);
+    assert_true(facts.is_one_of_several);
+}
+
 static void invalid_xml_is_rejected(void **unused)
 {
     struct cluster_status *cluster = NULL;
@@ -255,6 +273,7 @@ int main(void)
         cmocka_unit_test(the_last_attempt_to_fence_counts),
         cmocka_unit_test(a_recovered_crash_is_not_reported),
         cmocka_unit_test(only_whole_ids_match),
+        cmocka_unit_test(a_second_resource_anywhere_requires_a_selector),
         cmocka_unit_test(invalid_xml_is_rejected),
     };
 

@@ -93,12 +93,15 @@ struct facts_simulation {
 
 /* The result of a test write to the primary. */
 enum facts_write {
-    WRITE_NOT_TESTED, /* There were no credentials, or no connection. */
+    WRITE_NOT_TESTED,  /* There were no credentials, or no connection. */
+    WRITE_INTERRUPTED, /* The server closed the connection, as it does when it is demoted. */
+    WRITE_MAXCLIENTS,  /* The server refused the connection. */
     WRITE_ACCEPTED,
     WRITE_BLOCKED, /* The server responds to other commands, but holds writes back. */
     WRITE_OOM,
     WRITE_MISCONF,
     WRITE_NOREPLICAS,
+    WRITE_READONLY,
     WRITE_REJECTED, /* For any other reason. */
 };
 
@@ -123,7 +126,7 @@ struct facts_config {
 struct facts {
     char resource[REPORT_NAME_SIZE]; /* The ID of the Redis primitive. */
     char clone[REPORT_NAME_SIZE];
-    bool is_one_of_several; /* This node has other Redis resources, so verbs need --resource. */
+    bool is_one_of_several; /* There are other Redis resources, so verbs need --resource. */
     uint64_t now_s;
 
     /* The local node. */
@@ -244,9 +247,12 @@ void gathered_clear(struct gathered *gathered);
  * server does not respond, and true if it does or if the report has no address to try.
  */
 bool gather_probe_primary(const struct report *report, struct deadline deadline);
+/* Does the same to set `reaches_primary`. Resets `write`, or sets it to WRITE_MAXCLIENTS. */
+void gather_contact_primary(struct facts *facts, struct deadline deadline);
 /*
  * Sets `write`, its details and `lacks_persistence`. This needs root and a local redis-watch, and
- * takes a second if writes are paused.
+ * takes a second if writes are paused. The report must be fresh, because it decides whether the
+ * password may be sent.
  */
 void gather_test_write(struct facts *facts);
 

@@ -14,7 +14,10 @@
 #include <time.h>
 
 /* This is the budget for all watches and primaries together, beyond the timeout of one watch. */
-#define SERVERS_MS        700
+#define SERVERS_MS 700
+/* After a demotion, the news of the next primary may take this long to reach the local watch. */
+#define SUCCESSOR_MS      500
+#define SUCCESSOR_POLL_MS 25
 #define COROSYNC_CONF     "/etc/corosync/corosync.conf"
 #define COROSYNC_PID      "/run/corosync.pid"
 #define COROSYNC_CONF_MAX (1024 * 1024)
@@ -44,11 +47,11 @@ static enum facts_source source_status(int rc)
 
 /* ---- redis-watch ---- */
 
-static void add_report(struct facts *facts, struct deadline deadline)
+static void add_nodes_from_report(struct facts *facts)
 {
-    facts->watch =
-        source_status(report_query(facts->resource, REPORT_NOW, deadline, &facts->report));
     COPY_TEXT(facts->here, facts->report.node);
+    memset(facts->nodes, 0, sizeof(facts->nodes));
+    facts->node_count = 0;
     for (size_t i = 0; i < facts->report.node_count; i++) {
         struct facts_node *node = &facts->nodes[facts->node_count++];
 
@@ -57,6 +60,16 @@ static void add_report(struct facts *facts, struct deadline deadline)
         node->has_redis = true;
         node->in_report = true;
     }
+}
+
+/* Returns 0 or an error of report_query(). On failure the previous report stays. */
+static int update_report(struct facts *facts, struct deadline deadline)
+{
+    int rc = report_query(facts->resource, REPORT_NOW, deadline, &facts->report);
+
+    if (rc == 0)
+        add_nodes_from_report(facts);
+    return rc;
 }
 
 /* Has every node probe the client endpoints now. Without a reply, the periodic results stay. */
@@ -71,6 +84,59 @@ static void refresh_endpoint_probes(struct facts *facts)
     facts->probes_are_fresh = true;
     facts->report.endpoint_count = fresh.endpoint_count;
     memcpy(facts->report.endpoints, fresh.endpoints, sizeof(fresh.endpoints));
+}
+
+/* ---- The test write ---- */
+
+static bool has_new_primary(const struct facts *facts, const char *previous)
+{
+    const struct facts_node *primary = facts_active_primary(facts);
+
+    if (!primary || str_eq(primary->name, previous))
+        return false;
+    return primary->redis.status == PROTOCOL_STATUS_PRIMARY;
+}
+
+/* Updates the report until it has another primary, or for `wait_ms`. Returns false on an error. */
+static bool await_new_primary(struct facts *facts, const char *previous, int64_t wait_ms)
+{
+    struct deadline deadline = deadline_in(wait_ms);
+
+    do {
+        if (update_report(facts, deadline_in(GATHER_WATCH_MS)) < 0)
+            return false;
+    } while (!has_new_primary(facts, previous) && deadline_sleep(deadline, SUCCESSOR_POLL_MS));
+    return true;
+}
+
+/* A test that spans a switchover fails on the previous primary, so it is repeated once. */
+static void test_writes(struct facts *facts)
+{
+    const char *tested = text_format("%s", facts->report.primary);
+    bool seems_demoted;
+
+    gather_test_write(facts);
+    seems_demoted = facts->write == WRITE_READONLY || facts->write == WRITE_INTERRUPTED;
+    if (!seems_demoted && facts->reaches_primary && facts->write != WRITE_BLOCKED)
+        return;
+    if (!await_new_primary(facts, tested, seems_demoted ? SUCCESSOR_MS : 0))
+        return;
+    if (!seems_demoted && str_eq(facts->report.primary, tested))
+        return;
+    gather_contact_primary(facts, deadline_in(SERVERS_MS));
+    gather_test_write(facts);
+}
+
+/* Updates a report that has aged while other resources were queried. Returns false on an error. */
+static bool renew_report(struct facts *facts)
+{
+    const char *previous = text_format("%s", facts->report.primary);
+
+    if (facts->watch != FACTS_RESPONDED || update_report(facts, deadline_in(GATHER_WATCH_MS)) < 0)
+        return false;
+    if (!str_eq(facts->report.primary, previous))
+        gather_contact_primary(facts, deadline_in(SERVERS_MS));
+    return true;
 }
 
 /* ---- The local node ---- */
@@ -171,15 +237,23 @@ static void query_servers(const struct query *query, struct gathered *gathered)
 
     for (size_t i = 0; i < gathered->count; i++) {
         struct facts *facts = gathered->facts[i];
+        int rc = update_report(facts, deadline_min(deadline, deadline_in(query->watch_ms)));
 
-        add_report(facts, deadline_min(deadline, deadline_in(query->watch_ms)));
-        facts->reaches_primary = gather_probe_primary(&facts->report, deadline);
+        facts->watch = source_status(rc);
+        gather_contact_primary(facts, deadline);
     }
-    /* This follows the reports closely, so that the primary is unlikely to change in between. */
-    for (size_t i = 0; query->tests_writes && i < gathered->count; i++)
-        gather_test_write(gathered->facts[i]);
+    for (size_t i = 0; query->tests_writes && i < gathered->count; i++) {
+        if (gathered->count == 1 || renew_report(gathered->facts[i]))
+            test_writes(gathered->facts[i]);
+    }
     for (size_t i = 0; i < gathered->count; i++)
         refresh_endpoint_probes(gathered->facts[i]);
+}
+
+/* Without --resource, a verb selects the only resource of the local node. */
+static bool has_other_resource(const struct strlist *local, const char *resource)
+{
+    return local->count > 1 || (local->count == 1 && !str_eq(local->item[0], resource));
 }
 
 static void run_query(const struct query *query, struct gathered *gathered)
@@ -208,7 +282,7 @@ static void run_query(const struct query *query, struct gathered *gathered)
         struct facts *facts = gathered->facts[i];
 
         facts->pacemaker = pacemaker;
-        facts->is_one_of_several = local.count > 1;
+        facts->is_one_of_several = has_other_resource(&local, facts->resource);
         if (gathered->cluster)
             pacemaker_add_facts(gathered->cluster, facts);
         add_local_facts(facts);

@@ -378,6 +378,8 @@ static void read_resources(const struct cluster_status *cluster, struct facts *f
     if (!cluster_status_has(cluster, OUR_PRIMITIVES "[@id='%s']", "redis", id))
         facts->resource[0] = '\0';
     COPY_TEXT(facts->clone, pacemaker_clone(cluster, id));
+    if (cluster_status_has(cluster, "(" OUR_PRIMITIVES ")[2]", "redis"))
+        facts->is_one_of_several = true;
     COPY_XPATH(facts->legacy_resource, cluster, PACEMAKER_HEARTBEAT);
     read_clone(cluster, find_sentinel(cluster, facts), &facts->sentinel);
     read_clone(cluster, find_haproxy(cluster, facts), &facts->haproxy);

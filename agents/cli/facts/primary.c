@@ -18,17 +18,22 @@
 /* With less than this below maxmemory, or 1 % of it, a client's buffers can cause an OOM error. */
 #define MEMORY_MARGIN (INT64_C(1) << 20)
 
-bool gather_probe_primary(const struct report *report, struct deadline deadline)
+/* Connects without a password. Returns the result of redis_client_open(), or 0 if not tried. */
+static int probe(const struct report *report, struct deadline deadline)
 {
     const struct report_node *primary = report_find(report, report->primary);
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
 
     if (!primary || !*primary->host)
-        return true;
-    switch (
-        -redis_client_open(&(struct redis_endpoint){.host = primary->host, .port = primary->port},
-                           deadline_min(deadline, deadline_in(CONNECT_MS)), &client, &problem)) {
+        return 0;
+    return redis_client_open(&(struct redis_endpoint){.host = primary->host, .port = primary->port},
+                             deadline_min(deadline, deadline_in(CONNECT_MS)), &client, &problem);
+}
+
+static bool is_response(int rc)
+{
+    switch (-rc) {
     case ETIMEDOUT:
     case ECONNREFUSED:
     case EHOSTUNREACH:
@@ -39,6 +44,19 @@ bool gather_probe_primary(const struct report *report, struct deadline deadline)
     }
 }
 
+bool gather_probe_primary(const struct report *report, struct deadline deadline)
+{
+    return is_response(probe(report, deadline));
+}
+
+void gather_contact_primary(struct facts *facts, struct deadline deadline)
+{
+    int rc = probe(&facts->report, deadline);
+
+    facts->reaches_primary = is_response(rc);
+    facts->write = rc == -EUSERS ? WRITE_MAXCLIENTS : WRITE_NOT_TESTED;
+}
+
 static enum facts_write classify_error(const char *error)
 {
     if (str_starts(error, "OOM "))
@@ -47,8 +65,13 @@ static enum facts_write classify_error(const char *error)
         return WRITE_MISCONF;
     if (str_starts(error, "NOREPLICAS "))
         return WRITE_NOREPLICAS;
-    /* These errors concern our own user or key, and say nothing about other clients. */
-    if (redis_error_is_permanent(error) || str_starts(error, "WRONGTYPE "))
+    if (str_starts(error, "READONLY "))
+        return WRITE_READONLY;
+    /* A client has created the key. Redis checks its type only after it has accepted a write. */
+    if (str_starts(error, "WRONGTYPE "))
+        return WRITE_ACCEPTED;
+    /* These errors concern our own user, and say nothing about other clients. */
+    if (redis_error_is_permanent(error))
         return WRITE_NOT_TESTED;
     return WRITE_REJECTED;
 }
@@ -73,19 +96,23 @@ static enum facts_write attempt_write(struct facts *facts, const struct redis_en
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
     int rc = redis_client_open(endpoint, deadline_in(timeout_ms), &client, &problem);
+    enum facts_write result = WRITE_ACCEPTED;
 
+    if (rc == -EUSERS)
+        return WRITE_MAXCLIENTS;
     if (rc < 0)
-        return WRITE_NOT_TESTED;
+        return rc == -ECONNRESET ? WRITE_INTERRUPTED : WRITE_NOT_TESTED;
     rc = redis_command_args(client, deadline_in(timeout_ms), NULL, "SETRANGE",
                             "redis-ha:write-check", "0", "");
-    if (rc == 0) {
-        facts->is_near_maxmemory = is_near_maxmemory(client);
-        return WRITE_ACCEPTED;
+    if (rc == -EREMOTEIO) {
+        COPY_TEXT(facts->write_error, redis_client_error_text(client));
+        result = classify_error(facts->write_error);
+    } else if (rc < 0) {
+        return rc == -ETIMEDOUT ? WRITE_BLOCKED : WRITE_INTERRUPTED;
     }
-    if (rc != -EREMOTEIO)
-        return rc == -ETIMEDOUT ? WRITE_BLOCKED : WRITE_NOT_TESTED;
-    COPY_TEXT(facts->write_error, redis_client_error_text(client));
-    return classify_error(facts->write_error);
+    if (result == WRITE_ACCEPTED)
+        facts->is_near_maxmemory = is_near_maxmemory(client);
+    return result;
 }
 
 static void test_write_at(struct facts *facts, const struct redis_endpoint *endpoint)
@@ -97,6 +124,21 @@ static void test_write_at(struct facts *facts, const struct redis_endpoint *endp
     /* The server has stopped responding altogether since the first connection. */
     if (facts->write == WRITE_NOT_TESTED)
         facts->reaches_primary = false;
+}
+
+/*
+ * Returns true if the primary's own redis-watch, which has verified the server's process, reports
+ * it as responding. Otherwise any user of that node could be listening on its port. That can still
+ * be so between the death of the server and the arrival of the next state message. Only TLS closes
+ * this gap.
+ */
+static bool is_confirmed_by_its_node(const struct report *report, const struct report_node *primary)
+{
+    if (report->state != REPORT_HAS_PRIMARY || primary->presence != REPORT_PRESENT)
+        return false;
+    if (primary->is_hung)
+        return false;
+    return primary->status == PROTOCOL_STATUS_PRIMARY || primary->status == PROTOCOL_STATUS_PAUSED;
 }
 
 void gather_test_write(struct facts *facts)
@@ -117,6 +159,8 @@ void gather_test_write(struct facts *facts)
     facts->lacks_persistence = server.conf && !redis_conf_is_persistent(server.conf);
     endpoint = server.endpoint;
     if (!str_eq(primary->name, facts->report.node)) {
+        if (!is_confirmed_by_its_node(&facts->report, primary))
+            return;
         endpoint.host = primary->host;
         endpoint.port = primary->port;
         endpoint.unix_path = NULL;

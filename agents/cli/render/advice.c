@@ -115,16 +115,42 @@ static const char *describe_outage(const struct facts *facts)
     return text_format("No primary since %s (%s)", since, format_age(facts->now_s - since_s));
 }
 
+/* Returns the finding's own first line, or "" if its `brief` is to be used. */
+static const char *own_headline(const struct finding *finding)
+{
+    const struct finding_type *type = &finding_table[finding->id];
+    bool is_escalated = finding->state != type->state;
+
+    if (!type->headline || (type->brief && is_escalated))
+        return "";
+    return fill_text(finding, type->headline);
+}
+
+/* The first line must not say "Clients can write" if our own connection has been refused. */
+static const char *find_own_headline(const struct findings *findings)
+{
+    const char *headline = own_headline(findings->first);
+
+    if (*headline || findings->first->state != SERVICE_DEGRADED)
+        return headline;
+    for_each_finding (finding, findings) {
+        if (finding->id == FINDING_MAXCLIENTS_REACHED && *own_headline(finding))
+            return own_headline(finding);
+    }
+    return "";
+}
+
 const char *status_headline(const struct view *view)
 {
     const struct finding *worst = view->findings->first;
-    const char *brief, *primary;
+    const char *headline, *brief, *primary;
 
     if (!worst || worst->state == SERVICE_OK)
         return text_own(
             template_expand(FINDING_HEADLINE_WRITABLE, &view->findings->context, TEMPLATE_TEXT));
-    if (finding_table[worst->id].headline)
-        return fill_text(worst, finding_table[worst->id].headline);
+    headline = find_own_headline(view->findings);
+    if (*headline)
+        return headline;
     brief = fill_text(worst, finding_table[worst->id].brief);
     primary = finding_arg(worst, "primary");
     if (worst->state == SERVICE_UNKNOWN)

@@ -40,6 +40,10 @@ rule_fn rule_writes, rule_primary_reachable;
 rule_fn rule_endpoints, rule_foreign_addresses;
 rule_fn rule_recent_promotion;
 
+/* Adds and returns the finding if the primary refused us or its monitor. There must be a primary.
+ */
+struct finding *report_primary_at_maxclients(const struct facts *facts, struct findings *findings);
+
 /* ---- cluster.c ---- */
 
 rule_fn rule_management, rule_fencing, rule_constraints, rule_voters;

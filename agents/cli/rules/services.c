@@ -72,14 +72,15 @@ static struct finding *report_no_server(const struct facts *facts, const struct 
 struct finding *report_haproxy_outage(const struct facts *facts, const struct facts_node *node,
                                       struct findings *findings)
 {
-    const struct facts_node *primary = facts_primary(facts);
     const struct facts_service *haproxy = &node->haproxy;
     enum finding_id id = degraded_id(&haproxy->failure);
+    struct finding *maxclients;
 
     if (has_status(haproxy, "down"))
         return *haproxy->failure.reason ? report_haproxy_down(facts, node, findings) : NULL;
-    if (degraded_id(&primary->redis_failure) == FINDING_MAXCLIENTS_REACHED)
-        return add_from_reason(findings, FINDING_MAXCLIENTS_REACHED, primary->name, "");
+    maxclients = report_primary_at_maxclients(facts, findings);
+    if (maxclients)
+        return maxclients;
     if (id == FINDING_HAPROXY_MAXCONN_REACHED)
         return add_haproxy_failure(facts, node, id, findings);
     if (!has_status(haproxy, "degraded"))

@@ -103,6 +103,7 @@ static void verify_writes(const struct facts *facts, const struct facts_node *pr
     case WRITE_NOREPLICAS:
         report_rejection(primary, FINDING_WRITES_REJECTED_NOREPLICAS, "", findings);
         break;
+    case WRITE_READONLY:
     case WRITE_REJECTED:
         report_rejection(primary, FINDING_WRITES_REJECTED, facts->write_error, findings);
         break;
@@ -118,6 +119,16 @@ static void verify_writes(const struct facts *facts, const struct facts_node *pr
     }
 }
 
+struct finding *report_primary_at_maxclients(const struct facts *facts, struct findings *findings)
+{
+    const struct facts_node *primary = facts_primary(facts);
+    bool is_reported = degraded_id(&primary->redis_failure) == FINDING_MAXCLIENTS_REACHED;
+
+    if (facts->write != WRITE_MAXCLIENTS && !is_reported)
+        return NULL;
+    return add_from_reason(findings, FINDING_MAXCLIENTS_REACHED, primary->name, "");
+}
+
 void rule_writes(const struct facts *facts, struct findings *findings)
 {
     const struct facts_node *primary = facts_active_primary(facts);
@@ -130,6 +141,9 @@ void rule_writes(const struct facts *facts, struct findings *findings)
                          SERVICE_DOWN);
         return;
     }
+    if (facts->write == WRITE_MAXCLIENTS)
+        finding_set(report_primary_at_maxclients(facts, findings), "is_refused",
+                    finding_flag(true));
     if (report_exhaustion(facts, primary, findings))
         return;
     if (primary_is_writable(facts))
