@@ -126,6 +126,18 @@ def test_check_finds_a_disabled_virtual_ip(tutorial, tool):
     wait_ok(tutorial)
 
 
+def test_a_stopped_read_only_virtual_ip_is_a_finding(tutorial):
+    """The second rule keeps the address from ever starting."""
+    tutorial.shell("n1", "pcs resource create readers ocf:heartbeat:IPaddr2 ip=192.0.2.20 --disabled"
+                         " && pcs constraint location readers rule score=-INFINITY redis-status ne replica"
+                         " && pcs constraint location readers rule score=-INFINITY redis-status eq replica")
+    try:
+        run_remedy(tutorial, wait_finding(tutorial, "n1", "endpoint-disabled", state="degraded"))
+        run_remedy(tutorial, wait_finding(tutorial, "n1", "read-only-ip-stopped", state="degraded"))
+    finally:
+        tutorial.shell("n1", "pcs resource delete readers --force")
+
+
 # IDs are matched as a whole.
 
 @pytest.mark.parametrize("resource", ["redis_vip", "haproxy_monitor"])

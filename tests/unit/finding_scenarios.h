@@ -157,6 +157,12 @@ static void leave_vip_on_replica(void)
     facts.placement = (struct facts_simulation){.is_known = true, .endpoint = "vip", .node = "n2"};
 }
 
+static void stop_read_only_ip(void)
+{
+    facts.stopped_read_only_ip =
+        (struct facts_endpoint){.id = "readers-ip", .ip = "192.0.2.20", .is_settled = true};
+}
+
 static void add_promotion(enum redis_cause cause, uint64_t keys, int64_t lost, uint64_t until_s)
 {
     facts.report.promotion_count = 1;
@@ -454,6 +460,9 @@ static void report_reason(const char *name, char *reason)
       add_probe("n1", 6379, ETIMEDOUT, NOW_S - 70); add_probe("n1", 6380, 0, NOW_S)) \
     X(vip_not_bound, DOWN, "endpoint-not-bound family=4", \
       vip->with_primary = true; add_probe("n2", 6379, ECONNREFUSED, 0)) \
+    X(read_only_ip_stopped, DEGRADED, "read-only-ip-stopped ip=192.0.2.20", stop_read_only_ip()) \
+    X(read_only_ip_disabled, DEGRADED, "endpoint-disabled endpoint=readers-ip", \
+      stop_read_only_ip(); facts.stopped_read_only_ip.disabled = true) \
     X(foreign_address, OK, "foreign-address endpoint=web", \
       facts.foreign[facts.foreign_count++] = (struct facts_foreign){"web", "192.0.2.30"}) \
     X(only_a_foreign_address, DEGRADED, "endpoint-undeclared ip=192.0.2.30", \

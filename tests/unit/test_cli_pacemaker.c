@@ -211,6 +211,31 @@ static void a_second_resource_anywhere_requires_a_selector(void **unused)
     assert_true(facts.is_one_of_several);
 }
 
+static bool finds_stopped_read_only_ip(const char *is_active, const char *attribute)
+{
+    cleanup_free char *xml = xasprintf("<pacemaker-result><resources><resource id='readers' "
+                                       "active='%s'/></resources></pacemaker-result>",
+                                       is_active);
+    cleanup_free char *cib = xasprintf(
+        "<configuration><resources><primitive id='redis' provider='redis-ha' type='redis'/>%s"
+        "</resources><constraints><rsc_location rsc='readers'><rule><expression attribute='%s' "
+        "value='replica'/></rule></rsc_location></constraints></configuration>",
+        ADDRESS("readers", "192.0.2.20"), attribute);
+    cleanup_cluster_status struct cluster_status *cluster = NULL;
+    struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
+
+    assert_int_equal(cluster_status_parse(xml, cib, &cluster), 0);
+    pacemaker_add_facts(cluster, &facts);
+    return str_eq(facts.stopped_read_only_ip.ip, "192.0.2.20");
+}
+
+static void a_read_only_ip_is_recognized_by_its_rule(void **unused)
+{
+    assert_true(finds_stopped_read_only_ip("false", "redis-status"));
+    assert_false(finds_stopped_read_only_ip("true", "redis-status"));
+    assert_false(finds_stopped_read_only_ip("false", "queue-status"));
+}
+
 static void invalid_xml_is_rejected(void **unused)
 {
     struct cluster_status *cluster = NULL;
@@ -274,6 +299,7 @@ int main(void)
         cmocka_unit_test(a_recovered_crash_is_not_reported),
         cmocka_unit_test(only_whole_ids_match),
         cmocka_unit_test(a_second_resource_anywhere_requires_a_selector),
+        cmocka_unit_test(a_read_only_ip_is_recognized_by_its_rule),
         cmocka_unit_test(invalid_xml_is_rejected),
     };
 

@@ -169,6 +169,8 @@ struct facts {
     struct facts_node nodes[FACTS_NODES_MAX]; /* Sorted by name. */
     size_t endpoint_count;
     struct facts_endpoint endpoints[FACTS_ENDPOINTS_MAX];
+    /* The first read-only virtual IP that is stopped. Its `id` is empty if there is none. */
+    struct facts_endpoint stopped_read_only_ip;
     /* These virtual IPs are colocated with the primary, but are not configured for Redis. */
     size_t foreign_count;
     struct facts_foreign {

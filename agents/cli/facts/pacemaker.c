@@ -268,15 +268,11 @@ static void read_endpoint_failure(const struct reader *reader, struct facts_endp
     endpoint->lacks_interface = strstr(failure->reason, "[findif]") != NULL;
 }
 
-static void read_endpoint(const struct reader *reader, const char *id, bool with_primary)
+static void read_endpoint(const struct reader *reader, const char *id, bool with_primary,
+                          struct facts_endpoint *endpoint)
 {
     const struct cluster_status *cluster = reader->cluster;
-    struct facts *facts = reader->facts;
-    struct facts_endpoint *endpoint;
 
-    if (facts->endpoint_count == FACTS_ENDPOINTS_MAX)
-        return;
-    endpoint = &facts->endpoints[facts->endpoint_count++];
     COPY_TEXT(endpoint->id, id);
     COPY_TEXT(endpoint->ip, pacemaker_param(cluster, id, "ip"));
     COPY_XPATH(endpoint->node, cluster, PLAIN_RESOURCE "[@active='true']/node/@name", id);
@@ -327,14 +323,33 @@ static bool record_if_foreign(const struct reader *reader, const char *id)
 
 static void read_endpoints(const struct reader *reader, const char *resource, bool with_primary)
 {
+    struct facts *facts = reader->facts;
     cleanup_free char *path = cib_endpoints_xpath(resource, with_primary);
     cleanup_strlist struct strlist ids = cluster_status_all(reader->cluster, "%s/@id", path);
 
     for (size_t i = 0; i < ids.count; i++) {
         if (with_primary && record_if_foreign(reader, ids.item[i]))
             continue;
-        read_endpoint(reader, ids.item[i], with_primary);
+        if (facts->endpoint_count < FACTS_ENDPOINTS_MAX)
+            read_endpoint(reader, ids.item[i], with_primary,
+                          &facts->endpoints[facts->endpoint_count++]);
     }
+}
+
+/* A read-only virtual IP is an address whose location rule refers to the replicas of Redis. */
+static void read_stopped_read_only_ip(const struct reader *reader)
+{
+    struct facts *facts = reader->facts;
+    const char *id = xpath_text(reader->cluster,
+                                CONFIGURATION
+                                "/resources/primitive[instance_attributes/nvpair[@name='ip']]"
+                                "[@id=" CONFIGURATION "/constraints/rsc_location"
+                                "[.//expression[@attribute='%s-status' and @value='replica']]/@rsc]"
+                                "[@id=" STATUS "/resources/resource[@active='false']/@id]/@id",
+                                facts->resource);
+
+    if (id)
+        read_endpoint(reader, id, false, &facts->stopped_read_only_ip);
 }
 
 /* ---- Resources and cluster properties ---- */
@@ -449,5 +464,6 @@ void pacemaker_add_facts(const struct cluster_status *cluster, struct facts *fac
     read_nodes(&reader);
     read_endpoints(&reader, facts->resource, true);
     read_endpoints(&reader, facts->haproxy.id, false);
+    read_stopped_read_only_ip(&reader);
     failed_actions_clear(&reader.failures);
 }

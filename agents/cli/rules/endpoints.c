@@ -261,6 +261,26 @@ void rule_endpoints(const struct facts *facts, struct findings *findings)
     }
 }
 
+static bool has_settled_replica(const struct facts *facts)
+{
+    for_each_node (node, facts) {
+        if (facts_is_replicating(node) && is_settled(facts, node))
+            return true;
+    }
+    return false;
+}
+
+/* Without a replica the address may be stopped by design, and other findings give the cause. */
+void rule_read_only_ip(const struct facts *facts, struct findings *findings)
+{
+    const struct facts_endpoint *endpoint = &facts->stopped_read_only_ip;
+
+    if (!*endpoint->id || !primary_is_writable(facts) || explain_stopped(endpoint, findings))
+        return;
+    if (endpoint->is_settled && has_settled_replica(facts))
+        add_endpoint_finding(findings, FINDING_READ_ONLY_IP_STOPPED, endpoint);
+}
+
 /* If Redis has no other client endpoint, its clients may well be using such an address. */
 void rule_foreign_addresses(const struct facts *facts, struct findings *findings)
 {
