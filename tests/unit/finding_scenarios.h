@@ -250,15 +250,15 @@ static void report_reason(const char *name, char *reason)
     X(seen_from_voter, OK, "watch-unavailable other=n1", lose_watch()) \
     X(pacemaker_hangs, DEGRADED, "pacemaker-unresponsive", facts.pacemaker = FACTS_TIMED_OUT) \
     /* There is no primary. */ \
-    X(disabled, DOWN, "redis-disabled | watch-unavailable", \
+    X(disabled, DOWN, "redis-disabled", \
       stop_all_servers(); facts.disabled = true) \
-    X(starting, DOWN, "redis-starting | watch-unavailable", \
+    X(starting, DOWN, "redis-starting", \
       stop_all_servers(); facts.placement.is_scheduled = true) \
     X(one_server_started, DOWN, "no-primary | watch-unavailable other=n3", \
       stop_all_servers(); facts.placement.is_scheduled = true; n3->runs = true) \
-    X(first_start_fails, DOWN, "redis-failed node=n1 reason=bad | watch-unavailable", \
+    X(first_start_fails, DOWN, "redis-failed node=n1 reason=bad", \
       stop_all_servers(); strcpy(n1->redis_failure.reason, "bad")) \
-    X(all_in_standby, DOWN, "all-nodes-standby | watch-unavailable", \
+    X(all_in_standby, DOWN, "all-nodes-standby", \
       stop_all_servers(); n1->standby = n2->standby = n3->standby = true) \
     X(electing, DOWN, "election-in-progress", lose_primary(2)) \
     X(electing_for_long, DOWN, "no-primary", lose_primary(130)) \
@@ -280,6 +280,10 @@ static void report_reason(const char *name, char *reason)
     X(dependency_disabled, DOWN, "dependency-stopped dependency=shop is_disabled=yes", \
       lose_primary(5); facts.placement = (struct facts_simulation){.constraints = "c", \
           .dependency = "shop", .dependency_stopped = true, .dependency_disabled = true}) \
+    X(dependency_is_endpoint, DOWN, "dependency-stopped dependency=vip", \
+      lose_primary(5); vip->node[0] = '\0'; vip->disabled = true; \
+      facts.placement = (struct facts_simulation){.constraints = "c", \
+          .dependency = "vip", .dependency_stopped = true, .dependency_disabled = true}) \
     X(ping_fails, DOWN, "ping-target-unreachable ping=ping", \
       lose_primary(5); facts.placement = (struct facts_simulation){.constraints = "c", \
           .attribute = "pingd", .ping = "ping", .ping_hosts = "192.0.2.1"}) \

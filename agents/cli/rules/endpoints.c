@@ -236,6 +236,17 @@ static void report_endpoint(const struct facts *facts, const struct assessment *
     add_probe_result(finding, facts, result);
 }
 
+/* A resource that the primary depends on is colocated with it, and so counts as an endpoint too. */
+static bool is_reported_as_dependency(const struct findings *findings,
+                                      const struct facts_endpoint *endpoint)
+{
+    const struct finding *finding = findings_find(findings, FINDING_DEPENDENCY_STOPPED, NULL);
+
+    if (!finding || !endpoint->disabled)
+        return false;
+    return str_eq(finding_arg(finding, "dependency"), endpoint->id);
+}
+
 void rule_endpoints(const struct facts *facts, struct findings *findings)
 {
     bool is_any_reachable = false;
@@ -244,8 +255,10 @@ void rule_endpoints(const struct facts *facts, struct findings *findings)
         return;
     /* During an outage of the primary or of all proxies, only an endpoint's own faults matter. */
     if (!primary_is_writable(facts) || findings_state(findings) == SERVICE_DOWN) {
-        for_each_endpoint (endpoint, facts)
-            explain_stopped(endpoint, findings);
+        for_each_endpoint (endpoint, facts) {
+            if (!is_reported_as_dependency(findings, endpoint))
+                explain_stopped(endpoint, findings);
+        }
         return;
     }
     for_each_endpoint (endpoint, facts) {

@@ -43,6 +43,15 @@ static void report_no_source(const struct facts *facts, struct findings *finding
         finding_escalate(report_no_pacemaker(facts, findings), SERVICE_UNKNOWN);
 }
 
+static bool runs_anywhere(const struct facts *facts)
+{
+    for_each_node (node, facts) {
+        if (node->runs)
+            return true;
+    }
+    return false;
+}
+
 static void report_pacemaker_only(const struct facts *facts, struct findings *findings)
 {
     if (!facts->has_dc)
@@ -51,7 +60,7 @@ static void report_pacemaker_only(const struct facts *facts, struct findings *fi
         report_no_quorum(facts, findings);
     else if (!*facts->resource)
         findings_add(findings, FINDING_RESOURCE_NOT_FOUND, NULL, "legacy", facts->legacy_resource);
-    else
+    else if (runs_anywhere(facts)) /* Otherwise no node has a redis-watch that knows more. */
         findings_add(findings, FINDING_WATCH_UNAVAILABLE, facts->here);
 }
 
