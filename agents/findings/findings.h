@@ -76,6 +76,7 @@ struct finding_type {
     const char *tag;          /* The arguments that the reason's tag carries, space-separated. */
     struct finding_step steps[FINDING_STEPS_MAX];
     const char *explanation; /* For the reference. It has no placeholders. */
+    const char *section;     /* If set, a section of the reference begins with this entry. */
 };
 
 /* This is indexed by enum finding_id. It is a pointer so that tests can substitute the wording. */
@@ -83,6 +84,12 @@ extern const struct finding_type *finding_table;
 
 /* Returns the entry with this ID, or FINDING_ID_COUNT if there is none. */
 enum finding_id finding_lookup(const char *id);
+
+/*
+ * Returns the condition of a step in English, such as "if the node is offline". Returns NULL if the
+ * step always applies, or if table.c has no description of its condition.
+ */
+const char *finding_step_condition(const struct finding_step *step);
 
 /* The names of the enumerators above, as they are printed. */
 extern const char *const finding_severity_names[], *const finding_label_names[];
@@ -100,11 +107,24 @@ enum template_mode {
  */
 char *template_expand(const char *template, const struct strlist *args, enum template_mode mode);
 
+/* The markup that template_describe() puts around placeholders and optional parts. */
+struct template_markup {
+    const char *placeholder; /* On both sides, unless the placeholder is already in backticks. */
+    const char *optional_begin;
+    const char *optional_end;
+};
+
 /*
- * Returns the template as documentation shows it: placeholders are in capitals, and optional parts
- * in brackets. The caller frees the result.
+ * Returns the number of forms that a template has, which is at least 1. Optional parts that are
+ * directly adjacent count as alternatives, each of which makes one form.
  */
-char *template_describe(const char *template);
+size_t template_count_forms(const char *template);
+
+/*
+ * Returns one form of the template, counted from 0, as the documentation shows it. Placeholders are
+ * in capitals. The caller frees the result.
+ */
+char *template_describe(const char *template, size_t form, const struct template_markup *markup);
 
 /* ---- reason.c ---- */
 

@@ -33,3 +33,63 @@ enum finding_id finding_lookup(const char *id)
     }
     return FINDING_ID_COUNT;
 }
+
+/* What it means that an argument in a step's `only` or `unless` is set or empty. */
+static const struct {
+    const char *argument;
+    const char *if_set;
+    const char *if_empty;
+} conditions[] = {
+    {"attribute", "if the constraints test a node attribute", NULL},
+    {"auth_file", "if the auth_file has the wrong owner or mode", NULL},
+    {"backup", "if a backup may contain the lost writes", NULL},
+    {"can_colocate", "if a colocation would resolve the conflict", NULL},
+    {"candidate", "if a server can be promoted", "if no server can be promoted yet"},
+    {"corosync_stopped", "if Corosync is stopped", NULL},
+    {"device", "if the fence device is disabled", "if no fence device is disabled"},
+    {"failed", "if Pacemaker has recorded a failure", NULL},
+    {"has_command", NULL, "if no command can fix the problem"},
+    {"has_device", "if there is a fence device", "if there is no fence device"},
+    {"interval", "if the resource is degraded", NULL},
+    {"is_accident", "unless an operator chose the primary", NULL},
+    {"is_disabled", "if the dependency is disabled", "if the dependency is enabled"},
+    {"is_failover", "after a failover", NULL},
+    {"is_local", "on the affected node", "on other nodes"},
+    {"is_loss_known", "if writes were lost", NULL},
+    {"is_loss_unknown", "if the loss cannot be determined", NULL},
+    {"is_lossless", "if no writes were lost", NULL},
+    {"is_managed", "if Redis is managed", "if Redis is unmanaged"},
+    {"is_moving", "during a move", "if no move is pending"},
+    {"is_offline", "if the node is offline", "if the node is online"},
+    {"is_partitioned", "during a network partition", NULL},
+    {"is_recent", "if the problem has just begun", "if the problem persists"},
+    {"is_resolved", "if the cluster has recovered", NULL},
+    {"is_starting", "while Pacemaker starts", NULL},
+    {"is_unclean", "if the node has not been fenced", NULL},
+    {"is_unresponsive", "if the status is `unreachable`", NULL},
+    {"legacy", "if the cluster uses ocf:heartbeat:redis", "otherwise"},
+    {"line", "if a line in redis.conf would fix the problem", NULL},
+    {"no_connection", "if the check cannot connect", "if the check gets a wrong reply"},
+    {"no_interface", "if the agent found no interface", NULL},
+    {"no_persistence", "if persistence is disabled", NULL},
+    {"no_quorum", "if the status is `no-quorum`", NULL},
+    {"no_successor", "if no replica can be promoted", NULL},
+    {"other", "if another node is known", NULL},
+    {"primary", "if there is a primary", NULL},
+    {"primary_down", "if Sentinel considers the primary down", NULL},
+    {"probers", "if an endpoint probe failed", NULL},
+    {"reason", "if there is an exit reason", "if there is no exit reason"},
+    {"rule", "if the missing rules are known", "if the missing rules are not known"},
+    {"successors", "if another replica can be promoted", NULL},
+};
+
+const char *finding_step_condition(const struct finding_step *step)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(conditions); i++) {
+        if (step->only && str_eq(step->only, conditions[i].argument))
+            return conditions[i].if_set;
+        if (step->unless && str_eq(step->unless, conditions[i].argument))
+            return conditions[i].if_empty;
+    }
+    return NULL;
+}

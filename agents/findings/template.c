@@ -8,6 +8,7 @@
 #include "lib/base/util.h"
 #include <ctype.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define OPTIONAL_BEGIN "[["
 #define OPTIONAL_END   "]]"
@@ -134,24 +135,111 @@ char *template_expand(const char *template, const struct strlist *args, enum tem
     return result;
 }
 
-char *template_describe(const char *template)
-{
-    char *result = xstrdup(template), *out = result;
+/* ---- Descriptions for the reference ---- */
 
-    while (*template) {
+struct description {
+    FILE *out;
+    const struct template_markup *markup;
+    bool is_in_backticks;
+};
+
+/* Returns the text after the optional part that `text` begins with, or NULL if there is none. */
+static const char *skip_optional(const char *text)
+{
+    const char *end = str_starts(text, OPTIONAL_BEGIN) ? strstr(text, OPTIONAL_END) : NULL;
+
+    return end ? end + strlen(OPTIONAL_END) : NULL;
+}
+
+/* Returns the number of adjacent optional parts that `text` begins with. */
+static size_t count_alternatives(const char *text)
+{
+    size_t count = 0;
+
+    while ((text = skip_optional(text)))
+        count++;
+    return count;
+}
+
+size_t template_count_forms(const char *template)
+{
+    size_t count = 1;
+
+    for (; *template; template += 1)
+        count = MAX(count, count_alternatives(template));
+    return count;
+}
+
+static void describe_range(struct description *description, const char *text, const char *end)
+{
+    while (text < end) {
+        const char *mark = description->is_in_backticks ? "" : description->markup->placeholder;
         struct placeholder placeholder;
 
-        if (parse_placeholder(template, &placeholder)) {
-            for (const char *c = placeholder.name; *c && !placeholder.is_flag; c++)
-                *out++ = (char)toupper((unsigned char)*c);
-            template += placeholder.length;
-        } else if (str_starts(template, OPTIONAL_BEGIN) || str_starts(template, OPTIONAL_END)) {
-            *out++ = *template;
-            template += strlen(OPTIONAL_BEGIN);
-        } else {
-            *out++ = *template ++;
+        if (!parse_placeholder(text, &placeholder)) {
+            if (*text == '`')
+                description->is_in_backticks = !description->is_in_backticks;
+            fputc(*text++, description->out);
+            continue;
         }
+        text += placeholder.length;
+        if (placeholder.is_flag)
+            continue;
+        for (char *c = placeholder.name; *c; c++)
+            *c = (char)toupper((unsigned char)*c);
+        fprintf(description->out, "%s%s%s", mark, placeholder.name, mark);
     }
-    *out = '\0';
+}
+
+/* Prints an optional part in its markup. Surrounding whitespace stays outside the markup. */
+static void describe_optional(struct description *description, const char *text, const char *end)
+{
+    const char *last = end;
+
+    while (text < end && isspace((unsigned char)*text))
+        fputc(*text++, description->out);
+    while (last > text && isspace((unsigned char)last[-1]))
+        last--;
+    fputs(description->markup->optional_begin, description->out);
+    describe_range(description, text, last);
+    fputs(description->markup->optional_end, description->out);
+    describe_range(description, last, end);
+}
+
+/* Prints one of the adjacent optional parts at `text`. Returns the text after the last of them. */
+static const char *describe_alternatives(struct description *description, const char *text,
+                                         size_t form)
+{
+    size_t count = count_alternatives(text);
+
+    for (size_t i = 0; i < count; i++) {
+        const char *next = skip_optional(text);
+        const char *begin = text + strlen(OPTIONAL_BEGIN), *end = next - strlen(OPTIONAL_END);
+
+        if (count == 1)
+            describe_optional(description, begin, end);
+        else if (i == MIN(form, count - 1))
+            describe_range(description, begin, end);
+        text = next;
+    }
+    return text;
+}
+
+char *template_describe(const char *template, size_t form, const struct template_markup *markup)
+{
+    char *result = NULL;
+    size_t size;
+    struct description description = {open_memstream(&result, &size), markup, false};
+    const char *begin;
+
+    if (!description.out)
+        abort();
+    while ((begin = strstr(template, OPTIONAL_BEGIN)) && skip_optional(begin)) {
+        describe_range(&description, template, begin);
+        template = describe_alternatives(&description, begin, form);
+    }
+    describe_range(&description, template, template + strlen(template));
+    if (fclose(description.out))
+        abort();
     return result;
 }

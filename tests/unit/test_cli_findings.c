@@ -170,8 +170,24 @@ static void every_entry_is_complete(void **unused)
             if (!step->pcs != !step->crmsh || (step->crmsh && strstr(step->crmsh, "pcs ")))
                 fail_msg("%s lacks a remedy for one of the tools", type->id);
             assert_false(step->run && (step->pcs || strstr(step->run, "pcs ")));
+            if ((step->only || step->unless) && !finding_step_condition(step))
+                fail_msg("%s has a step whose condition is not described", type->id);
         }
     }
+    assert_non_null(finding_table[0].section);
+}
+
+static void the_reference_shows_each_form_of_a_template(void **unused)
+{
+    const char *template = "{node} [[{is_off?}is off]][[has `{key}`]][[left at {time}]].[[ Wait.]]";
+    const struct template_markup markup = {"`", "<", ">"};
+    const char *forms[] = {"`NODE` is off. <Wait.>", "`NODE` has `KEY`. <Wait.>",
+                           "`NODE` left at `TIME`. <Wait.>"};
+
+    assert_int_equal(template_count_forms("a[[ {b}]] c[[ {d}]]"), 1);
+    assert_int_equal(template_count_forms(template), ARRAY_SIZE(forms));
+    for (size_t i = 0; i < ARRAY_SIZE(forms); i++)
+        assert_string_equal(text_own(template_describe(template, i, &markup)), forms[i]);
 }
 
 static void every_placeholder_is_filled_and_both_remedies_exist(void **unused)
@@ -350,6 +366,7 @@ int main(void)
         cmocka_unit_test(every_finding_is_triggered_by_a_scenario),
         cmocka_unit_test(rewording_changes_no_finding_and_no_state),
         cmocka_unit_test(every_entry_is_complete),
+        cmocka_unit_test(the_reference_shows_each_form_of_a_template),
         cmocka_unit_test(every_placeholder_is_filled_and_both_remedies_exist),
         cmocka_unit_test(a_tag_survives_truncation_of_its_text),
         cmocka_unit_test(the_first_line_promises_writes_only_where_they_work),

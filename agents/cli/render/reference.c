@@ -11,16 +11,47 @@ static const char introduction[] =
     "that would matter at the next failure. The same IDs appear in `--json`, in the metric\n"
     "`redis_ha_finding`, and in brackets at the start of exit reasons in `crm_mon`.\n"
     "`redis-ha findings ID` prints an entry of this page.\n\n"
-    "Words in capitals stand for values. Parts in brackets, and some steps, appear only when they\n"
-    "apply. A finding that causes an outage is always reported as an error.\n";
+    "In the messages and commands below, names such as `NODE` stand for values. Text in *italics*\n"
+    "and parts of commands in [brackets] appear only when they apply. A step with a condition in\n"
+    "parentheses is shown only under that condition. A finding that causes an outage is always\n"
+    "reported as an error, whatever its severity here.\n";
+
+static const struct template_markup plain_markup = {"", "[", "]"};
+static const struct template_markup markdown_markup = {"`", "<em>", "</em>"};
 
 #define for_each_listed_step(step, type)                                                           \
     for (const struct finding_step *step = (type)->steps;                                          \
          step < (type)->steps + FINDING_STEPS_MAX && step->label != LABEL_NONE; step++)
 
-static const char *describe(const char *template)
+/* Returns all forms of a template, which may be NULL, with `separator` between them. */
+static const char *describe(const char *template, const struct template_markup *markup,
+                            const char *separator)
 {
-    return template ? text_own(template_describe(template)) : "";
+    const char *text = "";
+
+    for (size_t form = 0; template && form < template_count_forms(template); form++) {
+        text = text_format("%s%s%s", text, form > 0 ? separator : "",
+                           text_own(template_describe(template, form, markup)));
+    }
+    return text;
+}
+
+static const char *describe_text(const char *template)
+{
+    return describe(template, &plain_markup, " Or: ");
+}
+
+static const char *describe_commands(const char *template)
+{
+    return describe(template, &plain_markup, "\n# or\n");
+}
+
+/* Returns the condition of a step in parentheses, after `prefix`, or "" if it has none. */
+static const char *describe_condition(const struct finding_step *step, const char *prefix)
+{
+    const char *condition = finding_step_condition(step);
+
+    return condition ? text_format("%s(%s)", prefix, condition) : "";
 }
 
 static const char *describe_time(const struct finding_type *type)
@@ -63,58 +94,82 @@ void print_finding_reference(FILE *out, enum finding_id id, enum remedy_tool too
             describe_time(type));
     print_wrapped(out, type->explanation, 0);
     fputc('\n', out);
-    print_labelled(out, finding_label_names[LABEL_CAUSE], describe(type->text), "");
+    print_labelled(out, finding_label_names[LABEL_CAUSE], describe_text(type->text), "");
     for_each_listed_step (step, type) {
         const char *commands = tool == TOOL_PCS ? step->pcs : step->crmsh;
+        const char *condition = describe_condition(step, "");
+        const char *text = step->text ? describe_text(step->text) : "Run:";
 
-        print_labelled(out, finding_label_names[step->label], describe(step->text),
-                       describe(step->run ? step->run : commands));
+        print_labelled(out, finding_label_names[step->label],
+                       text_format("%s%s%s", condition, *condition ? " " : "", text),
+                       describe_commands(step->run ? step->run : commands));
     }
 }
 
-/* Brackets would otherwise be taken for links. */
-static const char *describe_in_markdown(const char *template)
-{
-    const char *text = describe(template);
-    char *escaped = xcalloc(2 * strlen(text) + 1, 1), *end = escaped;
+/* ---- The page of the documentation ---- */
 
-    for (; *text; text++) {
-        if (*text == '[' || *text == ']')
-            *end++ = '\\';
-        *end++ = *text;
+/* Prints every form of a template as a paragraph. The first follows `first`, the others `next`. */
+static void print_markdown_forms(FILE *out, const char *template, const char *first,
+                                 const char *next)
+{
+    for (size_t form = 0; form < template_count_forms(template); form++) {
+        const char *text = text_own(template_describe(template, form, &markdown_markup));
+
+        print_wrapped(out, text_format("%s%s", form == 0 ? first : next, text), 0);
+        fputc('\n', out);
     }
-    return text_own(escaped);
 }
 
 static void print_markdown_step(FILE *out, const struct finding_step *step)
 {
-    fputc('\n', out);
-    print_wrapped(out,
-                  text_format("**%s:** %s", finding_label_names[step->label],
-                              step->text ? describe_in_markdown(step->text) : "Run:"),
-                  0);
+    const char *label =
+        text_format("**%s**%s: ", finding_label_names[step->label], describe_condition(step, " "));
+
+    print_markdown_forms(out, step->text ? step->text : "Run:", label, "Or: ");
     if (step->run)
-        fprintf(out, "\n```text\n%s\n```\n", describe(step->run));
+        fprintf(out, "```text\n%s\n```\n\n", describe_commands(step->run));
     else if (step->pcs)
-        fprintf(out, "\n```text\n# pcs\n%s\n# crmsh\n%s\n```\n", describe(step->pcs),
-                describe(step->crmsh));
+        fprintf(out, "```text\n# pcs\n%s\n# crmsh\n%s\n```\n\n", describe_commands(step->pcs),
+                describe_commands(step->crmsh));
+}
+
+static void print_markdown_entry(FILE *out, const struct finding_type *type)
+{
+    fprintf(out, "### %s\n\n", type->id);
+    print_markdown_forms(out, type->text, "> ", "> Or: ");
+    print_wrapped(out, type->explanation, 0);
+    fputc('\n', out);
+    for_each_listed_step (step, type)
+        print_markdown_step(out, step);
+    fprintf(out, "Severity: %s. Shown by %s.\n", finding_severity_names[type->severity],
+            type->time == APPLIES_NOW ? "`status` and `check`" : "`check` only");
+}
+
+/* Prints a row of the summary, with the first sentence of the finding's text. */
+static void print_summary_row(FILE *out, const struct finding_type *type)
+{
+    const char *text = text_own(template_describe(type->text, 0, &markdown_markup));
+    const char *period = strstr(text, ". ");
+    size_t length = period ? (size_t)(period + 1 - text) : strlen(text);
+
+    fprintf(out, "| [%s](#%s) | %s | %.*s |\n", type->id, type->id,
+            finding_severity_names[type->severity], (int)length, text);
 }
 
 void print_findings_markdown(FILE *out)
 {
-    enum finding_id ids[FINDING_ID_COUNT];
+    const struct finding_type *end = finding_table + FINDING_ID_COUNT;
 
-    sort_alphabetically(ids);
-    fprintf(out, "# Findings\n\n%s", introduction);
-    for (size_t i = 0; i < FINDING_ID_COUNT; i++) {
-        const struct finding_type *type = &finding_table[ids[i]];
-
-        fprintf(out, "\n## %s\n\nSeverity: %s. Applies %s.\n\n> ", type->id,
-                finding_severity_names[type->severity], describe_time(type));
-        print_wrapped(out, describe_in_markdown(type->text), 2);
+    fprintf(out, "# Findings\n\n%s\n## Summary\n", introduction);
+    for (const struct finding_type *type = finding_table; type < end; type++) {
+        if (type->section)
+            fprintf(out, "\n**%s**\n\n| ID | Severity | Message |\n|---|---|---|\n", type->section);
+        print_summary_row(out, type);
+    }
+    for (const struct finding_type *type = finding_table; type < end; type++) {
+        if (type->section)
+            fprintf(out, "\n## %s\n", type->section);
         fputc('\n', out);
-        print_wrapped(out, type->explanation, 0);
-        for_each_listed_step (step, type)
-            print_markdown_step(out, step);
+        print_markdown_entry(out, type);
     }
 }
