@@ -21,7 +21,7 @@ enum parse_result {
     PARSE_ERROR, /* The error has been printed. */
 };
 
-/* `verb` is NULL if the error is not about the arguments of a verb. */
+/* Prints a usage error. `verb` is NULL if the error is not about the arguments of a verb. */
 static void print_usage_error(const struct verb *verb, const char *message)
 {
     const char *command = verb ? text_format("redis-ha %s", verb->name) : "redis-ha";
@@ -92,7 +92,10 @@ static enum parse_result parse_arguments(const struct verb *verb, int argc, char
     return PARSE_OK;
 }
 
-/* The build redirects the help into files, so a write error must not go unnoticed. */
+/*
+ * Flushes standard output and returns the exit code. The build redirects the help into files, so a
+ * write error must not go unnoticed.
+ */
 static int finish_output(void)
 {
     return fflush(stdout) || ferror(stdout) ? CLI_NOT_DONE : CLI_DONE;
@@ -128,7 +131,10 @@ static bool is_help_option(const char *argument)
     return str_eq(argument, "--help") || str_eq(argument, "-h");
 }
 
-/* `topic` is a verb, NULL, or one of the hidden options that the build and the completion use. */
+/*
+ * Prints the requested help. `topic` is a verb, NULL, or one of the hidden options that the build
+ * and the completion use.
+ */
 static int run_help(const char *topic)
 {
     const struct verb *verb = verb_find(topic);

@@ -138,9 +138,10 @@ static bool aof_has_failed(const struct redis_info *info)
 }
 
 /*
- * After a full sync or `appendonly yes`, the append-only file lacks data until it has been
- * rewritten. INFO does not distinguish that from a routine rewrite, but since Redis 7 only this
- * rewrite collects new writes in a temporary file. With older servers every rewrite counts.
+ * Returns true if the append-only file may be incomplete. After a full sync or `appendonly yes`,
+ * the append-only file lacks data until it has been rewritten. INFO does not distinguish that from
+ * a routine rewrite, but since Redis 7 only this rewrite collects new writes in a temporary file.
+ * With older servers every rewrite counts.
  */
 static bool aof_is_incomplete(const struct redis_server *server, struct redis_client *client,
                               const struct redis_info *info)
@@ -169,7 +170,10 @@ static bool stop_needs_save(const struct redis_server *server, struct redis_clie
            (server->conf && redis_conf_is_persistent(server->conf));
 }
 
-/* Redis writes the new RDB file before it removes the old one, so it needs that space again. */
+/*
+ * Returns true if the disk has no space for a save. Redis writes the new RDB file before it removes
+ * the old one, so it needs that space again.
+ */
 static bool lacks_space_for_save(const struct redis_server *server, struct redis_client *client)
 {
     const char *dir = running_setting(client, "dir");
@@ -223,8 +227,9 @@ static void report_save(const struct redis_server *server, struct redis_client *
 }
 
 /*
- * A server may refuse us, for example because redis.conf already has a new password. A restart is
- * the remedy for that, so the size of its process stands in for the size of the dataset.
+ * Reports the facts about saving for a server that cannot be queried. A server may refuse us, for
+ * example because redis.conf already has a new password. A restart is the remedy for that, so the
+ * size of its process stands in for the size of the dataset.
  */
 static void report_save_without_login(const struct redis_server *server)
 {
@@ -354,7 +359,7 @@ static void report_settings(const struct redis_server *server)
 
 /* ---- The other servers, and HAProxy ---- */
 
-/* The results are part of the self-check format. */
+/* Converts the result of a connection attempt to its keyword in the self-check format. */
 static const char *peer_result(int rc)
 {
     if (rc == -EACCES)
@@ -439,7 +444,7 @@ static bool locate_server(struct redis_server *server)
     return rc == 0;
 }
 
-/* Only redis-server knows all of its directives, so it has the last word on redis.conf. */
+/* Tests redis.conf with a scratch server, because only redis-server knows all directives. */
 static void report_scratch_start(const struct dump *dump)
 {
     struct scratch_result result = scratch_test_config(dump);

@@ -12,7 +12,10 @@
 #define FALLBACK_ADDRESS "127.0.0.1"
 #define RETRY_MS         100
 
-/* Host names are resolved here because the helper daemons must not block on DNS. */
+/*
+ * Converts `text` to a numeric address. Host names are resolved here because the helper daemons
+ * must not block on DNS.
+ */
 static int resolve_address(char *out, size_t size, const char *text, char **problem)
 {
     char number[256];

@@ -62,8 +62,9 @@ int announcement_write(const struct announcement *announcement, char *bytes, siz
 int announcement_read(const void *bytes, size_t length, struct announcement *announcement);
 
 /*
- * The redis-watch of a primary sends a resignation when its server has exited or become a replica.
- * Release 1.0.0 neither sends nor reads this message. The caller frees the text.
+ * Formats a resignation message. The redis-watch of a primary sends a resignation when its server
+ * has exited or become a replica. Release 1.0.0 neither sends nor reads this message. The caller
+ * frees the text.
  */
 char *resignation_write(const char *resource, uint64_t epoch);
 /* Parses untrusted bytes. Returns false if they are not a resignation. */

@@ -74,7 +74,10 @@ static char *loaded_field(const struct inspection *inspection, const char *file,
 
 /* ---- the files on disk ---- */
 
-/* HAProxy looks for the key in the file itself, then in FILE.key, or in NAME.key for NAME.crt. */
+/*
+ * Returns the path of the certificate's key file. HAProxy looks for the key in the file itself,
+ * then in FILE.key, or in NAME.key for NAME.crt.
+ */
 static char *key_file_of(const char *certificate)
 {
     cleanup_secret char *text = NULL;
@@ -173,8 +176,9 @@ static bool is_trusted_by_a_configured_ca(const struct inspection *inspection,
 }
 
 /*
- * We do not know which CAs the clients trust. Unless the system or HAProxy trusts the new chain, it
- * has to lead to the same issuer as the running one. An operator can override that with a reload.
+ * Tests a renewed certificate of a listener. We do not know which CAs the clients trust. Unless the
+ * system or HAProxy trusts the new chain, it has to lead to the same issuer as the running one. An
+ * operator can override that with a reload.
  */
 static char *test_listener_certificate(const struct inspection *inspection, char *certificate)
 {
@@ -295,7 +299,10 @@ static void collect_options(const struct haproxy_section *section, const char *s
     }
 }
 
-/* With these options, a plain handshake at the server's address is not what HAProxy performs. */
+/*
+ * Returns true if the options make HAProxy's handshake differ from a plain one at the server's
+ * address.
+ */
 static bool has_special_handshake(const struct strlist *options)
 {
     static const char *const keywords[] = {
@@ -314,7 +321,10 @@ struct results {
     char *tentative_problem; /* A failure of a server that is down; used if none accepts. */
 };
 
-/* If the server uses the same certificate as HAProxy, the new one must also work for a server. */
+/*
+ * Tests a certificate that HAProxy shares with a server. If the server uses the same certificate as
+ * HAProxy, the new one must also work for a server.
+ */
 static char *test_shared_certificate(const struct inspection *inspection,
                                      const struct redis_tls_files *files,
                                      const struct tls_peer *peer)
@@ -328,7 +338,10 @@ static char *test_shared_certificate(const struct inspection *inspection,
     return problem;
 }
 
-/* The reload may also move the server, so a numeric address in the configuration counts first. */
+/*
+ * Returns the address of a backend server. The reload may also move the server, so a numeric
+ * address in the configuration counts first.
+ */
 static const char *address_of(const struct haproxy_section *backend, const struct haproxy_row *row)
 {
     for_each_line (line, backend) {

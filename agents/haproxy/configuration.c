@@ -29,7 +29,10 @@ void haproxy_command_line(const struct haproxy_server *server, const char *mode,
 
 /* ---- files ---- */
 
-/* HAProxy loads these files in byte order, which is how alphasort() sorts in the C locale. */
+/*
+ * Selects the configuration files of a directory. HAProxy loads these files in byte order, which is
+ * how alphasort() sorts in the C locale.
+ */
 static int is_config_name(const struct dirent *entry)
 {
     return fnmatch("*.cfg", entry->d_name, FNM_PERIOD) == 0;
@@ -83,7 +86,9 @@ static int list_all_files(const struct haproxy_params *params, struct strlist *f
     return list_files("extra_config", params->extra_config, files, problem);
 }
 
-/* This is the 64-bit FNV-1a hash. It only has to detect changes, not to resist an attacker. */
+/*
+ * Adds a string to a 64-bit FNV-1a hash, which only has to detect changes, not resist an attacker.
+ */
 static uint64_t hash_string(uint64_t hash, const char *text)
 {
     for (; *text; text++)
@@ -269,7 +274,10 @@ char *haproxy_alert(const char *output, pid_t pid)
     return NULL;
 }
 
-/* HAProxy resolves host names while parsing. The error differs for `server` and `bind` lines. */
+/*
+ * Returns true if the output reports an unresolvable name. HAProxy resolves host names while
+ * parsing. The error differs for `server` and `bind` lines.
+ */
 static bool is_resolver_failure(const char *output)
 {
     return strstr(output, "could not resolve address") || strstr(output, "invalid address: '");

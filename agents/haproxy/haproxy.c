@@ -45,7 +45,10 @@ static enum ocf_exit haproxy_validate(const struct ocf_context *context, const v
 
 /* ---- the status attribute and the helper daemon ---- */
 
-/* The update has a short deadline, so that an unresponsive cluster cannot time the action out. */
+/*
+ * Updates the status attribute. The update has a short deadline, so that an unresponsive cluster
+ * cannot time the action out.
+ */
 static void publish_status(const struct haproxy_server *server, const char *status)
 {
     cleanup_free char *name = xasprintf("%s-status", server->context->instance);
@@ -105,8 +108,9 @@ static void record_reload(const struct haproxy_server *server, const char *probl
 }
 
 /*
- * Pacemaker would react to a failed reload by stopping a working HAProxy. So the action succeeds,
- * and the monitor reports the problem. lib/ocf/ocf.c treats an invalid value the same way.
+ * Reports a rejected reload without failing the action. Pacemaker would react to a failed reload by
+ * stopping a working HAProxy. So the action succeeds, and the monitor reports the problem.
+ * lib/ocf/ocf.c treats an invalid value the same way.
  */
 static enum ocf_exit report_rejected_reload(const char *problem)
 {
@@ -129,7 +133,10 @@ static enum ocf_exit reload(struct haproxy_server *server)
     return OCF_SUCCESS;
 }
 
-/* A rejected request is not retried, unless the monitor finds that the certificates were fixed. */
+/*
+ * Checks the certificates and reloads HAProxy. A rejected request is not retried, unless the
+ * monitor finds that the certificates were fixed.
+ */
 static enum ocf_exit reload_on_request(struct haproxy_server *server)
 {
     cleanup_free char *problem = NULL;

@@ -267,9 +267,9 @@ enum tls_renewal_state haproxy_certificates_check(const struct haproxy_server *s
 /* ---- ports.c: port conflicts and virtual IPs ---- */
 
 /*
- * HAProxy binds with SO_REUSEPORT, so a port conflict does not fail: the kernel splits the
- * connections between the processes. Returns an exit reason if HAProxy now shares a port with one
- * of the listeners in `before`, or else NULL. The caller frees it.
+ * Checks for a port conflict. HAProxy binds with SO_REUSEPORT, so a port conflict does not fail:
+ * the kernel splits the connections between the processes. Returns an exit reason if HAProxy now
+ * shares a port with one of the listeners in `before`, or else NULL. The caller frees it.
  */
 char *haproxy_shared_port(const struct listeners *before);
 /*

@@ -13,7 +13,10 @@
 
 /* ---- other processes ---- */
 
-/* A process in a container may use the same paths, but it has its own ports. */
+/*
+ * Returns true if the process is in our network namespace. A process in a container may use the
+ * same paths, but it has its own ports.
+ */
 static bool is_in_our_network_namespace(pid_t pid)
 {
     cleanup_free char *path = xasprintf("/proc/%d/ns/net", (int)pid);
@@ -56,7 +59,10 @@ struct haproxy_processes haproxy_list_processes(const struct haproxy_server *ser
     return find_processes(server, haproxy_is_ours);
 }
 
-/* Only processes of root are considered, because another user cannot share root's ports. */
+/*
+ * Returns true if the process is another HAProxy with the same configuration. Only processes of
+ * root are considered, because another user cannot share root's ports.
+ */
 static bool is_foreign_instance(const struct haproxy_server *server, pid_t pid)
 {
     cleanup_strlist struct strlist arguments = {0};
@@ -83,7 +89,10 @@ char *haproxy_foreign_instance(const struct haproxy_server *server)
                      (int)first->pid, stop_command);
 }
 
-/* A listener on the IPv6 wildcard address also accepts IPv4, unless it has the v6only option. */
+/*
+ * Returns true if the listener accepts connections to `address`. A listener on the IPv6 wildcard
+ * address also accepts IPv4, unless it has the v6only option.
+ */
 static bool accepts_address(const struct listener *listener, const char *address)
 {
     if (str_eq(listener->address, "::"))

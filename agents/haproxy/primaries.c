@@ -146,7 +146,10 @@ static void elect(struct haproxy_primary *primary, const char *node)
     primary->state = PRIMARY_ELECTED;
 }
 
-/* Right after a resignation the attribute is stale: a successor would have announced itself. */
+/*
+ * Discards a resignation that the attribute keeps contradicting. Right after a resignation the
+ * attribute is stale: a successor would have announced itself.
+ */
 static void expire_resignation(struct haproxy_primary *primary, bool exists, const char *node)
 {
     bool is_contradicted = primary->has_resigned && exists && node;

@@ -274,7 +274,10 @@ static bool has_first_server(const struct server *servers, size_t count)
     return false;
 }
 
-/* If the primary was not identified in the backend, an unidentified server may be the primary. */
+/*
+ * Returns true if the server must not receive clients. If the primary was not identified in the
+ * backend, an unidentified server may be the primary.
+ */
 static bool must_be_blocked(const struct server *server, enum primary_state state,
                             bool is_primary_identified)
 {
@@ -330,7 +333,10 @@ static void pin_backend(struct haproxy_route *route, const struct server *server
     }
 }
 
-/* A resource that was replaced by one with another ID must leave their servers to the new one. */
+/*
+ * Returns true if the backend serves the resource of this request. A resource that was replaced by
+ * one with another ID must leave their servers to the new one.
+ */
 static bool belongs_to_resource(const struct server *servers, size_t count,
                                 const struct haproxy_route_request *request)
 {
@@ -382,7 +388,10 @@ static bool receives_traffic(const struct haproxy_stat *stat, const char *backen
     return false;
 }
 
-/* The previous primary can stay up for a moment, so only a periodic run detects mixed roles. */
+/*
+ * Plans the changes to all backends. The previous primary can stay up for a moment, so only a
+ * periodic run detects mixed roles.
+ */
 static void plan_backends(struct haproxy_route *route, const struct haproxy_stat *stat,
                           const struct server *servers, size_t count,
                           const struct haproxy_route_request *request)

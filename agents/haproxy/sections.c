@@ -41,7 +41,10 @@ const char *haproxy_option(const struct strlist *line, const char *keyword)
     return value;
 }
 
-/* A section inherits from the defaults that it names with `from`, or else from the latest ones. */
+/*
+ * Returns the defaults section that applies, or NULL. A section inherits from the defaults that it
+ * names with `from`, or else from the latest ones.
+ */
 static const struct haproxy_section *find_defaults(const struct haproxy_sections *earlier,
                                                    const struct strlist *header)
 {
@@ -147,7 +150,10 @@ static enum required_role role_of_line(const struct strlist *line)
     return ROLE_UNSPECIFIED;
 }
 
-/* A server must pass all rules, so the strictest one decides. */
+/*
+ * Returns the role that the health check requires. A server must pass all rules, so the strictest
+ * one decides.
+ */
 static enum required_role role_of_rules(const struct haproxy_section *section)
 {
     enum required_role role = ROLE_UNSPECIFIED;
@@ -206,8 +212,9 @@ static bool line_refers_to(const struct strlist *line, const char *backend)
 }
 
 /*
- * A backend that only feeds <haproxy>-status carries no traffic. It has to keep its own slow
- * checks, which stop the virtual IP from moving during a failover.
+ * Returns true if clients are sent to the backend. A backend that only feeds <haproxy>-status
+ * carries no traffic. It has to keep its own slow checks, which stop the virtual IP from moving
+ * during a failover.
  */
 static bool carries_traffic(const struct haproxy_sections *sections,
                             const struct haproxy_section *backend)

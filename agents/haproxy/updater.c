@@ -189,7 +189,10 @@ static void write_list(const char *directory, const char *name, const struct str
     (void)state_file_write(directory, name, *text ? text : NULL);
 }
 
-/* After a reload every server is up for a moment, so a backend is mixed if two runs find it so. */
+/*
+ * Saves the results of a periodic run. After a reload every server is up for a moment, so a backend
+ * is mixed if two runs find it so.
+ */
 static void write_periodic_state(struct haproxy_updater *updater,
                                  const struct update_result *result)
 {
@@ -272,7 +275,7 @@ static void start_next_update(void *data, int rc)
     (void)worker_start(updater->update_worker, update_run, start_next_update);
 }
 
-/* `first` is the index of the resource to begin with. */
+/* Queues an update of all resources. `first` is the index of the resource to begin with. */
 static void queue_update(struct haproxy_updater *updater, enum route_trigger trigger, size_t first)
 {
     const struct haproxy_primaries *all = &updater->primaries;
@@ -360,7 +363,10 @@ static void poll_done(void *data, int rc)
     }
 }
 
-/* In a healthy cluster every primary is confirmed, and Pacemaker is not polled. */
+/*
+ * Polls Pacemaker for the unconfirmed primaries. In a healthy cluster every primary is confirmed,
+ * and Pacemaker is not polled.
+ */
 static void poll_unconfirmed(struct haproxy_updater *updater)
 {
     bool is_overdue = clock_ms() >= updater->polled_ms + SETTLED_MS;
@@ -395,7 +401,7 @@ static void on_periodic_timer(void *data)
     loop_timer_start(updater->periodic, PERIODIC_MS);
 }
 
-/* An HAProxy that release 1.0.0 has started has no such file. */
+/* Creates the list of write backends if it is missing, as it is for an HAProxy started by 1.0.0. */
 static void ensure_write_backends(const struct ocf_context *context,
                                   const struct haproxy_params *params)
 {

@@ -181,8 +181,9 @@ static int watch_open(void *data)
 }
 
 /*
- * An operator who stops this program in maintenance mode is taking HAProxy out of the cluster, for
- * example to return to Sentinel. In all other cases the agent stops HAProxy or restarts us.
+ * Unblocks the servers if the resource is unmanaged. An operator who stops this program in
+ * maintenance mode is taking HAProxy out of the cluster, for example to return to Sentinel. In all
+ * other cases the agent stops HAProxy or restarts us.
  */
 static void release_servers_if_unmanaged(const struct ocf_context *context)
 {

@@ -59,9 +59,10 @@ static bool has_crashed(const struct redis_view *view)
 }
 
 /*
- * Every start and every failover interrupts the replication link briefly. The status attribute
- * shows that immediately. The exit code only does so after a grace period, because a degraded
- * result stays in crm_mon until it is cleaned up.
+ * Returns true if the monitor should report a lost replication link. Every start and every failover
+ * interrupts the replication link briefly. The status attribute shows that immediately. The exit
+ * code only does so after a grace period, because a degraded result stays in crm_mon until it is
+ * cleaned up.
  */
 static bool is_link_lost(const struct redis_server *server, const struct redis_info *info)
 {
@@ -256,7 +257,10 @@ static enum ocf_exit check_restart(const struct redis_server *server, const stru
     return rc == OCF_RUNNING_PROMOTED ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED;
 }
 
-/* Pacemaker runs its alert agents for a degraded result, but does not restart the server. */
+/*
+ * Reports an earlier crash as a degraded result. Pacemaker runs its alert agents for a degraded
+ * result, but does not restart the server.
+ */
 static enum ocf_exit report_past_crash(const struct redis_server *server, bool is_promoted,
                                        const char *reason)
 {
@@ -318,10 +322,10 @@ static void wait_for_role_move(const struct redis_server *server, struct redis_v
 }
 
 /*
- * Pacemaker runs a monitor right after a demotion, and on a loaded node it runs nothing else until
- * that monitor returns. Waiting would delay the promotion of another server, and reporting the
- * crash would make Pacemaker recover this one first. The report is therefore left to the next
- * monitor.
+ * Returns true if a stopped server is left for a later monitor to report. Pacemaker runs a monitor
+ * right after a demotion, and on a loaded node it runs nothing else until that monitor returns.
+ * Waiting would delay the promotion of another server, and reporting the crash would make Pacemaker
+ * recover this one first. The report is therefore left to the next monitor.
  */
 static bool should_defer_report(const struct redis_server *server, const struct redis_view *view,
                                 const struct redis_watch_status *watch)
@@ -332,7 +336,8 @@ static bool should_defer_report(const struct redis_server *server, const struct 
 }
 
 /*
- * A demotion that restarts a crashed server does not wait for it, and so cannot send credentials.
+ * Sets the replication credentials of a server that has just started. A demotion that restarts a
+ * crashed server does not wait for it, and so cannot send credentials.
  */
 static void complete_restart(const struct redis_server *server, struct redis_view *view)
 {
@@ -344,7 +349,10 @@ static void complete_restart(const struct redis_server *server, struct redis_vie
         redis_set_replication_credentials(server, view, server->context->deadline);
 }
 
-/* A demotion cannot restart a crashed server while the old process still holds the port. */
+/*
+ * Returns true if a demotion has left the restart to the monitor. A demotion cannot restart a
+ * crashed server while the old process still holds the port.
+ */
 static bool is_restart_pending(const struct redis_server *server, const struct redis_view *view)
 {
     if (view->state != REDIS_STOPPED || server->context->is_probe)
@@ -373,9 +381,10 @@ static enum ocf_exit run_pending_restart(const struct redis_server *server,
 }
 
 /*
- * Pacemaker 2.1.5 records a reload-agent as a start, which replaces its record of the promotion.
- * When the role moves, it may then assume that this server is already demoted, and run a monitor
- * for the Unpromoted role instead of a demotion.
+ * Returns true if a failed primary is being monitored as a replica. Pacemaker 2.1.5 records a
+ * reload-agent as a start, which replaces its record of the promotion. When the role moves, it may
+ * then assume that this server is already demoted, and run a monitor for the Unpromoted role
+ * instead of a demotion.
  */
 static bool is_demotion_missing(const struct redis_server *server, const struct redis_view *view,
                                 const struct redis_watch_status *watch)

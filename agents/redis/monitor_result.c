@@ -34,8 +34,9 @@ static enum ocf_exit stopped_result(const struct redis_monitor_input *input, cha
 }
 
 /*
- * The agent cannot query a server that rejects its connection, so the last known role is reported.
- * This is not a failure: clients are still being served, and a restart could lose unsaved data.
+ * Returns the result for a server that cannot be queried. The agent cannot query a server that
+ * rejects its connection, so the last known role is reported. This is not a failure: clients are
+ * still being served, and a restart could lose unsaved data.
  */
 static enum ocf_exit inaccessible_result(const struct redis_monitor_input *input, bool is_promoted,
                                          char **reason)
@@ -52,7 +53,10 @@ static enum ocf_exit inaccessible_result(const struct redis_monitor_input *input
     return degraded_code(is_promoted);
 }
 
-/* `log` is the last replication warning in the replica's log. The caller frees the reason. */
+/*
+ * Returns the exit reason for a failed full sync. `log` is the last replication warning in the
+ * replica's log. The caller frees the reason.
+ */
 static char *sync_failure_reason(const char *detail, const char *log)
 {
     if (strstr(log, "RDB format version"))
@@ -60,7 +64,10 @@ static char *sync_failure_reason(const char *detail, const char *log)
     return finding_reason(FINDING_FULL_SYNC_FAILED, "log", log, "detail", detail);
 }
 
-/* `log` is as above, or NULL if there is no such warning. The caller frees the reason. */
+/*
+ * Returns the exit reason for a lost replication link. `log` is as above, or NULL if there is no
+ * such warning. The caller frees the reason.
+ */
 static char *link_down_reason(const struct redis_info *info, const char *log)
 {
     cleanup_free char *address = xasprintf("%s:%d", info->primary_host, info->primary_port);
@@ -72,7 +79,10 @@ static char *link_down_reason(const struct redis_info *info, const char *log)
     return finding_reason(FINDING_REPLICA_LINK_DOWN, "address", address, "log", log);
 }
 
-/* `error` is the server's reply to the test write. The caller frees the reason. */
+/*
+ * Returns the exit reason for a rejected write. `error` is the server's reply to the test write.
+ * The caller frees the reason.
+ */
 static char *write_failure_reason(const char *error)
 {
     /* If only the agent's user is rejected, clients may still be able to write. */
@@ -173,7 +183,10 @@ bool redis_role_change_is_pending(const struct redis_monitor_input *input)
     return input->promoted != is_primary;
 }
 
-/* The next role change of such a server would fail, so the monitor warns about it in advance. */
+/*
+ * Returns true if the server rejects a command that redis-watch needs. The next role change of such
+ * a server would fail, so the monitor warns about it in advance.
+ */
 static bool rejects_required_command(const struct redis_monitor_input *input)
 {
     if (input->is_probe || input->watch->state != REDIS_WATCH_REJECTING)

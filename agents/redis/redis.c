@@ -252,8 +252,9 @@ static enum ocf_exit redis_notify(const struct ocf_context *context, const void 
 }
 
 /*
- * All reloadable parameters concern redis-watch rather than the server. The configuration is not
- * validated here, because a failed reload would make Pacemaker restart a healthy server.
+ * Implements the reload-agent action. All reloadable parameters concern redis-watch rather than the
+ * server. The configuration is not validated here, because a failed reload would make Pacemaker
+ * restart a healthy server.
  */
 static enum ocf_exit redis_reload_agent(const struct ocf_context *context, const void *params)
 {

@@ -50,7 +50,10 @@ static enum ocf_exit change_role(const struct redis_server *server, struct redis
     return OCF_SUCCESS;
 }
 
-/* An operator who runs the action by hand while there is no primary is pointed to redis-ha. */
+/*
+ * Sets the exit reason of a failed promotion. For a manual run while there is no primary, it refers
+ * the operator to redis-ha.
+ */
 static enum ocf_exit fail_promotion(const struct redis_server *server, const char *reason)
 {
     struct redis_watch_status watch = {.state = REDIS_WATCH_NONE};
@@ -136,8 +139,9 @@ static enum ocf_exit demote_by_watch(const struct redis_server *server, struct r
 }
 
 /*
- * A timeout alone is not enough if redis-watch is running and has not declared the server hung. It
- * may be executing a slow command, and may have data that no other server has.
+ * Returns true if the server is considered hung. A timeout alone is not enough if redis-watch is
+ * running and has not declared the server hung. It may be executing a slow command, and may have
+ * data that no other server has.
  */
 static bool is_hung(const struct redis_view *view, const struct redis_watch_status *watch)
 {
@@ -165,8 +169,9 @@ enum ocf_exit redis_demote_server(const struct redis_server *server,
 }
 
 /*
- * A server that stays down accepts no writes, so its demotion succeeds, and a later monitor reports
- * the failure. Failing now would make Pacemaker stop and start it before promoting another server.
+ * Completes the demotion of a server that is not restarted. A server that stays down accepts no
+ * writes, so its demotion succeeds, and a later monitor reports the failure. Failing now would make
+ * Pacemaker stop and start it before promoting another server.
  *
  * The failure is reported immediately if redis-watch is not running, since no other server would be
  * promoted in the meantime, or if the process is still alive.
@@ -185,8 +190,9 @@ static enum ocf_exit leave_down(const struct redis_server *server,
 }
 
 /*
- * If redis-watch is running, another server is about to be promoted, so the demotion does not wait.
- * The next monitor completes the restart, or performs it if the port is still in use now.
+ * Restarts the server as a replica. If redis-watch is running, another server is about to be
+ * promoted, so the demotion does not wait. The next monitor completes the restart, or performs it
+ * if the port is still in use now.
  */
 static enum ocf_exit restart_as_replica(const struct redis_server *server,
                                         const struct redis_watch_status *watch,

@@ -38,9 +38,10 @@ static bool is_connected(const struct redis_server *server, struct redis_view *v
 }
 
 /*
- * A plain SHUTDOWN saves only if the running settings call for it. `save` or `appendonly` may have
- * been changed since the start, at run time or in redis.conf, so SHUTDOWN SAVE is used if
- * redis.conf expects persistent data and there is no AOF.
+ * Returns true if the shutdown must request a save. A plain SHUTDOWN saves only if the running
+ * settings call for it. `save` or `appendonly` may have been changed since the start, at run time
+ * or in redis.conf, so SHUTDOWN SAVE is used if redis.conf expects persistent data and there is no
+ * AOF.
  */
 static bool needs_explicit_save(const struct redis_server *server, const struct redis_view *view)
 {

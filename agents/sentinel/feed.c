@@ -177,8 +177,8 @@ static void reset_sentinel(struct feed *feed, const struct sentinel_entry *prima
 }
 
 /*
- * Sentinel only accepts a new primary from another Sentinel. If there is no peer, a placeholder is
- * used and then removed again.
+ * Informs Sentinel of the new primary. Sentinel only accepts a new primary from another Sentinel.
+ * If there is no peer, a placeholder is used and then removed again.
  *
  * When Sentinel sees a higher current epoch, it writes its configuration to disk before it
  * processes the primary. To keep the disk out of the failover, that epoch is sent in a second
@@ -209,9 +209,10 @@ static void announce_primary(struct feed *feed, const struct sentinel_entry *bef
 }
 
 /*
- * Clients that reconnected to the previous primary while Sentinel still reported it may stay there
- * forever, although it rejects their writes. So redis-watch is asked to disconnect them once
- * Sentinel reports the new primary. Sentinel does the same after a failover of its own.
+ * Disconnects the clients of the local server. Clients that reconnected to the previous primary
+ * while Sentinel still reported it may stay there forever, although it rejects their writes. So
+ * redis-watch is asked to disconnect them once Sentinel reports the new primary. Sentinel does the
+ * same after a failover of its own.
  */
 static void disconnect_clients(const struct announcement *announcement)
 {
@@ -309,9 +310,10 @@ static void save_peer_keys(struct feed *feed)
 }
 
 /*
- * Our Sentinels ignore hello messages on the monitored servers (see file.c), so they cannot
- * discover each other. Instead, each daemon sends "redis-ha-sentinel 1 RESOURCE HOST PORT ID KEY"
- * to the CPG group. Later versions may append fields.
+ * Announces the local Sentinel to the other nodes. Our Sentinels ignore hello messages on the
+ * monitored servers (see file.c), so they cannot discover each other. Instead, each daemon sends
+ * "redis-ha-sentinel 1 RESOURCE HOST PORT ID KEY" to the CPG group. Later versions may append
+ * fields.
  */
 static void introduce_self(struct feed *feed)
 {
@@ -405,8 +407,9 @@ static int count_nodes(void *data)
 }
 
 /*
- * Each node has at most one Sentinel, so any surplus belongs to removed nodes. SENTINEL RESET drops
- * all peers, and the live ones are reintroduced immediately.
+ * Resets Sentinel if it has more peers than there are nodes. Each node has at most one Sentinel, so
+ * any surplus belongs to removed nodes. SENTINEL RESET drops all peers, and the live ones are
+ * reintroduced immediately.
  */
 static void on_nodes_counted(void *data, int rc)
 {
@@ -422,7 +425,10 @@ static void on_nodes_counted(void *data, int rc)
     introduce_peers(feed, primary);
 }
 
-/* Sentinel never removes a peer by itself, and dead peers count towards the required majority. */
+/*
+ * Starts counting the nodes if a peer is unreachable. Sentinel never removes a peer by itself, and
+ * dead peers count towards the required majority.
+ */
 static void check_for_removed_nodes(struct feed *feed)
 {
     int64_t now = clock_ms();
@@ -457,8 +463,9 @@ static void on_masters_reply(void *data, const struct redis_reply *reply)
 }
 
 /*
- * After the primary's node changes its address, Sentinel lists the primary as a replica too, and
- * would reconfigure it to replicate from itself. A reset removes that entry.
+ * Resets Sentinel if it lists the primary as a replica. After the primary's node changes its
+ * address, Sentinel lists the primary as a replica too, and would reconfigure it to replicate from
+ * itself. A reset removes that entry.
  */
 static void on_replicas_reply(void *data, const struct redis_reply *reply)
 {
@@ -508,7 +515,7 @@ static void on_connected(void *data)
     poll_sentinel(feed);
 }
 
-/* All outstanding commands have already failed when this is called. */
+/* Schedules a reconnection. All outstanding commands have already failed when this is called. */
 static void on_disconnected(void *data, int rc, const char *text)
 {
     struct feed *feed = data;

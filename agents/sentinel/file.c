@@ -148,8 +148,9 @@ static void write_tls(const struct redis_conf *conf, FILE *out)
 }
 
 /*
- * Sentinel has a single TLS switch for all outgoing connections, so it must use TLS if Redis does.
- * The settings come from redis.conf, unless the `config` file has its own tls-port.
+ * Writes the port and TLS directives. Sentinel has a single TLS switch for all outgoing
+ * connections, so it must use TLS if Redis does. The settings come from redis.conf, unless the
+ * `config` file has its own tls-port.
  */
 static void write_port(const struct sentinel_server *server, const struct sentinel_redis *redis,
                        const struct redis_conf *config, FILE *out)
@@ -165,7 +166,10 @@ static void write_port(const struct sentinel_server *server, const struct sentin
         write_tls(redis->conf, out);
 }
 
-/* The default user stays disabled until sentinel_configure() has set its permissions. */
+/*
+ * Writes the ACL users. The default user stays disabled until sentinel_configure() has set its
+ * permissions.
+ */
 static void write_users(const struct sentinel_identity *self, FILE *out)
 {
     fprintf(out,
@@ -178,11 +182,11 @@ static void write_users(const struct sentinel_identity *self, FILE *out)
 }
 
 /*
- * Sentinel trusts any hello message that is published on a monitored server. It receives them with
- * SUBSCRIBE. Messages from PSUBSCRIBE have a different format, which Sentinel only treats as a sign
- * of life. Renaming the command thus leaves sentinel-feed and our other Sentinels as the only
- * sources of a new primary. A node without corosync depends on the published messages, so it is
- * exempt.
+ * Makes Sentinel ignore hello messages on the monitored servers. Sentinel trusts any hello message
+ * that is published on a monitored server. It receives them with SUBSCRIBE. Messages from
+ * PSUBSCRIBE have a different format, which Sentinel only treats as a sign of life. Renaming the
+ * command thus leaves sentinel-feed and our other Sentinels as the only sources of a new primary. A
+ * node without corosync depends on the published messages, so it is exempt.
  */
 static void write_hello_filter(const struct ocf_context *context, const char *name, FILE *out)
 {
@@ -231,7 +235,8 @@ static void write_managed_settings(const struct sentinel_server *server,
 /* ---- the file ---- */
 
 /*
- * Sentinel rewrites its configuration, so its user must own the directory and be able to reach it.
+ * Creates Sentinel's directory. Sentinel rewrites its configuration, so its user must own the
+ * directory and be able to reach it.
  */
 static int make_directory(const struct sentinel_server *server)
 {

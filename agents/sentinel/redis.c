@@ -26,7 +26,10 @@ static char *read_redis_state(const struct sentinel_server *server, const char *
     return state_file_read(directory, name);
 }
 
-/* Call this before reading the file, so that a concurrent change is detected the next time. */
+/*
+ * Records a file's inode, modification time and size. Call this before reading the file, so that a
+ * concurrent change is detected the next time.
+ */
 static void add_file_stamp(struct sentinel_redis *redis, const char *path)
 {
     cleanup_free char *before = redis->file_stamps;
@@ -59,8 +62,9 @@ static void read_conf(const struct sentinel_server *server, const char *path,
 }
 
 /*
- * The Redis agent's state file `auth` has two lines: the path of its auth_file, which may be empty,
- * and the path of its redis.conf.
+ * Reads the configuration and credentials of the Redis resource. The Redis agent's state file
+ * `auth` has two lines: the path of its auth_file, which may be empty, and the path of its
+ * redis.conf.
  */
 static void read_resource(const struct sentinel_server *server, struct sentinel_redis *redis)
 {

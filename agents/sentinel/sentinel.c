@@ -210,8 +210,9 @@ static enum ocf_exit check_health(const struct sentinel_server *server,
 }
 
 /*
- * Clients need the other Sentinels while this one restarts. So each Sentinel waits for its own slot
- * in a cycle of wall-clock time. The slots are assigned in the order of the Sentinels' keys.
+ * Waits until this Sentinel may restart. Clients need the other Sentinels while this one restarts.
+ * So each Sentinel waits for its own slot in a cycle of wall-clock time. The slots are assigned in
+ * the order of the Sentinels' keys.
  */
 static void wait_for_restart_slot(const struct sentinel_server *server)
 {
@@ -227,8 +228,9 @@ static void wait_for_restart_slot(const struct sentinel_server *server)
 }
 
 /*
- * Sentinel loads its certificates and its TLS mode only at startup. Sets *needs_restart if either
- * has changed. Returns OCF_DEGRADED if new certificates fail their test, or else OCF_SUCCESS.
+ * Checks for changes to the TLS configuration. Sentinel loads its certificates and its TLS mode
+ * only at startup. Sets *needs_restart if either has changed. Returns OCF_DEGRADED if new
+ * certificates fail their test, or else OCF_SUCCESS.
  */
 static enum ocf_exit check_tls(const struct sentinel_server *server,
                                const struct sentinel_redis *redis, bool *needs_restart)
@@ -321,7 +323,10 @@ static enum ocf_exit sentinel_monitor(const struct ocf_context *context, const v
 
 /* ---- reload-agent ---- */
 
-/* The monitor applies changed parameters, so a reload only has to run it. */
+/*
+ * Implements the reload-agent action. The monitor applies changed parameters, so a reload only has
+ * to run it.
+ */
 static enum ocf_exit sentinel_reload(const struct ocf_context *context, const void *params)
 {
     enum ocf_exit rc = sentinel_monitor(context, params);

@@ -153,8 +153,9 @@ static int wait_until_ready(const struct sentinel_server *server, struct redis_c
 }
 
 /*
- * The last line of Sentinel's output explains why it exited. For a configuration error, it first
- * prints "at line 3" and the offending line, which is omitted because it may contain a password.
+ * Sets the exit reason for a failed start. The last line of Sentinel's output explains why it
+ * exited. For a configuration error, it first prints "at line 3" and the offending line, which is
+ * omitted because it may contain a password.
  */
 static enum ocf_exit report_failed_launch(const struct sentinel_server *server, off_t log_offset,
                                           int rc)

@@ -10,7 +10,10 @@
 
 #define HOST_CHARACTERS "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.:-_%"
 
-/* The host is passed on in hello messages and attributes, so it must not contain separators. */
+/*
+ * Returns true if the host is safe to use. The host is passed on in hello messages and attributes,
+ * so it must not contain separators.
+ */
 static bool is_valid_host(const char *host, size_t size)
 {
     return strlen(host) < size && host[strspn(host, HOST_CHARACTERS)] == '\0';

@@ -122,7 +122,10 @@ static void on_wake_timer(void *watch)
     watch_signal_event(watch, PROTOCOL_EVENT_WAKE);
 }
 
-/* No module raises an event before the loop runs, so all handles are set by the first one. */
+/*
+ * Opens all modules. No module raises an event before the loop runs, so all handles are set by the
+ * first one.
+ */
 static int open_modules(void *data)
 {
     struct watch *watch = data;

@@ -74,7 +74,10 @@ int privileges_load(const char *path, struct privileges *privileges)
     return 0;
 }
 
-/* setfsuid() and setfsgid() return the previous ID, and an invalid argument changes nothing. */
+/*
+ * Returns the file system user ID. setfsuid() and setfsgid() return the previous ID, and an invalid
+ * argument changes nothing.
+ */
 static uid_t current_fsuid(void)
 {
     return (uid_t)setfsuid((uid_t)-1);

@@ -74,7 +74,8 @@ static void on_ring_change(cpg_handle_t handle, struct cpg_ring_id ring, uint32_
 /* ---- Connection handling ---- */
 
 /*
- * Initialization is serialized, because libcpg can give the same handle to two concurrent callers.
+ * Initializes the CPG handle. Initialization is serialized, because libcpg can give the same handle
+ * to two concurrent callers.
  */
 static cs_error_t begin_session(struct cpg_group *group, cpg_model_v1_data_t *model)
 {

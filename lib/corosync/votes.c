@@ -33,7 +33,10 @@ static int read_settings(votequorum_handle_t handle, struct votes *votes)
     return 0;
 }
 
-/* votequorum knows only the nodes that it has seen. For the others, the node list applies. */
+/*
+ * Reads the votes of a node. votequorum knows only the nodes that it has seen. For the others, the
+ * node list applies.
+ */
 static int read_node(votequorum_handle_t handle, const struct node *node, uint32_t *votes)
 {
     struct votequorum_info info;

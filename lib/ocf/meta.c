@@ -62,8 +62,8 @@ static bool is_sole_member_of_group(const struct param *table, const struct para
 }
 
 /*
- * A computed default is described in the text, because tools treat the `default` attribute as a
- * value that can be set.
+ * Prints a parameter's longdesc element. A computed default is described in the text, because tools
+ * treat the `default` attribute as a value that can be set.
  */
 static void print_param_longdesc(FILE *out, const struct param *param)
 {

@@ -130,7 +130,10 @@ static enum ocf_exit print_document(const struct ocf_agent *agent,
     return OCF_SUCCESS;
 }
 
-/* The instance name becomes a directory name, so it must be a single path component. */
+/*
+ * Validates the instance name. The instance name becomes a directory name, so it must be a single
+ * path component.
+ */
 static enum ocf_exit validate_instance(const char *instance)
 {
     bool is_dot_entry = str_eq(instance, ".") || str_eq(instance, "..");
@@ -244,10 +247,10 @@ static enum ocf_exit report_degraded(const char *problem, enum ocf_exit code)
 }
 
 /*
- * `crm_resource --force-...` and manual runs invoke an action on a cluster resource without the
- * cluster's variables. Every action that Pacemaker runs therefore saves them in a state file, and
- * other actions restore them from it. A reboot empties /run, but Pacemaker probes every resource
- * afterwards. The caller frees *node after the action.
+ * Saves or restores the cluster's variables. `crm_resource --force-...` and manual runs invoke an
+ * action on a cluster resource without the cluster's variables. Every action that Pacemaker runs
+ * therefore saves them in a state file, and other actions restore them from it. A reboot empties
+ * /run, but Pacemaker probes every resource afterwards. The caller frees *node after the action.
  */
 static void sync_cluster_context(struct ocf_context *context, char **node)
 {

@@ -369,7 +369,10 @@ static void write_pending(struct attr_manager *manager)
     }
 }
 
-/* attrd ignores a value that it already has, so this does not change the CIB. */
+/*
+ * Writes all attributes again. attrd ignores a value that it already has, so this does not change
+ * the CIB.
+ */
 static void rewrite_all(void *owner)
 {
     struct attr_manager *manager = owner;
@@ -379,8 +382,11 @@ static void rewrite_all(void *owner)
     write_pending(manager);
 }
 
-/* If no connection can be made, the one that reports a restart of the controller may be missing
- * too. The CIB is therefore refreshed as well; see controller_open(). */
+/*
+ * Rewrites the attributes when the timer expires. If no connection can be made, the one that
+ * reports a restart of the controller may be missing too. The CIB is therefore refreshed as well;
+ * see controller_open().
+ */
 static void on_rewrite_timer(void *owner)
 {
     struct attr_manager *manager = owner;

@@ -40,7 +40,8 @@ char *simulate_text(xmlDoc *cib);
 
 #define PACEMAKER_CLIENT "redis-ha" /* Our client name in Pacemaker's logs. */
 /*
- * The main thread must call this before using Pacemaker's libraries. Repeated calls are harmless.
+ * Prepares Pacemaker's libraries for use. The main thread must call this before using Pacemaker's
+ * libraries. Repeated calls are harmless.
  */
 void pacemaker_prepare(void);
 

@@ -160,7 +160,10 @@ static char *operation_settings(xmlDoc *cib)
     return select_xml(cib, "/cib/configuration/resources | /cib/configuration/op_defaults");
 }
 
-/* A graph without a Promoted monitor proves nothing about on-fail, so it is not cached. */
+/*
+ * Stores the monitors of the Promoted role. A graph without a Promoted monitor proves nothing about
+ * on-fail, so it is not cached.
+ */
 static void cache_monitors(struct scheduler *scheduler, const struct promoted_monitors *monitors,
                            const char *settings)
 {
@@ -258,7 +261,10 @@ static bool is_role_urgent(const struct scheduler *scheduler, xmlDoc *cib)
     return is_urgent;
 }
 
-/* After a failure the prepared answer is used, unless the constraints have changed since. */
+/*
+ * Recomputes role_is_urgent. After a failure the prepared answer is used, unless the constraints
+ * have changed since.
+ */
 static void update_urgency(struct scheduler *scheduler, xmlDoc *cib)
 {
     cleanup_free char *constraints = select_xml(cib, "/cib/configuration/constraints");
@@ -277,8 +283,9 @@ static void remove_node(xmlNode *node, void *data)
 }
 
 /*
- * Pacemaker resolves on-fail for each monitor that it starts. To see the result, the history of the
- * running monitors is removed, along with any setting that would keep them from being started.
+ * Determines how Pacemaker would handle a failure of the primary. Pacemaker resolves on-fail for
+ * each monitor that it starts. To see the result, the history of the running monitors is removed,
+ * along with any setting that would keep them from being started.
  */
 static void update_failure(struct scheduler *scheduler, xmlDoc *cib)
 {

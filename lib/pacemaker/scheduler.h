@@ -70,7 +70,10 @@ struct scheduler_events {
     void (*failure)(void *data, const struct failure_rules *rules);
 };
 
-/* The result lives as long as the program. No event is delivered before this function returns. */
+/*
+ * Creates the scheduler client. The result lives as long as the program. No event is delivered
+ * before this function returns.
+ */
 struct scheduler *scheduler_open(struct loop *loop, const struct scheduler_query *query,
                                  const struct scheduler_events *events, void *data);
 /* Selects the result that is kept up to date in the background. Initially there is none. */

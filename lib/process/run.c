@@ -21,7 +21,10 @@
 #define REAP_MS        1000
 #define CANCEL_POLL_MS 100
 
-/* A new session keeps the program from typing into the terminal of the user who started us. */
+/*
+ * Switches to `user` in a new session. A new session keeps the program from typing into the
+ * terminal of the user who started us.
+ */
 static int drop_privileges(const struct privileges *user)
 {
     if (setsid() < 0 || chdir("/") < 0)

@@ -155,7 +155,10 @@ static int match_score(const struct listener *listener, const char *host)
     return str_eq(listener->address, "::");
 }
 
-/* An empty address matches every listener on the port. */
+/*
+ * Returns true if the listener matches the address and port. An empty address matches every
+ * listener on the port.
+ */
 static bool matches_tcp(const struct listener *listener, const char *address, int port)
 {
     if (listener->port != port)
@@ -432,7 +435,10 @@ static bool is_connected_to(int fd, const char *peer)
     return str_eq(found, peer);
 }
 
-/* Connecting to an AF_UNSPEC address resets the connection; see connect(2). */
+/*
+ * Resets a TCP connection. Connecting to an AF_UNSPEC address resets the connection; see
+ * connect(2).
+ */
 static int disconnect(int fd)
 {
     const struct sockaddr unspecified = {.sa_family = AF_UNSPEC};

@@ -169,7 +169,10 @@ static struct pending_command *find_overdue(const struct redis_async *connection
     return NULL;
 }
 
-/* A command stays in the queue after it times out, because replies are matched by their order. */
+/*
+ * Fails the overdue commands. A command stays in the queue after it times out, because replies are
+ * matched by their order.
+ */
 static void on_timeout(void *data)
 {
     struct redis_async *connection = data;

@@ -311,8 +311,8 @@ static void directory_close(void *directory)
 }
 
 /*
- * As in Redis 7, a pattern that matches nothing is not an error, so conf.d may be empty.
- * Directories, which glob() marks with a slash, are skipped.
+ * Reads the files that match an `include` pattern. As in Redis 7, a pattern that matches nothing is
+ * not an error, so conf.d may be empty. Directories, which glob() marks with a slash, are skipped.
  */
 static int include_glob(struct reader *reader, const char *pattern, const struct source *source)
 {
@@ -354,9 +354,9 @@ static int include(struct reader *reader, const char *name, const struct source 
 }
 
 /*
- * The server changes its directory immediately (setConfigDirOption()), so later relative paths
- * start there. A path beyond PATH_MAX is not extended further, since the server would not start
- * anyway.
+ * Applies a `dir` directive. The server changes its directory immediately (setConfigDirOption()),
+ * so later relative paths start there. A path beyond PATH_MAX is not extended further, since the
+ * server would not start anyway.
  */
 static void change_directory(struct redis_conf *conf, const char *dir)
 {
@@ -521,7 +521,8 @@ static struct addrinfo *resolve_host(const char *host)
 }
 
 /*
- * The all-zero address covers its whole family. Redis's IPv6 sockets do not accept IPv4 (anet.c).
+ * Returns true if a socket bound to `bound` accepts connections to `address`. The all-zero address
+ * covers its whole family. Redis's IPv6 sockets do not accept IPv4 (anet.c).
  */
 static bool covers(const struct addrinfo *bound, const struct addrinfo *address)
 {

@@ -59,7 +59,10 @@ static int receive_reply(struct download *download)
     return 0;
 }
 
-/* A server rejects the options that it does not know, and works without them. */
+/*
+ * Negotiates the options and queues SYNC. A server rejects the options that it does not know, and
+ * works without them.
+ */
 static int handshake(struct download *download, const struct redis_endpoint *endpoint)
 {
     static const char *const options[][4] = {
@@ -159,7 +162,10 @@ static int receive_sized(struct download *download)
     return rc;
 }
 
-/* The last bytes are always held back, because they may turn out to be the mark. */
+/*
+ * Receives and stores data up to the end mark. The last bytes are always held back, because they
+ * may turn out to be the mark.
+ */
 static int receive_until_mark(struct download *download, const char *mark)
 {
     char buffer[BUFFER_SIZE] = {0};

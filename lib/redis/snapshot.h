@@ -19,9 +19,10 @@ struct redis_snapshot {
 };
 
 /*
- * The endpoint's user needs the ACL permissions +replconf and +sync. The caller syncs the file.
- * Returns 0, -ECANCELED, -ETIMEDOUT if the deadline passes or the server is silent for 30 s,
- * -EREMOTEIO if the server refuses, or another -errno. After a failure the caller frees *problem.
+ * Downloads a snapshot from the server. The endpoint's user needs the ACL permissions +replconf and
+ * +sync. The caller syncs the file. Returns 0, -ECANCELED, -ETIMEDOUT if the deadline passes or the
+ * server is silent for 30 s, -EREMOTEIO if the server refuses, or another -errno. After a failure
+ * the caller frees *problem.
  */
 int redis_snapshot_download(const struct redis_endpoint *endpoint, struct deadline deadline,
                             struct redis_snapshot *snapshot, char **problem);

@@ -21,7 +21,7 @@ int redis_tls_new(const struct redis_tls_files *files, struct redis_tls **tls);
  * negative errno value.
  */
 int redis_tls_begin(struct redis_tls *tls, int fd);
-/* NULL is ignored. */
+/* Frees the TLS state. NULL is ignored. */
 void redis_tls_free(struct redis_tls *tls);
 
 /*

@@ -199,7 +199,10 @@ static int64_t youngest_file_ms(const struct tls_renewal *renewal)
     return files_min_age_ms(paths, ARRAY_SIZE(paths), renewal->server.cert_user);
 }
 
-/* The result borrows its strings from both arguments. */
+/*
+ * Returns a copy of `files` that trusts only `ca_file`. The result borrows its strings from both
+ * arguments.
+ */
 static struct redis_tls_files with_ca(struct redis_tls_files files, char *ca_file)
 {
     files.ca_file = ca_file;
@@ -209,9 +212,10 @@ static struct redis_tls_files with_ca(struct redis_tls_files files, char *ca_fil
 }
 
 /*
- * New files can fit each other and still lock the server out, because peers and clients may trust
- * only the CAs that it has loaded so far. There is nothing to lose, though, if those CAs do not
- * verify the running certificate either, for example because it has expired.
+ * Returns true if the loaded CAs reject the new certificate. New files can fit each other and still
+ * lock the server out, because peers and clients may trust only the CAs that it has loaded so far.
+ * There is nothing to lose, though, if those CAs do not verify the running certificate either, for
+ * example because it has expired.
  */
 static bool is_unknown_to_loaded_cas(const struct tls_renewal *renewal)
 {
@@ -230,8 +234,9 @@ static bool is_unknown_to_loaded_cas(const struct tls_renewal *renewal)
 }
 
 /*
- * Without a copy of the loaded CAs, the running server stands in for its peers. Trust in one
- * direction has to be enough then, since the running certificate may be the faulty one.
+ * Returns true if the new files would break trust with the peers. Without a copy of the loaded CAs,
+ * the running server stands in for its peers. Trust in one direction has to be enough then, since
+ * the running certificate may be the faulty one.
  */
 static bool replaces_the_ca_abruptly(const struct tls_renewal *renewal)
 {

@@ -26,8 +26,9 @@ static const char *cut_last_part(char *text)
 }
 
 /*
- * An operation key is RESOURCE_ACTION_INTERVAL. The resource's ID may contain underscores, so the
- * key is split from its end. Comparing a prefix would take `redis_vip` for `redis`.
+ * Parses an operation key into *failure. An operation key is RESOURCE_ACTION_INTERVAL. The
+ * resource's ID may contain underscores, so the key is split from its end. Comparing a prefix would
+ * take `redis_vip` for `redis`.
  */
 static void parse_operation_key(const char *text, struct failed_action *failure)
 {
@@ -92,7 +93,10 @@ static bool is_failure_of(const struct failed_action *failure, const char *resou
     return str_eq(failure->resource, resource) && str_eq(failure->node, node);
 }
 
-/* crm_mon lists degraded results among the failures, although the resource is running. */
+/*
+ * Returns true if the result is only degraded. crm_mon lists degraded results among the failures,
+ * although the resource is running.
+ */
 static bool is_degraded_result(const struct failed_action *failure)
 {
     return failure->exit_code >= OCF_DEGRADED;
@@ -145,8 +149,9 @@ static bool is_primary_crash(const struct failed_action *failure)
 }
 
 /*
- * Pacemaker recovers from a crash of the primary by a demotion. The history keeps only the last
- * action, so a later promotion or stop counts too, unless that stop can be the result of the crash.
+ * Returns true if the resource has recovered from the failure. Pacemaker recovers from a crash of
+ * the primary by a demotion. The history keeps only the last action, so a later promotion or stop
+ * counts too, unless that stop can be the result of the crash.
  */
 static bool is_recovered(const struct cluster_status *cluster, const struct failed_action *failure)
 {
@@ -166,7 +171,10 @@ static bool is_recovered(const struct cluster_status *cluster, const struct fail
     return !stays_stopped && succeeded_later(cluster, failure, "stop");
 }
 
-/* A failed start explains best why a resource is not running. Otherwise the last failure counts. */
+/*
+ * Returns the exit reason of an unrecovered failure, or NULL. A failed start explains best why a
+ * resource is not running. Otherwise the last failure counts.
+ */
 static const char *unresolved_reason(const struct cluster_status *cluster,
                                      const struct failed_actions *actions, const char *resource,
                                      const char *node)

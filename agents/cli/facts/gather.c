@@ -141,7 +141,10 @@ static bool renew_report(struct facts *facts)
 
 /* ---- The local node ---- */
 
-/* Only root may read the pid file or signal the process, so a denial counts as running. */
+/*
+ * Returns true if Corosync is running. Only root may read the pid file or signal the process, so a
+ * denial counts as running.
+ */
 static bool is_corosync_running(void)
 {
     cleanup_free char *text = NULL;

@@ -69,7 +69,10 @@ static bool is_excluded_from(const struct cluster_status *cluster, const char *i
                               id, clone, node);
 }
 
-/* When a node joins, Pacemaker briefly forgets what runs on the other nodes. */
+/*
+ * Returns true if an online node has no resource history yet. When a node joins, Pacemaker briefly
+ * forgets what runs on the other nodes.
+ */
 static bool is_reprobing(const struct cluster_status *cluster)
 {
     return cluster_status_has(cluster, STATUS "/nodes/node[@type='member' and @online='true' and "
@@ -85,8 +88,9 @@ static bool node_flag(const struct reader *reader, const char *node, const char 
 }
 
 /*
- * For a node that is not in the report of redis-watch, the status attribute is all there is. A
- * probe writes that attribute also on nodes from which Redis is excluded.
+ * Reads a node's status from its attribute. For a node that is not in the report of redis-watch,
+ * the status attribute is all there is. A probe writes that attribute also on nodes from which
+ * Redis is excluded.
  */
 static void read_status_attribute(const struct reader *reader, struct facts_node *node)
 {
@@ -106,7 +110,10 @@ static void read_status_attribute(const struct reader *reader, struct facts_node
         node->has_redis = true;
 }
 
-/* The attribute has the address and port of the server that the Sentinel announces. */
+/*
+ * Finds the node that a Sentinel announces as the primary. The attribute has the address and port
+ * of the server that the Sentinel announces.
+ */
 static void read_sentinel_primary(const struct reader *reader, struct facts_node *node)
 {
     const struct facts *facts = reader->facts;
@@ -429,7 +436,10 @@ static void read_summary(const struct cluster_status *cluster, struct facts *fac
         STATUS "/summary/cluster_options[@stonith-enabled='false' or @fencing-enabled='false']");
 }
 
-/* XPath can only compare numbers, so the separators are removed from both dates. */
+/*
+ * Reads the owner of the maintenance lock, unless the lock has expired. XPath can only compare
+ * numbers, so the separators are removed from both dates.
+ */
 static void read_maintenance_lock(const struct cluster_status *cluster, struct facts *facts)
 {
     const char *prefix = text_format(LOCK_OWNER_ID, facts->resource);
@@ -443,7 +453,10 @@ static void read_maintenance_lock(const struct cluster_status *cluster, struct f
         COPY_TEXT(facts->locked_by, id + strlen(prefix));
 }
 
-/* Each node that has made a backup has an attribute with the time of its last one. */
+/*
+ * Reads the time of the most recent backup. Each node that has made a backup has an attribute with
+ * the time of its last one.
+ */
 static void read_last_backup(const struct cluster_status *cluster, struct facts *facts)
 {
     cleanup_strlist struct strlist times = cluster_status_all(

@@ -89,7 +89,10 @@ static bool is_near_maxmemory(struct redis_client *client)
            info.memory_limit - MAX(MEMORY_MARGIN, info.memory_limit / 100);
 }
 
-/* SETRANGE with an empty value changes nothing, but is rejected or paused like any other write. */
+/*
+ * Performs a test write on the primary. SETRANGE with an empty value changes nothing, but is
+ * rejected or paused like any other write.
+ */
 static enum facts_write attempt_write(struct facts *facts, const struct redis_endpoint *endpoint,
                                       int64_t timeout_ms)
 {

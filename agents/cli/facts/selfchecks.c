@@ -43,7 +43,10 @@ static bool have_all_replied(const struct facts *facts)
     return true;
 }
 
-/* The node read its clock at some time between our request and now. */
+/*
+ * Adds the node's clock skew to its self-check results. The node read its clock at some time
+ * between our request and now.
+ */
 static void add_clock_skew(const struct collector *collector, struct facts_node *node)
 {
     int64_t remote_s = facts_selfcheck_number(node, "clock");

@@ -14,7 +14,10 @@
 /* Takes the ID of a constraint. */
 #define CONSTRAINT CONFIGURATION "/constraints/*[@id='%s']"
 
-/* The ping resource is to blame only if it has reached none of its hosts on some node. */
+/*
+ * Finds the ping resource that sets the attribute, if any. The ping resource is to blame only if it
+ * has reached none of its hosts on some node.
+ */
 static void read_ping_resource(const struct cluster_status *cluster,
                                struct facts_simulation *result)
 {
@@ -125,7 +128,7 @@ static bool find_goal(const struct facts *facts, struct simulate_goal *goal)
     return false;
 }
 
-/* In these states the scheduler would do nothing, whatever the constraints are. */
+/* Returns false in states in which the scheduler would do nothing, whatever the constraints. */
 static bool is_scheduler_in_charge(const struct facts *facts)
 {
     if (!*facts->resource || facts->disabled || *facts->locked_by)

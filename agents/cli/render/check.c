@@ -42,7 +42,10 @@ static void print_finding(struct block *block, const struct finding *finding, en
     }
 }
 
-/* A finding about a node that is no longer in the cluster goes into the cluster's block. */
+/*
+ * Returns true if the finding is printed in this node's block. A finding about a node that is no
+ * longer in the cluster goes into the cluster's block.
+ */
 static bool belongs_to(const struct view *view, const struct finding *finding, const char *node)
 {
     const char *name = finding_arg(finding, "node");
@@ -50,7 +53,7 @@ static bool belongs_to(const struct view *view, const struct finding *finding, c
     return str_eq(facts_find(view->facts, name) ? name : "", node);
 }
 
-/* `node` is empty for the block of the cluster. */
+/* Prints the results for one node. `node` is empty for the block of the cluster. */
 static void print_block(FILE *out, const struct view *view, const char *node, bool lists_passed)
 {
     const struct strlist *passed = &view->findings->passed;

@@ -24,7 +24,10 @@ static int utf8_length(const unsigned char *text)
     return length;
 }
 
-/* Pacemaker truncates an exit reason at a byte, which may be in the middle of a character. */
+/*
+ * Prints a JSON string, replacing invalid UTF-8. Pacemaker truncates an exit reason at a byte,
+ * which may be in the middle of a character.
+ */
 static void print_string(FILE *out, const char *text)
 {
     fputc('"', out);

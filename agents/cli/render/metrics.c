@@ -124,7 +124,9 @@ static const char *first_action(const struct finding *finding, enum remedy_tool 
     return "redis-ha";
 }
 
-/* The texts of alerts come from this sample. Label values are escaped like JSON strings. */
+/*
+ * Prints the sample that supplies the texts of alerts. Label values are escaped like JSON strings.
+ */
 static void print_alert_texts(FILE *out, const char *name, const struct view *view)
 {
     const struct finding *worst = view->findings->first;

@@ -19,7 +19,7 @@ static const struct finding *find_recent_failover(const struct findings *finding
     return NULL;
 }
 
-/* A recent failover is usually why the operator is looking, so it goes below the first line. */
+/* Prints a recent failover directly below the first line, since it is usually the main concern. */
 static void print_failover_summary(FILE *out, const struct finding *failover)
 {
     fprintf(out, "%*s%s.\n", STATE_WIDTH, "",
@@ -77,7 +77,7 @@ static void print_nodes(FILE *out, const struct view *view)
         print_replication(out, facts, is_marked);
 }
 
-/* Several nodes often have the same problem. Its advice is printed only once. */
+/* Returns true if the finding has the same advice as the previous one, which is printed once. */
 static bool repeats_advice(const struct finding *finding, const struct finding *previous,
                            enum remedy_tool tool)
 {

@@ -12,7 +12,7 @@
 /* A marked node also shows the age of its state, if that is less than this. */
 #define SHOW_AGE_S 3600
 
-/* The primary and every abnormal state are in capitals, so that they catch the eye. */
+/* Returns the name to display. The primary and all abnormal states are in capitals for emphasis. */
 static const char *display_name(const char *value)
 {
     static const char *const names[][2] = {{"primary", "PRIMARY"},

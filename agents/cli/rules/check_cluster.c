@@ -221,7 +221,10 @@ static const char *most_common_value(const struct facts *facts, const char *name
     return common;
 }
 
-/* `software` is NULL if `name` is a setting of redis.conf rather than a version. */
+/*
+ * Reports each node whose value differs from the most common one. `software` is NULL if `name` is a
+ * setting of redis.conf rather than a version.
+ */
 static void compare_nodes(const struct facts *facts, const char *name, const char *software,
                           struct findings *findings)
 {
@@ -243,7 +246,10 @@ static void compare_nodes(const struct facts *facts, const char *name, const cha
     }
 }
 
-/* A setting can be compared only if redis-selfcheck reports it as "same.NAME". */
+/*
+ * Compares versions and settings between the nodes. A setting can be compared only if
+ * redis-selfcheck reports it as "same.NAME".
+ */
 static void check_consistency(const struct facts *facts, struct findings *findings)
 {
     compare_nodes(facts, "redis-ha", "redis-ha-agents", findings);

@@ -210,7 +210,10 @@ static void check_overcommit(const struct facts *facts, const struct facts_node 
         findings_add(findings, FINDING_OVERCOMMIT_DISABLED, node->name);
 }
 
-/* While a forked process saves the dataset, Redis may need twice its memory. */
+/*
+ * Checks that the node has enough memory. While a forked process saves the dataset, Redis may need
+ * twice its memory.
+ */
 static void check_memory(const struct facts *facts, const struct facts_node *node,
                          struct findings *findings)
 {

@@ -89,7 +89,9 @@ static void report_fencing(const struct facts *facts, const struct facts_node *n
         facts, findings_add(findings, id, node->name, "device", node->disabled_device));
 }
 
-/* One device may serve several nodes, which then share a finding. */
+/*
+ * Reports a disabled fence device. One device may serve several nodes, which then share a finding.
+ */
 static void report_disabled_device(const struct facts_node *node, struct findings *findings)
 {
     for_each_finding (finding, findings) {

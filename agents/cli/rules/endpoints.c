@@ -48,7 +48,10 @@ static bool is_placed(const struct facts *facts, const struct facts_endpoint *en
     return !*node->haproxy.status || str_eq(node->haproxy.status, "up");
 }
 
-/* A probe from the node that holds the address proves nothing, because clients are elsewhere. */
+/*
+ * Collects the nodes whose probes now fail. A probe from the node that holds the address proves
+ * nothing, because clients are elsewhere.
+ */
 static struct failed_probes find_failed_probes(const struct report *report,
                                                const struct facts_endpoint *endpoint, int port)
 {
@@ -147,7 +150,7 @@ static struct finding *explain_stopped(const struct facts_endpoint *endpoint,
     return finding;
 }
 
-/* The endpoint is stopped, or runs on a node that does not lead to the primary. */
+/* Explains why the endpoint is stopped, or runs on a node with no route to the primary. */
 static struct finding *explain_placement(const struct facts *facts,
                                          const struct facts_endpoint *endpoint,
                                          struct findings *findings)

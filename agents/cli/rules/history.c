@@ -28,7 +28,10 @@ static bool has_known_loss(const struct report_promotion *promotion)
     return promotion->lost > 0 || promotion_emptied_database(promotion);
 }
 
-/* A backup has some of the lost writes if it is newer than the data that are left. */
+/*
+ * Returns the time of a backup that is worth restoring, or NULL. A backup has some of the lost
+ * writes if it is newer than the data that are left.
+ */
 static const char *useful_backup(const struct facts *facts, const struct report_promotion *last)
 {
     bool is_dated = last->until_s || promotion_emptied_database(last);
@@ -40,7 +43,10 @@ static const char *useful_backup(const struct facts *facts, const struct report_
     return format_time(facts->backup_s, facts->now_s);
 }
 
-/* The previous primary keeps its last writes until it comes back as a replica. */
+/*
+ * Returns the node that may still have the lost writes, or NULL. The previous primary keeps its
+ * last writes until it comes back as a replica.
+ */
 static const char *holder_of_lost_writes(const struct facts *facts,
                                          const struct report_promotion *last)
 {
@@ -69,7 +75,10 @@ static void describe_loss(struct finding *finding, const struct facts *facts,
                 format_loss(last));
 }
 
-/* journalctl takes local time. The minute is rounded down, so that the cause is included. */
+/*
+ * Formats a time for --since. journalctl takes local time. The minute is rounded down, so that the
+ * cause is included.
+ */
 static const char *journal_time(uint64_t time_s)
 {
     time_t time = (time_t)time_s;

@@ -200,7 +200,10 @@ void rule_acl(const struct facts *facts, const struct facts_node *node, struct f
                 rules.item[1]);
 }
 
-/* Only these settings may appear in a command. Any other could make Redis load a module. */
+/*
+ * Returns true if the setting may be used in a remedy. Only these settings may appear in a command.
+ * Any other could make Redis load a module.
+ */
 static bool is_tracked_setting(const char *name)
 {
     static const char *const names[] = {

@@ -12,7 +12,9 @@ static bool has_status(const struct facts_service *service, const char *status)
     return str_eq(service->status, status);
 }
 
-/* A failure that Pacemaker has not recovered from counts at once. Anything else may be transient.
+/*
+ * Returns true if the service should be reported as down. A failure that Pacemaker has not
+ * recovered from counts at once. Anything else may be transient.
  */
 static bool is_down(const struct facts *facts, const struct facts_node *node,
                     const struct facts_service *service)
@@ -49,7 +51,10 @@ static struct finding *report_haproxy_down(const struct facts *facts, const stru
     return add_haproxy_failure(facts, node, FINDING_HAPROXY_DOWN, findings);
 }
 
-/* Only the node itself has the result of the failed health check. */
+/*
+ * Reports that an HAProxy has no usable server. Only the node itself has the result of the failed
+ * health check.
+ */
 static struct finding *report_no_server(const struct facts *facts, const struct facts_node *node,
                                         struct findings *findings)
 {
@@ -103,7 +108,10 @@ static bool is_no_haproxy_up(const struct facts *facts)
     return has_haproxy;
 }
 
-/* The local HAProxy comes first, because the most is known about it. */
+/*
+ * Explains why no HAProxy is available, or returns NULL. The local HAProxy comes first, because the
+ * most is known about it.
+ */
 static struct finding *explain_no_haproxy(const struct facts *facts, struct findings *findings)
 {
     const struct facts_node *local = facts_find(facts, facts->here);

@@ -62,7 +62,7 @@ static bool report_exhaustion(const struct facts *facts, const struct facts_node
     return true;
 }
 
-/* redis-watch reports that the primary does not accept writes, but not why. */
+/* Determines why the primary does not accept writes. redis-watch reports only that it does not. */
 static void explain_pause(const struct facts *facts, const struct facts_node *primary,
                           struct findings *findings)
 {
@@ -89,7 +89,7 @@ static void explain_pause(const struct facts *facts, const struct facts_node *pr
         report_pause(facts, primary, findings);
 }
 
-/* redis-watch reports that the primary accepts writes. */
+/* Checks the report of redis-watch that the primary accepts writes against the test write. */
 static void verify_writes(const struct facts *facts, const struct facts_node *primary,
                           struct findings *findings)
 {

@@ -133,7 +133,10 @@ const char *dump_download(const struct dump *dump, const struct report_node *nod
     return rc ? text_format("the transfer from %s failed: %s", node->name, problem) : NULL;
 }
 
-/* The checker is installed next to the server: redis-check-rdb or valkey-check-rdb. */
+/*
+ * Returns the program that verifies RDB files. The checker is installed next to the server:
+ * redis-check-rdb or valkey-check-rdb.
+ */
 static const char *find_checker(const struct dump *dump)
 {
     const char *server = dump->server.binary, *suffix = strrchr(server, '-');
@@ -180,7 +183,10 @@ static bool on_verification_progress(void *data)
     return step->dump->should_continue(step->dump->data);
 }
 
-/* Redis's user must not get a descriptor with write access. Returns a descriptor or -errno. */
+/*
+ * Reopens a file for reading only. Redis's user must not get a descriptor with write access.
+ * Returns a descriptor or -errno.
+ */
 static int reopen_read_only(const struct dump *dump, int fd)
 {
     cleanup_privileges struct privileges before = privileges_assume(&dump->server.privileges);
@@ -237,8 +243,9 @@ static int copy_world_readable(const struct dump *dump, int from, int copy, int6
 }
 
 /*
- * Some mounts are for root only (FUSE, CIFS), so the checker gets a copy of what was written. The
- * copy has no name, so nobody else can open it, and it disappears even if this process is killed.
+ * Verifies a temporary copy of the file. Some mounts are for root only (FUSE, CIFS), so the checker
+ * gets a copy of what was written. The copy has no name, so nobody else can open it, and it
+ * disappears even if this process is killed.
  */
 static const char *verify_copy(const struct dump *dump, int fd, struct rdb_summary *summary)
 {

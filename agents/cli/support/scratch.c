@@ -52,9 +52,10 @@ static const char *check_memory(const struct rdb_summary *summary)
 }
 
 /*
- * Redis resolves a relative module path in its working directory, and no option can override a
- * `loadmodule` line. The first component of such a path therefore gets a symbolic link to the real
- * directory. Returns NULL, or why the scratch server cannot load a module.
+ * Makes the modules available in the scratch directory. Redis resolves a relative module path in
+ * its working directory, and no option can override a `loadmodule` line. The first component of
+ * such a path therefore gets a symbolic link to the real directory. Returns NULL, or why the
+ * scratch server cannot load a module.
  */
 static const char *link_modules(const struct redis_server *server, const char *directory)
 {
@@ -141,7 +142,10 @@ static void build_command(const struct scratch *scratch, const char *directory,
     strlist_add_pair(argv, "--aclfile", aclfile); /* It may be relative to the real directory. */
 }
 
-/* The agent's `start` fails if the server rejects a command that a change of its role needs. */
+/*
+ * Checks that the scratch server accepts the required commands. The agent's `start` fails if the
+ * server rejects a command that a change of its role needs.
+ */
 static struct scratch_result test_commands(const struct scratch *scratch)
 {
     struct redis_server server = scratch->dump->server;

@@ -49,7 +49,10 @@ static const char *try_bind(const char *address)
     return strerror(rc);
 }
 
-/* Redis exits if it cannot bind to an address, unless that address begins with "-". */
+/*
+ * Returns a message if an address in `bind` is unusable, or NULL. Redis exits if it cannot bind to
+ * an address, unless that address begins with "-".
+ */
 static const char *check_addresses(const struct redis_server *server)
 {
     const char *address;

@@ -28,8 +28,9 @@ int cli_print_failure(bool changed, const char *reason)
 }
 
 /*
- * A socket outlives its redis-watch. If nothing listens on it, only the CIB can tell a deleted
- * resource from one that is merely stopped on this node.
+ * Returns true if the socket was left by a deleted resource. A socket outlives its redis-watch. If
+ * nothing listens on it, only the CIB can tell a deleted resource from one that is merely stopped
+ * on this node.
  */
 static bool is_socket_of_deleted_resource(const char *path, const char *resource)
 {

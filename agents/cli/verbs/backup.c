@@ -60,7 +60,7 @@ static const char *copy_from(struct backup *backup, const struct facts_node *sou
     return problem;
 }
 
-/* The primary is the fallback, because a snapshot costs its clients a fork. */
+/* Copies the dataset from a replica. The primary is only the fallback, because a snapshot forks. */
 static const char *copy_dataset(struct backup *backup)
 {
     const struct facts_node *replica = find_replica(backup->facts);
@@ -83,7 +83,10 @@ static const char *copy_dataset(struct backup *backup)
     return copy_from(backup, primary, &is_final);
 }
 
-/* The node attribute is the source of the backup's age in `status --all` and in the metrics. */
+/*
+ * Prints the result and records its time in a node attribute. The node attribute is the source of
+ * the backup's age in `status --all` and in the metrics.
+ */
 static void report_backup(const struct backup *backup)
 {
     const struct rdb_summary *summary = &backup->summary;

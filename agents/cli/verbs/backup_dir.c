@@ -109,8 +109,9 @@ static void remove_work_directory(const struct backup_dir *dir, const char *name
 }
 
 /*
- * The checker runs as Redis's user and reads the file through a descriptor, so the file has to be
- * readable. The private directory keeps everybody else away from it.
+ * Creates the backup file in a private subdirectory. The checker runs as Redis's user and reads the
+ * file through a descriptor, so the file has to be readable. The private directory keeps everybody
+ * else away from it.
  */
 static int create_file(struct backup_dir *dir)
 {
@@ -191,7 +192,10 @@ void backup_dir_close(struct backup_dir *dir)
 
 /* ---- Retention ---- */
 
-/* Only regular files with the same owner as the new backup count, so nobody can plant one. */
+/*
+ * Lists the existing backups and returns their number. Only regular files with the same owner as
+ * the new backup count, so nobody can plant one.
+ */
 static size_t find_backups(const struct backup_dir *dir, const struct strlist *names,
                            struct backup_file *files)
 {

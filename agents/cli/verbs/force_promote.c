@@ -32,7 +32,10 @@ struct promotion {
 
 /* ---- Is a forced promotion possible? ---- */
 
-/* Pacemaker promotes nothing while a node that may still accept writes has not been fenced. */
+/*
+ * Refuses to continue while a node is unclean. Pacemaker promotes nothing while a node that may
+ * still accept writes has not been fenced.
+ */
 static int require_no_unclean_node(void)
 {
     cleanup_cluster_status struct cluster_status *monitor = NULL;
@@ -94,7 +97,10 @@ static int gather_settled(const char *resource, struct gathered *gathered)
     }
 }
 
-/* A server without its redis-watch may be accepting writes, and nothing can make it stop. */
+/*
+ * Refuses to continue while an awaited server is unsupervised. A server without its redis-watch may
+ * be accepting writes, and nothing can make it stop.
+ */
 static int require_no_unwatched_server(const struct facts *facts)
 {
     for_each_node (node, facts) {
@@ -233,7 +239,10 @@ static bool still_has_dataset(const struct report_node *now, const struct report
     return now->keys >= shown->keys && now->dataset.offset >= shown->dataset.offset;
 }
 
-/* The operator may take minutes to answer. Meanwhile a server can crash, or a node can return. */
+/*
+ * Refuses to continue if the cluster changed while the operator was deciding, which can take
+ * minutes. A server may have crashed, or a node may have returned.
+ */
 static int require_unchanged(const struct promotion *promotion, const struct report *now)
 {
     const struct report_node *shown = &promotion->target->redis;
@@ -272,8 +281,9 @@ static void give_up_awaited_node(const struct promotion *promotion, const struct
 }
 
 /*
- * The target is forced before any node is written off. In the other order the election could
- * promote another server in between, whose data the operator did not choose.
+ * Forces the promotion and waits for the result. The target is forced before any node is written
+ * off. In the other order the election could promote another server in between, whose data the
+ * operator did not choose.
  */
 static int promote(const struct promotion *promotion, struct report *report)
 {

@@ -145,7 +145,10 @@ static bool is_banned_server_running(const struct maintenance_lock *lock)
         id, id, lock->scope == LOCK_BAN_ALL_EXCEPT ? "!=" : "=", lock->node ? lock->node : NO_NODE);
 }
 
-/* A large dataset may have a stop timeout of any length. */
+/*
+ * Returns the deadline for stopping a server. A large dataset may have a stop timeout of any
+ * length.
+ */
 static struct deadline stop_deadline(const struct maintenance_lock *lock)
 {
     cleanup_cluster_status struct cluster_status *monitor = NULL;

@@ -38,7 +38,10 @@ static bool adds_vip(const struct plan *plan)
     return plan->vip.ip && !plan->has.vip;
 }
 
-/* Once an earlier run has added HAProxy to every node, the virtual IP can leave the primary. */
+/*
+ * Returns true if the plan moves the virtual IP to HAProxy. Once an earlier run has added HAProxy
+ * to every node, the virtual IP can leave the primary.
+ */
 static bool moves_vip_to_haproxy(const struct plan *plan)
 {
     if (!plan->wants_haproxy || !plan->has.haproxy)
@@ -46,7 +49,10 @@ static bool moves_vip_to_haproxy(const struct plan *plan)
     return plan->vip.ip && plan->has.vip_on_primary;
 }
 
-/* Cluster properties affect every resource, so they are set only in an otherwise unused cluster. */
+/*
+ * Returns true if the plan sets cluster properties. Cluster properties affect every resource, so
+ * they are set only in an otherwise unused cluster.
+ */
 static bool sets_properties(const struct plan *plan)
 {
     bool is_shared = plan->has.other_services || plan->has.custom_properties;
@@ -54,7 +60,10 @@ static bool sets_properties(const struct plan *plan)
     return !plan->has.redis && !is_shared;
 }
 
-/* In a new cluster, HAProxy takes port 6379 of the virtual IP, and Redis that of its own node. */
+/*
+ * Returns true if HAProxy and Redis use the same port. In a new cluster, HAProxy takes port 6379 of
+ * the virtual IP, and Redis that of its own node.
+ */
 static bool shares_port(const struct plan *plan)
 {
     return plan_adds_haproxy(plan) && plan->vip.ip && !plan->has.redis;
@@ -130,7 +139,10 @@ static void add_virtual_ip(struct strlist *variables, const char *name, const ch
                  text_format("ip=%s%s", address->ip, netmask));
 }
 
-/* The first Redis uses the distribution's paths and port. A second one needs its own. */
+/*
+ * Adds the template variables for paths and ports. The first Redis uses the distribution's paths
+ * and port. A second one needs its own.
+ */
 static void add_instance(const struct plan *plan, struct strlist *variables)
 {
     const char *server = plan->uses_valkey ? "valkey" : "redis", *second = plan->second;

@@ -29,7 +29,10 @@ struct lag_meter {
     bool can_query; /* False without root, or once the primary has failed to respond. */
 };
 
-/* This never fails. `resource` must outlive the meter, which the caller closes. */
+/*
+ * Creates a lag meter. This never fails. `resource` must outlive the meter, which the caller
+ * closes.
+ */
 void lag_meter_open(struct lag_meter *meter, const char *resource);
 void lag_meter_close(struct lag_meter *meter);
 

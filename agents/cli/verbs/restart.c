@@ -121,7 +121,10 @@ static const struct report_node *find_missing_replica(const struct restart *run)
     return NULL;
 }
 
-/* Disconnected replicas go first, and the primary goes last. Returns NULL if no node is due. */
+/*
+ * Returns the next node to restart. Disconnected replicas go first, and the primary goes last.
+ * Returns NULL if no node is due.
+ */
 static const struct report_node *find_next(const struct restart *run)
 {
     const struct report *report = &run->lock.report;
@@ -205,7 +208,10 @@ static bool wait_for_replicas(struct restart *run)
     }
 }
 
-/* A primary may refuse writes precisely because it lacks the replica that is being repaired. */
+/*
+ * Returns true if the state of the primary allows the restart to continue. A primary may refuse
+ * writes precisely because it lacks the replica that is being repaired.
+ */
 static bool is_primary_usable(const struct restart *run)
 {
     const struct report *report = &run->lock.report;
@@ -244,7 +250,10 @@ static bool verify_other_copy(struct restart *run, const char *name)
                                  name));
 }
 
-/* A disk may have filled up since the check at the start. NULL selects all nodes. */
+/*
+ * Checks again that the servers can save. A disk may have filled up since the check at the start.
+ * NULL selects all nodes.
+ */
 static bool verify_can_save(struct restart *run, const char *name)
 {
     if (!run->changed || run->skips_save_check || cli_save_fits(run->lock.report.resource, name))
@@ -252,7 +261,10 @@ static bool verify_can_save(struct restart *run, const char *name)
     return fail(run, "a server may be unable to save its dataset, so no further one was stopped.");
 }
 
-/* A server also disappears from Pacemaker's status if its node is partitioned and still runs it. */
+/*
+ * Checks that the node is online and its server has stopped. A server also disappears from
+ * Pacemaker's status if its node is partitioned and still runs it.
+ */
 static bool verify_stopped(struct restart *run, const char *name)
 {
     cleanup_gathered struct gathered gathered = {0};
@@ -390,7 +402,10 @@ static bool switch_over(struct restart *run, const char *name)
 
 /* ---- The whole run ---- */
 
-/* The other replicas are not waited for, because they may need a repair of their own. */
+/*
+ * Restarts a single broken replica. The other replicas are not waited for, because they may need a
+ * repair of their own.
+ */
 static bool repair_replica(struct restart *run)
 {
     const char *incident;
@@ -475,7 +490,10 @@ static int prepare(struct restart *run)
     return *run->command ? require_ssh(run) : CLI_DONE;
 }
 
-/* An offline node starts a new server when it returns, but it has missed the command of --run. */
+/*
+ * Skips offline nodes, or fails if --run was given. An offline node starts a new server when it
+ * returns, but it has missed the command of --run.
+ */
 static bool account_for_offline_nodes(struct restart *run)
 {
     for_each_node (node, &run->lock.report) {
@@ -496,7 +514,10 @@ static void print_nodes(const char *label, const struct strlist *nodes)
                 text_own(strlist_join((const char *const *)nodes->item, ", ", ", ")));
 }
 
-/* Another run can start a failed server on any node but this one, where it needs redis-watch. */
+/*
+ * Prints what to do after a failure. Another run can start a failed server on any node but this
+ * one, where it needs redis-watch.
+ */
 static void print_action(const struct restart *run)
 {
     const struct report *report = &run->lock.report;

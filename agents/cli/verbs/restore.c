@@ -55,7 +55,10 @@ static bool cannot_start(const struct restore *run, const struct facts_node *nod
                node->name, run->facts->resource);
 }
 
-/* While there is a primary, a server that is stopped or cannot start is not waited for. */
+/*
+ * Returns true if the restore waits for this node. While there is a primary, a server that is
+ * stopped or cannot start is not waited for.
+ */
 static bool must_receive_dataset(const struct restore *run, const struct facts_node *node)
 {
     if (str_eq(node->name, run->facts->here) || !node->online || node->standby)
@@ -109,8 +112,9 @@ static bool is_replicating(const struct restore *run, const struct facts_node *n
 }
 
 /*
- * A replica that cannot synchronize would cause a rollback after clients have written to the
- * restored dataset. A link that is only being reestablished gets some time.
+ * Refuses to continue if a replica cannot receive the dataset. A replica that cannot synchronize
+ * would cause a rollback after clients have written to the restored dataset. A link that is only
+ * being reestablished gets some time.
  */
 static int check_replicas(struct restore *run)
 {
@@ -171,7 +175,10 @@ static int check_cluster(struct restore *run)
     return cli_require_save_fits(facts->resource);
 }
 
-/* The constraint keeps the servers stopped while the resource is being enabled. */
+/*
+ * Removes the resource's target-role. The constraint keeps the servers stopped while the resource
+ * is being enabled.
+ */
 static const char *enable_resource(const struct restore *run)
 {
     const char *path = text_format("//resources/*[.//primitive[@id='%s']]//meta_attributes"
@@ -282,7 +289,10 @@ static int ask_for_confirmation(const struct restore *run)
 
 /* ---- Step 2: the backup for a rollback ---- */
 
-/* The backup is complete if the same primary has had its writes paused all the time. */
+/*
+ * Backs up the primary's current dataset. The backup is complete if the same primary has had its
+ * writes paused all the time.
+ */
 static const char *back_up_primary(struct restore *run, struct write_pause **pause)
 {
     struct redis_endpoint endpoint = dump_endpoint(&run->dump, &run->primary->redis);
@@ -347,8 +357,9 @@ static void stop_pausing(struct restore *run, struct write_pause **pause)
 }
 
 /*
- * No new epoch has begun, so the other nodes can continue with the files that they saved. They wait
- * for this node, however, and only a running redis-watch can make them stop waiting.
+ * Prints the command that promotes another node. No new epoch has begun, so the other nodes can
+ * continue with the files that they saved. They wait for this node, however, and only a running
+ * redis-watch can make them stop waiting.
  */
 static void advise_promoting_another_node(const struct restore *run)
 {
@@ -395,8 +406,9 @@ static void roll_back_to_previous(struct restore *run, struct write_pause **paus
 }
 
 /*
- * Without a backup of a primary, the old files can go back only until a new epoch may have begun.
- * After that a full sync would overwrite them, so they are safer where they are.
+ * Puts the previous data files back, if that is safe. Without a backup of a primary, the old files
+ * can go back only until a new epoch may have begun. After that a full sync would overwrite them,
+ * so they are safer where they are.
  */
 static void roll_back_to_old_files(struct restore *run)
 {
@@ -485,7 +497,7 @@ static int replace_dataset(struct restore *run)
 
 /* ---- The command ---- */
 
-/* The operator may take minutes to answer, so the cluster is read again. */
+/* Performs the restore. The cluster is read again, because the confirmation can take minutes. */
 static int run_confirmed(struct restore *run)
 {
     const char *resource = text_format("%s", run->facts->resource);

@@ -68,7 +68,7 @@ static int remove_entry(const char *path, const struct stat *status, int type, s
     return 0;
 }
 
-/* A module of the scratch server may have created files there. */
+/* Removes the staging directory recursively, because a module may have created files there. */
 static void remove_staging_dir(const struct restore *run)
 {
     cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
@@ -76,7 +76,10 @@ static void remove_staging_dir(const struct restore *run)
     (void)nftw(run->staging_dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
 }
 
-/* The free space is checked first, because a full disk would disturb the running server. */
+/*
+ * Creates the staging directory. The free space is checked first, because a full disk would disturb
+ * the running server.
+ */
 static const char *make_staging_dir(struct restore *run, int64_t size)
 {
     const char *data = redis_conf_data_dir(run->dump.server.conf);
@@ -95,7 +98,10 @@ static const char *make_staging_dir(struct restore *run, int64_t size)
     return mkdir(run->staging_dir, 0700) < 0 ? describe_error(run->staging_dir, errno) : NULL;
 }
 
-/* Redis's user can read the copy, so it must not be made of an arbitrary file of root's. */
+/*
+ * Returns true if the file begins like an RDB file. Redis's user can read the copy, so it must not
+ * be made of an arbitrary file of root's.
+ */
 static bool has_rdb_signature(int fd)
 {
     char signature[sizeof("VALKEY")] = "";

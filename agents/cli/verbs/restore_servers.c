@@ -170,8 +170,9 @@ static const char *load_local(struct start *start, const struct dataset *dataset
 }
 
 /*
- * A node that was down when the others stopped assumes that the last primary may still be running,
- * and waits for it even after `force`. Pacemaker has confirmed that it is stopped.
+ * Stops the election from waiting for stopped nodes. A node that was down when the others stopped
+ * assumes that the last primary may still be running, and waits for it even after `force`.
+ * Pacemaker has confirmed that it is stopped.
  */
 static void give_up_stopped_nodes(const struct report *report)
 {
@@ -210,9 +211,9 @@ static const char *promote_local(struct start *start)
 /* ---- The replicas ---- */
 
 /*
- * The other nodes may start, but not be promoted: they do not have the dataset yet. If there is no
- * complete backup of a primary, their files may be the only copy of the previous data, or be
- * damaged, so their agents set them aside.
+ * Relaxes the constraint so that the replicas start. The other nodes may start, but not be
+ * promoted: they do not have the dataset yet. If there is no complete backup of a primary, their
+ * files may be the only copy of the previous data, or be damaged, so their agents set them aside.
  */
 static const char *start_replicas(struct start *start)
 {
@@ -272,7 +273,10 @@ enum sync_state {
     SYNC_COMPLETE
 };
 
-/* A replica takes the primary's replication ID only after it has loaded the primary's dataset. */
+/*
+ * Returns the progress of a replica's full sync. A replica takes the primary's replication ID only
+ * after it has loaded the primary's dataset.
+ */
 static enum sync_state poll_replica(const struct start *start, const char *name, int64_t offset)
 {
     const struct report *report = &start->run->lock.report;

@@ -115,7 +115,10 @@ static int parse_voters(struct plan *plan, const struct cli_args *args)
     return CLI_DONE;
 }
 
-/* HAProxy is the default behind the virtual IP of a new cluster. */
+/*
+ * Returns true if the plan should include HAProxy. HAProxy is the default behind the virtual IP of
+ * a new cluster.
+ */
 static bool wants_haproxy(const struct plan *plan, const struct cli_args *args)
 {
     bool is_new_cluster = !plan->second && !plan->has.redis;
@@ -244,7 +247,10 @@ static bool is_working_directory_safe(void)
     return false;
 }
 
-/* Root will run a script from this directory, so no other user may modify or replace it. */
+/*
+ * Creates the output directory and checks its permissions. Root will run a script from this
+ * directory, so no other user may modify or replace it.
+ */
 static int make_output_directory(void)
 {
     struct stat status;

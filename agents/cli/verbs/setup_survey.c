@@ -109,7 +109,10 @@ static void survey_first_redis(struct plan *plan, const struct cluster_status *c
     plan->vip_id = vip_id ? vip_id : unused_id(cib, "floating-ip");
 }
 
-/* A second Redis has its own Sentinel and virtual IP, whatever the first one has. */
+/*
+ * Finds the existing resources of a second Redis. A second Redis has its own Sentinel and virtual
+ * IP, whatever the first one has.
+ */
 static void survey_second_redis(struct plan *plan, const struct cluster_status *cib)
 {
     const char *monitors_it =

@@ -45,7 +45,10 @@ static void status_close(struct status *status)
 }
 #define cleanup_status __attribute__((cleanup(status_close)))
 
-/* The worst resource comes first, because some readers see only the first line. */
+/*
+ * Prints one line for each resource. The worst resource comes first, because some readers see only
+ * the first line.
+ */
 static void print_overview(const struct status *status)
 {
     const char *worst = status->views[status->worst].facts->resource;
@@ -129,7 +132,10 @@ int cli_print_state(const char *resource, int64_t settle_ms)
     }
 }
 
-/* The collector's directory usually belongs to its own user, who could replace it with a link. */
+/*
+ * Writes the metrics file atomically. The collector's directory usually belongs to its own user,
+ * who could replace it with a link.
+ */
 static int write_metrics(const char *path, const char *text)
 {
     const char *name;

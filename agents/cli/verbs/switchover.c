@@ -241,7 +241,10 @@ static bool has_replica_if_possible(const struct report *report, const char *to)
     return has_all_replicas(report, to);
 }
 
-/* redis-watch records the downtime of a promotion once clients can reach the new primary. */
+/*
+ * Returns true if clients can reach the new primary. redis-watch records the downtime of a
+ * promotion once clients can reach the new primary.
+ */
 static bool is_reachable_for_clients(const struct report *report, const char *to)
 {
     const struct report_promotion *promotion = facts_last_promotion(report);
@@ -344,8 +347,9 @@ static int refuse_not_demoted(const struct switchover *run)
 }
 
 /*
- * Pacemaker may restart the previous primary after demoting it. If that is the local server, the
- * local redis-watch is gone for a second, which cli_wait() tolerates.
+ * Requests the switchover and waits until it is complete. Pacemaker may restart the previous
+ * primary after demoting it. If that is the local server, the local redis-watch is gone for a
+ * second, which cli_wait() tolerates.
  */
 static int switch_over(struct switchover *run)
 {

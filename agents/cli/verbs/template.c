@@ -111,7 +111,10 @@ static const char *open_section(struct renderer *renderer, const struct tag *tag
     return NULL;
 }
 
-/* If the innermost section has another value, moves tag->after back to the start of its body. */
+/*
+ * Handles the end tag of a section. If the innermost section has another value, moves tag->after
+ * back to the start of its body.
+ */
 static const char *close_section(struct renderer *renderer, struct tag *tag)
 {
     struct section *section = renderer->depth ? &renderer->sections[renderer->depth - 1] : NULL;

@@ -47,7 +47,10 @@ static int pause_and_query_info(struct write_pause *pause, struct redis_info *in
     return redis_info_parse(reply.item[0], info);
 }
 
-/* The write counter reveals a CLIENT UNPAUSE from another client. Only a save makes it decrease. */
+/*
+ * Extends the write pause. The write counter reveals a CLIENT UNPAUSE from another client. Only a
+ * save makes it decrease.
+ */
 static bool renew(struct write_pause *pause)
 {
     struct redis_info info = {0};

@@ -285,7 +285,10 @@ static char *find_abandoned_data(const struct redis_server *server, const struct
     return find_change(recorded, configured, is_aof ? LOCATES_AOF : LOCATES_RDB);
 }
 
-/* An AOF advances by being rewritten, by starting another incremental file, or by growing. */
+/*
+ * Returns true if the append-only file is shorter than recorded. An AOF advances by being
+ * rewritten, by starting another incremental file, or by growing.
+ */
 static bool is_truncated(const struct redis_extent *current, const struct redis_extent *recorded)
 {
     if (current->base != recorded->base)

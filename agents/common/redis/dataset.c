@@ -16,7 +16,10 @@ bool report_has_dataset(const struct report_node *node)
            node->status != PROTOCOL_STATUS_SYNCING;
 }
 
-/* A lower `replica-priority` is better, except that 0 means "never promote". */
+/*
+ * Returns true if `a` is preferred to `b`. A lower `replica-priority` is better, except that 0
+ * means "never promote".
+ */
 static bool has_better_priority(const struct report_node *a, const struct report_node *b)
 {
     if (a->priority == 0 || b->priority == 0)

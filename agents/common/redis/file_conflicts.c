@@ -44,7 +44,7 @@ void redis_add_auxiliary_files(const struct redis_server *server, struct strlist
     }
 }
 
-/* Two values match if both are set and they are equal, or are absolute paths of the same file. */
+/* Returns true if both values are set and are equal, or are absolute paths of the same file. */
 static bool is_same_value(const char *a, const char *b)
 {
     if (!a || !b)
@@ -68,7 +68,10 @@ static bool is_same_file(const struct server_file *file, const struct strlist *a
     return true;
 }
 
-/* A deleted resource leaves its state files behind, so these do not prove that it still exists. */
+/*
+ * Returns true if the resource is running or configured. A deleted resource leaves its state files
+ * behind, so these do not prove that it still exists.
+ */
 static bool resource_exists(const struct redis_server *server, const char *resource)
 {
     const struct ocf_context *context = server->context;

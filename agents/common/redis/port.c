@@ -60,7 +60,10 @@ void redis_port_find(struct redis_server *server)
     redis_tls_use_copies(server);
 }
 
-/* Redis would only report that it failed to configure TLS, without naming the file. */
+/*
+ * Checks that Redis's user can read the certificate files. Redis would only report that it failed
+ * to configure TLS, without naming the file.
+ */
 static enum ocf_exit validate_server_certificates(const struct redis_server *server)
 {
     static const char *const keys[] = {"tls-cert-file", "tls-key-file", "tls-ca-cert-file"};
@@ -99,7 +102,10 @@ static enum ocf_exit validate_tls(const struct redis_server *server)
     return code;
 }
 
-/* With `tls-replication yes`, replicas would attempt a TLS handshake on the non-TLS port. */
+/*
+ * Checks the replication settings for a port without TLS. With `tls-replication yes`, replicas
+ * would attempt a TLS handshake on the non-TLS port.
+ */
 static enum ocf_exit validate_plain_replication(const struct redis_server *server)
 {
     int tls = tls_port(server);

@@ -440,8 +440,9 @@ static void probe_once(const struct redis_server *server, struct deadline deadli
 }
 
 /*
- * A server that exits during the probe refuses or resets the connection, or stops responding. It
- * must be reported as stopped rather than as unresponsive or untrusted.
+ * Returns true if the server exited while it was being probed. A server that exits during the probe
+ * refuses or resets the connection, or stops responding. It must be reported as stopped rather than
+ * as unresponsive or untrusted.
  */
 static bool has_exited_during_probe(const struct redis_view *view)
 {

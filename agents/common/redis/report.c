@@ -119,7 +119,10 @@ static int enum_or_zero(int value, size_t count)
     return value >= 0 && value < (int)count ? value : 0;
 }
 
-/* This function and the following ones return false if their line is malformed. */
+/*
+ * Parses the `state` line. This function and the following ones return false if their line is
+ * malformed.
+ */
 static bool read_state(const char *line, struct report *report)
 {
     int state, reason, saw_end = 0;

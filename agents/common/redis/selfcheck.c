@@ -31,7 +31,7 @@ static struct {
     selfcheck_fn *fn;
 } job;
 
-/* This runs on the worker thread. */
+/* Runs redis-selfcheck and stores the reply. This runs on the worker thread. */
 static int job_run(void *data)
 {
     const char *const argv[] = {RHA_LIBEXEC_DIR "/redis-selfcheck", job.resource, job.node, NULL};

@@ -227,7 +227,10 @@ bool redis_server_find_listener(struct redis_server *server, const struct proc_i
     return server->has_moved;
 }
 
-/* A wrapper script executes another program, whose process could not be matched to `binary`. */
+/*
+ * Returns true if the file begins with "#!". A wrapper script executes another program, whose
+ * process could not be matched to `binary`.
+ */
 static bool is_script(const char *path)
 {
     cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -361,8 +364,8 @@ static enum ocf_exit validate_files(const struct redis_server *server)
 }
 
 /*
- * In protected mode, Redis rejects remote connections as long as the default user has no password,
- * even if other users have one.
+ * Checks that protected mode does not lock out the replicas. In protected mode, Redis rejects
+ * remote connections as long as the default user has no password, even if other users have one.
  */
 static enum ocf_exit validate_protected_mode(const struct redis_server *server)
 {

@@ -32,7 +32,10 @@ int set_aside_make_directory(const struct redis_server *server, char **path)
     return 0;
 }
 
-/* The RDB file moves first, so that an interrupted move does not leave only a stale RDB file. */
+/*
+ * Moves the data files to another directory. The RDB file moves first, so that an interrupted move
+ * does not leave only a stale RDB file.
+ */
 static int move_files(const struct redis_server *server, const char *from, const char *to)
 {
     static const char *const keys[] = {"dbfilename", "appenddirname", "appendfilename"};
@@ -68,7 +71,10 @@ int set_aside_mark_done(const struct redis_server *server, const char *request)
     return state_file_write(server->context->state_dir, STATE_FILE, request);
 }
 
-/* A killed restore leaves its constraint in the CIB, so an expired one must not count. */
+/*
+ * Returns the XPath that selects current requests. A killed restore leaves its constraint in the
+ * CIB, so an expired one must not count.
+ */
 static char *make_request_xpath(const char *resource)
 {
     time_t now = time(NULL);

@@ -90,9 +90,10 @@ static int conf_number(const struct redis_server *server, const char *key, int f
 }
 
 /*
- * The server runs with replica-priority 0, so that Sentinel never promotes it. If an operator runs
- * CONFIG REWRITE, that value and our min-replicas-to-write end up in redis.conf. This case is
- * recognized by repl-backlog-ttl 0, which redis-watch sets along with them.
+ * Returns true if redis.conf appears to contain the agent's run-time settings. The server runs with
+ * replica-priority 0, so that Sentinel never promotes it. If an operator runs CONFIG REWRITE, that
+ * value and our min-replicas-to-write end up in redis.conf. This case is recognized by
+ * repl-backlog-ttl 0, which redis-watch sets along with them.
  */
 static bool has_rewritten_config(const struct redis_server *server)
 {

@@ -41,8 +41,8 @@ struct redis_stored {
 };
 
 /*
- * The agent saves this in the run directory for redis-watch. For a server that the agent did not
- * start, redis_stored_load() returns all zeros.
+ * Saves the condition of the data files. The agent saves this in the run directory for redis-watch.
+ * For a server that the agent did not start, redis_stored_load() returns all zeros.
  */
 void redis_stored_save(const struct ocf_context *context, const struct redis_stored *stored);
 struct redis_stored redis_stored_load(const struct ocf_context *context);

@@ -15,7 +15,10 @@
 #define ACL_CHECK_MS       500 /* A hung server must not delay the start of redis-watch for long. */
 #define REPLY_MARGIN_MS    500 /* The reply has to arrive before the action times out. */
 
-/* *reason is NULL with REDIS_WATCH_DONE, and otherwise a message that the caller frees. */
+/*
+ * Sends a request to redis-watch. *reason is NULL with REDIS_WATCH_DONE, and otherwise a message
+ * that the caller frees.
+ */
 static enum redis_watch_reply send_request(const struct redis_server *server, const char *request,
                                            struct deadline deadline, char **reason)
 {

@@ -74,7 +74,10 @@ static void handle_reload(struct watch *watch, struct request *request)
         request_reply(request, "refused redis-watch cannot read its parameters; see its log");
 }
 
-/* sentinel-feed has a replica's clients disconnected, so that they query Sentinel again. */
+/*
+ * Disconnects the clients of a replica on behalf of sentinel-feed, so that they query Sentinel
+ * again.
+ */
 static void handle_drop(struct watch *watch, struct request *request)
 {
     if (protocol_is_primary(&watch->protocol)) {

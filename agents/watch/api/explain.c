@@ -56,7 +56,10 @@ static const char *successor_or_placeholder(const struct watch *watch)
     return *successor ? successor : "NODE";
 }
 
-/* Only the watch on a node can read its redis.conf, so others name the setting instead. */
+/*
+ * Returns the data directory of a node. Only the local one is known, so for other nodes it returns
+ * the name of the setting.
+ */
 static const char *data_directory(const struct watch *watch, uint32_t node)
 {
     const struct redis_conf *conf = watch->server.conf;

@@ -36,7 +36,10 @@ static void copy_node_name(const struct watch *watch, uint32_t id, char name[REP
         snprintf(name, REPORT_NAME_SIZE, "%u", id);
 }
 
-/* Also sets the reason for a blocked state, and the node that is being waited for, or 0. */
+/*
+ * Returns the state of the cluster. Also sets the reason for a blocked state, and the node that is
+ * being waited for, or 0.
+ */
 static enum report_state cluster_state(const struct watch *watch, enum rank_reason *reason,
                                        uint32_t *awaited)
 {
@@ -200,7 +203,10 @@ static int set_group_and_mode(const char *path, gid_t group, mode_t mode)
     return 0;
 }
 
-/* If this fails, for example because the group does not exist, only root can use the socket. */
+/*
+ * Gives the reader group access to the socket. If this fails, for example because the group does
+ * not exist, only root can use the socket.
+ */
 static int grant_reader_access(const char *directory, const char *path)
 {
     const struct group *group = getgrnam(READER_GROUP);

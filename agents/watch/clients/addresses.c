@@ -62,7 +62,10 @@ static void reset_redis_clients(void *monitor)
     release_connections(monitor, false);
 }
 
-/* The connections belong to HAProxy's workers, including those from before a reload. */
+/*
+ * Resets HAProxy's connections on the removed address. The connections belong to HAProxy's workers,
+ * including those from before a reload.
+ */
 static void reset_haproxy_clients(void *data)
 {
     const struct address_monitor *monitor = data;
@@ -113,7 +116,10 @@ static void on_address_removed(struct address_monitor *monitor, const char *addr
     loop_timer_start(monitor->takeover_timer, TAKEOVER_TIMEOUT_MS);
 }
 
-/* On a point-to-point interface, IFA_ADDRESS is the peer's address and IFA_LOCAL the local one. */
+/*
+ * Extracts the address from a netlink message. On a point-to-point interface, IFA_ADDRESS is the
+ * peer's address and IFA_LOCAL the local one.
+ */
 static void parse_address(const struct nlmsghdr *message, char address[INET6_ADDRSTRLEN])
 {
     const struct ifaddrmsg *header = NLMSG_DATA(message);

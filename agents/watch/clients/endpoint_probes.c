@@ -57,7 +57,10 @@ struct endpoint_probes {
 
 /* ---- This node's probes ---- */
 
-/* HAProxy may have ports for other services, so only those where Redis has responded are sent. */
+/*
+ * Sends the probe results to the other nodes. HAProxy may have ports for other services, so only
+ * those where Redis has responded are sent.
+ */
 static void send_results(const struct endpoint_probes *probes)
 {
     const struct ocf_context *context = &probes->watch->context;
@@ -259,7 +262,10 @@ static bool may_endpoints_have_changed(const struct endpoint_probes *probes)
     return cib_change_stamp() != probes->endpoints.cib_stamp;
 }
 
-/* No event reports a change in the CIB, or an HAProxy that has started or changed its ports. */
+/*
+ * Starts the discovery of endpoints when it is due. No event reports a change in the CIB, or an
+ * HAProxy that has started or changed its ports.
+ */
 static void on_discovery_timer(void *data)
 {
     struct endpoint_probes *probes = data;
@@ -386,7 +392,10 @@ static void on_results(struct endpoint_probes *probes, const struct report *resu
         finish_round(probes);
 }
 
-/* The primary has moved or was restarted, so the endpoints are probed once they have settled. */
+/*
+ * Schedules a probe. The primary has moved or was restarted, so the endpoints are probed once they
+ * have settled.
+ */
 static void on_announcement(struct endpoint_probes *probes)
 {
     local_vips_check_arrival(&probes->local_vips);

@@ -12,7 +12,10 @@
 
 typedef void probe_round_fn(struct watch *watch);
 
-/* `group` is the helper daemons' CPG group. This also opens `watch->address_monitor`. */
+/*
+ * Creates the endpoint probes. `group` is the helper daemons' CPG group. This also opens
+ * `watch->address_monitor`.
+ */
 struct endpoint_probes *endpoint_probes_open(struct watch *watch, struct cpg_group *group);
 
 /* Handles a message from that group, including this watch's own. Unrelated ones are ignored. */

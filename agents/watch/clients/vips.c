@@ -24,7 +24,10 @@ int vip_list_query(struct vip_list *vips, const char *resource, struct deadline 
     return cib_declared_addresses_of(resource, deadline, &vips->declared);
 }
 
-/* CONFIG SET can have narrowed `bind`. While the server is down, redis.conf alone decides. */
+/*
+ * Returns true if the running server does not listen on the wildcard address. CONFIG SET can have
+ * narrowed `bind`. While the server is down, redis.conf alone decides.
+ */
 static bool has_dropped_wildcard(pid_t server, const char *address)
 {
     const char *wildcard = strchr(address, ':') ? "::" : "0.0.0.0";

@@ -190,7 +190,10 @@ static void on_quorum_changed(void *data, const struct quorum_view *view)
     node_map_check(membership->watch->node_map); /* A new node may have joined. */
 }
 
-/* The ring may have lost its quorum since the last notification, so it counts as inquorate. */
+/*
+ * Handles a failed quorum query. The ring may have lost its quorum since the last notification, so
+ * it counts as inquorate.
+ */
 static void on_quorum_unknown(void *data, int rc)
 {
     struct membership *membership = data;
@@ -202,7 +205,7 @@ static void on_quorum_unknown(void *data, int rc)
                                                 .quorate = false});
 }
 
-/* This runs on the worker's thread. */
+/* Reads which nodes are connected. This runs on the worker's thread. */
 static int read_links(void *data)
 {
     struct membership *membership = data;

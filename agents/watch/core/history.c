@@ -47,7 +47,10 @@ uint64_t history_last_writable_s(const struct protocol *p)
     return latest_s;
 }
 
-/* A hang lasts at least down_after. Release 1.0.0 does not report the actual duration. */
+/*
+ * Returns how long the server was unresponsive. A hang lasts at least down_after. Release 1.0.0
+ * does not report the actual duration.
+ */
 static uint64_t hang_duration_ms(const struct protocol *p, const struct protocol_member *m)
 {
     if (m->last.unreachable_ms > p->config.down_after_ms)
@@ -417,7 +420,10 @@ static void detect_data_loss(struct history *h, struct protocol *p)
 
 /* ---- The cause of the next promotion ---- */
 
-/* A restart makes the last primary forget its handover, so that is remembered for the election. */
+/*
+ * Returns true if the last primary gave up its role voluntarily. A restart makes the last primary
+ * forget its handover, so that is remembered for the election.
+ */
 static bool has_primary_handed_over(const struct history *h, const struct protocol *p)
 {
     const struct protocol_member *m = protocol_find_member(p, protocol_newest_timeline(p)->primary);

@@ -91,7 +91,7 @@ uint32_t node_map_lookup(const struct node_map *map, const char *host, int port)
     return NODE_ID_FOREIGN;
 }
 
-/* This runs on the worker's thread. */
+/* Reads the node list and the votes. This runs on the worker's thread. */
 static int read_node_list(void *data)
 {
     struct node_map *map = data;
@@ -127,8 +127,9 @@ static bool has_node_list_changed(const struct node_map *map)
 }
 
 /*
- * The node list determines what a majority is and which nodes an election waits for. The watch
- * therefore restarts after any change, which takes a few milliseconds.
+ * Restarts the daemon if the node list has changed. The node list determines what a majority is and
+ * which nodes an election waits for. The watch therefore restarts after any change, which takes a
+ * few milliseconds.
  */
 static void on_node_list_read(void *data, int rc)
 {
@@ -148,7 +149,7 @@ void node_map_check(struct node_map *map)
     loop_timer_start(map->poll_timer, POLL_INTERVAL_MS);
 }
 
-/* Polling is necessary because corosync sends no event when an offline node is removed. */
+/* Polls the node list, because Corosync sends no event when an offline node is removed. */
 static void on_poll_timer(void *map)
 {
     node_map_check(map);

@@ -42,7 +42,7 @@ static void check_for_error(void *data, const struct redis_reply *reply)
         give_up(backlog, reply->text);
 }
 
-/* Redis accepts PSYNC only from a client that has read all earlier replies. */
+/* Sends PSYNC. Redis accepts PSYNC only from a client that has read all earlier replies. */
 static void on_replconf_reply(void *data, const struct redis_reply *reply)
 {
     struct backlog *backlog = data;
@@ -55,7 +55,10 @@ static void on_replconf_reply(void *data, const struct redis_reply *reply)
                                    "PSYNC", "?", "-1", NULL);
 }
 
-/* With `capa eof`, Redis delays the full sync for long enough that the watch has disconnected. */
+/*
+ * Sends REPLCONF. With `capa eof`, Redis delays the full sync for long enough that the watch has
+ * disconnected.
+ */
 static void on_connected(void *data)
 {
     struct backlog *backlog = data;

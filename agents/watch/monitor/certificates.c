@@ -44,7 +44,10 @@ static bool can_connect_with(const struct tls_renewal *renewal)
     return !rc && !peer.verify_error && !peer.rejection;
 }
 
-/* This runs on a thread, because the files may be on a slow file system. */
+/*
+ * Tests renewed certificates. This runs on a thread, because the files may be on a slow file
+ * system.
+ */
 static int check_renewal(void *data)
 {
     struct certificate_monitor *monitor = data;
@@ -62,7 +65,7 @@ static int check_renewal(void *data)
     return 0;
 }
 
-/* `problem` is NULL if nothing is refused. */
+/* Logs and records why new certificates were rejected. `problem` is NULL if nothing is refused. */
 static void report_refusal(const struct watch *watch, const char *problem)
 {
     cleanup_free char *previous = state_file_read(watch->context.run_dir, CERTIFICATE_REFUSAL_FILE);

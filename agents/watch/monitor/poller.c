@@ -40,9 +40,9 @@ struct poller {
 /* ---- Settings ---- */
 
 /*
- * While a script runs, Redis does not respond until lua-time-limit (5 s by default) has passed, and
- * then replies BUSY. A limit above down_after would make a slow script look like a hang. Redis 7.0
- * renamed the setting to busy-reply-threshold.
+ * Lowers lua-time-limit to at most half of down_after. While a script runs, Redis does not respond
+ * until lua-time-limit (5 s by default) has passed, and then replies BUSY. A limit above down_after
+ * would make a slow script look like a hang. Redis 7.0 renamed the setting to busy-reply-threshold.
  */
 static void limit_script_time(struct poller *poller)
 {
@@ -172,8 +172,9 @@ static int64_t sample_busy_time(struct poller *poller, int64_t now)
 }
 
 /*
- * A loading server responds only between chunks of data, which can be seconds apart on a busy
- * machine. Treating that as a hang would only make it start loading again.
+ * Reports to the protocol how long the server has not responded. A loading server responds only
+ * between chunks of data, which can be seconds apart on a busy machine. Treating that as a hang
+ * would only make it start loading again.
  */
 static void report_unresponsive(struct poller *poller, int64_t now)
 {
@@ -231,7 +232,10 @@ static void poll_server(void *data)
     loop_timer_start(poller->poll_timer, interval_ms);
 }
 
-/* A server that is started by hand as a primary accepts writes until it is found. */
+/*
+ * Polls the port while no server is known. A server that is started by hand as a primary accepts
+ * writes until it is found.
+ */
 static void poll_port(void *data)
 {
     struct poller *poller = data;

@@ -64,7 +64,10 @@ static uint32_t count_replicas(const struct redis_info *info, int64_t max_lag_s)
     return count;
 }
 
-/* After a full sync, the AOF lacks the new dataset until a rewrite has succeeded. */
+/*
+ * Returns true if the data files may lack the current dataset. After a full sync, the AOF lacks the
+ * new dataset until a rewrite has succeeded.
+ */
 static bool is_save_incomplete(const struct redis_info *info)
 {
     if (!info->aof_enabled)
@@ -151,7 +154,10 @@ static void on_role_reply(void *data, const struct redis_reply *reply)
         reply->elements->count > 3 && str_eq(reply->elements->item[3], "handshake");
 }
 
-/* INFO does not distinguish a replica that awaits a full sync from one that cannot connect. */
+/*
+ * Sends ROLE if the replication link is down. INFO does not distinguish a replica that awaits a
+ * full sync from one that cannot connect.
+ */
 static void query_handshake(struct snapshots *snapshots, const struct redis_info *info)
 {
     if (link_state(info) != MEMBER_LINK_DOWN || redis_is_detached(info))
@@ -160,7 +166,10 @@ static void query_handshake(struct snapshots *snapshots, const struct redis_info
         (void)commands_send(snapshots->watch->commands, on_role_reply, snapshots, COMMAND("ROLE"));
 }
 
-/* Without `save` or an AOF the data exist only in memory. This can be changed at any time. */
+/*
+ * Records whether `save` is set, which can change at any time. Without it or an AOF, the data
+ * exists only in memory.
+ */
 static void on_save_reply(void *data, const struct redis_reply *reply)
 {
     struct snapshots *snapshots = data;
@@ -171,8 +180,9 @@ static void on_save_reply(void *data, const struct redis_reply *reply)
 }
 
 /*
- * An operator may lower min-replicas-to-write at run time. The watch never sets it below the value
- * in redis.conf, so a lower value must be the operator's, and becomes the new minimum.
+ * Adopts a lowered min-replicas-to-write. An operator may lower min-replicas-to-write at run time.
+ * The watch never sets it below the value in redis.conf, so a lower value must be the operator's,
+ * and becomes the new minimum.
  */
 static void on_min_replicas_reply(void *data, const struct redis_reply *reply)
 {
@@ -186,8 +196,9 @@ static void on_min_replicas_reply(void *data, const struct redis_reply *reply)
 }
 
 /*
- * Redis rejects PING whenever it rejects writes because of a disk error. INFO shows the error, but
- * not whether the configuration blocks writes in that case.
+ * Records whether a disk error blocks writes. Redis rejects PING whenever it rejects writes because
+ * of a disk error. INFO shows the error, but not whether the configuration blocks writes in that
+ * case.
  */
 static void on_ping_reply(void *data, const struct redis_reply *reply)
 {

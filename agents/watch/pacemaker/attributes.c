@@ -43,10 +43,11 @@ void attributes_set_score(struct attributes *attributes, int score)
 }
 
 /*
- * The CIB can lose attributes that the attribute manager considers written (seen with Pacemaker
- * 2.1.5). When a partition heals, the controller of the partitioned node deletes the attributes of
- * all other nodes. When a controller exits, the others delete those of its node. A refresh makes
- * the manager write all its values again, which does not affect values that the CIB still has.
+ * Rewrites the attributes in the CIB. The CIB can lose attributes that the attribute manager
+ * considers written (seen with Pacemaker 2.1.5). When a partition heals, the controller of the
+ * partitioned node deletes the attributes of all other nodes. When a controller exits, the others
+ * delete those of its node. A refresh makes the manager write all its values again, which does not
+ * affect values that the CIB still has.
  */
 static void on_refresh_timer(void *data)
 {
@@ -90,7 +91,10 @@ static void on_status_timer(void *data)
     attr_manager_set(attributes->manager, attributes->status_name, attributes->status, 0);
 }
 
-/* A new watch publishes no status until it knows the server's state, or has timed out. */
+/*
+ * Returns true if the first status is not due yet. A new watch publishes no status until it knows
+ * the server's state, or has timed out.
+ */
 static bool awaits_first_status(const struct attributes *attributes)
 {
     const struct protocol *p = &attributes->watch->protocol;

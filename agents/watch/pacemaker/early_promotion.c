@@ -18,7 +18,10 @@ struct early_promotion {
     bool is_persisted; /* FLAG_EARLY is set. */
 };
 
-/* `obstacle` explains why Pacemaker will not promote the local server. It is NULL if it will. */
+/*
+ * Passes the scheduler's prediction to the protocol. `obstacle` explains why Pacemaker will not
+ * promote the local server. It is NULL if it will.
+ */
 static void on_promotion_result(void *data, uint64_t query_number, const char *obstacle)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_SCHEDULER};

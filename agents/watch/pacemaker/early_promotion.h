@@ -8,7 +8,7 @@
 
 #include "watch/core/watch.h"
 
-/* Also opens `watch->scheduler`. */
+/* Creates the module. Also opens `watch->scheduler`. */
 struct early_promotion *early_promotion_open(struct watch *watch);
 
 /*

@@ -42,7 +42,7 @@ struct epoch_store {
 
 /* ---- The epoch file ---- */
 
-/* This runs on the worker's thread. */
+/* Writes the epoch file. This runs on the worker's thread. */
 static int write_file(void *data)
 {
     const struct epoch_store *store = data;
@@ -94,7 +94,10 @@ static int read_file(struct epoch_store *store)
 
 /* ---- Startup ---- */
 
-/* The file was not updated while this node was offline, so an attribute can be more recent. */
+/*
+ * Merges a node's epoch attribute into the record. The file was not updated while this node was
+ * offline, so an attribute can be more recent.
+ */
 static void merge_node_epoch(struct protocol_record *record, uint32_t node, uint64_t epoch)
 {
     struct redis_holder *holder = protocol_holder_slot(record, node, epoch);
@@ -109,7 +112,10 @@ static void start_protocol(struct epoch_store *store)
         watch_event(store->watch, &store->initial_record);
 }
 
-/* A primary that is already running must not remain unsupervised because Pacemaker hangs. */
+/*
+ * Starts the protocol without the CIB if the server was the primary. A primary that is already
+ * running must not remain unsupervised because Pacemaker hangs.
+ */
 static void on_startup_timeout(void *data)
 {
     struct epoch_store *store = data;
@@ -118,7 +124,7 @@ static void on_startup_timeout(void *data)
         start_protocol(store);
 }
 
-/* This runs on the worker's thread. */
+/* Reads the epoch attribute of every node. This runs on the worker's thread. */
 static int read_attributes(void *data)
 {
     struct epoch_store *store = data;
@@ -137,7 +143,10 @@ static int read_attributes(void *data)
     return 0;
 }
 
-/* Waiting for the CIB costs nothing, because Pacemaker cannot promote without it either. */
+/*
+ * Merges the epochs and starts the protocol, or retries. Waiting for the CIB costs nothing, because
+ * Pacemaker cannot promote without it either.
+ */
 static void on_attributes_read(void *data, int rc)
 {
     struct epoch_store *store = data;
@@ -158,7 +167,10 @@ static void on_attributes_read(void *data, int rc)
     start_protocol(store);
 }
 
-/* The worker is idle here, because nothing is written until the attributes have been read. */
+/*
+ * Starts the worker that reads the attributes. The worker is idle here, because nothing is written
+ * until the attributes have been read.
+ */
 static void start_reading_attributes(void *data)
 {
     struct epoch_store *store = data;
@@ -187,7 +199,7 @@ static bool needs_attribute_write(const struct epoch_store *store)
     return (int64_t)p->outgoing.epoch != store->published_epoch;
 }
 
-/* This runs on the worker's thread. */
+/* Writes the epoch attribute. This runs on the worker's thread. */
 static int write_attribute(void *data)
 {
     const struct epoch_store *store = data;

@@ -142,8 +142,9 @@ void failure_reporter_update(struct failure_reporter *reporter)
 }
 
 /*
- * Only the most frequent monitor's on-fail was examined. Pacemaker keeps just the last failure, so
- * a report by a less frequent monitor would replace it.
+ * Returns true if this monitor must not report the failure. Only the most frequent monitor's
+ * on-fail was examined. Pacemaker keeps just the last failure, so a report by a less frequent
+ * monitor would replace it.
  */
 static bool must_skip_monitor(const struct failure_reporter *reporter, int64_t interval_ms)
 {

@@ -124,7 +124,10 @@ static void repeat_announcement(struct announcer *announcer)
     announcer->needs_repeat = false;
 }
 
-/* A lost connection or a slow reply does not mean that the server has lost its role. */
+/*
+ * Returns true if the local server is known not to be the primary. A lost connection or a slow
+ * reply does not mean that the server has lost its role.
+ */
 static bool has_lost_role(const struct watch *watch)
 {
     if (protocol_is_primary(&watch->protocol))

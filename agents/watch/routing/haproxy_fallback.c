@@ -27,7 +27,7 @@ struct haproxy_fallback {
     char releasing[ANNOUNCEMENT_NAME_SIZE];
 };
 
-/* This runs on the worker's thread. */
+/* Unblocks the primary in every local HAProxy. This runs on the worker's thread. */
 static int unblock_primary(void *data)
 {
     const struct haproxy_fallback *fallback = data;

@@ -95,8 +95,8 @@ static bool was_any_rejected(const struct commands *commands, enum protocol_effe
 }
 
 /*
- * PROMOTE is never suppressed. The protocol issues it only once per promotion, and kills a server
- * that does not respond to it.
+ * Returns true if the command was rejected too recently to be retried. PROMOTE is never suppressed.
+ * The protocol issues it only once per promotion, and kills a server that does not respond to it.
  */
 static bool is_retry_too_soon(const struct commands *commands, enum protocol_effect_kind kind)
 {

@@ -42,9 +42,10 @@ void process_monitor_report_gone(struct process_monitor *monitor)
 }
 
 /*
- * The kernel keeps sending what an exited server has written to its sockets, and a replica that is
- * sealed too early would lose those writes. The exit is therefore reported when everything has been
- * sent, or when sending stalls, because a client may not be reading at all.
+ * Reports the server's exit once its sockets have drained. The kernel keeps sending what an exited
+ * server has written to its sockets, and a replica that is sealed too early would lose those
+ * writes. The exit is therefore reported when everything has been sent, or when sending stalls,
+ * because a client may not be reading at all.
  */
 static void drain_sockets(void *data)
 {
