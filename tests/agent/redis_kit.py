@@ -25,7 +25,7 @@ SLOW_LOADING = ("key-load-delay 10000", "loading-process-events-interval-bytes 1
 RECORDER = """#!/bin/sh
 case " $* " in
 *" --query "*"-address'"*)
-    cat '{record}.answer' 2>/dev/null && exit
+    cat '{record}.reply' 2>/dev/null && exit
     [ ! -e '{record}.fault' ] || exit "$(cat '{record}.fault')"
     exit 105
     ;;
@@ -121,7 +121,7 @@ class Redis:
 
     def set_attribute_value(self, value):
         """Makes queries of the address attribute return this value."""
-        Path(f"{self.attributes_file}.answer").write_text(f'<nvpair id="a" name="redis-address" value="{value}"/>\n')
+        Path(f"{self.attributes_file}.reply").write_text(f'<nvpair id="a" name="redis-address" value="{value}"/>\n')
 
     def set_attribute_error(self, code):
         """Makes attribute queries fail with this exit code, or work again if it is None."""

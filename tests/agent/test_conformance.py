@@ -27,9 +27,9 @@ RELOADABLE = {"redis": {"down_after", "max_lag", "early_promotion"}, "sentinel":
 UNIQUE = {"redis": {"config", "port"}, "sentinel": {"port"}, "haproxy": {"config"}}
 
 
-def output(*words, **options):
+def output(*arguments, **options):
     """Runs a program, asserts that it succeeds, and returns its output."""
-    done = subprocess.run(words, text=True, capture_output=True, timeout=60, **options)
+    done = subprocess.run(arguments, text=True, capture_output=True, timeout=60, **options)
     assert done.returncode == 0, done.stderr
     return done.stdout
 

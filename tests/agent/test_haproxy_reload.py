@@ -179,8 +179,8 @@ for number in itertools.takewhile(lambda _: not ended, itertools.count(1)):
     os.write(1, f"{second} {end}\\n".encode())
     time.sleep(max(0, begun + number / 50 - time.monotonic()))
 """
-ANSWER = """
-frontend answers
+STATIC_FRONTEND = """
+frontend static
     mode http
     bind 127.0.0.1:{port}
     http-request return status 200
@@ -191,7 +191,7 @@ MIN_RATE = 200
 def test_no_connection_is_refused_or_lost_during_reloads(proxy, until, spawn, directory):
     """Only reloads during which at least 200 clients connected per second count towards the ten."""
     port = proxy.pick_port()
-    proxy.write(ANSWER.format(port=port))
+    proxy.write(STATIC_FRONTEND.format(port=port))
     proxy.agent.must("start", reload_token="0")
     reloads = []
 
@@ -199,8 +199,8 @@ def test_no_connection_is_refused_or_lost_during_reloads(proxy, until, spawn, di
         return [line.split(maxsplit=1) for line in (directory / "connections").read_text().splitlines()]
 
     def reloads_under_load():
-        made = Counter(int(second) for second, _ in connections())
-        return [seconds for seconds in reloads if all(made[second] >= MIN_RATE for second in seconds)]
+        per_second = Counter(int(second) for second, _ in connections())
+        return [seconds for seconds in reloads if all(per_second[second] >= MIN_RATE for second in seconds)]
 
     def reload():
         begun = int(time.monotonic())
@@ -214,6 +214,6 @@ def test_no_connection_is_refused_or_lost_during_reloads(proxy, until, spawn, di
     for client in clients:
         client.terminate()
         client.wait()
-    made, ends = (Counter(words) for words in zip(*connections()))
-    print(f"{len(reloads_under_load())} of {len(reloads)} reloads; connections by the second: {list(made.values())}; {dict(ends)}")
-    assert list(ends) == ["served"]
+    per_second, outcomes = (Counter(column) for column in zip(*connections()))
+    print(f"{len(reloads_under_load())} of {len(reloads)} reloads; connections by the second: {list(per_second.values())}; {dict(outcomes)}")
+    assert list(outcomes) == ["served"]

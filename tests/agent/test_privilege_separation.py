@@ -284,8 +284,8 @@ def test_a_link_as_sentinels_config_is_not_copied(sentinel, secret, directory):
 # ---- The verbs of redis-ha, and commands that the documentation recommends ----
 
 
-def redis_ha(*words, **how):
-    return subprocess.run([ocf.INSTALLED / "usr/sbin/redis-ha", *words], capture_output=True, text=True, timeout=60, **how)
+def redis_ha(*arguments, **how):
+    return subprocess.run([ocf.INSTALLED / "usr/sbin/redis-ha", *arguments], capture_output=True, text=True, timeout=60, **how)
 
 
 def link_of(user, path, target):

@@ -9,9 +9,9 @@
 
 #define HIGHEST (1ULL << 60) /* Far above any epoch from a ring number or a clock */
 
-static void require(bool holds)
+static void require(bool condition)
 {
-    if (!holds)
+    if (!condition)
         abort();
 }
 

@@ -19,7 +19,7 @@ static unsigned long seen;
 
 __attribute__((destructor)) static void print_seen(void)
 {
-    printf("%lu answers came through\n", seen);
+    printf("%lu replies were delivered\n", seen);
 }
 
 static void check_entry(const struct sentinel_entry *entry)
@@ -31,18 +31,18 @@ static void check_entry(const struct sentinel_entry *entry)
 }
 
 /* Passes the reply to all parsers. */
-static void on_reply(void *data, const struct redis_reply *answer)
+static void on_reply(void *data, const struct redis_reply *reply)
 {
     struct sentinel_view view = {.usable = 0};
     struct sentinel_entry entries[4];
-    size_t count = sentinel_entries_read(answer->elements, entries, ARRAY_SIZE(entries));
+    size_t count = sentinel_entries_read(reply->elements, entries, ARRAY_SIZE(entries));
 
     seen++;
     require(count <= ARRAY_SIZE(entries));
     for (size_t i = 0; i < count; i++)
         check_entry(&entries[i]);
-    if (answer->text)
-        sentinel_quorum_read(answer->text, &view);
+    if (reply->text)
+        sentinel_quorum_read(reply->text, &view);
     require(view.usable >= 0 && *sentinel_status(&view));
 }
 

@@ -44,7 +44,7 @@ static struct {
     size_t count;
     uint64_t random, mutants;
     time_t until; /* End time, or 0 to run the requested number. */
-    struct replay_input tried;
+    struct replay_input current;
 } replayed;
 
 /* Boundary values, false lengths and premature terminators. */
@@ -159,7 +159,7 @@ static void replay_run(const struct replay_input *input)
     if (!data)
         exit(1);
     memcpy(data, input->data, input->size);
-    replayed.tried = (struct replay_input){data, input->size};
+    replayed.current = (struct replay_input){data, input->size};
     LLVMFuzzerTestOneInput(data, input->size);
     free(data);
 }
@@ -204,7 +204,7 @@ static void replay_aborted(int signal_number)
     static const char message[] = "the failing input was saved to " REPLAY_LEFT "\n";
     int fd = open(REPLAY_LEFT, O_WRONLY | O_CREAT | O_TRUNC, 0644);
 
-    if (fd >= 0 && write(fd, replayed.tried.data, replayed.tried.size) >= 0 &&
+    if (fd >= 0 && write(fd, replayed.current.data, replayed.current.size) >= 0 &&
         write(STDERR_FILENO, message, sizeof(message) - 1) > 0)
         close(fd);
     raise(signal_number);

@@ -18,23 +18,23 @@
 #include <sys/un.h>
 
 /* The upper bound for any wait. It is generous, for slow machines. */
-#define PATIENCE_MS 60000
-#define ARGV_MAX    64
-#define PORTS_FROM  12000
-#define PORTS       20000
+#define TEST_DEADLINE_MS 60000
+#define ARGV_MAX         64
+#define PORTS_FROM       12000
+#define PORTS            20000
 
 /* Waits for a condition, and fails the test on timeout. */
 #define wait_for(condition)                                                                        \
     do {                                                                                           \
-        struct deadline patience_ = deadline_in(PATIENCE_MS);                                      \
+        struct deadline deadline_ = deadline_in(TEST_DEADLINE_MS);                                 \
         while (!(condition))                                                                       \
-            if (!deadline_sleep(patience_, 5))                                                     \
+            if (!deadline_sleep(deadline_, 5))                                                     \
                 fail_msg("timed out waiting for %s", #condition);                                  \
     } while (0)
 
-static inline struct deadline patience(void)
+static inline struct deadline test_deadline(void)
 {
-    return deadline_in(PATIENCE_MS);
+    return deadline_in(TEST_DEADLINE_MS);
 }
 
 /*
@@ -135,7 +135,7 @@ static inline bool is_stopped_or_gone(pid_t pid)
 /*
  * Starts a fake server that stops its first client until the client's deadline has passed. The
  * client resumes with a socket that is full of `first` and a run of 'x', followed by the end of the
- * reply. A client that honours its deadline does not read that far.
+ * reply. A client that honors its deadline does not read that far.
  */
 static inline pid_t unix_flood(const char *path, const char *first)
 {
@@ -156,12 +156,12 @@ static inline pid_t unix_flood(const char *path, const char *first)
         _exit(1);
     kill(peer.pid, SIGSTOP);
     while (!is_stopped_or_gone(peer.pid))
-        deadline_sleep(patience(), 1);
+        deadline_sleep(test_deadline(), 1);
     memset(chunk, 'x', sizeof(chunk));
     send(fd, first, strlen(first), MSG_NOSIGNAL);
     while (send(fd, chunk, sizeof(chunk), MSG_NOSIGNAL | MSG_DONTWAIT) > 0)
         ;
-    deadline_sleep(patience(), FLOOD_DEADLINE_MS + 1);
+    deadline_sleep(test_deadline(), FLOOD_DEADLINE_MS + 1);
     close(fd);
     kill(peer.pid, SIGCONT);
     _exit(0);
@@ -174,7 +174,7 @@ static inline pid_t unix_flood(const char *path, const char *first)
  */
 static inline pid_t unix_fake_server(const char *path, const char *text, bool reads_first)
 {
-    char question[256];
+    char request[256];
     cleanup_close int listening = unix_listen(path);
     pid_t pid = fork();
     int fd;
@@ -184,7 +184,7 @@ static inline pid_t unix_fake_server(const char *path, const char *text, bool re
     scratch_forget();
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     fd = accept(listening, NULL, NULL);
-    if (reads_first && recv(fd, question, sizeof(question), 0) <= 0)
+    if (reads_first && recv(fd, request, sizeof(request), 0) <= 0)
         _exit(1);
     if (send(fd, text, strlen(text), MSG_NOSIGNAL) < 0)
         _exit(1);
@@ -195,7 +195,7 @@ static inline bool redis_responds(const struct redis_endpoint *endpoint)
 {
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
-    int rc = redis_client_open(endpoint, patience(), &client, &problem);
+    int rc = redis_client_open(endpoint, test_deadline(), &client, &problem);
 
     return rc == 0 || redis_client_was_refused(rc);
 }

@@ -38,7 +38,7 @@ static void assert_attribute(int expected, const char *value)
 {
     cleanup_free char *got = NULL;
 
-    assert_int_equal(attr_get("n1", "x", patience(), &got), expected);
+    assert_int_equal(attr_get("n1", "x", test_deadline(), &got), expected);
     if (value)
         assert_string_equal(got, value);
     else
@@ -61,24 +61,24 @@ static void missing_cluster_is_reported(void **state)
     /* A private network namespace hides the sockets of any running cluster. */
     if (geteuid() != 0 || unshare(CLONE_NEWNET) || access("/usr/sbin/attrd_updater", X_OK))
         skip();
-    assert_int_equal(attr_set("rha-test", "1", patience()), -ENOTCONN);
-    assert_int_equal(attr_set("rha-test", NULL, patience()), -ENOTCONN);
+    assert_int_equal(attr_set("rha-test", "1", test_deadline()), -ENOTCONN);
+    assert_int_equal(attr_set("rha-test", NULL, test_deadline()), -ENOTCONN);
     assert_attribute(-ENOTCONN, NULL);
 }
 
 static void missing_tools_mean_no_cluster(void **state)
 {
-    assert_int_equal(attr_set("x", "1", patience()), -ENOTCONN);
-    assert_int_equal(attr_set("x", NULL, patience()), -ENOTCONN);
+    assert_int_equal(attr_set("x", "1", test_deadline()), -ENOTCONN);
+    assert_int_equal(attr_set("x", NULL, test_deadline()), -ENOTCONN);
     assert_attribute(-ENOTCONN, NULL);
 }
 
 static void value_is_passed_as_one_argument(void **state)
 {
     install_fake_tool("attrd_updater", "", 0);
-    assert_int_equal(attr_set("master-redis", ATTR_MINUS_INFINITY, patience()), 0);
+    assert_int_equal(attr_set("master-redis", ATTR_MINUS_INFINITY, test_deadline()), 0);
     assert_arguments("--name=master-redis\n--update=-INFINITY\n--delay=0\n");
-    assert_int_equal(attr_set("master-redis", NULL, patience()), 0);
+    assert_int_equal(attr_set("master-redis", NULL, test_deadline()), 0);
     assert_arguments("--name=master-redis\n--update=-INFINITY\n--delay=0\n"
                      "--name=master-redis\n--delete\n--delay=0\n");
 }
@@ -86,15 +86,15 @@ static void value_is_passed_as_one_argument(void **state)
 static void increment_syntax_is_rejected(void **state)
 {
     install_fake_tool("attrd_updater", "", 0);
-    assert_int_equal(attr_set("x", "value++", patience()), -EINVAL);
-    assert_int_equal(attr_set("x", "value+=2", patience()), -EINVAL);
+    assert_int_equal(attr_set("x", "value++", test_deadline()), -EINVAL);
+    assert_int_equal(attr_set("x", "value+=2", test_deadline()), -EINVAL);
     assert_arguments("");
 }
 
 static void permanent_value_is_written_for_any_node(void **state)
 {
     install_fake_tool("crm_attribute", "", 0);
-    assert_int_equal(attr_set_permanent("n2", "redis-epoch", "-1", patience()), 0);
+    assert_int_equal(attr_set_permanent("n2", "redis-epoch", "-1", test_deadline()), 0);
     assert_arguments("--node=n2\n--name=redis-epoch\n--lifetime=forever\n--update=-1\n");
 }
 
@@ -120,7 +120,7 @@ static void unset_value_is_not_an_error(void **state)
                           codes[i]);
         assert_attribute(0, NULL);
         install_fake_tool("attrd_updater", "Could not delete x\n", codes[i]);
-        assert_int_equal(attr_set("x", NULL, patience()), 0);
+        assert_int_equal(attr_set("x", NULL, test_deadline()), 0);
     }
 }
 
@@ -132,7 +132,7 @@ static void other_nodes_are_counted(void **state)
                       "<xpath-query>\n  <nvpair id=\"a\" name=\"x\" value=\"replica\"/>\n"
                       "  <nvpair id=\"b\" name=\"x\" value=\"primary\"/>\n</xpath-query>\n",
                       0);
-    assert_int_equal(attr_count_others("n1", "x", "down", patience(), &count), 0);
+    assert_int_equal(attr_count_others("n1", "x", "down", test_deadline(), &count), 0);
     assert_int_equal(count, 2);
 }
 
@@ -143,8 +143,8 @@ static void failure_is_distinguished_from_absence(void **state)
     install_fake_tool("cibadmin", "", 124);
     assert_attribute(-ETIMEDOUT, NULL);
     install_fake_tool("attrd_updater", "", 1);
-    assert_int_equal(attr_set("x", "1", patience()), -EREMOTEIO);
-    assert_int_equal(attr_set("x", NULL, patience()), -EREMOTEIO);
+    assert_int_equal(attr_set("x", "1", test_deadline()), -EREMOTEIO);
+    assert_int_equal(attr_set("x", NULL, test_deadline()), -EREMOTEIO);
 }
 
 int main(void)

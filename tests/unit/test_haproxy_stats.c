@@ -147,7 +147,7 @@ static pid_t haproxy_spawn(void)
     wait_for(({
         cleanup_free char *reply = NULL;
 
-        haproxy_request(socket, "show info", patience(), &reply) == 0;
+        haproxy_request(socket, "show info", test_deadline(), &reply) == 0;
     }));
     return pid;
 }
@@ -158,7 +158,7 @@ static char *current_problem(const char *backend)
     cleanup_haproxy_stat struct haproxy_stat stat;
     bool is_pending;
 
-    assert_int_equal(haproxy_request(socket, "show info;show stat", patience(), &reply), 0);
+    assert_int_equal(haproxy_request(socket, "show info;show stat", test_deadline(), &reply), 0);
     assert_int_equal(haproxy_stat_read(reply, &stat), 0);
     assert_int_not_equal(haproxy_worker_pid(reply), 0);
     return haproxy_service_problem(&stat, backend, &is_pending);
@@ -175,7 +175,7 @@ static void run_command(const char *command)
 {
     cleanup_free char *socket = scratch_path("stats.sock"), *reply = NULL;
 
-    assert_int_equal(haproxy_request(socket, command, patience(), &reply), 0);
+    assert_int_equal(haproxy_request(socket, command, test_deadline(), &reply), 0);
     assert_string_equal(reply, "\n"); /* An empty reply means success. */
 }
 
@@ -184,7 +184,7 @@ static void state_of_a_real_haproxy_is_read(void **state)
     cleanup_free char *socket = scratch_path("stats.sock"), *reply = NULL;
     pid_t pid = haproxy_spawn();
 
-    assert_int_equal(haproxy_request(socket, "show info", patience(), &reply), 0);
+    assert_int_equal(haproxy_request(socket, "show info", test_deadline(), &reply), 0);
     assert_int_equal(haproxy_worker_pid(reply), pid);
     assert_null(current_problem("redis"));
     assert_true(has_problem("absent", "absent"));
@@ -205,15 +205,16 @@ static void absence_is_distinguished_from_a_timeout(void **state)
 
     memset(long_path, 'x', sizeof(long_path) - 1);
     long_path[sizeof(long_path) - 1] = '\0';
-    assert_int_equal(haproxy_request(socket, "show info", patience(), &reply), -ENOENT);
-    assert_int_equal(haproxy_request(long_path, "show info", patience(), &reply), -ENAMETOOLONG);
+    assert_int_equal(haproxy_request(socket, "show info", test_deadline(), &reply), -ENOENT);
+    assert_int_equal(haproxy_request(long_path, "show info", test_deadline(), &reply),
+                     -ENAMETOOLONG);
     pid = haproxy_spawn();
     server_freeze(pid);
     assert_int_equal(haproxy_request(socket, "show info", deadline_in(50), &reply), -ETIMEDOUT);
     assert_int_equal(haproxy_request(socket, "show info", deadline_in(-1), &reply), -ETIMEDOUT);
     assert_null(reply);
     server_kill(pid);
-    assert_int_equal(haproxy_request(socket, "show info", patience(), &reply), -ECONNREFUSED);
+    assert_int_equal(haproxy_request(socket, "show info", test_deadline(), &reply), -ECONNREFUSED);
 }
 
 static void deadline_applies_to_an_endless_reply(void **state)

@@ -26,7 +26,7 @@ static void exit_reason_is_one_line_after_the_log(void **state)
 
 static enum ocf_exit log_all(const struct ocf_context *context, const void *params)
 {
-    log_error("an error of %d %s", 2, "words");
+    log_error("an error of %d %s", 2, "parts");
     log_warning("100%% %s", "%s%n");
     log_notice("notice");
     log_info("info");
@@ -62,7 +62,7 @@ static int one_action_run(const char *const *env_list,
 
 static void log_lines_have_name_and_level(void **state)
 {
-    static const char lines[] = "sample(sample): error: an error of 2 words\n"
+    static const char lines[] = "sample(sample): error: an error of 2 parts\n"
                                 "sample(sample): warning: 100% %s%n\n"
                                 "sample(sample): notice: notice\n"
                                 "sample(sample): info: info\n";
@@ -83,17 +83,17 @@ static void log_lines_have_name_and_level(void **state)
 
 static enum ocf_exit log_untrusted_text(const struct ocf_context *context, const void *params)
 {
-    static const char says[] = "ERR\nDec 22 12:00:00.000 notice: n2 leads\r\x1b[2J\x7f";
+    static const char untrusted[] = "ERR\nDec 22 12:00:00.000 notice: n2 is up\r\x1b[2J\x7f";
 
-    log_warning("refused: %s", says);
+    log_warning("refused: %s", untrusted);
     log_open_daemon("sample");
-    log_warning("refused: %s", says);
+    log_warning("refused: %s", untrusted);
     return OCF_SUCCESS;
 }
 
 static void log_injection_is_prevented(void **state)
 {
-    static const char line[] = "refused: ERR Dec 22 12:00:00.000 notice: n2 leads  [2J \n";
+    static const char line[] = "refused: ERR Dec 22 12:00:00.000 notice: n2 is up  [2J \n";
     const char *second;
 
     assert_int_equal(one_action_run(NULL, log_untrusted_text), OCF_SUCCESS);
@@ -151,7 +151,7 @@ static enum ocf_exit log_as_a_helper(const struct ocf_context *context, const vo
 static void helper_notices_also_go_to_syslog(void **state)
 {
     static const char *const texts[] = {
-        "<27>redis-watch[%d]: an error of 2 words",
+        "<27>redis-watch[%d]: an error of 2 parts",
         "<28>redis-watch[%d]: 100%% %%s%%n",
         "<29>redis-watch[%d]: notice",
     };

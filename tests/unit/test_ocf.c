@@ -191,15 +191,15 @@ static void invalid_parameter_fails_starting_actions(void **state)
 static void invalid_reloadable_parameter_is_a_local_error(void **state)
 {
     const char *const *bad = ENV("OCF_RESKEY_down_after=soon", "OCF_RESKEY_tls=");
-    const char *const *worse = ENV("OCF_RESKEY_down_after=soon", "OCF_RESKEY_tls=perhaps");
+    const char *const *two_errors = ENV("OCF_RESKEY_down_after=soon", "OCF_RESKEY_tls=perhaps");
 
     assert_int_equal(agent_run(bad, "start"), OCF_ERR_ARGS);
     assert_contains(err, "\nocf-exit-reason:down_after: \"soon\" is not valid; expected ");
     assert_string_equal(out, "");
-    assert_int_equal(agent_run(worse, "start"), OCF_ERR_CONFIGURED);
+    assert_int_equal(agent_run(two_errors, "start"), OCF_ERR_CONFIGURED);
     assert_int_equal(agent_run(bad, "stop"), OCF_SUCCESS);
     assert_contains(out, " valid=0 reloadable=1\n");
-    assert_int_equal(agent_run(worse, "stop"), OCF_SUCCESS);
+    assert_int_equal(agent_run(two_errors, "stop"), OCF_SUCCESS);
     assert_contains(out, " valid=0 reloadable=0\n");
     assert_int_equal(agent_run(NULL, "stop"), OCF_SUCCESS);
     assert_contains(out, " valid=1 reloadable=1\n");

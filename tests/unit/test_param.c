@@ -61,7 +61,7 @@ static void defaults_apply_to_unset_parameters(void **state)
 static void valid_values_are_parsed(void **state)
 {
     static const struct {
-        const char *name, *text, *taken;
+        const char *name, *text, *expected;
     } cases[] = {
         {"config", "/etc/a b.conf", "/etc/a b.conf"},
         {"token", "anything: \"at\" 'all' ü", "anything: \"at\" 'all' ü"},
@@ -92,7 +92,7 @@ static void valid_values_are_parsed(void **state)
         assert_int_equal(params_parse(sample_params, &params, given_source, given, &problems), 0);
         assert_null(problems);
         text = param_text(sample_param(cases[i].name), &params);
-        assert_string_equal(text, cases[i].taken);
+        assert_string_equal(text, cases[i].expected);
     }
 }
 

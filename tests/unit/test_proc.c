@@ -64,7 +64,7 @@ static void identity_is_pid_start_time_and_executable(void **state)
     other.start_ticks++;
     assert_int_equal(proc_check(&other), PROC_GONE);
     assert_int_equal(proc_signal(&other, SIGKILL), -ESRCH);
-    assert_int_equal(proc_terminate(&other, SIGKILL, 0, patience()), 0);
+    assert_int_equal(proc_terminate(&other, SIGKILL, 0, test_deadline()), 0);
     other = id;
     strcpy(other.exe, "/bin/other");
     assert_int_equal(proc_check(&other), PROC_GONE);
@@ -90,13 +90,13 @@ static void zombie_is_gone(void **state)
     assert_int_equal(proc_check(&id), PROC_GONE);
     assert_int_equal(proc_identify(pid, &other), -ESRCH);
     assert_int_equal(proc_wait_gone(&id, deadline_in(0)), 0);
-    assert_int_equal(proc_terminate(&id, SIGTERM, 0, patience()), 0);
+    assert_int_equal(proc_terminate(&id, SIGTERM, 0, test_deadline()), 0);
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 
 static void *exit_after_delay(void *data)
 {
-    deadline_sleep(patience(), 20);
+    deadline_sleep(test_deadline(), 20);
     _exit(0);
 }
 
@@ -171,7 +171,7 @@ static void slowly_exiting_process_is_dying_until_gone(void **state)
     assert_int_equal(proc_wait_gone(&id, deadline_in(20)), -ETIMEDOUT);
     assert_true(proc_is_dying(&id));
     close(pipe_fds[1]);
-    assert_int_equal(proc_wait_gone(&id, patience()), 0);
+    assert_int_equal(proc_wait_gone(&id, test_deadline()), 0);
     assert_false(proc_is_dying(&id));
     assert_int_equal(waitpid(pid, NULL, 0), pid);
     assert_false(proc_is_dying(&id));
@@ -215,10 +215,10 @@ static void kill_does_not_wait_for_memory_release(void **state)
         pid_t pid = spawn_large(&id);
 
         assert_false(proc_is_dying(&id));
-        assert_int_equal(proc_kill(&id, patience()), 0);
+        assert_int_equal(proc_kill(&id, test_deadline()), 0);
         seen = proc_is_dying(&id);
-        assert_int_equal(proc_wait_gone(&id, patience()), 0);
-        assert_int_equal(proc_kill(&id, patience()), 0);
+        assert_int_equal(proc_wait_gone(&id, test_deadline()), 0);
+        assert_int_equal(proc_kill(&id, test_deadline()), 0);
         assert_int_equal(reap(pid), SIGKILL);
     }
     assert_true(seen);
@@ -264,10 +264,10 @@ static void unkillable_process_is_not_waited_for(void **state)
     freeze(pid);
     assert_false(proc_is_dying(&id));
     assert_false(proc_is_stuck(&id));
-    assert_int_equal(proc_terminate(&id, 0, 0, patience()), -EBUSY);
+    assert_int_equal(proc_terminate(&id, 0, 0, test_deadline()), -EBUSY);
     assert_true(proc_is_dying(&id)); /* It will never run again. */
     assert_int_equal(proc_kill(&id, deadline_in(0)), 0);
-    assert_int_equal(proc_terminate(&id, 0, PATIENCE_MS, patience()), -EBUSY);
+    assert_int_equal(proc_terminate(&id, 0, TEST_DEADLINE_MS, test_deadline()), -EBUSY);
     assert_true(freezer_write("freezer.state", "THAWED"));
     assert_int_equal(reap(pid), SIGKILL);
     assert_false(proc_is_stuck(&id));
@@ -308,7 +308,7 @@ static void process_with_an_unkillable_thread_is_stuck(void **state)
     assert_int_equal(proc_identify(pid, &id), 0);
     wait_for((tid = second_thread(pid)));
     freeze(tid);
-    assert_int_equal(proc_terminate(&id, 0, 0, patience()), -EBUSY);
+    assert_int_equal(proc_terminate(&id, 0, 0, test_deadline()), -EBUSY);
     assert_true(freezer_write("freezer.state", "THAWED"));
     assert_int_equal(reap(pid), SIGKILL);
     close(pipe_fds[0]);
@@ -396,9 +396,9 @@ static void wait_returns_on_exit_or_deadline(void **state)
     assert_int_equal(proc_wait_gone(&id, deadline_in(20)), -ETIMEDOUT);
     assert_int_equal(proc_wait_gone(&id, deadline_in(-5)), -ETIMEDOUT);
     assert_int_equal(proc_signal(&id, SIGTERM), 0);
-    assert_int_equal(proc_wait_gone(&id, patience()), 0);
+    assert_int_equal(proc_wait_gone(&id, test_deadline()), 0);
     assert_int_equal(waitpid(pid, NULL, 0), pid);
-    assert_int_equal(proc_wait_gone(&id, patience()), 0);
+    assert_int_equal(proc_wait_gone(&id, test_deadline()), 0);
 }
 
 static void terminate_sends_the_given_signal_first(void **state)
@@ -406,25 +406,25 @@ static void terminate_sends_the_given_signal_first(void **state)
     struct proc_id id;
     pid_t pid = spawn_sleep(&id);
 
-    assert_int_equal(proc_terminate(&id, SIGINT, PATIENCE_MS, patience()), 0);
+    assert_int_equal(proc_terminate(&id, SIGINT, TEST_DEADLINE_MS, test_deadline()), 0);
     assert_int_equal(reap(pid), SIGINT);
 }
 
 static void terminate_escalates_to_sigkill(void **state)
 {
-    const char *const deaf[] = {"sh", "-c", "trap '' TERM; exec /bin/sleep 1000", NULL};
+    const char *const ignores_sigterm[] = {"sh", "-c", "trap '' TERM; exec /bin/sleep 1000", NULL};
     struct proc_id id;
-    pid_t pid = spawn_as("/bin/sleep", deaf, &id);
+    pid_t pid = spawn_as("/bin/sleep", ignores_sigterm, &id);
 
-    assert_int_equal(proc_terminate(&id, SIGTERM, 20, patience()), 0);
+    assert_int_equal(proc_terminate(&id, SIGTERM, 20, test_deadline()), 0);
     assert_int_equal(reap(pid), SIGKILL);
     pid = spawn_sleep(&id);
     server_freeze(pid);
-    assert_int_equal(proc_terminate(&id, SIGTERM, 20, patience()), 0);
+    assert_int_equal(proc_terminate(&id, SIGTERM, 20, test_deadline()), 0);
     assert_int_equal(reap(pid), SIGKILL);
     pid = spawn_sleep(&id);
     /* The process ignored a shutdown request that was sent by other means. */
-    assert_int_equal(proc_terminate(&id, 0, 20, patience()), 0);
+    assert_int_equal(proc_terminate(&id, 0, 20, test_deadline()), 0);
     assert_int_equal(reap(pid), SIGKILL);
 }
 
@@ -470,7 +470,7 @@ static void assert_terminates_without(int call)
             _exit(77);
         if (proc_wait_gone(&id, deadline_in(20)) != -ETIMEDOUT)
             _exit(1);
-        if (proc_terminate(&id, SIGINT, PATIENCE_MS, patience()) != 0)
+        if (proc_terminate(&id, SIGINT, TEST_DEADLINE_MS, test_deadline()) != 0)
             _exit(2);
         _exit(proc_check(&id) == PROC_GONE ? 0 : 3);
     }
@@ -504,7 +504,7 @@ static void redis_server_is_recognized_through_its_link(void **state)
     assert_int_equal(proc_identify(pid, &id), 0);
     assert_true(proc_runs_binary(&id, program));
     assert_false(proc_runs_binary(&id, "/usr/bin/redis-cli"));
-    assert_int_equal(proc_terminate(&id, SIGTERM, PATIENCE_MS, patience()), 0);
+    assert_int_equal(proc_terminate(&id, SIGTERM, TEST_DEADLINE_MS, test_deadline()), 0);
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 

@@ -50,7 +50,7 @@ static int start(const struct proc_spec *spec, struct proc_id *id)
 
 static int kill_started(void **state)
 {
-    return started.pid ? proc_terminate(&started, SIGKILL, 0, patience()) : 0;
+    return started.pid ? proc_terminate(&started, SIGKILL, 0, test_deadline()) : 0;
 }
 
 /* valgrind emulates the soft limit instead of passing it to the kernel. */
@@ -199,7 +199,7 @@ static void immediate_exit_is_reported(void **state)
     struct proc_id id;
     int rc = start(&(struct proc_spec){.argv = argv}, &id);
 
-    assert_true(rc == -ESRCH || (rc == 0 && proc_wait_gone(&id, patience()) == 0));
+    assert_true(rc == -ESRCH || (rc == 0 && proc_wait_gone(&id, test_deadline()) == 0));
 }
 
 static void user_switch_includes_all_groups(void **state)

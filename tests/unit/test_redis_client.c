@@ -28,7 +28,7 @@ static struct redis_client *open_client(const struct redis_endpoint *endpoint)
 {
     cleanup_free char *problem = NULL;
     struct redis_client *client;
-    int rc = redis_client_open(endpoint, patience(), &client, &problem);
+    int rc = redis_client_open(endpoint, test_deadline(), &client, &problem);
 
     if (rc)
         fail_msg("not opened: %s (%s)", problem, strerror(-rc));
@@ -64,7 +64,7 @@ static void assert_reply(struct redis_client *client, const char *expected, cons
     cleanup_strlist struct strlist reply = {0};
     cleanup_free char *text = NULL;
 
-    assert_int_equal(redis_command_args(client, patience(), &reply, one, two, three), 0);
+    assert_int_equal(redis_command_args(client, test_deadline(), &reply, one, two, three), 0);
     text = strlist_join((const char *const *)reply.item, "\n", "\n");
     assert_string_equal(text, expected ? expected : "");
     assert_true(expected || !reply.item[0]);
@@ -77,7 +77,7 @@ static void assert_error(struct redis_client *client, enum redis_error error, co
 {
     cleanup_strlist struct strlist reply = {0};
 
-    assert_int_equal(redis_command_args(client, patience(), &reply, one, two), -EREMOTEIO);
+    assert_int_equal(redis_command_args(client, test_deadline(), &reply, one, two), -EREMOTEIO);
     assert_null(reply.item[0]);
     assert_int_equal(redis_client_error(client), error);
     assert_memory_equal(redis_client_error_text(client), begin, strlen(begin));
@@ -104,12 +104,12 @@ static void password_is_checked(void **state)
     pid_t pid = redis_spawn(redis_sock, "--requirepass", "right", "--user", "ada", "on", ">hers",
                             "~*", "+get", NULL);
 
-    wanted = open_expecting_failure(&none, patience(), -EACCES);
+    wanted = open_expecting_failure(&none, test_deadline(), -EACCES);
     assert_non_null(strstr(wanted, redis_sock));
     assert_non_null(strstr(wanted, "NOAUTH"));
-    refusal = open_expecting_failure(&wrong, patience(), -EACCES);
+    refusal = open_expecting_failure(&wrong, test_deadline(), -EACCES);
     assert_non_null(strstr(refusal, "WRONGPASS"));
-    unknown = open_expecting_failure(&fake_server, patience(), -EACCES);
+    unknown = open_expecting_failure(&fake_server, test_deadline(), -EACCES);
     client = open_client(&right);
     assert_reply(client, "PONG", "PING", NULL, NULL);
     redis_client_close(&client);
@@ -152,7 +152,7 @@ static void tcp_behaves_like_a_unix_socket(void **state)
     cleanup_free char *text = xasprintf("%d", port), *where = xasprintf("127.0.0.1:%d", port);
     struct redis_endpoint endpoint = {.host = "127.0.0.1", .port = port};
     struct redis_endpoint named = {.host = "localhost", .port = port};
-    cleanup_free char *problem = open_expecting_failure(&endpoint, patience(), -ECONNREFUSED),
+    cleanup_free char *problem = open_expecting_failure(&endpoint, test_deadline(), -ECONNREFUSED),
                       *late = NULL;
     struct redis_client *client;
     pid_t pid = redis_spawn(redis_sock, "--port", text, NULL);
@@ -178,13 +178,13 @@ static void missing_server_is_distinguished_from_a_timeout(void **state)
     cleanup_free char *dead = NULL;
     pid_t pid;
 
-    free(open_expecting_failure(&endpoint, patience(), -ENOENT));
-    free(open_expecting_failure(&nowhere, patience(), -EINVAL));
-    free(open_expecting_failure(&no_port, patience(), -EINVAL));
-    free(open_expecting_failure(&unknown, patience(), -EHOSTUNREACH));
+    free(open_expecting_failure(&endpoint, test_deadline(), -ENOENT));
+    free(open_expecting_failure(&nowhere, test_deadline(), -EINVAL));
+    free(open_expecting_failure(&no_port, test_deadline(), -EINVAL));
+    free(open_expecting_failure(&unknown, test_deadline(), -EHOSTUNREACH));
     pid = redis_spawn(redis_sock, NULL);
     server_kill(pid);
-    dead = open_expecting_failure(&endpoint, patience(), -ECONNREFUSED);
+    dead = open_expecting_failure(&endpoint, test_deadline(), -ECONNREFUSED);
     assert_non_null(strstr(dead, redis_sock));
 }
 
@@ -203,7 +203,8 @@ static void frozen_server_does_not_outlast_the_deadline(void **state)
     assert_int_equal(reply.count, 0);
     /* The late reply must not be mistaken for the reply to another command. */
     kill(pid, SIGCONT);
-    assert_int_equal(redis_command_args(client, patience(), &reply, "GET", "key"), -ECONNRESET);
+    assert_int_equal(redis_command_args(client, test_deadline(), &reply, "GET", "key"),
+                     -ECONNRESET);
     /* Fill the backlog, so that connect() itself would block. */
     server_freeze(pid);
     for (int i = 0; i < 1000 && rc == 0; i++) {
@@ -245,7 +246,7 @@ static void non_redis_peer_is_reported(void **state)
 {
     struct redis_endpoint endpoint = {.unix_path = redis_sock};
     pid_t pid = unix_fake_server(redis_sock, "HTTP/1.1 400 Bad Request\r\n\r\n", true);
-    cleanup_free char *problem = open_expecting_failure(&endpoint, patience(), -EPROTO);
+    cleanup_free char *problem = open_expecting_failure(&endpoint, test_deadline(), -EPROTO);
 
     assert_non_null(strstr(problem, "does not speak the Redis protocol"));
     assert_int_equal(waitpid(pid, NULL, 0), pid);
@@ -258,12 +259,12 @@ static void server_exit_is_reported(void **state)
     cleanup_strlist struct strlist reply = {0};
 
     server_kill(pid);
-    assert_int_equal(redis_command_args(client, patience(), &reply, "PING"), -ECONNRESET);
-    assert_int_equal(redis_command_args(client, patience(), &reply, "PING"), -ECONNRESET);
+    assert_int_equal(redis_command_args(client, test_deadline(), &reply, "PING"), -ECONNRESET);
+    assert_int_equal(redis_command_args(client, test_deadline(), &reply, "PING"), -ECONNRESET);
     assert_int_equal(redis_client_error(client), REDIS_ERROR_NONE);
     assert_int_equal(redis_client_error(NULL), REDIS_ERROR_NONE);
     assert_string_equal(redis_client_error_text(NULL), "");
-    assert_int_equal(redis_command_args(NULL, patience(), &reply, "PING"), -ENOTCONN);
+    assert_int_equal(redis_command_args(NULL, test_deadline(), &reply, "PING"), -ENOTCONN);
     assert_int_equal(reply.count, 0);
 }
 
@@ -277,10 +278,10 @@ static void server_with_too_many_clients_is_alive(void **state)
     wait_for(({
         cleanup_free char *refusal = NULL;
 
-        redis_client_open(&endpoint, patience(), &client, &refusal) == 0;
+        redis_client_open(&endpoint, test_deadline(), &client, &refusal) == 0;
     }));
     for (int i = 0; i < 100; i++) { /* The refusal may arrive before or after our command. */
-        problem = open_expecting_failure(&endpoint, patience(), -EUSERS);
+        problem = open_expecting_failure(&endpoint, test_deadline(), -EUSERS);
         assert_non_null(strstr(problem, "max number of clients"));
         free(steal_pointer(&problem));
     }
@@ -292,7 +293,7 @@ static void early_refusal_is_read(void **state)
     struct redis_endpoint endpoint = {.unix_path = redis_sock};
     pid_t pid =
         unix_fake_server(redis_sock, "-DENIED Redis is running in protected mode\r\n", false);
-    cleanup_free char *problem = open_expecting_failure(&endpoint, patience(), -EACCES);
+    cleanup_free char *problem = open_expecting_failure(&endpoint, test_deadline(), -EACCES);
 
     assert_non_null(strstr(problem, "DENIED"));
     assert_int_equal(waitpid(pid, NULL, 0), pid);
@@ -313,7 +314,7 @@ static void replies_are_strings(void **state)
     assert_reply(client, "2", "RPUSH", "list", "");
     assert_reply(client, "maxclients\n10000", "CONFIG", "GET", "maxclients");
     assert_reply(client, "", "CONFIG", "GET", "nothing-like-it");
-    assert_int_equal(redis_command_args(client, patience(), NULL, "PING", NULL), 0);
+    assert_int_equal(redis_command_args(client, test_deadline(), NULL, "PING", NULL), 0);
     server_kill(pid);
 }
 
@@ -324,18 +325,19 @@ static void arrays_are_flattened(void **state)
     cleanup_redis_client struct redis_client *client = open_plain_client();
     cleanup_strlist struct strlist list = {0}, config = {0}, none = {0};
 
-    assert_int_equal(redis_command_args(client, patience(), &list, "EVAL", script, "0"), 0);
+    assert_int_equal(redis_command_args(client, test_deadline(), &list, "EVAL", script, "0"), 0);
     assert_int_equal(list.count, 5);
     assert_string_equal(list.item[0], "1");
     assert_string_equal(list.item[1], "two");
     assert_string_equal(list.item[2], "3");
     assert_null(list.item[3]);
     assert_string_equal(list.item[4], "four");
-    assert_int_equal(redis_command_args(client, patience(), &config, "CONFIG", "GET", "m*"), 0);
+    assert_int_equal(redis_command_args(client, test_deadline(), &config, "CONFIG", "GET", "m*"),
+                     0);
     assert_string_equal(redis_field(&config, "maxclients"), "4711");
     assert_null(redis_field(&config, "4711")); /* A value is not matched as a field name. */
     assert_null(redis_field(&config, "absent"));
-    assert_int_equal(redis_command_args(client, patience(), &none, "GET", "absent"), 0);
+    assert_int_equal(redis_command_args(client, test_deadline(), &none, "GET", "absent"), 0);
     assert_null(none.item[0]);
     server_kill(pid);
 }
@@ -353,12 +355,13 @@ static void large_values_round_trip_up_to_the_limit(void **state)
     for (size_t i = 0; i < SIZE; i++)
         value[i] = (char)('a' + i % 23);
     assert_reply(client, "OK", "SET", "key", value);
-    assert_int_equal(redis_command_args(client, patience(), &reply, "GET", "key"), 0);
+    assert_int_equal(redis_command_args(client, test_deadline(), &reply, "GET", "key"), 0);
     assert_int_equal(strlen(reply.item[0]), SIZE);
     assert_int_equal(memcmp(reply.item[0], value, SIZE), 0);
     assert_reply(client, "16777216", "APPEND", "key", value);
     assert_reply(client, "25165824", "APPEND", "key", value);
-    assert_int_equal(redis_command_args(client, patience(), NULL, "GET", "key", NULL), -EPROTO);
+    assert_int_equal(redis_command_args(client, test_deadline(), NULL, "GET", "key", NULL),
+                     -EPROTO);
     server_kill(pid);
 }
 
@@ -379,7 +382,7 @@ static void sentinel_is_supported(void **state)
     wait_for(redis_responds(&endpoint));
     client = open_client(&endpoint);
     assert_int_equal(
-        redis_command_args(client, patience(), &list, "SENTINEL", "MASTER", "mymaster"), 0);
+        redis_command_args(client, test_deadline(), &list, "SENTINEL", "MASTER", "mymaster"), 0);
     assert_string_equal(redis_field(&list, "name"), "mymaster");
     assert_string_equal(redis_field(&list, "quorum"), "2");
     assert_reply(client, "127.0.0.1\n1", "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster");
@@ -410,10 +413,10 @@ static void echoed_arguments_are_removed(void **state)
     struct redis_endpoint endpoint = {.unix_path = redis_sock, .password = SECRET};
     cleanup_free char *problem = NULL;
 
-    problem = open_expecting_failure(&endpoint, patience(), -EACCES);
-    assert_int_equal(
-        redis_command_args(client, patience(), NULL, "CONFIG", "SET", "masterauth", SECRET, NULL),
-        -EREMOTEIO);
+    problem = open_expecting_failure(&endpoint, test_deadline(), -EACCES);
+    assert_int_equal(redis_command_args(client, test_deadline(), NULL, "CONFIG", "SET",
+                                        "masterauth", SECRET, NULL),
+                     -EREMOTEIO);
     assert_null(strstr(redis_client_error_text(client), SECRET));
     assert_non_null(strstr(redis_client_error_text(client), "unknown command"));
     server_kill(pid);
@@ -430,12 +433,12 @@ static void busy_server_is_alive(void **state)
 
         scratch_forget();
         prctl(PR_SET_PDEATHSIG, SIGKILL);
-        redis_command_args(other, patience(), NULL, "EVAL", "while true do end", "0", NULL);
+        redis_command_args(other, test_deadline(), NULL, "EVAL", "while true do end", "0", NULL);
         redis_client_close(&other);
         _exit(0);
     }
     client = open_plain_client();
-    wait_for(redis_command_args(client, patience(), NULL, "PING", NULL) == -EREMOTEIO);
+    wait_for(redis_command_args(client, test_deadline(), NULL, "PING", NULL) == -EREMOTEIO);
     assert_error(client, REDIS_ERROR_BUSY, "BUSY ", "GET", "key");
     redis_client_close(&client);
     client = open_plain_client(); /* Connecting still succeeds. */

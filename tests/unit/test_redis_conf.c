@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Tests that redis.conf is parsed as the server parses it. Undocumented behaviour is compared with
+ * Tests that redis.conf is parsed as the server parses it. Undocumented behavior is compared with
  * a real server.
  */
 #include "lib/redis/conf.h"
@@ -144,8 +144,8 @@ static char *server_value(const struct redis_endpoint *endpoint, const char *key
     cleanup_free char *problem = NULL;
     cleanup_strlist struct strlist reply = {0};
 
-    assert_int_equal(redis_client_open(endpoint, patience(), &client, &problem), 0);
-    assert_int_equal(redis_command_args(client, patience(), &reply, "CONFIG", "GET", key), 0);
+    assert_int_equal(redis_client_open(endpoint, test_deadline(), &client, &problem), 0);
+    assert_int_equal(redis_command_args(client, test_deadline(), &reply, "CONFIG", "GET", key), 0);
     assert_int_equal(reply.count, 2);
     return steal_pointer(&reply.item[1]);
 }
@@ -157,15 +157,15 @@ static void assert_server_agrees(const char *key, const char *line)
     cleanup_redis_conf struct redis_conf *conf = conf_of(line);
     const char *const argv[] = {"redis-server", path, "--port", "0", "--unixsocket", socket, NULL};
     struct redis_endpoint endpoint = {.unix_path = socket};
-    cleanup_free char *theirs = NULL;
+    cleanup_free char *actual = NULL;
     pid_t pid = server_spawn(argv);
 
     wait_for(redis_responds(&endpoint));
-    theirs = server_value(&endpoint, key);
+    actual = server_value(&endpoint, key);
     if (redis_conf_value(conf, key))
-        assert_string_equal(redis_conf_value(conf, key), theirs);
+        assert_string_equal(redis_conf_value(conf, key), actual);
     else
-        assert_string_equal(theirs, ""); /* An empty value is the same as unset. */
+        assert_string_equal(actual, ""); /* An empty value is the same as unset. */
     server_kill(pid);
 }
 
@@ -416,7 +416,7 @@ static void assert_login_matches_server(const char *text)
     for (int with_password = 0; with_password <= 1; with_password++) {
         cleanup_redis_client struct redis_client *client = NULL;
         cleanup_free char *problem = NULL;
-        int rc = redis_client_open(&endpoint, patience(), &client, &problem);
+        int rc = redis_client_open(&endpoint, test_deadline(), &client, &problem);
 
         if (endpoint.password || redis_conf_is_passwordless(conf))
             assert_int_equal(rc, 0);

@@ -23,8 +23,8 @@ static struct redis_info info_of(const char *socket)
     cleanup_strlist struct strlist reply = {0};
     struct redis_info info;
 
-    assert_int_equal(redis_client_open(&endpoint, patience(), &client, &problem), 0);
-    assert_int_equal(redis_command_args(client, patience(), &reply, "INFO"), 0);
+    assert_int_equal(redis_client_open(&endpoint, test_deadline(), &client, &problem), 0);
+    assert_int_equal(redis_command_args(client, test_deadline(), &reply, "INFO"), 0);
     assert_int_equal(redis_info_parse(reply.item[0], &info), 0);
     return info;
 }
@@ -35,8 +35,8 @@ static void run_command(const char *socket, const char *const *argv)
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
 
-    assert_int_equal(redis_client_open(&endpoint, patience(), &client, &problem), 0);
-    assert_int_equal(redis_command(client, patience(), NULL, argv), 0);
+    assert_int_equal(redis_client_open(&endpoint, test_deadline(), &client, &problem), 0);
+    assert_int_equal(redis_command(client, test_deadline(), NULL, argv), 0);
 }
 
 static void primary_is_parsed(void **state)
@@ -86,7 +86,7 @@ static void replication_is_parsed_on_both_sides(void **state)
 {
     cleanup_free char *first = scratch_path("a.sock"), *second = scratch_path("b.sock");
     cleanup_free char *port = xasprintf("%d", port_free()), *own = xasprintf("%d", port_free());
-    const char *const away[] = {"REPLICAOF", "127.0.0.1", "1", NULL};
+    const char *const detach[] = {"REPLICAOF", "127.0.0.1", "1", NULL};
     const char *const set[] = {"SET", "key", "value", NULL};
     pid_t primary = redis_spawn(first, "--port", port, "--appendonly", "yes", NULL);
     pid_t replica = redis_spawn(second, "--port", own, "--replicaof", "127.0.0.1", port,
@@ -109,7 +109,7 @@ static void replication_is_parsed_on_both_sides(void **state)
     assert_true(info.aof_enabled && !info.aof_rewriting && !info.aof_rewrite_scheduled);
     assert_string_equal(info.aof_rewrite_status, "ok");
     assert_string_equal(info.aof_write_status, "ok");
-    run_command(second, away);
+    run_command(second, detach);
     wait_for(!info_of(second).link_up);
     assert_true(info_of(second).link_down_s >= 0);
     server_kill(replica);
@@ -123,10 +123,10 @@ static void replica_has_no_data_after_a_failed_full_sync(void **state)
     cleanup_free char *port = xasprintf("%d", port_free());
     const char *const flush[] = {"FLUSHALL", NULL};
     const char *const fill[] = {"DEBUG", "POPULATE", "100000", NULL};
-    const char *const forget[] = {"DEBUG", "CHANGE-REPL-ID", NULL};
+    const char *const change_replid[] = {"DEBUG", "CHANGE-REPL-ID", NULL};
     const char *const drop[] = {"CLIENT", "KILL", "TYPE", "replica", NULL};
-    const char *const lead[] = {"REPLICAOF", "NO", "ONE", NULL};
-    const char *const away[] = {"REPLICAOF", "127.0.0.1", "1", NULL};
+    const char *const promote[] = {"REPLICAOF", "NO", "ONE", NULL};
+    const char *const detach[] = {"REPLICAOF", "127.0.0.1", "1", NULL};
     /* At 1 ms per key, the sync is still running when the primary is killed. */
     pid_t primary =
         redis_spawn(first, "--port", port, "--enable-debug-command", "yes", "--shutdown-timeout",
@@ -143,7 +143,7 @@ static void replica_has_no_data_after_a_failed_full_sync(void **state)
     assert_false(redis_info_has_no_data(&info));
 
     run_command(first, fill);
-    run_command(first, forget);
+    run_command(first, change_replid);
     run_command(first, drop);
     wait_for(info_of(second).loading);
     kill(primary, SIGTERM);
@@ -152,8 +152,8 @@ static void replica_has_no_data_after_a_failed_full_sync(void **state)
     assert_true(info.offset > 1);
     assert_true(redis_info_has_no_data(&info));
 
-    run_command(second, lead);
-    run_command(second, away);
+    run_command(second, promote);
+    run_command(second, detach);
     info = info_of(second);
     assert_true(redis_info_has_no_data(&info));
     server_kill(replica);

@@ -94,7 +94,7 @@ static void first_delivered_claim_wins(void **unused)
 /* With a quorum device, the absent nodes may have continued in a ring with the same number. */
 static void forced_epoch_exceeds_those_of_absent_nodes(void **unused)
 {
-    const enum redis_message_kind words[] = {REDIS_MESSAGE_FORCE, REDIS_MESSAGE_GIVE_UP};
+    const enum redis_message_kind kinds[] = {REDIS_MESSAGE_FORCE, REDIS_MESSAGE_GIVE_UP};
     struct protocol_event event = {.kind = PROTOCOL_EVENT_MESSAGE, .node = 3};
 
     for (size_t i = 0; i < 2; i++) {
@@ -102,7 +102,7 @@ static void forced_epoch_exceeds_those_of_absent_nodes(void **unused)
         wall_clock_s = 1000000;
         uint64_t missed = newest_epoch() + (1ULL << (PROTOCOL_PROMOTIONS_BITS + 10));
         inject_members(1024, PROTOCOL_EVENT_GROUP, 1, 1); /* The other daemons exit. */
-        event.message.kind = words[i];
+        event.message.kind = kinds[i];
         event.message.node = i ? 2 : SELF;
         inject(1025, event);
         inject_members(1026, PROTOCOL_EVENT_GROUP, 1, 3);
@@ -225,16 +225,16 @@ static void only_one_file_write_is_pending(void **unused)
     write_file(1990);
     protocol_mark_record_dirty(&machine);
     wake(2000);
-    uint64_t asked = writing.generation;
-    assert_int_not_equal(asked, 0);
+    uint64_t requested = writing.generation;
+    assert_int_not_equal(requested, 0);
     for (uint64_t now = 2100; now < 6000; now += 100) {
         protocol_mark_record_dirty(&machine);
         wake(now);
-        assert_int_equal(writing.generation, asked);
+        assert_int_equal(writing.generation, requested);
     }
     write_file(6000);
-    assert_int_equal(machine.file.on_disk.generation, asked);
-    assert_true(writing.generation > asked);
+    assert_int_equal(machine.file.on_disk.generation, requested);
+    assert_true(writing.generation > requested);
 }
 
 /* Without a replica the server would reject writes, whereas during the pause they only block. */
@@ -255,10 +255,10 @@ static void first_write_waits_briefly_for_a_replica(void **unused)
 }
 
 /* The new primary reports itself as a replica until its timeline is announced. */
-static void take_over_from_node_2(bool is_out_of_reach)
+static void take_over_from_node_2(bool is_unreachable)
 {
     start_as_replica();
-    history.awaits_vip = is_out_of_reach;
+    history.awaits_vip = is_unreachable;
     peer[2].display.status = PROTOCOL_STATUS_PRIMARY;
     inject_state(1015, 2, &peer[2]);
     lose_primary(); /* At 1020 ms */

@@ -72,20 +72,20 @@ static void offset_growth_after_pause_is_not_a_write(void **unused)
 
 static void loss_is_reported_to_peers(void **unused)
 {
-    struct redis_state_message *former = &peer[2];
+    struct redis_state_message *previous = &peer[2];
 
     start_as_replica();
-    former->role = MEMBER_ROLE_REPLICA;
-    former->newest = next;
-    former->newest.primary = 3;
-    inject_state(1100, 2, former);
+    previous->role = MEMBER_ROLE_REPLICA;
+    previous->newest = next;
+    previous->newest.primary = 3;
+    inject_state(1100, 2, previous);
     assert_false(is_recorded());
-    former->primary_epoch = 1;
-    former->last_offset = (struct redis_last_offset){.offset = 400, .shared_s = 50, .last_s = 60};
-    inject_state(1101, 2, former);
+    previous->primary_epoch = 1;
+    previous->last_offset = (struct redis_last_offset){.offset = 400, .shared_s = 50, .last_s = 60};
+    inject_state(1101, 2, previous);
     assert_true(is_recorded());
     assert_int_equal(history_lost_bytes(&machine.record, 1), 250);
-    inject_state(1102, 2, former);
+    inject_state(1102, 2, previous);
     assert_false(is_recorded());
 }
 

@@ -81,17 +81,17 @@ static void at_most_one_positive_score(void **unused)
 {
     for (int i = 0; i < STATES; i++) {
         struct rank_input input;
-        struct rank_result answer;
+        struct rank_result ranking;
         int positive = 0;
         draw_input(&input);
-        rank_candidates(&input, &answer);
+        rank_candidates(&input, &ranking);
         for (size_t j = 0; j < input.count; j++)
-            positive += answer.score[j] > 0;
-        assert_int_equal(positive, answer.verdict == RANK_DECIDED);
-        if (answer.verdict == RANK_DECIDED)
-            assert_true(answer.score[answer.winner] > 0);
+            positive += ranking.score[j] > 0;
+        assert_int_equal(positive, ranking.verdict == RANK_DECIDED);
+        if (ranking.verdict == RANK_DECIDED)
+            assert_true(ranking.score[ranking.winner] > 0);
         else
-            assert_int_not_equal(answer.reason, RANK_REASON_NONE);
+            assert_int_not_equal(ranking.reason, RANK_REASON_NONE);
     }
 }
 
@@ -99,12 +99,12 @@ static void older_server_never_beats_newer(void **unused)
 {
     for (int i = 0; i < STATES; i++) {
         struct rank_input input;
-        struct rank_result answer;
+        struct rank_result ranking;
         draw_input(&input);
-        rank_candidates(&input, &answer);
-        if (answer.verdict != RANK_DECIDED)
+        rank_candidates(&input, &ranking);
+        if (ranking.verdict != RANK_DECIDED)
             continue;
-        const struct rank_candidate *winner = &input.candidate[answer.winner];
+        const struct rank_candidate *winner = &input.candidate[ranking.winner];
         bool successor = winner->last->priority; /* A server with priority 0 needs a successor. */
         assert_true(is_present(winner) && winner->last->eligible && !winner->last->files_missing);
         for (size_t j = 0; j < input.count; j++) {
@@ -121,7 +121,7 @@ static void older_server_never_beats_newer(void **unused)
                          (c->epoch || !c->last->empty || winner->last->empty);
             if (rival)
                 assert_true(c->last->offset <= winner->last->offset);
-            if (answer.score[j] == RANK_SCORE_EQUAL)
+            if (ranking.score[j] == RANK_SCORE_EQUAL)
                 assert_int_equal(c->last->offset, winner->last->offset);
         }
         assert_true(successor);
@@ -133,17 +133,17 @@ static void candidate_order_does_not_matter(void **unused)
 {
     for (int i = 0; i < STATES; i++) {
         struct rank_input input, turned;
-        struct rank_result answer, other;
+        struct rank_result ranking, other;
         draw_input(&input);
         turned = input;
         for (size_t j = 0; j < input.count; j++)
             turned.candidate[j] = input.candidate[input.count - 1 - j];
-        rank_candidates(&input, &answer);
+        rank_candidates(&input, &ranking);
         rank_candidates(&turned, &other);
-        assert_int_equal(answer.verdict, other.verdict);
-        assert_int_equal(answer.reason, other.reason);
-        if (answer.verdict == RANK_DECIDED && input.candidate[answer.winner].last->exact)
-            assert_int_equal(input.candidate[answer.winner].node,
+        assert_int_equal(ranking.verdict, other.verdict);
+        assert_int_equal(ranking.reason, other.reason);
+        if (ranking.verdict == RANK_DECIDED && input.candidate[ranking.winner].last->exact)
+            assert_int_equal(input.candidate[ranking.winner].node,
                              turned.candidate[other.winner].node);
     }
 }
@@ -176,76 +176,76 @@ static struct rank_input two_replicas(void)
 static void highest_offset_wins_regardless_of_priority(void **unused)
 {
     struct rank_input input = two_replicas();
-    struct rank_result answer;
+    struct rank_result ranking;
 
-    rank_candidates(&input, &answer);
-    assert_int_equal(answer.winner, 1);
+    rank_candidates(&input, &ranking);
+    assert_int_equal(ranking.winner, 1);
     lasts[1].offset = 100;
-    rank_candidates(&input, &answer);
-    assert_int_equal(answer.winner, 0);
+    rank_candidates(&input, &ranking);
+    assert_int_equal(ranking.winner, 0);
     lasts[1].switchover_target = true; /* It is the target of a switchover. */
-    rank_candidates(&input, &answer);
-    assert_int_equal(answer.winner, 1);
+    rank_candidates(&input, &ranking);
+    assert_int_equal(ranking.winner, 1);
     lasts[1].switchover_target = false;
     lasts[0].yields = true; /* It has just handed over. */
-    rank_candidates(&input, &answer);
-    assert_int_equal(answer.winner, 1);
-    assert_int_equal(answer.score[0], RANK_SCORE_EQUAL);
+    rank_candidates(&input, &ranking);
+    assert_int_equal(ranking.winner, 1);
+    assert_int_equal(ranking.score[0], RANK_SCORE_EQUAL);
 }
 
 static void loading_server_with_more_data_is_waited_for(void **unused)
 {
     struct rank_input input = two_replicas();
-    struct rank_result answer;
+    struct rank_result ranking;
 
     input.grace_expired = true;
     lasts[1].server = MEMBER_SERVER_LOADING;
-    rank_candidates(&input, &answer);
-    assert_int_equal(answer.verdict, RANK_BLOCKED);
-    assert_int_equal(answer.reason, RANK_REASON_AHEAD);
-    assert_int_equal(answer.node, input.candidate[1].node);
+    rank_candidates(&input, &ranking);
+    assert_int_equal(ranking.verdict, RANK_BLOCKED);
+    assert_int_equal(ranking.reason, RANK_REASON_AHEAD);
+    assert_int_equal(ranking.node, input.candidate[1].node);
     lasts[1].offset = lasts[0].offset;
-    rank_candidates(&input, &answer);
-    assert_int_equal(answer.verdict, RANK_DECIDED);
-    assert_int_equal(answer.winner, 0);
+    rank_candidates(&input, &ranking);
+    assert_int_equal(ranking.verdict, RANK_DECIDED);
+    assert_int_equal(ranking.winner, 0);
 }
 
 static void force_promote_ends_wait_for_seal(void **unused)
 {
     struct rank_input input = two_replicas();
-    struct rank_result answer;
+    struct rank_result ranking;
 
     lasts[0].forced = true;
     input.candidate[1].final = false;
-    rank_candidates(&input, &answer);
-    assert_int_equal(answer.verdict, RANK_WAIT);
+    rank_candidates(&input, &ranking);
+    assert_int_equal(ranking.verdict, RANK_WAIT);
     input.grace_expired = true;
-    rank_candidates(&input, &answer);
-    assert_int_equal(answer.verdict, RANK_DECIDED);
-    assert_int_equal(answer.winner, 0);
+    rank_candidates(&input, &ranking);
+    assert_int_equal(ranking.verdict, RANK_DECIDED);
+    assert_int_equal(ranking.winner, 0);
 }
 
 /* Node 1 lost its link some time before the primary, node 2, disappeared. */
 static void outdated_replica_waits_for_absent_primary(void **unused)
 {
     struct rank_input input = two_replicas();
-    struct rank_result answer;
+    struct rank_result ranking;
     struct rank_candidate *primary = &input.candidate[1];
 
     input.grace_expired = true;
     primary->in_ring = primary->has_reported = false;
     primary->has_recorded_data = primary->last_primary = true;
     lasts[1].offset = lasts[0].offset + 100;
-    rank_candidates(&input, &answer);
-    assert_int_equal(answer.verdict, RANK_BLOCKED);
-    assert_int_equal(answer.node, primary->node);
+    rank_candidates(&input, &ranking);
+    assert_int_equal(ranking.verdict, RANK_BLOCKED);
+    assert_int_equal(ranking.node, primary->node);
     lasts[0].current = true; /* It was caught up until a moment ago. */
-    rank_candidates(&input, &answer);
-    assert_int_equal(answer.verdict, RANK_DECIDED);
+    rank_candidates(&input, &ranking);
+    assert_int_equal(ranking.verdict, RANK_DECIDED);
     lasts[0].current = false;
     primary->written_off = true;
-    rank_candidates(&input, &answer);
-    assert_int_equal(answer.verdict, RANK_DECIDED);
+    rank_candidates(&input, &ranking);
+    assert_int_equal(ranking.verdict, RANK_DECIDED);
 }
 
 /* This includes a primary that predates the cluster. A constraint may tie the role to its node. */
@@ -253,18 +253,18 @@ static void existing_primary_stays_regardless_of_priority(void **unused)
 {
     for (unsigned epoch = 0; epoch < 2; epoch++) {
         struct rank_input input = two_replicas();
-        struct rank_result answer;
+        struct rank_result ranking;
 
         lasts[1].role = MEMBER_ROLE_PRIMARY;
         for (unsigned i = 0; i < 2; i++) {
             input.candidate[i].epoch = epoch;
             lasts[i].offset = 100;
         }
-        rank_candidates(&input, &answer);
-        assert_int_equal(answer.winner, 1);
+        rank_candidates(&input, &ranking);
+        assert_int_equal(ranking.winner, 1);
         lasts[0].offset = 101; /* The offset comes first. */
-        rank_candidates(&input, &answer);
-        assert_int_equal(answer.winner, 0);
+        rank_candidates(&input, &ranking);
+        assert_int_equal(ranking.winner, 0);
     }
 }
 

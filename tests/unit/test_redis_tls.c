@@ -118,7 +118,7 @@ static void assert_rejected(const struct redis_tls_files *files, int expected,
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
 
-    assert_int_equal(redis_client_open(&endpoint, patience(), &client, &problem), expected);
+    assert_int_equal(redis_client_open(&endpoint, test_deadline(), &client, &problem), expected);
     if (!strstr(problem, expected_reason))
         fail_msg("%s; expected %s", problem, expected_reason);
 }
@@ -130,9 +130,10 @@ static void large_values_round_trip(void **state)
     cleanup_free char *problem = NULL;
     cleanup_strlist struct strlist reply = {0};
 
-    assert_int_equal(redis_client_open(&endpoint, patience(), &client, &problem), 0);
-    assert_int_equal(redis_command_args(client, patience(), NULL, "SET", "key", value, NULL), 0);
-    assert_int_equal(redis_command_args(client, patience(), &reply, "GET", "key"), 0);
+    assert_int_equal(redis_client_open(&endpoint, test_deadline(), &client, &problem), 0);
+    assert_int_equal(redis_command_args(client, test_deadline(), NULL, "SET", "key", value, NULL),
+                     0);
+    assert_int_equal(redis_command_args(client, test_deadline(), &reply, "GET", "key"), 0);
     assert_string_equal(reply.item[0], value);
     server_freeze(server);
     assert_int_equal(redis_command_args(client, deadline_in(50), NULL, "PING", NULL), -ETIMEDOUT);

@@ -43,7 +43,7 @@ static void first(void *data, struct request *request, const char *line)
 {
     record("first", line);
     request_set_tag(request, TAG);
-    if (str_eq(line, "answer me")) {
+    if (str_eq(line, "ping")) {
         request_reply(request, "done");
         loop_stop(loop);
     }
@@ -83,7 +83,7 @@ static void fragmented_request_is_served_and_trailing_data_ignored(void **state)
 
     assert_int_equal(send(fd, "wer me\nmore\n", 12, MSG_NOSIGNAL), 12);
     loop_run(loop);
-    assert_string_equal(events, "first(answer me) ");
+    assert_string_equal(events, "first(ping) ");
     assert_int_equal(recv(fd, reply, sizeof(reply) - 1, 0), 5);
     assert_string_equal(reply, "done\n");
     close(fd);
@@ -91,16 +91,16 @@ static void fragmented_request_is_served_and_trailing_data_ignored(void **state)
 
 static void pending_request_is_dropped_on_extra_data(void **state)
 {
-    int fd = connect_client("ask\n"), other;
+    int fd = connect_client("query\n"), other;
 
-    other = connect_client("answer me\n");
+    other = connect_client("ping\n");
     loop_run(loop);
     close(other);
     assert_non_null(request_find(server, TAG));
     assert_int_equal(send(fd, "more\n", 5, MSG_NOSIGNAL), 5);
-    other = connect_client("answer me\n");
+    other = connect_client("ping\n");
     loop_run(loop);
-    assert_string_equal(events, "first(ask) first(answer me) first(answer me) ");
+    assert_string_equal(events, "first(query) first(ping) first(ping) ");
     assert_null(request_find(server, TAG));
     close(fd);
     close(other);
@@ -122,9 +122,9 @@ static void idle_clients_do_not_block_others(void **state)
     }
     loop_timer_start(turn, 1);
     loop_run(loop);
-    fd = connect_client("answer me\n");
+    fd = connect_client("ping\n");
     loop_run(loop);
-    assert_string_equal(events, "first(answer me) ");
+    assert_string_equal(events, "first(ping) ");
     close(fd);
     for (size_t i = 0; i < ARRAY_SIZE(silent); i++)
         close(silent[i]);

@@ -17,7 +17,7 @@ static int run_sh(const char *script, struct run_result *result)
 {
     const char *const argv[] = {"sh", "-c", script, NULL};
 
-    return run_program(argv, patience(), result);
+    return run_program(argv, test_deadline(), result);
 }
 
 static void both_streams_and_exit_code_are_captured(void **state)
@@ -46,7 +46,7 @@ static void arguments_are_passed_verbatim(void **state)
     const char *const argv[] = {"printf", "%s|", "a b", "$HOME", "'\"", "", "-INFINITY", NULL};
     struct run_result result;
 
-    assert_int_equal(run_program(argv, patience(), &result), 0);
+    assert_int_equal(run_program(argv, test_deadline(), &result), 0);
     assert_string_equal(result.output, "a b|$HOME|'\"||-INFINITY|");
     run_clear(&result);
 }
@@ -57,9 +57,9 @@ static void failed_exec_is_an_error(void **state)
     const char *const directory[] = {"/tmp", NULL};
     struct run_result result;
 
-    assert_int_equal(run_program(absent, patience(), &result), -ENOENT);
+    assert_int_equal(run_program(absent, test_deadline(), &result), -ENOENT);
     run_clear(&result);
-    assert_int_equal(run_program(directory, patience(), &result), -EACCES);
+    assert_int_equal(run_program(directory, test_deadline(), &result), -EACCES);
     run_clear(&result);
 }
 
@@ -88,7 +88,7 @@ static void callback_can_cancel_the_program(void **state)
     const char *const argv[] = {"sh", "-c", "echo first; printf 'la\\33st\\n\\n'; sleep 60", NULL};
     int calls = 0;
     const struct run_options options = {
-        .deadline = patience(), .should_continue = should_continue, .data = &calls};
+        .deadline = test_deadline(), .should_continue = should_continue, .data = &calls};
     struct run_result result;
 
     assert_int_equal(run_program_as(&options, argv, &result), -ETIMEDOUT);
@@ -105,7 +105,7 @@ static void endless_output_uses_bounded_memory(void **state)
         "sh", "-c", "head -c 50000000 /dev/zero; stat -L -c %b /dev/fd/2 > \"$0\"", path, NULL};
     cleanup_free char *blocks = NULL;
 
-    assert_int_equal(run_program(argv, patience(), &result), 0);
+    assert_int_equal(run_program(argv, test_deadline(), &result), 0);
     run_clear(&result);
     blocks = scratch_text("blocks");
     assert_true(strtol(blocks, NULL, 10) * 512 <= RUN_OUTPUT_MAX);
@@ -147,7 +147,7 @@ static void background_child_does_not_delay_the_result(void **state)
     /* The script leaves a process that keeps the output open. */
     assert_int_equal(run_sh("sleep 1000 & echo $!", &result), 0);
     left = identify_sleep(result.output);
-    assert_int_equal(proc_terminate(&left, SIGKILL, 0, patience()), 0);
+    assert_int_equal(proc_terminate(&left, SIGKILL, 0, test_deadline()), 0);
     run_clear(&result);
 }
 
@@ -156,7 +156,7 @@ static void deadline_kills_the_process_group(void **state)
     cleanup_free char *path = scratch_path("pids");
     const char *const argv[] = {
         "sh", "-c",
-        "sleep 1000 & echo said; echo \"$! $$\" > \"$0.new\"; mv \"$0.new\" \"$0\"; wait", path,
+        "sleep 1000 & echo output; echo \"$! $$\" > \"$0.new\"; mv \"$0.new\" \"$0\"; wait", path,
         NULL};
     cleanup_free char *pids = NULL;
     struct run_result result = {0};
@@ -165,10 +165,10 @@ static void deadline_kills_the_process_group(void **state)
     /* Double the timeout until the shell gets this far before its deadline. */
     for (int64_t ms = 100; access(path, F_OK); ms *= 2) {
         run_clear(&result);
-        assert_true(ms < PATIENCE_MS);
+        assert_true(ms < TEST_DEADLINE_MS);
         assert_int_equal(run_program(argv, deadline_in(ms), &result), -ETIMEDOUT);
     }
-    assert_string_equal(result.output, "said\n");
+    assert_string_equal(result.output, "output\n");
     run_clear(&result);
     pids = scratch_text("pids");
     rest = pids;
@@ -201,13 +201,13 @@ static void program_dies_with_its_parent(void **state)
         struct run_result result;
 
         scratch_forget();
-        run_program(argv, patience(), &result);
+        run_program(argv, test_deadline(), &result);
         _exit(0);
     }
     wait_for(file_read(path, 64, &text) == 0);
     id = identify_sleep(text);
     server_kill(agent);
-    assert_int_equal(proc_wait_gone(&id, patience()), 0);
+    assert_int_equal(proc_wait_gone(&id, test_deadline()), 0);
 }
 
 int main(void)

@@ -11,7 +11,7 @@
 #define fd_unix_connect     record_disconnect
 #define main                feed_main
 static int record_command(struct redis_async *connection, int64_t deadline_ms, redis_reply_fn fn,
-                          void *data, const char *const *words);
+                          void *data, const char *const *elements);
 static int record_disconnect(const char *path);
 #include "sentinel/feed.c"
 #undef main
@@ -29,9 +29,9 @@ static char sent[4096]; /* All commands except queries. */
 static int disconnects;
 
 static int record_command(struct redis_async *connection, int64_t deadline_ms, redis_reply_fn fn,
-                          void *data, const char *const *words)
+                          void *data, const char *const *elements)
 {
-    cleanup_free char *line = strlist_join(words, " ", " ");
+    cleanup_free char *line = strlist_join(elements, " ", " ");
 
     if (str_starts(line, "PUBLISH ") || str_starts(line, "SENTINEL RESET "))
         snprintf(sent + strlen(sent), sizeof(sent) - strlen(sent), "%s\n", line);
@@ -54,10 +54,10 @@ static void sentinel_reports(const char *host, const char *epoch)
     char *items[] = {"name",         "mymaster",   "ip",     (char *)host,          "port",
                      "6379",         "flags",      "master", "num-other-sentinels", "1",
                      "config-epoch", (char *)epoch};
-    const struct strlist words = {.item = items, .count = ARRAY_SIZE(items)};
+    const struct strlist elements = {.item = items, .count = ARRAY_SIZE(items)};
 
     *sent = '\0';
-    on_masters_reply(&feed, &(struct redis_reply){.elements = &words});
+    on_masters_reply(&feed, &(struct redis_reply){.elements = &elements});
 }
 
 static void deliver(const char *text)

@@ -92,5 +92,5 @@ int main(void)
         cmocka_unit_test(quoted_string_is_safe_to_paste),
     };
 
-    return cmocka_run_group_tests_name("words", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("strlist", tests, NULL, NULL);
 }

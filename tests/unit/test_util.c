@@ -59,11 +59,11 @@ static void strings_may_be_null(void **state)
 static void steal_pointer_clears_the_source(void **state)
 {
     char *owner = xstrdup("text");
-    char *thief = steal_pointer(&owner);
+    char *new_owner = steal_pointer(&owner);
 
     assert_null(owner);
-    assert_string_equal(thief, "text");
-    free(thief);
+    assert_string_equal(new_owner, "text");
+    free(new_owner);
 }
 
 static void read_returns_the_whole_file(void **state)
