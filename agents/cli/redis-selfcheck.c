@@ -34,7 +34,7 @@
 #define CONFIG_MAX  (1024 * 1024)
 #define TOOL_MS     2000
 
-/* Prints one fact, and frees `value`. NULL prints an empty value, which means "no problem". */
+/* Prints one fact and frees `value`. NULL prints an empty value, which means "no problem". */
 static void print_owned(const char *name, char *value)
 {
     if (value)

@@ -185,8 +185,8 @@ const struct verb verb_table[] = {
         .summary = "Write a verified backup without stopping any server",
         .description =
             "Writes the dataset to an RDB file in DIR on this node, and verifies it with "
-            "`redis-check-rdb`. The data come from a replica, or from the primary if no replica "
-            "can provide them. The replication user needs the ACL permission `+sync`.\n"
+            "`redis-check-rdb`. The data comes from a replica, or from the primary if no replica "
+            "can provide it. The replication user needs the ACL permission `+sync`.\n"
             "The file name contains the cluster, the resource, the time in UTC and the number of "
             "keys.",
         .options =

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Looks up this node's address in Pacemaker's node attributes and in corosync's node list.
+ * Looks up this node's address in Pacemaker's node attributes and in Corosync's node list.
  */
 #include "common/address.h"
 
@@ -55,7 +55,7 @@ static int attribute_address(const struct ocf_context *context, char **value, ch
     return -EIO;
 }
 
-/* Reads this node's address on corosync's link 0. */
+/* Reads this node's address on Corosync's link 0. */
 static int link_address(const struct ocf_context *context, char *out, size_t size, char **problem)
 {
     struct nodes nodes;

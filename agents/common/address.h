@@ -2,7 +2,7 @@
 /*
  * Determines the address at which other nodes connect to this node's server. In order of
  * precedence, it is the node attribute `<resource>-address`, the parameter `address`, or the
- * address of corosync's link 0.
+ * address of Corosync's link 0.
  */
 #ifndef RHA_COMMON_ADDRESS_H
 #define RHA_COMMON_ADDRESS_H
@@ -12,10 +12,10 @@
 
 /*
  * Writes this node's IP address to `out`. `param` is the value of the parameter, or NULL. Outside a
- * cluster the default is 127.0.0.1. The call may wait for Pacemaker and corosync, so a recurring
+ * cluster the default is 127.0.0.1. The call may wait for Pacemaker and Corosync, so a recurring
  * monitor must not use it.
  *
- * Returns 0 on success, -ENOTCONN if the address has to come from corosync and corosync is not
+ * Returns 0 on success, -ENOTCONN if the address has to come from Corosync and Corosync is not
  * running (as on a remote node), or another -errno. On failure `out` is unchanged, and *problem is
  * a message that the caller frees.
  */

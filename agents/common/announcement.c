@@ -169,7 +169,7 @@ const struct announcement *announcement_receive(struct announcement_cache *cache
     if (announcement_read(bytes, length, &received))
         return NULL;
 
-    /* A stalled corosync can deliver an announcement after another server has been promoted. */
+    /* A stalled Corosync can deliver an announcement after another server has been promoted. */
     entry = find_cached(cache, received.resource);
     if (entry && received.epoch <= entry->epoch)
         return NULL;

@@ -86,7 +86,7 @@ int helper_serve_pings(struct loop *loop, const struct ocf_context *context);
 
 /*
  * Connects to the attribute manager and logs every update. `description` names the attributes in
- * log messages, and must remain valid as long as the manager is in use.
+ * log messages and must remain valid as long as the manager is in use.
  */
 struct attr_manager *helper_attributes_open(struct loop *loop, const char *description);
 

@@ -34,7 +34,7 @@ bool server_is_dying(const struct ocf_context *context, struct proc_id *id);
 bool server_has_record(const struct ocf_context *context);
 
 /*
- * Returns the monitor's result for a server whose process is not PROC_ALIVE, and sets the exit
+ * Returns the monitor's result for a server whose process is not PROC_ALIVE and sets the exit
  * reason if that is a failure. `label` precedes the pid in the reason, as in "Sentinel, pid".
  */
 enum ocf_exit server_report_absence(const struct ocf_context *context, enum proc_state state,

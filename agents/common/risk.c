@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Without fencing, one side of a network partition has to stop accepting writes, and corosync's
+ * Without fencing, one side of a network partition has to stop accepting writes, and Corosync's
  * quorum decides which. Some quorum settings let both sides continue, which results in split-brain.
  */
 #include "common/risk.h"

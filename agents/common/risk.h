@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 /*
- * Queries corosync and Pacemaker, which takes about 20 ms. *risk is set to an exit reason for the
+ * Queries Corosync and Pacemaker, which takes about 20 ms. *risk is set to an exit reason for the
  * most dangerous setting, or to NULL if there is none; the caller frees it. *is_fenced is set to
  * true only if Pacemaker is known to fence lost nodes before a promotion. Returns 0 or -errno.
  */

@@ -11,7 +11,7 @@ static void set_argument(struct finding *finding, const char *name, const char *
 {
     char *assignment = xasprintf("%s=%s", name, value ? value : "");
 
-    /* A value may come from another node, and must not control the terminal or add a line. */
+    /* A value may come from another node and must not control the terminal or add a line. */
     str_one_line(assignment);
     strlist_assign(&finding->args, assignment);
 }

@@ -73,7 +73,7 @@ static void ensure_helper(const struct haproxy_server *server)
 
 /* ---- reload ---- */
 
-/* Looks up the master process, and waits if haproxy-watch is restarting it right now. */
+/* Looks up the master process and waits if haproxy-watch is restarting it right now. */
 static enum proc_state find_master(struct haproxy_server *server)
 {
     struct deadline deadline = deadline_min(server->context->deadline, deadline_in(RESTART_MS));

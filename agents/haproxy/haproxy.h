@@ -335,7 +335,7 @@ struct haproxy_primary *haproxy_primaries_announce(struct haproxy_primaries *all
                                                    const struct announcement *announcement);
 /* Records a resignation. Returns false if it is outdated or the resource is not known. */
 bool haproxy_primaries_resign(struct haproxy_primaries *all, const char *resource, uint64_t epoch);
-/* Marks all primaries as unconfirmed, after a membership change or the loss of corosync. */
+/* Marks all primaries as unconfirmed, after a membership change or the loss of Corosync. */
 void haproxy_primaries_unconfirm(struct haproxy_primaries *all, bool may_have_missed_messages);
 /* Returns true if an announcement or repeated replies of Pacemaker support the current state. */
 bool haproxy_primary_is_settled(const struct haproxy_primary *primary);

@@ -12,7 +12,7 @@
 #include "common/blocked.h"
 #include <string.h>
 
-/* Node attributes lag behind a failover, and can be missing for a moment after a partition. */
+/* Node attributes lag behind a failover and can be missing for a moment after a partition. */
 #define AGREEING_POLLS 2
 /* An attribute that outlasts a resignation by this many polls (ten seconds) is not stale. */
 #define CONTRADICTING_POLLS 5
@@ -82,7 +82,7 @@ struct haproxy_primary *haproxy_primaries_announce(struct haproxy_primaries *all
 {
     struct haproxy_primary *primary = find_or_add(all, announcement->resource);
 
-    /* A message can be delayed in a stalled corosync until another server has been promoted. */
+    /* A message can be delayed in a stalled Corosync until another server has been promoted. */
     if (!primary || announcement->epoch < primary->announcement.epoch)
         return NULL;
 

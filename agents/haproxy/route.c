@@ -530,7 +530,7 @@ static bool is_finishing(const char *client_side, const char *server_side)
 }
 
 /*
- * Parses a line of `show sess`, and returns true if its client must be disconnected. The line looks
+ * Parses a line of `show sess` and returns true if its client must be disconnected. The line looks
  * like "0x55d0: proto=tcpv4 src=192.0.2.9:4711 fe=writes be=writes srv=n1 ... scf=[8,200h,fd=11]
  * scb=[3,1h,fd=-1] ...". scf is the client side and scb the server side; before HAProxy 2.6 they
  * were called s0 and s1.

@@ -90,7 +90,7 @@ static int restart_haproxy(struct haproxy_watch *watch, struct haproxy_server *s
 }
 
 /*
- * Counts a failed poll, and returns true if HAProxy is hung: it has repeatedly failed to respond
+ * Counts a failed poll and returns true if HAProxy is hung: it has repeatedly failed to respond
  * and has used no CPU time since the last poll. It does use CPU time if the whole machine was
  * paused or if other clients occupy all connections to the stats socket.
  */

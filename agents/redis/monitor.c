@@ -472,7 +472,7 @@ static enum ocf_exit monitor_with_watch(const struct redis_server *server, struc
         return OCF_RUNNING_PROMOTED;
     complete_restart(server, view);
 
-    /* `crm_resource --cleanup` causes a probe, and is expected to reset the crash count too. */
+    /* `crm_resource --cleanup` causes a probe and is expected to reset the crash count too. */
     if (is_probe && redis_state_is_alive(view->state))
         (void)state_file_write(server->context->run_dir, "crashes", NULL);
     sync_with_watch(server, view, &watch);

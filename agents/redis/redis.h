@@ -18,7 +18,7 @@
 char *redis_output_path(const struct redis_server *server);
 
 /*
- * Starts the server without waiting for it, and stores its process in *id. The previous process
+ * Starts the server without waiting for it and stores its process in *id. The previous process
  * must have released its port (see proc_is_dying()). Once redis_probe() finds the server
  * responding, redis_set_replication_credentials() must be called.
  */
@@ -170,7 +170,7 @@ enum ocf_exit redis_monitor_server(const struct redis_server *server, struct red
  */
 void redis_status_publish(const struct redis_server *server, const struct redis_view *view);
 
-/* Publishes the status `down`, and removes the promotion score. */
+/* Publishes the status `down` and removes the promotion score. */
 void redis_status_publish_stopped(const struct redis_server *server);
 
 /*

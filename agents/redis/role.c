@@ -71,7 +71,7 @@ static enum ocf_exit promote_by_watch(const struct redis_server *server, struct 
     cleanup_free char *reason = NULL;
 
     /*
-     * The agent does not need to know the role itself. redis-watch has its own connection, and
+     * The agent does not need to know the role itself. redis-watch has its own connection and
      * waits for a long script to finish.
      */
     if (!redis_state_is_ready(view->state) && !redis_state_hides_role(view->state))
@@ -140,7 +140,7 @@ static enum ocf_exit demote_by_watch(const struct redis_server *server, struct r
 
 /*
  * Returns true if the server is considered hung. A timeout alone is not enough if redis-watch is
- * running and has not declared the server hung. It may be executing a slow command, and may have
+ * running and has not declared the server hung. It may be executing a slow command and may have
  * data that no other server has.
  */
 static bool is_hung(const struct redis_view *view, const struct redis_watch_status *watch)

@@ -117,7 +117,7 @@ static int64_t time_until_kill_ms(struct deadline deadline)
 
 /*
  * Returns true if an unresponsive server is using at least half a CPU. It is then executing a slow
- * command, and will save its data afterwards.
+ * command and will save its data afterwards.
  */
 static bool is_working(const struct redis_view *view)
 {

@@ -30,7 +30,7 @@
 #define RESPONSE_MS       1000 /* A Sentinel that takes longer to respond is unreachable. */
 #define POLL_MS           1000
 #define RECONNECT_MS      200
-#define NODES_MS          5000 /* The minimum interval between reads of corosync's node list. */
+#define NODES_MS          5000 /* The minimum interval between reads of Corosync's node list. */
 #define PEER_READY_MS     500  /* The time for a new peer to learn our key and authorize it. */
 #define DISCONNECT_ROUNDS 2    /* Once immediately, and once when all Sentinels have switched. */
 
@@ -43,7 +43,7 @@
 
 /* Another Sentinel of this resource. */
 struct peer {
-    uint32_t node; /* The corosync node ID. */
+    uint32_t node; /* The Corosync node ID. */
     int64_t since_ms;
     char host[256];
     int port;
@@ -74,7 +74,7 @@ struct feed {
     struct peer peers[NODES_MAX]; /* One for each other node in the CPG group. */
     bool is_introduced;           /* Our introduction has been sent. */
 
-    struct worker *worker; /* Queries corosync, which may block. */
+    struct worker *worker; /* Queries Corosync, which may block. */
     struct nodes nodes;    /* Owned by the worker while it runs. */
     int64_t nodes_ms;
 };

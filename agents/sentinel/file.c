@@ -186,7 +186,7 @@ static void write_users(const struct sentinel_identity *self, FILE *out)
  * that is published on a monitored server. It receives them with SUBSCRIBE. Messages from
  * PSUBSCRIBE have a different format, which Sentinel only treats as a sign of life. Renaming the
  * command thus leaves sentinel-feed and our other Sentinels as the only sources of a new primary. A
- * node without corosync depends on the published messages, so it is exempt.
+ * node without Corosync depends on the published messages, so it is exempt.
  */
 static void write_hello_filter(const struct ocf_context *context, const char *name, FILE *out)
 {

@@ -65,7 +65,7 @@ static enum ocf_exit validate_strings(const struct sentinel_params *params)
     return OCF_SUCCESS;
 }
 
-/* Validates all parameters, and sets *config as sentinel_read_config() does. */
+/* Validates all parameters and sets *config as sentinel_read_config() does. */
 static enum ocf_exit validate_all(const struct sentinel_server *server,
                                   const struct sentinel_redis *redis, struct redis_conf **config)
 {

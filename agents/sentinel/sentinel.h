@@ -89,7 +89,7 @@ int sentinel_connect(const struct sentinel_server *server, struct redis_client *
                      char **problem);
 
 /*
- * Starts Sentinel with the generated configuration, and waits until it responds. On success it sets
+ * Starts Sentinel with the generated configuration and waits until it responds. On success it sets
  * *client, which the caller closes. On failure it sets the exit reason and leaves no process
  * behind.
  */

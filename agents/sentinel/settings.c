@@ -18,7 +18,7 @@
 /*
  * Sentinel does not start a failover until twice the failover-timeout has passed since the previous
  * one, which is dated 1970 if there was none. This value therefore prevents all failovers by
- * Sentinel, and leaves promotions to Pacemaker.
+ * Sentinel and leaves promotions to Pacemaker.
  */
 #define FAILOVER_TIMEOUT "17592186224416" /* This is 2^44 ms plus three minutes. */
 

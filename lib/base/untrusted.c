@@ -37,7 +37,7 @@ static bool is_trusted(uid_t user)
     return user == 0 || user == geteuid();
 }
 
-/* Continues the walk at `path`, and takes ownership of it. */
+/* Continues the walk at `path` and takes ownership of it. */
 static int walk_continue_at(struct walk *walk, char *path)
 {
     free(walk->rest);

@@ -8,7 +8,7 @@
 #define RHA_LIB_BASE_UNTRUSTED_H
 
 /*
- * Opens a directory, and creates missing components with mode 0700. Returns a descriptor that the
+ * Opens a directory and creates missing components with mode 0700. Returns a descriptor that the
  * caller closes, -EPERM if the path contains another user's symbolic link, or another -errno.
  */
 int untrusted_open_directory(const char *path);

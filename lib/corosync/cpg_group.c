@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Wraps libcpg in a reconnector. Joining and closing wait for corosync, so they run on the
+ * Wraps libcpg in a reconnector. Joining and closing wait for Corosync, so they run on the
  * reconnector's thread. Sending and receiving use shared memory and run on the loop.
  *
  * Sending can still block: libqb writes one byte per message to a socket, and spins in
- * qb_ipcc_sendv() while that is full. With a stopped corosync this happens after a few hundred
+ * qb_ipcc_sendv() while that is full. With a stopped Corosync this happens after a few hundred
  * messages. CPG_GROUP_WINDOW stays well below that.
  */
 #include "lib/corosync/cpg_group.h"

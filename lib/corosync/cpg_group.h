@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Membership in a corosync closed process group (CPG). Messages go to all members, including the
+ * Membership in a Corosync closed process group (CPG). Messages go to all members, including the
  * sender. All members receive messages and membership changes in the same order.
  */
 #ifndef RHA_LIB_COROSYNC_CPG_GROUP_H
@@ -29,7 +29,7 @@ struct cpg_group_events {
      */
     void (*up)(void *data, struct cpg_group_member self);
     /*
-     * The connection is unavailable: corosync is not running (-ENOTCONN), denies access (-EACCES),
+     * The connection is unavailable: Corosync is not running (-ENOTCONN), denies access (-EACCES),
      * or does not respond (-ETIMEDOUT). Messages that have not been delivered back to us may or may
      * not have reached the other members. Connection attempts continue until `up` is called.
      */
@@ -49,7 +49,7 @@ struct cpg_group_events {
 };
 
 /*
- * Joins the group `name`, and rejoins it whenever corosync restarts, until the process exits. No
+ * Joins the group `name`, and rejoins it whenever Corosync restarts, until the process exits. No
  * callback runs before this function returns.
  */
 struct cpg_group *cpg_group_open(struct loop *loop, const char *name,
@@ -59,10 +59,10 @@ struct cpg_group *cpg_group_open(struct loop *loop, const char *name,
  *   - 0 if it will be delivered back through `message`, unless `down` is called first;
  *   - -ENOTCONN if there is no connection;
  *   - -EMSGSIZE if it exceeds CPG_GROUP_MESSAGE_MAX;
- *   - -EAGAIN if CPG_GROUP_WINDOW messages are in flight or corosync is busy with a ring change.
- *     The caller must retry later, and is responsible for the order of retries.
+ *   - -EAGAIN if CPG_GROUP_WINDOW messages are in flight or Corosync is busy with a ring change.
+ *     The caller must retry later and is responsible for the order of retries.
  *
- * A queued message can be delayed by a ring change or a stopped corosync. A message that must not
+ * A queued message can be delayed by a ring change or a stopped Corosync. A message that must not
  * be trusted when it is late has to carry its send time.
  */
 int cpg_group_send(struct cpg_group *group, const void *bytes, size_t length);

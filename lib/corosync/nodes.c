@@ -33,7 +33,7 @@ static struct library library = {
     .functions = &corosync,
 };
 
-/* Opens a map. Returns -ENOTCONN if corosync is not installed or not running. */
+/* Opens a map. Returns -ENOTCONN if Corosync is not installed or not running. */
 static int open_map(cmap_map_t map, cmap_handle_t *handle)
 {
     if (!library_load(&library))
@@ -125,7 +125,7 @@ static int read_node(cmap_handle_t handle, uint32_t position, struct node *node)
     if (corosync.cmap_get_uint32(handle, key, &node->configured_votes) != CS_OK)
         node->configured_votes = 1;
     /*
-     * corosync resolved the name at startup, so it knows the address even while DNS is unavailable.
+     * Corosync resolved the name at startup, so it knows the address even while DNS is unavailable.
      */
     if (read_string(handle, "runtime.members", node->id, "ip", links) == 0 &&
         sscanf(links, "r(0) ip(%255[^)])", number) == 1 && address_is_numeric(number))
@@ -230,7 +230,7 @@ const struct node *nodes_find(const struct nodes *nodes, const char *name)
 static int read_link(cmap_handle_t handle, uint32_t node, int link, bool *reachable)
 {
     char key[CMAP_KEYNAME_MAXLEN + 1];
-    uint64_t is_up = 0; /* The width of this value differs between corosync versions. */
+    uint64_t is_up = 0; /* The width of this value differs between Corosync versions. */
     size_t size = sizeof(is_up);
     cmap_value_types_t type;
     cs_error_t error;

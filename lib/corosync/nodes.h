@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The cluster's nodes and their addresses, from corosync's cmap (nodelist.node.N.*). Reading blocks
- * while the local corosync hangs, so a recurring monitor must never do it.
+ * The cluster's nodes and their addresses, from Corosync's cmap (nodelist.node.N.*). Reading blocks
+ * while the local Corosync hangs, so a recurring monitor must never do it.
  */
 #ifndef RHA_LIB_COROSYNC_NODES_H
 #define RHA_LIB_COROSYNC_NODES_H
@@ -15,7 +15,7 @@
 struct node {
     uint32_t id;
     char name[256]; /* Name from the node list, or ring0_addr if there is none. */
-    /* Numeric address that corosync uses on link 0, or ring0_addr until it has seen the node. */
+    /* Numeric address that Corosync uses on link 0, or ring0_addr until it has seen the node. */
     char address[256];
     bool is_unnamed; /* `name` is only a numeric address; see cib_name_nodes(). */
     /* quorum_votes from the node list. See votes.h for the effective value. */
@@ -32,7 +32,7 @@ struct nodes {
 };
 
 /*
- * Reads the node list. Returns 0, -ENOTCONN if corosync does not run here (no cluster, or a remote
+ * Reads the node list. Returns 0, -ENOTCONN if Corosync does not run here (no cluster, or a remote
  * node), -EAGAIN if it is busy, or another negative errno value.
  */
 int nodes_read(struct nodes *nodes);

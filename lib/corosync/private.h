@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Converts corosync's ring IDs and error codes.
+ * Converts Corosync's ring IDs and error codes.
  */
 #ifndef RHA_LIB_COROSYNC_PRIVATE_H
 #define RHA_LIB_COROSYNC_PRIVATE_H
@@ -12,7 +12,7 @@
 /*
  * Combines a ring ID into one number. A ring is the membership between two configuration changes.
  * Both sides of a network partition can have the same sequence number, but never the same
- * representative as well. The result is unique while `seq` is below 2^32. corosync adds 4 per
+ * representative as well. The result is unique while `seq` is below 2^32. Corosync adds 4 per
  * change, so that outlasts the hardware.
  */
 static inline uint64_t ring_number(uint32_t representative, uint64_t seq)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Wraps libquorum in a reconnector. Model 1 of its API (corosync 3.1) passes the full ring ID to
+ * Wraps libquorum in a reconnector. Model 1 of its API (Corosync 3.1) passes the full ring ID to
  * each callback.
  */
 #include "lib/corosync/quorum.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Notifications from corosync about whether the local node's ring is quorate.
+ * Notifications from Corosync about whether the local node's ring is quorate.
  */
 #ifndef RHA_LIB_COROSYNC_QUORUM_H
 #define RHA_LIB_COROSYNC_QUORUM_H
@@ -11,7 +11,7 @@
 
 /*
  * The most recent quorum state, which applies to this ring only. It can be stale: a partitioned
- * node is notified only after the token and consensus timeouts. A node whose corosync was suspended
+ * node is notified only after the token and consensus timeouts. A node whose Corosync was suspended
  * may never learn that the others formed a quorate ring without it. Being quorate is therefore a
  * necessary condition, never a sufficient one.
  */
@@ -35,7 +35,7 @@ struct quorum_events {
     void (*change)(void *data, const struct quorum_view *view);
     /*
      * Reports that the state is unknown, so the last view may be wrong. `rc` is -ENOTCONN if
-     * corosync is not running, -ETIMEDOUT if it does not respond, or -ENOTSUP if it has no quorum
+     * Corosync is not running, -ETIMEDOUT if it does not respond, or -ENOTSUP if it has no quorum
      * provider and is therefore never quorate. Attempts continue until `change` is called.
      */
     void (*unknown)(void *data, int rc);

@@ -107,7 +107,7 @@ const char *votes_split_brain_setting(const struct votes *votes)
 
     if (votes->count < 2 || !votes->quorum)
         return NULL;
-    if (votes->two_node) /* corosync applies it to any partition of up to two nodes. */
+    if (votes->two_node) /* Corosync applies it to any partition of up to two nodes. */
         return votes->count == 2 ? "two nodes" : "two_node in corosync.conf";
     if (votes->last_man_standing)
         return "last_man_standing";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The effective settings of corosync's votequorum service (see votequorum(5)). They include values
- * that corosync derives and changes that an operator has made at run time.
+ * The effective settings of Corosync's votequorum service (see votequorum(5)). They include values
+ * that Corosync derives and changes that an operator has made at run time.
  */
 #ifndef RHA_LIB_COROSYNC_VOTES_H
 #define RHA_LIB_COROSYNC_VOTES_H
@@ -19,8 +19,8 @@ struct votes {
 };
 
 /*
- * Queries votequorum about these nodes. The call blocks while the local corosync hangs. Returns 0,
- * -ENOTCONN if corosync is not running, -EAGAIN if it is busy, or another negative errno value.
+ * Queries votequorum about these nodes. The call blocks while the local Corosync hangs. Returns 0,
+ * -ENOTCONN if Corosync is not running, -EAGAIN if it is busy, or another negative errno value.
  */
 int votes_read(const struct nodes *nodes, struct votes *votes);
 /*

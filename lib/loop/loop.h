@@ -60,13 +60,13 @@ void loop_watch_free(struct loop_watch *watch); /* NULL is ignored. */
 
 /*
  * A worker runs blocking calls, such as connecting to a stopped daemon or running a program. It
- * runs one at a time on a thread, and reports the result on the loop. A call cannot be cancelled,
+ * runs one at a time on a thread, and reports the result on the loop. A call cannot be canceled,
  * so the worker stays busy until it returns.
  */
 struct worker;
 
 /*
- * Runs on the thread, and must not use data that the loop may change. Returns 0 or a negative errno
+ * Runs on the thread and must not use data that the loop may change. Returns 0 or a negative errno
  * value.
  */
 typedef int (*worker_run_fn)(void *data);

@@ -168,7 +168,7 @@ static void read_context(struct ocf_context *context, const struct ocf_agent *ag
     context->action = action;
     context->node = env("OCF_RESKEY_CRM_meta_on_node");
     context->in_cluster = context->node != NULL;
-    /* The ID of a corosync member is a number, whereas the ID of any other node is its name. */
+    /* The ID of a Corosync member is a number, whereas the ID of any other node is its name. */
     context->is_remote = id && parse_int64(id, 0, UINT32_MAX, &number) < 0;
     context->is_clone = env("OCF_RESKEY_CRM_meta_clone") != NULL;
     /* Pacemaker (checked with 2.1.5) marks a promotable clone by passing its promoted-max. */

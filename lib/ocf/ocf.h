@@ -49,7 +49,7 @@ struct ocf_context {
     /* OCF_RESKEY_CRM_meta_on_node, or NULL outside a cluster (manual run, ocf-tester). */
     const char *node;
     bool in_cluster; /* `node` is set. */
-    bool is_remote;  /* Pacemaker Remote node or bundle, where corosync does not run. */
+    bool is_remote;  /* Pacemaker Remote node or bundle, where Corosync does not run. */
     /* The resource belongs to a cluster, but Pacemaker did not request this action. */
     bool is_forced;
     bool is_clone;       /* OCF_RESKEY_CRM_meta_clone is set. */
@@ -117,7 +117,7 @@ int ocf_main(const struct ocf_agent *agent, int argc, char **argv);
 enum ocf_exit ocf_fail(enum ocf_exit code, const char *format, ...) PRINTF(2, 3);
 /*
  * Makes ocf_fail() store its reason in *reason, which the caller frees, instead of printing and
- * logging it. NULL restores the normal behaviour. This is for programs that are not agents.
+ * logging it. NULL restores the normal behavior. This is for programs that are not agents.
  */
 void ocf_capture_reasons(char **reason);
 

@@ -161,7 +161,7 @@ struct attr_manager {
     struct attribute *attributes;
     bool needs_refresh; /* A refresh of the CIB is pending. */
     bool is_writing;
-    bool is_unreachable;         /* The connection has failed, and is not back yet. */
+    bool is_unreachable;         /* The connection has failed and is not back yet. */
     struct deadline ipc_backoff; /* After a failed request, IPC is not used until this time. */
     bool tool_has_failed;
 

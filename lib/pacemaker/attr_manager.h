@@ -47,7 +47,7 @@ struct attr_manager *attr_manager_open(struct loop *loop, const struct attr_mana
 void attr_manager_set(struct attr_manager *manager, const char *name, const char *value,
                       unsigned dampening_ms);
 /*
- * Rewrites all desired values, and makes attrd write all of its attributes to the CIB.
+ * Rewrites all desired values and makes attrd write all of its attributes to the CIB.
  *
  * Call this some time after a node has joined or rejoined the ring. With Pacemaker 2.1.5, the
  * controller of a partitioned node requests the deletion of all other nodes' attributes, and the

@@ -129,7 +129,7 @@ int cib_is_managed(const char *node, const char *resource, struct deadline deadl
     return rc;
 }
 
-/* ---- Node names: <node id="1" uname="n1"/>, where id is the corosync node ID ---- */
+/* ---- Node names: <node id="1" uname="n1"/>, where id is the Corosync node ID ---- */
 
 void cib_parse_node_names(const char *xml, struct nodes *nodes)
 {

@@ -34,7 +34,7 @@ int cib_values(const char *xpath, const char *element, const char *attribute,
  */
 int cib_is_managed(const char *node, const char *resource, struct deadline deadline, bool *managed);
 /*
- * Fills in the names of nodes that corosync's list has only as numeric addresses. Pacemaker names
+ * Fills in the names of nodes that Corosync's list has only as numeric addresses. Pacemaker names
  * such a node after its host name, which other nodes can learn only from the CIB. A node that has
  * never joined keeps its address. No tool runs if all nodes have names.
  */

@@ -27,7 +27,7 @@ void xml_set_value(xmlNode *nvpair, void *value);
 /*
  * Runs crm_simulate on a CIB. *plan receives the cluster status after all scheduled actions, and
  * the caller frees it. Unless `graph` is NULL, it receives the transition graph, which the caller
- * frees after success. `directory` must be private to the caller, and is used for temporary files.
+ * frees after success. `directory` must be private to the caller and is used for temporary files.
  * Returns 0, an error of run_tool(), or -EBADMSG if the output is malformed.
  */
 int simulate(const char *directory, const char *cib, struct deadline deadline,

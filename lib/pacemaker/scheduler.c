@@ -231,7 +231,7 @@ static void update_promotion(struct scheduler *scheduler, xmlDoc *cib)
 
 /*
  * Simulates the move of the role to any other instance that may be promoted. Returns true unless
- * the move succeeds and involves no other resource. A wrong answer costs time but not safety.
+ * the move succeeds and involves no other resource. A wrong result costs time but not safety.
  */
 static bool is_role_urgent(const struct scheduler *scheduler, xmlDoc *cib)
 {
@@ -262,7 +262,7 @@ static bool is_role_urgent(const struct scheduler *scheduler, xmlDoc *cib)
 }
 
 /*
- * Recomputes role_is_urgent. After a failure the prepared answer is used, unless the constraints
+ * Recomputes role_is_urgent. After a failure the prepared result is used, unless the constraints
  * have changed since.
  */
 static void update_urgency(struct scheduler *scheduler, xmlDoc *cib)

@@ -120,7 +120,7 @@ int proc_exec(const char *path, char *const *argv);
  */
 int proc_wait_gone(const struct proc_id *id, struct deadline deadline);
 /*
- * Sends a signal to the process, and never to a later one with the same PID. Returns 0, -ESRCH if
+ * Sends a signal to the process and never to a later one with the same PID. Returns 0, -ESRCH if
  * it is gone, or another negative errno value.
  */
 int proc_signal(const struct proc_id *id, int signal);

@@ -69,7 +69,7 @@ bool redis_conf_equals(const struct redis_conf *conf, const char *key, const cha
 const char *redis_conf_argument(const struct redis_conf *conf, const char *key, size_t index);
 
 /*
- * Returns the names from all `sentinel monitor` lines. `conf` owns them, and may be NULL. Other
+ * Returns the names from all `sentinel monitor` lines. `conf` owns them and may be NULL. Other
  * Sentinel directives are looked up by a two-part key, whose second part is also argument 0.
  */
 const struct strlist *redis_conf_monitored_names(const struct redis_conf *conf);

@@ -83,7 +83,7 @@ int64_t redis_info_offset(const struct redis_info *info);
  * master_repl_offset then still describe the old dataset. A dataset emptied by FLUSHALL does not
  * count, because that command is part of the history.
  *
- * This relies on behaviour observed in Redis 6.2 to 8.8 and in Valkey: INFO reports
+ * This relies on behavior observed in Redis 6.2 to 8.8 and in Valkey: INFO reports
  * slave_repl_offset:1 without a replication stream, and the backlog is discarded with the dataset.
  * A primary clears replid2 when it creates a new backlog.
  */

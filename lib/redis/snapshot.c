@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The server answers SYNC with newlines while it prepares the snapshot. Then it sends either
+ * The server responds to SYNC with newlines while it prepares the snapshot. Then it sends either
  * "$SIZE\r\n" and that many bytes, or "$EOF:MARK\r\n", the bytes, and the same 40-byte mark again.
  */
 #include "lib/redis/snapshot.h"

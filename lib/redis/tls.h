@@ -80,7 +80,7 @@ void redis_tls_peer_fingerprint(const struct redis_tls *tls,
  * `use_server_certificate`, its server certificate is used instead. `ca_file`, `cert_file` and
  * `key_file` override the defaults unless they are NULL.
  *
- * `conf` may be NULL. `user` is the user who can write the configuration, and must outlive *files.
+ * `conf` may be NULL. `user` is the user who can write the configuration and must outlive *files.
  * The caller frees *files with redis_tls_files_clear().
  */
 void redis_tls_files_find(const struct redis_conf *conf, const struct privileges *user,

@@ -42,7 +42,7 @@ void tls_peer_clear(struct tls_peer *peer);
 #define cleanup_tls_peer __attribute__((cleanup(tls_peer_clear)))
 
 /*
- * Performs a handshake with the server at a numeric address, and sends no application data. Returns
+ * Performs a handshake with the server at a numeric address and sends no application data. Returns
  * 0 if *peer holds a verdict, -EPROTO if the server does not speak TLS, -ENOKEY if the files cannot
  * be loaded, or another -errno if the server was not reached. The caller clears *peer in any case.
  */
@@ -66,7 +66,7 @@ enum tls_renewal_state {
     TLS_REFUSED,
 };
 
-/* Copies the settings from `conf`. `user` opens the files, and must outlive *renewal. */
+/* Copies the settings from `conf`. `user` opens the files and must outlive *renewal. */
 void tls_renewal_open(struct tls_renewal *renewal, const struct redis_conf *conf,
                       const struct privileges *user, const char *host, int port);
 void tls_renewal_close(struct tls_renewal *renewal);

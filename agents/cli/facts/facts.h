@@ -34,7 +34,7 @@ struct facts_failure {
 /* The HAProxy or Sentinel instance of one node. */
 struct facts_service {
     char status[16]; /* The value of its status attribute. */
-    bool is_missing; /* It should run on this node, and does not. */
+    bool is_missing; /* It should run on this node and does not. */
     struct facts_failure failure;
 };
 
@@ -74,7 +74,7 @@ struct facts_endpoint {
     bool lacks_interface; /* IPaddr2 found no matching interface. */
 };
 
-/* What Pacemaker's scheduler said about a resource that is not where it should be. */
+/* What Pacemaker's scheduler reported about a resource that is not where it should be. */
 struct facts_simulation {
     bool is_known;
     char endpoint[REPORT_NAME_SIZE]; /* The resource in question; empty for Redis. */
@@ -237,7 +237,7 @@ struct gathered {
  */
 void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms,
             struct gathered *gathered);
-/* Does the same, and adds what the rules need: a test write, and the scheduler's explanations. */
+/* Does the same and adds what the rules need: a test write, and the scheduler's explanations. */
 void gather_for_rules(const char *resource, int64_t pacemaker_ms, struct gathered *gathered);
 void gathered_clear(struct gathered *gathered);
 #define cleanup_gathered __attribute__((cleanup(gathered_clear)))

@@ -14,8 +14,8 @@
 /* Takes a resource. */
 #define MONITOR_OPS CONFIGURATION "//primitive[@id='%s']//op[@name='monitor']"
 
-/* Cuts the text at its last underscore, and returns what followed, or "" if there is none. */
-static const char *cut_last_part(char *text)
+/* Splits the text at its last underscore, and returns what followed, or "" if there is none. */
+static const char *split_last_part(char *text)
 {
     char *separator = strrchr(text, '_');
 
@@ -34,12 +34,12 @@ static void parse_operation_key(const char *text, struct failed_action *failure)
 {
     char *key = xstrdup(text);
 
-    failure->interval_ms = atoi(cut_last_part(key));
-    failure->action = cut_last_part(key);
+    failure->interval_ms = atoi(split_last_part(key));
+    failure->action = split_last_part(key);
     if (str_eq(failure->action, "to") || str_eq(failure->action, "from")) {
         const char *direction = failure->action;
 
-        failure->action = text_format("%s_%s", cut_last_part(key), direction);
+        failure->action = text_format("%s_%s", split_last_part(key), direction);
     }
     key[strcspn(key, ":")] = '\0';
     failure->resource = text_own(key);

@@ -222,7 +222,7 @@ static void find_expected_servers(const struct reader *reader)
 
 /*
  * Returns true if an instance of the clone should run on a node, and does not. Where rules or an
- * opt-in cluster decide on the placement, that cannot be told from the configuration.
+ * opt-in cluster decide on the placement, that cannot be determined from the configuration.
  */
 static bool is_instance_missing(const struct reader *reader, const struct facts_clone *resource,
                                 const struct facts_node *node)

@@ -15,7 +15,7 @@
 #define WRITE_MS   300
 /* The second attempt outlasts the pause of a switchover, and a slow command of another client. */
 #define RETRY_WRITE_MS 1000
-/* With less than this below maxmemory, or 1 % of it, a client's buffers can cause an OOM error. */
+/* With less than this below maxmemory, or 1% of it, a client's buffers can cause an OOM error. */
 #define MEMORY_MARGIN (INT64_C(1) << 20)
 
 /* Connects without a password. Returns the result of redis_client_open(), or 0 if not tried. */

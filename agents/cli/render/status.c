@@ -35,8 +35,8 @@ static void print_failover_summary(FILE *out, const struct finding *failover)
 void print_headline(FILE *out, const struct view *view, const char *name)
 {
     static const struct {
-        const char *word;
-        int colour; /* An SGR code of ECMA-48. */
+        const char *label;
+        int color; /* An SGR code of ECMA-48. */
     } states[] = {
         [SERVICE_OK] = {"OK", 32},
         [SERVICE_DEGRADED] = {"DEGRADED", 33},
@@ -45,13 +45,13 @@ void print_headline(FILE *out, const struct view *view, const char *name)
     };
     enum service_state state = findings_state(view->findings);
     const struct finding *failover = find_recent_failover(view->findings);
-    const char *word = states[state].word;
+    const char *label = states[state].label;
 
     if (isatty(fileno(out)))
-        fprintf(out, "\033[%dm%s\033[0m", states[state].colour, word);
+        fprintf(out, "\033[%dm%s\033[0m", states[state].color, label);
     else
-        fputs(word, out);
-    fprintf(out, "%*s%s%s%s\n", STATE_WIDTH - (int)strlen(word), "", name, *name ? ": " : "",
+        fputs(label, out);
+    fprintf(out, "%*s%s%s%s\n", STATE_WIDTH - (int)strlen(label), "", name, *name ? ": " : "",
             status_headline(view));
     if (failover)
         print_failover_summary(out, failover);

@@ -63,7 +63,7 @@ bool is_managed(const struct facts *facts)
     return facts->pacemaker != FACTS_RESPONDED || facts->managed;
 }
 
-/* A node without quorum sees all others as unclean, and must not advise confirming that. */
+/* A node without quorum sees all others as unclean and must not advise confirming that. */
 bool awaits_fencing(const struct facts *facts, const struct facts_node *node)
 {
     return node->unclean && !facts->fencing_disabled && facts_are_current(facts);

@@ -26,7 +26,7 @@ struct failed_probes {
 struct assessment {
     const struct facts_endpoint *endpoint;
     enum reachability reachability;
-    bool is_placed;  /* It leads to the primary, as far as Pacemaker knows. */
+    bool is_placed;  /* It routes to the primary, as far as Pacemaker knows. */
     bool is_unbound; /* Its own node gets "connection refused", so nothing listens on it. */
     struct failed_probes failed;
 };
@@ -98,10 +98,10 @@ static struct assessment assess(const struct facts *facts, const struct facts_en
 {
     struct assessment result = {.endpoint = endpoint, .is_placed = is_placed(facts, endpoint)};
     /* An address that responds while Pacemaker shows it as stopped is just being started. */
-    bool may_lead_to_primary = result.is_placed || !*endpoint->node;
+    bool may_reach_primary = result.is_placed || !*endpoint->node;
 
     read_probes(facts, &result);
-    if (may_lead_to_primary && facts_endpoint_is_reached(facts, endpoint))
+    if (may_reach_primary && facts_endpoint_is_reached(facts, endpoint))
         result.reachability = result.failed.count ? PARTLY_REACHABLE : REACHABLE;
     else if (result.failed.count > 1 || result.is_unbound)
         result.reachability = UNREACHABLE;

@@ -30,7 +30,7 @@ static bool has_known_loss(const struct report_promotion *promotion)
 
 /*
  * Returns the time of a backup that is worth restoring, or NULL. A backup has some of the lost
- * writes if it is newer than the data that are left.
+ * writes if it is newer than the data that is left.
  */
 static const char *useful_backup(const struct facts *facts, const struct report_promotion *last)
 {

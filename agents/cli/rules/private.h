@@ -48,7 +48,8 @@ struct finding *report_primary_at_maxclients(const struct facts *facts, struct f
 
 rule_fn rule_management, rule_fencing, rule_constraints, rule_voters;
 
-/* Returns the finding that says why Pacemaker leaves that resource alone, and adds it if needed. */
+/* Returns the finding that explains why Pacemaker does not act on that resource, and adds it if
+ * needed. */
 struct finding *report_unmanaged(const struct facts *facts, const char *id,
                                  struct findings *findings);
 /* Returns the finding about the outstanding fencing of a node, or of any node if it is NULL. */
@@ -67,8 +68,8 @@ rule_fn rule_haproxy_available, rule_haproxy_routing;
 node_rule_fn rule_haproxy, rule_sentinel;
 
 /*
- * Returns the finding that says why the node's HAProxy forwards no clients, and adds it if needed.
- * Returns NULL if nothing is known to keep clients out.
+ * Returns the finding that explains why the node's HAProxy forwards no clients, and adds it if
+ * needed. Returns NULL if nothing is known to keep clients out.
  */
 struct finding *report_haproxy_outage(const struct facts *facts, const struct facts_node *node,
                                       struct findings *findings);
@@ -93,7 +94,7 @@ bool is_settled(const struct facts *facts, const struct facts_node *node);
 bool awaits_promotion(const struct facts *facts);
 /* Returns true if redis-watch or Pacemaker regards the primary as accepting writes. */
 bool primary_is_writable(const struct facts *facts);
-/* Returns true unless Pacemaker has said that it does not manage Redis. */
+/* Returns true unless Pacemaker reports that it does not manage Redis. */
 bool is_managed(const struct facts *facts);
 /* Returns true if Pacemaker is waiting for that node to be fenced. */
 bool awaits_fencing(const struct facts *facts, const struct facts_node *node);

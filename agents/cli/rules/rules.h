@@ -9,7 +9,7 @@
 #include "findings/list.h"
 
 /*
- * Runs every rule, and leaves the findings sorted worst first. The rules about the next failure
+ * Runs every rule and leaves the findings sorted worst first. The rules about the next failure
  * find something only in the facts that `check` gathers. The caller clears the findings.
  */
 void rules_evaluate(const struct facts *facts, struct findings *findings);

@@ -54,7 +54,7 @@ int cli_switch_to_best_replica(struct report *report, bool *other_took_over);
 int cli_print_state(const char *resource, int64_t settle_ms);
 /*
  * Verifies that every running server could save its dataset within Pacemaker's stop timeout.
- * Returns CLI_DONE if so, or if no server runs or needs to save. Otherwise, and if a node's answer
+ * Returns CLI_DONE if so, or if no server runs or needs to save. Otherwise, and if a node's reply
  * is missing, prints the reasons and remedies on standard error and returns CLI_NOT_DONE. Changes
  * nothing, needs no local redis-watch, and usually takes less than a second. Requires root.
  */
@@ -108,7 +108,7 @@ bool cli_query_report(const char *resource, struct report *report);
 bool cli_wait(struct report *report, int64_t timeout_ms, const char *node,
               bool (*condition)(const struct report *report, const char *node));
 
-/* Returns true if the node is a connected replica and its data are from the primary's epoch. */
+/* Returns true if the node is a connected replica and its data is from the primary's epoch. */
 bool cli_is_replicating(const struct report *report, const struct report_node *node);
 
 /* Returns true if there is a primary and it accepts writes. */

@@ -35,7 +35,7 @@ struct rdb_summary {
 
 /*
  * Reads the Redis configuration, using the parameters of the local redis-watch. Returns an exit
- * code of redis-ha, and prints the reason if it is not CLI_DONE. `resource` must outlive `dump`.
+ * code of redis-ha and prints the reason if it is not CLI_DONE. `resource` must outlive `dump`.
  */
 int dump_open(struct dump *dump, const char *resource);
 /* Does the same, but prints nothing. Returns 0 or -errno. */

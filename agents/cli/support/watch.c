@@ -116,7 +116,7 @@ bool cli_wait(struct report *report, int64_t timeout_ms, const char *node,
     while (!condition(report, node)) {
         if (!deadline_sleep(deadline, POLL_MS))
             return false;
-        /* A failed query leaves the report unchanged, and is retried. */
+        /* A failed query leaves the report unchanged and is retried. */
         (void)report_query(report->resource, REPORT_NOW, deadline, report);
     }
     return true;

@@ -22,7 +22,7 @@
 const char *text_own(char *text);
 /* Frees every string in the pool. A long-running verb, such as `status --watch`, calls this. */
 void text_free_all(void);
-/* Formats a string like printf(), and adds it to the pool. */
+/* Formats a string like printf() and adds it to the pool. */
 #define text_format(...) text_own(xasprintf(__VA_ARGS__))
 /* Quotes an argument, if necessary, for a command that the operator will paste into a shell. */
 const char *shell_quoted(const char *argument);

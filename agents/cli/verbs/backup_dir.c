@@ -194,7 +194,7 @@ void backup_dir_close(struct backup_dir *dir)
 
 /*
  * Lists the existing backups and returns their number. Only regular files with the same owner as
- * the new backup count, so nobody can plant one.
+ * the new backup count, so no other user can plant one.
  */
 static size_t find_backups(const struct backup_dir *dir, const struct strlist *names,
                            struct backup_file *files)

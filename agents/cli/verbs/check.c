@@ -15,7 +15,7 @@
 #include "lib/process/run.h"
 #include <string.h>
 
-/* Nobody runs this verb in a hurry, so a busy Pacemaker gets more time than from `status`. */
+/* This verb is not time-critical, so a busy Pacemaker gets more time than from `status`. */
 #define PACEMAKER_MS 15000
 
 static void add_check_facts(const struct cluster_status *cluster, struct facts *facts)
@@ -133,7 +133,7 @@ static int query_save_fits(const void *data)
 
 /*
  * The nodes are queried in a child process, because a CPG connection lasts as long as its process.
- * The caller may run for hours, and corosync would queue the group's messages for it all that time.
+ * The caller may run for hours, and Corosync would queue the group's messages for it all that time.
  */
 bool cli_save_fits(const char *resource, const char *node)
 {

@@ -10,7 +10,7 @@
 
 /*
  * Works like dump_open(), but takes the parameters from the CIB if Redis is down on this node.
- * Exactly one resource must have been gathered. Returns an exit code of redis-ha, and prints the
+ * Exactly one resource must have been gathered. Returns an exit code of redis-ha and prints the
  * reason if it is not CLI_DONE.
  */
 int dump_open_gathered(struct dump *dump, const struct gathered *gathered);

@@ -13,7 +13,7 @@
 
 #define WATCH_START_MS 3000  /* A new redis-watch needs this long to discover its peers. */
 #define ELECTION_MS    15000 /* An election that is in progress may succeed without help. */
-#define PROMOTION_MS   60000 /* redis-watch honours a forced promotion for this long. */
+#define PROMOTION_MS   60000 /* redis-watch honors a forced promotion for this long. */
 #define SETTLE_MS      5000  /* Replicas and client endpoints need this long to switch. */
 #define POLL_MS        200
 #define WATCH_MS       5000

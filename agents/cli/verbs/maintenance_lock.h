@@ -37,13 +37,13 @@ struct maintenance_lock {
 /*
  * Verifies that this is root, that the local redis-watch responds and that Pacemaker manages the
  * resource. Then calls lock_acquire() and catch_interrupts(). No server is affected yet. Returns an
- * exit code, and prints the reason if it is not CLI_DONE.
+ * exit code and prints the reason if it is not CLI_DONE.
  */
 int lock_begin(struct maintenance_lock *lock, const char *resource);
 
 /*
  * Acquires the lock, for a caller that has checked the facts itself. This needs no local
- * redis-watch. Returns an exit code, and prints the reason if it is not CLI_DONE.
+ * redis-watch. Returns an exit code and prints the reason if it is not CLI_DONE.
  */
 int lock_acquire(struct maintenance_lock *lock, const struct facts *facts);
 
@@ -58,7 +58,7 @@ void catch_interrupts(void);
  * a signal has asked the process to exit.
  */
 bool lock_keep_alive(struct maintenance_lock *lock);
-/* Calls lock_keep_alive(), and has the signature of a callback. */
+/* Calls lock_keep_alive() and has the signature of a callback. */
 bool lock_keep_alive_callback(void *lock);
 
 /*
@@ -69,7 +69,7 @@ bool lock_keep_alive_callback(void *lock);
 bool lock_ban(struct maintenance_lock *lock, enum lock_scope scope, const char *node);
 
 /*
- * Calls lock_ban(), and waits until Pacemaker has stopped the banned servers. Returns false on an
+ * Calls lock_ban() and waits until Pacemaker has stopped the banned servers. Returns false on an
  * error, a timeout or a signal.
  */
 bool lock_stop_servers(struct maintenance_lock *lock, enum lock_scope scope, const char *node);

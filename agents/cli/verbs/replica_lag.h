@@ -13,8 +13,8 @@
 
 enum lag_source {
     LAG_UNKNOWN,      /* There is no offset that is comparable with the primary's. */
-    LAG_DISCONNECTED, /* The server responded, and is not replicating from the primary. */
-    LAG_REPORTED,     /* The lag is from the report, and may be a second old. */
+    LAG_DISCONNECTED, /* The server responded and is not replicating from the primary. */
+    LAG_REPORTED,     /* The lag is from the report and may be a second old. */
     LAG_MEASURED,     /* Both servers have just responded. */
 };
 

@@ -28,7 +28,7 @@ struct restore {
     struct scratch_result scratch;
     struct dataset backup;   /* The private copy of `source`. */
     struct dataset previous; /* The backup of the primary; its path is NULL if there is none. */
-    const char *staging_dir; /* It holds the private copy, and is removed at the end. */
+    const char *staging_dir; /* It holds the private copy and is removed at the end. */
     const char *kept_dir;    /* It holds the previous dataset, and remains. */
     bool was_promotion_requested;
     bool was_promoted;
@@ -64,7 +64,7 @@ const char *restore_stop_servers(struct restore *run);
 /* Starts the local server from the installed dataset, promotes it, and starts the replicas. It
  * succeeds once all of them are confirmed to have that dataset. */
 const char *restore_start_servers(struct restore *run, const struct dataset *dataset);
-/* Prints where each replica moved its files, if it was asked to. This waits for their answers, so
+/* Prints where each replica moved its files, if it was asked to. This waits for their replies, so
  * that the request is not withdrawn before they have seen it. */
 void restore_report_replica_files(struct restore *run, FILE *out);
 

@@ -8,9 +8,9 @@
 #include "cli/verbs/plan.h"
 
 /*
- * Reads the CIB, and fills in plan->has and the IDs of all resources. An existing resource keeps
+ * Reads the CIB and fills in plan->has and the IDs of all resources. An existing resource keeps
  * its ID, and a new one gets an unused ID. plan->second and plan->readers must be set already.
- * Returns an exit code, and prints the reason if it is not CLI_DONE.
+ * Returns an exit code and prints the reason if it is not CLI_DONE.
  */
 int setup_survey_cluster(struct plan *plan);
 

@@ -8,7 +8,7 @@
  *     {{^name}}...{{/name}}  A section that appears only if the variable has no value.
  *
  * A section tag that is alone on its line produces no line of output. Sections can be nested if
- * their names differ. Values are inserted literally, and are never expanded again.
+ * their names differ. Values are inserted literally and are never expanded again.
  */
 #ifndef RHA_CLI_VERBS_TEMPLATE_H
 #define RHA_CLI_VERBS_TEMPLATE_H

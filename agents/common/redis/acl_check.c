@@ -62,7 +62,7 @@ static char *format_rejection(const struct redis_endpoint *endpoint,
 }
 
 /*
- * Sends the commands in order, and returns a message for the first that is rejected permanently.
+ * Sends the commands in order and returns a message for the first that is rejected permanently.
  * Returns NULL if there is none or the server cannot be queried.
  */
 static char *find_rejected_command(const struct redis_endpoint *endpoint, struct deadline deadline,

@@ -2,7 +2,7 @@
 /*
  * Compares the datasets of two servers when the election cannot decide: which one should the
  * operator promote, and whose data would that discard? Only data that a server has loaded count in
- * its favour. What its files once held does not, because promoting it would not bring that back.
+ * its favor. What its files once held does not, because promoting it would not bring that back.
  */
 #include "common/redis/dataset.h"
 

@@ -28,7 +28,7 @@ const struct report_node *report_find_most_data(const struct report *report);
 
 /*
  * Returns true unless it is certain that `target` has all the data of `node`, including any data in
- * files that are missing there. `target` is another node, and must have a dataset.
+ * files that are missing there. `target` is another node and must have a dataset.
  */
 bool report_may_lose_data(const struct report_node *node, const struct report_node *target);
 

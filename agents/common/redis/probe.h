@@ -41,7 +41,7 @@ struct redis_view {
 };
 
 /*
- * Probes the server, and returns by the deadline. A server that has just been started is given a
+ * Probes the server and returns by the deadline. A server that has just been started is given a
  * moment to open its port. The view must be released with redis_view_close().
  *
  * A server that no action started is adopted, which means that its process is recorded, if it runs

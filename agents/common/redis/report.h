@@ -30,7 +30,7 @@ enum report_state {
 };
 
 enum report_presence {
-    REPORT_OFFLINE, /* The node is not a member of the corosync ring. */
+    REPORT_OFFLINE, /* The node is not a member of the Corosync ring. */
     REPORT_SILENT,  /* The node is online, but its redis-watch sends no state messages. */
     REPORT_PRESENT,
     REPORT_PRESENCES
@@ -110,7 +110,7 @@ struct report {
     char haproxy[REPORT_NAME_SIZE];
     uint64_t certificate_s; /* Expiry of the local server's certificate, or 0 if it has none. */
     char certificate[256];  /* The path of that certificate. */
-    uint64_t ticks_since_s; /* Start of the measurement of corosync's latency, or 0 if none. */
+    uint64_t ticks_since_s; /* Start of the measurement of Corosync's latency, or 0 if none. */
     int64_t late_ms;        /* The highest latency measured outside of membership changes. */
     /* These addresses are colocated with the primary, but are not configured for Redis. */
     size_t foreign_count;

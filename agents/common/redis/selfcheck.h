@@ -35,7 +35,7 @@ int selfcheck_start(struct worker *worker, const char *resource, const char *nod
                     selfcheck_fn *fn);
 
 /*
- * Parses untrusted bytes, and adds the NAME=VALUE pairs to *facts. Returns false if the message is
+ * Parses untrusted bytes and adds the NAME=VALUE pairs to *facts. Returns false if the message is
  * not a reply for that resource.
  */
 bool selfcheck_read(const void *bytes, size_t length, const char *resource,

@@ -197,7 +197,7 @@ int redis_server_locate(struct redis_server *server, char **problem)
     int rc = node_address(context, server->params->address, server->address,
                           sizeof(server->address), problem);
 
-    /* A remote node has no corosync, but loopback is enough for a server without replicas. */
+    /* A remote node has no Corosync, but loopback is enough for a server without replicas. */
     if (rc == -ENOTCONN && server->mode != REDIS_MODE_PROMOTABLE) {
         free(steal_pointer(problem));
         rc = 0;

@@ -88,7 +88,7 @@ void redis_load_user_settings(struct redis_server *server);
 
 /*
  * Returns how often the server has crashed in the last ten minutes. After repeated crashes a
- * demotion no longer restarts it, and leaves the recovery to Pacemaker.
+ * demotion no longer restarts it and leaves the recovery to Pacemaker.
  */
 size_t redis_crashes_count(const struct redis_server *server);
 

@@ -10,7 +10,7 @@
 void explain_member(const struct protocol_member *member, const struct redis_state_message *state,
                     struct report_node *node)
 {
-    /* An agent stops the watch together with its server, so no later status arrives. */
+    /* An agent stops the daemon together with its server, so no later status arrives. */
     bool was_stopped = !member->in_group && state->server == MEMBER_SERVER_STOPPED;
 
     if (!member->in_ring)

@@ -18,7 +18,7 @@ void explain_member(const struct protocol_member *member, const struct redis_sta
 const char *explain_successor(const struct watch *watch);
 
 /*
- * Writes why there is no primary while this node's data are awaited. Like explain_election(), it
+ * Writes why there is no primary while this node's data is awaited. Like explain_election(), it
  * puts the remedy early, because Pacemaker shows only 128 bytes of an exit reason.
  */
 void explain_absent_node(const struct watch *watch, uint32_t node, char *text, size_t size);

@@ -13,7 +13,7 @@
 
 /*
  * Calls `on_change(data)` whenever an address has been added or removed, or a link has changed.
- * Returns 0 on success, or a negative errno. *result is set in both cases, and must be passed to
+ * Returns 0 on success, or a negative errno. *result is set in both cases and must be passed to
  * address_monitor_close().
  */
 int address_monitor_open(struct watch *watch, loop_fn on_change, void *data,

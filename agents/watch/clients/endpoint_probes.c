@@ -4,7 +4,7 @@
  *
  * Every node probes when a round is requested, and a few seconds after a promotion. The coordinator
  * also probes once a minute. A probe connects as a client would, but sends no password. Addresses
- * in other nodes' results are only passed on to redis-ha, and are never connected to.
+ * in other nodes' results are only passed on to redis-ha and are never connected to.
  */
 #include "watch/clients/endpoint_probes.h"
 

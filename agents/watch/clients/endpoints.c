@@ -19,7 +19,7 @@
 /* How well an HAProxy resource matches this Redis resource, in ascending order. */
 enum haproxy_match {
     HAPROXY_UNRELATED,
-    HAPROXY_RUNNING_UNASSIGNED, /* It is running, and has not identified any Redis resource. */
+    HAPROXY_RUNNING_UNASSIGNED, /* It is running and has not identified any Redis resource. */
     HAPROXY_STOPPED_ASSIGNED,   /* haproxy-watch has recorded that it serves only this resource. */
     HAPROXY_RUNNING_ASSIGNED,
 };

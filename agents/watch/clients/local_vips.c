@@ -22,7 +22,7 @@ static void on_bind_set(void *data, const struct redis_reply *reply)
 }
 
 /*
- * Adds the missing virtual IPs to `bind`. Setting `bind` makes Redis reopen its listening sockets,
+ * Adds the missing virtual IPs to `bind`. Setting `bind` makes Redis reopen its listening sockets
  * and keeps existing connections. The prefix `-` marks an address as optional, so that it does no
  * harm while it is on another node.
  */

@@ -8,9 +8,9 @@
 #include "watch/core/watch.h"
 
 /*
- * Reads the node list and initializes the protocol. This blocks, and must be called before any
+ * Reads the node list and initializes the protocol. This blocks and must be called before any
  * module is opened. Returns 0 on success, -ENOENT if the local node is not in the list, or a
- * negative errno from corosync or Pacemaker.
+ * negative errno from Corosync or Pacemaker.
  */
 int watch_config_load(struct watch *watch);
 

@@ -22,7 +22,7 @@ struct membership {
     struct loop_timer *resend_timer;
     uint64_t persisted_ring; /* The contents of CURRENT_RING_FILE, or UINT64_MAX at startup. */
     struct protocol_members ring;
-    struct worker *links_worker; /* Reading the links blocks if corosync hangs. */
+    struct worker *links_worker; /* Reading the links blocks if Corosync hangs. */
 
     /* These belong to the worker's thread while it runs. */
     uint64_t links_read_ms; /* The reading is no older than this. */
@@ -97,7 +97,7 @@ static void on_ring_changed(void *data, uint64_t ring, const uint32_t *nodes, si
 
     /*
      * Attributes are at risk only if a node has joined or left. That is not the case in the first
-     * ring that this watch sees, or when corosync forms the same ring repeatedly under load.
+     * ring that this watch sees, or when Corosync forms the same ring repeatedly under load.
      */
     if (previous.count && memcmp(previous.id, membership->ring.id, sizeof(previous.id)) != 0)
         attributes_start_refresh(watch->attributes);

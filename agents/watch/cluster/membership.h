@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Connects the protocol to corosync. It joins the CPG group of this resource's watches, and turns
+ * Connects the protocol to Corosync. It joins the CPG group of this resource's watches, and turns
  * messages, membership changes, quorum changes and link states into events.
  */
 #ifndef RHA_WATCH_CLUSTER_MEMBERSHIP_H
@@ -17,7 +17,7 @@ uint64_t membership_read_persisted_ring(const struct watch *watch);
 /* Persists that ring for the next watch. It must be called after each event. */
 void membership_update(struct membership *membership);
 
-/* Sends the protocol's outgoing state message to all watches, and retries if corosync is busy. */
+/* Sends the protocol's outgoing state message to all watches, and retries if Corosync is busy. */
 void membership_send_state(struct membership *membership);
 
 /*

@@ -18,7 +18,7 @@ struct cluster_settings {
 };
 
 /*
- * Reads the settings. This must run on a worker's thread, because corosync and Pacemaker may hang.
+ * Reads the settings. This must run on a worker's thread, because Corosync and Pacemaker may hang.
  * Returns 0 on success, or a negative errno if the check needs to be repeated.
  */
 int cluster_settings_read(struct cluster_settings *settings, const struct watch *watch,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The watches of one node, one for each Redis resource, share their ticks in a separate CPG group.
- * The watch with the lowest process ID sends them, and the others take over if it stops.
+ * The daemon with the lowest process ID sends them, and the others take over if it stops.
  */
 #include "watch/cluster/ticks.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A tick is a message that a node sends to itself through corosync. Its delivery proves that the
+ * A tick is a message that a node sends to itself through Corosync. Its delivery proves that the
  * ring is working and includes this node, which renews a primary's lease to accept writes.
  */
 #ifndef RHA_WATCH_CLUSTER_TICKS_H

@@ -250,7 +250,7 @@ static void track_replication(struct history *h, const struct protocol *p)
 }
 
 /*
- * Returns the time up to which the local server's data have every write. Returns 0 if that is
+ * Returns the time up to which the local server's data has every write. Returns 0 if that is
  * unknown, or if the server is the primary or replicates from it.
  */
 static uint64_t update_recovery_point(struct history *h, const struct protocol *p)

@@ -15,7 +15,7 @@
 struct node_map {
     struct watch *watch;
     struct loop_timer *poll_timer;
-    struct worker *worker;                      /* Reading the list blocks if corosync hangs. */
+    struct worker *worker;                      /* Reading the list blocks if Corosync hangs. */
     struct redis_address advertised[NODES_MAX]; /* In the order of watch->nodes. */
     char fallback_name[16];
 
@@ -128,7 +128,7 @@ static bool has_node_list_changed(const struct node_map *map)
 
 /*
  * Restarts the daemon if the node list has changed. The node list determines what a majority is and
- * which nodes an election waits for. The watch therefore restarts after any change, which takes a
+ * which nodes an election waits for. The daemon therefore restarts after any change, which takes a
  * few milliseconds.
  */
 static void on_node_list_read(void *data, int rc)

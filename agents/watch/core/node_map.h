@@ -11,7 +11,7 @@
 /* Stands in for a node ID when a server does not belong to this resource. */
 #define NODE_ID_FOREIGN UINT32_MAX
 
-/* Starts polling corosync's node list for changes. */
+/* Starts polling Corosync's node list for changes. */
 struct node_map *node_map_open(struct watch *watch);
 
 /* Checks the node list now, in the background, because a node may have been added or removed. */
@@ -30,7 +30,7 @@ const char *node_map_name(struct node_map *map, uint32_t id);
 void node_map_set_address(struct node_map *map, uint32_t id, const struct redis_address *address);
 
 /*
- * Gets the address of a node's server. Until the node has advertised one, this is its corosync
+ * Gets the address of a node's server. Until the node has advertised one, this is its Corosync
  * address with the local server's port. Returns 0, or -ENOENT if the node is not in the list.
  */
 int node_map_get_address(const struct node_map *map, uint32_t id, char host[REDIS_HOST_SIZE],

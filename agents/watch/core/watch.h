@@ -8,7 +8,7 @@
  * worker thread (lib/loop/worker.c). A module lives until the program exits.
  *
  * Unless its name ends in `_s`, a time is in milliseconds of the monotonic clock. Nodes are
- * identified by their corosync node ID.
+ * identified by their Corosync node ID.
  */
 #ifndef RHA_WATCH_CORE_WATCH_H
 #define RHA_WATCH_CORE_WATCH_H

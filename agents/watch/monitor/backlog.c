@@ -56,7 +56,7 @@ static void on_replconf_reply(void *data, const struct redis_reply *reply)
 }
 
 /*
- * Sends REPLCONF. With `capa eof`, Redis delays the full sync for long enough that the watch has
+ * Sends REPLCONF. With `capa eof`, Redis delays the full sync for long enough that the daemon has
  * disconnected.
  */
 static void on_connected(void *data)

@@ -19,7 +19,7 @@
 
 #define POLL_INTERVAL_MS      300
 #define FAST_POLL_INTERVAL_MS 100 /* This applies while the server does not respond. */
-#define LOOP_STALL_MS         200 /* A poll that is this late shows that the watch did not run. */
+#define LOOP_STALL_MS         200 /* A poll that is this late shows that the daemon did not run. */
 #define LOADING_GRACE_MS      60000
 #define BUSY_GRACE_MS         30000 /* This equals Sentinel's default down-after-milliseconds. */
 #define SELF_WITNESS_MS       30000 /* After this, a lone watch may be its own second witness. */
@@ -216,7 +216,7 @@ static void poll_server(void *data)
     int64_t now = clock_ms();
     int64_t interval_ms = POLL_INTERVAL_MS;
 
-    /* If the watch itself did not run, the missing response is not the server's fault. */
+    /* If the daemon itself did not run, the missing response is not the server's fault. */
     if (now - poller->poll_due_ms > LOOP_STALL_MS)
         watch->local.last_response_ms = now;
     if (!process_monitor_attach(watch->process_monitor)) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Supports early promotion (protocol/policy/early_promotion.c). It queries Pacemaker's scheduler,
- * and persists an early promotion in the run directory in case the watch is restarted.
+ * and persists an early promotion in the run directory in case the daemon is restarted.
  */
 #ifndef RHA_WATCH_PACEMAKER_EARLY_PROMOTION_H
 #define RHA_WATCH_PACEMAKER_EARLY_PROMOTION_H

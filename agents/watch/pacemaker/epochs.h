@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Persists the state that must survive a reboot: the epoch file, and the permanent node attribute
- * `<redis>-epoch`. The attribute names the promotion that the node's data belong to. Operators and
+ * `<redis>-epoch`. The attribute names the promotion that the node's data belongs to. Operators and
  * Pacemaker rules can use it, and a starting watch reads it for all nodes.
  */
 #ifndef RHA_WATCH_PACEMAKER_EPOCHS_H
@@ -14,7 +14,7 @@
  * delivered as PROTOCOL_EVENT_RECORD, so this module must be opened last.
  *
  * Returns 0 on success, including when there is no file. Returns a negative errno, which has been
- * logged, if the file is unusable; the watch must not run in that case.
+ * logged, if the file is unusable; the daemon must not run in that case.
  */
 int epoch_store_open(struct watch *watch, struct epoch_store **result);
 

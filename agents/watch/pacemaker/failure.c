@@ -11,8 +11,9 @@
 
 #define RULES_TIMEOUT_MS     5000 /* The wait for the scheduler's result. */
 #define SUCCESSOR_TIMEOUT_MS 1000 /* The wait for another server's early promotion. */
-#define MONITOR_TIMEOUT_MS   2000 /* The wait for the monitor; less than PROTOCOL_PROMOTE_WAIT_MS. \
-                                   */
+#define MONITOR_TIMEOUT_MS                                                                         \
+    2000 /* The wait for the monitor; less than PROTOCOL_PROMOTE_WAIT_MS.                          \
+          */
 #define SCORE_INFINITY 1000000
 
 enum failure_state {
@@ -156,7 +157,7 @@ static bool must_skip_monitor(const struct failure_reporter *reporter, int64_t i
 enum redis_failure_advice failure_reporter_advise(struct failure_reporter *reporter,
                                                   int64_t interval_ms)
 {
-    /* The monitor may have noticed the exit of the process before the watch has. */
+    /* The monitor may have noticed the exit of the process before the daemon has. */
     process_monitor_check(reporter->watch->process_monitor);
     if (process_monitor_is_draining(reporter->watch->process_monitor))
         return REDIS_FAILURE_WAIT;

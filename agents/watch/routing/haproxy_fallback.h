@@ -7,7 +7,7 @@
 
 #include "watch/core/watch.h"
 
-/* Creates the fallback. `resource` is not copied, and must live until the program exits. */
+/* Creates the fallback. `resource` is not copied and must live until the program exits. */
 struct haproxy_fallback *haproxy_fallback_open(struct loop *loop, const char *resource);
 
 /* Handles a message from the helper daemons' CPG group. Unrelated messages are ignored. */
