@@ -11,10 +11,15 @@ static const char introduction[] =
     "that would matter at the next failure. The same IDs appear in `--json`, in the metric\n"
     "`redis_ha_finding`, and in brackets at the start of exit reasons in `crm_mon`.\n"
     "`redis-ha findings ID` prints an entry of this page.\n\n"
-    "In the messages and commands below, names such as `NODE` stand for values. Text in *italics*\n"
-    "and parts of commands in [brackets] appear only when they apply. A step with a condition in\n"
-    "parentheses is shown only under that condition. A finding that causes an outage is always\n"
-    "reported as an error, whatever its severity here.\n";
+    "How to read the entries:\n\n"
+    "- Names such as `NODE` stand for values. `HERE` is the node where you ran the command,\n"
+    "  `AWAITED` is a node that the election is waiting for, `SELECTOR` is the ID of the Redis\n"
+    "  resource, and `CLI` is `redis-cli` with the options for that server.\n"
+    "- Text in *italics* and parts of commands in [brackets] appear only when they apply. \"Or\"\n"
+    "  introduces another form of the same text.\n"
+    "- A step with a condition in parentheses is shown only under that condition.\n"
+    "- A finding that causes an outage is always reported as an error, whatever its severity "
+    "here.\n";
 
 static const struct template_markup plain_markup = {"", "[", "]"};
 static const struct template_markup markdown_markup = {"`", "<em>", "</em>"};

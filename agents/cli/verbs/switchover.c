@@ -242,8 +242,8 @@ static bool has_replica_if_possible(const struct report *report, const char *to)
 }
 
 /*
- * Returns true if clients can reach the new primary. redis-watch records the downtime of a
- * promotion once clients can reach the new primary.
+ * Returns true if clients can reach the new primary. Only then does redis-watch record the downtime
+ * of the promotion.
  */
 static bool is_reachable_for_clients(const struct report *report, const char *to)
 {
