@@ -78,10 +78,10 @@ static int connect_client(const char *text)
 
 static void fragmented_request_is_served_and_trailing_data_ignored(void **state)
 {
-    int fd = connect_client("ans");
+    int fd = connect_client("pi");
     char reply[8] = "";
 
-    assert_int_equal(send(fd, "wer me\nmore\n", 12, MSG_NOSIGNAL), 12);
+    assert_int_equal(send(fd, "ng\nmore\n", 8, MSG_NOSIGNAL), 8);
     loop_run(loop);
     assert_string_equal(events, "first(ping) ");
     assert_int_equal(recv(fd, reply, sizeof(reply) - 1, 0), 5);
