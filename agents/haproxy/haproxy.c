@@ -238,8 +238,7 @@ static enum ocf_exit report_degradation(const struct haproxy_server *server)
     if (certificate)
         return ocf_fail(OCF_DEGRADED, "%s; not reloaded", certificate);
     if (refusal)
-        return ocf_fail(OCF_DEGRADED,
-                        "%s; not reloaded, the previous configuration is still in use", refusal);
+        return ocf_fail(OCF_DEGRADED, "%s; not reloaded, old configuration in use", refusal);
     if (mixed) {
         problem = finding_reason(FINDING_HAPROXY_ROUTES_TO_REPLICAS, "backend", mixed);
         return ocf_fail(OCF_DEGRADED, "%s", problem);
