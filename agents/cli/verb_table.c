@@ -6,16 +6,17 @@
 
 #define RESOURCE_OPTION                                                                            \
     {                                                                                              \
-        "resource", "ID", "Select the Redis resource, if the cluster has several."                 \
+        .name = "resource", .value = "ID",                                                         \
+        .help = "Select the Redis resource, if the cluster has several."                           \
     }
 
 #define PCS_OPTION                                                                                 \
     {                                                                                              \
-        "pcs", NULL, "Print remedies for pcs. This is the default if pcs is installed."            \
+        .name = "pcs", .help = "Print remedies for pcs. This is the default if pcs is installed."  \
     }
 #define CRMSH_OPTION                                                                               \
     {                                                                                              \
-        "crmsh", NULL, "Print remedies for crmsh."                                                 \
+        .name = "crmsh", .help = "Print remedies for crmsh."                                       \
     }
 
 const struct verb verb_table[] = {
@@ -32,11 +33,12 @@ const struct verb verb_table[] = {
             "first, and `--json` prints the object `{\"resources\": [...]}`.",
         .options =
             {
-                {"all", NULL,
-                 "Show everything that is known, with one column per node. Include this in bug "
-                 "reports."},
-                {"json", NULL, "Print the same result as JSON."},
-                {"watch", NULL, "Refresh every two seconds until interrupted."},
+                {.name = "all",
+                 .help =
+                     "Show everything that is known, with one column per node. Include this in bug "
+                     "reports."},
+                {.name = "json", .help = "Print the same result as JSON."},
+                {.name = "watch", .help = "Refresh every two seconds until interrupted."},
                 PCS_OPTION,
                 CRMSH_OPTION,
                 RESOURCE_OPTION,
@@ -60,8 +62,8 @@ const struct verb verb_table[] = {
             "`redis-cli` reads the password from the environment variable `REDISCLI_AUTH`.",
         .options =
             {
-                {"all", NULL, "Also list the checks that passed."},
-                {"json", NULL, "Print the result as JSON, in the format of `status`."},
+                {.name = "all", .help = "Also list the checks that passed."},
+                {.name = "json", .help = "Print the result as JSON, in the format of `status`."},
                 PCS_OPTION,
                 CRMSH_OPTION,
                 RESOURCE_OPTION,
@@ -77,7 +79,8 @@ const struct verb verb_table[] = {
         .description =
             "Explains the finding ID and its remedy, or lists all findings. The IDs appear in the "
             "output of `status` and `check`, in alerts, and in exit reasons.",
-        .options = {{"markdown", NULL, "Print the reference of all findings as Markdown."},
+        .options = {{.name = "markdown",
+                     .help = "Print the reference of all findings as Markdown."},
                     PCS_OPTION,
                     CRMSH_OPTION},
         .exit_codes = {"The explanation was printed.", "There is no such finding."},
@@ -93,7 +96,7 @@ const struct verb verb_table[] = {
             "primary, the write downtime, the amount of lost writes and the cause.\n"
             "The loss is a lower bound. Replication is asynchronous, so a failed primary may have "
             "accepted writes that no other node knows about.",
-        .options = {{"json", NULL, "Print the list as JSON."}, RESOURCE_OPTION},
+        .options = {{.name = "json", .help = "Print the list as JSON."}, RESOURCE_OPTION},
         .exit_codes = {"The list was printed.", "The local redis-watch does not respond."},
         .example = "redis-ha history --json",
     },
@@ -114,9 +117,9 @@ const struct verb verb_table[] = {
             "says what is missing.",
         .options =
             {
-                {"dry-run", NULL,
-                 "Only show which node would be promoted, and the replication lag of each "
-                 "replica."},
+                {.name = "dry-run",
+                 .help = "Only show which node would be promoted, and the replication lag of each "
+                         "replica."},
                 RESOURCE_OPTION,
             },
         .exit_codes = {"The switchover is complete.", "It was not started; nothing was changed.",
@@ -141,13 +144,17 @@ const struct verb verb_table[] = {
             "The constraint expires if the command is killed.",
         .options =
             {
-                {"run", "COMMAND",
-                 "Run COMMAND on each node while Redis is stopped there, using `ssh` in batch mode "
-                 "with your keys. If COMMAND fails, Redis is started again and the restart stops."},
-                {"force", NULL,
-                 "Restart servers even if they may be unable to save, after which they may need a "
-                 "full resynchronization. Also restart them while a node has rejected new "
-                 "certificates, which a restarted server loads."},
+                {.name = "run",
+                 .value = "COMMAND",
+                 .help = "Run COMMAND on each node while Redis is stopped there, using `ssh` in "
+                         "batch mode "
+                         "with your keys. If COMMAND fails, Redis is started again and the restart "
+                         "stops."},
+                {.name = "force",
+                 .help = "Restart servers even if they may be unable to save, after which they may "
+                         "need a "
+                         "full resynchronization. Also restart them while a node has rejected new "
+                         "certificates, which a restarted server loads."},
                 RESOURCE_OPTION,
             },
         .exit_codes = {"The servers were restarted.", "No server was stopped.",
@@ -191,9 +198,11 @@ const struct verb verb_table[] = {
             "keys.",
         .options =
             {
-                {"keep", "N",
-                 "Delete an old backup of this cluster once N newer ones each have at least half "
-                 "its keys and half its size."},
+                {.name = "keep",
+                 .value = "N",
+                 .help = "Delete an old backup of this cluster once N newer ones each have at "
+                         "least half "
+                         "its keys and half its size."},
                 RESOURCE_OPTION,
             },
         .exit_codes = {"The backup was written and verified.", "No backup was written or deleted."},
@@ -226,9 +235,12 @@ const struct verb verb_table[] = {
         .summary = "Print the state of the cluster for Prometheus",
         .description = "Prints the state of all Redis resources in the Prometheus text format. "
                        "Collect the metrics on every node, because any one node may be down.",
-        .options = {{"output", "FILE",
-                     "Replace FILE atomically instead of printing. This is meant for the directory "
-                     "of the node exporter's textfile collector."}},
+        .options =
+            {{.name = "output",
+              .value = "FILE",
+              .help =
+                  "Replace FILE atomically instead of printing. This is meant for the directory "
+                  "of the node exporter's textfile collector."}},
         .exit_codes = {"The metrics were written.", "FILE could not be written."},
         .example = "redis-ha metrics --output /var/lib/prometheus/node-exporter/redis-ha.prom",
     },
@@ -244,27 +256,38 @@ const struct verb verb_table[] = {
             "directory `./files`. The steps to follow are printed on standard error.",
         .options =
             {
-                {"address", "IP/BITS",
-                 "Use this unassigned address as the virtual IP for clients. In a new cluster, "
-                 "HAProxy runs behind it on every node: ports 6379 and 6380 are for writes, and "
-                 "port 6381 is for reads."},
-                {"no-haproxy", NULL, "Omit HAProxy. The virtual IP then runs on the primary."},
-                {"haproxy", NULL,
-                 "Add HAProxy to a cluster that already runs Redis, with port 6380 for writes and "
-                 "port 6381 for reads."},
-                {"sentinel", NULL,
-                 "Run a Sentinel on every node, for clients that discover the primary that way."},
+                {.name = "address",
+                 .value = "IP/BITS",
+                 .help =
+                     "Use this unassigned address as the virtual IP for clients. In a new cluster, "
+                     "HAProxy runs behind it on every node: ports 6379 and 6380 are for writes, "
+                     "and "
+                     "port 6381 is for reads."},
+                {.name = "no-haproxy",
+                 .help = "Omit HAProxy. The virtual IP then runs on the primary."},
+                {.name = "haproxy",
+                 .help = "Add HAProxy to a cluster that already runs Redis, with port 6380 for "
+                         "writes and "
+                         "port 6381 for reads."},
+                {.name = "sentinel",
+                 .help = "Run a Sentinel on every node, for clients that discover the primary that "
+                         "way."},
                 {"voter", "NODE", "Do not run Redis on NODE, which only provides a quorum vote.",
                  .is_repeatable = true},
-                {"readers", "IP/BITS",
-                 "Add a read-only virtual IP. It runs on a connected replica, or on the primary if "
-                 "there is none. Redis must listen on all addresses (`bind * -::*`). This cannot "
-                 "be combined with HAProxy, whose port 6381 serves the same purpose."},
-                {"second", "NAME:PORT",
-                 "Add another Redis resource, with its own redis.conf and data directory. Its "
-                 "virtual IP, if any, runs on its primary."},
-                {"crmsh", NULL,
-                 "Print input for `crm configure load update` instead of pcs commands."},
+                {.name = "readers",
+                 .value = "IP/BITS",
+                 .help = "Add a read-only virtual IP. It runs on a connected replica, or on the "
+                         "primary if "
+                         "there is none. Redis must listen on all addresses (`bind * -::*`). This "
+                         "cannot "
+                         "be combined with HAProxy, whose port 6381 serves the same purpose."},
+                {.name = "second",
+                 .value = "NAME:PORT",
+                 .help =
+                     "Add another Redis resource, with its own redis.conf and data directory. Its "
+                     "virtual IP, if any, runs on its primary."},
+                {.name = "crmsh",
+                 .help = "Print input for `crm configure load update` instead of pcs commands."},
             },
         .exit_codes = {"The configuration was printed.",
                        "It could not be generated, or there is nothing to add."},
@@ -281,7 +304,7 @@ const struct verb verb_table[] = {
             "a password on standard input.\n"
             "Use this instead of the shell's `>>`. The Redis user can replace redis.conf with a "
             "link to any other file, and this command does not follow such a link.",
-        .options = {{"file", "FILE", "Append to FILE instead."}},
+        .options = {{.name = "file", .value = "FILE", .help = "Append to FILE instead."}},
         .exit_codes = {"The lines were appended.", "Nothing was changed.",
                        "The write failed, and the file may end with an incomplete line."},
         .example = "redis-ha append-config 'maxmemory 4gb'",

@@ -330,8 +330,8 @@ static void metrics_keep_their_names(void **unused)
         "redis_ha_replica_linked{resource=\"redis\",node=\"n1\"} 1\n",
         "redis_ha_replica_linked{resource=\"redis\",node=\"n3\"} 0\n",
         "redis_ha_replica_behind_bytes{resource=\"redis\",node=\"n1\"} 0\n",
-        "redis_ha_finding{resource=\"redis\",id=\"replica-link-down\",severity=\"error\",node="
-        "\"n3\"} 1\n",
+        ("redis_ha_finding{resource=\"redis\",id=\"replica-link-down\",severity=\"error\","
+         "node=\"n3\"} 1\n"),
         "redis_ha_says{resource=\"redis\",says=\"Clients can write",
         "redis-ha check\",finding=\"replica-link-down\"} 1\n",
     };
