@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A cluster for the tests of `backup` and `restore`, with a small data disk on each node.
 
-Each test starts with n1 as the primary. The key `state` is "good" in a backup, and "spoilt"
+Each test starts with n1 as the primary. The key `state` is "good" in a backup, and "modified"
 afterwards.
 """
 
@@ -90,7 +90,7 @@ class BackupCluster(Cluster):
     def make_backup(self, name="n1"):
         self.set_state("good")
         assert self.command(name, "backup", BACKUPS).returncode == 0
-        self.set_state("spoilt")
+        self.set_state("modified")
         return f"{BACKUPS}/{self.files(name)[-1]}"
 
     def preserved_files(self, name):
@@ -153,7 +153,7 @@ def assert_round_trip(cluster):
     cluster.wait_replicated()
     node = cluster.node("n1")
     node.run(["redis-ha", "backup", BACKUPS], timeout=LONG)
-    cluster.via_vip_retrying("SET", "state", "spoilt")
+    cluster.via_vip_retrying("SET", "state", "modified")
     output = node.output(f"redis-ha restore {BACKUPS}/*.rdb", input="restore\n", timeout=LONG)
     assert "not verified" not in output
     assert [cluster.redis(name, "GET", "state") for name in NODES] == ["good"] * 3

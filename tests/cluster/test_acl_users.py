@@ -118,7 +118,7 @@ def test_replica_that_lacks_a_permission_is_not_promoted_and_logs_it_once(acl_cl
     acl_cluster.wait(lambda: acl_cluster.promoted() == successor, 60, f"{successor} is promoted")
     reason = acl_cluster.wait(lambda: acl_cluster.exit_reason(restricted, "monitor"), 30,
                               "the monitor reports the denial")
-    assert reason.startswith("[acl-missing") and "client|pause" in reason
+    assert "NOPERM" in reason and "client|pause" in reason
     assert len(acl_cluster.log_lines(restricted, WATCH_LOG, "Redis rejects a required command")) == 1
     acl_cluster.redis(restricted, "ACL", "SETUSER", "ha", "+client|pause")
     acl_cluster.wait(lambda: acl_cluster.attributes("master-redis").get(restricted) not in (None, "-INFINITY"), 90,

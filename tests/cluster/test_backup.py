@@ -113,7 +113,7 @@ def state_values(cluster):
 def make_backup(cluster, back_up):
     """Returns a function that takes a backup on a node and returns its path.
 
-    The key `state` is "good" in the backup, and "spoilt" afterwards.
+    The key `state` is "good" in the backup, and "modified" afterwards.
     """
     def make(name):
         cluster.wait_healthy()
@@ -121,7 +121,7 @@ def make_backup(cluster, back_up):
         cluster.wait_replicated()
         cluster.node(name).run(["rm", "-rf", BACKUPS])
         assert back_up(name).returncode == 0
-        cluster.via_vip_retrying("SET", "state", "spoilt")
+        cluster.via_vip_retrying("SET", "state", "modified")
         cluster.wait_replicated()
         return f"{BACKUPS}/{files(cluster, name)[0]}"
     return make
@@ -229,4 +229,4 @@ def test_killed_restore_leaves_either_the_old_or_the_new_dataset(cluster, make_b
         cluster.wait_replicated()
         remaining = state_values(cluster)
         print(remaining)
-        assert remaining in (["good"] * 3, ["spoilt"] * 3)
+        assert remaining in (["good"] * 3, ["modified"] * 3)

@@ -64,14 +64,15 @@ def test_a_fault_during_a_restore(backup_cluster, fault, step):
     if result.returncode == 0:
         assert state == "good" and "Restore complete" in result.stdout
     elif result.returncode == 1:
-        assert state == "spoilt" and "othing was changed" in result.stdout and not backup_cluster.preserved_files("n2")
+        assert state == "modified" and "othing was changed" in result.stdout
+        assert not backup_cluster.preserved_files("n2")
     elif result.returncode == 2:
-        assert state == "spoilt" and "Rolled back" in result.stdout
+        assert state == "modified" and "Rolled back" in result.stdout
     else:
-        assert fault == "KILL" and state in ("good", "spoilt")
+        assert fault == "KILL" and state in ("good", "modified")
     if state == "good" or result.returncode == 2:
         (saved,) = (file for file in backup_cluster.preserved_files("n2") if file in result.stdout)
-        assert backup_cluster.query_file("n2", saved, "GET", "state") == "spoilt"
+        assert backup_cluster.query_file("n2", saved, "GET", "state") == "modified"
     assert int(backup_cluster.via_vip_retrying("DBSIZE")) > 3000 and backup_cluster.settings() == settings
     assert len(backup_cluster.processes("n2", "redis-server")) == 1, "no scratch server is left"
 
@@ -93,9 +94,9 @@ def test_a_fault_during_a_backup(backup_cluster, fault, step):
     found = [f"{BACKUPS}/{name}" for name in backup_cluster.files("n1") if name.endswith(".rdb")]
     states = [backup_cluster.query_file("n1", path, "GET", "state") for path in found]
     if result.returncode == 0:
-        assert states == ["spoilt"] and found[0] in result.stdout
+        assert states == ["modified"] and found[0] in result.stdout
     elif fault == "KILL":
-        assert states in (["good"], ["good", "spoilt"], ["spoilt"])
+        assert states in (["good"], ["good", "modified"], ["modified"])
     else:
         assert result.returncode == 1 and found == [old] and "No backup was" in result.stdout
     backup_cluster.lab.clear()

@@ -11,7 +11,7 @@ from cluster.backup_kit import BACKUPS, DATA, NODES
 from cluster.example import REDIS
 from valkey import SERVER
 
-GOOD, MODIFIED = ["good"] * 3, ["spoilt"] * 3
+GOOD, MODIFIED = ["good"] * 3, ["modified"] * 3
 
 
 def make_file(backup_cluster, options, *command):
@@ -95,7 +95,7 @@ def test_a_disk_without_space_for_the_previous_dataset_is_refused(backup_cluster
     path = backup_cluster.make_backup()
     backup_cluster.set_state("saved")
     backup_cluster.redis("n1", "SAVE")
-    backup_cluster.set_state("spoilt")
+    backup_cluster.set_state("modified")
     size = int(backup_cluster.node("n1").output(["stat", "-c", "%s", path]))
     backup_cluster.node("n1").run(f"mount -o remount,size={size * 5 // 2} {DATA}")
     servers = backup_cluster.server_processes()
@@ -153,7 +153,7 @@ def test_a_crash_before_the_replicas_have_synced_is_not_reported_as_success(back
 
 
 def test_a_file_that_does_not_load_is_refused_before_anything_stops(backup_cluster):
-    backup_cluster.set_state("spoilt")
+    backup_cluster.set_state("modified")
     path, servers = make_file(backup_cluster, "--databases 32", "-n 20 SET a b"), backup_cluster.server_processes()
     result = backup_cluster.command("n1", "restore", path)
     assert result.returncode == 1 and "databases" in result.stderr
@@ -189,7 +189,7 @@ def test_a_module_with_a_relative_path_is_loaded_by_the_scratch_server(backup_cl
 
 
 def test_without_memory_the_file_is_not_verified_and_a_failure_is_rolled_back(backup_cluster, little_memory):
-    backup_cluster.set_state("spoilt")
+    backup_cluster.set_state("modified")
     path = make_file(backup_cluster, "--databases 32", "-n 20 SET a b")
     declined = backup_cluster.command("n1", "restore", path, answer="no\n")
     assert declined.returncode == 1 and "not verified" in declined.stdout
@@ -230,7 +230,7 @@ def test_the_printed_remedy_works_if_redis_conf_breaks_during_the_restore(backup
         backup_cluster.wait_attributes("redis-status", {**dict.fromkeys(NODES, "waiting"), name: "down"}, 60)
         backup_cluster.wait(lambda: backup_cluster.command(target, *remedy, "--give-up", name).returncode == 0, 60,
                             "the remedy works")
-        assert [backup_cluster.redis(other, "GET", "state") for other in NODES if other != name] == ["spoilt"] * 2
+        assert [backup_cluster.redis(other, "GET", "state") for other in NODES if other != name] == ["modified"] * 2
     backup_cluster.pcs("resource", "cleanup")
     backup_cluster.wait_healthy()
     assert backup_cluster.states() == MODIFIED
@@ -274,7 +274,7 @@ def test_a_cluster_without_persistence_is_restored(backup_cluster):
         for name in NODES:
             backup_cluster.redis(name, "CONFIG", "SET", "save", "")
         assert backup_cluster.command("n1", "restore", path).returncode == 0
-        assert backup_cluster.states() == GOOD and "spoilt" in backup_cluster.preserved_values("n1")
+        assert backup_cluster.states() == GOOD and "modified" in backup_cluster.preserved_values("n1")
         assert [backup_cluster.redis(name, "CONFIG", "GET", "save") for name in NODES] == ["save"] * 3
     assert backup_cluster.command("n1", "restart").returncode == 0
 
@@ -310,7 +310,7 @@ def test_backup_and_restore_work_when_redis_is_down_on_this_node_only(backup_clu
     try:
         assert backup_cluster.command("n3", "backup", BACKUPS).returncode == 0
         path = f"{BACKUPS}/{backup_cluster.files('n3')[0]}"
-        backup_cluster.via_vip_retrying("SET", "state", "spoilt")
+        backup_cluster.via_vip_retrying("SET", "state", "modified")
         banned = backup_cluster.command("n3", "restore", path)
     finally:
         backup_cluster.pcs("resource", "clear", "redis-clone")
@@ -320,7 +320,7 @@ def test_backup_and_restore_work_when_redis_is_down_on_this_node_only(backup_clu
     result = backup_cluster.command("n3", "restore", path)
     assert result.returncode == 0 and backup_cluster.states() == GOOD
     (saved,) = (file for file in backup_cluster.preserved_files("n3") if file in result.stdout)
-    assert backup_cluster.query_file("n3", saved, "GET", "state") == "spoilt"
+    assert backup_cluster.query_file("n3", saved, "GET", "state") == "modified"
 
 
 def test_a_disabled_resource_is_enabled_after_confirmation(backup_cluster):
@@ -330,7 +330,7 @@ def test_a_disabled_resource_is_enabled_after_confirmation(backup_cluster):
     if result.returncode:
         backup_cluster.pcs("resource", "enable", "redis-clone")
     assert result.returncode == 0 and "will enable it" in result.stdout and backup_cluster.states() == GOOD
-    assert [backup_cluster.preserved_values(name) for name in NODES] == [["spoilt"]] * 3
+    assert [backup_cluster.preserved_values(name) for name in NODES] == [["modified"]] * 3
 
 
 def test_an_interrupted_restore_waits_until_the_other_nodes_have_kept_their_files(backup_cluster):
@@ -339,7 +339,7 @@ def test_an_interrupted_restore_waits_until_the_other_nodes_have_kept_their_file
     result = backup_cluster.command_with_fault("n1", ["restore", path], "is primary and accepts",
                                                lambda pid: backup_cluster.node("n1").run(["kill", "-TERM", pid]))
     assert result.returncode == 2 and "did not confirm" not in result.stdout
-    assert [backup_cluster.preserved_values(name) for name in NODES] == [["spoilt"]] * 3
+    assert [backup_cluster.preserved_values(name) for name in NODES] == [["modified"]] * 3
 
 
 def test_an_expired_request_moves_no_files(backup_cluster):
@@ -359,7 +359,7 @@ def test_an_expired_request_moves_no_files(backup_cluster):
 
 
 def test_a_failure_while_redis_is_down_puts_the_files_back(backup_cluster, little_memory):
-    backup_cluster.set_state("spoilt")
+    backup_cluster.set_state("modified")
     path = make_file(backup_cluster, "--databases 32", "-n 20 SET a b")
     backup_cluster.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
     checksum = backup_cluster.node("n1").output(f"cksum {DATA}/dump.rdb")
@@ -384,7 +384,7 @@ def test_a_killed_restore_can_be_repeated_at_once(backup_cluster):
     backup_cluster.command_with_fault("n1", ["restore", path], "Stopping Redis", kill_after_stop)
     backup_cluster.wait(lambda: backup_cluster.command("n1", "restore", path).returncode == 0, 45,
                         "the restore succeeds")
-    assert backup_cluster.states() == GOOD and "spoilt" in backup_cluster.preserved_values("n1")
+    assert backup_cluster.states() == GOOD and "modified" in backup_cluster.preserved_values("n1")
 
 
 # Settings and privileges
