@@ -127,7 +127,7 @@ def test_status_reports_each_resource(cluster, primary_node):
     assert sorted(headlines) == [["OK", "redis:"], ["OK", "second:"]]
     assert json.loads(redis_ha("--json", "--resource", "second"))["resource"] == "second"
     result = cluster.node("n1").run(["redis-ha", "history"], check=False)
-    assert result.returncode == 1 and "Add --resource ID" in result.stderr
+    assert result.returncode == 1 and "Select one with --resource ID" in result.stderr
 
 
 def test_new_sentinel_must_name_its_redis_resource(cluster, primary_node):
