@@ -98,6 +98,10 @@ def start_asks_for(cluster, line):
 def keep_in_memory(cluster, conf):
     conf('save ""')
     restart(cluster)
+    # A full sync leaves an RDB file on the replica. It must not contain the key that wait_healthy() writes.
+    primary = cluster.wait(cluster.promoted, 60, "a server is promoted")
+    cluster.wait(lambda: all(cluster.is_linked(name, primary) for name in cluster.replicas()), 60,
+                 "the replicas are connected")
     cluster.wait_healthy()
     cluster.via_vip_retrying("SET", "kept", "in memory")
     cluster.wait_replicated()
