@@ -656,6 +656,23 @@ void check_isolation(struct sim *sim, int node)
         sim_violation(sim, "no needless isolation", "n%d is reachable for clients", node + 1);
 }
 
+/*
+ * Returns true if the node's server was restarted after the last fault, and its files have writes
+ * that no other server has. Rule 3 then promotes it again, even though it is isolated.
+ */
+static bool restarted_with_newest_data(const struct sim *sim, int node)
+{
+    const struct sim_server *server = &sim->node[node].server;
+
+    if (server->up_since <= sim->last_fault_at)
+        return false;
+    for (int i = 0; i < sim_servers(sim); i++) {
+        if (i != node && sim->node[i].server.length >= server->disk_length)
+            return false;
+    }
+    return true;
+}
+
 /* Checks that the role leaves a node that clients cannot reach, while that fault lasts. */
 static void check_clients_served(struct sim *sim, const struct sim_fault *fault)
 {
@@ -665,6 +682,8 @@ static void check_clients_served(struct sim *sim, const struct sim_fault *fault)
     int successors = 0;
 
     if (!n->clients_blocked || sim->now < sim->last_fault_at + time_limit)
+        return;
+    if (restarted_with_newest_data(sim, fault->node))
         return;
     /* The probes need two other daemons, and proof that the virtual IP has worked before. */
     if (!n->vips_have_no_carrier && sim_servers(sim) < 3)
