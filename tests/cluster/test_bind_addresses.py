@@ -91,7 +91,8 @@ def test_an_address_is_bound_once_it_is_configured_for_redis(deployment, how):
                 node.run(["sed", "-i", f"s/^bind .*/& -{address}/", CONF])
         else:
             report = deployment.node("n1").run("redis-ha check", check=False, timeout=60).stdout
-            (remedy,) = re.findall(r"^ +(pcs resource meta .*)$", report, re.M)
+            dismissal, remedy = re.findall(r"^ +(pcs resource meta .*)$", report, re.M)
+            assert dismissal == "pcs resource meta web-ip redis-ha-endpoint=false"
             assert remedy == "pcs resource meta web-ip redis-ha-endpoint=true"
             deployment.node("n1").run(remedy)
         deployment.wait(lambda: accepts_writes(deployment, address), 60, "Redis accepts writes there")
