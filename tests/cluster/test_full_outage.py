@@ -2,7 +2,7 @@
 """Recovery after all nodes were off. The nodes fail one after another, with writes in between, and return in another
 order. Only the newest data may be promoted, with an RDB file, with an AOF, and without persistence (where the service
 returns empty). If the newest data never return or cannot be identified, the operator runs `redis-ha force-promote`.
-test_gate.py covers the time during which the newest data are missing.
+test_gate.py covers the time during which the newest data is missing.
 
         n1 --- n2 --- n3      powered off and on one by one; fencing is off
 """
@@ -21,7 +21,7 @@ COROSYNC_CONF = "/etc/corosync/corosync.conf"
 
 
 def wait_offset_persisted(cluster, name, offset):
-    """Waits until either copy in the node's epoch file records that the data are on disk up to that offset."""
+    """Waits until either copy in the node's epoch file records that the data is on disk up to that offset."""
     def records():
         return cluster.node(name).output(["grep", "-a", "^stored ", EPOCHS]).splitlines()
     cluster.wait(lambda: any(int(line.split()[2]) >= offset for line in records()), 30,
@@ -36,7 +36,7 @@ def power_off_in_turn(cluster, nodes, save=True):
                          "a write succeeds")
             cluster.wait_replicated()
         for node in cluster.lab.nodes_on() if save else ():
-            cluster.wait(lambda name=node.name: cluster.redis(name, "SAVE") == "OK", 30, "the data are saved")
+            cluster.wait(lambda name=node.name: cluster.redis(name, "SAVE") == "OK", 30, "the data is saved")
         if not save and cluster.info(name, "persistence")["aof_enabled"] == "1":
             wait_offset_persisted(cluster, name, cluster.offset(name))
         cluster.node(name).power_off()

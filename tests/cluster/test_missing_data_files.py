@@ -23,7 +23,7 @@ def fill(cluster, keys):
 
 def save(cluster):
     for node in cluster.lab.nodes:
-        cluster.wait(lambda name=node.name: cluster.redis(name, "SAVE") == "OK", 30, "the data are saved")
+        cluster.wait(lambda name=node.name: cluster.redis(name, "SAVE") == "OK", 30, "the data is saved")
 
 
 def power_cycle_all(cluster):
@@ -138,7 +138,7 @@ def restore_data_dir(cluster, names):
 
 @pytest.mark.parametrize("kind", ["RDB", "AOF"])
 def test_a_volume_that_is_not_mounted(unfenced, persistence, kind):
-    """If one node lacks its volume, no data are lost. If all do, there is no primary, and nothing is overwritten."""
+    """If one node lacks its volume, no data is lost. If all do, there is no primary, and nothing is overwritten."""
     persistence(kind)
     fill(unfenced, 2000)
     unfenced.pcs("resource", "disable", "redis-clone", "--wait=60")

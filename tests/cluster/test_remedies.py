@@ -271,7 +271,7 @@ def test_crmsh_replaces_a_constraint_that_prevents_the_promotion(filled):
     filled.pcs("resource", "delete", "anchor", "--force")
 
 
-# The newest data are on a node that does not run Redis.
+# The newest data is on a node that does not run Redis.
 
 @pytest.mark.parametrize("cause, finding, text", [
     ("resource ban redis-clone n1", "placement-constrained", "Constraints keep redis-clone off n1."),

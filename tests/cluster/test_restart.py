@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""redis.conf is changed on all nodes while Redis runs, and then all servers are restarted at once. Either no data are
+"""redis.conf is changed on all nodes while Redis runs, and then all servers are restarted at once. Either no data is
 lost, or the start fails and names the setting that would leave them behind. tests/agent/test_redis_restart.py covers
 each setting in more detail, on one machine.
 

@@ -169,8 +169,8 @@ static void show_losses(const struct promotion *promotion)
 
         if (!is_listed)
             continue;
-        printf("%s  %s %s\n", has_losses ? "" : "These data will be lost permanently:\n",
-               node->name, describe_loss(&node->redis, target));
+        printf("%s  %s %s\n", has_losses ? "" : "This data will be lost permanently:\n", node->name,
+               describe_loss(&node->redis, target));
         has_losses = true;
     }
     if (!has_losses)
