@@ -61,7 +61,7 @@ def _readme(pytestconfig, tmp_path_factory):
 @pytest.fixture
 def readme(_readme):
     """Provides the healthy cluster, and restores its configuration after the test."""
-    cluster = _readme.seed
+    cluster = _readme.cluster
     on_all(cluster, f"rm -f {ALERTS} {WAITING} /run/redis-ha/redis/redis/crashes; touch {OPEN}")
     yield cluster
     on_all(cluster, f"touch {OPEN}")
