@@ -66,7 +66,8 @@ def test_a_faulty_renewal_is_refused_and_a_corrected_one_is_loaded(encrypted, au
                    90, "every node has tested the certificate")
     assert (workers(encrypted), subjects(encrypted)) == (before, served)
     assert encrypted.via_vip("SET", "written", fault) == "OK"
-    assert output_of(encrypted, "n1", "redis-ha check").count(f"{TLS_DIR}/redis.crt fails as a") == len(NODES)
+    rejection = f"refused for Redis and HAProxy: TLS: {TLS_DIR}/redis.crt fails as a"
+    assert output_of(encrypted, "n1", "redis-ha check").count(rejection) == len(NODES)
     assert "Clients can write" in output_of(encrypted, "n1", "redis-ha")
     restart = encrypted.node("n1").run("redis-ha restart", check=False, timeout=120)
     assert restart.returncode != 0 and "certificates that were refused" in restart.stderr
