@@ -437,7 +437,7 @@ source_dirs = lib/base lib/process lib/loop lib/ocf lib/corosync lib/pacemaker l
 	agents/common agents/common/redis agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/sentinel agents/haproxy \
 	agents/findings agents/cli agents/cli/facts agents/cli/render agents/cli/rules agents/cli/support agents/cli/templates agents/cli/text agents/cli/verbs
 EXTRA_DIST = $(unit_headers) $(source_dirs:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
-	.github mkdocs.yml tests/site \
+	.github mkdocs.yml tests/docs_site \
 	tests/agent tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/demo tests/documents.py tests/compat tests/fuzz tests/lab tests/observer tests/on-debian tests/certificates.py tests/ports.py tests/probe tests/sim tests/valkey.py tests/waits.py
 dist-hook:
 	find '$(distdir)' -depth \( -name __pycache__ -o -name .pytest_cache -o -name .deps -o -name .dirstamp \
@@ -453,8 +453,8 @@ deb: distdir
 	mv deb/redis-ha-agents_*.deb . && rm -rf deb
 .PHONY: deb
 
-# The documentation site.
-docs:
+# The documentation site. A target named "docs" would be run by "make dist", which ships that directory.
+site:
 	PYTHONDONTWRITEBYTECODE=1 mkdocs build --strict --config-file '$(srcdir)/mkdocs.yml' \
 	  --site-dir '$(abs_builddir)/site'
 
@@ -467,7 +467,7 @@ update-reference: $(ocf_PROGRAMS) $(sbin_PROGRAMS)
 	done
 	agents/cli/redis-ha help --markdown >'$(reference_dir)/commands.md'
 	agents/cli/redis-ha findings --markdown >'$(reference_dir)/findings.md'
-.PHONY: docs update-reference
+.PHONY: site update-reference
 
 dist_doc_DATA = README.md NEWS.md SECURITY.md CONTRIBUTING.md COPYING
 install-data-local:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The documentation site, built by `make docs`. It must work with the MkDocs and Material versions of
+# The documentation site, built by `make site`. It must work with the MkDocs and Material versions of
 # Debian 12 and 13, and must not load anything from the network.
 site_name: redis-ha-agents
 site_description: High availability for Redis and Valkey on Pacemaker

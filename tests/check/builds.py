@@ -66,7 +66,7 @@ def as_documented():
         root = top / "installed"
         added = [documents.inline_command(GUIDE, command) for command in (
             "make check TESTS=tests/unit/test_param", "make install DESTDIR=DIR", "tests/check/run --list",
-            "make docs", "make update-reference")]
+            "make site", "make update-reference")]
         found = shell(top, "gcc", *commands, *added, DESTDIR=str(root))
         if not found and not files_under(root):
             return ["make install: nothing is installed"]
