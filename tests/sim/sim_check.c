@@ -657,17 +657,17 @@ void check_isolation(struct sim *sim, int node)
 }
 
 /*
- * Returns true if the node's server was restarted after the last fault, and its files have writes
- * that no other server has. Rule 3 then promotes it again, even though it is isolated.
+ * Returns true if the node's server has a write that no other server has, in memory or on disk.
+ * Rule 3 may then protect that write, which takes precedence over moving the role.
  */
-static bool restarted_with_newest_data(const struct sim *sim, int node)
+static bool has_only_copy(const struct sim *sim, int node)
 {
     const struct sim_server *server = &sim->node[node].server;
 
-    if (server->up_since <= sim->last_fault_at)
-        return false;
     for (int i = 0; i < sim_servers(sim); i++) {
-        if (i != node && sim->node[i].server.length >= server->disk_length)
+        const struct sim_server *other = &sim->node[i].server;
+
+        if (i != node && other->length >= server->length && other->length >= server->disk_length)
             return false;
     }
     return true;
@@ -683,7 +683,7 @@ static void check_clients_served(struct sim *sim, const struct sim_fault *fault)
 
     if (!n->clients_blocked || sim->now < sim->last_fault_at + time_limit)
         return;
-    if (restarted_with_newest_data(sim, fault->node))
+    if (has_only_copy(sim, fault->node))
         return;
     /* The probes need two other daemons, and proof that the virtual IP has worked before. */
     if (!n->vips_have_no_carrier && sim_servers(sim) < 3)
