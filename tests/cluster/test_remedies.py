@@ -10,6 +10,7 @@ import re
 
 import pytest
 
+from . import findings
 from .conftest import new_lab
 from .setup_steps import run_with_fake_ssh
 from .status_screen import ACTION, ALTERNATIVE, finding_ids, remedy, wait_for_screen
@@ -235,9 +236,9 @@ def test_the_remedies_of_check(filled, cause, finding):
 
 # The same remedies, for operators who use crmsh.
 
-def follow_crmsh_advice(cluster, finding):
+def follow_crmsh_advice(cluster, finding, label=ACTION):
     screen = wait_for_screen(cluster, "n2", finding, "DOWN", options=["--crmsh"])
-    commands = remedy(screen, ACTION, finding)
+    commands = remedy(screen, label, finding)
     assert "pcs" not in screen.split() and all(command.startswith("crm ") for command in commands)
     run_as_printed(cluster, commands)
 
@@ -269,6 +270,52 @@ def test_crmsh_replaces_a_constraint_that_prevents_the_promotion(filled):
     locate = "crm_resource --locate --quiet --resource anchor"
     filled.wait(lambda: filled.node("n1").output(locate) == filled.promoted(), 60, "the resource runs with the primary")
     filled.pcs("resource", "delete", "anchor", "--force")
+
+
+@BOTH
+def test_crmsh_resolves_a_failed_fencing(cluster, label):
+    fill(cluster).pcs("stonith", "disable", "fence-lab")
+    cluster.node("n1").power_off()
+    follow_crmsh_advice(cluster, "fencing-failed", label)
+    cluster.wait_promoted_elsewhere("n1", 120)
+    cluster.pcs("stonith", "enable", "fence-lab")
+    if label == ALTERNATIVE:
+        cluster.node("n1").power_on()
+    cluster.lab.wait_online(["n1", "n2", "n3"])
+    assert_serves(cluster, KEYS)
+
+
+@pytest.mark.parametrize("cause, finding", [
+    ("pcs resource ban redis-clone n3 --promoted", "leftover-constraint"),
+    ("pcs resource update redis op promote on-fail=restart timeout=30s", "promote-failure-restarts"),
+], ids=["constraint", "operation"])
+def test_crmsh_resolves_a_finding_of_check(filled, cause, finding):
+    filled.node("n1").run(cause)
+    run_as_printed(filled, findings.remedy_commands(findings.wait_finding(filled, "n2", finding, "check"), tool="crmsh"))
+    assert finding not in findings.finding_ids(filled, "n2", "check")
+    assert_serves(filled, KEYS)
+
+
+def test_crmsh_removes_a_lost_node(filled):
+    filled.node("n3").power_off()
+    lost = findings.wait_finding(filled, "n2", "node-offline", on="n3")
+    run_as_printed(filled, findings.remedy_commands(lost, ALTERNATIVE, "crmsh"))
+    filled.wait(lambda: "node-offline" not in findings.finding_ids(filled, "n2"), 60, "n3 is no longer reported")
+    assert int(filled.via_vip_retrying("DBSIZE")) >= KEYS
+
+
+def test_a_refusal_names_crmsh_where_pcs_is_not_installed(cluster):
+    fill(cluster).pcs("stonith", "disable", "fence-lab")
+    cluster.node("n1").power_off()
+    wait_for_screen(cluster, "n2", "fencing-failed")
+    refusal = cluster.node("n2").run("mv /usr/sbin/pcs /tmp; redis-ha force-promote n2; mv /tmp/pcs /usr/sbin")
+    command = refusal.stderr.splitlines()[-1].strip()
+    assert command.startswith("crm ")
+    run_as_printed(cluster, [command])
+    cluster.wait_promoted_elsewhere("n1", 120)
+    cluster.pcs("stonith", "enable", "fence-lab")
+    power_on(cluster, "n1")
+    assert_serves(cluster, KEYS)
 
 
 # The newest data is on a node that does not run Redis.

@@ -25,6 +25,11 @@ enum remedy_tool select_remedy_tool(const struct strlist *options)
     return strlist_lookup(options, "pcs") || is_installed("pcs") ? TOOL_PCS : TOOL_CRMSH;
 }
 
+const char *for_default_tool(const char *pcs, const char *crmsh)
+{
+    return is_installed("pcs") ? pcs : crmsh;
+}
+
 static bool step_applies(const struct finding *finding, const struct finding_step *step)
 {
     if (step->only && !*finding_arg(finding, step->only))

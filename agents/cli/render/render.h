@@ -24,9 +24,10 @@ struct view {
 
 /* ---- advice.c: the texts of one finding ---- */
 
-/* Returns the tool that --pcs or --crmsh selects. By default it is crmsh if pcs is not installed.
- */
+/* Returns the tool that --pcs or --crmsh selects. The default is pcs, if it is installed. */
 enum remedy_tool select_remedy_tool(const struct strlist *options);
+/* Returns whichever form of a command suits the default tool. */
+const char *for_default_tool(const char *pcs, const char *crmsh);
 
 /* Iterates over the steps that apply to a finding. */
 #define for_each_step(step, finding)                                                               \

@@ -50,8 +50,9 @@ static int require_no_unclean_node(void)
         return CLI_DONE;
     return cli_refuse("%s has not been fenced and may still accept writes.\n"
                       "Make sure that it is powered off, then run:\n"
-                      "pcs stonith confirm %s",
-                      node, shell_quoted(node));
+                      "%s %s",
+                      node, for_default_tool("pcs stonith confirm", "crm node clearstate"),
+                      shell_quoted(node));
 }
 
 static int require_watch_on(const char *resource, const char *node)

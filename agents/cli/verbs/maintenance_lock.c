@@ -7,6 +7,7 @@
 #include "cli/verbs/maintenance_lock.h"
 
 #include "cli/facts/facts.h"
+#include "cli/render/render.h"
 #include "config.h"
 #include "lib/process/run.h"
 #include <errno.h>
@@ -256,8 +257,8 @@ int lock_begin(struct maintenance_lock *lock, const char *resource)
     else if (!cli_query_report(resource, &lock->report))
         return cli_refuse("this command needs Redis to run on this node. Use another node or, if "
                           "Redis failed to start here, fix the cause and run:\n"
-                          "pcs resource cleanup %s",
-                          shell_quoted(gathered.facts[0]->clone));
+                          "%s resource cleanup %s",
+                          for_default_tool("pcs", "crm"), shell_quoted(gathered.facts[0]->clone));
     if (!gathered.facts[0]->managed)
         return cli_refuse("Redis is currently not managed by Pacemaker. See redis-ha status.");
     rc = lock_acquire(lock, gathered.facts[0]);

@@ -9,6 +9,7 @@
  */
 #include "cli/verbs/maintenance_lock.h"
 
+#include "cli/render/render.h"
 #include "config.h"
 #include "lib/process/run.h"
 #include <string.h>
@@ -530,7 +531,8 @@ static void print_action(const struct restart *run)
     }
     fprintf(stderr, "  %-15sFix the cause, and let Pacemaker start Redis on this node:\n",
             "Action");
-    fprintf(stderr, "  %-15s  pcs resource cleanup %s\n", "", shell_quoted(run->lock.clone));
+    fprintf(stderr, "  %-15s  %s resource cleanup %s\n", "", for_default_tool("pcs", "crm"),
+            shell_quoted(run->lock.clone));
     fprintf(stderr, "  %-15sWhen Redis runs here, run this command again.\n", "Follow-up");
 }
 

@@ -12,6 +12,7 @@
  */
 #include "cli/verbs/restore.h"
 
+#include "cli/render/render.h"
 #include "cli/support/startable.h"
 #include "cli/verbs/dump_cluster.h"
 #include "cli/verbs/write_pause.h"
@@ -132,8 +133,9 @@ static int check_replicas(struct restore *run)
                 return cli_refuse("replica %s is unreachable or its replication link is down, so "
                                   "it would not receive the backup. Nothing was changed.\n"
                                   "Fix that, or leave the node out and run the restore again:\n"
-                                  "pcs node standby %s",
-                                  node->name, shell_quoted(node->name));
+                                  "%s node standby %s",
+                                  node->name, for_default_tool("pcs", "crm"),
+                                  shell_quoted(node->name));
         }
     }
     return CLI_DONE;

@@ -9,6 +9,7 @@
  * Everything that is printed has been read back from redis-watch or from the servers.
  */
 #include "cli/facts/facts.h"
+#include "cli/render/render.h"
 #include "cli/support/cli.h"
 #include "cli/verbs/replica_lag.h"
 
@@ -342,8 +343,8 @@ static int refuse_not_demoted(const struct switchover *run)
         return cli_refuse("replication to %s was interrupted, so %s is still the primary.", run->to,
                           run->from);
     return cli_refuse("Pacemaker did not move the primary role away from %s. A constraint may "
-                      "prevent it:\npcs constraint --full",
-                      run->from);
+                      "prevent it:\n%s",
+                      run->from, for_default_tool("pcs constraint --full", "crm configure show"));
 }
 
 /*
