@@ -244,6 +244,9 @@ void rule_sentinel(const struct facts *facts, const struct facts_node *node,
     /* Without a writable primary, every Sentinel reports that as a consequence. */
     if (!primary_is_writable(facts))
         return;
+    /* A Sentinel's state reaches this node a moment after the promotion. */
+    if (has_just_changed(facts))
+        return;
     if (announces && !str_eq(node->sentinel_primary, facts_primary(facts)->name))
         findings_add(findings, FINDING_SENTINEL_WRONG_PRIMARY, node->name, "announced",
                      node->sentinel_primary);
