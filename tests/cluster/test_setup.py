@@ -107,7 +107,7 @@ def role_at_read_only_vip(lab, password, port=REDIS):
 
 @pytest.mark.parametrize("crmsh", [False, True], ids=["new-by-pcs", "added-by-crmsh"])
 def test_read_only_vip_prefers_a_replica_and_falls_back_to_the_primary(pytestconfig, crmsh):
-    (smallest,), (command,) = commands(GUIDE, WITHOUT_HAPROXY), commands(GUIDE, "With a read-only address")
+    (smallest,), (command,) = commands(GUIDE, WITHOUT_HAPROXY), commands(GUIDE, "With a read-only virtual IP")
     with new_lab(pytestconfig, "readers") as lab:
         first = lab.node("n1")
 
