@@ -542,7 +542,8 @@ def test_the_interim_primary_waits_for_a_node_without_cluster_services(interim):
     write_without_n2(interim)
     n1.power_off()
     n1.power_on()
-    run_as_printed(interim.lab, remedy(await_interim_primary(interim, "pcs cluster start"), ACTION), "n1")
+    screen = await_interim_primary(interim, "pcs cluster start")
+    run_as_printed(interim.lab, remedy(screen, ACTION, "node-offline"), "n1")
     assert_last_write_is_served(interim)
 
 
@@ -553,7 +554,8 @@ def test_the_interim_primary_waits_for_a_node_in_standby(interim):
     await_interim_primary(interim)
     interim.lab.node("n3").run("pcs node standby n1")
     n1.power_on()
-    run_as_printed(interim.lab, remedy(await_interim_primary(interim, "n1 is in standby"), ACTION), "n3")
+    screen = await_interim_primary(interim, "n1 is in standby")
+    run_as_printed(interim.lab, remedy(screen, ACTION, "node-standby"), "n3")
     assert_last_write_is_served(interim)
 
 
