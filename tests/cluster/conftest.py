@@ -37,7 +37,7 @@ from waits import PATIENCE  # noqa: E402
 # The distribution upgrade test must start on Debian 12.
 collect_ignore = [] if 'VERSION_ID="12"' in Path("/etc/os-release").read_text() else ["test_upgrade.py"]
 
-PREVIOUS_RELEASE = "5a65aad"  # Commit or tag of the previous release, the source of the compatibility samples
+PREVIOUS_RELEASE = "30158a6c"  # Commit or tag of the previous release, 1.0.0
 
 FIGURES = pytest.StashKey()
 READ_AGES = pytest.StashKey()  # Age of the stalest read in each observed test, in seconds
