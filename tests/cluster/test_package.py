@@ -116,9 +116,14 @@ def verify_failover(cluster):
     cluster.kill_redis(old)
     cluster.wait_promoted_elsewhere(old)
     new = cluster.wait_healthy()
-    for node in cluster.lab.nodes:
+
+    def reports_all_servers(node):
         status = json.loads(node.run(["redis-ha", "--json"], check=False).stdout)
-        assert (status["primary"], status["replicas_linked"]) == (new, 2), status
+        return (status["primary"], status["replicas_linked"]) == (new, 2)
+
+    # A redis-watch notices a new replication link at its next poll.
+    for node in cluster.lab.nodes:
+        cluster.wait(lambda node=node: reports_all_servers(node), 10, f"redis-ha on {node.name} reports all servers")
     output = " ".join(cluster.node(new).run(["redis-ha", "check"], check=False, timeout=60).stdout.split())
     # The previous release has no finding IDs, and words this differently.
     assert not re.search("no answer|(did|does) not respond", output), output
