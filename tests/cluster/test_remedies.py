@@ -297,9 +297,15 @@ def test_crmsh_resolves_a_finding_of_check(filled, cause, finding):
 
 
 def test_crmsh_removes_a_lost_node(filled):
+    """The lab has neither an editor nor SSH, so the test itself changes corosync.conf on both nodes."""
     filled.node("n3").power_off()
     lost = findings.wait_finding(filled, "n2", "node-offline", on="n3")
-    run_as_printed(filled, findings.remedy_commands(lost, ALTERNATIVE, "crmsh"))
+    edit, push, *commands = findings.remedy_commands(lost, ALTERNATIVE, "crmsh")
+    assert edit.startswith("crm corosync edit") and push == "crm corosync push"
+    for node in filled.lab.nodes_on():
+        path = "/etc/corosync/corosync.conf"
+        node.write(path, re.sub(r"node \{[^}]*name: n3\b[^}]*\}", "", node.read(path)))
+    run_as_printed(filled, commands)
     filled.wait(lambda: "node-offline" not in findings.finding_ids(filled, "n2"), 60, "n3 is no longer reported")
     assert int(filled.via_vip_retrying("DBSIZE")) >= KEYS
 
