@@ -127,7 +127,10 @@ def verify_failover(cluster):
     output = " ".join(cluster.node(new).run(["redis-ha", "check"], check=False, timeout=60).stdout.split())
     # The previous release has no finding IDs, and words this differently.
     assert not re.search("no answer|(did|does) not respond", output), output
-    cluster.cleanup()  # A server that crashes three times within ten minutes would stay stopped.
+    # A server that crashes three times within ten minutes would stay stopped. The monitor that records
+    # the latest crash may run after this cleanup.
+    cluster.node(new).run(["crm_resource", "--cleanup"])
+    cluster.settle()
 
 
 def helper_executables(cluster, name):
