@@ -7,6 +7,7 @@
 
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
+#include <sys/param.h>
 
 #define STATUS_DELAY_MS 500 /* A status must last this long to be written. */
 
@@ -14,8 +15,9 @@
 #define SCORE_DAMPENING_MS 8
 
 /* Pacemaker deletes attributes for up to 2 s after a membership change. */
-#define REFRESH_INTERVAL_MS 500
-#define REFRESH_COUNT       20
+#define REFRESH_INTERVAL_MS   500
+#define REFRESH_COUNT         20
+#define REFRESHES_AFTER_SCORE 2
 /* A refresh covers all nodes, so only the coordinator does every one. Others do every fifth. */
 #define BACKUP_REFRESH_RATIO 5
 
@@ -31,6 +33,20 @@ struct attributes {
     bool is_local_refresh; /* The cause is local, so no other watch is refreshing. */
 };
 
+/*
+ * A refresh makes that node's attribute manager write to the CIB beside the elected writer. If a
+ * score changes meanwhile, the older value can arrive last (seen with Pacemaker 2.1.5), and a
+ * failed primary is then promoted again. A further refresh from this node restores its current
+ * score.
+ */
+static void outlast_running_refreshes(struct attributes *attributes)
+{
+    if (!attributes->refreshes_left)
+        return;
+    attributes->is_local_refresh = true;
+    attributes->refreshes_left = MAX(attributes->refreshes_left, REFRESHES_AFTER_SCORE);
+}
+
 void attributes_set_score(struct attributes *attributes, int score)
 {
     char value[16];
@@ -40,6 +56,7 @@ void attributes_set_score(struct attributes *attributes, int score)
     else
         snprintf(value, sizeof(value), "%d", score);
     attr_manager_set(attributes->manager, attributes->score_name, value, SCORE_DAMPENING_MS);
+    outlast_running_refreshes(attributes);
 }
 
 /*
