@@ -120,6 +120,9 @@ const struct verb verb_table[] = {
                 {.name = "dry-run",
                  .help = "Only show which node would be promoted, and the replication lag of each "
                          "replica."},
+                {.name = "force",
+                 .help = "Accept a target whose running configuration differs from the primary's. "
+                         "The target must still catch up, so this never loses writes."},
                 RESOURCE_OPTION,
             },
         .exit_codes = {"The switchover is complete.", "It was not started; nothing was changed.",
