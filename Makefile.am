@@ -190,6 +190,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/watch/core/node_map.c agents/watch/core/node_map.h \
 	agents/watch/core/watch.h \
 	agents/watch/monitor/backlog.c agents/watch/monitor/backlog.h \
+	agents/watch/monitor/write_probe.c agents/watch/monitor/write_probe.h \
 	agents/watch/monitor/certificates.c agents/watch/monitor/certificates.h \
 	agents/watch/monitor/poller.c agents/watch/monitor/poller.h \
 	agents/watch/monitor/snapshot.c agents/watch/monitor/snapshot.h \

@@ -52,6 +52,36 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has stopped updating its redis-ha metrics.'
           description: 'Check the timer that runs redis-ha metrics.'
+      # Every node reports the counters of the whole cluster, and catches up when it returns. That
+      # is not a new event, so use these rules instead of increase() on the series of one node.
+      - record: redis_ha:failovers
+        expr: max by (job, resource) (last_over_time(redis_ha_failovers_total[1h]))
+      - record: redis_ha:switchovers
+        expr: max by (job, resource) (last_over_time(redis_ha_switchovers_total[1h]))
+      - record: redis_ha:write_downtime_seconds
+        expr: max by (job, resource) (last_over_time(redis_ha_write_downtime_seconds_total[1h]))
+      - alert: RedisHAFailover
+        expr: redis_ha:failovers - min_over_time(redis_ha:failovers[15m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.resource }}: {{ $value }} failover(s) within the last 15 minutes.'
+          description: 'redis-ha history'
+      - alert: RedisHAWriteDowntime
+        expr: redis_ha:write_downtime_seconds - min_over_time(redis_ha:write_downtime_seconds[15m]) > 5
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.resource }}: writes were unavailable for {{ $value | printf "%.0f" }} s within the last 15 minutes.'
+          description: 'redis-ha history. If the primary has not changed, see its log and SLOWLOG GET.'
+      # A rolling restart or a reboot of each node needs fewer switchovers than this.
+      - alert: RedisHAFrequentSwitchovers
+        expr: redis_ha:switchovers - min_over_time(redis_ha:switchovers[15m]) > 5
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.resource }}: {{ $value }} switchovers within the last 15 minutes.'
+          description: 'redis-ha history'
       - alert: RedisHAWritesLost
         expr: max by (job, resource) (redis_ha_lost_bytes and redis_ha:node_state) > 0
         labels:

@@ -323,6 +323,9 @@ static void metrics_keep_their_names(void **unused)
         "redis_ha_writes_off_seconds{resource=\"redis\"} 0\n",
         "redis_ha_last_change_writes_off_seconds{resource=\"redis\"} 0.312\n",
         "redis_ha_lost_bytes{resource=\"redis\"} 223\n",
+        "# TYPE redis_ha_failovers_total counter\nredis_ha_failovers_total{resource=\"redis\"} 0\n",
+        "redis_ha_switchovers_total{resource=\"redis\"} 40\n",
+        "redis_ha_write_downtime_seconds_total{resource=\"redis\"} 18.25\n",
         "redis_ha_last_backup_time_seconds{resource=\"redis\"} 1000\n",
         "redis_ha_certificate_end_time_seconds{resource=\"redis\",file=\"/a b.crt\"} 2000\n",
         "redis_ha_primary{resource=\"redis\",node=\"n1\"} 0\n",
@@ -337,6 +340,9 @@ static void metrics_keep_their_names(void **unused)
     };
 
     evaluate(link_down);
+    assert_null(strstr(render(print_one_resource_metrics), "_total{"));
+    facts.report.has_totals = true;
+    facts.report.totals = (struct redis_totals){.switchovers = 40, .downtime_ms = 18250};
     facts.backup_s = 1000;
     facts.report.certificate_s = 2000;
     strcpy(facts.report.certificate, "/a b.crt");

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Tests that the recorded write downtime starts when the primary stopped serving commands, rather
- * than when that was detected. A busy server is given 30 s before it is declared hung.
+ * than when that was detected. A busy server is given 30 s before it is declared hung. Also tests
+ * the totals from which the counters of `redis-ha metrics` are printed.
  */
 #include "protocol_machine.h"
 
@@ -67,6 +68,94 @@ static void a_hang_without_a_duration_counts_as_down_after(void **unused)
     assert_int_equal(history.outage_start_ms, DETECTED_MS - config.down_after_ms);
 }
 
+/* ---- Totals ---- */
+
+/* Lets node 2 report the next promotion, in which the role moves between the nodes 2 and 3. */
+static void report_promotion(uint64_t now, enum redis_cause cause)
+{
+    struct redis_timeline *newest = &peer[2].newest;
+
+    newest->epoch++;
+    newest->replid.byte[0]++;
+    newest->from = newest->primary;
+    newest->primary = newest->from == 2 ? 3 : 2;
+    newest->cause = cause;
+    inject_state(now, 2, &peer[2]);
+}
+
+static void more_promotions_are_counted_than_the_history_keeps(void **unused)
+{
+    start_as_replica();
+    assert_int_equal(machine.record.totals.failovers, 0);
+    for (uint64_t i = 0; i < 2 * PROTOCOL_TIMELINES; i++) {
+        report_promotion(1100 + i, REDIS_CAUSE_CRASHED);
+        report_promotion(1100 + i, REDIS_CAUSE_MOVED);
+        report_promotion(1100 + i, REDIS_CAUSE_STARTED);
+        peer[3].display.totals = machine.outgoing.display.totals;
+        inject_state(1100 + i, 3, &peer[3]);
+    }
+    assert_int_equal(machine.record.totals.failovers, 2 * PROTOCOL_TIMELINES);
+    assert_int_equal(machine.record.totals.switchovers, 2 * PROTOCOL_TIMELINES);
+}
+
+static void a_returning_node_adopts_what_it_has_missed(void **unused)
+{
+    const struct redis_totals totals = {.epoch = 51, .failovers = 50, .downtime_ms = 9000};
+
+    start_as_replica();
+    peer[2].newest.epoch = 50;
+    peer[2].display.totals = totals;
+    report_promotion(1100, REDIS_CAUSE_LOST);
+    assert_memory_equal(&machine.record.totals, &totals, sizeof(totals));
+}
+
+static void a_restarted_watch_counts_each_promotion_once(void **unused)
+{
+    start_as_replica();
+    for (uint64_t i = 1; i <= 3; i++) {
+        report_promotion(2000 * i, REDIS_CAUSE_CRASHED);
+        write_file(2000 * i);
+        write_file(2000 * i);
+        inject(2000 * i + 1, restart_watch());
+        assert_int_equal(machine.record.totals.failovers, i);
+        inject_ring(2000 * i + 2, 1, 3, true);
+    }
+}
+
+static void set_cannot_save(uint64_t now, bool cannot_save)
+{
+    snapshot.full = cannot_save;
+    inject_snapshot(now);
+    wake(now);
+    deliver_own_state(now);
+}
+
+static void an_outage_without_a_promotion_is_counted_once(void **unused)
+{
+    start_as_primary();
+    set_cannot_save(1050, false);
+    set_cannot_save(1100, true);
+    assert_int_equal(machine.record.totals.downtime_ms, 0);
+    set_cannot_save(1200, false);
+    assert_int_equal(machine.record.totals.downtime_ms, 100);
+
+    /* The write probe has waited during a part of the same outage. */
+    history_count_outage(&history, &machine, 80, 1250);
+    assert_int_equal(machine.record.totals.downtime_ms, 150);
+}
+
+static void a_replica_adds_no_downtime(void **unused)
+{
+    start_as_replica();
+    peer[2].display.status = PROTOCOL_STATUS_PAUSED;
+    inject_state(1100, 2, &peer[2]);
+    assert_true(history.writes_unavailable);
+    peer[2].display.status = PROTOCOL_STATUS_PRIMARY;
+    peer[2].display.totals.downtime_ms = 300;
+    inject_state(1400, 2, &peer[2]);
+    assert_int_equal(machine.record.totals.downtime_ms, 300);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -74,6 +163,11 @@ int main(void)
         cmocka_unit_test(downtime_includes_the_busy_period_before_a_crash),
         cmocka_unit_test(downtime_of_a_responsive_primary_starts_at_its_crash),
         cmocka_unit_test(a_hang_without_a_duration_counts_as_down_after),
+        cmocka_unit_test(more_promotions_are_counted_than_the_history_keeps),
+        cmocka_unit_test(a_returning_node_adopts_what_it_has_missed),
+        cmocka_unit_test(a_restarted_watch_counts_each_promotion_once),
+        cmocka_unit_test(an_outage_without_a_promotion_is_counted_once),
+        cmocka_unit_test(a_replica_adds_no_downtime),
     };
 
     return cmocka_run_group_tests_name("watch_downtime", tests, NULL, NULL);

@@ -67,6 +67,27 @@ static double lost_bytes(const struct view *view)
     return if_known(lost > 0 || !may_have_lost, lost);
 }
 
+static double failovers(const struct view *view)
+{
+    const struct report *report = &view->facts->report;
+
+    return if_known(report->has_totals, (double)report->totals.failovers);
+}
+
+static double switchovers(const struct view *view)
+{
+    const struct report *report = &view->facts->report;
+
+    return if_known(report->has_totals, (double)report->totals.switchovers);
+}
+
+static double total_downtime_s(const struct view *view)
+{
+    const struct report *report = &view->facts->report;
+
+    return if_known(report->has_totals, (double)report->totals.downtime_ms / 1000);
+}
+
 static double last_backup_time_s(const struct view *view)
 {
     return if_known(view->facts->backup_s, (double)view->facts->backup_s);
@@ -145,6 +166,7 @@ static void print_alert_texts(FILE *out, const char *name, const struct view *vi
 /* Exactly one of the functions is set. */
 static const struct metric {
     const char *name, *help;
+    bool is_counter;
     double (*of_resource)(const struct view *view);
     double (*of_node)(const struct facts *facts, const struct facts_node *node);
     void (*print)(FILE *out, const char *name, const struct view *view);
@@ -158,6 +180,12 @@ static const struct metric {
     {"redis_ha_last_change_writes_off_seconds",
      "Write downtime of the last promotion. For a failover this is a lower bound.",
      .of_resource = last_change_downtime_s},
+    {"redis_ha_failovers_total", "Promotions in the cluster that were caused by a failure.",
+     .is_counter = true, .of_resource = failovers},
+    {"redis_ha_switchovers_total", "Planned changes of primary in the cluster.", .is_counter = true,
+     .of_resource = switchovers},
+    {"redis_ha_write_downtime_seconds_total", "Duration of all write outages that have ended.",
+     .is_counter = true, .of_resource = total_downtime_s},
     {"redis_ha_lost_bytes", "Lower bound of the writes that promotions lost in the last hour.",
      .of_resource = lost_bytes},
     {"redis_ha_last_backup_time_seconds", "Unix time of the last redis-ha backup.",
@@ -203,7 +231,8 @@ static void print_node_samples(FILE *out, const struct metric *metric, const str
 void print_metrics(FILE *out, const struct view *views, size_t count)
 {
     for (const struct metric *metric = metrics; metric < metrics + ARRAY_SIZE(metrics); metric++) {
-        fprintf(out, "# HELP %s %s\n# TYPE %s gauge\n", metric->name, metric->help, metric->name);
+        fprintf(out, "# HELP %s %s\n# TYPE %s %s\n", metric->name, metric->help, metric->name,
+                metric->is_counter ? "counter" : "gauge");
         for (const struct view *view = views; view < views + count; view++) {
             if (metric->of_resource)
                 print_resource_sample(out, metric, view);

@@ -13,6 +13,7 @@
  *     ticks SINCE LATE
  *     certificate UNTIL FILE
  *     foreign ADDRESS
+ *     totals FAILOVERS SWITCHOVERS DOWNTIME
  *     end
  *
  * An unknown name is written as `-`. The literal `0` and `-` above are unused fields that release
@@ -102,6 +103,9 @@ char *report_write(const struct report *report)
             name_or_dash(report->certificate), name_or_dash(report->haproxy));
     for (size_t i = 0; i < report->foreign_count; i++)
         fprintf(out, "foreign %s\n", report->foreign[i]);
+    if (report->has_totals)
+        fprintf(out, "totals %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", report->totals.failovers,
+                report->totals.switchovers, report->totals.downtime_ms);
     fputs("end", out);
     if (fclose(out))
         abort();
@@ -209,6 +213,15 @@ static void read_foreign(const char *line, struct report *report)
         report->foreign_count++;
 }
 
+static bool read_totals(const char *line, struct report *report)
+{
+    struct redis_totals *totals = &report->totals;
+
+    report->has_totals = sscanf(line, "totals %" SCNu64 " %" SCNu64 " %" SCNu64, &totals->failovers,
+                                &totals->switchovers, &totals->downtime_ms) == 3;
+    return report->has_totals;
+}
+
 static int read_header(const char *line, struct report *report)
 {
     int version;
@@ -233,6 +246,8 @@ static bool read_line(const char *line, struct report *report)
     if (str_starts(line, "certificate "))
         return sscanf(line, "certificate %" SCNu64 " %255s", &report->certificate_s,
                       report->certificate) >= 1;
+    if (str_starts(line, "totals "))
+        return read_totals(line, report);
     if (str_starts(line, "ticks "))
         return sscanf(line, "ticks %" SCNu64 " %" SCNd64, &report->ticks_since_s,
                       &report->late_ms) == 2;

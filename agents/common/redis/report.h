@@ -104,6 +104,8 @@ struct report {
     /* The most recent promotion comes last. */
     size_t promotion_count;
     struct report_promotion promotions[PROTOCOL_TIMELINES];
+    bool has_totals; /* False for release 1.0.0, and until the epoch file has been read. */
+    struct redis_totals totals;
     size_t endpoint_count;
     struct report_endpoint_probe endpoints[REPORT_PROBES_MAX];
     /* The HAProxy resource that routes only to this Redis resource, or empty if unknown. */

@@ -69,6 +69,7 @@ struct protocol_record {
      * made while one was still doing so.
      */
     uint64_t served_s;
+    struct redis_totals totals; /* Informational */
 };
 
 /* The keyword of each enum redis_cause, as used in the epoch file. */

@@ -78,13 +78,21 @@ static const struct field state_fields[] = {{NUMBER(state.ring)},
                                             {NUMBER(state.last_offset.shared_s)},
                                             {NUMBER(state.last_offset.last_s)}};
 /* These fields follow the list of holders. New fields must be appended here. */
-static const struct field state_extension_fields[] = {
-    {NUMBER(address.host)},         {NUMBER(address.port)},
-    {NUMBER(state.keys)},           {NUMBER(state.newest.keys)},
-    {NUMBER(state.newest.until_s)}, {NUMBER(state.last_offset.keys)},
-    {NUMBER(state.unreachable_ms)}, {FLAG(interim)},
-    {FLAG(display.killed)},         {NUMBER(state.loaded_epoch)},
-    {NUMBER(state.loaded_offset)}};
+static const struct field state_extension_fields[] = {{NUMBER(address.host)},
+                                                      {NUMBER(address.port)},
+                                                      {NUMBER(state.keys)},
+                                                      {NUMBER(state.newest.keys)},
+                                                      {NUMBER(state.newest.until_s)},
+                                                      {NUMBER(state.last_offset.keys)},
+                                                      {NUMBER(state.unreachable_ms)},
+                                                      {FLAG(interim)},
+                                                      {FLAG(display.killed)},
+                                                      {NUMBER(state.loaded_epoch)},
+                                                      {NUMBER(state.loaded_offset)},
+                                                      {NUMBER(state.display.totals.epoch)},
+                                                      {NUMBER(state.display.totals.failovers)},
+                                                      {NUMBER(state.display.totals.switchovers)},
+                                                      {NUMBER(state.display.totals.downtime_ms)}};
 static const struct field tick_fields[] = {{NUMBER(tick_ms)}};
 static const struct field node_fields[] = {{NUMBER(node)}};
 

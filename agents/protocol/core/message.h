@@ -19,7 +19,7 @@
 #define REDIS_MESSAGE_VERSION 10
 #define REDIS_MEMBERS_MAX     16  /* Servers of one resource */
 #define REDIS_NODES_MAX       128 /* Cluster nodes, including those without a server */
-#define REDIS_MESSAGE_SIZE    640 /* Size in bytes of the longest message of this build */
+#define REDIS_MESSAGE_SIZE    704 /* Size in bytes of the longest message of this build */
 
 /* A replication ID in binary form. All zero means none. */
 struct redis_replid {
@@ -120,6 +120,13 @@ struct redis_holder {
     bool written_off; /* The operator has given up its data up to that epoch */
 };
 
+/* The counters of `redis-ha metrics`. They cover the whole cluster, and never decrease. */
+struct redis_totals {
+    uint64_t epoch; /* The promotions up to this epoch have been counted */
+    uint64_t failovers, switchovers;
+    uint64_t downtime_ms; /* The sum of all write outages that have ended */
+};
+
 /* Informational state for the operator. Times are Unix times, or 0 if unknown. */
 struct redis_display_state {
     enum protocol_status status;
@@ -127,6 +134,7 @@ struct redis_display_state {
     uint64_t served_s; /* When a primary last accepted writes */
     uint64_t until_s;  /* The data has all writes up to this time; 0 while in service */
     bool killed;       /* Killed by redis-watch (rule 5); no server here has been live since */
+    struct redis_totals totals;
 };
 
 /*

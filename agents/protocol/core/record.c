@@ -72,6 +72,8 @@ char *redis_record_format(const struct protocol_record *record)
     for (size_t i = 0; i < record->holder_count; i++)
         fprintf(out, "held %" PRIu32 " %" PRIu64 " %d\n", record->holders[i].node,
                 record->holders[i].epoch, record->holders[i].written_off);
+    fprintf(out, "totals %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", record->totals.epoch,
+            record->totals.failovers, record->totals.switchovers, record->totals.downtime_ms);
     fputs("end\n", out);
     if (fclose(out))
         abort();
@@ -142,6 +144,13 @@ static bool parse_stored(const char *line, struct protocol_record *record)
     return count < 4 || redis_replid_parse(replid, &record->stored.replid) == 0;
 }
 
+/* Parses the "totals" line, which release 1.0.0 does not write. */
+static bool parse_totals(const char *line, struct redis_totals *totals)
+{
+    return sscanf(line, "totals %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64, &totals->epoch,
+                  &totals->failovers, &totals->switchovers, &totals->downtime_ms) == 4;
+}
+
 /* Returns false if a line is malformed. Unknown keywords come from other builds and are skipped. */
 static bool parse_line(const char *line, struct protocol_record *record)
 {
@@ -153,6 +162,8 @@ static bool parse_line(const char *line, struct protocol_record *record)
         return parse_stored(line, record);
     if (str_starts(line, "served "))
         return sscanf(line, "served %" SCNu64, &record->served_s) == 1;
+    if (str_starts(line, "totals "))
+        return parse_totals(line, &record->totals);
     if (str_starts(line, "over "))
         return sscanf(line, "over %" SCNu64, &record->ended) == 1;
     if (str_starts(line, "generation "))

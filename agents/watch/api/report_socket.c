@@ -154,6 +154,8 @@ static void build_report(const struct watch *watch, struct report *report)
     report->state = cluster_state(watch, &report->reason, &awaited);
     report->down_since_s = is_writable ? 0 : history_last_writable_s(p);
     report->is_down_since_exact = history->outage_start_ms != 0;
+    report->has_totals = p->file.loaded;
+    report->totals = p->record.totals;
     copy_node_name(watch, primary ? primary->id : 0, report->primary);
     snprintf(report->successor, sizeof(report->successor), "%.63s", explain_successor(watch));
     for_each_member (p, m) {

@@ -5,6 +5,8 @@
  */
 #include "watch/core/history.h"
 
+#include <sys/param.h>
+
 /* Write availability is persisted this often, since nothing else records it for a full outage. */
 #define PERSIST_INTERVAL_S 10
 /* A shorter interruption does not reset a status's age. Every failover interrupts each replica. */
@@ -22,6 +24,70 @@ static struct redis_timeline *find_timeline(struct protocol *p, uint64_t epoch)
             return &p->record.timelines[i];
     }
     return NULL;
+}
+
+/* ---- Totals ---- */
+
+/* Returns true if a promotion was the cluster's or the operator's response to a failure. */
+static bool is_failover(const struct redis_timeline *timeline)
+{
+    switch (timeline->cause) {
+    case REDIS_CAUSE_STARTED:
+    case REDIS_CAUSE_MOVED:
+    case REDIS_CAUSE_STAYED:
+        return false;
+    default:
+        /* REDIS_CAUSE_FIRST with a previous primary is a cause that only a newer release knows. */
+        return timeline->from != 0;
+    }
+}
+
+/*
+ * Counts the promotions that are new to this node. The record is not marked dirty: the timelines
+ * are persisted anyway, and a restarted watch continues from the epoch in its totals.
+ */
+static void count_promotions(struct protocol_record *record)
+{
+    struct redis_totals *totals = &record->totals;
+
+    for (size_t i = 0; i < record->timeline_count; i++) {
+        const struct redis_timeline *timeline = &record->timelines[i];
+
+        if (timeline->epoch <= totals->epoch)
+            continue;
+        totals->epoch = timeline->epoch;
+        if (is_failover(timeline))
+            totals->failovers++;
+        else if (timeline->cause == REDIS_CAUSE_MOVED && timeline->from != timeline->primary)
+            totals->switchovers++;
+    }
+}
+
+/*
+ * Adopts what another node has counted while this one was absent. Both have counted a subset of the
+ * same events, so the maximum counts none of them twice.
+ */
+static void merge_totals(struct protocol *p, const struct redis_totals *reported)
+{
+    struct redis_totals *totals = &p->record.totals;
+
+    totals->epoch = MAX(totals->epoch, reported->epoch);
+    totals->failovers = MAX(totals->failovers, reported->failovers);
+    totals->switchovers = MAX(totals->switchovers, reported->switchovers);
+    if (reported->downtime_ms <= totals->downtime_ms)
+        return;
+    totals->downtime_ms = reported->downtime_ms;
+    protocol_mark_record_dirty(p);
+}
+
+void history_count_outage(struct history *h, struct protocol *p, uint64_t duration_ms,
+                          uint64_t end_ms)
+{
+    if (h->counted_until_ms)
+        duration_ms = MIN(duration_ms, end_ms - h->counted_until_ms);
+    h->counted_until_ms = end_ms;
+    p->record.totals.downtime_ms += duration_ms;
+    protocol_mark_record_dirty(p);
 }
 
 /* ---- Write availability ---- */
@@ -94,13 +160,29 @@ static uint64_t outage_duration_ms(const struct history *h, const struct protoco
 }
 
 /*
- * Records the downtime of the promotion after which the local server accepts writes. The outage
- * lasts until clients can reach the server, so this waits for the virtual IP.
+ * Returns true if an outage certainly took place. A watch that has just started sees no primary at
+ * first, which proves an outage only if a server has been promoted since.
+ */
+static bool was_outage(const struct history *h, const struct protocol *p)
+{
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+
+    if (!h->writes_unavailable)
+        return false;
+    if (h->outage_start_ms)
+        return true;
+    return !newest->downtime_ms && newest->unix_s >= history_last_writable_s(p);
+}
+
+/*
+ * Records the outage after which the local server accepts writes, in the totals and as the downtime
+ * of its promotion. The outage lasts until clients can reach the server, so this waits for the
+ * virtual IP.
  */
 static void record_downtime(struct history *h, struct protocol *p)
 {
     struct redis_timeline *newest = (struct redis_timeline *)protocol_newest_timeline(p);
-    uint64_t duration_ms = h->writes_unavailable ? outage_duration_ms(h, p) : 0;
+    uint64_t duration_ms = was_outage(h, p) ? outage_duration_ms(h, p) : 0;
 
     if (duration_ms)
         h->pending_outage_ms = p->now_ms - duration_ms;
@@ -108,6 +190,7 @@ static void record_downtime(struct history *h, struct protocol *p)
         return;
     duration_ms = p->now_ms - h->pending_outage_ms;
     h->pending_outage_ms = 0;
+    history_count_outage(h, p, duration_ms, p->now_ms);
     if (newest->primary != p->config.self || newest->downtime_ms)
         return;
     newest->downtime_ms = duration_ms < UINT32_MAX ? (uint32_t)duration_ms : UINT32_MAX;
@@ -344,6 +427,7 @@ static void merge_member_reports(struct protocol *p)
 {
     for_each_member (p, m) {
         merge_downtime(p, &m->last.newest);
+        merge_totals(p, &m->last.display.totals);
         if (m->last.primary_epoch)
             merge_last_offset(p, m->last.primary_epoch, &m->last.last_offset);
     }
@@ -513,7 +597,8 @@ static void publish(const struct history *h, struct protocol *p, uint64_t recove
                                                        .since_s = h->current.since_s,
                                                        .served_s = p->record.served_s,
                                                        .until_s = recovery_point_s,
-                                                       .killed = h->was_killed};
+                                                       .killed = h->was_killed,
+                                                       .totals = p->record.totals};
     publish_last_offset(p);
     if (p->role.state <= PROTOCOL_CLAIMING)
         p->next = (struct redis_timeline){.from = protocol_newest_timeline(p)->primary,
@@ -530,6 +615,7 @@ void history_update(struct history *h, struct protocol *p)
     h->data_loss_index = 0;
     if (!p->file.loaded)
         return;
+    count_promotions(&p->record);
     merge_member_reports(p);
     track_local_epoch(h, p);
     track_primary_failure(h, p);

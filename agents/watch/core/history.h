@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Keeps the information that `redis-ha status` and `redis-ha history` display: the cause, data loss
- * and write downtime of each promotion, and the status of the local server.
+ * and write downtime of each promotion, their totals, and the status of the local server.
  *
  * No decision depends on this information. The protocol only transports it, in the epoch file and
  * in state messages. The module does no I/O, and a zeroed struct history is ready for use. Times
@@ -33,6 +33,7 @@ struct history {
     uint64_t outage_start_ms;   /* When writes became unavailable; 0 if they are available, or if
                                    unknown. */
     uint64_t pending_outage_ms; /* The start of an outage whose duration is not recorded yet. */
+    uint64_t counted_until_ms;  /* The end of the last outage that this watch has counted, or 0. */
     bool awaits_vip;            /* Set by the caller while the VIP has yet to move to this node. */
 
     /* How the previous primary lost its role. These persist until the election ends. */
@@ -64,6 +65,14 @@ struct history {
  * must be called after each event, before the effects are applied.
  */
 void history_update(struct history *history, struct protocol *protocol);
+
+/*
+ * Adds an outage that ends now, at `end_ms`, to the total write downtime, except for any part that
+ * has been added before. Only the watch of the primary may do so, and the others adopt its total. A
+ * node that sees no primary may merely be partitioned.
+ */
+void history_count_outage(struct history *history, struct protocol *protocol, uint64_t duration_ms,
+                          uint64_t end_ms);
 
 /*
  * Returns how many bytes of the previous primary's replication stream are known to be missing from

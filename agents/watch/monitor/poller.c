@@ -11,6 +11,7 @@
 #include "lib/base/log.h"
 #include "lib/process/sockets.h"
 #include "watch/monitor/snapshot.h"
+#include "watch/monitor/write_probe.h"
 #include "watch/server/commands.h"
 #include "watch/server/process.h"
 #include "watch/server/witness.h"
@@ -27,6 +28,7 @@
 
 struct poller {
     struct watch *watch;
+    struct write_probe *write_probe;
     struct loop_timer *poll_timer, *port_timer;
     int64_t poll_due_ms;
     uint32_t applied_down_after_ms; /* The down_after that the script time limit is based on. */
@@ -228,6 +230,7 @@ static void poll_server(void *data)
         process_monitor_check(watch->process_monitor); /* It may have been killed for hanging. */
         interval_ms = FAST_POLL_INTERVAL_MS;
     }
+    write_probe_update(poller->write_probe);
     poller->poll_due_ms = clock_ms() + interval_ms;
     loop_timer_start(poller->poll_timer, interval_ms);
 }
@@ -257,6 +260,7 @@ struct poller *poller_open(struct watch *watch)
     struct poller *poller = xcalloc(1, sizeof(*poller));
 
     poller->watch = watch;
+    poller->write_probe = write_probe_open(watch);
     poller->poll_due_ms = clock_ms();
     watch->local.last_response_ms = poller->poll_due_ms;
     poller->poll_timer = loop_timer_new(watch->loop, poll_server, poller);

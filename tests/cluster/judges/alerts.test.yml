@@ -109,3 +109,84 @@ tests:
             exp_annotations: {summary: 'redis: at least 2kiB of writes were lost within the last hour.', description: redis-ha history}
       - eval_time: 5m
         alertname: RedisHAWritesLost
+  # The first failover raises one alert. n1 loses power in it, and raises none by catching up later.
+  - interval: 1m
+    input_series:
+      - series: 'redis_ha_failovers_total{resource="redis",job="redis",instance="n1"}'
+        values: 0 0 stale _x27 0 1x9
+      - series: 'redis_ha_failovers_total{resource="redis",job="redis",instance="n2"}'
+        values: 0 0 1x38
+      - series: 'redis_ha_failovers_total{resource="redis",job="redis",instance="n3"}'
+        values: 0 0 0 1x37
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: RedisHAFailover
+      - eval_time: 2m
+        alertname: RedisHAFailover
+        exp_alerts:
+          - exp_labels: {severity: warning, job: redis, resource: redis}
+            exp_annotations: {summary: 'redis: 1 failover(s) within the last 15 minutes.', description: 'redis-ha history'}
+      - eval_time: 10m
+        alertname: RedisHAFailover
+        exp_alerts:
+          - exp_labels: {severity: warning, job: redis, resource: redis}
+            exp_annotations: {summary: 'redis: 1 failover(s) within the last 15 minutes.', description: 'redis-ha history'}
+      - eval_time: 20m
+        alertname: RedisHAFailover
+      - eval_time: 32m
+        alertname: RedisHAFailover
+  # All nodes are off for half an hour, and the one with the oldest counter returns first.
+  - interval: 1m
+    input_series:
+      - series: 'redis_ha_failovers_total{resource="redis",job="redis",instance="n1"}'
+        values: 2 stale _x33 2 2 7x9
+      - series: 'redis_ha_failovers_total{resource="redis",job="redis",instance="n2"}'
+        values: 7x4 stale _x30 7x9
+    alert_rule_test:
+      - eval_time: 35m
+        alertname: RedisHAFailover
+      - eval_time: 38m
+        alertname: RedisHAFailover
+  # The cluster is set up again, which resets its counters. Then 40 failovers occur between two samples.
+  - interval: 1m
+    input_series:
+      - series: 'redis_ha_failovers_total{resource="redis",job="redis",instance="n1"}'
+        values: 9x4 0x4 40x4
+      - series: 'redis_ha_failovers_total{resource="redis",job="redis",instance="n2"}'
+        values: 9x4 0x4 40x4
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: RedisHAFailover
+      - eval_time: 10m
+        alertname: RedisHAFailover
+        exp_alerts:
+          - exp_labels: {severity: warning, job: redis, resource: redis}
+            exp_annotations: {summary: 'redis: 40 failover(s) within the last 15 minutes.', description: 'redis-ha history'}
+  # Three switchovers raise no alert. An outage of 18 s does, and so do three more switchovers.
+  - interval: 1m
+    input_series:
+      - series: 'redis_ha_switchovers_total{resource="redis",job="redis",instance="n1"}'
+        values: 0 1 2 3x4 6x30
+      - series: 'redis_ha_switchovers_total{resource="redis",job="redis",instance="n2"}'
+        values: 0 1 2 3x4 6x30
+      - series: 'redis_ha_write_downtime_seconds_total{resource="redis",job="redis",instance="n1"}'
+        values: 0 0.1 0.2 0.3 0.3 18.3x30
+      - series: 'redis_ha_write_downtime_seconds_total{resource="redis",job="redis",instance="n2"}'
+        values: 0 0.1 0.2 0.3 0.3 18.3x30
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: RedisHAWriteDowntime
+      - eval_time: 4m
+        alertname: RedisHAFrequentSwitchovers
+      - eval_time: 5m
+        alertname: RedisHAWriteDowntime
+        exp_alerts:
+          - exp_labels: {severity: warning, job: redis, resource: redis}
+            exp_annotations: {summary: 'redis: writes were unavailable for 18 s within the last 15 minutes.', description: 'redis-ha history. If the primary has not changed, see its log and SLOWLOG GET.'}
+      - eval_time: 8m
+        alertname: RedisHAFrequentSwitchovers
+        exp_alerts:
+          - exp_labels: {severity: warning, job: redis, resource: redis}
+            exp_annotations: {summary: 'redis: 6 switchovers within the last 15 minutes.', description: 'redis-ha history'}
+      - eval_time: 25m
+        alertname: RedisHAWriteDowntime

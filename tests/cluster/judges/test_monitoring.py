@@ -31,7 +31,7 @@ def test_rules_and_dashboard_use_only_existing_metrics():
     dashboard = (MONITORING / "grafana.json").read_text()
     for text in (rules, dashboard):
         assert set(re.findall(r"\bredis_ha[_:]\w+", text)) <= known
-    assert len(json.loads(dashboard)["panels"]) == 8
+    assert len(json.loads(dashboard)["panels"]) == 11
 
 
 @contextmanager
