@@ -121,6 +121,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/cli/render/terminal.c \
 	agents/cli/rules/check_cluster.c \
 	agents/cli/rules/check_node.c \
+	agents/cli/rules/check_settings.c \
 	agents/cli/rules/cluster.c \
 	agents/cli/rules/common.c \
 	agents/cli/rules/election.c \
@@ -260,6 +261,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/support/watch.c \
 	agents/cli/verbs/write_pause.c agents/cli/verbs/write_pause.h
 agents_cli_redis_selfcheck_SOURCES = agents/cli/redis-selfcheck.c \
+	agents/cli/selfcheck_settings.c agents/cli/selfcheck_settings.h \
 	agents/cli/support/dump.c agents/cli/support/progress.c agents/cli/support/scratch.c \
 	agents/cli/support/startable.c agents/cli/support/watch.c
 agents_haproxy_haproxy_watch_SOURCES = agents/haproxy/watch.c

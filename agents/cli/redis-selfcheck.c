@@ -5,6 +5,7 @@
  * with another release, so names and values must stay compatible. Steps that may hang come last,
  * because the program is killed after SELFCHECK_MS.
  */
+#include "cli/selfcheck_settings.h"
 #include "cli/support/scratch.h"
 #include "cli/support/startable.h"
 #include "common/helper.h"
@@ -320,6 +321,7 @@ static void report_running_server(const struct redis_server *server)
     report_persistence(client, &info);
     report_save(server, client, &info);
     report_running_bind(client);
+    report_running_settings(client, deadline_in(RESPONSE_MS));
     report_drift(server, client, &info);
     print_owned("right", redis_missing_permission(server, deadline_in(RESPONSE_MS)));
 }
@@ -534,6 +536,7 @@ static void report_redis(struct dump *dump)
     report_refused_certificates(server);
     report_from_watch(&report);
     report_haproxy_routing();
+    report_haproxy_limits(report.haproxy);
     report_start(dump);
     if (nodes_read(&nodes) == 0)
         print_fact("ring-change", "%" PRIu32 " %" PRIu32, nodes.ring_change_ms, nodes.token_ms);

@@ -21,8 +21,9 @@ static void check_line(char *line)
     char *into = strstr(line, " >>"), *end = str_starts(line, "runuser ") ? strstr(line, du) : NULL;
     bool quoted = false;
 
-    if (str_eq(line, "echo vm.overcommit_memory=1 >/etc/sysctl.d/redis.conf"))
-        return; /* This command has no argument. */
+    if (str_eq(line, "echo vm.overcommit_memory=1 >/etc/sysctl.d/redis.conf") ||
+        str_eq(line, "echo net.ipv4.tcp_tw_reuse=1 >/etc/sysctl.d/redis-ha.conf"))
+        return; /* These commands have no argument. */
     for (char *c = line; *c; c++) {
         bool is_intended = (into && c >= into && c < into + 3) || (end && c >= end);
 

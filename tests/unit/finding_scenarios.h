@@ -539,6 +539,43 @@ static void report_reason(const char *name, char *reason)
       report(n3, "running-bind=::1 -192.0.2.30")) \
     X(overcommit, OK, "overcommit-disabled", report(n3, "overcommit=0")) \
     X(large_maxmemory, OK, "maxmemory-too-high value=3814mb", report(n3, "limit=6000000000")) \
+    X(backlog_fills_maxmemory, OK, "backlog-too-large value=4mb", \
+      report(n3, "setting.repl-backlog-size=67108864\nlimit=67108864")) \
+    X(backlog_fills_tiny_maxmemory, OK, "backlog-too-large value=128kb", \
+      report(n3, "setting.repl-backlog-size=67108864\nlimit=2097152")) \
+    X(backlog_fits, OK, "", \
+      report(n3, "setting.repl-backlog-size=67108864\nlimit=268435456")) \
+    X(low_hard_limit, OK, "replica-buffer-too-small", \
+      report(n3, "setting.repl-backlog-size=67108864\n" \
+                 "setting.client-output-buffer-limit=normal 0 0 0 slave 1048576 0 0")) \
+    X(low_soft_limit, OK, "replica-buffer-too-small", \
+      report(n3, "setting.repl-backlog-size=67108864\n" \
+                 "setting.client-output-buffer-limit=normal 0 0 0 replica 0 1048576 1")) \
+    X(default_buffer_limits, OK, "", \
+      report(n3, "setting.repl-backlog-size=268435456\n" \
+                 "setting.client-output-buffer-limit=normal 0 0 0 slave 268435456 67108864 60")) \
+    X(rare_pings, OK, "repl-timeout-too-short setting=repl-ping-replica-period value=2", \
+      report(n3, "setting.repl-timeout=10\nsetting.repl-ping-replica-period=10")) \
+    X(short_repl_timeout, OK, "repl-timeout-too-short setting=repl-timeout value=10", \
+      report(n3, "setting.repl-timeout=2\nsetting.repl-ping-replica-period=2")) \
+    X(default_repl_timeout, OK, "", \
+      report(n3, "setting.repl-timeout=60\nsetting.repl-ping-replica-period=10")) \
+    X(pings_too_rare_for_haproxy, OK, "ping-period-too-long", \
+      report(n3, "haproxy.replica-idle-s=4\nsetting.repl-ping-replica-period=5")) \
+    X(writable_replica, OK, "replica-writable", \
+      report(n3, "setting.replica-read-only=no")) \
+    X(evicting_replica, OK, "replica-evicts", \
+      report(n3, "setting.replica-read-only=yes\nsetting.replica-ignore-maxmemory=no")) \
+    X(low_maxclients, OK, "maxclients-too-low value=5096", \
+      report(n3, "haproxy.maxconn=4096\nsetting.maxclients=4096")) \
+    X(default_maxclients, OK, "", \
+      report(n3, "haproxy.maxconn=4096\nsetting.maxclients=10000")) \
+    X(no_port_reuse, OK, "port-reuse-disabled", \
+      report(n3, "ports.reuse=2\nports.count=28232\nports.time-wait=300")) \
+    X(few_free_ports, OK, "ports-running-out count=14000", \
+      report(n3, "ports.reuse=2\nports.count=28232\nports.time-wait=14000")) \
+    X(ports_are_reused, OK, "", \
+      report(n3, "ports.reuse=1\nports.count=28232\nports.time-wait=14000")) \
     X(large_dataset, OK, "memory-low", report(n3, "data=6000000000")) \
     X(disk_nearly_full, OK, "disk-space-low user=redis", report(n3, "disk=900000000 50000000000 /d")) \
     X(redis_unit, OK, "systemd-unit-enabled unit=redis-server", \

@@ -329,6 +329,21 @@ static void test_template_errors(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static void the_backlog_is_sized_for_the_memory(void **state)
+{
+    plan.memory = INT64_C(64) << 30;
+    assert_contains(render("redis.conf"), "repl-backlog-size 64mb\n");
+    assert_lacks(render("redis.conf"), "maxmemory");
+    plan.memory = 512 << 20;
+    assert_contains(render("redis.conf"), "repl-backlog-size 8mb\n");
+    plan.maxmemory = 64 << 20;
+    plan.maxmemory_policy = "allkeys-lru";
+    assert_contains(render("redis.conf"),
+                    "maxmemory 67108864\nmaxmemory-policy allkeys-lru\nrepl-backlog-size 4mb\n");
+    plan.maxmemory = INT64_C(32) << 30;
+    assert_contains(render("redis.conf"), "repl-backlog-size 256mb\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -351,6 +366,7 @@ int main(void)
         TEST(test_constraints_are_named_after_a_renamed_vip),
         TEST(test_template_sections),
         TEST(test_template_errors),
+        TEST(the_backlog_is_sized_for_the_memory),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

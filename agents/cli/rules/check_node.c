@@ -31,18 +31,6 @@ static struct finding *add_reported(struct findings *findings, enum finding_id i
     return findings_add(findings, id, node->name, "report", shell_quoted(reason_text(report)));
 }
 
-/* Adds a finding whose remedy changes a setting in the running server and in redis.conf. */
-static struct finding *add_with_setting(const struct facts *facts, const struct facts_node *node,
-                                        struct findings *findings, enum finding_id id,
-                                        const char *setting, const char *value)
-{
-    struct finding *finding = findings_add(findings, id, node->name, "cli", redis_cli_command(node),
-                                           "setting", setting, "value", value);
-
-    set_config_line(finding, facts, node, text_format("%s %s", setting, value));
-    return finding;
-}
-
 /* ---- Participation ---- */
 
 static void check_reply(const struct facts *facts, const struct facts_node *node,
@@ -315,6 +303,14 @@ const struct node_check node_checks[] = {
     {"Redis is not bound to another service's address", check_foreign_bind, "running-bind"},
     {"vm.overcommit_memory is set", check_overcommit, "overcommit"},
     {"there is enough memory for a save", check_memory, "data"},
+    {"the backlog leaves room for keys", check_backlog, "setting.repl-backlog-size"},
+    {"a replica can catch up from the backlog", check_replica_buffer,
+     "setting.client-output-buffer-limit"},
+    {"an idle replication link stays up", check_repl_timeout, "setting.repl-timeout"},
+    {"a replica keeps an exact copy", check_replica_copy, "setting.replica-read-only"},
+    {"Redis accepts as many clients as HAProxy", check_maxclients, "haproxy.maxconn"},
+    {"an idle replica passes HAProxy's check", check_ping_period, "haproxy.replica-idle-s"},
+    {"HAProxy can reuse its ports", check_port_reuse, "ports.reuse"},
     {"there is enough disk space", check_disk, "disk"},
     {"systemd leaves the servers to Pacemaker", check_units, "same.redis-ha"},
     {"the clock is synchronized", check_clock, "clock-off"},

@@ -205,3 +205,14 @@ void set_config_line(struct finding *finding, const struct facts *facts,
         path = redis_config_is_default_path(reported) ? reported : "redis.conf";
     finding_set(finding, "line", line, "config", path);
 }
+
+struct finding *add_with_setting(const struct facts *facts, const struct facts_node *node,
+                                 struct findings *findings, enum finding_id id, const char *setting,
+                                 const char *value)
+{
+    struct finding *finding = findings_add(findings, id, node->name, "cli", redis_cli_command(node),
+                                           "setting", setting, "value", value);
+
+    set_config_line(finding, facts, node, text_format("%s %s", setting, value));
+    return finding;
+}

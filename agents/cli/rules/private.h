@@ -74,6 +74,11 @@ node_rule_fn rule_haproxy, rule_sentinel;
 struct finding *report_haproxy_outage(const struct facts *facts, const struct facts_node *node,
                                       struct findings *findings);
 
+/* ---- check_settings.c ---- */
+
+node_rule_fn check_backlog, check_replica_buffer, check_repl_timeout, check_replica_copy;
+node_rule_fn check_maxclients, check_ping_period, check_port_reuse;
+
 /* ---- common.c ---- */
 
 /* Sets the arguments that every finding has. */
@@ -118,5 +123,9 @@ const char *redis_cli_command(const struct facts_node *node);
 /* Sets the arguments of the command that appends `line` to the node's redis.conf. */
 void set_config_line(struct finding *finding, const struct facts *facts,
                      const struct facts_node *node, const char *line);
+/* Adds a finding whose remedy changes a setting in the running server and in redis.conf. */
+struct finding *add_with_setting(const struct facts *facts, const struct facts_node *node,
+                                 struct findings *findings, enum finding_id id, const char *setting,
+                                 const char *value);
 
 #endif

@@ -21,4 +21,7 @@ void rules_evaluate(const struct facts *facts, struct findings *findings);
 void rules_evaluate_save(const struct facts *facts, const struct facts_node *node,
                          struct findings *findings);
 
+/* Returns the repl-backlog-size that suits a maxmemory of that many bytes, such as "4mb". */
+const char *rules_backlog_size(int64_t maxmemory);
+
 #endif

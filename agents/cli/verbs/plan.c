@@ -4,12 +4,16 @@
  */
 #include "cli/verbs/plan.h"
 
+#include "cli/rules/rules.h"
 #include "cli/text/format.h"
 #include "cli/verbs/template.h"
 #include "lib/redis/conf.h"
+#include <inttypes.h>
+#include <sys/param.h>
 
 #define REDIS_PORT           6379
 #define SENTINEL_PORT_OFFSET 20000 /* By convention, 6379 pairs with 26379. */
+#define ASSUMED_MAXMEMORY    (INT64_C(1) << 30)
 
 /* ---- What is missing ---- */
 
@@ -168,6 +172,23 @@ static void add_instance(const struct plan *plan, struct strlist *variables)
                  text_format(" redis=%s port=%d", second, sentinel_port));
 }
 
+/*
+ * Without a limit, the backlog is sized for a modest one, because the operator may add it later. A
+ * quarter of the memory is assumed on a small machine.
+ */
+static void add_memory(const struct plan *plan, struct strlist *variables)
+{
+    int64_t limit = plan->memory ? MIN(plan->memory / 4, ASSUMED_MAXMEMORY) : ASSUMED_MAXMEMORY;
+
+    if (plan->maxmemory) {
+        limit = plan->maxmemory;
+        template_add(variables, "maxmemory", text_format("%" PRId64, limit));
+    }
+    if (plan->maxmemory_policy)
+        template_add(variables, "maxmemory_policy", plan->maxmemory_policy);
+    template_add(variables, "backlog_size", rules_backlog_size(limit));
+}
+
 /* These keep our resources from clashing with what else the cluster runs. */
 static void add_coexistence(const struct plan *plan, struct strlist *variables)
 {
@@ -194,6 +215,7 @@ const char *plan_render(const struct plan *plan, const char *template, const cha
     add_virtual_ip(&variables, "vip", plan->vip_id, &plan->vip);
     add_virtual_ip(&variables, "readers", plan->readers_id, &plan->readers);
     add_instance(plan, &variables);
+    add_memory(plan, &variables);
     add_coexistence(plan, &variables);
     if (password) {
         cleanup_secret char *quoted = redis_conf_quote(password);

@@ -35,6 +35,10 @@ struct plan {
     const char *second; /* The name of an additional Redis resource, or NULL for the first one. */
     int second_port;
 
+    /* The memory of this node, and the limit in the redis.conf that will be replaced. */
+    int64_t memory, maxmemory;    /* In bytes; 0 if unknown or not set. */
+    const char *maxmemory_policy; /* NULL if it is not set. */
+
     struct plan_ids redis, sentinel, haproxy;
     const char *vip_id, *readers_id;
 

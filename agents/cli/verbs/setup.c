@@ -163,6 +163,7 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
     plan->uses_crmsh = strlist_lookup(&args->options, "crmsh");
     plan->wants_sentinel = strlist_lookup(&args->options, "sentinel");
     plan->wants_haproxy = wants_haproxy(plan, args);
+    setup_survey_memory(plan);
     return validate_readers(plan);
 }
 

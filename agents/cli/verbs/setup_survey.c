@@ -6,7 +6,9 @@
 
 #include "cli/facts/facts.h"
 #include "cli/support/cli.h"
+#include "common/redis/server.h"
 #include "lib/pacemaker/cib.h"
+#include "lib/redis/conf.h"
 #include <string.h>
 
 #define PACEMAKER_MS 10000
@@ -158,4 +160,50 @@ int setup_survey_cluster(struct plan *plan)
     else
         survey_first_redis(plan, cib);
     return plan->readers.ip ? survey_readers(plan, cib) : CLI_DONE;
+}
+
+/* Returns a size of redis.conf, such as "64mb", in bytes. Returns 0 if it is NULL or invalid. */
+static int64_t parse_size(const char *text)
+{
+    static const struct {
+        const char *suffix;
+        int64_t bytes;
+    } units[] = {{"", 1},        {"b", 1},        {"k", 1000},       {"kb", 1 << 10},
+                 {"m", 1000000}, {"mb", 1 << 20}, {"g", 1000000000}, {"gb", 1 << 30}};
+    char *suffix;
+    int64_t number;
+
+    if (!text)
+        return 0;
+    number = strtoll(text, &suffix, 10);
+    for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
+        bool is_in_range = number > 0 && number < INT64_MAX / units[i].bytes;
+
+        if (is_in_range && strcasecmp(suffix, units[i].suffix) == 0)
+            return number * units[i].bytes;
+    }
+    return 0;
+}
+
+void setup_survey_memory(struct plan *plan)
+{
+    static const char *const policies[] = {"noeviction",      "allkeys-lru",  "allkeys-lfu",
+                                           "allkeys-random",  "volatile-lru", "volatile-lfu",
+                                           "volatile-random", "volatile-ttl"};
+    const char *server = plan->uses_valkey ? "valkey" : "redis";
+    const char *path = plan->second ? text_format("/etc/%s/%s.conf", server, plan->second)
+                                    : redis_config_default();
+    /* Redis's user may control the file, so nothing is copied from it as text. */
+    struct privileges user = privileges_of_user(server);
+    cleanup_redis_conf struct redis_conf *conf = NULL;
+    cleanup_free char *problem = NULL;
+
+    plan->memory = (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
+    if (!path || redis_conf_read(path, &user, &conf, &problem) < 0)
+        return;
+    plan->maxmemory = parse_size(redis_conf_value(conf, "maxmemory"));
+    for (size_t i = 0; i < ARRAY_SIZE(policies); i++) {
+        if (redis_conf_equals(conf, "maxmemory-policy", policies[i]))
+            plan->maxmemory_policy = policies[i];
+    }
 }

@@ -14,4 +14,7 @@
  */
 int setup_survey_cluster(struct plan *plan);
 
+/* Sets the fields about memory from this node and its redis.conf, if it has a readable one. */
+void setup_survey_memory(struct plan *plan);
+
 #endif
