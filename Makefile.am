@@ -268,7 +268,7 @@ agents_haproxy_haproxy_watch_SOURCES = agents/haproxy/watch.c
 agents_sentinel_sentinel_feed_SOURCES = agents/sentinel/feed.c
 agents_watch_redis_watch_SOURCES = agents/watch/main.c
 
-dist_pkgdata_DATA = lib/ocf/resource-agent.dtd agents/cli/sos/redis_ha.py
+dist_pkgdata_DATA = lib/ocf/resource-agent.dtd agents/cli/sos/redis_ha.py agents/haproxy/hold.lua
 # The templates of `redis-ha setup`.
 templatedir = $(pkgdatadir)/templates
 dist_template_DATA = agents/cli/templates/auth.tmpl \

@@ -102,6 +102,7 @@ nav:
   - Internals:
       - dev/architecture.md
       - dev/protocol.md
+      - dev/holding.md
       - dev/bench.md
       - dev/field.md
       - dev/building.md

@@ -394,18 +394,18 @@ static void report_peers(const struct redis_server *server, const struct report 
     }
 }
 
-/* Reports "RESOURCE BACKEND" if haproxy-watch has found that the backend routes to replicas. */
-static void report_haproxy_routing(void)
+/* Reports "RESOURCE BACKEND" for each HAProxy resource that names a backend in this state file. */
+static void report_haproxy_backends(const char *file)
 {
     glob_t files = {0};
 
-    (void)glob(HAPROXY_RUN_DIRS "*/mixed", 0, NULL, &files);
+    (void)glob(text_format(HAPROXY_RUN_DIRS "*/%s", file), 0, NULL, &files);
     for (size_t i = 0; i < files.gl_pathc; i++) {
         const char *path = files.gl_pathv[i], *name = path + strlen(HAPROXY_RUN_DIRS);
         cleanup_free char *backend = NULL;
 
         if (file_read(path, 256, &backend) == 0)
-            print_fact("mixed", "%.*s %s", (int)strcspn(name, "/"), name, backend);
+            print_fact(file, "%.*s %s", (int)strcspn(name, "/"), name, backend);
     }
     globfree(&files);
 }
@@ -535,8 +535,9 @@ static void report_redis(struct dump *dump)
         report.node_count = 0;
     report_refused_certificates(server);
     report_from_watch(&report);
-    report_haproxy_routing();
     report_haproxy_limits(report.haproxy);
+    report_haproxy_backends("mixed");
+    report_haproxy_backends(NOT_HOLDING_FILE);
     report_start(dump);
     if (nodes_read(&nodes) == 0)
         print_fact("ring-change", "%" PRIu32 " %" PRIu32, nodes.ring_change_ms, nodes.token_ms);

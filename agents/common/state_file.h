@@ -63,6 +63,9 @@ char *certificate_refusals(const char *redis_run_dir);
 /* haproxy-watch lists here the Redis resources that HAProxy routes to. */
 #define SERVED_RESOURCES_FILE "serves"
 
+/* The agent lists here the write backends that do not hold new connections, separated by commas. */
+#define NOT_HOLDING_FILE "not-holding"
+
 /*
  * haproxy-watch saves here the result of a health check that has marked the primary DOWN. The first
  * field is the check status, which begins with L4 if the connection failed (see section 9.1 of the

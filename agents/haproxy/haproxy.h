@@ -192,6 +192,8 @@ void haproxy_sections_add_line(struct haproxy_sections *sections, const struct s
 void haproxy_sections_clear(struct haproxy_sections *sections);
 #define cleanup_haproxy_sections __attribute__((cleanup(haproxy_sections_clear)))
 bool haproxy_section_is_backend(const struct haproxy_section *section);
+/* Returns true if the section or its defaults use the action of hold.lua. */
+bool haproxy_section_holds_connections(const struct haproxy_section *section);
 /* Returns true if a server line of the section, or of its defaults, has the keyword. */
 bool haproxy_section_has_server_option(const struct haproxy_section *section, const char *keyword);
 /* Returns the token after the last `keyword` in the line, or NULL. */
@@ -214,6 +216,8 @@ char *haproxy_write_backends_text(const struct haproxy_params *params);
  * Returns 0 or -errno.
  */
 int haproxy_startup_prepare(const struct haproxy_server *server, char **directives);
+/* Writes NOT_HOLDING_FILE for `redis-ha check`. Call this when a configuration has been loaded. */
+void haproxy_record_holding(const struct haproxy_server *server);
 /*
  * Rebuilds the list of blocked servers before the resource starts, since no haproxy-watch has kept
  * it current. Only the primary that Pacemaker reports is left out.

@@ -105,6 +105,15 @@ bool haproxy_section_is_backend(const struct haproxy_section *section)
     return section->name && (str_eq(section->kind, "backend") || str_eq(section->kind, "listen"));
 }
 
+bool haproxy_section_holds_connections(const struct haproxy_section *section)
+{
+    for (; section; section = section->defaults)
+        for_each_line (line, section)
+            if (strlist_contains(line, "lua.redis-ha-hold"))
+                return true;
+    return false;
+}
+
 /* ---- health checks ---- */
 
 /* Fields such as master_link_status appear in the INFO output of replicas. */

@@ -193,6 +193,7 @@ enum ocf_exit haproxy_terminate(struct haproxy_server *server)
     (void)state_file_write(server->context->run_dir, UNBOUND_VIP_FILE, NULL);
     (void)state_file_write(server->context->run_dir, MIXED_BACKEND_FILE, NULL);
     (void)state_file_write(server->context->run_dir, CERTIFICATE_REFUSAL_FILE, NULL);
+    (void)state_file_write(server->context->run_dir, NOT_HOLDING_FILE, NULL);
     server_remove_record(server->context);
     return OCF_SUCCESS;
 }
@@ -284,6 +285,7 @@ static enum ocf_exit start_master(struct haproxy_server *server, const struct li
         return ocf_fail(OCF_ERR_GENERIC, "%s", shared);
     (void)state_file_write(server->context->run_dir, CHECKSUM_FILE, checksum);
     (void)state_file_write(server->context->run_dir, RELOAD_ERROR_FILE, NULL);
+    haproxy_record_holding(server);
     rc = server_record(server->context, &server->process);
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "Could not record HAProxy's PID: %s", strerror(-rc));
@@ -368,6 +370,7 @@ int haproxy_reload(struct haproxy_server *server, char **problem)
         rc = reload_and_wait(server, old_worker, problem);
     if (!rc) {
         (void)state_file_write(server->context->run_dir, CHECKSUM_FILE, checksum);
+        haproxy_record_holding(server);
         /* That finding applied to the previous worker. */
         (void)state_file_write(server->context->run_dir, MIXED_BACKEND_FILE, NULL);
         return 0;

@@ -4,6 +4,8 @@
  * up, and it accepts clients before haproxy-watch can send it a command. HAProxy's server state
  * file would close that gap, but only with a directive in the user's own sections. So our `global`
  * section loads a Lua script, which runs once, before the first client is accepted.
+ *
+ * That section also loads hold.lua if the configuration uses its action.
  */
 #include "haproxy/haproxy.h"
 
@@ -14,6 +16,7 @@
 #include <string.h>
 
 #define SCRIPT_FILE "block.lua"
+#define HOLD_SCRIPT RHA_DATA_DIR "/hold.lua"
 #define HAPROXY_MS  2000
 #define CIB_MS      2000
 
@@ -51,18 +54,59 @@ char *haproxy_write_backends_text(const struct haproxy_params *params)
     return strlist_join((const char *const *)names.item, "\n", "\n");
 }
 
+/*
+ * Returns the directives that provide the hold action if it is used. The caller frees them. A
+ * haproxy.cfg uses the action only if REDIS_HA_HOLD is defined, so that it is also valid without
+ * the agent.
+ */
+static char *hold_directives(const struct haproxy_params *params)
+{
+    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_strlist struct strlist names = {0};
+    cleanup_free char *list = NULL;
+
+    haproxy_config_sections(params, &sections);
+    for (const struct haproxy_section *section = sections.first; section; section = section->next)
+        if (haproxy_section_is_backend(section) && haproxy_section_holds_connections(section))
+            strlist_add(&names, xstrdup(section->name));
+    if (!names.count)
+        return xstrdup("    unsetenv REDIS_HA_HOLD\n");
+    list = strlist_join((const char *const *)names.item, ",", ",");
+    return xasprintf("    setenv REDIS_HA_HOLD %s\n    lua-load-per-thread " HOLD_SCRIPT "\n",
+                     list);
+}
+
+void haproxy_record_holding(const struct haproxy_server *server)
+{
+    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_strlist struct strlist write_backends = {0}, names = {0};
+    cleanup_free char *list = NULL;
+
+    haproxy_config_sections(server->params, &sections);
+    haproxy_write_backends(&sections, server->params->backend, &write_backends);
+    for (const struct haproxy_section *section = sections.first; section; section = section->next) {
+        bool is_write_backend =
+            haproxy_section_is_backend(section) && strlist_contains(&write_backends, section->name);
+
+        if (is_write_backend && !haproxy_section_holds_connections(section))
+            strlist_add(&names, xstrdup(section->name));
+    }
+    list = strlist_join((const char *const *)names.item, ",", ",");
+    (void)state_file_write(server->context->run_dir, NOT_HOLDING_FILE, *list ? list : NULL);
+}
+
 int haproxy_startup_prepare(const struct haproxy_server *server, char **directives)
 {
     const char *run_dir = server->context->run_dir;
     cleanup_free char *backends = haproxy_write_backends_text(server->params);
     cleanup_free char *script = xasprintf(SCRIPT, run_dir);
     bool needs_script = server->context->in_cluster && *backends;
+    cleanup_free char *block =
+        needs_script ? xasprintf("    lua-load %s/" SCRIPT_FILE "\n", run_dir) : xstrdup("");
+    cleanup_free char *hold = hold_directives(server->params);
     int rc = state_file_write(run_dir, SCRIPT_FILE, needs_script ? script : NULL);
 
-    *directives =
-        needs_script
-            ? xasprintf(".if feature(LUA)\n    lua-load %s/" SCRIPT_FILE "\n.endif\n", run_dir)
-            : xstrdup("");
+    *directives = xasprintf(".if feature(LUA)\n%s%s.endif\n", block, hold);
     if (rc)
         return rc;
     return state_file_write(run_dir, WRITE_BACKENDS_FILE, backends);

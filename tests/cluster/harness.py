@@ -419,7 +419,8 @@ class Cluster:
         every server as the primary.
         """
         text = self.example.text("haproxy.cfg")
-        for old, new in (("timeout check 1s", "timeout check 20s"), ("inspect-delay 100ms", "inspect-delay 1s")):
+        for old, new in (("timeout check 1s", "timeout check 20s"), ("timeout check 2s", "timeout check 20s"),
+                         ("inspect-delay 100ms", "inspect-delay 1s")):
             if old not in text:
                 raise ValueError(f"haproxy.cfg: expected `{old}`")
             text = text.replace(old, new)

@@ -584,6 +584,8 @@ static void report_reason(const char *name, char *reason)
       report(n3, "unit.haproxy=active"); facts.config.has_haproxy = true) \
     X(haproxy_unit_of_another_service, OK, "", report(n3, "unit.haproxy=active"); \
       facts.config.has_haproxy = facts.config.haproxy_has_own_file = true) \
+    X(haproxy_does_not_hold, OK, "haproxy-not-holding backend=writes", \
+      report(n3, "not-holding=lb writes")) \
     X(clock_is_off, OK, "clock-skew seconds=90", report(n3, "clock-off=90")) \
     X(old_certificate, OK, "certificate-expiring date=1970-01-01", \
       report(n3, "certificate-end=1000 /r.crt")) \

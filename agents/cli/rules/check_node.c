@@ -262,6 +262,19 @@ static void check_units(const struct facts *facts, const struct facts_node *node
     }
 }
 
+static void check_holding(const struct facts *facts, const struct facts_node *node,
+                          struct findings *findings)
+{
+    const char *reported = facts_selfcheck(node, "not-holding");
+    cleanup_strlist struct strlist words = {0};
+
+    if (reported)
+        strlist_split(reported, &words);
+    if (words.count >= 2)
+        findings_add(findings, FINDING_HAPROXY_NOT_HOLDING, node->name, "haproxy", words.item[0],
+                     "backend", words.item[1], "token", format_integer((int64_t)facts->now_s));
+}
+
 static void check_clock(const struct facts *facts, const struct facts_node *node,
                         struct findings *findings)
 {
@@ -313,6 +326,7 @@ const struct node_check node_checks[] = {
     {"HAProxy can reuse its ports", check_port_reuse, "ports.reuse"},
     {"there is enough disk space", check_disk, "disk"},
     {"systemd leaves the servers to Pacemaker", check_units, "same.redis-ha"},
+    {"HAProxy holds new connections during a failover", check_holding, "not-holding"},
     {"the clock is synchronized", check_clock, "clock-off"},
     {"no new certificate was rejected", check_renewed_certificates, "certificate-unfit"},
     {"the certificate is valid for two more weeks", check_certificate_expiry, "certificate-end"},

@@ -98,9 +98,8 @@ const struct param redis_param_table[] = {
             "on another node. If there is no second witness, the local agent declares the hang "
             "after 30 seconds. A lower value shortens the downtime after a hang, but makes it more "
             "likely that a brief stall causes a failover.\n\nLOADING and BUSY replies count as "
-            "responses. A server that is running a script replies BUSY after at most half of this "
-            "time (lua-time-limit). Time that the server spends working, for example on a slow "
-            "command or on the fork for a background save, is not counted, up to a limit of 30 "
+            "responses. Time that the server spends working, for example on a script, a slow "
+            "command or the fork for a background save, is not counted, up to a limit of 30 "
             "seconds.",
     },
     {

@@ -31,7 +31,6 @@ struct poller {
     struct write_probe *write_probe;
     struct loop_timer *poll_timer, *port_timer;
     int64_t poll_due_ms;
-    uint32_t applied_down_after_ms; /* The down_after that the script time limit is based on. */
 
     /* The CPU usage of an unresponsive server. */
     int64_t cpu_sampled_ms;
@@ -40,24 +39,6 @@ struct poller {
 };
 
 /* ---- Settings ---- */
-
-/*
- * Lowers lua-time-limit to at most half of down_after. While a script runs, Redis does not respond
- * until lua-time-limit (5 s by default) has passed, and then replies BUSY. A limit above down_after
- * would make a slow script look like a hang. Redis 7.0 renamed the setting to busy-reply-threshold.
- */
-static void limit_script_time(struct poller *poller)
-{
-    const struct watch *watch = poller->watch;
-    int maximum = (int)((watch->protocol.config.down_after_ms + 1) / 2);
-    int limit = redis_conf_number(watch->server.conf, "lua-time-limit", 1, maximum, maximum);
-    char value[16];
-
-    limit = redis_conf_number(watch->server.conf, "busy-reply-threshold", 1, limit, limit);
-    snprintf(value, sizeof(value), "%d", limit);
-    commands_config_set(watch->commands, "lua-time-limit", value);
-    poller->applied_down_after_ms = watch->protocol.config.down_after_ms;
-}
 
 /* Applies the value in redis.conf, or `default_value` if the file does not set one. */
 static void apply_default(const struct watch *watch, const char *name, const char *default_value)
@@ -70,8 +51,6 @@ static void apply_default(const struct watch *watch, const char *name, const cha
 static void apply_settings(struct poller *poller)
 {
     const struct watch *watch = poller->watch;
-
-    limit_script_time(poller);
 
     /*
      * After a crash, Redis tests all of its memory before it closes its sockets. With a large
@@ -154,7 +133,7 @@ static void connect_to_server(struct poller *poller)
 
 /*
  * Returns how long the server has been using at least half a CPU since its last response, up to
- * BUSY_GRACE_MS. A command such as FLUSHALL or KEYS can take seconds, and so can the fork for a
+ * BUSY_GRACE_MS. A script or a command such as KEYS can take seconds, and so can the fork for a
  * save. A failover would not help, because the next primary would be just as slow.
  */
 static int64_t sample_busy_time(struct poller *poller, int64_t now)
@@ -199,15 +178,11 @@ static void report_unresponsive(struct poller *poller, int64_t now)
 static bool send_poll(struct poller *poller)
 {
     struct watch *watch = poller->watch;
-    bool has_down_after_changed =
-        poller->applied_down_after_ms != watch->protocol.config.down_after_ms;
 
     if (protocol_is_isolated(&watch->protocol, (uint64_t)clock_ms()))
         return false;
     if (!watch->local.connection)
         connect_to_server(poller);
-    if (watch->local.is_connected && has_down_after_changed)
-        limit_script_time(poller);
     return snapshots_request(watch->snapshots);
 }
 

@@ -1,0 +1,178 @@
+-- SPDX-License-Identifier: GPL-2.0-or-later
+--
+-- The HAProxy action lua.redis-ha-hold, which holds a new connection while its backend has no
+-- primary. startup.c lists those backends in the variable REDIS_HA_HOLD.
+-- Each of HAProxy's threads runs its own copy.
+-- docs/dev/holding.md explains why HAProxy's own rules and retries cannot do this.
+
+local HOLD_MS = 15000        -- This must be less than the section's inspect-delay.
+local POLL_MS = 2
+local HELD_PER_POLL_MS = 20  -- The interval grows by 1 ms for this many, to limit the CPU load.
+local FIRST_CHECKS_MS = 1000 -- A new worker considers every server up until it has been checked.
+local SUSPECT_MS = 2000      -- After this, only the health check decides whether a server is up.
+local RECONNECT_MS = 5
+local REVIEW_MS = 100
+local REJECTED_MS = 1000
+local IDLE_TIMEOUT_S = 86400
+
+local monitors = {} -- By backend: {backend, link, closed_server, closed_ms}.
+local held = {count = 0}
+local started_ms
+
+local function now_ms()
+    local now = core.now()
+    return now.sec * 1000 + now.usec // 1000
+end
+
+-- Returns true if less than `duration_ms` have passed since `start_ms`, which may be nil.
+local function is_within(start_ms, duration_ms)
+    return start_ms ~= nil and math.abs(now_ms() - start_ms) < duration_ms
+end
+
+---- Detecting a crash ----
+--
+-- Clients reconnect within a millisecond of a crash, before the server can be marked down, and
+-- would be refused. An idle connection to the primary is closed together with theirs. From then on
+-- the server is suspect, until it accepts a connection again.
+
+local function is_stopping()
+    return core.get_info().Stopping ~= 0
+end
+
+-- Returns the name of the only server that gets new connections, or nil.
+local function find_primary(backend)
+    local primary
+    for name, server in pairs(core.backends[backend].servers) do
+        local stats = server:get_stats()
+        local is_up = stats.status:find('^UP') or stats.status == 'no check'
+
+        if is_up and stats.weight > 0 then
+            if primary then return nil end
+            primary = name
+        end
+    end
+    return primary
+end
+
+-- Connects to the primary and waits. Returns true if the primary has closed the connection.
+local function await_close(monitor, link)
+    local address = core.backends[monitor.backend].servers[link.server]:get_addr()
+    local host, port = address:match('^%[?(.-)%]?:(%d+)$')
+
+    link.socket, link.is_connected = core.tcp(), false
+    link.socket:settimeout(IDLE_TIMEOUT_S)
+    if not link.socket:connect(host, tonumber(port)) then return false end
+    link.is_connected, monitor.closed_ms = true, nil
+    if not link.socket:receive(1) then return monitor.link == link end
+    core.msleep(REJECTED_MS) -- The server is alive and rejects clients, as it does at maxclients.
+    return false
+end
+
+local function disconnect(monitor)
+    local socket = monitor.link.socket
+
+    monitor.link = nil
+    if socket then socket:close() end
+end
+
+-- Keeps the idle connection open. This is a task of its own because connect() can take seconds.
+local function run_link(monitor, link)
+    while monitor.link == link do
+        local ok, was_closed = pcall(await_close, monitor, link)
+
+        if monitor.link ~= link then return end
+        if not (ok and was_closed) then return disconnect(monitor) end
+        monitor.closed_server, monitor.closed_ms = link.server, now_ms()
+        link.socket:close()
+        core.msleep(RECONNECT_MS)
+    end
+end
+
+-- Moves the idle connection to the current primary. While the server is suspect, a connection
+-- attempt is started again, because HAProxy would wait a second after a refusal.
+local function review_link(monitor)
+    local server, link = find_primary(monitor.backend), monitor.link
+    local is_refused = link and not link.is_connected and is_within(monitor.closed_ms, SUSPECT_MS)
+
+    if link and (link.server ~= server or is_refused) then disconnect(monitor) end
+    if monitor.link or not server then return end
+    link = {server = server}
+    monitor.link = link
+    core.register_task(function() run_link(monitor, link) end)
+end
+
+local function run_monitor(monitor)
+    while not is_stopping() do
+        review_link(monitor)
+        core.msleep(REVIEW_MS)
+    end
+    if monitor.link then disconnect(monitor) end -- It would keep the worker running.
+end
+
+local function is_suspect(txn, backend)
+    local monitor = monitors[backend]
+    if not monitor or not is_within(monitor.closed_ms, SUSPECT_MS) then return false end
+    return txn.f:srv_is_up(backend .. '/' .. monitor.closed_server) == 1
+end
+
+---- Holding ----
+
+-- Counts a connection as held. Returns false if half of maxconn is held already.
+local function admit(txn)
+    if not held.limit then
+        local info = core.get_info()
+        held.limit = math.max(info.Maxconn // 2 // info.Nbthread, 1)
+    end
+    -- HAProxy may end a session without calling the action again, which leaves it counted.
+    if not is_within(held.last_ms, 2 * HOLD_MS) then held.count = 0 end
+    if held.count >= held.limit then return false end
+    held.count, held.last_ms = held.count + 1, now_ms()
+    txn:set_priv(held.last_ms)
+    return true
+end
+
+local function release(verdict)
+    held.count = math.max(held.count - 1, 0)
+    return verdict
+end
+
+-- Returns false if the client has closed. Behind a full buffer, HAProxy would not notice that.
+local function is_client_waiting(txn)
+    return txn.req:may_recv() and not txn.req:is_full()
+end
+
+local function wait()
+    act.wake_time(POLL_MS + held.count // HELD_PER_POLL_MS)
+    return act.YIELD
+end
+
+-- HAProxy calls this for each new connection, and again after each wait().
+local function hold(txn)
+    local backend = txn.f:be_name()
+    local servers = txn.f:nbsrv(backend)
+    local has_primary = servers > 0 and not is_suspect(txn, backend)
+    local held_since_ms = txn:get_priv()
+
+    if held_since_ms then
+        if not is_client_waiting(txn) then return release(act.DENY) end
+        if has_primary then return release(act.CONTINUE) end
+        -- A worker that is stopping is not notified of the next primary.
+        if txn.f:stopping() == 1 then return release(act.DENY) end
+        return is_within(held_since_ms, HOLD_MS) and wait() or release(act.DENY)
+    end
+    if not has_primary then
+        return is_client_waiting(txn) and admit(txn) and wait() or act.DENY
+    end
+    if servers > 1 and is_within(started_ms, FIRST_CHECKS_MS) and is_client_waiting(txn) then
+        return wait()
+    end
+    return act.CONTINUE
+end
+
+core.register_action('redis-ha-hold', {'tcp-req'}, hold)
+core.register_task(function() started_ms = now_ms() end)
+for backend in os.getenv('REDIS_HA_HOLD'):gmatch('[^,]+') do
+    local monitor = {backend = backend}
+    monitors[backend] = monitor
+    core.register_task(function() run_monitor(monitor) end)
+end
