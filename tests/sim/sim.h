@@ -143,7 +143,8 @@ struct sim_server {
     bool up, hung, stopped, paused, loading, script, live;
     bool epoch_pending; /* Promoted, but the epoch has not begun yet */
     uint64_t run, up_since, live_since, ended_at;
-    bool has_replid2; /* It reports a replid2 */
+    uint64_t paused_at; /* When the present pause began */
+    bool has_replid2;   /* It reports a replid2 */
     uint32_t replid2_length;
     bool manual;               /* It was promoted manually */
     uint64_t found_at;         /* When its daemon detected that */
@@ -310,18 +311,19 @@ struct sim {
     int stream_count;
     uint32_t write_count;
     int planned_moves, powered_off, last_primary;
-    int faults_begun;         /* Number of faults that have begun */
-    uint64_t last_fault_at;   /* When the last one began */
-    bool was_healthy;         /* The cluster was healthy at that time */
-    uint64_t served_at;       /* When a server last accepted writes */
-    int primaries;            /* Servers in the primary role, including dead ones */
-    bool moves_only;          /* All faults so far were planned changes or lag */
-    bool lagged;              /* A replica lagged longer than a demotion may take */
-    bool maintenance;         /* Pacemaker is in maintenance mode */
-    bool loss_accepted;       /* The operator has accepted data loss */
-    bool save_interrupted;    /* A stop timed out before Redis could save */
-    int banned;               /* ID of the node banned by a constraint, or 0 */
-    int moved_to, disturbing; /* Preferred node; number of disruptive faults */
+    int faults_begun;          /* Number of faults that have begun */
+    uint64_t last_fault_at;    /* When the last one began */
+    bool was_healthy;          /* The cluster was healthy at that time */
+    uint64_t served_at;        /* When a server last accepted writes */
+    int primaries;             /* Servers in the primary role, including dead ones */
+    bool moves_only;           /* All faults so far were planned changes or lag */
+    bool switchover_requested; /* The operator has run `redis-ha switchover` */
+    bool lagged;               /* A replica lagged longer than a demotion may take */
+    bool maintenance;          /* Pacemaker is in maintenance mode */
+    bool loss_accepted;        /* The operator has accepted data loss */
+    bool save_interrupted;     /* A stop timed out before Redis could save */
+    int banned;                /* ID of the node banned by a constraint, or 0 */
+    int moved_to, disturbing;  /* Preferred node; number of disruptive faults */
     uint64_t heal_at;
     bool healed, ended;
     bool settled; /* The cluster has been healthy at least once */
@@ -483,6 +485,7 @@ void agent_abandon(struct sim *sim, int node);
 /* sim_check.c */
 void check_step(struct sim *sim);
 void check_pause(struct sim *sim, int node);
+void check_pause_length(struct sim *sim, int node);
 void check_kill(struct sim *sim, int node);
 void check_isolation(struct sim *sim, int node);
 void check_promotion(struct sim *sim, int node);

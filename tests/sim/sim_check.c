@@ -393,6 +393,23 @@ void check_pause(struct sim *sim, int node)
         sim_violation(sim, "no needless pause", "n%d pauses because another node died", node + 1);
 }
 
+/*
+ * Checks, at the end of a primary's pause, that the operator's switchover has kept it within a
+ * second, however far the replicas lag.
+ */
+void check_pause_length(struct sim *sim, int node)
+{
+    const struct sim_node *n = &sim->node[node];
+    bool is_only_change = sim->planned_moves == 1 && sim->moves_only && sim->settled;
+    bool is_paused_primary = n->server.role == MEMBER_ROLE_PRIMARY && n->server.paused;
+
+    if (!sim->switchover_requested || !is_only_change || !is_paused_primary)
+        return;
+    if (n->act == ACT_DEMOTE && n->server.priority && sim->now > n->server.paused_at + SECOND)
+        sim_violation(sim, "short pause", "n%d paused writes for %.3f s in a switchover", node + 1,
+                      (double)(sim->now - n->server.paused_at) / 1e6);
+}
+
 /* Returns true if a frozen daemon has just resumed and still acts on outdated state. */
 static bool has_just_woken(const struct sim *sim, int node)
 {

@@ -80,6 +80,7 @@ void operator_switchover(struct sim *sim, int to)
         if (!watch->running || watch->frozen || !protocol_quorate(&watch->protocol))
             continue;
         sim_trace(sim, i, "operator: switchover to n%d", to + 1);
+        sim->switchover_requested = true;
         ring_send_request(sim, i, REDIS_MESSAGE_MOVE, to);
         return;
     }

@@ -347,6 +347,7 @@ void server_command(struct sim *sim, int node, const struct protocol_effect *com
         return;
     switch (command->kind) {
     case PROTOCOL_EFFECT_SEAL:
+        check_pause_length(sim, node);
         server_seal(sim, node);
         break;
     case PROTOCOL_EFFECT_REPLICATE:
@@ -357,9 +358,12 @@ void server_command(struct sim *sim, int node, const struct protocol_effect *com
             promote(sim, node);
         break;
     case PROTOCOL_EFFECT_PAUSE:
+        if (!server->paused)
+            server->paused_at = sim->now;
         server->paused = true;
         break;
     case PROTOCOL_EFFECT_RESUME:
+        check_pause_length(sim, node);
         server->paused = false;
         break;
     case PROTOCOL_EFFECT_MIN_REPLICAS:

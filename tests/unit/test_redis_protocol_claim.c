@@ -509,13 +509,14 @@ static void demotion_waits_for_replica_in_full_sync(void **unused)
     event.request = PROTOCOL_REQUEST_DEMOTE;
     event.deadline_ms = 60000;
     inject(1020, event);
-    confirm_pause(1021);
-    inject_snapshot(1022);
     seen = 0;
-    wake(9000);
-    assert_false(was_seen(PROTOCOL_EFFECT_SEAL));
+    for (uint64_t now = 1100; now <= 9000; now += 100)
+        inject_tick(now, now);
+    assert_false(was_seen(PROTOCOL_EFFECT_PAUSE) || was_seen(PROTOCOL_EFFECT_SEAL));
     peer[2].link = MEMBER_LINK_DOWN;
     inject_state(9001, 2, &peer[2]);
+    confirm_pause(9002);
+    inject_snapshot(9003);
     assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
 }
 

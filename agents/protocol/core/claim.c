@@ -550,6 +550,13 @@ bool protocol_is_interim_primary(const struct protocol *p)
     return must_be_interim(p);
 }
 
+/* Records that the local primary keeps its role although Pacemaker will consider it demoted. */
+void protocol_await_promotion(struct protocol *p)
+{
+    p->early.promoted = true;
+    p->early.interim = false;
+}
+
 void protocol_on_promoted(struct protocol *p)
 {
     if (!is_permanently_read_only(p) && !p->file.failed_ms)

@@ -146,6 +146,7 @@ void protocol_on_promote_request(struct protocol *p, uint64_t deadline_ms, bool 
 void protocol_abort_claim(struct protocol *p);
 bool protocol_may_claim(const struct protocol *p);
 void protocol_start_claim(struct protocol *p);
+void protocol_await_promotion(struct protocol *p);
 void protocol_reconcile_claim(struct protocol *p);
 
 /* handover.c demotes the local server in a planned change. */

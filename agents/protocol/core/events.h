@@ -16,6 +16,7 @@
 #define PROTOCOL_PROMOTE_WAIT_MS    3000  /* Time for Pacemaker to promote the winner */
 #define PROTOCOL_FIRST_SCORE_MS     15000 /* Longest delay of the first score */
 #define PROTOCOL_SWITCHOVER_MS      10000 /* Time for Pacemaker to act on a switchover */
+#define PROTOCOL_CLOSE_MS           500   /* Highest lag at which a handover pauses writes */
 #define PROTOCOL_SYNC_ATTEMPTS      3     /* Failed full syncs before a replica backs off */
 #define PROTOCOL_PROMOTIONS_BITS    16    /* Epoch bits for promotions within one ring */
 #define PROTOCOL_TIMELINES          8

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Planned changes (rule 6): the primary pauses writes, waits for a replica to catch up, and
- * detaches. No write is lost. A demotion does not fail if no replica catches up: the server then
- * has the newest data, wins the election and is promoted again.
+ * Planned changes (rule 6): the primary accepts writes until a replica is close, pauses them until
+ * that replica has the last one, and detaches. No write is lost.
+ *
+ * If the pause takes too long, writes resume. The operator's switchover is then canceled. Any other
+ * demotion tries again, and stays paused for the second half of its time. It does not fail if no
+ * replica catches up: the server then has the newest data, wins the election and is promoted again.
  *
  * This file also tracks the operator's switchover request and decides how long clients stay blocked
  * on the previous primary.
@@ -10,21 +13,28 @@
 #include "protocol/core/core.h"
 
 #include <errno.h>
+#include <sys/param.h>
 
 /* Once one replica has caught up, the others get this long, so that priority can decide. */
 #define GRACE_MS 100
 /* A primary without a suitable replica waits this long for one to connect. */
 #define CONNECT_WAIT_MS 3000
+/* The time limit of a pause. It leaves the rest of a second for the promotion. */
+#define PAUSE_MS 700
+/* redis-ha has seen the target keep up, so a switchover waits only this long for it. */
+#define SWITCHOVER_CATCH_UP_MS 2000
+/* Pacemaker gets this long to notice the restored scores and drop the target's promotion. */
+#define CANCEL_MS 1000
 
 #define STEP_DOWN_MS      4000 /* Time limit for a handover that Pacemaker did not request */
 #define DETACH_RESERVE_MS 500  /* Time before the deadline that is reserved for detaching */
 #define OVERRUN_MS        1000 /* Time after the deadline at which the request fails */
 #define POLL_MS           20   /* Interval between checks during a handover */
 
-/* Returns true if the local server is pausing, handing over or detaching. */
+/* Returns true if the local server is at any step of a handover. */
 static bool handover_in_progress(const struct protocol *p)
 {
-    return p->role.state >= PROTOCOL_PAUSING;
+    return p->role.state >= PROTOCOL_CANCELING;
 }
 
 /* Ends the handover and replies to the agent's request, if one is pending. */
@@ -45,6 +55,20 @@ static void start_detaching(struct protocol *p, bool caught_up)
     protocol_transition(p, PROTOCOL_DETACHING);
 }
 
+/* Records the primary's latest offset, in order to measure when a successor reaches it. */
+static void take_sample(struct protocol *p)
+{
+    p->handover.sample_offset = p->server.snapshot.offset;
+    p->handover.sample_ms = p->server.snapshot_ms;
+}
+
+/* Enters the step of a handover in which the primary accepts writes. */
+static void start_catching_up(struct protocol *p)
+{
+    take_sample(p);
+    protocol_transition(p, PROTOCOL_CATCHING_UP);
+}
+
 /*
  * Rule 6: handles a demote or stop request. `to` is the preferred successor, or 0 for any. The
  * request fails with -ESRCH if the server is down or hung.
@@ -58,12 +82,16 @@ void protocol_start_handover(struct protocol *p, enum protocol_request request, 
     p->handover.request_pending = true;
     p->handover.began_ms = p->now_ms;
     p->handover.deadline_ms = deadline_ms;
+    p->handover.is_switchover =
+        request == PROTOCOL_REQUEST_DEMOTE && p->move.to && p->published.score == RANK_SCORE_SECOND;
     if (protocol_wants_promotion(p) && !protocol_is_promoting(p))
         protocol_abort_claim(p);
     if (!protocol_server_is_available(p)) {
         finish_handover(p, -ESRCH);
         return;
     }
+    if (p->role.state == PROTOCOL_CANCELING)
+        start_catching_up(p);
     /* The handover in progress serves the new request too. */
     if (already_started)
         return;
@@ -76,7 +104,7 @@ void protocol_start_handover(struct protocol *p, enum protocol_request request, 
         p->handover.to = to;
         /* The role state lags behind if the server has only just been found to be a primary. */
         protocol_become_idle(p);
-        protocol_transition(p, PROTOCOL_PAUSING);
+        start_catching_up(p);
     } else if (request == PROTOCOL_REQUEST_STOP) {
         /* A stop that follows a demotion keeps the result of that demotion. */
         start_detaching(p, p->handover.yields);
@@ -129,12 +157,112 @@ static bool no_successor_possible(const struct protocol *p)
     return !find_member(p, m, may_catch_up(p, m));
 }
 
+/* Returns true if a successor has reported at least this offset. */
+static bool successor_has_reached(const struct protocol *p, uint64_t offset)
+{
+    return find_member(p, m, protocol_can_take_over(p, m) && m->last.offset >= offset);
+}
+
+/*
+ * Returns true if no replica is or can become a successor. If the named successor can no longer
+ * take over, any other replica may from now on.
+ */
+static bool has_run_out_of_successors(struct protocol *p)
+{
+    if (successor_has_reached(p, 0))
+        return false;
+    if (!p->handover.to)
+        return no_successor_possible(p);
+    p->handover.to = 0;
+    return false;
+}
+
+/*
+ * Returns true in the second half of the request's time. Writes then stay paused, because a
+ * successor that cannot keep up with them may still receive the rest before the deadline.
+ */
+static bool is_last_attempt(const struct protocol *p)
+{
+    return 2 * p->now_ms >= p->handover.began_ms + p->handover.deadline_ms;
+}
+
+/* Returns true if only the operator's request is the reason for this server to give up its role. */
+static bool may_cancel(const struct protocol *p)
+{
+    if (!p->handover.is_switchover || !p->handover.request_pending)
+        return false;
+    return !(p->pause.reasons & ~PROTOCOL_PAUSE_HANDOVER) && !protocol_is_interim_primary(p);
+}
+
+/* Withdraws the operator's request, which restores the promotion scores. */
+static void withdraw_switchover(struct protocol *p)
+{
+    p->move.to = 0;
+    p->move.cancel_count++;
+}
+
+/*
+ * Rule 6: abandons the operator's switchover. The server keeps its role, epoch and clients. The
+ * demote action must succeed nonetheless, or Pacemaker would restart the server. It is therefore a
+ * primary that Pacemaker has yet to promote, exactly as after an early promotion, and hands over
+ * after all if Pacemaker chooses another.
+ */
+static void start_canceling(struct protocol *p)
+{
+    withdraw_switchover(p);
+    p->handover.to = 0;
+    p->handover.canceled_ms = p->now_ms;
+    protocol_await_promotion(p);
+    protocol_transition(p, PROTOCOL_CANCELING);
+}
+
+/*
+ * Returns true if a successor lags by at most PROTOCOL_CLOSE_MS, or has everything that the primary
+ * is known to have. The stream is delivered in order, so a pause would last about as long.
+ */
+static bool successor_is_close(const struct protocol *p)
+{
+    if (successor_has_reached(p, p->server.snapshot.offset))
+        return true;
+    return successor_has_reached(p, p->handover.sample_offset) &&
+           !has_elapsed(p, p->handover.sample_ms, PROTOCOL_CLOSE_MS);
+}
+
+/* Rule 6: keeps accepting writes until a short pause will be enough. */
+static void step_catching_up(struct protocol *p)
+{
+    bool is_overdue =
+        is_last_attempt(p) || has_elapsed(p, p->handover.began_ms, SWITCHOVER_CATCH_UP_MS);
+
+    if (is_overdue && may_cancel(p)) {
+        start_canceling(p);
+    } else if (successor_is_close(p) || is_last_attempt(p) || has_run_out_of_successors(p)) {
+        protocol_transition(p, PROTOCOL_PAUSING);
+    } else {
+        if (successor_has_reached(p, p->handover.sample_offset))
+            take_sample(p);
+        protocol_keep_polling(p, POLL_MS);
+    }
+}
+
+/* Rule 6: resumes writes if the pause has reached its time limit without a result. */
+static void limit_pause(struct protocol *p)
+{
+    if (!has_elapsed(p, p->handover.paused_ms, PAUSE_MS))
+        return;
+    if (may_cancel(p))
+        start_canceling(p);
+    else if (!is_last_attempt(p))
+        start_catching_up(p);
+}
+
 /* Rule 6: waits for the pause to take effect, and records the offset a successor must reach. */
 static void step_pausing(struct protocol *p)
 {
     if (!protocol_offset_is_frozen(p))
         return;
     p->handover.final_offset = p->server.snapshot.offset;
+    p->handover.paused_ms = p->now_ms;
     p->handover.ready_ms = 0;
     protocol_transition(p, PROTOCOL_HANDING_OVER);
 }
@@ -159,13 +287,10 @@ static void step_handing_over(struct protocol *p)
             start_detaching(p, true);
         return;
     }
-    if (successors)
-        return;
-    /* If the named successor can no longer take over, any other replica may. */
-    if (p->handover.to)
-        p->handover.to = 0;
-    else if (no_successor_possible(p))
+    if (has_run_out_of_successors(p))
         start_detaching(p, false);
+    else
+        limit_pause(p);
 }
 
 /* Rule 6: seals the server. Before a stop, it also waits for the position to be persisted. */
@@ -190,7 +315,9 @@ static void check_deadline(struct protocol *p)
 {
     bool must_detach = p->now_ms + DETACH_RESERVE_MS >= p->handover.deadline_ms;
 
-    if (must_detach && p->role.state != PROTOCOL_DETACHING)
+    if (must_detach && p->role.state == PROTOCOL_CANCELING)
+        finish_handover(p, 0);
+    else if (must_detach && p->role.state != PROTOCOL_DETACHING)
         start_detaching(p, false);
     else if (has_elapsed(p, p->handover.deadline_ms, OVERRUN_MS))
         finish_handover(p, -ETIMEDOUT);
@@ -201,12 +328,13 @@ void protocol_on_switchover(struct protocol *p, uint32_t to)
 {
     p->move.to = to;
     p->move.since_ms = p->now_ms;
+    p->move.has_begun = false;
 }
 
 /*
- * Clears a switchover request that has succeeded or timed out. The request only changes the
- * promotion scores, and Pacemaker's demotion performs the handover. If Pacemaker does not act on
- * the scores, nothing needs to be undone.
+ * Clears a switchover request that has succeeded, was canceled or has timed out. The request only
+ * changes the promotion scores, and Pacemaker's demotion performs the handover. If Pacemaker does
+ * not act on the scores, nothing needs to be undone.
  */
 static void expire_switchover(struct protocol *p)
 {
@@ -214,12 +342,17 @@ static void expire_switchover(struct protocol *p)
 
     if (!p->move.to)
         return;
-    if (primary && primary->last.moving)
+    if (primary && primary->last.moving) {
         p->move.since_ms = p->now_ms;
+        p->move.has_begun = true;
+    }
 
     bool succeeded = primary && primary->id == p->move.to;
+    bool carries_on = primary && primary->last.writable && !primary->last.moving;
     if (succeeded || has_elapsed(p, p->move.since_ms, PROTOCOL_SWITCHOVER_MS))
         p->move.to = 0;
+    else if (p->move.has_begun && carries_on)
+        withdraw_switchover(p);
     else
         protocol_wake_at(p, p->move.since_ms + PROTOCOL_SWITCHOVER_MS);
 }
@@ -237,8 +370,14 @@ static void poll_for_waiting_primary(struct protocol *p)
 {
     if (!p->primary || !p->primary->last.moving)
         return;
-    if (p->server.snapshot.role == MEMBER_ROLE_REPLICA)
-        protocol_keep_polling(p, POLL_MS);
+    if (p->server.snapshot.role != MEMBER_ROLE_REPLICA)
+        return;
+    /* Once writes are paused, the wait for the next poll would add to the downtime. */
+    if (p->primary->last.final && p->primary->last.offset != p->handover.polled_offset) {
+        p->handover.polled_offset = p->primary->last.offset;
+        protocol_poll_server(p, 0);
+    }
+    protocol_keep_polling(p, POLL_MS);
 }
 
 /* Rule 6: advances the handover through as many states as possible. */
@@ -264,7 +403,11 @@ void protocol_reconcile_handover(struct protocol *p)
     check_deadline(p);
     do {
         before = p->role.state;
-        if (before == PROTOCOL_PAUSING)
+        if (before == PROTOCOL_CANCELING && has_elapsed(p, p->handover.canceled_ms, CANCEL_MS))
+            finish_handover(p, 0);
+        else if (before == PROTOCOL_CATCHING_UP)
+            step_catching_up(p);
+        else if (before == PROTOCOL_PAUSING)
             step_pausing(p);
         else if (before == PROTOCOL_HANDING_OVER)
             step_handing_over(p);
@@ -294,14 +437,15 @@ static bool keeps_clients_blocked(const struct protocol *p)
 {
     if (!p->handover.yields || p->server.snapshot.link == MEMBER_LINK_SYNCING)
         return false;
-    return !has_elapsed(p, p->handover.began_ms, PROTOCOL_SWITCHOVER_MS);
+    return !has_elapsed(p, MAX(p->handover.began_ms, p->handover.paused_ms),
+                        PROTOCOL_SWITCHOVER_MS);
 }
 
 /* Returns true if writes must be paused for a planned change or on an interim primary. */
 static bool needs_handover_pause(const struct protocol *p)
 {
     if (protocol_is_primary(p) || protocol_is_claiming(p))
-        return handover_in_progress(p) || protocol_is_interim_primary(p);
+        return p->role.state >= PROTOCOL_PAUSING || protocol_is_interim_primary(p);
     return keeps_clients_blocked(p);
 }
 

@@ -29,9 +29,14 @@ static const struct {
     {PROTOCOL_PREPARING, PROTOCOL_PERSISTING, "likewise, and the server is a primary already"},
     {PROTOCOL_PROMOTING, PROTOCOL_PERSISTING, "the server has become a primary"},
     {PROTOCOL_PERSISTING, PROTOCOL_PRIMARY, "enough nodes persisted the epoch, or had time to"},
-    {PROTOCOL_PRIMARY, PROTOCOL_PAUSING, "a planned change begins"},
+    {PROTOCOL_PRIMARY, PROTOCOL_CATCHING_UP, "a planned change begins"},
+    {PROTOCOL_CATCHING_UP, PROTOCOL_PAUSING, "a successor is close, or waiting must end"},
     {PROTOCOL_PAUSING, PROTOCOL_HANDING_OVER, "the pause is confirmed"},
     {PROTOCOL_HANDING_OVER, PROTOCOL_DETACHING, "a successor has caught up, or none can"},
+    {PROTOCOL_HANDING_OVER, PROTOCOL_CATCHING_UP, "the pause has reached its time limit"},
+    {PROTOCOL_HANDING_OVER, PROTOCOL_CANCELING, "likewise, in the operator's switchover"},
+    {PROTOCOL_CATCHING_UP, PROTOCOL_CANCELING, "the operator's target does not come close"},
+    {PROTOCOL_CANCELING, PROTOCOL_CATCHING_UP, "the agent sends another request"},
 };
 
 /* Returns true if the transition is in the table or is one of the general exceptions. */
@@ -187,7 +192,7 @@ static bool is_managed_replica(const struct protocol *p)
         return false;
     if (p->server.stopping || p->server.state != MEMBER_SERVER_RESPONDING)
         return false;
-    if (protocol_is_promoting(p) || p->role.state >= PROTOCOL_PAUSING)
+    if (protocol_is_promoting(p) || p->role.state >= PROTOCOL_CANCELING)
         return false;
     return !awaits_adoption(p);
 }

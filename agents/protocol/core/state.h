@@ -48,8 +48,10 @@ enum protocol_role {
     PROTOCOL_PREPARING,    /* Pausing, and waiting for the old lease to expire */
     PROTOCOL_PROMOTING,    /* Waiting for the server to execute REPLICAOF NO ONE */
     PROTOCOL_PERSISTING,   /* Waiting for the new epoch to be persisted */
+    PROTOCOL_CANCELING,    /* Accepting writes until Pacemaker knows that the role stays here */
+    PROTOCOL_CATCHING_UP,  /* Accepting writes until a successor is close enough for a pause */
     PROTOCOL_PAUSING,      /* Pausing writes for a planned change */
-    PROTOCOL_HANDING_OVER, /* Waiting for a successor to catch up */
+    PROTOCOL_HANDING_OVER, /* Waiting for a successor to receive the last write */
     PROTOCOL_DETACHING,    /* Becoming a sealed replica */
 };
 
@@ -231,14 +233,22 @@ struct protocol {
         bool request_pending; /* The agent is waiting for a reply */
         bool caught_up;       /* A successor has reached `final_offset` */
         bool yields;          /* The role was given up with all data handed over */
+        bool is_switchover;   /* The operator's request caused it, so it may be canceled */
         uint64_t began_ms;
         uint64_t deadline_ms;
-        uint64_t ready_ms;     /* When the first successor caught up */
-        uint64_t final_offset; /* Offset of the paused primary */
+        uint64_t sample_offset; /* An offset by which the successors' lag is measured */
+        uint64_t sample_ms;     /* When the primary had that offset */
+        uint64_t paused_ms;     /* When the latest pause took effect */
+        uint64_t canceled_ms;
+        uint64_t polled_offset; /* On a replica, the last final offset that caused a poll */
+        uint64_t ready_ms;      /* When the first successor caught up */
+        uint64_t final_offset;  /* Offset of the paused primary */
     } handover;
     struct {
         uint32_t to; /* The switchover target */
         uint64_t since_ms;
+        bool has_begun;        /* The primary has reported a handover since the request */
+        uint32_t cancel_count; /* Switchovers that this daemon has seen canceled */
     } move;
 
     /* Early promotion (claim.c). */

@@ -119,7 +119,7 @@ static void build_message(struct protocol *p)
     state->early = p->early.promoted && protocol_is_primary(p);
     state->interim = state->early && protocol_is_interim_primary(p);
     state->promote_requested = p->claim.request_pending && p->role.state < PROTOCOL_PRIMARY;
-    state->moving = p->role.state == PROTOCOL_PAUSING || p->role.state == PROTOCOL_HANDING_OVER;
+    state->moving = p->role.state >= PROTOCOL_CATCHING_UP && p->role.state < PROTOCOL_DETACHING;
     state->switchover_target = p->move.to == p->config.self;
     state->move_to = protocol_auto_switchover_target(p);
     state->suspect = p->server.silent ? p->config.self : p->witness.node;
@@ -177,7 +177,7 @@ static bool has_urgent_change(const struct redis_state_message *state,
     urgent.memory_capacity = sent->memory_capacity;
     urgent.writable = sent->writable;
     urgent.switchover_target = state->switchover_target || sent->switchover_target;
-    urgent.moving = sent->moving || (state->moving && state->final);
+    urgent.moving = state->moving || sent->moving;
     /* The ended epoch is urgent only because it validates a seal. */
     if (!state->final)
         urgent.ended = sent->ended;

@@ -43,8 +43,10 @@ static const char *const role_texts[] = {
     [PROTOCOL_PREPARING] = "has won the claim and is waiting for the old lease to expire",
     [PROTOCOL_PROMOTING] = "is being promoted",
     [PROTOCOL_PERSISTING] = "is primary and is waiting for the other nodes to persist the epoch",
+    [PROTOCOL_CANCELING] = "remains primary, because the switchover target did not catch up",
+    [PROTOCOL_CATCHING_UP] = "accepts writes while a replica catches up",
     [PROTOCOL_PAUSING] = "is pausing writes for a switchover",
-    [PROTOCOL_HANDING_OVER] = "is waiting for a replica to catch up",
+    [PROTOCOL_HANDING_OVER] = "is waiting for a replica to receive the last write",
     [PROTOCOL_DETACHING] = "is being demoted",
 };
 
@@ -139,7 +141,9 @@ static void log_local_server(const struct decision_log *log, const struct decisi
     bool has_crashed = now->server == MEMBER_SERVER_GONE && !log->watch->history.was_killed;
     char text[TEXT_SIZE];
 
-    if (now->role != last->role)
+    if (now->role != last->role && now->role == PROTOCOL_CANCELING)
+        log_warning("the local server %s", role_texts[now->role]);
+    else if (now->role != last->role)
         log_info("the local server %s", role_texts[now->role]);
     if (now->pause_reasons != last->pause_reasons) {
         explain_pause(now->pause_reasons, text, sizeof(text));

@@ -80,6 +80,9 @@ void early_promotion_update(struct early_promotion *early)
     struct watch *watch = early->watch;
     struct protocol *p = &watch->protocol;
 
+    /* The demote action is about to succeed, and the flag must not pass for a new promotion. */
+    if (p->role.state == PROTOCOL_CANCELING)
+        redis_flag_set(&watch->server, FLAG_PROMOTED, false);
     /* No promote action runs if a probe has found a primary, as after `crm_resource --refresh`. */
     if (p->early.promoted && redis_flag_is_set(&watch->server, FLAG_PROMOTED))
         protocol_on_promoted(p);
