@@ -188,6 +188,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/watch/cluster/settings.c agents/watch/cluster/settings.h \
 	agents/watch/cluster/ticks.c agents/watch/cluster/ticks.h \
 	agents/watch/core/history.c agents/watch/core/history.h \
+	agents/watch/core/lag.c agents/watch/core/lag.h \
 	agents/watch/core/node_map.c agents/watch/core/node_map.h \
 	agents/watch/core/watch.h \
 	agents/watch/monitor/backlog.c agents/watch/monitor/backlog.h \
@@ -235,6 +236,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/facts/gather.c \
 	agents/cli/facts/primary.c \
 	agents/cli/facts/selfchecks.c \
+	agents/cli/verbs/catch_up.c agents/cli/verbs/catch_up.h \
 	agents/cli/verbs/check.c \
 	agents/cli/verbs/findings.c \
 	agents/cli/verbs/status.c \

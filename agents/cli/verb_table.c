@@ -109,9 +109,11 @@ const struct verb verb_table[] = {
         .description =
             "Promotes NODE, or else the most up-to-date replica. Among replicas that are equally "
             "up to date, the lowest `replica-priority` wins, and one with priority 0 is never "
-            "promoted. The primary pauses writes until the target has caught up, so nothing is "
-            "lost, but replication lag adds to the write downtime. No constraint is left behind, "
-            "even if the command is interrupted.\n"
+            "promoted. No constraint is left behind, even if the command is interrupted.\n"
+            "If the target lags, the command shows the lag and waits for up to two minutes, while "
+            "clients continue to write. It gives up earlier if the lag shrinks too slowly. The "
+            "primary then pauses writes for at most a second, until the target has the last one. "
+            "If that is not enough, writes resume and the switchover is canceled.\n"
             "The switchover is complete when the new primary accepts writes and has a replica. The "
             "command then lists the state and the replication lag of every replica. Otherwise it "
             "says what is missing.",
@@ -125,7 +127,8 @@ const struct verb verb_table[] = {
                          "The target must still catch up, so this never loses writes."},
                 RESOURCE_OPTION,
             },
-        .exit_codes = {"The switchover is complete.", "It was not started; nothing was changed.",
+        .exit_codes = {"The switchover is complete.",
+                       "It was not started, or was canceled; nothing was changed.",
                        "It was started, but did not complete as planned."},
         .example = "redis-ha switchover n3",
     },

@@ -102,6 +102,7 @@ static void dispatch_event(struct watch *watch, struct protocol_event *event)
     protocol_event(&watch->protocol, event, &effects);
 
     history_update(&watch->history, &watch->protocol);
+    lag_log_update(&watch->lag_log, &watch->protocol);
     attributes_update_status(watch->attributes);
     failure_reporter_update(watch->failure_reporter);
     decision_log_update(watch->decision_log);

@@ -46,7 +46,7 @@ def test_dry_run_chooses_the_replica_that_is_caught_up(backup_cluster, slow, fas
 
         output = switchover(backup_cluster, "--dry-run", slow)
         assert re.search(rf"Switchover target: {slow} \({LAG_IN_MB}\)", output)
-        assert f"Note: writes will be paused while {slow} " in output
+        assert f"Note: {slow} must catch up first." in output
     assert backup_cluster.promoted() == "n1"
 
 

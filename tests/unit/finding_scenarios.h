@@ -384,6 +384,8 @@ static void report_reason(const char *name, char *reason)
     X(replica_too_old, DEGRADED, "rdb-version-unsupported", \
       n3->redis.status = PROTOCOL_STATUS_SYNCING; \
       degrade(&n3->redis_failure, finding_reason(FINDING_RDB_VERSION_UNSUPPORTED, "log", "11"))) \
+    X(replica_lags, DEGRADED, "replica-lagging node=n3", n3->redis.offset = 100; n3->redis.lag_s = 5) \
+    X(replica_lags_briefly, OK, "", n3->redis.offset = 100; n3->redis.lag_s = 4) \
     X(replica_stays_detached, DEGRADED, "replica-detached is_recent=", \
       n3->redis.status = PROTOCOL_STATUS_SEALED) \
     X(untagged_reason, DEGRADED, "redis-degraded reason=odd | sentinel-wrong-primary node=n2", \

@@ -4,6 +4,7 @@
  * promotion.
  */
 #include "protocol_machine.h"
+#include "watch/core/lag.h"
 
 #define GATHER_MS 200 /* As in policy/state_message.c */
 
@@ -64,24 +65,149 @@ static void switchover_target_score_is_stable(void **unused)
     assert_false(was_seen(PROTOCOL_EFFECT_SCORE));
 }
 
+static void demote(uint64_t now)
+{
+    inject(now, (struct protocol_event){.kind = PROTOCOL_EVENT_REQUEST,
+                                        .request = PROTOCOL_REQUEST_DEMOTE,
+                                        .deadline_ms = now + 60000});
+}
+
+/* Lets time pass for a healthy primary, which keeps its lease and responds to polls. */
+static void run_until(uint64_t end)
+{
+    while (machine.now_ms < end) {
+        uint64_t now = machine.now_ms + 10;
+
+        inject_tick(now, now);
+        inject_snapshot(now);
+        deliver_own_state(now);
+    }
+}
+
+static void report_offset(uint32_t node, uint64_t offset)
+{
+    peer[node].offset = offset;
+    inject_state(machine.now_ms, node, &peer[node]);
+}
+
+/* Demotes the primary while the replicas keep up, but lack a write that precedes the pause. */
+static void pause_with_one_write_in_flight(void)
+{
+    demote(1020);
+    confirm_pause(1021);
+    snapshot.offset = 110;
+    inject_snapshot(1022);
+    assert_int_equal(machine.role.state, PROTOCOL_HANDING_OVER);
+    seen = 0;
+}
+
+static void writes_continue_until_a_replica_is_close(void **unused)
+{
+    start_as_primary();
+    snapshot.offset = 5000;
+    inject_snapshot(1010);
+    demote(1020);
+    snapshot.offset = 6000;
+    run_until(9000);
+    report_offset(2, 5000); /* This took eight seconds. */
+    assert_true(protocol_accepts_writes(&machine));
+    snapshot.offset = 7000;
+    run_until(9300);
+    report_offset(2, 6000); /* A steady lag of 0.3 s is no obstacle. */
+    assert_int_equal(machine.role.state, PROTOCOL_PAUSING);
+}
+
+static void stalled_demotion_resumes_writes_until_its_last_attempt(void **unused)
+{
+    start_as_primary();
+    pause_with_one_write_in_flight();
+    run_until(1800);
+    assert_true(protocol_accepts_writes(&machine));
+    run_until(31000);
+    assert_false(was_seen(PROTOCOL_EFFECT_PAUSE));
+    run_until(31100);
+    confirm_pause(31100);
+    run_until(50000);
+    assert_int_equal(machine.role.state, PROTOCOL_HANDING_OVER);
+    report_offset(3, 110);
+    run_until(50200);
+    assert_int_equal(machine.role.state, PROTOCOL_DETACHING);
+}
+
+static void stalled_switchover_is_canceled(void **unused)
+{
+    start_as_primary();
+    move_to(1010, 2);
+    pause_with_one_write_in_flight();
+    run_until(1800);
+    assert_true(protocol_accepts_writes(&machine));
+    assert_int_equal(score, RANK_SCORE_CHOSEN);
+    assert_false(was_seen(PROTOCOL_EFFECT_REPLY)); /* Pacemaker must see the scores first. */
+    run_until(2800);
+    assert_true(was_seen(PROTOCOL_EFFECT_REPLY) && machine.early.promoted);
+    assert_false(was_seen(PROTOCOL_EFFECT_SEAL) || was_seen(PROTOCOL_EFFECT_DROP_CLIENTS));
+    assert_int_equal(machine.role.state, PROTOCOL_PRIMARY);
+}
+
+static void switchover_to_a_lagging_target_never_pauses(void **unused)
+{
+    start_as_primary();
+    report_offset(2, 90);
+    move_to(1010, 2);
+    seen = 0;
+    demote(1020);
+    run_until(4100);
+    assert_true(was_seen(PROTOCOL_EFFECT_REPLY));
+    assert_false(was_seen(PROTOCOL_EFFECT_PAUSE));
+    assert_int_equal(machine.move.cancel_count, 1);
+}
+
+static void target_of_a_canceled_switchover_lowers_its_score(void **unused)
+{
+    start_as_replica();
+    move_to(1020, SELF);
+    peer[2].moving = true;
+    inject_state(1050, 2, &peer[2]);
+    assert_int_equal(score, RANK_SCORE_CHOSEN);
+    peer[2].moving = false;
+    inject_state(1800, 2, &peer[2]);
+    assert_int_equal(score, RANK_SCORE_EQUAL);
+    assert_int_equal(machine.move.cancel_count, 1);
+}
+
+/* The primary reports 1,000 more bytes every second, for much longer than the log can hold. */
+static void lag_is_the_age_of_the_oldest_missing_write(void **unused)
+{
+    struct lag_log log = {0};
+    const struct protocol_member *replica;
+
+    start_as_replica();
+    replica = protocol_find_member(&machine, 3);
+    for (uint64_t second = 2; second <= 1000; second++) {
+        peer[2].offset = second * 1000;
+        inject_state(second * 1000, 2, &peer[2]);
+        lag_log_update(&log, &machine);
+    }
+    assert_int_equal(lag_log_seconds(&log, &machine, replica), 998);
+    report_offset(3, 990000);
+    assert_int_equal(lag_log_seconds(&log, &machine, replica), 9);
+    report_offset(3, 998500);
+    assert_int_equal(lag_log_seconds(&log, &machine, replica), 0);
+    peer[3].epoch = 0;
+    report_offset(3, 5);
+    assert_int_equal(lag_log_seconds(&log, &machine, replica), -1);
+}
+
 /* The target must catch up, even if another replica does so first. */
 static void handover_waits_for_named_target(void **unused)
 {
-    struct protocol_event event = {.kind = PROTOCOL_EVENT_REQUEST,
-                                   .request = PROTOCOL_REQUEST_DEMOTE};
-
     start_as_primary();
-    peer[2].offset = 90;
-    inject_state(1009, 2, &peer[2]);
     move_to(1010, 2);
-    event.deadline_ms = 30000;
-    inject(1020, event);
-    confirm_pause(1021);
-    inject_snapshot(1022);
-    assert_int_equal(machine.role.state, PROTOCOL_HANDING_OVER);
+    pause_with_one_write_in_flight();
+    report_offset(3, 110);
     wake(1200);
     assert_int_equal(machine.role.state, PROTOCOL_HANDING_OVER);
-    peer[2].offset = 100;
+    peer[2].offset = 110;
     inject_state(1201, 2, &peer[2]);
     assert_int_equal(machine.role.state, PROTOCOL_DETACHING);
 }
@@ -284,6 +410,12 @@ int main(void)
         cmocka_unit_test(no_switchover_to_disconnected_replica),
         cmocka_unit_test(switchover_target_gets_top_score),
         cmocka_unit_test(switchover_target_score_is_stable),
+        cmocka_unit_test(writes_continue_until_a_replica_is_close),
+        cmocka_unit_test(stalled_demotion_resumes_writes_until_its_last_attempt),
+        cmocka_unit_test(stalled_switchover_is_canceled),
+        cmocka_unit_test(switchover_to_a_lagging_target_never_pauses),
+        cmocka_unit_test(target_of_a_canceled_switchover_lowers_its_score),
+        cmocka_unit_test(lag_is_the_age_of_the_oldest_missing_write),
         cmocka_unit_test(handover_waits_for_named_target),
         cmocka_unit_test(switchover_waits_for_a_script),
         cmocka_unit_test(non_urgent_changes_are_batched),

@@ -107,6 +107,11 @@ int64_t facts_lag_bytes(const struct facts *facts, const struct facts_node *node
     return (int64_t)(primary->redis.offset - node->redis.offset);
 }
 
+int64_t facts_lag_s(const struct facts *facts, const struct facts_node *node)
+{
+    return facts_lag_bytes(facts, node) < 0 ? -1 : node->redis.lag_s;
+}
+
 const char *facts_role(const struct facts *facts, const struct facts_node *node)
 {
     if (node == facts_primary(facts))

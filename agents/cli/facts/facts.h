@@ -204,6 +204,8 @@ size_t facts_count_linked(const struct facts *facts);
 size_t facts_count_replicas(const struct facts *facts);
 /* Returns the replication lag in bytes, or -1 if it is unknown or the node is not a replica. */
 int64_t facts_lag_bytes(const struct facts *facts, const struct facts_node *node);
+/* Returns the age of the oldest write that a replica lacks, in seconds, or -1 likewise. */
+int64_t facts_lag_s(const struct facts *facts, const struct facts_node *node);
 /* Returns "primary", "replica", "waits", "down" or "offline". These are values of the JSON. */
 const char *facts_role(const struct facts *facts, const struct facts_node *node);
 /* Returns "up", "down" or "syncing" for a replica, and otherwise NULL. */

@@ -117,6 +117,13 @@ static double lag_bytes(const struct facts *facts, const struct facts_node *node
     return if_known(lag >= 0, (double)lag);
 }
 
+static double lag_s(const struct facts *facts, const struct facts_node *node)
+{
+    int64_t lag = facts_lag_s(facts, node);
+
+    return if_known(lag >= 0, (double)lag);
+}
+
 /* ---- Samples that carry text ---- */
 
 static void print_findings(FILE *out, const char *name, const struct view *view)
@@ -197,6 +204,8 @@ static const struct metric {
     {"redis_ha_replica_linked", "Whether this replica is connected to the primary.",
      .of_node = is_linked},
     {"redis_ha_replica_behind_bytes", "Replication lag of this replica.", .of_node = lag_bytes},
+    {"redis_ha_replica_behind_seconds", "Age of the oldest write that this replica lacks.",
+     .of_node = lag_s},
     {"redis_ha_finding", "A finding that applies now. redis-ha findings ID explains it.",
      .print = print_findings},
     {"redis_ha_says",

@@ -59,7 +59,7 @@ struct finding *find_placement_constraints(const struct findings *findings);
 
 /* ---- servers.c ---- */
 
-node_rule_fn rule_server_absent, rule_replication, rule_server_degraded;
+node_rule_fn rule_server_absent, rule_replication, rule_lag, rule_server_degraded;
 node_rule_fn rule_acl, rule_config_drift;
 
 /* ---- services.c ---- */

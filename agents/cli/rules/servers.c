@@ -8,6 +8,9 @@
 #include "common/redis/server.h"
 #include <string.h>
 
+/* Under ordinary load a replica is milliseconds behind, and a burst of writes stays below this. */
+#define LASTING_LAG_S 5
+
 /* ---- The server is not running ---- */
 
 /* Returns true if the node is up but Redis is not running there, as opposed to hanging. */
@@ -157,6 +160,20 @@ void rule_replication(const struct facts *facts, const struct facts_node *node,
                         primary->redis_failure.reason);
     else
         explain_replica(facts, node, primary, findings);
+}
+
+/* ---- The server replicates, but lags ---- */
+
+void rule_lag(const struct facts *facts, const struct facts_node *node, struct findings *findings)
+{
+    int64_t lag_s = facts_lag_s(facts, node);
+
+    if (!facts_are_current(facts) || !facts_active_primary(facts) || !facts_is_replicating(node))
+        return;
+    if (lag_s >= LASTING_LAG_S)
+        findings_add(findings, FINDING_REPLICA_LAGGING, node->name, "bytes",
+                     format_bytes(facts_lag_bytes(facts, node)), "age",
+                     format_age((uint64_t)lag_s));
 }
 
 /* ---- What the monitor reports ---- */

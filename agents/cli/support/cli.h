@@ -42,11 +42,12 @@ int cli_append_config(const struct cli_args *args);
 /* ---- Parts of one verb that other verbs use ---- */
 
 /*
- * Switches over to the best replica, prints the result in one line, and updates `report`. Returns
- * an exit code. Sets `other_took_over` if it failed because a node other than that replica was
- * promoted.
+ * Switches over to the best replica, prints the result in one line, and updates the lock's report.
+ * Returns an exit code. Sets `other_took_over` if it failed because a node other than that replica
+ * was promoted.
  */
-int cli_switch_to_best_replica(struct report *report, bool *other_took_over);
+struct maintenance_lock;
+int cli_switch_to_best_replica(struct maintenance_lock *lock, bool *other_took_over);
 /*
  * Prints the first line of `status` as soon as the state is OK, or else after `settle_ms`. Returns
  * CLI_DONE if clients can write, and CLI_FAILED if they cannot or if that is unknown.

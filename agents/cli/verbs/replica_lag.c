@@ -46,9 +46,9 @@ static struct replica_lag lag_from_report(const struct report_node *primary,
 }
 
 static bool reaches_offset(const struct lag_meter *meter, const struct report_node *replica,
-                           int64_t offset)
+                           int64_t offset, int64_t timeout_ms)
 {
-    struct deadline deadline = deadline_in(IN_FLIGHT_MS);
+    struct deadline deadline = deadline_in(timeout_ms);
     struct redis_info info = {0};
 
     while (deadline_sleep(deadline, POLL_MS) && query(meter, replica, &info)) {
@@ -58,8 +58,8 @@ static bool reaches_offset(const struct lag_meter *meter, const struct report_no
     return false;
 }
 
-struct replica_lag lag_measure(struct lag_meter *meter, const struct report *report,
-                               const struct report_node *replica)
+struct replica_lag lag_measure_within(struct lag_meter *meter, const struct report *report,
+                                      const struct report_node *replica, int64_t close_ms)
 {
     const struct report_node *primary = report_find(report, report->primary);
     struct redis_info primary_info = {0}, replica_info = {0};
@@ -79,8 +79,18 @@ struct replica_lag lag_measure(struct lag_meter *meter, const struct report *rep
         return (struct replica_lag){.source = LAG_UNKNOWN};
 
     lag.bytes = MAX(primary_info.offset - redis_info_offset(&replica_info), 0);
-    lag.keeps_up = lag.bytes == 0 || reaches_offset(meter, replica, primary_info.offset);
+    lag.keeps_up =
+        lag.bytes == 0 || reaches_offset(meter, replica, primary_info.offset, IN_FLIGHT_MS);
+    lag.is_close = lag.keeps_up;
+    if (!lag.is_close && close_ms > IN_FLIGHT_MS)
+        lag.is_close = reaches_offset(meter, replica, primary_info.offset, close_ms - IN_FLIGHT_MS);
     return lag;
+}
+
+struct replica_lag lag_measure(struct lag_meter *meter, const struct report *report,
+                               const struct report_node *replica)
+{
+    return lag_measure_within(meter, report, replica, IN_FLIGHT_MS);
 }
 
 bool lag_meter_contradicts_primary(struct lag_meter *meter, const struct report_node *node)

@@ -2,29 +2,35 @@
 /*
  * redis-ha switchover [NODE]: a planned change of the primary.
  *
- * The command only asks redis-watch to raise the target's promotion score. Pacemaker then demotes
- * the primary, which pauses writes until the target has caught up, and promotes the target. The
- * request expires by itself, so there is nothing to undo if the command is interrupted.
+ * The command waits until the target keeps up, and then only asks redis-watch to raise the target's
+ * promotion score. Pacemaker demotes the primary, which pauses writes until the target has the last
+ * one, and promotes the target. redis-watch cancels the switchover if the pause takes too long, and
+ * the request expires by itself, so there is nothing to undo if the command is interrupted.
  *
  * Everything that is printed has been read back from redis-watch or from the servers.
  */
 #include "cli/facts/facts.h"
 #include "cli/render/render.h"
 #include "cli/support/cli.h"
+#include "cli/verbs/catch_up.h"
 #include "cli/verbs/replica_lag.h"
 
 #include <string.h>
 #include <time.h>
 
 #define DEMOTE_MS       (PROTOCOL_SWITCHOVER_MS + 2000) /* The request has expired after this time. */
-#define PROMOTE_MS      60000 /* Once writes are paused, the target may still have to catch up. */
+#define PROMOTE_MS      60000 /* A script may delay the pause, and Pacemaker the promotion. */
 #define REPLICA_MS      10000 /* The first replica gets this long to connect to the new primary. */
 #define ALL_REPLICAS_MS 2000  /* The others get this much longer before they are listed. */
 #define ENDPOINT_MS     10000 /* The virtual IP must move, or its new constraints take effect. */
+#define SETTLE_MS       10000 /* After a cancellation, Pacemaker promotes the same primary again. */
+#define POLL_MS         20
 
 struct switchover {
     struct report *report;
-    bool is_verbose; /* Prints every step, rather than one line at the end. */
+    struct maintenance_lock *lock; /* The lock of a rolling restart, or NULL. */
+    uint32_t canceled_before;      /* The report's count of cancellations before the request. */
+    bool is_verbose;               /* Prints every step, rather than one line at the end. */
     /* These are copies, because each query overwrites the report. */
     const char *from, *to;
     uint64_t target_since_s; /* This changes if the target's replication link is interrupted. */
@@ -170,7 +176,7 @@ static void print_plan(const struct switchover *run)
             printf("  %s: %s\n", node->name, describe_non_replica(node));
     }
     if (lag_rank(lag) > 0)
-        printf("Note: writes will be paused while %s receives the data that it lacks.\n", run->to);
+        printf("Note: %s must catch up first. Writes continue in the meantime.\n", run->to);
     fflush(stdout);
 }
 
@@ -211,6 +217,11 @@ static void print_replicas(const struct switchover *run, struct lag_meter *meter
 static bool has_stopped_writes(const struct report *report, const char *from)
 {
     return !str_eq(report->primary, from) || !cli_accepts_writes(report);
+}
+
+static bool is_promoted_again(const struct report *report, const char *unused)
+{
+    return cli_accepts_writes(report) && !report->awaits_promote;
 }
 
 static bool accepts_writes(const struct report *report, const char *unused)
@@ -347,6 +358,42 @@ static int refuse_not_demoted(const struct switchover *run)
                       run->from, for_default_tool("pcs constraint --full", "crm configure show"));
 }
 
+static bool was_canceled(const struct switchover *run)
+{
+    const struct report *report = run->report;
+
+    return report->canceled_switchovers > run->canceled_before &&
+           str_eq(report->primary, run->from);
+}
+
+/* Returns true once the primary has stopped accepting writes or has canceled the switchover. */
+static bool wait_for_demotion(struct switchover *run)
+{
+    struct deadline deadline = deadline_in(DEMOTE_MS);
+
+    while (!has_stopped_writes(run->report, run->from) && !was_canceled(run)) {
+        if (!deadline_sleep(deadline, POLL_MS))
+            return false;
+        (void)report_query(run->report->resource, REPORT_NOW, deadline, run->report);
+    }
+    return true;
+}
+
+/* Confirms that everything is as it was before a switchover that redis-watch has canceled. */
+static int refuse_canceled(const struct switchover *run)
+{
+    bool is_settled = cli_wait(run->report, SETTLE_MS, NULL, is_promoted_again);
+
+    if (!is_settled || !str_eq(run->report->primary, run->from))
+        return cli_fail(true,
+                        "%s fell behind and the switchover was canceled, but Pacemaker has not "
+                        "confirmed %s as the primary. See redis-ha status.",
+                        run->to, run->from);
+    return cli_refuse("%s fell behind at the last moment, so the switchover was canceled. %s is "
+                      "still the primary and accepts writes. Try again.",
+                      run->to, run->from);
+}
+
 /*
  * Requests the switchover and waits until it is complete. Pacemaker may restart the previous
  * primary after demoting it. If that is the local server, the local redis-watch is gone for a
@@ -355,25 +402,36 @@ static int refuse_not_demoted(const struct switchover *run)
 static int switch_over(struct switchover *run)
 {
     struct report *report = run->report;
-    const char *error = cli_watch_request(report->resource, CLI_REQUEST_SWITCHOVER, run->to);
+    /* Only root may make the request, and another user should not have to wait to learn that. */
+    int rc = geteuid() ? cli_refuse("a switchover requires root.")
+                       : catch_up_wait(report, run->to, run->lock);
+    const char *error;
 
+    if (rc)
+        return rc;
+    run->canceled_before = report->canceled_switchovers;
+    error = cli_watch_request(report->resource, CLI_REQUEST_SWITCHOVER, run->to);
     if (error)
         return cli_refuse("%s", error);
-    if (!cli_wait(report, DEMOTE_MS, run->from, has_stopped_writes))
+    if (!wait_for_demotion(run))
         return refuse_not_demoted(run);
-    print_event(run, run->from, "has stopped accepting writes");
+    if (!was_canceled(run))
+        print_event(run, run->from, "has stopped accepting writes");
     if (!cli_wait(report, PROMOTE_MS, NULL, accepts_writes)) {
         if (!cli_query_report(report->resource, report))
             return CLI_FAILED;
         return cli_fail(true, "no server accepts writes. See redis-ha status.");
     }
+    if (was_canceled(run))
+        return refuse_canceled(run);
     print_event(run, report->primary, "accepts writes");
     return verify_and_report(run);
 }
 
-int cli_switch_to_best_replica(struct report *report, bool *other_took_over)
+int cli_switch_to_best_replica(struct maintenance_lock *lock, bool *other_took_over)
 {
-    struct switchover run = {.report = report};
+    struct report *report = &lock->report;
+    struct switchover run = {.report = report, .lock = lock};
     int rc = choose_target(&run, NULL);
 
     *other_took_over = false;

@@ -7,6 +7,8 @@
  *     state STATE REASON 0 DOWN_SINCE PRIMARY SUCCESSOR SAW_END
  *     node NAME PRESENCE STATUS SINCE UNTIL EPOCH OFFSET PRIORITY HANGS AWAITED - HOST PORT KEYS
  *          IS_INTERIM DATASET_EPOCH DATASET_OFFSET IS_EXACT FILES_MISSING IS_BARRED
+ *     lag SECONDS (of the preceding node, if known)
+ *     switchover CANCELED AWAITS_PROMOTE
  *     promotion WHEN CAUSE DOWNTIME LOST FROM TO KEYS KEYS_BEFORE UNTIL LAST
  *     way NODE HOST PORT ERROR LAST_SUCCESS
  *     haproxy NAME
@@ -69,6 +71,8 @@ static void write_node(FILE *out, const struct report_node *node)
             name_or_dash(node->host), node->port, node->keys, node->is_interim);
     fprintf(out, " %" PRIu64 " %" PRIu64 " %d %d %d\n", node->dataset.epoch, node->dataset.offset,
             node->dataset.is_exact, node->dataset.files_missing, node->dataset.rejects_commands);
+    if (node->lag_s >= 0)
+        fprintf(out, "lag %" PRId64 "\n", node->lag_s);
 }
 
 char *report_write(const struct report *report)
@@ -85,6 +89,8 @@ char *report_write(const struct report *report)
             report->is_down_since_exact);
     for (size_t i = 0; i < report->node_count; i++)
         write_node(out, &report->nodes[i]);
+    fprintf(out, "switchover %" PRIu32 " %d\n", report->canceled_switchovers,
+            report->awaits_promote);
     for (size_t i = 0; i < report->promotion_count; i++) {
         const struct report_promotion *promotion = &report->promotions[i];
 
@@ -161,6 +167,7 @@ static bool read_node(const char *line, struct report *report)
     clear_unknown(node->host);
     node->presence = (enum report_presence)enum_or_zero(presence, REPORT_PRESENCES);
     node->status = (enum protocol_status)enum_or_zero(status, ARRAY_SIZE(report_status_names));
+    node->lag_s = -1;
     node->is_hung = hangs;
     node->awaited = awaited;
     node->is_interim = is_interim;
@@ -168,6 +175,23 @@ static bool read_node(const char *line, struct report *report)
     node->dataset.files_missing = files_missing;
     node->dataset.rejects_commands = is_barred;
     report->node_count++;
+    return true;
+}
+
+static bool read_lag(const char *line, struct report *report)
+{
+    return report->node_count &&
+           sscanf(line, "lag %" SCNd64, &report->nodes[report->node_count - 1].lag_s) == 1;
+}
+
+static bool read_switchover(const char *line, struct report *report)
+{
+    int awaits_promote;
+
+    if (sscanf(line, "switchover %" SCNu32 " %d", &report->canceled_switchovers, &awaits_promote) <
+        2)
+        return false;
+    report->awaits_promote = awaits_promote;
     return true;
 }
 
@@ -239,6 +263,10 @@ static bool read_line(const char *line, struct report *report)
         return read_state(line, report);
     if (str_starts(line, "node "))
         return read_node(line, report);
+    if (str_starts(line, "lag "))
+        return read_lag(line, report);
+    if (str_starts(line, "switchover "))
+        return read_switchover(line, report);
     if (str_starts(line, "promotion "))
         return read_promotion(line, report);
     if (str_starts(line, KEYWORD_ENDPOINT " "))

@@ -61,6 +61,7 @@ struct report_node {
     bool awaited;    /* Promoting another server would lose data that this one has. */
     uint64_t keys;   /* 0 if the server is empty or the number is unknown. */
     bool is_interim; /* The server is a read-only primary until another has its data. */
+    int64_t lag_s;   /* The age of the oldest write that the server lacks, or -1 if unknown. */
     struct report_dataset dataset; /* Valid if report_has_dataset(). */
 };
 
@@ -98,6 +99,8 @@ struct report {
     bool is_down_since_exact;
     char primary[REPORT_NAME_SIZE];   /* Empty if there is no primary. */
     char successor[REPORT_NAME_SIZE]; /* The most up-to-date server that is present, or empty. */
+    uint32_t canceled_switchovers;    /* Counted since this redis-watch started. */
+    bool awaits_promote;              /* Pacemaker does not list the primary as promoted yet. */
     /* The nodes that run Redis or have done so. Nodes that only vote are not listed. */
     size_t node_count;
     struct report_node nodes[REDIS_NODES_MAX];

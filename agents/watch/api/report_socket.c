@@ -94,6 +94,7 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
     if (!node->since_s && str_eq(node->name, report->primary))
         node->since_s = protocol_newest_timeline(&watch->protocol)->unix_s;
     node->until_s = state->display.until_s;
+    node->lag_s = lag_log_seconds(&watch->lag_log, &watch->protocol, m);
     node->awaited = has_data_at_risk(report, m, awaited);
     (void)node_map_get_address(watch->node_map, m->id, node->host, &node->port);
 }
@@ -157,6 +158,8 @@ static void build_report(const struct watch *watch, struct report *report)
     report->has_totals = p->file.loaded;
     report->totals = p->record.totals;
     copy_node_name(watch, primary ? primary->id : 0, report->primary);
+    report->canceled_switchovers = p->move.cancel_count;
+    report->awaits_promote = p->early.promoted || (primary && primary->last.early);
     snprintf(report->successor, sizeof(report->successor), "%.63s", explain_successor(watch));
     for_each_member (p, m) {
         if (runs_redis(p, m) || m->id == awaited)

@@ -23,6 +23,7 @@
 #include "lib/redis/async.h"
 #include "protocol/protocol.h"
 #include "watch/core/history.h"
+#include "watch/core/lag.h"
 
 /* The state of the local Redis server that several modules observe. */
 struct local_server {
@@ -44,6 +45,7 @@ struct watch {
     struct loop_timer *wake_timer; /* Delivers PROTOCOL_EVENT_WAKE when the protocol needs it. */
     struct protocol protocol;
     struct history history;
+    struct lag_log lag_log;
     struct local_server local;
     struct connectivity connectivity;
     char *haproxy_run_dir;     /* The run directory of this Redis's HAProxy, or NULL. */
