@@ -142,6 +142,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/findings/template.c \
 	agents/common/address.c agents/common/address.h \
 	agents/common/blocked.c agents/common/blocked.h \
+	agents/common/drain_messages.h \
 	agents/common/helper.c agents/common/helper.h \
 	agents/common/helper_main.c \
 	agents/common/announcement.c agents/common/announcement.h \
@@ -201,6 +202,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/watch/pacemaker/epochs.c agents/watch/pacemaker/epochs.h \
 	agents/watch/pacemaker/failure.c agents/watch/pacemaker/failure.h \
 	agents/watch/routing/announcements.c agents/watch/routing/announcements.h \
+	agents/watch/routing/drain.c agents/watch/routing/drain.h \
 	agents/watch/routing/haproxy_fallback.c agents/watch/routing/haproxy_fallback.h \
 	agents/watch/server/commands.c agents/watch/server/commands.h \
 	agents/watch/server/process.c agents/watch/server/process.h \

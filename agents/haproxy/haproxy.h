@@ -320,6 +320,10 @@ struct haproxy_primary {
     enum primary_state state;
     bool is_confirmed; /* It has announced itself since the group's membership last changed. */
     bool has_resigned;
+    /* Until this time, the primary is expected to close its clients and resign. */
+    int64_t drain_until_ms;
+    /* Until this time, the sessions of a drained server may finish delivering their replies. */
+    int64_t finish_by_ms;
     int contradicting_polls; /* Polls in a row that have named a primary despite the resignation. */
     /* These hold Pacemaker's latest reply, and how many polls in a row have returned it. */
     enum primary_state polled_state;
@@ -337,8 +341,15 @@ void haproxy_primaries_restore(struct haproxy_primaries *all, char *list);
 /* Records an announcement. Returns the resource's entry if the primary has changed, else NULL. */
 struct haproxy_primary *haproxy_primaries_announce(struct haproxy_primaries *all,
                                                    const struct announcement *announcement);
-/* Records a resignation. Returns false if it is outdated or the resource is not known. */
-bool haproxy_primaries_resign(struct haproxy_primaries *all, const char *resource, uint64_t epoch);
+/*
+ * Records a request to drain, which expires at `until_ms`. Returns the resource's entry, or NULL if
+ * the request is outdated or the resource is not known.
+ */
+struct haproxy_primary *haproxy_primaries_drain(struct haproxy_primaries *all, const char *resource,
+                                                uint64_t epoch, int64_t until_ms);
+/* Records a resignation. Returns the resource's entry, or NULL if it is outdated or unknown. */
+struct haproxy_primary *haproxy_primaries_resign(struct haproxy_primaries *all,
+                                                 const char *resource, uint64_t epoch);
 /* Marks all primaries as unconfirmed, after a membership change or the loss of Corosync. */
 void haproxy_primaries_unconfirm(struct haproxy_primaries *all, bool may_have_missed_messages);
 /* Returns true if an announcement or repeated replies of Pacemaker support the current state. */
@@ -363,6 +374,10 @@ bool haproxy_primary_polled(struct haproxy_primary *primary, bool exists, const 
  * Backends for reads do not match this pattern. Servers without checks are not changed there,
  * because nothing would correct a mistake. Servers in maintenance or drain mode are never changed.
  *
+ * A primary that is giving up its role is drained in the write backends. In the state "stopping"
+ * (NOLB), with its check disabled, it gets no new connections but keeps its sessions. This counts
+ * as blocked, so a server that remains the primary is unblocked when its request has expired.
+ *
  * A server with `track` takes its state from another server, and HAProxy refuses to change it. Its
  * clients are disconnected together with those of the server that it tracks.
  */
@@ -370,6 +385,7 @@ enum route_trigger {
     ROUTE_PROMOTION, /* The primary has just changed. */
     ROUTE_VERIFY,    /* Only correct the blocking. Other backends may still be in transition. */
     ROUTE_PERIODIC,  /* Also look for backends that mix roles, and for failing checks. */
+    ROUTE_DRAIN,     /* Only stop sending new connections to the first announced server. */
 };
 
 struct haproxy_route_request {
@@ -379,6 +395,8 @@ struct haproxy_route_request {
     const struct strlist *write_backends;
     const char *backend; /* The parameter, or NULL. */
     enum route_trigger trigger;
+    bool is_draining;          /* The primary has asked to be drained, and that has not expired. */
+    bool lets_sessions_finish; /* A drained server has closed its clients itself. */
 };
 
 struct haproxy_route {
@@ -390,6 +408,7 @@ struct haproxy_route {
     char *mixed;        /* A backend with replicas, if none routes to the primary only. */
     char *failed_check; /* The result of a check in `backend` that has marked the primary DOWN. */
     bool has_servers;   /* HAProxy has a server of the resource. */
+    bool has_running_check; /* A health check in progress would undo the draining when it ends. */
 };
 /* Fills *route, which the caller clears. */
 void haproxy_route_plan(const struct haproxy_stat *stat,

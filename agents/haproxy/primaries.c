@@ -90,23 +90,39 @@ struct haproxy_primary *haproxy_primaries_announce(struct haproxy_primaries *all
                          announcement->epoch == primary->announcement.epoch &&
                          str_eq(announcement->server[0].node, primary->announcement.server[0].node);
 
-    *primary = (struct haproxy_primary){
-        .announcement = *announcement, .state = PRIMARY_ELECTED, .is_confirmed = true};
+    *primary =
+        (struct haproxy_primary){.announcement = *announcement,
+                                 .state = PRIMARY_ELECTED,
+                                 .is_confirmed = true,
+                                 .drain_until_ms = is_repetition ? primary->drain_until_ms : 0,
+                                 .finish_by_ms = primary->finish_by_ms};
     return is_repetition ? NULL : primary;
 }
 
-bool haproxy_primaries_resign(struct haproxy_primaries *all, const char *resource, uint64_t epoch)
+struct haproxy_primary *haproxy_primaries_drain(struct haproxy_primaries *all, const char *resource,
+                                                uint64_t epoch, int64_t until_ms)
+{
+    struct haproxy_primary *primary = find(all, resource);
+
+    if (!primary || primary->state != PRIMARY_ELECTED || epoch < primary->announcement.epoch)
+        return NULL;
+    primary->drain_until_ms = until_ms;
+    return primary;
+}
+
+struct haproxy_primary *haproxy_primaries_resign(struct haproxy_primaries *all,
+                                                 const char *resource, uint64_t epoch)
 {
     struct haproxy_primary *primary = find(all, resource);
 
     if (!primary || epoch < primary->announcement.epoch)
-        return false;
+        return NULL;
     primary->state = PRIMARY_NONE;
     primary->is_confirmed = false;
     primary->has_resigned = true;
     primary->contradicting_polls = 0;
     primary->agreeing_polls = 0;
-    return true;
+    return primary;
 }
 
 void haproxy_primaries_unconfirm(struct haproxy_primaries *all, bool may_have_missed_messages)

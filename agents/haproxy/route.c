@@ -189,13 +189,21 @@ static size_t backend_size(const struct server *servers, size_t count)
 
 /* ---- backends in which only the elected primary may be up ---- */
 
+/* Returns true if the server gets no new connections, but keeps its sessions. */
+static bool is_drained(const struct server *server)
+{
+    return has_status(server, "NOLB");
+}
+
 /*
- * Returns true if the server is blocked, that is, down with its health check disabled. The caller
- * must exclude tracking servers, which never have a check status.
+ * Returns true if the server is blocked, that is, down or drained with its health check disabled.
+ * The caller must exclude tracking servers, which never have a check status.
  */
 static bool is_forced_down(const struct server *server)
 {
-    return has_status(server, "DOWN") && !*server->row->field[HAPROXY_CHECK];
+    if (*server->row->field[HAPROXY_CHECK])
+        return false;
+    return has_status(server, "DOWN") || is_drained(server);
 }
 
 /* Returns true if the server has passed a health check, or has none. */
@@ -233,10 +241,21 @@ static void block(struct haproxy_route *route, const struct server *server, bool
 {
     if (!is_in_service(server))
         return;
-    if (!is_forced_down(server))
+    if (!is_forced_down(server) || is_drained(server))
         set_health(route, server, false, true);
     if (is_up(server) || is_promotion)
         strlist_add(&route->to_disconnect, name_of(server));
+}
+
+/*
+ * Returns true if a former primary's last replies may still be on their way to its clients. Marking
+ * it down would shut down their sessions.
+ */
+static bool is_delivering(const struct server *server, const struct haproxy_route_request *request)
+{
+    if (!request->lets_sessions_finish || !is_drained(server) || !is_forced_down(server))
+        return false;
+    return atoi(server->row->field[HAPROXY_SESSIONS]) > 0;
 }
 
 static void unblock(struct haproxy_route *route, const struct server *server, bool is_promotion)
@@ -324,9 +343,9 @@ static void pin_backend(struct haproxy_route *route, const struct server *server
 
         bool is_blocked = must_be_blocked(server, primary->state, is_primary_identified);
 
-        if (is_blocked)
+        if (is_blocked && !is_delivering(server, request))
             block(route, server, is_promotion);
-        else
+        else if (!is_blocked && !request->is_draining)
             unblock(route, server, is_promotion && server->index == PRIMARY_INDEX);
         if (primary->state != PRIMARY_RESOURCE_DELETED)
             list_server(route, server, &primary->announcement, is_blocked);
@@ -421,6 +440,30 @@ static void plan_backends(struct haproxy_route *route, const struct haproxy_stat
     route->mixed = mixed && !is_served ? xstrdup(mixed) : NULL;
 }
 
+/* Drains the primary in the write backends, and disables its check, which would undo that. */
+static void plan_drain(struct haproxy_route *route, const struct server *servers, size_t count,
+                       const struct haproxy_route_request *request)
+{
+    for (const struct server *server = servers; server < servers + count; server++) {
+        const char *const *field = server->row->field;
+
+        if (server->index != PRIMARY_INDEX || is_tracking(server) || !is_in_service(server))
+            continue;
+        if (!is_up(server) || is_forced_down(server))
+            continue;
+        if (!strlist_contains(request->write_backends, field[HAPROXY_PROXY]))
+            continue;
+        if (best_claim_on(server->row, request) > (int)request->primary->state)
+            continue;
+
+        cleanup_free char *name = name_of(server);
+
+        strlist_add(&route->down,
+                    xasprintf("disable health %s;set server %s health stopping;", name, name));
+        route->has_running_check |= str_starts(field[HAPROXY_CHECK], "* ");
+    }
+}
+
 /* Extends to_disconnect by the servers that track one in it, directly or through other servers. */
 static void disconnect_tracking_servers(struct haproxy_route *route, const struct server *servers,
                                         size_t count)
@@ -477,7 +520,10 @@ void haproxy_route_plan(const struct haproxy_stat *stat,
                          identify_servers(servers, count, announcement, true);
     if (request->primary->state == PRIMARY_RESOURCE_DELETED)
         route->has_servers = false;
-    plan_backends(route, stat, servers, count, request);
+    if (request->trigger == ROUTE_DRAIN)
+        plan_drain(route, servers, count, request);
+    else
+        plan_backends(route, stat, servers, count, request);
     disconnect_tracking_servers(route, servers, count);
     if (request->trigger == ROUTE_PERIODIC && request->primary->state == PRIMARY_ELECTED)
         route->failed_check = find_failed_check(servers, count, request->backend);

@@ -190,12 +190,12 @@ static bool is_check_pending(const struct haproxy_row *row)
     if (str_starts(status, "UP ")) /* "UP 1/3" means that the server is going down. */
         return true;
     /*
-     * L7OKC means that the server responds but is busy with a script. Each HAProxy notices that at
-     * a different time. The virtual IP would move to the last one, away from the client that waits
-     * for the script.
+     * NOLB means that the server is handing over its role, or is busy with a script. Each HAProxy
+     * notices that at a different time. The virtual IP would move to the last one, away from the
+     * clients that wait for their replies.
      */
     if (str_starts(status, "NOLB"))
-        return str_eq(check, "L7OKC");
+        return true;
     return str_eq(status, "UP") && (str_eq(check, "INI") || str_eq(check, "UNK"));
 }
 

@@ -8,6 +8,7 @@
 #include "haproxy/haproxy.h"
 
 #include "common/blocked.h"
+#include "common/drain_messages.h"
 #include "lib/base/log.h"
 #include "lib/corosync/cpg_group.h"
 #include "lib/pacemaker/cib.h"
@@ -23,11 +24,19 @@
 /* A health check in flight, or a concurrent reload, can undo an update. So it is verified. */
 #define VERIFY_MS   200
 #define VERIFY_RUNS 5
+/* A primary repeats its request to be drained much more often than this. */
+#define DRAIN_MS 500
+/* Draining waits this long for a health check in progress, which normally takes a millisecond. */
+#define CHECK_WAIT_MS 100
+/* After a handover, slow clients have this long to read what the previous primary sent them. */
+#define FINISH_MS 10000
 
 /* An update of HAProxy works on a snapshot of all resources. A promoted one comes first. */
 struct update {
     struct update *next;
     enum route_trigger trigger;
+    int64_t queued_ms;
+    char *reply; /* The message to send to the group after the update, or NULL. */
     size_t count;
     struct haproxy_primary primary[];
 };
@@ -36,6 +45,8 @@ struct haproxy_updater {
     const struct ocf_context *context;
     const char *backend;
     struct haproxy_primaries primaries;
+    struct cpg_group *group;
+    bool needs_hello; /* DRAIN_HELLO has not been sent since the membership changed. */
     struct loop_timer *periodic, *verify;
     int verify_runs; /* The number of verifications that remain. */
 
@@ -126,12 +137,16 @@ static int update_resource(const struct haproxy_updater *updater, size_t index,
     cleanup_free char *socket = haproxy_socket(updater->context), *reply = NULL, *names = NULL;
     cleanup_haproxy_stat struct haproxy_stat stat = {0};
     cleanup_strlist struct strlist write_backends = {0};
-    const struct haproxy_route_request request = {.primary = &updater->running->primary[index],
-                                                  .all = updater->running->primary,
-                                                  .count = updater->running->count,
-                                                  .write_backends = &write_backends,
-                                                  .backend = updater->backend,
-                                                  .trigger = trigger};
+    const struct haproxy_primary *primary = &updater->running->primary[index];
+    const struct haproxy_route_request request = {
+        .primary = primary,
+        .all = updater->running->primary,
+        .count = updater->running->count,
+        .write_backends = &write_backends,
+        .backend = updater->backend,
+        .trigger = trigger,
+        .is_draining = clock_ms() < primary->drain_until_ms,
+        .lets_sessions_finish = clock_ms() < primary->finish_by_ms};
     int rc = haproxy_request(socket, "show stat", deadline_in(REQUEST_MS), &reply);
 
     if (rc)
@@ -142,6 +157,11 @@ static int update_resource(const struct haproxy_updater *updater, size_t index,
     names = state_file_read(updater->context->run_dir, WRITE_BACKENDS_FILE);
     strlist_split(names ? names : "", &write_backends);
     haproxy_route_plan(&stat, &request, route);
+
+    bool may_wait = request.is_draining && clock_ms() < updater->running->queued_ms + CHECK_WAIT_MS;
+
+    if (route->has_running_check && may_wait)
+        return -EINPROGRESS;
     return send_commands(updater->context, socket, route);
 }
 
@@ -243,6 +263,18 @@ static int update_run(void *data)
     return result.is_incomplete ? -EAGAIN : 0;
 }
 
+static int drain_run(void *data)
+{
+    int rc;
+
+    do {
+        cleanup_haproxy_route struct haproxy_route route = {0};
+
+        rc = update_resource(data, 0, ROUTE_DRAIN, &route);
+    } while (rc == -EINPROGRESS && deadline_sleep(deadline_in(CHECK_WAIT_MS), 1));
+    return rc < 0 ? rc : 0;
+}
+
 static int poll_run(void *data)
 {
     struct haproxy_updater *updater = data;
@@ -258,6 +290,12 @@ static int poll_run(void *data)
 
 /* ---- event loop ---- */
 
+/* Sends a message to the group. Returns false if that is not possible now. */
+static bool send_message(struct haproxy_updater *updater, const char *text)
+{
+    return cpg_group_send(updater->group, text, strlen(text)) == 0;
+}
+
 static void start_next_update(void *data, int rc)
 {
     struct haproxy_updater *updater = data;
@@ -267,16 +305,26 @@ static void start_next_update(void *data, int rc)
     /* HAProxy is probably restarting, with a list of blocked servers that may be out of date. */
     if (rc && !loop_timer_is_running(updater->verify))
         loop_timer_start(updater->verify, VERIFY_MS);
+    if (updater->running && updater->running->reply) {
+        (void)send_message(updater, updater->running->reply);
+        free(updater->running->reply);
+    }
     free(updater->running);
     updater->running = updater->queue;
     if (!updater->running)
         return;
     updater->queue = updater->running->next;
-    (void)worker_start(updater->update_worker, update_run, start_next_update);
+    (void)worker_start(updater->update_worker,
+                       updater->running->trigger == ROUTE_DRAIN ? drain_run : update_run,
+                       start_next_update);
 }
 
-/* Queues an update of all resources. `first` is the index of the resource to begin with. */
-static void queue_update(struct haproxy_updater *updater, enum route_trigger trigger, size_t first)
+/*
+ * Queues an update of all resources, beginning with `first`, which is one of them. `reply` is NULL
+ * or a message that is sent to the group afterwards.
+ */
+static void queue_update(struct haproxy_updater *updater, enum route_trigger trigger,
+                         const struct haproxy_primary *first, const char *reply)
 {
     const struct haproxy_primaries *all = &updater->primaries;
     struct update *update, **last = &updater->queue;
@@ -285,9 +333,11 @@ static void queue_update(struct haproxy_updater *updater, enum route_trigger tri
         return;
     update = xcalloc(1, sizeof(*update) + all->count * sizeof(all->primary[0]));
     update->trigger = trigger;
+    update->reply = reply ? xstrdup(reply) : NULL;
+    update->queued_ms = clock_ms();
     update->count = all->count;
     for (size_t i = 0; i < all->count; i++)
-        update->primary[i] = all->primary[(first + i) % all->count];
+        update->primary[i] = all->primary[((size_t)(first - all->primary) + i) % all->count];
     while (*last)
         last = &(*last)->next;
     *last = update;
@@ -305,17 +355,51 @@ static void on_verify_timer(void *data)
     struct haproxy_updater *updater = data;
 
     if (!updater->queue)
-        queue_update(updater, ROUTE_VERIFY, 0);
+        queue_update(updater, ROUTE_VERIFY, updater->primaries.primary, NULL);
     if (updater->verify_runs > 0)
         updater->verify_runs--;
     if (updater->verify_runs > 0)
         loop_timer_start(updater->verify, VERIFY_MS);
 }
 
+/* Stops new connections to a primary that is about to close its clients, and confirms that. */
+static void handle_drain_request(struct haproxy_updater *updater, const char *resource,
+                                 uint64_t epoch, uint64_t number)
+{
+    const struct haproxy_primary *primary =
+        haproxy_primaries_drain(&updater->primaries, resource, epoch, clock_ms() + DRAIN_MS);
+    cleanup_free char *reply = xasprintf(DRAIN_REPLY, resource, number);
+
+    if (!primary) {
+        (void)send_message(updater, reply);
+        return;
+    }
+    queue_update(updater, ROUTE_DRAIN, primary, reply);
+    verify_after(updater, DRAIN_MS);
+}
+
+/* Stops new connections to a server that has exited or become a replica. */
+static void handle_resignation(struct haproxy_updater *updater, const char *resource,
+                               uint64_t epoch)
+{
+    struct haproxy_primary *primary =
+        haproxy_primaries_resign(&updater->primaries, resource, epoch);
+
+    if (!primary)
+        return;
+    primary->finish_by_ms = clock_ms() < primary->drain_until_ms ? clock_ms() + FINISH_MS : 0;
+    primary->drain_until_ms = 0;
+    queue_update(updater, ROUTE_DRAIN, primary, NULL);
+    verify_after(updater, SUCCESSOR_MS);
+}
+
 static void on_message(void *data, struct cpg_group_member from, const void *bytes, size_t length)
 {
     struct haproxy_updater *updater = data;
+    cleanup_free char *text = strndup(bytes, length);
+    char resource[ANNOUNCEMENT_NAME_SIZE];
     struct announcement announcement;
+    uint64_t epoch, number;
 
     if (announcement_read(bytes, length, &announcement) == 0) {
         const struct haproxy_primary *changed =
@@ -323,13 +407,19 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
 
         if (!changed)
             return;
-        queue_update(updater, ROUTE_PROMOTION, (size_t)(changed - updater->primaries.primary));
+        queue_update(updater, ROUTE_PROMOTION, changed, NULL);
         verify_after(updater, VERIFY_MS);
-    } else if (resignation_read(bytes, length, announcement.resource, &announcement.epoch) &&
-               haproxy_primaries_resign(&updater->primaries, announcement.resource,
-                                        announcement.epoch)) {
-        verify_after(updater, SUCCESSOR_MS);
+    } else if (resignation_read(bytes, length, resource, &epoch)) {
+        handle_resignation(updater, resource, epoch);
+    } else if (sscanf(text, DRAIN_REQUEST_SCAN, resource, &epoch, &number) == 3) {
+        handle_drain_request(updater, resource, epoch, number);
     }
+}
+
+static void send_hello(struct haproxy_updater *updater)
+{
+    if (updater->needs_hello && send_message(updater, DRAIN_HELLO))
+        updater->needs_hello = false;
 }
 
 static void on_membership(void *data, const uint32_t *nodes, size_t count)
@@ -337,6 +427,8 @@ static void on_membership(void *data, const uint32_t *nodes, size_t count)
     struct haproxy_updater *updater = data;
 
     haproxy_primaries_unconfirm(&updater->primaries, false);
+    updater->needs_hello = true;
+    send_hello(updater);
 }
 
 static void on_corosync_lost(void *data, int rc)
@@ -396,7 +488,8 @@ static void on_periodic_timer(void *data)
     struct haproxy_updater *updater = data;
 
     if (!worker_busy(updater->update_worker) && !updater->verify_runs)
-        queue_update(updater, ROUTE_PERIODIC, 0);
+        queue_update(updater, ROUTE_PERIODIC, updater->primaries.primary, NULL);
+    send_hello(updater);
     poll_unconfirmed(updater);
     loop_timer_start(updater->periodic, PERIODIC_MS);
 }
@@ -430,5 +523,5 @@ void haproxy_updater_open(struct loop *loop, const struct ocf_context *context,
     updater->verify = loop_timer_new(loop, on_verify_timer, updater);
     updater->periodic = loop_timer_new(loop, on_periodic_timer, updater);
     loop_timer_start(updater->periodic, PERIODIC_MS);
-    (void)cpg_group_open(loop, HELPER_CPG_GROUP, &events, updater);
+    updater->group = cpg_group_open(loop, HELPER_CPG_GROUP, &events, updater);
 }

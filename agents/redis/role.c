@@ -18,10 +18,16 @@
 /* A server with a small dataset is gone within this time after SIGKILL. */
 #define EXIT_WAIT_MS 20
 
-/* Sends REPLICAOF, and confirms the new role with INFO. */
+/*
+ * Sends REPLICAOF, and confirms the new role with INFO. A demotion closes the clients first, since
+ * blocked ones would otherwise get the error UNBLOCKED.
+ */
 static enum ocf_exit change_role(const struct redis_server *server, struct redis_view *view,
                                  enum redis_role role)
 {
+    static const char *const close_clients[] = {"CLIENT", "KILL", "TYPE", "normal", NULL};
+    static const char *const detach[] = {"REPLICAOF", REDIS_DETACHED_HOST, REDIS_DETACHED_PORT,
+                                         NULL};
     struct deadline deadline =
         deadline_min(server->context->deadline, deadline_in(SERVER_RESPONSE_MS));
     bool is_promotion = role == REDIS_ROLE_PRIMARY;
@@ -31,8 +37,7 @@ static enum ocf_exit change_role(const struct redis_server *server, struct redis
     if (is_promotion)
         rc = redis_command_args(view->client, deadline, NULL, "REPLICAOF", "NO", "ONE");
     else
-        rc = redis_command_args(view->client, deadline, NULL, "REPLICAOF", REDIS_DETACHED_HOST,
-                                REDIS_DETACHED_PORT);
+        rc = redis_command_after(view->client, deadline, close_clients, detach);
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "%s: REPLICAOF failed: %s", action,
                         redis_view_error(view, rc));

@@ -24,6 +24,7 @@
 #include "watch/pacemaker/epochs.h"
 #include "watch/pacemaker/failure.h"
 #include "watch/routing/announcements.h"
+#include "watch/routing/drain.h"
 #include "watch/server/commands.h"
 #include "watch/server/process.h"
 #include "watch/server/witness.h"
@@ -40,8 +41,7 @@ static void apply_effect(struct watch *watch, const struct protocol_effect *effe
     case PROTOCOL_EFFECT_RESUME:
     case PROTOCOL_EFFECT_MIN_REPLICAS:
     case PROTOCOL_EFFECT_DROP_CLIENTS:
-        commands_execute(watch->commands, effect);
-        snapshots_refresh(watch->snapshots); /* An outstanding INFO predates this command. */
+        drain_execute(watch->drain, effect);
         break;
     case PROTOCOL_EFFECT_STOP:
     case PROTOCOL_EFFECT_CONTINUE:

@@ -61,8 +61,11 @@ static int wait_for_reply(struct redis_wire *wire, struct deadline deadline, str
 
 static int receive(struct redis_client *client, struct deadline deadline, struct strlist *reply)
 {
-    int rc = wait_for_reply(&client->wire, deadline, reply);
+    /* The reply may have arrived together with the previous one. */
+    int rc = redis_wire_reply(&client->wire, reply);
 
+    if (!rc && !reply->count)
+        rc = wait_for_reply(&client->wire, deadline, reply);
     client->broken = rc && !reply->count;
     if (rc && reply->count)
         client->error_text = steal_pointer(&reply->item[0]);
@@ -81,6 +84,21 @@ int redis_command(struct redis_client *client, struct deadline deadline, struct 
         return -ECONNRESET;
     redis_wire_queue(&client->wire, argv);
     return receive(client, deadline, reply ? reply : &discarded);
+}
+
+int redis_command_after(struct redis_client *client, struct deadline deadline,
+                        const char *const *first, const char *const *argv)
+{
+    cleanup_strlist struct strlist reply = {0};
+    int rc;
+
+    if (client && !client->broken)
+        redis_wire_queue(&client->wire, first);
+    rc = redis_command(client, deadline, NULL, argv);
+    if (rc && rc != -EREMOTEIO)
+        return rc;
+    free(steal_pointer(&client->error_text));
+    return receive(client, deadline, &reply);
 }
 
 /* ---- Opening and closing ---- */

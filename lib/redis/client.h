@@ -96,6 +96,12 @@ int redis_command(struct redis_client *client, struct deadline deadline, struct 
 /* Takes the command as arguments: redis_command_args(c, d, &reply, "CONFIG", "GET", "dir"). */
 #define redis_command_args(client, deadline, reply, ...)                                           \
     redis_command(client, deadline, reply, (const char *const[]){__VA_ARGS__, NULL})
+/*
+ * Works like redis_command(), but sends the command `first` in the same write, so that the server
+ * executes both without serving another client in between. The reply to `first` is ignored.
+ */
+int redis_command_after(struct redis_client *client, struct deadline deadline,
+                        const char *const *first, const char *const *argv);
 /* Returns the value of `field` in a reply of field/value pairs, or NULL if it is absent. */
 const char *redis_field(const struct strlist *reply, const char *field);
 

@@ -2,6 +2,8 @@
 """Tests the agent as an instance of a promotable clone without redis-watch, which cannot run because there is no
 corosync. The agent must report that, and must not promote."""
 
+import socket
+
 import pytest
 
 import ocf
@@ -89,6 +91,19 @@ def test_demotion_leaves_a_detached_replica_with_all_data(pair, until):
     one.must("demote")
     assert (one.role, one.info()["master_port"]) == ("slave", "1")
     assert one.call("DBSIZE") == 1000
+
+
+@pytest.mark.parametrize("rules", [(), ("-client|kill",)], ids=["closed", "without-client-kill"])
+def test_demotion_closes_blocked_clients_if_it_may(pair, until, rules):
+    """They must not get the error UNBLOCKED. If the ACL forbids closing them, the demotion still succeeds."""
+    one, _ = pair()
+    one.call("ACL", "SETUSER", "default", *rules)
+    with socket.create_connection(("127.0.0.1", one.port), timeout=30) as blocked:
+        blocked.sendall(b"BRPOP jobs 0\r\n")
+        until(lambda: one.info()["blocked_clients"] == "1", "the client is blocked")
+        one.must("demote")
+        assert blocked.recv(10) == (b"-UNBLOCKED" if rules else b"")
+    assert one.role == "slave"
 
 
 @pytest.mark.gate

@@ -432,7 +432,7 @@ class Cluster:
         script = f"import socket; s = socket.socket(socket.AF_UNIX); s.connect('{STATS_SOCKET}'); " \
                    f"s.sendall(b'show servers state {backend}\\n'); print(s.makefile().read())"
         rows = (line.split() for line in self.node(name).output(["python3", "-c", script]).splitlines()[2:])
-        return {row[3] for row in rows if row and row[5] != "0"}
+        return {row[3] for row in rows if row and row[5] not in ("0", "3")}  # Stopped or stopping
 
     def visits(self, writes=None, reads=None, **numbers):
         """Returns a group of HAProxy clients that is not started yet. They use the virtual IP by

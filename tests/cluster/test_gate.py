@@ -18,6 +18,7 @@ import time
 import pytest
 
 from cluster.harness import HAPROXY_CFG
+from cluster.role_change_clients import Clients
 from cluster.test_full_outage import power_off_in_turn
 from cluster.test_partitions import heal_partition
 from demo.play import Demo
@@ -89,8 +90,12 @@ def test_partitioned_primary_stops_writes_before_the_failover(unfenced, observed
 
 
 def test_planned_move_loses_no_write(cluster, observed):
-    """This includes writes that no replica had confirmed."""
-    cluster.move_primary_to("n3" if cluster.wait_healthy() != "n3" else "n2")
+    """This includes writes that no replica had confirmed. Blocked clients are closed, and get no UNBLOCKED."""
+    old = cluster.wait_healthy()
+    with Clients(cluster) as clients:
+        blocked = [clients.blocked(address, old, "BRPOP", "jobs", 0) for address in (clients.vip, clients.direct(old))]
+        cluster.move_primary_to("n3" if old != "n3" else "n2")
+        assert [client.outcome() for client in blocked] == ["closed", "closed"]
     observed.wait_writes_after(time.monotonic(), 60)
     assert observed.finish().lost_acknowledged == []
 

@@ -35,6 +35,7 @@ static const struct announcement announcement = {
     "set server " backend "/" previous " health down; disconnect " backend "/" previous
 
 static bool is_periodic;
+static bool is_drain_request, is_draining, lets_sessions_finish;
 static bool is_replaced; /* Another resource has taken over the same servers. */
 static enum primary_state primary_state = PRIMARY_ELECTED;
 
@@ -47,14 +48,18 @@ static void plan(const char *servers, struct haproxy_route *route)
         {.announcement = announcement, .state = primary_state},
         {.announcement = {.resource = "cache", .count = 1, .server = {{"n1", "192.0.2.21", 6379}}},
          .state = PRIMARY_ELECTED}};
-    const struct haproxy_route_request request = {
+    struct haproxy_route_request request = {
         .primary = all,
         .all = all,
         .count = ARRAY_SIZE(all),
         .write_backends = &(struct strlist){.count = 1, .item = names},
         .backend = "own",
+        .is_draining = is_draining,
+        .lets_sessions_finish = lets_sessions_finish,
         .trigger = is_periodic ? ROUTE_PERIODIC : ROUTE_PROMOTION};
 
+    if (is_drain_request)
+        request.trigger = ROUTE_DRAIN;
     if (is_replaced)
         all[1].announcement = announcement;
     assert_int_equal(haproxy_stat_read(servers, &stat), 0);
@@ -185,6 +190,47 @@ static void without_a_primary_only_write_backends_are_blocked(void **state)
     is_replaced = false;
     primary_state = PRIMARY_ELECTED;
     is_periodic = false;
+}
+
+static void the_primary_is_drained_only_in_write_backends(void **state)
+{
+    cleanup_haproxy_route struct haproxy_route route;
+
+    is_drain_request = true;
+    check_commands(HEAD N1("pinned", "DOWN") N2("pinned", "UP") N2("own", "UP") N2("reads", "UP"),
+                   "disable health pinned/n2;set server pinned/n2 health stopping;");
+    check_commands(HEAD N2("pinned", "DOWN"), "");
+    check_commands(HEAD N2("pinned", "DRAIN"), "");
+    plan(HEAD ROW("pinned", "n2", "192.0.2.12", "UP", "* L7OK"), &route);
+    assert_true(route.has_running_check);
+    is_drain_request = false;
+}
+
+static void a_server_that_remains_the_primary_does_not_stay_drained(void **state)
+{
+    is_periodic = is_draining = true;
+    check_commands(HEAD ROW("pinned", "n2", "192.0.2.12", "NOLB", ""), "");
+    is_draining = false;
+    check_commands(HEAD ROW("pinned", "n2", "192.0.2.12", "NOLB", ""), UNBLOCK("n2"));
+    /* This server is busy with a script, and was drained by its own health check. */
+    check_commands(HEAD ROW("pinned", "n2", "192.0.2.12", "NOLB", "L7OKC"), "");
+    is_periodic = false;
+}
+
+#define DRAINED_N1(check, sessions)                                                                \
+    HEAD "pinned,n1,NOLB,2," check ",192.0.2.11:6379," sessions ",,,\n" N2("pinned", "UP")
+
+static void sessions_of_a_drained_server_may_finish(void **state)
+{
+    lets_sessions_finish = true;
+    check_commands(DRAINED_N1("", "1"), "");
+    check_commands(DRAINED_N1("", "0"), BLOCK("n1") " disconnect pinned/n1");
+    lets_sessions_finish = false;
+    check_commands(DRAINED_N1("", "1"), BLOCK("n1") " disconnect pinned/n1");
+    /* A restarted haproxy-watch must not mistake the former primary for a usable server. */
+    primary_state = PRIMARY_UNKNOWN;
+    check_commands(DRAINED_N1("", "1"), BLOCK("n1") " disconnect pinned/n1");
+    primary_state = PRIMARY_ELECTED;
 }
 
 static void check_mixed(const char *servers, const char *backend)
@@ -342,6 +388,9 @@ int main(void)
         cmocka_unit_test(the_named_backend_routes_to_the_primary_only),
         cmocka_unit_test(a_write_backend_admits_only_the_elected_primary),
         cmocka_unit_test(without_a_primary_only_write_backends_are_blocked),
+        cmocka_unit_test(the_primary_is_drained_only_in_write_backends),
+        cmocka_unit_test(a_server_that_remains_the_primary_does_not_stay_drained),
+        cmocka_unit_test(sessions_of_a_drained_server_may_finish),
         cmocka_unit_test(mixed_backends_are_detected),
         cmocka_unit_test(only_a_failed_check_of_the_primary_is_reported),
         cmocka_unit_test(servers_without_checks_are_not_changed),

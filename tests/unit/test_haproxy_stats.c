@@ -42,10 +42,11 @@ static const struct sample samples[] = {
     {"2,,,a,UP 1/3,,L7RSP,redis,,,\n", .is_pending = true},
     {"2,,,a,NOLB,,L7OKC,redis,,,\n2,,,b,DOWN,,L7RSP,redis,,,\n", .is_pending = true},
     {"2,,,a,NOLB,,* L7OKC,redis,,,\n", .is_pending = true},
+    {"2,,,a,NOLB,,,redis,,,\n2,,,b,DOWN,,,redis,,,\n", .is_pending = true},
     {"2,,,a,UP 1/3,,L7RSP,redis,,,\n2,,,b,UP,,L7OK,redis,,,\n", .service_problem = NULL},
     {"2,,,a,DOWN 1/2,,L7OK,redis,,,\n2,,,b,MAINT,,INI,redis,,,\n2,,,c,MAINT (via "
      "redis/b),,,redis,,,\n"
-     "2,,,d,DRAIN,,L7OK,redis,,,\n2,,,e,NOLB,,L7OK,redis,,,\n",
+     "2,,,d,DRAIN,,L7OK,redis,,,\n2,,,e,DOWN,,,redis,,,\n",
      .service_problem = "[haproxy-no-server] no usable server in any backend: 0 of 5"},
     {"2,,,a,UP,,L7OK,other,,,\n2,,,a,DOWN,,L4CON,redis,,,\n" BACK, .backend = "redis",
      .service_problem = "[haproxy-no-server] no usable server in redis: 0 of 1"},

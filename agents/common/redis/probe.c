@@ -457,7 +457,11 @@ void redis_probe(const struct redis_server *server, struct deadline deadline,
                  struct redis_view *view)
 {
     probe_once(server, deadline, view);
-    if (has_exited_during_probe(view)) {
+
+    /* redis-watch closes the clients of a server whose role changes, including this one. */
+    bool may_have_been_closed = view->state == REDIS_UNRESPONSIVE && !view->timed_out;
+
+    if (may_have_been_closed || has_exited_during_probe(view)) {
         redis_view_close(view);
         probe_once(server, deadline, view);
     }

@@ -71,6 +71,7 @@ struct watch {
     struct poller *poller;
     struct certificate_monitor *certificate_monitor;
     struct announcer *announcer;
+    struct drain *drain;
     struct decision_log *decision_log;
     struct agent_socket *agent_socket;
     struct report_socket *report_socket;

@@ -14,6 +14,7 @@
 #include "watch/clients/endpoint_probes.h"
 #include "watch/core/node_map.h"
 #include "watch/monitor/snapshot.h"
+#include "watch/routing/drain.h"
 #include "watch/routing/haproxy_fallback.h"
 #include "watch/server/witness.h"
 #include <errno.h>
@@ -194,6 +195,7 @@ static void on_group_changed(void *data, const uint32_t *nodes, size_t count)
 {
     struct announcer *announcer = data;
 
+    drain_on_group_changed(announcer->watch->drain);
     announcer->needs_repeat = true;
     repeat_announcement(announcer);
 }
@@ -229,6 +231,7 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
     if (from.node != watch->protocol.config.self)
         handle_witness_report(watch, text);
     endpoint_probes_on_message(watch->endpoint_probes, text);
+    drain_on_message(watch->drain, from, text);
     haproxy_fallback_on_message(announcer->haproxy_fallback, text);
     /* If a self-check is already running, its result also serves this request. */
     if (request_matches(text, SELFCHECK_COMMAND, watch->context.instance))
@@ -248,5 +251,6 @@ struct announcer *announcer_open(struct watch *watch)
     announcer->haproxy_fallback = haproxy_fallback_open(watch->loop, watch->context.instance);
     announcer->group = cpg_group_open(watch->loop, HELPER_CPG_GROUP, &events, announcer);
     watch->endpoint_probes = endpoint_probes_open(watch, announcer->group);
+    watch->drain = drain_open(watch, announcer->group);
     return announcer;
 }

@@ -224,6 +224,17 @@ void commands_execute(struct commands *commands, const struct protocol_effect *e
     }
 }
 
+void commands_close_clients(struct commands *commands, enum protocol_effect_kind kind,
+                            bool includes_subscribers)
+{
+    if (was_rejected(commands, kind, REJECTION_EXPIRY_MS))
+        return;
+    (void)commands_send(commands, NULL, NULL, COMMAND("CLIENT", "KILL", "TYPE", "normal"));
+    /* With RESP3, a subscriber can also write and block. */
+    if (includes_subscribers)
+        (void)commands_send(commands, NULL, NULL, COMMAND("CLIENT", "KILL", "TYPE", "pubsub"));
+}
+
 struct commands *commands_open(struct watch *watch)
 {
     struct commands *commands = xcalloc(1, sizeof(*commands));

@@ -28,6 +28,16 @@ void commands_config_set(struct commands *commands, const char *name, const char
 /* Executes an order. Without a connection this does nothing, and the protocol repeats the order. */
 void commands_execute(struct commands *commands, const struct protocol_effect *effect);
 
+/*
+ * Closes the server's clients ahead of an order of this kind, which the caller must execute before
+ * it returns to the event loop. Both then leave in one write, and Redis executes them without
+ * serving a client in between. Unlike MULTI and EXEC, that needs no further ACL permission, and the
+ * order succeeds even if CLIENT KILL is rejected. Nothing is closed for an order that the server is
+ * known to reject.
+ */
+void commands_close_clients(struct commands *commands, enum protocol_effect_kind kind,
+                            bool includes_subscribers);
+
 /* Closes the connection to the server and forgets which orders it has rejected. */
 void commands_disconnect(struct commands *commands);
 

@@ -1,0 +1,305 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * REPLICAOF sends the error UNBLOCKED to every blocked client, and a former primary answers writes
+ * with READONLY. Many libraries treat both as fatal, but reconnect after a closed connection. So
+ * clients are closed together with the REPLICAOF, after these preparations:
+ *
+ * - A primary that hands over has every HAProxy stop sending it new connections, or its clients
+ *   would come straight back. It then waits for pending replies, which CLIENT KILL would discard.
+ * - A replica checks whether any client is blocked. If none is, its readers stay connected.
+ *
+ * Both have a time limit, and end at once when the protocol issues another order. A primary that
+ * gives up its role for safety is not held back at all.
+ */
+#include "watch/routing/drain.h"
+
+#include "common/announcement.h"
+#include "common/drain_messages.h"
+#include "lib/base/clock.h"
+#include "lib/base/log.h"
+#include "lib/process/sockets.h"
+#include "watch/monitor/snapshot.h"
+#include "watch/server/commands.h"
+#include <errno.h>
+#include <string.h>
+
+#define HAPROXY_WAIT_MS 200 /* A healthy haproxy-watch replies within a few milliseconds. */
+#define PAUSE_LIMIT_MS  800 /* Slow readers are waited for until the pause has lasted this long. */
+#define ROUND_MS        20  /* The interval between checks for pending replies. */
+#define REPLICA_WAIT_MS 50  /* The time limit for asking a replica about blocked clients. */
+
+enum step {
+    STEP_IDLE,
+    STEP_ROUTING,  /* Waiting for the replies of haproxy-watch. */
+    STEP_QUERYING, /* Waiting for the server to describe its clients. */
+    STEP_RESTING,  /* Waiting for the next round. */
+};
+
+struct drain {
+    struct watch *watch;
+    struct cpg_group *group;
+    struct loop_timer *limit_timer, *step_timer;
+    struct strlist routers; /* Each haproxy-watch that replies to requests, as NODE/PID. */
+    int64_t paused_ms;      /* When the latest pause was ordered. */
+    /* The previous order that set a role was a seal that closed clients. They may be coming back.
+     */
+    bool was_closed_at_seal;
+
+    /* These describe the order that is being held back. */
+    enum step step;
+    struct protocol_effect order;
+    bool is_primary;
+    bool has_blocked_clients;
+    uint64_t request;            /* Identifies the latest request to HAProxy or query. */
+    struct strlist replied;      /* The routers that have replied to that request. */
+    struct strlist slow_readers; /* The IDs of the clients with pending replies. */
+};
+
+/* A query whose reply is outstanding. */
+struct query {
+    struct drain *drain;
+    uint64_t request;
+};
+
+/* ---- Sending the order ---- */
+
+static void send_order(struct drain *drain, const struct protocol_effect *order)
+{
+    commands_execute(drain->watch->commands, order);
+    snapshots_refresh(drain->watch->snapshots); /* An outstanding INFO predates this command. */
+}
+
+/* Closes the clients if necessary, and sends the order that was held back. */
+static void release_order(struct drain *drain)
+{
+    struct watch *watch = drain->watch;
+    /* The protocol regards an order as lost once the connection has been replaced. */
+    bool is_lost = drain->order.order <= watch->protocol.commands.last_before_reconnect;
+    bool must_close = drain->is_primary || drain->has_blocked_clients || drain->was_closed_at_seal;
+
+    drain->step = STEP_IDLE;
+    loop_timer_stop(drain->limit_timer);
+    loop_timer_stop(drain->step_timer);
+    if (drain->slow_readers.count)
+        log_warning("closing %zu clients that have not read their replies in time",
+                    drain->slow_readers.count);
+    strlist_clear(&drain->slow_readers);
+    if (is_lost)
+        return;
+    if (must_close)
+        commands_close_clients(watch->commands, drain->order.kind, drain->is_primary);
+    drain->was_closed_at_seal = must_close && drain->order.kind == PROTOCOL_EFFECT_SEAL;
+    send_order(drain, &drain->order);
+}
+
+static void on_limit_timer(void *drain)
+{
+    release_order(drain);
+}
+
+/* ---- Asking the server about its clients ---- */
+
+static void send_query(struct drain *drain, redis_reply_fn on_reply, const char *const *argv)
+{
+    struct query *query = xcalloc(1, sizeof(*query));
+
+    *query = (struct query){.drain = drain, .request = ++drain->request};
+    drain->step = STEP_QUERYING;
+    loop_timer_stop(drain->step_timer);
+    if (commands_send(drain->watch->commands, on_reply, query, argv) == 0)
+        return;
+    free(query);
+    release_order(drain);
+}
+
+/* Frees a query. Returns its module, or NULL if the reply is no longer awaited. */
+static struct drain *finish_query(struct query *query)
+{
+    struct drain *drain = query->drain;
+    bool is_awaited = drain->step == STEP_QUERYING && query->request == drain->request;
+
+    free(query);
+    return is_awaited ? drain : NULL;
+}
+
+static void on_replica_info(void *query, const struct redis_reply *reply)
+{
+    struct drain *drain = finish_query(query);
+
+    if (!drain)
+        return;
+    if (reply->rc == 0 && reply->text)
+        drain->has_blocked_clients = !strstr(reply->text, "\nblocked_clients:0\r");
+    release_order(drain);
+}
+
+/* Returns true if a line of CLIENT LIST shows that the server waits for room in the socket. */
+static bool has_pending_reply(const char *client)
+{
+    return strstr(client, " events=rw ") || strstr(client, " events=w ");
+}
+
+/*
+ * Updates the slow readers from the reply to CLIENT LIST. Reads continue during a pause, so there
+ * may always be some pending reply. Only clients that have had one in every round are waited for.
+ */
+static void update_slow_readers(struct drain *drain, const char *client_list)
+{
+    cleanup_free char *text = xstrdup(client_list);
+    bool is_first_round = !drain->slow_readers.count;
+    struct strlist remaining = {0};
+    char *rest = text, *client;
+
+    while ((client = strsep(&rest, "\n"))) {
+        if (!has_pending_reply(client))
+            continue;
+        client[strcspn(client, " ")] = '\0';
+        if (is_first_round || strlist_contains(&drain->slow_readers, client))
+            strlist_add(&remaining, xstrdup(client));
+    }
+    strlist_clear(&drain->slow_readers);
+    drain->slow_readers = remaining;
+}
+
+static void on_client_list(void *query, const struct redis_reply *reply)
+{
+    struct drain *drain = finish_query(query);
+    bool must_wait = false;
+
+    if (!drain)
+        return;
+    if (reply->rc == 0 && reply->text) {
+        update_slow_readers(drain, reply->text);
+        must_wait = drain->slow_readers.count > 0;
+    } else if (reply->rc == -EREMOTEIO) {
+        /* CLIENT LIST is optional in the ACL. The kernel's send queues are a coarser measure. */
+        must_wait = port_unsent(drain->watch->server.port) > 0;
+    }
+    if (!must_wait) {
+        release_order(drain);
+        return;
+    }
+    drain->step = STEP_RESTING;
+    loop_timer_start(drain->step_timer, ROUND_MS);
+}
+
+/*
+ * Lists the clients. By the time of the reply, the server has also accepted the last connections
+ * that HAProxy made, so CLIENT KILL will not miss them.
+ */
+static void list_clients(struct drain *drain)
+{
+    send_query(drain, on_client_list, COMMAND("CLIENT", "LIST", "TYPE", "normal"));
+}
+
+/* ---- Asking HAProxy ---- */
+
+/* Begins a round. The request is repeated in each, because it expires and a reload undoes it. */
+static void start_round(struct drain *drain)
+{
+    const struct watch *watch = drain->watch;
+    cleanup_free char *text = xasprintf(DRAIN_REQUEST, watch->context.instance,
+                                        watch->protocol.own.epoch, ++drain->request);
+
+    strlist_clear(&drain->replied);
+    if (cpg_group_send(drain->group, text, strlen(text)) || !drain->routers.count) {
+        list_clients(drain);
+        return;
+    }
+    drain->step = STEP_ROUTING;
+    loop_timer_start(drain->step_timer, HAPROXY_WAIT_MS);
+}
+
+static void on_step_timer(void *data)
+{
+    struct drain *drain = data;
+
+    if (drain->step == STEP_RESTING) {
+        start_round(drain);
+        return;
+    }
+    log_warning("only %zu of %zu haproxy-watch daemons confirmed the handover in time",
+                drain->replied.count, drain->routers.count);
+    list_clients(drain);
+}
+
+static bool is_awaited_reply(const struct drain *drain, const char *text)
+{
+    char resource[ANNOUNCEMENT_NAME_SIZE];
+    uint64_t request;
+
+    if (drain->step != STEP_ROUTING || sscanf(text, DRAIN_REPLY_SCAN, resource, &request) != 2)
+        return false;
+    return request == drain->request && str_eq(resource, drain->watch->context.instance);
+}
+
+void drain_on_message(struct drain *drain, struct cpg_group_member from, const char *text)
+{
+    cleanup_free char *sender = xasprintf("%" PRIu32 "/%" PRIu32, from.node, from.pid);
+    bool is_known = strlist_contains(&drain->routers, sender);
+
+    if (!is_known && str_starts(text, DRAIN_HELLO)) {
+        strlist_add(&drain->routers, steal_pointer(&sender));
+    } else if (is_known && is_awaited_reply(drain, text)) {
+        strlist_add(&drain->replied, steal_pointer(&sender));
+        if (drain->replied.count >= drain->routers.count)
+            list_clients(drain);
+    }
+}
+
+void drain_on_group_changed(struct drain *drain)
+{
+    strlist_clear(&drain->routers);
+    strlist_clear(&drain->replied);
+}
+
+/* ---- Orders ---- */
+
+/* Returns true if the primary is known to be paused, and only because of a planned change. */
+static bool is_planned_handover(const struct protocol *p)
+{
+    return protocol_is_paused(p) && p->pause.reasons == PROTOCOL_PAUSE_HANDOVER;
+}
+
+static void hold_order(struct drain *drain, const struct protocol_effect *order)
+{
+    const struct protocol *p = &drain->watch->protocol;
+    int64_t pause_left_ms = drain->paused_ms + PAUSE_LIMIT_MS - clock_ms();
+
+    drain->order = *order;
+    drain->is_primary = protocol_is_primary(p);
+    drain->has_blocked_clients = false;
+    if (!drain->is_primary) {
+        loop_timer_start(drain->limit_timer, REPLICA_WAIT_MS);
+        send_query(drain, on_replica_info, COMMAND("INFO", "clients"));
+    } else if (is_planned_handover(p)) {
+        loop_timer_start(drain->limit_timer,
+                         pause_left_ms > HAPROXY_WAIT_MS ? pause_left_ms : HAPROXY_WAIT_MS);
+        start_round(drain);
+    } else {
+        release_order(drain);
+    }
+}
+
+void drain_execute(struct drain *drain, const struct protocol_effect *order)
+{
+    if (drain->step != STEP_IDLE)
+        release_order(drain);
+    if (order->kind == PROTOCOL_EFFECT_PAUSE)
+        drain->paused_ms = clock_ms();
+    if (order->kind == PROTOCOL_EFFECT_SEAL || order->kind == PROTOCOL_EFFECT_REPLICATE)
+        hold_order(drain, order);
+    else
+        send_order(drain, order);
+}
+
+struct drain *drain_open(struct watch *watch, struct cpg_group *group)
+{
+    struct drain *drain = xcalloc(1, sizeof(*drain));
+
+    drain->watch = watch;
+    drain->group = group;
+    drain->limit_timer = loop_timer_new(watch->loop, on_limit_timer, drain);
+    drain->step_timer = loop_timer_new(watch->loop, on_step_timer, drain);
+    return drain;
+}

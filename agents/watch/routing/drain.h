@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Makes a role change look like a closed connection to the clients of the local server. All of the
+ * protocol's orders pass through this module, which may hold back a REPLICAOF for a short time but
+ * never changes their sequence.
+ */
+#ifndef RHA_WATCH_ROUTING_DRAIN_H
+#define RHA_WATCH_ROUTING_DRAIN_H
+
+#include "lib/corosync/cpg_group.h"
+#include "watch/core/watch.h"
+
+/* `group` is the helper daemons' CPG group, whose events the caller passes on. */
+struct drain *drain_open(struct watch *watch, struct cpg_group *group);
+
+/* Executes an order (server/commands.h), and requests a snapshot that shows its result. */
+void drain_execute(struct drain *drain, const struct protocol_effect *order);
+
+/* Handles a message of the group. Those that are not in common/drain_messages.h are ignored. */
+void drain_on_message(struct drain *drain, struct cpg_group_member from, const char *text);
+
+/* Forgets the known haproxy-watch daemons, which introduce themselves again. */
+void drain_on_group_changed(struct drain *drain);
+
+#endif
