@@ -194,15 +194,22 @@ static void list_clients(struct drain *drain)
 
 /* ---- Asking HAProxy ---- */
 
-/* Begins a round. The request is repeated in each, because it expires and a reload undoes it. */
-static void start_round(struct drain *drain)
+/* Asks every haproxy-watch to drain the local server. Returns true if replies are to be expected.
+ */
+static bool send_request(struct drain *drain)
 {
     const struct watch *watch = drain->watch;
     cleanup_free char *text = xasprintf(DRAIN_REQUEST, watch->context.instance,
                                         watch->protocol.own.epoch, ++drain->request);
 
     strlist_clear(&drain->replied);
-    if (cpg_group_send(drain->group, text, strlen(text)) || !drain->routers.count) {
+    return cpg_group_send(drain->group, text, strlen(text)) == 0 && drain->routers.count;
+}
+
+/* Begins a round. The request is repeated in each, because it expires and a reload undoes it. */
+static void start_round(struct drain *drain)
+{
+    if (!send_request(drain)) {
         list_clients(drain);
         return;
     }
@@ -277,6 +284,7 @@ static void hold_order(struct drain *drain, const struct protocol_effect *order)
                          pause_left_ms > HAPROXY_WAIT_MS ? pause_left_ms : HAPROXY_WAIT_MS);
         start_round(drain);
     } else {
+        (void)send_request(drain);
         release_order(drain);
     }
 }
