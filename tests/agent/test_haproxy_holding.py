@@ -77,8 +77,8 @@ class Site:
             return next(int(row["scur"]) for row in rows if (row["# pxname"], row["svname"]) == (frontend, "FRONTEND"))
         until(lambda: sessions() == count, f"{count} connections are held")
 
-    def demote(self, state="maint"):
-        self.admin(f"set server writes/old state {state}")
+    def demote(self, change="state maint"):
+        self.admin(f"set server writes/old {change}")
 
     def promote(self):
         self.admin("set server writes/old state maint; set server writes/new state ready")
@@ -99,10 +99,11 @@ def site(spawn, directory, port):
         client.close()
 
 
-@pytest.mark.parametrize("frontend, state", [("writes", "maint"), ("writes", "drain"), ("reads", "maint")])
-def test_a_held_connection_reaches_the_next_primary(site, frontend, state):
+@pytest.mark.parametrize("frontend, change", [("writes", "health down"), ("writes", "health stopping"),
+                                              ("writes", "state drain"), ("reads", "health down")])
+def test_a_held_connection_reaches_the_next_primary(site, frontend, change):
     """A2: this also applies during a handover, and to a frontend that falls back to the write backend."""
-    site.demote(state)
+    site.demote(change)
     client = site.send(b"SET held 1", frontend)
     site.wait_held(1, frontend)
     site.promote()
@@ -161,7 +162,7 @@ def test_the_wait_is_limited(site):
 
 
 def test_neither_held_nor_idle_connections_keep_a_worker_running(site):
-    site.demote("drain")
+    site.demote("state drain")
     client = site.send(b"PING")
     site.wait_held(1)
     site.haproxy.send_signal(signal.SIGUSR1)
