@@ -15,7 +15,7 @@ local REVIEW_MS = 100
 local REJECTED_MS = 1000
 local IDLE_TIMEOUT_S = 86400
 
-local monitors = {} -- By backend: {backend, link, closed_server, closed_ms}.
+local monitors = {} -- By backend: {backend, primary, link, closed_server, closed_ms}.
 local held = {count = 0}
 local started_ms
 
@@ -90,12 +90,19 @@ end
 
 -- Moves the idle connection to the current primary. While the server is suspect, a connection
 -- attempt is started again, because HAProxy would wait a second after a refusal.
+--
+-- The connection stays open while there is no primary. At maxclients, closing it would let the next
+-- health check pass, and the server would go up and down. It is renewed afterwards, because the
+-- server's node may have rebooted.
 local function review_link(monitor)
     local server, link = find_primary(monitor.backend), monitor.link
     local is_refused = link and not link.is_connected and is_within(monitor.closed_ms, SUSPECT_MS)
+    local has_changed = server ~= monitor.primary
 
-    if link and (link.server ~= server or is_refused) then disconnect(monitor) end
-    if monitor.link or not server then return end
+    monitor.primary = server
+    if not server then return end
+    if link and (has_changed or is_refused) then disconnect(monitor) end
+    if monitor.link then return end
     link = {server = server}
     monitor.link = link
     core.register_task(function() run_link(monitor, link) end)

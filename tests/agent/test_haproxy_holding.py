@@ -145,6 +145,13 @@ def test_a_healthy_primary_that_closes_the_idle_connection_is_not_blocked(site):
     site.wait_for_idle_connection()
 
 
+def test_the_idle_connection_moves_to_the_next_primary(site):
+    site.demote()
+    site.promote()
+    until(lambda: b"cmd=NULL" in site.ask(b"CLIENT LIST", "new"), "the new primary has the idle connection")
+    until(lambda: b"cmd=NULL" not in site.ask(b"CLIENT LIST", "old"), "the previous one does not")
+
+
 def test_the_number_of_held_connections_is_limited(site):
     site.demote()
     held = [site.send(b"PING") for _ in range(MAXCONN // 2)]
