@@ -78,7 +78,8 @@ const struct param redis_param_table[] = {
             "ACL users with the minimum permissions. Use ha in this file, copy as masteruser, "
             "sentinel in the auth_file of ocf:redis-ha:sentinel, and haproxy for HAProxy's health "
             "checks.\n\n    user ha on #HASH ~redis-ha:* +info +ping +role +multi +replicaof "
-            "+client|pause +client|unpause +client|kill +config|get +config|set +setrange "
+            "+client|pause +client|unpause +client|kill +client|list +config|get +config|set "
+            "+setrange "
             "+replconf +psync\n    user copy on #HASH +replconf +psync +sync\n    user sentinel on "
             "#HASH &__sentinel__:hello +info +ping +publish +psubscribe +client|setname\n    user "
             "haproxy on #HASH +info +ping\n",
