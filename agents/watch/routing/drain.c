@@ -48,6 +48,7 @@ struct drain {
     /* These describe the order that is being held back. */
     enum step step;
     struct protocol_effect order;
+    int64_t held_ms; /* When the protocol issued it. */
     bool is_primary;
     bool has_blocked_clients;
     uint64_t request;            /* Identifies the latest request to HAProxy or query. */
@@ -86,6 +87,9 @@ static void release_order(struct drain *drain)
     strlist_clear(&drain->slow_readers);
     if (is_lost)
         return;
+    if (drain->is_primary)
+        log_info("closing all clients after draining for %" PRId64 " ms",
+                 clock_ms() - drain->held_ms);
     if (must_close)
         commands_close_clients(watch->commands, drain->order.kind, drain->is_primary);
     drain->was_closed_at_seal = must_close && drain->order.kind == PROTOCOL_EFFECT_SEAL;
@@ -274,6 +278,7 @@ static void hold_order(struct drain *drain, const struct protocol_effect *order)
     int64_t pause_left_ms = drain->paused_ms + PAUSE_LIMIT_MS - clock_ms();
 
     drain->order = *order;
+    drain->held_ms = clock_ms();
     drain->is_primary = protocol_is_primary(p);
     drain->has_blocked_clients = false;
     if (!drain->is_primary) {
