@@ -173,3 +173,44 @@ def test_move_by_pacemaker_accepts_writes_while_replicas_catch_up(backup_cluster
     finally:
         n1.run("crm_resource --resource redis-clone --clear")
     report_figure(f"move by Pacemaker with replicas 30 MB behind: longest write pause {seen.longest_s:.2f} s")
+
+
+def test_steady_load_is_no_finding_and_no_obstacle(backup_cluster, report_figure):
+    """The primary receives about 2 MB a second, so the replicas always lack some bytes."""
+    cluster, n1 = backup_cluster, backup_cluster.node("n1")
+    load = ["redis-cli", "-h", n1.address, "-r", "-1", "-i", "0.005", "PUBLISH", "load", "x" * 10000]
+    end = cluster.offset("n1") + 15_000_000
+    with n1.popen(load, env={"REDISCLI_AUTH": cluster.example.password},
+                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
+        try:
+            found = []
+            cluster.wait(lambda: found.extend(finding_ids(cluster, "n2")) or cluster.offset("n1") > end, 90,
+                         "the load has lasted")
+            assert "replica-lagging" not in found
+            with writing(cluster, cluster.example.vip) as seen:
+                assert cluster.command("n2", "switchover").returncode == 0
+        finally:
+            n1.run("kill $(pidof redis-cli)", check=False)
+    report_figure(f"switchover under steady load: longest write pause {seen.longest_s:.2f} s")
+
+
+def test_user_without_root_is_refused_before_the_wait(backup_cluster):
+    with behind(backup_cluster, ["n2", "n3"], 5):
+        result = backup_cluster.node("n1").run("runuser -u hacluster -- $(command -v redis-ha) switchover", check=False)
+    assert result.returncode == 1 and "requires root" in result.stderr and "Waiting" not in result.stdout
+
+
+def test_move_by_pacemaker_loses_nothing_if_no_replica_catches_up(backup_cluster):
+    """The demotion ends at its timeout. No replica is promoted, and n1 returns when the ban is cleared."""
+    cluster, n1 = backup_cluster, backup_cluster.node("n1")
+    with behind(cluster, ["n2", "n3"], 50):
+        cluster.redis("n1", "SET", "last", "write")
+        try:
+            n1.run("crm_resource --resource redis-clone --ban --promoted --node n1")
+            cluster.wait(lambda: cluster.info("n1")["role"] == "slave", 90, "n1 is demoted")
+            cluster.settle()
+            assert [cluster.info(name)["role"] for name in NODES] == ["slave"] * 3
+            assert report(cluster, "n2")["state"] == "down"
+        finally:
+            n1.run("crm_resource --resource redis-clone --clear")
+    assert cluster.wait_healthy() == "n1" and cluster.via_vip_retrying("GET", "last") == "write"
