@@ -147,6 +147,7 @@ static void stalled_switchover_is_canceled(void **unused)
     assert_true(was_seen(PROTOCOL_EFFECT_REPLY) && machine.early.promoted);
     assert_false(was_seen(PROTOCOL_EFFECT_SEAL) || was_seen(PROTOCOL_EFFECT_DROP_CLIENTS));
     assert_int_equal(machine.role.state, PROTOCOL_PRIMARY);
+    assert_int_equal(protocol_newest_timeline(&machine)->downtime_ms, 0);
 }
 
 static void switchover_to_a_lagging_target_never_pauses(void **unused)

@@ -186,12 +186,17 @@ static void record_downtime(struct history *h, struct protocol *p)
 
     if (duration_ms)
         h->pending_outage_ms = p->now_ms - duration_ms;
+    /* A later pause in the same epoch, as in a canceled switchover, is not the promotion's. */
+    if (duration_ms && newest->epoch != h->last_writable_epoch)
+        h->promoted_epoch = newest->epoch;
     if (!h->pending_outage_ms || h->awaits_vip)
         return;
     duration_ms = p->now_ms - h->pending_outage_ms;
     h->pending_outage_ms = 0;
     history_count_outage(h, p, duration_ms, p->now_ms);
     if (newest->primary != p->config.self || newest->downtime_ms)
+        return;
+    if (newest->epoch != h->promoted_epoch)
         return;
     newest->downtime_ms = duration_ms < UINT32_MAX ? (uint32_t)duration_ms : UINT32_MAX;
     protocol_mark_record_dirty(p);
@@ -222,6 +227,7 @@ static void record_available(struct history *h, struct protocol *p,
     h->writes_unavailable = false;
     h->outage_start_ms = 0;
     h->last_writable_node = primary->id;
+    h->last_writable_epoch = primary->last.epoch;
     if (rounded_s <= p->record.served_s)
         return;
     p->record.served_s = rounded_s;

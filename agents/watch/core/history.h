@@ -29,6 +29,8 @@ struct history {
 
     /* Write availability. */
     uint32_t last_writable_node; /* The node that accepts writes or last did, or 0 if unknown. */
+    uint64_t last_writable_epoch;
+    uint64_t promoted_epoch; /* The last epoch whose local promotion ended an outage. */
     bool writes_unavailable;
     uint64_t outage_start_ms;   /* When writes became unavailable; 0 if they are available, or if
                                    unknown. */
