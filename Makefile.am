@@ -124,6 +124,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/cli/rules/check_settings.c \
 	agents/cli/rules/cluster.c \
 	agents/cli/rules/common.c \
+	agents/cli/rules/differences.c \
 	agents/cli/rules/election.c \
 	agents/cli/rules/endpoints.c \
 	agents/cli/rules/history.c \
@@ -154,6 +155,9 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/common/redis/data_files.c agents/common/redis/data_files.h \
 	agents/common/redis/file_conflicts.c agents/common/redis/file_conflicts.h \
 	agents/common/redis/dataset.c agents/common/redis/dataset.h \
+	agents/common/redis/differences.c agents/common/redis/differences.h \
+	agents/common/redis/setting_rules.c \
+	agents/common/redis/user_rules.c \
 	agents/common/redis/last_save.c agents/common/redis/last_save.h \
 	agents/common/redis/log_parser.c agents/common/redis/log_parser.h \
 	agents/common/redis/probe.c agents/common/redis/probe.h \
@@ -195,6 +199,8 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/watch/monitor/backlog.c agents/watch/monitor/backlog.h \
 	agents/watch/monitor/write_probe.c agents/watch/monitor/write_probe.h \
 	agents/watch/monitor/certificates.c agents/watch/monitor/certificates.h \
+	agents/watch/monitor/comparison.c agents/watch/monitor/comparison.h \
+	agents/watch/monitor/rejected_writes.c agents/watch/monitor/rejected_writes.h \
 	agents/watch/monitor/poller.c agents/watch/monitor/poller.h \
 	agents/watch/monitor/snapshot.c agents/watch/monitor/snapshot.h \
 	agents/watch/pacemaker/attributes.c agents/watch/pacemaker/attributes.h \
@@ -261,6 +267,8 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/support/startable.c agents/cli/support/startable.h \
 	agents/cli/verbs/setup.c \
 	agents/cli/verbs/setup_survey.c agents/cli/verbs/setup_survey.h \
+	agents/cli/verbs/sync.c \
+	agents/cli/verbs/target_check.c agents/cli/verbs/target_check.h \
 	agents/cli/verbs/switchover.c \
 	agents/cli/support/watch.c \
 	agents/cli/verbs/write_pause.c agents/cli/verbs/write_pause.h
@@ -322,6 +330,7 @@ unit_tests = \
 	tests/unit/test_haproxy_stats \
 	tests/unit/test_credentials \
 	tests/unit/test_dataset \
+	tests/unit/test_differences \
 	tests/unit/test_announcement \
 	tests/unit/test_log \
 	tests/unit/test_loop \

@@ -65,6 +65,7 @@ nav:
           - how-to/status.md
           - how-to/monitoring.md
           - how-to/switchover.md
+          - how-to/sync.md
           - how-to/rolling-restart.md
           - how-to/reboot.md
           - how-to/maintenance-mode.md

@@ -133,6 +133,26 @@ const struct verb verb_table[] = {
         .example = "redis-ha switchover n3",
     },
     {
+        .name = "sync",
+        .run = cli_sync,
+        .needs_local_watch = true,
+        .summary = "Copy the primary's run-time users and settings to the replicas",
+        .description =
+            "Redis does not replicate `ACL SETUSER` or `CONFIG SET`. This command gives every "
+            "replica the users and settings that the primary has now, and deletes users that the "
+            "primary does not have. It lists each change, without passwords, and reads the result "
+            "back. Settings that belong to one node, such as addresses and paths, are skipped. "
+            "Requires root.\n"
+            "It changes neither redis.conf nor the ACL file, so a server that restarts returns to "
+            "what its files say. Modules, versions and settings that need a restart are only "
+            "reported.",
+        .options = {{.name = "dry-run", .help = "Only list the differences."}, RESOURCE_OPTION},
+        .exit_codes = {"The replicas match the primary, or this was a dry run.",
+                       "Nothing was changed, and differences may remain.",
+                       "Some differences were removed, but others remain."},
+        .example = "redis-ha sync --dry-run",
+    },
+    {
         .name = "restart",
         .run = cli_restart,
         .operand = "NODE",
@@ -160,7 +180,8 @@ const struct verb verb_table[] = {
                  .help = "Restart servers even if they may be unable to save, after which they may "
                          "need a "
                          "full resynchronization. Also restart them while a node has rejected new "
-                         "certificates, which a restarted server loads."},
+                         "certificates, which a restarted server loads, or if the dataset exceeds "
+                         "the `maxmemory` of the restarted servers."},
                 RESOURCE_OPTION,
             },
         .exit_codes = {"The servers were restarted.", "No server was stopped.",

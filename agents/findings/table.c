@@ -50,6 +50,7 @@ static const struct {
     {"failed", "if Pacemaker has recorded a failure", NULL},
     {"has_command", NULL, "if no command can fix the problem"},
     {"has_device", "if there is a fence device", "if there is no fence device"},
+    {"holders", "if a replica still has keys", NULL},
     {"interval", "if the resource is degraded", NULL},
     {"is_accident", "unless an operator chose the primary", NULL},
     {"is_disabled", "if the dependency is disabled", "if the dependency is enabled"},

@@ -50,8 +50,9 @@ struct redis_info {
     int64_t rdb_last_duration_s;    /* rdb_last_bgsave_time_sec; default -1. */
     int64_t rdb_current_duration_s; /* rdb_current_bgsave_time_sec; default -1. */
     /* Stats */
-    int64_t forks;      /* total_forks; default -1, as before Redis 6.2. */
-    int64_t full_syncs; /* sync_full */
+    int64_t forks;             /* total_forks; default -1, as before Redis 6.2. */
+    int64_t full_syncs;        /* sync_full */
+    int64_t unexpected_errors; /* unexpected_error_replies, such as those to the primary. */
     /* Replication */
     enum redis_role role;
     char replid[REDIS_REPLID_SIZE];
@@ -60,6 +61,8 @@ struct redis_info {
     int64_t offset;                  /* master_repl_offset; default -1. */
     int64_t replica_offset;          /* slave_repl_offset; default -1. */
     bool has_backlog; /* repl_backlog_active. Writes advance the offset only if this is set. */
+    /* repl_backlog_first_byte_offset, repl_backlog_histlen and repl_backlog_size */
+    int64_t backlog_start, backlog_length, backlog_size;
     char primary_host[REDIS_HOST_SIZE]; /* master_host of a replica. */
     int primary_port;
     bool link_up, sync_in_progress;

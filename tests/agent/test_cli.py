@@ -33,7 +33,7 @@ def output_of(*arguments):
 def options_by_verb():
     """The verbs that `--help` lists, each with the options that its own help describes."""
     verbs = re.findall(r"^  ([a-z-]+)  +[A-Z]", output_of("--help"), re.M)
-    assert {"status", "check", "history", "switchover", "restart", "force-promote", "backup", "restore",
+    assert {"status", "check", "history", "switchover", "sync", "restart", "force-promote", "backup", "restore",
             "metrics", "setup", "append-config"} <= set(verbs)
     return {verb: re.findall(r"^  (?:-h, )?(--[a-z-]+)", output_of(verb, "--help"), re.M) for verb in verbs}
 

@@ -37,7 +37,7 @@ FAULTS = (
     ("n2", "redis-cli ACL SETUSER default -setrange", "acl-missing", "+setrange"),
     ("n2", f"echo 'min-replicas-to-write 2' >>{CONF}", "min-replicas-too-high", "min-replicas-to-write is 2"),
     ("n3", "redis-cli CONFIG SET save ''", "persistence-disabled", ""),
-    ("n3", "redis-cli CONFIG SET maxmemory 1000gb", "maxmemory-too-high", "maxmemory is 1073 GB"),
+    ("n1 n2 n3", "redis-cli CONFIG SET maxmemory 1000gb", "maxmemory-too-high", "maxmemory is 1073 GB"),
     ("n2", f"echo 'databases 32' >>{CONF}", "setting-mismatch", "databases is 32 on n2, and 16 on other nodes"),
     ("n2 n3", f"echo 'replica-priority 0' >>{CONF}", "no-promotable-replica", ""),
     ("n3", "pkill -KILL redis-server", "past-failure", "n3"),

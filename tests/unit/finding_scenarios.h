@@ -55,6 +55,7 @@ static void reset_facts(void)
                       .epoch = 7,
                       .offset = 1000,
                       .priority = 100,
+                      .comparison.primary = "n2",
                       .host = "192.0.2.12",
                       .port = 6379},
         };
@@ -63,6 +64,7 @@ static void reset_facts(void)
     }
     n2->redis.status = PROTOCOL_STATUS_PRIMARY;
     n2->promoted = true;
+    n2->redis.comparison = (struct report_comparison){0};
 }
 
 /* ---- Building blocks ---- */
@@ -72,6 +74,14 @@ static void degrade(struct facts_failure *failure, char *reason)
 {
     *failure = (struct facts_failure){.is_degraded = true, .interval_s = 15};
     snprintf(failure->reason, sizeof(failure->reason), "%.128s", text_own(reason));
+}
+
+static void differ(struct facts_node *node, enum report_group group, const char *text)
+{
+    struct report_differences *found = &node->redis.comparison.groups[group];
+
+    found->count = 1;
+    snprintf(found->text, sizeof(found->text), "%s", text);
 }
 
 static void lose_primary(uint64_t ago_s)
@@ -488,6 +498,18 @@ static void report_reason(const char *name, char *reason)
     X(database_emptied, DEGRADED, \
       "database-emptied no_persistence= | recent-failover 'lost_keys=2,001 keys'", \
       add_promotion(REDIS_CAUSE_STARTED, 0, -1, 0)) \
+    X(emptied_but_replica_has_keys, DEGRADED, \
+      "database-emptied holders=n3 is_accident= | recent-failover", \
+      add_promotion(REDIS_CAUSE_CRASHED, 0, -1, 0); n3->redis.keys = 100) \
+    X(rejected_writes, DEGRADED, "replica-rejected-writes node=n3 successors=n1", \
+      n3->redis.comparison.has_rejected_writes = true) \
+    X(module_missing, DEGRADED, "replica-module-missing node=n3", \
+      differ(n3, REPORT_GROUP_MODULES, "module json is missing")) \
+    X(user_missing, DEGRADED, "replica-users-differ node=n3", \
+      differ(n3, REPORT_GROUP_USERS, "user app is missing")) \
+    X(lower_maxmemory, DEGRADED, "replica-settings-differ node=n3", \
+      differ(n3, REPORT_GROUP_SETTINGS, "maxmemory is 1 instead of 2")) \
+    X(harmless_difference, OK, "", differ(n3, REPORT_GROUP_HARMLESS, "hz is 9 instead of 10")) \
     X(cache_emptied, DEGRADED, "database-emptied no_persistence=yes | recent-failover", \
       add_promotion(REDIS_CAUSE_STARTED, 0, -1, NOW_S - 160); facts.lacks_persistence = true) \
     X(writes_lost, OK, \
@@ -616,6 +638,10 @@ static void report_reason(const char *name, char *reason)
     X(priorities, OK, "no-promotable-replica node=n3", \
       report(n1, "priority=0"); report(n3, "priority=0")) \
     X(versions, OK, "version-mismatch local=7.2.4 common=7.0.15", report(n3, "same.version=7.2.4")) \
+    X(running_settings, OK, "running-config-differs node=n3", \
+      differ(n3, REPORT_GROUP_HARMLESS, "hz is 9 instead of 10")) \
+    X(users_unknown, OK, "comparison-incomplete node=n3 'parts=ACL users'", \
+      n3->redis.comparison.unknown = REPORT_UNKNOWN_USERS) \
     X(settings, OK, "setting-mismatch 'line=maxmemory 0'", report(n3, "same.maxmemory=2gb")) \
     /* Neither Redis's user nor another node may choose what root is advised to run. */ \
     X(hostile_path, OK, "start-would-fail config=", \

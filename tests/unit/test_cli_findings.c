@@ -297,11 +297,11 @@ static void json_keeps_its_keys(void **unused)
         "{\"resource\": \"redis\", \"state\": \"degraded\", \"says\": \"Clients can write",
         "\"primary\": \"n2\", \"replicas_linked\": 1, \"writes_off_since\": null, \"nodes\": ["
         "{\"name\": \"n1\", \"role\": \"replica\", \"link\": \"up\", \"behind_bytes\": 10, "
-        "\"since\": \"2001-09-09T00:23:20Z\", \"behind_seconds\": 0}, "
+        "\"since\": \"2001-09-09T00:23:20Z\", \"behind_seconds\": 0, \"differences\": 0}, "
         "{\"name\": \"n2\", \"role\": \"primary\", \"link\": null, \"behind_bytes\": null, "
-        "\"since\": \"2001-09-09T00:23:20Z\", \"behind_seconds\": null}, "
+        "\"since\": \"2001-09-09T00:23:20Z\", \"behind_seconds\": null, \"differences\": null}, "
         "{\"name\": \"n3\", \"role\": \"replica\", \"link\": \"down\", \"behind_bytes\": 900, "
-        "\"since\": \"2001-09-09T00:23:20Z\", \"behind_seconds\": 0}], "
+        "\"since\": \"2001-09-09T00:23:20Z\", \"behind_seconds\": 0, \"differences\": 0}], "
         "\"findings\": [{\"id\": \"replica-link-down\", "
         "\"severity\": \"error\", \"applies\": \"now\", \"node\": \"n3\", \"text\": \"",
         "\", \"remedy\": \"",

@@ -112,6 +112,18 @@ int64_t facts_lag_s(const struct facts *facts, const struct facts_node *node)
     return facts_lag_bytes(facts, node) < 0 ? -1 : node->redis.lag_s;
 }
 
+int64_t facts_count_differences(const struct facts_node *node)
+{
+    const struct report_comparison *comparison = &node->redis.comparison;
+    int64_t count = 0;
+
+    for (size_t i = 0; i < REPORT_GROUPS; i++)
+        count += comparison->groups[i].count;
+    if (count)
+        return count;
+    return *comparison->primary && !comparison->unknown ? 0 : -1;
+}
+
 const char *facts_role(const struct facts *facts, const struct facts_node *node)
 {
     if (node == facts_primary(facts))

@@ -206,6 +206,8 @@ size_t facts_count_replicas(const struct facts *facts);
 int64_t facts_lag_bytes(const struct facts *facts, const struct facts_node *node);
 /* Returns the age of the oldest write that a replica lacks, in seconds, or -1 likewise. */
 int64_t facts_lag_s(const struct facts *facts, const struct facts_node *node);
+/* Returns in how many ways a replica differs from the primary, or -1 if that is unknown. */
+int64_t facts_count_differences(const struct facts_node *node);
 /* Returns "primary", "replica", "waits", "down" or "offline". These are values of the JSON. */
 const char *facts_role(const struct facts *facts, const struct facts_node *node);
 /* Returns "up", "down" or "syncing" for a replica, and otherwise NULL. */

@@ -104,6 +104,21 @@ static void on_timeout(void *loop)
     loop_stop(loop);
 }
 
+/* The request has also made every replica compare itself with the primary again. */
+static void refresh_comparisons(struct facts *facts)
+{
+    struct report report;
+
+    if (report_query(facts->resource, REPORT_NOW, deadline_in(GATHER_WATCH_MS), &report) < 0)
+        return;
+    for_each_node (node, facts) {
+        const struct report_node *current = report_find(&report, node->name);
+
+        if (current)
+            node->redis.comparison = current->comparison;
+    }
+}
+
 void gather_selfchecks(struct facts *facts)
 {
     static const struct cpg_group_events events = {.up = on_joined, .message = on_message};
@@ -116,4 +131,5 @@ void gather_selfchecks(struct facts *facts)
     (void)selfcheck_start(worker_new(collector.loop, &collector), facts->resource, facts->here,
                           on_local_result);
     loop_run(collector.loop);
+    refresh_comparisons(facts);
 }

@@ -82,6 +82,7 @@ static void print_nodes(FILE *out, const struct facts *facts)
         print_json_number(out, ", \"behind_bytes\": ", facts_lag_bytes(facts, node));
         print_json_text(out, ", \"since\": ", format_utc(node->redis.since_s));
         print_json_number(out, ", \"behind_seconds\": ", facts_lag_s(facts, node));
+        print_json_number(out, ", \"differences\": ", facts_count_differences(node));
         fputc('}', out);
         separator = ", ";
     }

@@ -124,6 +124,13 @@ static double lag_s(const struct facts *facts, const struct facts_node *node)
     return if_known(lag >= 0, (double)lag);
 }
 
+static double differences(const struct facts *facts, const struct facts_node *node)
+{
+    int64_t count = facts_count_differences(node);
+
+    return if_known(count >= 0, (double)count);
+}
+
 /* ---- Samples that carry text ---- */
 
 static void print_findings(FILE *out, const char *name, const struct view *view)
@@ -206,6 +213,9 @@ static const struct metric {
     {"redis_ha_replica_behind_bytes", "Replication lag of this replica.", .of_node = lag_bytes},
     {"redis_ha_replica_behind_seconds", "Age of the oldest write that this replica lacks.",
      .of_node = lag_s},
+    {"redis_ha_replica_differences",
+     "Number of settings, users, modules and versions in which this replica differs.",
+     .of_node = differences},
     {"redis_ha_finding", "A finding that applies now. redis-ha findings ID explains it.",
      .print = print_findings},
     {"redis_ha_says",

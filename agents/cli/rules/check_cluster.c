@@ -268,5 +268,6 @@ const struct cluster_check cluster_checks[] = {
     {"a failed promotion loses no data", check_promote_operation, NULL},
     {"at least two servers can be promoted", check_priorities, has_several_replies},
     {"versions and settings are the same on all nodes", check_consistency, NULL},
+    {"the replicas run with the primary's users and settings", check_running_servers, NULL},
     {0},
 };

@@ -86,6 +86,8 @@ static bool can_take_over(const struct facts *facts, const struct facts_node *no
 {
     bool is_eligible = !node->in_report || node->redis.priority > 0;
 
+    if (node->redis.comparison.has_rejected_writes)
+        return false;
     return node != facts_primary(facts) && facts_is_replicating(node) && is_eligible;
 }
 

@@ -110,15 +110,21 @@ static void report_promotion(const struct facts *facts, const struct report_prom
     describe_loss(finding, facts, last);
 }
 
+static bool has_more_keys_than_primary(const struct facts *facts, const struct facts_node *node)
+{
+    return report_has_dataset(&node->redis) && node->redis.keys > facts_primary(facts)->redis.keys;
+}
+
 static void report_empty_database(const struct facts *facts, const struct report_promotion *last,
                                   struct findings *findings)
 {
     bool was_chosen = last->cause == REDIS_CAUSE_FORCED || last->cause == REDIS_CAUSE_MOVED;
+    const char *holders = list_nodes(facts, has_more_keys_than_primary);
 
     findings_add(findings, FINDING_DATABASE_EMPTIED, NULL, "time",
                  format_time(last->when_s, facts->now_s), "backup", useful_backup(facts, last),
-                 "is_accident", finding_flag(!was_chosen), "no_persistence",
-                 finding_flag(!was_chosen && facts->lacks_persistence));
+                 "holders", holders, "is_accident", finding_flag(!was_chosen && !*holders),
+                 "no_persistence", finding_flag(!was_chosen && facts->lacks_persistence));
 }
 
 void rule_recent_promotion(const struct facts *facts, struct findings *findings)

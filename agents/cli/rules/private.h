@@ -62,6 +62,11 @@ struct finding *find_placement_constraints(const struct findings *findings);
 node_rule_fn rule_server_absent, rule_replication, rule_lag, rule_server_degraded;
 node_rule_fn rule_acl, rule_config_drift;
 
+/* ---- differences.c ---- */
+
+node_rule_fn rule_differences;
+rule_fn check_running_servers;
+
 /* ---- services.c ---- */
 
 rule_fn rule_haproxy_available, rule_haproxy_routing;

@@ -14,8 +14,8 @@ static rule_fn *const cluster_rules[] = {
 };
 
 static node_rule_fn *const node_rules[] = {
-    rule_server_absent, rule_replication,  rule_lag,     rule_server_degraded,
-    rule_acl,           rule_config_drift, rule_haproxy, rule_sentinel,
+    rule_server_absent, rule_replication, rule_lag,     rule_server_degraded, rule_acl,
+    rule_config_drift,  rule_differences, rule_haproxy, rule_sentinel,
 };
 
 /* These depend on whether anything else was found. */

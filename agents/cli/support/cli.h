@@ -34,6 +34,7 @@ int cli_history(const struct cli_args *args);
 int cli_force_promote(const struct cli_args *args);
 int cli_metrics(const struct cli_args *args);
 int cli_restart(const struct cli_args *args);
+int cli_sync(const struct cli_args *args);
 int cli_backup(const struct cli_args *args);
 int cli_restore(const struct cli_args *args);
 int cli_setup(const struct cli_args *args);
@@ -47,7 +48,8 @@ int cli_append_config(const struct cli_args *args);
  * was promoted.
  */
 struct maintenance_lock;
-int cli_switch_to_best_replica(struct maintenance_lock *lock, bool *other_took_over);
+int cli_switch_to_best_replica(struct maintenance_lock *lock, bool is_forced,
+                               bool *other_took_over);
 /*
  * Prints the first line of `status` as soon as the state is OK, or else after `settle_ms`. Returns
  * CLI_DONE if clients can write, and CLI_FAILED if they cannot or if that is unknown.

@@ -106,6 +106,20 @@ const char *format_number(uint64_t number)
     return text_format("%" PRIu64 "%s", number, rest);
 }
 
+const char *format_unknown_parts(unsigned unknown)
+{
+    const char *parts[4] = {0};
+    size_t count = 0;
+
+    if (unknown & REPORT_UNKNOWN_MODULES)
+        parts[count++] = "modules";
+    if (unknown & REPORT_UNKNOWN_USERS)
+        parts[count++] = "ACL users";
+    if (unknown & REPORT_UNKNOWN_SETTINGS)
+        parts[count] = "settings";
+    return text_own(strlist_join(parts, ", ", " and "));
+}
+
 const char *format_keys(uint64_t keys)
 {
     return text_format("%s key%s", format_number(keys), keys == 1 ? "" : "s");

@@ -46,6 +46,8 @@ const char *format_bytes(int64_t bytes);
 const char *format_number(uint64_t number);
 /* Formats a number of keys, such as "1 key" or "1,204,311 keys". */
 const char *format_keys(uint64_t keys);
+/* Names the bits of enum report_unknown, such as "ACL users and settings". */
+const char *format_unknown_parts(unsigned unknown);
 
 /* ---- Promotions ---- */
 

@@ -36,6 +36,8 @@ static const struct facts_node *find_replica(const struct facts *facts)
         bool is_usable =
             node != facts_primary(facts) && facts_is_replicating(node) && *node->redis.host;
 
+        if (node->redis.comparison.has_rejected_writes)
+            continue;
         if (is_usable && (!best || str_eq(node->name, facts->here)))
             best = node;
     }

@@ -388,7 +388,7 @@ static bool switch_over(struct restart *run, const char *name)
         return fail(run, NULL);
     printf("%s: is the primary, switching over\n", name);
     fflush(stdout);
-    rc = cli_switch_to_best_replica(&run->lock, &other_took_over);
+    rc = cli_switch_to_best_replica(&run->lock, run->skips_save_check, &other_took_over);
     fflush(stdout);
     if (rc != CLI_NOT_DONE)
         run->changed = true;

@@ -14,6 +14,7 @@
 #include "cli/support/cli.h"
 #include "cli/verbs/catch_up.h"
 #include "cli/verbs/replica_lag.h"
+#include "cli/verbs/target_check.h"
 
 #include <string.h>
 #include <time.h>
@@ -36,6 +37,8 @@ struct switchover {
     uint64_t target_since_s; /* This changes if the target's replication link is interrupted. */
     /* The lag before the switchover, indexed like report->nodes. Valid for connected replicas. */
     struct replica_lag lags[REDIS_NODES_MAX];
+    struct target_check checks[REDIS_NODES_MAX]; /* Indexed in the same way. */
+    enum target_risk accepted_risk;
 };
 
 /* ---- Choosing the target ---- */
@@ -71,12 +74,28 @@ static void measure_lags(struct switchover *run)
     lag_meter_close(&meter);
 }
 
-/* Ranks as a failover does: by the data first, then by replica-priority, and last by name. */
+static const struct target_check *check_of(const struct switchover *run,
+                                           const struct report_node *node)
+{
+    return &run->checks[node - run->report->nodes];
+}
+
+static void check_targets(struct switchover *run)
+{
+    for_each_node (node, run->report) {
+        if (is_eligible(node))
+            run->checks[node - run->report->nodes] = target_check(run->report, node);
+    }
+}
+
+/* Prefers a safe target, and then ranks as a failover does: by data, priority and name. */
 static bool is_better_target(const struct switchover *run, const struct report_node *a,
                              const struct report_node *b)
 {
     int64_t lag_a = lag_rank(lag_of(run, a)), lag_b = lag_rank(lag_of(run, b));
 
+    if (check_of(run, a)->risk != check_of(run, b)->risk)
+        return check_of(run, a)->risk < check_of(run, b)->risk;
     if (lag_a != lag_b)
         return lag_a < lag_b;
     if (a->priority != b->priority)
@@ -131,6 +150,7 @@ static int choose_target(struct switchover *run, const char *name)
     if (name && !report_find(report, name))
         return cli_refuse("%s does not run Redis.", name);
 
+    check_targets(run);
     measure_lags(run);
     target = name ? report_find(report, name) : find_best_target(run);
     if (!target)
@@ -138,6 +158,8 @@ static int choose_target(struct switchover *run, const char *name)
                           report->primary);
     if (!is_eligible(target))
         return refuse_target(run, target);
+    if (target_accept(check_of(run, target), target->name, run->accepted_risk))
+        return CLI_NOT_DONE;
     run->from = text_format("%s", report->primary);
     run->to = text_format("%s", target->name);
     run->target_since_s = target->since_s;
@@ -170,7 +192,8 @@ static void print_plan(const struct switchover *run)
         if (str_eq(node->name, run->from) || str_eq(node->name, run->to))
             continue;
         if (is_connected_replica(node))
-            printf("  %s: %s%s\n", node->name, lag_describe(lag_of(run, node)),
+            printf("  %s: %s%s%s\n", node->name, lag_describe(lag_of(run, node)),
+                   check_of(run, node)->risk == TARGET_SAFE ? "" : ", differs from the primary",
                    node->priority == 0 ? ", replica-priority 0" : "");
         else
             printf("  %s: %s\n", node->name, describe_non_replica(node));
@@ -428,10 +451,12 @@ static int switch_over(struct switchover *run)
     return verify_and_report(run);
 }
 
-int cli_switch_to_best_replica(struct maintenance_lock *lock, bool *other_took_over)
+int cli_switch_to_best_replica(struct maintenance_lock *lock, bool is_forced, bool *other_took_over)
 {
     struct report *report = &lock->report;
-    struct switchover run = {.report = report, .lock = lock};
+    struct switchover run = {.report = report,
+                             .lock = lock,
+                             .accepted_risk = is_forced ? TARGET_TOO_SMALL : TARGET_DIFFERS};
     int rc = choose_target(&run, NULL);
 
     *other_took_over = false;
@@ -451,6 +476,8 @@ int cli_switchover(const struct cli_args *args)
 
     if (!cli_query_report(args->resource, &report))
         return CLI_NOT_DONE;
+    if (strlist_lookup(&args->options, "force"))
+        run.accepted_risk = TARGET_TOO_SMALL;
     rc = choose_target(&run, args->operand);
     if (rc)
         return rc;

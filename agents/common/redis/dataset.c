@@ -86,6 +86,8 @@ bool report_may_lose_data(const struct report_node *node, const struct report_no
         return true;
     if (node->keys == 0)
         return false;
+    if (target->comparison.has_rejected_writes)
+        return true;
     /* A lower offset does not rule out a loss if the target has fewer keys. */
     return node->keys > target->keys || !has_exact_position(node) || !has_exact_position(target);
 }

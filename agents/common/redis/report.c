@@ -16,6 +16,8 @@
  *     certificate UNTIL FILE
  *     foreign ADDRESS
  *     totals FAILOVERS SWITCHOVERS DOWNTIME
+ *     compared NODE HAS_REJECTED_WRITES PRIMARY UNKNOWN
+ *     differs NODE GROUP COUNT TEXT
  *     end
  *
  * An unknown name is written as `-`. The literal `0` and `-` above are unused fields that release
@@ -31,6 +33,9 @@
 #include <string.h>
 
 #define TEXT_VERSION 1
+
+/* Beyond this size, differences are only counted, so that the report fits in REPORT_TEXT_MAX. */
+#define DETAILS_MAX (REPORT_TEXT_MAX / 2)
 
 /* This keyword introduces an endpoint probe. It is part of the wire format of release 1.0.0. */
 #define KEYWORD_ENDPOINT "way"
@@ -75,6 +80,21 @@ static void write_node(FILE *out, const struct report_node *node)
         fprintf(out, "lag %" PRId64 "\n", node->lag_s);
 }
 
+void report_write_comparison(FILE *out, const char *node, const struct report_comparison *result)
+{
+    if (!result->has_rejected_writes && !*result->primary)
+        return;
+    fprintf(out, "compared %s %d %s %u\n", node, result->has_rejected_writes,
+            name_or_dash(result->primary), result->unknown);
+    for (int group = 0; group < REPORT_GROUPS; group++) {
+        const struct report_differences *found = &result->groups[group];
+
+        if (found->count)
+            fprintf(out, "differs %s %d %" PRIu32 " %s\n", node, group, found->count,
+                    ftell(out) < DETAILS_MAX ? found->text : "details omitted");
+    }
+}
+
 char *report_write(const struct report *report)
 {
     char *text = NULL;
@@ -112,6 +132,8 @@ char *report_write(const struct report *report)
     if (report->has_totals)
         fprintf(out, "totals %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", report->totals.failovers,
                 report->totals.switchovers, report->totals.downtime_ms);
+    for (size_t i = 0; i < report->node_count; i++)
+        report_write_comparison(out, report->nodes[i].name, &report->nodes[i].comparison);
     fputs("end", out);
     if (fclose(out))
         abort();
@@ -246,6 +268,33 @@ static bool read_totals(const char *line, struct report *report)
     return report->has_totals;
 }
 
+void report_read_comparison(const char *line, struct report_comparison *result)
+{
+    struct report_differences found = {0};
+    int has_rejected_writes, group;
+
+    if (sscanf(line, "compared %*s %d %63s %u", &has_rejected_writes, result->primary,
+               &result->unknown) == 3) {
+        result->has_rejected_writes = has_rejected_writes;
+        clear_unknown(result->primary);
+    }
+    if (sscanf(line, "differs %*s %d %" SCNu32 " %199[ -~]", &group, &found.count, found.text) != 3)
+        return;
+    if (group >= 0 && group < REPORT_GROUPS)
+        result->groups[group] = found;
+}
+
+static void read_comparison(const char *line, struct report *report)
+{
+    char name[REPORT_NAME_SIZE] = "";
+
+    (void)sscanf(line, "%*s %63s", name);
+    for (size_t i = 0; i < report->node_count; i++) {
+        if (str_eq(report->nodes[i].name, name))
+            report_read_comparison(line, &report->nodes[i].comparison);
+    }
+}
+
 static int read_header(const char *line, struct report *report)
 {
     int version;
@@ -281,6 +330,8 @@ static bool read_line(const char *line, struct report *report)
                       &report->late_ms) == 2;
     if (str_starts(line, "foreign "))
         read_foreign(line, report);
+    else if (str_starts(line, "compared ") || str_starts(line, "differs "))
+        read_comparison(line, report);
     else
         (void)sscanf(line, "haproxy %63s", report->haproxy);
     return true;

@@ -13,6 +13,7 @@
 #include "lib/base/strlist.h"
 #include "lib/loop/loop.h"
 #include "protocol/protocol.h"
+#include <stdio.h>
 
 /* This subdirectory of the run directory has RESOURCE.sock, which root and haclient may use. */
 #define REPORT_DIRECTORY  "status"
@@ -45,6 +46,36 @@ struct report_dataset {
     bool files_missing;
 };
 
+/* The parts of a server's configuration that could not be read. These are bits. */
+enum report_unknown {
+    REPORT_UNKNOWN_MODULES = 1, /* This includes the version. */
+    REPORT_UNKNOWN_USERS = 2,
+    REPORT_UNKNOWN_SETTINGS = 4,
+    REPORT_UNKNOWN_ALL = 7,
+};
+
+/* The differences in all groups but the last would lose data or lock clients out. */
+enum report_group {
+    REPORT_GROUP_MODULES,
+    REPORT_GROUP_USERS,
+    REPORT_GROUP_SETTINGS,
+    REPORT_GROUP_HARMLESS,
+    REPORT_GROUPS
+};
+
+struct report_differences {
+    uint32_t count;
+    char text[200]; /* Describes the first few, without any secret. */
+};
+
+/* How a running replica differs from the primary. See common/redis/differences.h. */
+struct report_comparison {
+    bool has_rejected_writes;       /* Its dataset lacks writes that it has acknowledged. */
+    char primary[REPORT_NAME_SIZE]; /* The node that it was compared with, or empty. */
+    unsigned unknown;               /* Bits of enum report_unknown. */
+    struct report_differences groups[REPORT_GROUPS];
+};
+
 /* Apart from `name` and `presence`, the fields have the last values that the node has sent. */
 struct report_node {
     char name[REPORT_NAME_SIZE]; /* The node ID if the node was removed from the cluster. */
@@ -63,6 +94,7 @@ struct report_node {
     bool is_interim; /* The server is a read-only primary until another has its data. */
     int64_t lag_s;   /* The age of the oldest write that the server lacks, or -1 if unknown. */
     struct report_dataset dataset; /* Valid if report_has_dataset(). */
+    struct report_comparison comparison;
 };
 
 struct report_promotion {
@@ -127,6 +159,13 @@ char *report_write(const struct report *report);
 
 /* Parses a report. Returns 0, -EPROTONOSUPPORT for another version of the format, or -EBADMSG. */
 int report_read(const char *text, struct report *report);
+
+/*
+ * These write the lines of one node's comparison, and parse one of them. Other lines are ignored.
+ * The daemons exchange their results in the same format.
+ */
+void report_write_comparison(FILE *out, const char *node, const struct report_comparison *result);
+void report_read_comparison(const char *line, struct report_comparison *result);
 
 /* This request returns the current report immediately. */
 #define REPORT_NOW "report"

@@ -19,6 +19,7 @@
  *   min-replicas    the user's min-replicas-to-write
  *   data            the file settings with which the server last ran (data_files.h)
  *   set-aside       the ID of the last request of `redis-ha restore` that this node carried out
+ *   rejected-writes whether the dataset is incomplete (watch/monitor/rejected_writes.c)
  */
 #ifndef RHA_COMMON_REDIS_STATE_FILES_H
 #define RHA_COMMON_REDIS_STATE_FILES_H

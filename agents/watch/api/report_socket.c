@@ -11,6 +11,7 @@
 #include "watch/api/explain.h"
 #include "watch/clients/endpoint_probes.h"
 #include "watch/core/node_map.h"
+#include "watch/monitor/comparison.h"
 #include <errno.h>
 #include <grp.h>
 #include <string.h>
@@ -79,6 +80,20 @@ static bool has_data_at_risk(const struct report *report, const struct protocol_
     return m->in_group && m->fresh && !m->last.empty;
 }
 
+/* Returns what still applies of a node's last comparison. The report must name its primary. */
+static struct report_comparison current_comparison(const struct watch *watch,
+                                                   const struct protocol_member *m,
+                                                   const struct report *report)
+{
+    struct report_comparison result = comparison_of(watch->comparison, m->id);
+
+    if (!m->in_group)
+        return (struct report_comparison){0};
+    if (!str_eq(result.primary, report->primary))
+        return (struct report_comparison){.has_rejected_writes = result.has_rejected_writes};
+    return result;
+}
+
 static void add_node(const struct watch *watch, const struct protocol_member *m,
                      struct report *report, uint32_t awaited)
 {
@@ -95,6 +110,7 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
         node->since_s = protocol_newest_timeline(&watch->protocol)->unix_s;
     node->until_s = state->display.until_s;
     node->lag_s = lag_log_seconds(&watch->lag_log, &watch->protocol, m);
+    node->comparison = current_comparison(watch, m, report);
     node->awaited = has_data_at_risk(report, m, awaited);
     (void)node_map_get_address(watch->node_map, m->id, node->host, &node->port);
 }

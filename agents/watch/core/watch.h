@@ -68,6 +68,7 @@ struct watch {
     struct address_monitor *address_monitor;
     struct endpoint_probes *endpoint_probes;
     struct snapshots *snapshots;
+    struct comparison *comparison;
     struct poller *poller;
     struct certificate_monitor *certificate_monitor;
     struct announcer *announcer;

@@ -11,6 +11,7 @@
 #include "watch/clients/reachability.h"
 #include "watch/core/node_map.h"
 #include "watch/monitor/backlog.h"
+#include "watch/monitor/rejected_writes.h"
 #include "watch/server/commands.h"
 #include "watch/server/process.h"
 #include <errno.h>
@@ -22,6 +23,7 @@
 struct snapshots {
     struct watch *watch;
     struct backlog *backlog;
+    struct rejected_writes *rejected_writes;
     struct loop_timer *backlog_timer;
     bool is_pending;      /* INFO has been sent, and its reply is outstanding. */
     bool is_in_handshake; /* The handshake with the primary lasts until a full sync begins. */
@@ -236,6 +238,7 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
     was_unreachable = watch->protocol.reachability.outage_ms != 0;
     event.connectivity = watch->connectivity;
     event.snapshot = make_snapshot(snapshots, &info);
+    rejected_writes_update(snapshots->rejected_writes, &info, &event.snapshot);
     watch_event(watch, &event);
     reachability_publish(watch, was_unreachable);
     process_monitor_set_memory(watch->process_monitor, info.memory);
@@ -279,6 +282,7 @@ struct snapshots *snapshots_open(struct watch *watch)
 
     snapshots->watch = watch;
     snapshots->backlog = backlog_open(watch);
+    snapshots->rejected_writes = rejected_writes_open(watch);
     snapshots->backlog_timer = loop_timer_new(watch->loop, on_backlog_timer, snapshots);
     return snapshots;
 }

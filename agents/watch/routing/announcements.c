@@ -13,6 +13,7 @@
 #include "lib/corosync/cpg_group.h"
 #include "watch/clients/endpoint_probes.h"
 #include "watch/core/node_map.h"
+#include "watch/monitor/comparison.h"
 #include "watch/monitor/snapshot.h"
 #include "watch/routing/drain.h"
 #include "watch/routing/haproxy_fallback.h"
@@ -198,6 +199,7 @@ static void on_group_changed(void *data, const uint32_t *nodes, size_t count)
     drain_on_group_changed(announcer->watch->drain);
     announcer->needs_repeat = true;
     repeat_announcement(announcer);
+    comparison_on_group_changed(announcer->watch->comparison);
 }
 
 /* Handles a sentinel-feed's report that its Sentinel gets no response from a server. */
@@ -232,6 +234,7 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
         handle_witness_report(watch, text);
     endpoint_probes_on_message(watch->endpoint_probes, text);
     drain_on_message(watch->drain, from, text);
+    comparison_on_message(watch->comparison, from.node, text);
     haproxy_fallback_on_message(announcer->haproxy_fallback, text);
     /* If a self-check is already running, its result also serves this request. */
     if (request_matches(text, SELFCHECK_COMMAND, watch->context.instance))
@@ -252,5 +255,6 @@ struct announcer *announcer_open(struct watch *watch)
     announcer->group = cpg_group_open(watch->loop, HELPER_CPG_GROUP, &events, announcer);
     watch->endpoint_probes = endpoint_probes_open(watch, announcer->group);
     watch->drain = drain_open(watch, announcer->group);
+    watch->comparison = comparison_open(watch, announcer->group);
     return announcer;
 }

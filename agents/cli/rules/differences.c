@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Reports how the running replicas differ from the primary, as their redis-watch has found.
+ */
+#include "cli/rules/private.h"
+
+static void report_group(const struct facts_node *node, enum report_group group, enum finding_id id,
+                         struct findings *findings)
+{
+    const struct report_differences *found = &node->redis.comparison.groups[group];
+
+    if (found->count)
+        findings_add(findings, id, node->name, "differences", found->text);
+}
+
+void rule_differences(const struct facts *facts, const struct facts_node *node,
+                      struct findings *findings)
+{
+    if (!facts_are_current(facts) || node == facts_primary(facts))
+        return;
+    if (node->redis.comparison.has_rejected_writes && report_has_dataset(&node->redis))
+        findings_add(findings, FINDING_REPLICA_REJECTED_WRITES, node->name);
+    report_group(node, REPORT_GROUP_MODULES, FINDING_REPLICA_MODULE_MISSING, findings);
+    report_group(node, REPORT_GROUP_USERS, FINDING_REPLICA_USERS_DIFFER, findings);
+    report_group(node, REPORT_GROUP_SETTINGS, FINDING_REPLICA_SETTINGS_DIFFER, findings);
+}
+
+/* Returns the parts that were not compared. A replica that has just connected gets some time. */
+static unsigned unknown_parts(const struct facts *facts, const struct facts_node *node)
+{
+    if (*node->redis.comparison.primary)
+        return node->redis.comparison.unknown;
+    if (!node->in_report || !facts_is_replicating(node))
+        return 0;
+    return is_settled(facts, node) ? REPORT_UNKNOWN_ALL : 0;
+}
+
+void check_running_servers(const struct facts *facts, struct findings *findings)
+{
+    if (!facts_active_primary(facts))
+        return;
+    for_each_node (node, facts) {
+        unsigned unknown = unknown_parts(facts, node);
+
+        report_group(node, REPORT_GROUP_HARMLESS, FINDING_RUNNING_CONFIG_DIFFERS, findings);
+        if (unknown)
+            findings_add(findings, FINDING_COMPARISON_INCOMPLETE, node->name, "parts",
+                         format_unknown_parts(unknown));
+    }
+}

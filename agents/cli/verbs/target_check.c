@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Compares a switchover target with the primary, and explains why it is refused.
+ */
+#include "cli/verbs/target_check.h"
+
+#include "cli/support/cli.h"
+#include "cli/support/dump.h"
+#include "common/redis/differences.h"
+
+#define READ_MS 3000
+
+/* Updates `result` and `is_too_small`, unless a server cannot be queried. */
+static void compare_now(const struct dump *dump, const struct report_node *replica_node,
+                        const struct report_node *primary_node, struct report_comparison *result,
+                        bool *is_too_small)
+{
+    struct redis_endpoint replica_endpoint = dump_endpoint(dump, replica_node);
+    struct redis_endpoint primary_endpoint = dump_endpoint(dump, primary_node);
+    cleanup_running_config struct running_config replica = {0}, primary = {0};
+    cleanup_differences struct differences list = {0};
+    struct deadline deadline = deadline_in(READ_MS);
+
+    if (running_config_read(&primary_endpoint, deadline, &primary) < 0 ||
+        running_config_read(&replica_endpoint, deadline, &replica) < 0)
+        return;
+    differences_find(&replica, &primary, primary_endpoint.username, &list);
+    differences_summarize(&list, result);
+    for_each_difference(difference, &list)
+    {
+        const char *limit = strlist_lookup(&replica.settings, "maxmemory");
+
+        if (difference->is_harmful && str_eq(difference->name, "maxmemory") && limit)
+            *is_too_small = atoll(limit) < primary.memory_used;
+    }
+}
+
+struct target_check target_check(const struct report *report, const struct report_node *replica)
+{
+    const struct report_node *primary = report_find(report, report->primary);
+    struct report_comparison result = replica->comparison;
+    struct target_check check = {.differences = ""};
+    bool is_too_small = false;
+    struct dump dump = {0};
+
+    if (!*result.primary)
+        result.unknown = REPORT_UNKNOWN_ALL;
+    if (primary && report_has_dataset(primary) && dump_open_quietly(&dump, report->resource) == 0) {
+        compare_now(&dump, replica, primary, &result, &is_too_small);
+        redis_server_close(&dump.server);
+    }
+    for (enum report_group group = 0; group < REPORT_GROUP_HARMLESS; group++) {
+        if (result.groups[group].count)
+            check.differences =
+                text_format("%s%s%s", check.differences, *check.differences ? "; " : "",
+                            result.groups[group].text);
+    }
+    check.unknown = result.unknown;
+    if (result.has_rejected_writes)
+        check.risk = TARGET_INCOMPLETE;
+    else if (*check.differences)
+        check.risk = is_too_small ? TARGET_TOO_SMALL : TARGET_DIFFERS;
+    return check;
+}
+
+int target_accept(const struct target_check *check, const char *node, enum target_risk accepted)
+{
+    const char *consequence =
+        check->risk == TARGET_TOO_SMALL
+            ? "cannot hold the dataset, so it would evict keys or reject writes"
+            : "differs from the primary, and may lose data or lock clients out";
+
+    if (check->risk == TARGET_INCOMPLETE)
+        return cli_refuse("%s has rejected writes from the primary, so its dataset is incomplete. "
+                          "See redis-ha status.",
+                          node);
+    if (check->risk > accepted)
+        return cli_refuse("%s %s: %s.\nTo copy the primary's users and settings, run:\nredis-ha "
+                          "sync\nTo accept the difference, run:\nredis-ha switchover %s --force",
+                          node, consequence, check->differences, shell_quoted(node));
+    if (check->risk != TARGET_SAFE)
+        printf("Warning: %s %s: %s.\n", node, consequence, check->differences);
+    if (check->unknown)
+        printf("Note: it is unknown whether %s has the same %s as the primary.\n", node,
+               format_unknown_parts(check->unknown));
+    return CLI_DONE;
+}

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Compares two definitions of an ACL user, as ACL LIST prints them. Command categories are not
+ * expanded, so a replica counts as having fewer permissions unless its rules plainly include the
+ * primary's.
+ */
+#include "common/redis/differences.h"
+
+#include <string.h>
+
+struct user {
+    bool is_enabled;
+    struct strlist passwords; /* Hashes, or `nopass`. */
+    struct strlist patterns;  /* Keys, channels and databases. */
+    struct strlist commands;  /* In order, because a later rule overrides an earlier one. */
+    struct strlist selectors; /* The tokens of all selectors, in order. */
+};
+
+static void user_clear(struct user *user)
+{
+    strlist_clear(&user->passwords);
+    strlist_clear(&user->patterns);
+    strlist_clear(&user->commands);
+    strlist_clear(&user->selectors);
+}
+#define cleanup_user __attribute__((cleanup(user_clear)))
+
+/* Returns true for a token that restricts nothing, and that only some versions print. */
+static bool is_implied(const char *token)
+{
+    return str_eq(token, "resetchannels") || str_eq(token, "alldbs") || str_eq(token, "-@all") ||
+           str_eq(token, "sanitize-payload") || str_eq(token, "skip-sanitize-payload");
+}
+
+static void user_parse(const char *rules, struct user *user)
+{
+    cleanup_secret char *copy = xstrdup(rules);
+    char *state = NULL;
+
+    for (char *token = strtok_r(copy, " ", &state); token; token = strtok_r(NULL, " ", &state)) {
+        if (is_implied(token))
+            continue;
+        if (user->selectors.count || *token == '(')
+            strlist_add(&user->selectors, xstrdup(token));
+        else if (str_eq(token, "on") || str_eq(token, "off"))
+            user->is_enabled = str_eq(token, "on");
+        else if (*token == '#' || str_eq(token, "nopass"))
+            strlist_add(&user->passwords, xstrdup(token));
+        else if (*token == '+' || *token == '-')
+            strlist_add(&user->commands, xstrdup(token));
+        else
+            strlist_add(&user->patterns, xstrdup(token));
+    }
+}
+
+static bool includes(const struct strlist *list, const struct strlist *subset)
+{
+    for (size_t i = 0; i < subset->count; i++) {
+        if (!strlist_contains(list, subset->item[i]))
+            return false;
+    }
+    return true;
+}
+
+static bool is_same_sequence(const struct strlist *a, const struct strlist *b)
+{
+    for (size_t i = 0; i < a->count && i < b->count; i++) {
+        if (!str_eq(a->item[i], b->item[i]))
+            return false;
+    }
+    return a->count == b->count;
+}
+
+static bool covers_patterns(const struct user *user, const struct user *other)
+{
+    for (size_t i = 0; i < other->patterns.count; i++) {
+        const char *pattern = other->patterns.item[i];
+        const char *wildcard = *pattern == '&' ? "&*" : "~*";
+
+        if (!strlist_contains(&user->patterns, pattern) &&
+            !strlist_contains(&user->patterns, wildcard))
+            return false;
+    }
+    return true;
+}
+
+/* Returns true if `other` has the rules of `user`, in the same order, and otherwise only denials.
+ */
+static bool only_adds_denials(const struct strlist *other, const struct strlist *user)
+{
+    size_t matched = 0;
+
+    for (size_t i = 0; i < other->count; i++) {
+        if (matched < user->count && str_eq(other->item[i], user->item[matched]))
+            matched++;
+        else if (*other->item[i] != '-')
+            return false;
+    }
+    return matched == user->count;
+}
+
+static bool covers_commands(const struct strlist *user, const struct strlist *other,
+                            bool is_same_version)
+{
+    /* Redis 7.0 prints the rules in an order of its own, and later versions as they were given. */
+    if (!is_same_version && includes(user, other) && includes(other, user))
+        return true;
+    if (only_adds_denials(other, user))
+        return true;
+    for (size_t i = 0; i < user->count; i++) {
+        if (*user->item[i] == '-')
+            return false;
+    }
+    for (size_t i = 0; i < other->count; i++) {
+        if (*other->item[i] == '+' && !strlist_contains(user, other->item[i]))
+            return strlist_contains(user, "+@all");
+    }
+    return true;
+}
+
+/* Returns true if `user` may certainly do everything that `other` may. */
+static bool covers(const struct user *user, const struct user *other, bool is_same_version)
+{
+    if (other->selectors.count && !is_same_sequence(&user->selectors, &other->selectors))
+        return false;
+    if (!covers_patterns(user, other))
+        return false;
+    for (size_t i = 0; i < user->patterns.count; i++) {
+        const char *pattern = user->patterns.item[i];
+        bool limits_databases = !strchr("~%&", *pattern);
+
+        if (limits_databases && !strlist_contains(&other->patterns, pattern))
+            return false;
+    }
+    return covers_commands(&user->commands, &other->commands, is_same_version);
+}
+
+const char *user_rules_compare(const char *replica, const char *primary, bool is_same_version,
+                               bool *is_harmful)
+{
+    cleanup_user struct user actual = {0}, wanted = {0};
+
+    if (str_eq(replica, primary))
+        return NULL;
+    user_parse(replica, &actual);
+    user_parse(primary, &wanted);
+
+    /* No client can depend on a user that is disabled on the primary. */
+    *is_harmful = wanted.is_enabled;
+    if (wanted.is_enabled && !actual.is_enabled)
+        return "is disabled";
+    if (!includes(&actual.passwords, &wanted.passwords))
+        return includes(&wanted.passwords, &actual.passwords) ? "lacks a password"
+                                                              : "has another password";
+    if (!covers(&actual, &wanted, is_same_version))
+        return "lacks permissions";
+
+    *is_harmful = false;
+    if (actual.is_enabled != wanted.is_enabled)
+        return "is enabled";
+    if (!includes(&wanted.passwords, &actual.passwords))
+        return "has an additional password";
+    return covers(&wanted, &actual, is_same_version) ? NULL : "has additional permissions";
+}

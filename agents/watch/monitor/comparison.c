@@ -1,0 +1,296 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A worker thread reads the configuration of both servers over connections of its own, so neither a
+ * slow primary nor thousands of users delay the event loop. A result is sent when it changes, and
+ * again when a daemon joins the group.
+ */
+#include "watch/monitor/comparison.h"
+
+#include "common/redis/differences.h"
+#include "lib/base/log.h"
+#include "watch/core/node_map.h"
+#include <string.h>
+#include <sys/param.h>
+
+#define INTERVAL_MS     3000
+#define IDLE_MS         500 /* The interval while there is nothing to compare with. */
+#define TIMEOUT_MS      5000
+#define EXPIRY_MS       30000 /* After failures for this long, the result becomes unknown. */
+#define COST_FACTOR     20 /* A slow comparison is followed by a pause this many times as long. */
+#define INTERVAL_MAX_MS 8000
+#define MESSAGE_KEYWORD "redis-ha-compared"
+
+/* The worker owns this while it is busy. */
+struct job {
+    struct strlist strings; /* Copies, because the loop may reload the credentials meanwhile. */
+    struct redis_tls_files tls;
+    struct privileges user, ca_user, cert_user;
+    struct redis_endpoint replica, primary;
+    uint64_t run; /* The local server's process. */
+    int64_t started_ms;
+    struct report_comparison result;
+    bool can_load_dataset;
+};
+
+struct comparison {
+    struct watch *watch;
+    struct cpg_group *group;
+    struct loop_timer *timer;
+    struct worker *worker;
+    struct job job;
+
+    struct report_comparison own;
+    uint64_t compared_run; /* The process that `own` describes. */
+    int64_t compared_ms;
+    bool can_load_dataset;
+    char *sent; /* The last message, or NULL if it must be sent again. */
+    struct report_comparison received[NODES_MAX]; /* Indexed like watch->nodes. */
+};
+
+/* ---- Messages ---- */
+
+static void publish(struct comparison *comparison)
+{
+    cleanup_free char *text = NULL;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+
+    if (!out)
+        abort();
+    fprintf(out, MESSAGE_KEYWORD " 1 %s\n", comparison->watch->context.instance);
+    report_write_comparison(out, "-", &comparison->own);
+    if (fclose(out))
+        abort();
+    if (str_eq(text, comparison->sent) || cpg_group_send(comparison->group, text, size) < 0)
+        return;
+    free(comparison->sent);
+    comparison->sent = steal_pointer(&text);
+}
+
+/* Returns the index of a node in the node list, or -1. */
+static int index_of(const struct comparison *comparison, uint32_t node)
+{
+    const struct nodes *nodes = &comparison->watch->nodes;
+
+    for (size_t i = 0; i < nodes->count; i++) {
+        if (nodes->node[i].id == node)
+            return (int)i;
+    }
+    return -1;
+}
+
+void comparison_on_message(struct comparison *comparison, uint32_t node, const char *text)
+{
+    const char *resource = comparison->watch->context.instance;
+    int index = index_of(comparison, node);
+    cleanup_free char *copy = NULL;
+    char *rest, *line;
+
+    /* `redis-ha check` must not report what has just been fixed. */
+    if (request_matches(text, SELFCHECK_COMMAND, resource) && !worker_busy(comparison->worker))
+        loop_timer_start(comparison->timer, 0);
+    if (index < 0 || !request_matches(text, MESSAGE_KEYWORD, resource))
+        return;
+    rest = copy = xstrdup(text);
+    comparison->received[index] = (struct report_comparison){0};
+    while ((line = strsep(&rest, "\n")))
+        report_read_comparison(line, &comparison->received[index]);
+}
+
+void comparison_on_group_changed(struct comparison *comparison)
+{
+    free(steal_pointer(&comparison->sent));
+    publish(comparison);
+}
+
+struct report_comparison comparison_of(const struct comparison *comparison, uint32_t node)
+{
+    int index = index_of(comparison, node);
+
+    if (node == comparison->watch->protocol.config.self)
+        return comparison->own;
+    return index < 0 ? (struct report_comparison){0} : comparison->received[index];
+}
+
+void comparison_set_rejected_writes(struct comparison *comparison, bool has_rejected_writes)
+{
+    if (comparison->own.has_rejected_writes == has_rejected_writes)
+        return;
+    comparison->own.has_rejected_writes = has_rejected_writes;
+    publish(comparison);
+}
+
+/* ---- The worker ---- */
+
+static int compare_servers(void *data)
+{
+    struct job *job = &((struct comparison *)data)->job;
+    struct deadline deadline = deadline_in(TIMEOUT_MS);
+    cleanup_running_config struct running_config replica = {0}, primary = {0};
+    cleanup_differences struct differences list = {0};
+    int rc = running_config_read(&job->primary, deadline, &primary);
+
+    if (rc)
+        return rc;
+    rc = running_config_read(&job->replica, deadline, &replica);
+    if (rc)
+        return rc;
+    differences_find(&replica, &primary, job->replica.username, &list);
+    differences_summarize(&list, &job->result);
+    job->can_load_dataset = !job->result.groups[REPORT_GROUP_MODULES].count;
+    for_each_difference(difference, &list)
+    {
+        if (difference->is_harmful && str_eq(difference->name, "databases"))
+            job->can_load_dataset = false;
+    }
+    return 0;
+}
+
+static char *copy_string(struct job *job, const char *text)
+{
+    if (!text)
+        return NULL;
+    strlist_add(&job->strings, xstrdup(text));
+    return job->strings.item[job->strings.count - 1];
+}
+
+static const struct privileges *copy_user(struct privileges *copy, const struct privileges *user)
+{
+    if (!user)
+        return NULL;
+    *copy = *user;
+    return copy;
+}
+
+static void copy_endpoint(struct job *job, const struct redis_endpoint *local)
+{
+    job->replica = *local;
+    job->replica.host = copy_string(job, local->host);
+    job->replica.unix_path = copy_string(job, local->unix_path);
+    job->replica.username = copy_string(job, local->username);
+    job->replica.password = copy_string(job, local->password);
+    job->replica.user = copy_user(&job->user, local->user);
+    if (!local->tls)
+        return;
+    job->tls = *local->tls;
+    job->tls.ca_file = copy_string(job, local->tls->ca_file);
+    job->tls.ca_dir = copy_string(job, local->tls->ca_dir);
+    job->tls.cert_file = copy_string(job, local->tls->cert_file);
+    job->tls.key_file = copy_string(job, local->tls->key_file);
+    job->tls.key_password = copy_string(job, local->tls->key_password);
+    job->tls.ca_user = copy_user(&job->ca_user, local->tls->ca_user);
+    job->tls.cert_user = copy_user(&job->cert_user, local->tls->cert_user);
+    job->replica.tls = &job->tls;
+}
+
+/* ---- The loop ---- */
+
+/*
+ * Returns the primary if the local server replicates from it and its own node confirms that it
+ * responds, or NULL. Otherwise another program could be listening there for the password.
+ */
+static const struct protocol_member *find_upstream(const struct watch *watch)
+{
+    const struct protocol *p = &watch->protocol;
+    const struct protocol_member *primary = protocol_writable_primary(p);
+
+    if (!primary || !primary->fresh || primary->last.server != MEMBER_SERVER_RESPONDING)
+        return NULL;
+    if (!watch->local.is_connected || !p->server.answered)
+        return NULL;
+    if (p->server.snapshot.link != MEMBER_LINK_UP || p->server.snapshot.upstream != primary->id)
+        return NULL;
+    return primary;
+}
+
+static void set_result(struct comparison *comparison, struct report_comparison result)
+{
+    result.has_rejected_writes = comparison->own.has_rejected_writes;
+    for (enum report_group group = 0; group < REPORT_GROUP_HARMLESS; group++) {
+        const char *text = result.groups[group].text;
+
+        if (*text && !comparison->own.groups[group].count)
+            log_warning("the server differs from the primary: %s", text);
+    }
+    comparison->own = result;
+    publish(comparison);
+}
+
+static void on_compared(void *data, int rc)
+{
+    struct comparison *comparison = data;
+    struct job *job = &comparison->job;
+    int64_t pause_ms = (clock_ms() - job->started_ms) * COST_FACTOR;
+
+    loop_timer_start(comparison->timer, MIN(MAX(pause_ms, INTERVAL_MS), INTERVAL_MAX_MS));
+    for (size_t i = 0; i < job->strings.count; i++)
+        secret_free(steal_pointer(&job->strings.item[i]));
+    strlist_clear(&job->strings);
+    if (rc) {
+        log_debug("could not compare the server with the primary: %s", strerror(-rc));
+        return;
+    }
+    comparison->compared_run = job->run;
+    comparison->compared_ms = clock_ms();
+    comparison->can_load_dataset = job->can_load_dataset;
+    set_result(comparison, job->result);
+}
+
+static void start_job(struct comparison *comparison, const struct protocol_member *primary)
+{
+    struct watch *watch = comparison->watch;
+    struct job *job = &comparison->job;
+    char host[REDIS_HOST_SIZE] = "";
+
+    *job = (struct job){.run = watch->protocol.server.snapshot.run, .started_ms = clock_ms()};
+    snprintf(job->result.primary, sizeof(job->result.primary), "%.63s",
+             node_map_name(watch->node_map, primary->id));
+    copy_endpoint(job, &watch->server.endpoint);
+    job->primary = (struct redis_endpoint){.username = job->replica.username,
+                                           .password = job->replica.password,
+                                           .tls = job->replica.tls};
+    (void)node_map_get_address(watch->node_map, primary->id, host, &job->primary.port);
+    job->primary.host = copy_string(job, host);
+    (void)worker_start(comparison->worker, compare_servers, on_compared);
+}
+
+static bool is_result_current(const struct comparison *comparison)
+{
+    const struct protocol *p = &comparison->watch->protocol;
+
+    if (protocol_is_primary(p) || comparison->compared_run != p->server.snapshot.run)
+        return false;
+    return clock_ms() < comparison->compared_ms + EXPIRY_MS;
+}
+
+static void on_timer(void *data)
+{
+    struct comparison *comparison = data;
+    const struct protocol_member *primary = find_upstream(comparison->watch);
+
+    if (!is_result_current(comparison))
+        set_result(comparison, (struct report_comparison){0});
+    publish(comparison); /* Corosync may have been busy at the last attempt. */
+    if (primary)
+        start_job(comparison, primary);
+    else
+        loop_timer_start(comparison->timer, IDLE_MS);
+}
+
+bool comparison_allows_full_sync(const struct comparison *comparison)
+{
+    return find_upstream(comparison->watch) && is_result_current(comparison) &&
+           comparison->can_load_dataset;
+}
+
+struct comparison *comparison_open(struct watch *watch, struct cpg_group *group)
+{
+    struct comparison *comparison = xcalloc(1, sizeof(*comparison));
+
+    comparison->watch = watch;
+    comparison->group = group;
+    comparison->worker = worker_new(watch->loop, comparison);
+    comparison->timer = loop_timer_new(watch->loop, on_timer, comparison);
+    loop_timer_start(comparison->timer, IDLE_MS);
+    return comparison;
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Tests which differences between running servers are harmful, and that none reveals a secret.
+ */
+#include "common/redis/differences.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <string.h>
+// cmocka.h requires setjmp.h, stdarg.h and stddef.h.
+#include <cmocka.h>
+
+static void users_are_compared_by_what_they_allow(void **state)
+{
+    static const struct {
+        const char *replica, *primary, *phrase;
+        bool is_harmful;
+    } cases[] = {
+        {"on #a ~* +@all", "on sanitize-payload #a ~* alldbs +@all", NULL, false},
+        {"on #a #b ~x ~y +get", "on #b #a ~y ~x +get", NULL, false},
+        {"off #a ~* +@all", "on #a ~* +@all", "is disabled", true},
+        {"on #a ~* +@all", "on #b ~* +@all", "has another password", true},
+        {"on #a ~* +@all", "on #a #b ~* +@all", "lacks a password", true},
+        {"on nopass ~* +@all", "on #a ~* +@all", "has another password", true},
+        {"on #a ~x +@all", "on #a ~* +@all", "lacks permissions", true},
+        {"on #a ~* resetchannels +@all", "on #a ~* &* +@all", "lacks permissions", true},
+        {"on #a ~* +@all -keys", "on #a ~* +@all", "lacks permissions", true},
+        {"on #a ~* -@all +get", "on #a ~* -@all +get +set", "lacks permissions", true},
+        {"on #a ~* +@read -get", "on #a ~* -get +@read", "lacks permissions", true},
+        {"on #a ~* +get", "on #a ~* +get (~z -@all +set)", "lacks permissions", true},
+        {"on #a ~* db=1 +get", "on #a ~* alldbs +get", "lacks permissions", true},
+        {"on #a ~* +@all", "on #a ~x +@all -keys", "has additional permissions", false},
+        {"on #a ~* -@all +get +set", "on #a ~* -@all +set", "has additional permissions", false},
+        {"on #a #b ~* +@all", "on #a ~* +@all", "has an additional password", false},
+        {"on #a ~* +@all", "off #a ~* +@all", "is enabled", false},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        bool is_harmful = false;
+        const char *phrase =
+            user_rules_compare(cases[i].replica, cases[i].primary, true, &is_harmful);
+
+        if (!str_eq(phrase ? phrase : "", cases[i].phrase ? cases[i].phrase : ""))
+            fail_msg("%s / %s: %s", cases[i].replica, cases[i].primary, phrase);
+        assert_int_equal(is_harmful, cases[i].is_harmful);
+    }
+}
+
+/* Compares two lists of NAME=VALUE, with users that cannot be read. */
+static struct report_comparison compare_settings(const char *on_replica, const char *on_primary)
+{
+    cleanup_running_config struct running_config replica = {.unknown = REPORT_UNKNOWN_USERS};
+    cleanup_running_config struct running_config primary = {0};
+    cleanup_differences struct differences list = {0};
+    struct report_comparison result = {0};
+
+    strlist_split(on_replica, &replica.settings);
+    strlist_split(on_primary, &primary.settings);
+    differences_find(&replica, &primary, NULL, &list);
+    differences_summarize(&list, &result);
+    return result;
+}
+
+static void settings_are_harmful_if_the_replica_offers_less(void **state)
+{
+    static const struct {
+        const char *replica, *primary, *harmful, *harmless;
+    } cases[] = {
+        {"maxmemory=5", "maxmemory=9", "maxmemory is 5 instead of 9", ""},
+        {"maxmemory=5", "maxmemory=0", "maxmemory is 5 instead of 0", ""},
+        {"maxmemory=0", "maxmemory=5", "", "maxmemory is 0 instead of 5"},
+        {"databases=4", "databases=16", "databases is 4 instead of 16", ""},
+        {"appendonly=no", "appendonly=yes", "appendonly is no instead of yes", ""},
+        {"maxmemory=5 maxmemory-policy=allkeys-lru", "maxmemory-policy=noeviction",
+         "maxmemory-policy is allkeys-lru instead of noeviction", ""},
+        {"maxmemory=5 maxmemory-policy=allkeys-lru", "maxmemory-policy=allkeys-lfu", "",
+         "maxmemory-policy is allkeys-lru instead of allkeys-lfu"},
+        {"requirepass=123", "requirepass=456", "requirepass has another value", ""},
+        {"vault.pin=123 future=a", "vault.pin=456 future=b", "",
+         "vault.pin has another value; future has another value"},
+        {"bind=a dir=/a masterauth=a lua-time-limit=1 min-slaves-to-write=0",
+         "bind=b dir=/b masterauth=b lua-time-limit=2 min-slaves-to-write=1 only-here=1", "", ""},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        struct report_comparison result = compare_settings(cases[i].replica, cases[i].primary);
+
+        assert_string_equal(result.groups[REPORT_GROUP_SETTINGS].text, cases[i].harmful);
+        assert_string_equal(result.groups[REPORT_GROUP_HARMLESS].text, cases[i].harmless);
+        assert_int_equal(result.unknown, REPORT_UNKNOWN_USERS);
+    }
+}
+
+static void thousands_of_users_fit_in_the_report(void **state)
+{
+    cleanup_running_config struct running_config replica = {0}, primary = {0};
+    cleanup_differences struct differences list = {0};
+    static struct report report = {.resource = "redis", .node = "n0", .node_count = 64}, parsed;
+    const struct report_differences *users = &parsed.nodes[0].comparison.groups[REPORT_GROUP_USERS];
+    cleanup_free char *text = NULL;
+
+    for (int i = 0; i < 5000; i++)
+        strlist_add(&primary.users, xasprintf("u%04d\033 on #5ec4e7 ~* +@all", i));
+    differences_find(&replica, &primary, NULL, &list);
+    for (size_t i = 0; i < report.node_count; i++) {
+        snprintf(report.nodes[i].name, REPORT_NAME_SIZE, "n%zu", i);
+        strcpy(report.nodes[i].comparison.primary, "n0");
+        differences_summarize(&list, &report.nodes[i].comparison);
+    }
+    text = report_write(&report);
+    assert_true(strlen(text) < REPORT_TEXT_MAX);
+    assert_null(strstr(text, "5ec4e7"));
+    assert_int_equal(report_read(text, &parsed), 0);
+    assert_true(str_starts(users->text, "user u0000? is missing; user u0001? is missing"));
+    assert_non_null(strstr(users->text, "; and 4993 more"));
+    assert_int_equal(parsed.nodes[63].comparison.groups[REPORT_GROUP_USERS].count, 5000);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(users_are_compared_by_what_they_allow),
+        cmocka_unit_test(settings_are_harmful_if_the_replica_offers_less),
+        cmocka_unit_test(thousands_of_users_fit_in_the_report),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
