@@ -460,6 +460,7 @@ static void plan_drain(struct haproxy_route *route, const struct server *servers
 
         strlist_add(&route->down,
                     xasprintf("disable health %s;set server %s health stopping;", name, name));
+        list_server(route, server, &request->primary->announcement, true);
         route->has_running_check |= str_starts(field[HAPROXY_CHECK], "* ");
     }
 }

@@ -263,14 +263,32 @@ static int update_run(void *data)
     return result.is_incomplete ? -EAGAIN : 0;
 }
 
+/* Adds drained servers to the blocked ones, so that they are released if this daemon dies. */
+static void record_drained(const struct ocf_context *context, const struct haproxy_route *route)
+{
+    cleanup_strlist struct strlist lines = {0};
+    char *known = state_file_read(context->run_dir, BLOCKED_FILE);
+
+    strlist_add(&lines, known ? known : xstrdup(""));
+    for (size_t i = 0; i < route->blocked.count; i++) {
+        if (!strstr(lines.item[0], route->blocked.item[i]))
+            strlist_add(&lines, xstrdup(route->blocked.item[i]));
+    }
+    if (lines.count > 1)
+        write_list(context->run_dir, BLOCKED_FILE, &lines);
+}
+
 static int drain_run(void *data)
 {
+    const struct haproxy_updater *updater = data;
     int rc;
 
     do {
         cleanup_haproxy_route struct haproxy_route route = {0};
 
-        rc = update_resource(data, 0, ROUTE_DRAIN, &route);
+        rc = update_resource(updater, 0, ROUTE_DRAIN, &route);
+        if (rc != -EINPROGRESS)
+            record_drained(updater->context, &route);
     } while (rc == -EINPROGRESS && deadline_sleep(deadline_in(CHECK_WAIT_MS), 1));
     return rc < 0 ? rc : 0;
 }

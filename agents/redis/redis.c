@@ -161,7 +161,7 @@ static enum ocf_exit redis_stop(const struct ocf_context *context, const void *p
     if (view.has_process) {
         redis_data_record(&server, &view);
         if (redis_server_is_watched(&server))
-            redis_watch_announce_stop(&server);
+            redis_watch_announce_stop(&server, watch.state);
     }
     requested = time(NULL);
     if ((view.has_process || view.dying) && redis_shutdown(&server, &view))

@@ -412,6 +412,12 @@ static int refuse_canceled(const struct switchover *run)
                         "%s fell behind and the switchover was canceled, but Pacemaker has not "
                         "confirmed %s as the primary. See redis-ha status.",
                         run->to, run->from);
+    /* Pacemaker restarts a virtual IP that is colocated with the primary. */
+    if (cli_print_state(run->report->resource, ENDPOINT_MS) != CLI_DONE)
+        return cli_fail(true,
+                        "%s fell behind and the switchover was canceled, but clients cannot reach "
+                        "%s again yet. See redis-ha status.",
+                        run->to, run->from);
     return cli_refuse("%s fell behind at the last moment, so the switchover was canceled. %s is "
                       "still the primary and accepts writes. Try again.",
                       run->to, run->from);

@@ -134,9 +134,21 @@ void redis_watch_reload(const struct redis_server *server)
     (void)state_file_write(run_dir, REDIS_WATCH_PARAMS, altered);
 }
 
-void redis_watch_announce_stop(const struct redis_server *server)
+/*
+ * Returns the time for the handover before a stop. Pacemaker stops a primary without a demotion if
+ * it has not promoted it yet, and a lagging replica then needs a share of the stop timeout.
+ */
+static int64_t handover_time_ms(const struct redis_server *server, enum redis_watch_state state)
 {
-    struct deadline deadline = deadline_min(server->context->deadline, deadline_in(HANDOVER_MS));
+    int64_t share_ms = deadline_left_ms(server->context->deadline) / 4;
+
+    return state == REDIS_WATCH_EARLY && share_ms > HANDOVER_MS ? share_ms : HANDOVER_MS;
+}
+
+void redis_watch_announce_stop(const struct redis_server *server, enum redis_watch_state state)
+{
+    struct deadline deadline =
+        deadline_min(server->context->deadline, deadline_in(handover_time_ms(server, state)));
     cleanup_free char *request = xasprintf("stop %lld", (long long)deadline_left_ms(deadline));
     cleanup_free char *reason = NULL;
 

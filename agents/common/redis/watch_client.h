@@ -95,6 +95,6 @@ enum redis_watch_reply redis_watch_request(const struct redis_server *server, co
 void redis_watch_reload(const struct redis_server *server);
 
 /* Lets redis-watch hand over the primary role and persist the last offset before a shutdown. */
-void redis_watch_announce_stop(const struct redis_server *server);
+void redis_watch_announce_stop(const struct redis_server *server, enum redis_watch_state state);
 
 #endif

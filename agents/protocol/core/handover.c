@@ -26,7 +26,7 @@
 /* Pacemaker gets this long to notice the restored scores and drop the target's promotion. */
 #define CANCEL_MS 1000
 
-#define STEP_DOWN_MS      4000 /* Time limit for a handover that Pacemaker did not request */
+#define STEP_DOWN_MS      8000 /* Time limit for a handover that Pacemaker did not request */
 #define DETACH_RESERVE_MS 500  /* Time before the deadline that is reserved for detaching */
 #define OVERRUN_MS        1000 /* Time after the deadline at which the request fails */
 #define POLL_MS           20   /* Interval between checks during a handover */
