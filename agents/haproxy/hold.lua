@@ -13,6 +13,7 @@ local SUSPECT_MS = 2000      -- After this, only the health check decides whethe
 local RECONNECT_MS = 5
 local REVIEW_MS = 100
 local REJECTED_MS = 1000
+local SILENT_REJECTIONS = 3  -- This many short connections in a row are not a crash.
 local IDLE_TIMEOUT_S = 86400
 
 local monitors = {} -- By backend: {backend, primary, link, closed_server, closed_ms}.
@@ -77,14 +78,22 @@ end
 
 -- Keeps the idle connection open. This is a task of its own because connect() can take seconds.
 local function run_link(monitor, link)
+    local short_lived = 0
+
     while monitor.link == link do
+        local began_ms = now_ms()
         local ok, was_closed = pcall(await_close, monitor, link)
 
         if monitor.link ~= link then return end
         if not (ok and was_closed) then return disconnect(monitor) end
-        monitor.closed_server, monitor.closed_ms = link.server, now_ms()
         link.socket:close()
-        core.msleep(RECONNECT_MS)
+        short_lived = is_within(began_ms, REVIEW_MS) and short_lived + 1 or 0
+        if short_lived >= SILENT_REJECTIONS then
+            core.msleep(REJECTED_MS) -- With TLS, a server at maxclients closes without a reply.
+        else
+            monitor.closed_server, monitor.closed_ms = link.server, now_ms()
+            core.msleep(RECONNECT_MS)
+        end
     end
 end
 
@@ -159,7 +168,12 @@ local function hold(txn)
     local servers = txn.f:nbsrv(backend)
     local has_primary = servers > 0 and not is_suspect(txn, backend)
     local held_since_ms = txn:get_priv()
+    local is_new = not held_since_ms or is_within(held_since_ms, REVIEW_MS)
 
+    -- Such a client cannot be held. The server may be healthy, so it gets what it would have anyway.
+    if servers == 1 and not has_primary and is_new and not is_client_waiting(txn) then
+        return held_since_ms and release(act.CONTINUE) or act.CONTINUE
+    end
     if held_since_ms then
         if not is_client_waiting(txn) then return release(act.DENY) end
         if has_primary then return release(act.CONTINUE) end

@@ -28,6 +28,8 @@
 #define ROLE_MOVE_MS      2000
 #define ROLE_MOVE_POLL_MS 50
 
+#define BUSY_SAMPLE_MS 100
+
 /* Credentials are sent for this long after a start, because the first monitors may fail. */
 #define RECENT_START_MS 600000
 
@@ -152,6 +154,22 @@ static char *find_save_error(const struct redis_server *server, struct redis_vie
 }
 
 /*
+ * Returns true if the server is using at least half a CPU, as it does in a script or a slow
+ * command. redis-watch decides when that has lasted too long (watch/monitor/poller.c).
+ */
+static bool is_busy_under_watch(const struct redis_view *view,
+                                const struct redis_watch_status *watch)
+{
+    uint64_t before_ns;
+
+    if (!redis_view_has_timed_out(view) || watch->state == REDIS_WATCH_NONE)
+        return false;
+    before_ns = proc_sched_time_ns(&view->process);
+    (void)deadline_sleep(deadline_in(BUSY_SAMPLE_MS), BUSY_SAMPLE_MS);
+    return proc_sched_time_ns(&view->process) >= before_ns + BUSY_SAMPLE_MS * UINT64_C(1000000) / 2;
+}
+
+/*
  * Returns how long an unresponsive server has not responded. If the monitor's timeout is too short
  * to wait for down_after, the time is accumulated over several monitors.
  */
@@ -231,7 +249,7 @@ static enum ocf_exit check_server(const struct redis_server *server, struct redi
         input.crashes = redis_crashes_count(server);
         advice = redis_corruption_advice(server);
     }
-    input.unresponsive_ms = unresponsive_ms(server, view);
+    input.unresponsive_ms = is_busy_under_watch(view, watch) ? 0 : unresponsive_ms(server, view);
     check_role(server, view, &input);
     log = find_replication_error(server, view, input.link_lost);
 

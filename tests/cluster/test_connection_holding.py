@@ -141,6 +141,7 @@ def test_a_script_of_three_seconds_causes_no_busy_reply_and_closes_no_connection
     with every_visitor_is_served(holding, report_figure, tolerated=[NOREPLICAS]):
         assert holding.via_vip("EVAL", THREE_SECOND_SCRIPT, 0) == "done"
     assert holding.wait_healthy() == primary
+    assert [failure for failure in holding.failures() if "down_after" in failure[3]] == []
 
 
 def test_reloads_close_no_connection_with_a_users_own_configuration(holding, report_figure):
