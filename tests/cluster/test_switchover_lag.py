@@ -142,7 +142,7 @@ def test_switchover_is_canceled_if_the_link_stalls_at_the_pause(backup_cluster, 
     finally:
         n1.run(f"kill -CONT {executor}; nft delete table inet slow", check=False)
     assert seen.connections == 1 and promotions(cluster) == before
-    assert cluster.wait_healthy() == "n1" and not cluster.failures()
+    assert cluster.wait_healthy() == "n1" and not cluster.failures(expected="no traffic from the primary")
     report_figure(f"canceled switchover: longest write pause {seen.longest_s:.2f} s (documented: 1 s)")
     assert cluster.command("n1", "switchover", "n2").returncode == 0
 

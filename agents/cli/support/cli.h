@@ -55,6 +55,8 @@ int cli_switch_to_best_replica(struct maintenance_lock *lock, bool is_forced,
  * CLI_DONE if clients can write, and CLI_FAILED if they cannot or if that is unknown.
  */
 int cli_print_state(const char *resource, int64_t settle_ms);
+/* Returns true as soon as `status` finds that clients can write, or false after the timeout. */
+bool cli_wait_writable(const char *resource, int64_t timeout_ms);
 /*
  * Verifies that every running server could save its dataset within Pacemaker's stop timeout.
  * Returns CLI_DONE if so, or if no server runs or needs to save. Otherwise, and if a node's reply

@@ -116,6 +116,20 @@ int cli_status(const struct cli_args *args)
     }
 }
 
+bool cli_wait_writable(const char *resource, int64_t timeout_ms)
+{
+    struct deadline deadline = deadline_in(timeout_ms);
+
+    do {
+        cleanup_status struct status status = {0};
+
+        status_open(&status, resource, TOOL_PCS);
+        if (!service_state_is_worse(status_state(&status), SERVICE_DEGRADED))
+            return true;
+    } while (deadline_sleep(deadline, SETTLE_POLL_MS));
+    return false;
+}
+
 int cli_print_state(const char *resource, int64_t settle_ms)
 {
     struct deadline deadline = deadline_in(settle_ms);

@@ -413,7 +413,7 @@ static int refuse_canceled(const struct switchover *run)
                         "confirmed %s as the primary. See redis-ha status.",
                         run->to, run->from);
     /* Pacemaker restarts a virtual IP that is colocated with the primary. */
-    if (cli_print_state(run->report->resource, ENDPOINT_MS) != CLI_DONE)
+    if (!cli_wait_writable(run->report->resource, ENDPOINT_MS))
         return cli_fail(true,
                         "%s fell behind and the switchover was canceled, but clients cannot reach "
                         "%s again yet. See redis-ha status.",
