@@ -47,6 +47,20 @@ static void users_are_compared_by_what_they_allow(void **state)
     }
 }
 
+/* These are the rules that Redis 7.0 and Redis 8 print for the same line of redis.conf. */
+static void command_rules_that_a_version_rewrites_are_not_harmful(void **state)
+{
+    static const char old[] = "on #a ~* +@all -@admin -swapdb -flushdb -flushall -sort -restore";
+    bool is_harmful = true;
+
+    assert_non_null(
+        user_rules_compare(old, "on #a ~* +@all -@dangerous +info", false, &is_harmful));
+    assert_false(is_harmful);
+    assert_string_equal(user_rules_compare(old, "on #b ~* +@all -@dangerous", false, &is_harmful),
+                        "has another password");
+    assert_true(is_harmful);
+}
+
 /* Compares two lists of NAME=VALUE, with users that cannot be read. */
 static struct report_comparison compare_settings(const char *on_replica, const char *on_primary)
 {
@@ -121,6 +135,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(users_are_compared_by_what_they_allow),
+        cmocka_unit_test(command_rules_that_a_version_rewrites_are_not_harmful),
         cmocka_unit_test(settings_are_harmful_if_the_replica_offers_less),
         cmocka_unit_test(thousands_of_users_fit_in_the_report),
     };

@@ -181,6 +181,9 @@ static bool has_rejoined(const struct maintenance_lock *lock, const struct repor
 
     if (!was_promoted && !cli_is_replicating(report, node))
         return false;
+    /* A restarted server that had rejected writes is about to get a full sync. */
+    if (!was_promoted && node->comparison.has_rejected_writes)
+        return false;
     return lock->tolerates_paused_primary || cli_accepts_writes(report);
 }
 

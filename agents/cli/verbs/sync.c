@@ -111,6 +111,43 @@ static bool can_copy_own_users(const struct sync *run, const struct replica *rep
 
 /* ---- One difference ---- */
 
+static bool has_setting(const struct replica *replica, const char *name, const char *value)
+{
+    return str_eq(strlist_lookup(&replica->config.settings, name), value);
+}
+
+static const char *find_user_obstacle(const struct sync *run, const struct replica *replica,
+                                      const struct difference *difference)
+{
+    bool is_on_both = running_config_user(&replica->config, difference->name) &&
+                      running_config_user(&run->primary, difference->name);
+
+    if (replica->keeps_own_users && is_own_user(replica, difference->name))
+        return "that could lock out redis-watch or replication";
+    if (!is_on_both || difference->is_harmful)
+        return NULL;
+    if (!running_config_prints_same_rules(&replica->config, &run->primary))
+        return "finish the upgrade first";
+    return NULL;
+}
+
+/* Returns why copying a setting could lose the replica's data, or NULL if it could not. */
+static const char *find_data_risk(const struct replica *replica, const char *name,
+                                  const char *value)
+{
+    bool is_memory_limit = str_eq(name, "maxmemory") || str_eq(name, "maxmemory-policy");
+
+    if (str_eq(name, "appendonly") && str_eq(value, "no"))
+        return "this command does not turn the append-only file off";
+    if (str_eq(name, "save") && !*value && !has_setting(replica, "appendonly", "yes"))
+        return "this command does not turn snapshots off";
+    if (str_eq(name, "replica-ignore-maxmemory") && str_eq(value, "no"))
+        return "the replica would evict keys by itself";
+    if (is_memory_limit && has_setting(replica, "replica-ignore-maxmemory", "no"))
+        return "the replica would evict keys; set `replica-ignore-maxmemory yes` there first";
+    return NULL;
+}
+
 /* Returns why a difference must not be copied, or NULL if it may. */
 static const char *find_obstacle(const struct sync *run, const struct replica *replica,
                                  const struct difference *difference)
@@ -122,20 +159,15 @@ static const char *find_obstacle(const struct sync *run, const struct replica *r
         return "install the same version on all nodes";
     if (difference->subject == DIFFERENCE_MODULE)
         return "correct `loadmodule` in redis.conf, and restart the server";
-    if (difference->subject == DIFFERENCE_USER) {
-        bool would_lock_out = replica->keeps_own_users && is_own_user(replica, name);
-
-        return would_lock_out ? "that could lock out redis-watch or replication" : NULL;
-    }
+    if (difference->subject == DIFFERENCE_USER)
+        return find_user_obstacle(run, replica, difference);
     if (str_eq(name, "protected-mode") && str_eq(value, "no"))
         return NULL;
     if (str_starts(name, "tls-") || str_eq(name, "protected-mode") || str_eq(name, "requirepass"))
         return "that could lock out redis-watch or replication";
-    if (str_eq(name, "appendonly") && str_eq(value, "no"))
-        return "this command does not turn the append-only file off";
     if (str_eq(name, "databases"))
         return "change it in redis.conf, and restart the server";
-    return NULL;
+    return find_data_risk(replica, name, value);
 }
 
 /*

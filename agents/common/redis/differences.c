@@ -181,10 +181,23 @@ static void compare_modules(const struct running_config *replica,
     }
 }
 
+static bool rewrites_command_rules(const struct running_config *config)
+{
+    return str_starts(config->version, "Redis 6.") || str_starts(config->version, "Redis 7.0.");
+}
+
+bool running_config_prints_same_rules(const struct running_config *a,
+                                      const struct running_config *b)
+{
+    if (str_eq(a->version, b->version))
+        return true;
+    return !rewrites_command_rules(a) && !rewrites_command_rules(b);
+}
+
 static void compare_users(const struct running_config *replica,
                           const struct running_config *primary, struct differences *list)
 {
-    bool is_same_version = str_eq(replica->version, primary->version);
+    bool prints_same_rules = running_config_prints_same_rules(replica, primary);
 
     for (size_t i = 0; i < primary->users.count; i++) {
         cleanup_free char *name = name_of(primary->users.item[i], " ");
@@ -194,7 +207,7 @@ static void compare_users(const struct running_config *replica,
         bool is_harmful = !str_starts(wanted, "off");
 
         if (actual && wanted)
-            phrase = user_rules_compare(actual, wanted, is_same_version, &is_harmful);
+            phrase = user_rules_compare(actual, wanted, prints_same_rules, &is_harmful);
         if (phrase)
             add(list, DIFFERENCE_USER, is_harmful, name, xasprintf("user %s %s", name, phrase));
     }

@@ -66,13 +66,21 @@ void differences_clear(struct differences *list);
 /* Sets `unknown` and `groups` of a comparison, which has room for the first few texts only. */
 void differences_summarize(const struct differences *list, struct report_comparison *comparison);
 
+/*
+ * Returns true if both servers print the same command rules for the same ACL user. Redis 7.0 and
+ * older recompute them from their own list of commands, and later versions keep them as given.
+ */
+bool running_config_prints_same_rules(const struct running_config *a,
+                                      const struct running_config *b);
+
 /* ---- user_rules.c ---- */
 
 /*
  * Compares two definitions of an ACL user. Returns NULL if they are equivalent, and otherwise a
- * phrase such as "lacks a password".
+ * phrase such as "lacks a password". Unless `prints_same_rules`, differing command rules are
+ * reported as not comparable, and do not count as harmful.
  */
-const char *user_rules_compare(const char *replica, const char *primary, bool is_same_version,
+const char *user_rules_compare(const char *replica, const char *primary, bool prints_same_rules,
                                bool *is_harmful);
 
 /* ---- setting_rules.c ---- */

@@ -65,6 +65,14 @@ static bool evicts_same_keys(const char *a, const char *b)
     return strncmp(a, b, strcspn(a, "-")) == 0;
 }
 
+/* Protected mode applies only if the default user needs no password. */
+static bool lacks_default_password(const struct running_config *config)
+{
+    const char *rules = running_config_user(config, "default");
+
+    return rules ? strstr(rules, " nopass") != NULL : has_value(config, "requirepass", "");
+}
+
 bool setting_is_harmful(const char *name, const struct running_config *replica,
                         const struct running_config *primary)
 {
@@ -84,7 +92,7 @@ bool setting_is_harmful(const char *name, const struct running_config *replica,
     if (str_eq(name, "save"))
         return !*actual && has_value(replica, "appendonly", "no");
     if (str_eq(name, "protected-mode"))
-        return str_eq(actual, "yes") && has_value(replica, "requirepass", "");
+        return str_eq(actual, "yes") && lacks_default_password(replica);
     if (str_eq(name, "tls-auth-clients"))
         return str_eq(actual, "yes") && !has_value(replica, "tls-port", "0");
     return str_eq(name, "requirepass");

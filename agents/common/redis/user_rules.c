@@ -99,12 +99,8 @@ static bool only_adds_denials(const struct strlist *other, const struct strlist 
     return matched == user->count;
 }
 
-static bool covers_commands(const struct strlist *user, const struct strlist *other,
-                            bool is_same_version)
+static bool covers_commands(const struct strlist *user, const struct strlist *other)
 {
-    /* Redis 7.0 prints the rules in an order of its own, and later versions as they were given. */
-    if (!is_same_version && includes(user, other) && includes(other, user))
-        return true;
     if (only_adds_denials(other, user))
         return true;
     for (size_t i = 0; i < user->count; i++) {
@@ -119,7 +115,7 @@ static bool covers_commands(const struct strlist *user, const struct strlist *ot
 }
 
 /* Returns true if `user` may certainly do everything that `other` may. */
-static bool covers(const struct user *user, const struct user *other, bool is_same_version)
+static bool covers(const struct user *user, const struct user *other)
 {
     if (other->selectors.count && !is_same_sequence(&user->selectors, &other->selectors))
         return false;
@@ -132,10 +128,20 @@ static bool covers(const struct user *user, const struct user *other, bool is_sa
         if (limits_databases && !strlist_contains(&other->patterns, pattern))
             return false;
     }
-    return covers_commands(&user->commands, &other->commands, is_same_version);
+    return covers_commands(&user->commands, &other->commands);
 }
 
-const char *user_rules_compare(const char *replica, const char *primary, bool is_same_version,
+/* Removes the command rules of both users. Returns true if they were the same, in any order. */
+static bool discard_commands(struct user *a, struct user *b)
+{
+    bool are_same = includes(&a->commands, &b->commands) && includes(&b->commands, &a->commands);
+
+    strlist_clear(&a->commands);
+    strlist_clear(&b->commands);
+    return are_same;
+}
+
+const char *user_rules_compare(const char *replica, const char *primary, bool prints_same_rules,
                                bool *is_harmful)
 {
     cleanup_user struct user actual = {0}, wanted = {0};
@@ -145,6 +151,8 @@ const char *user_rules_compare(const char *replica, const char *primary, bool is
     user_parse(replica, &actual);
     user_parse(primary, &wanted);
 
+    bool is_comparable = prints_same_rules || discard_commands(&actual, &wanted);
+
     /* No client can depend on a user that is disabled on the primary. */
     *is_harmful = wanted.is_enabled;
     if (wanted.is_enabled && !actual.is_enabled)
@@ -152,7 +160,7 @@ const char *user_rules_compare(const char *replica, const char *primary, bool is
     if (!includes(&actual.passwords, &wanted.passwords))
         return includes(&wanted.passwords, &actual.passwords) ? "lacks a password"
                                                               : "has another password";
-    if (!covers(&actual, &wanted, is_same_version))
+    if (!covers(&actual, &wanted))
         return "lacks permissions";
 
     *is_harmful = false;
@@ -160,5 +168,7 @@ const char *user_rules_compare(const char *replica, const char *primary, bool is
         return "is enabled";
     if (!includes(&wanted.passwords, &actual.passwords))
         return "has an additional password";
-    return covers(&wanted, &actual, is_same_version) ? NULL : "has additional permissions";
+    if (!covers(&wanted, &actual))
+        return "has additional permissions";
+    return is_comparable ? NULL : "has command rules that cannot be compared across versions";
 }
