@@ -79,6 +79,16 @@ nav:
           - how-to/tls.md
           - how-to/passwords.md
           - how-to/acl-users.md
+  - Frameworks:
+      - frameworks/index.md
+      - frameworks/sidekiq.md
+      - frameworks/celery.md
+      - frameworks/rq.md
+      - frameworks/bullmq.md
+      - frameworks/php-sessions.md
+      - frameworks/redlock.md
+      - frameworks/ioredis.md
+      - frameworks/redis-py.md
   - Troubleshooting: troubleshooting.md
   - Reference:
       - reference/commands.md
@@ -105,6 +115,7 @@ nav:
       - dev/protocol.md
       - dev/holding.md
       - dev/bench.md
+      - dev/applications.md
       - dev/field.md
       - dev/building.md
       - tests/lab/README.md

@@ -25,6 +25,7 @@ NOT_RUN = {
     "sudo ./quickstart test --all": "takes hours; it is what runs these tests",
     "sudo ./quickstart test --all cluster": "part of `quickstart test --all`",
     "sudo ./quickstart test --all judges": "part of `quickstart test --all`",
+    "sudo ./quickstart test --all apps": "part of `quickstart test --all`",
     "sudo ./quickstart campaign 10": "takes hours; `quickstart test --all` runs each of its tests once",
     "sudo ./quickstart soak 140": "takes half an hour; `quickstart test --all` runs three events",
     "sudo tests/on-debian trixie ./quickstart test": "installs a 2 GB system; it is what runs these tests",
@@ -37,6 +38,7 @@ BLOCKS_NOT_RUN = {
     ("README.md", "redis-ha-agents"): "covered by `quickstart test --all`",
     ("docs/dev/building.md", "Fuzzing"): "make check runs a sample",
     ("docs/dev/bench.md", "Run the benchmarks"): "takes an hour",
+    ("docs/dev/applications.md", "Run the suite"): "takes 20 minutes; `quickstart test --all` runs a few events",
     ("docs/dev/building.md", "Simulation campaigns"): "open-ended; make check runs a sample",
 }
 

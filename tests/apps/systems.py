@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The three systems under comparison.
+
+Each event method returns once the system has a primary again. recover() then makes it healthy.
+"""
+
+from contextlib import contextmanager
+
+from bench.standalone import Standalone
+from bench.with_address import Readme, ReadmeCluster
+from cluster.harness import CLONES
+from cluster.setup_steps import run_setup
+from documents import commands
+
+from .applications import SENTINEL, VIRTUAL_IP, Endpoint
+
+# A third crash within ten minutes leaves a server stopped. A campaign has no time to wait that long.
+CRASH_HISTORY = "/run/redis-ha/redis/redis/crashes"
+
+
+class VirtualIp(Readme):
+    name, title = "vip", "Virtual IP"
+    heading = VIRTUAL_IP
+
+    def planned_switchover(self):
+        self.lab.node("n1").run(["redis-ha", "switchover"])
+
+    def crash(self):
+        old = self.primary()
+        self.cluster.kill_redis(old)
+        self.cluster.wait_promoted_elsewhere(old)
+        self.cluster.node(old).run(["rm", "-f", CRASH_HISTORY])
+
+    def rolling_restart(self):
+        self.lab.node("n1").run(["redis-ha", "restart"], timeout=300)
+
+    def lose_node(self):
+        """Powers off the primary's node. It stays off, because a rebooted node resets connections."""
+        old = self.lab.node(self.primary())
+        old.run(["crm_attribute", "--name", "stonith-action", "--update", "off"])
+        self.cluster.settle()
+        old.power_off()
+        self.cluster.wait_promoted_elsewhere(old.name, 90)
+
+    def recover(self):
+        """Prepares for the next event. Without a cleanup, crashes would reach `migration-threshold`."""
+        for node in self.lab.nodes:
+            if not node.is_on:
+                node.power_on()
+                self.lab.wait_online()
+        if self.cluster.failures():
+            self.cluster.settle()
+            self.lab.node("n1").run(["crm_resource", "--cleanup"])
+        self.cluster.settle()
+        self.cluster.wait_healthy()
+
+
+class SentinelCluster(ReadmeCluster):
+    clones = CLONES
+
+
+class OurSentinel(VirtualIp):
+    name, title = "sentinel", "Sentinel resource"
+    heading = SENTINEL
+    cluster_class = SentinelCluster
+
+    def deploy(self):
+        (command,) = commands("docs/how-to/setup.md", "With Sentinel")
+        self.example.password = run_setup(self.lab, command).password
+        self.healthy()
+        self.cluster.wait_sentinels_report(self.primary())
+
+
+class PlainSentinel(Standalone):
+    name, title = "plain-sentinel", "Plain Sentinel"
+    heading = SENTINEL
+
+    def deploy(self):
+        """Makes the Sentinels poll every second instead of every ten, which halves the duration of a
+        switchover. It also shortens the time with two primaries, so fewer jobs are lost.
+        """
+        super().deploy()
+        for node in self.lab.nodes:
+            self.cluster.sentinel(node.name, "DEBUG", "INFO-PERIOD", "1000")
+
+    def planned_switchover(self):
+        self._replace_primary(lambda _: self.switchover())
+        self._wait_healthy()
+
+    def crash(self):
+        self._replace_primary(self.cluster.kill_redis)
+
+    def rolling_restart(self):
+        """Follows the order of `redis-ha restart`: the replicas, a switchover, the previous primary."""
+        old = self.primary()
+        for node in self.lab.nodes:
+            if node.name != old:
+                self._restart(node)
+        self.planned_switchover()
+        self._restart(self.lab.node(old))
+
+    def lose_node(self):
+        self._replace_primary(lambda old: self.lab.node(old).power_off())
+
+    def recover(self):
+        self.restore()
+
+    def _replace_primary(self, action):
+        old = self.primary()
+        action(old)
+        self.lab.wait(lambda: self._confirmed_primary() not in (None, old), 90, "Sentinel has promoted a replica")
+
+    def _restart(self, node):
+        self.cluster.kill_redis(node.name, "TERM")
+        self.lab.wait(lambda: not self.cluster.processes(node.name, "redis-server"), 30, "Redis has exited")
+        self._start(node, self.primary())
+        self._wait_healthy()
+
+
+SYSTEMS = {kind.name: kind for kind in (VirtualIp, OurSentinel, PlainSentinel)}
+
+
+@contextmanager
+def deployed(kind, install_dir, evidence):
+    """Yields a healthy system in a new lab."""
+    with kind.new_lab(install_dir, evidence) as lab:
+        system = kind(lab, lab.state_dir.path / "apps")
+        system.deploy()
+        yield system
+
+
+def endpoint_of(system, has_timeouts=False, heading=None):
+    return Endpoint(heading or system.heading, system.example.vip, tuple(node.address for node in system.lab.nodes),
+                    system.example.password, has_timeouts)

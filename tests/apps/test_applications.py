@@ -1,0 +1,59 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Unchanged applications keep working through changes of the primary."""
+
+from apps.applications import APPLICATIONS, SENTINEL, VIRTUAL_IP
+from apps.campaign import PLANNED, Campaign, table, total
+from apps.systems import endpoint_of
+
+# These give up when a connection is closed, also under plain Sentinel (see docs/dev/applications.md).
+# redis-py's listen() always does. RQ does if it is in the middle of a command, and may drop its job.
+SUBSCRIBER, RQ = "redis-py subscriber", "RQ"
+
+
+def run(system, endpoint, directory, events):
+    with Campaign(system, endpoint, directory) as campaign:
+        for event in events:
+            campaign.run(event)
+        rows = campaign.results()
+    print(table(rows))
+    return rows
+
+
+def names_with(rows, field, **wanted):
+    return {each.name for each in APPLICATIONS if total(rows, field, application=each.name, **wanted)}
+
+
+def test_default_settings_survive_through_the_virtual_ip(system, tmp_path):
+    """Nothing hangs, and no client sees a role change as an error reply. Unless a library gives up on
+    closed connections, its worker keeps running and a planned change loses no job.
+    """
+    rows = run(system, endpoint_of(system, heading=VIRTUAL_IP), tmp_path, ["switchover", "switchover", "crash", "restart"])
+    assert names_with(rows, "hangs") == set()
+    assert names_with(rows, "exits") <= {SUBSCRIBER, RQ}
+    for event in PLANNED:
+        assert names_with(rows, "lost", event=event) <= {RQ}
+    assert all(row["lost"] <= 1 for row in rows if row["application"] == RQ), "only the current job is at risk"
+    assert not {name for row in rows for name in row["exceptions"]} & {"UNBLOCKED", "READONLY"}
+
+
+def test_default_settings_survive_through_sentinel(system, tmp_path):
+    """Work resumes after a switchover and a crash, and no client receives UNBLOCKED."""
+    rows = run(system, endpoint_of(system, heading=SENTINEL), tmp_path, ["switchover", "crash"])
+    assert names_with(rows, "hangs") == set()
+    assert "UNBLOCKED" not in {name for row in rows for name in row["exceptions"]}
+
+
+def test_documented_timeouts_cure_the_hang_of_sentinel_clients_after_a_lost_node(system, tmp_path, report_figure):
+    """When the primary's node loses power, clients with default settings hang, and clients with the
+    timeouts of docs/frameworks resume.
+    """
+    defaults = endpoint_of(system, heading=SENTINEL)
+    documented = endpoint_of(system, heading=SENTINEL, has_timeouts=True)
+    hangs = {}
+    for name, endpoint in (("defaults", defaults), ("documented", documented)):
+        system.cluster.via_vip_retrying("FLUSHALL")
+        rows = run(system, endpoint, tmp_path / name, ["node-loss"])
+        hangs[name] = names_with(rows, "hangs")
+    report_figure(f"Sentinel clients that hang by default after a lost node: {', '.join(sorted(hangs['defaults']))}")
+    assert hangs["defaults"], "the fault must hang a client without timeouts"
+    assert hangs["documented"] == set()
