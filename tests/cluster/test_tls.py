@@ -106,6 +106,12 @@ def test_endpoint_probes_use_tls(encrypted):
         encrypted.node(vip_node).run("nft delete table ip shut")
 
 
+def test_servers_are_compared_over_tls(encrypted):
+    encrypted.wait(lambda: output_of(encrypted, "n1", "redis-ha --json").count('"differences": 0') == 2, 30,
+                   "both replicas match the primary")
+    assert "Done." in encrypted.node("n1").run("redis-ha sync", timeout=60).stdout
+
+
 def test_failover_switchover_and_certificate_renewal(encrypted):
     first = encrypted.wait_healthy()
     assert encrypted.via_vip_retrying("GET", "kept") == "from before"
