@@ -68,9 +68,11 @@ static bool evicts_same_keys(const char *a, const char *b)
 /* Protected mode applies only if the default user needs no password. */
 static bool lacks_default_password(const struct running_config *config)
 {
-    const char *rules = running_config_user(config, "default");
-
-    return rules ? strstr(rules, " nopass") != NULL : has_value(config, "requirepass", "");
+    for (size_t i = 0; i < config->users.count; i++) {
+        if (str_starts(config->users.item[i], "default "))
+            return strstr(config->users.item[i], " nopass") != NULL;
+    }
+    return has_value(config, "requirepass", "");
 }
 
 bool setting_is_harmful(const char *name, const struct running_config *replica,

@@ -109,7 +109,9 @@ struct report_comparison comparison_of(const struct comparison *comparison, uint
 
     if (node == comparison->watch->protocol.config.self)
         return comparison->own;
-    return index < 0 ? (struct report_comparison){0} : comparison->received[index];
+    if (index < 0)
+        return (struct report_comparison){0};
+    return comparison->received[index];
 }
 
 void comparison_set_rejected_writes(struct comparison *comparison, bool has_rejected_writes)
