@@ -92,13 +92,15 @@ def test_promote_and_demote_twice(redis):
 
 
 @pytest.mark.gate
-def test_a_demoted_server_refuses_writes(redis):
+def test_a_demoted_server_closes_its_clients_and_refuses_writes(redis):
     one = promoted(redis)
     with one.client() as client:
         client.call("SET", "a", "1")
         one.must("demote")
-        with pytest.raises(Refused, match="READONLY"):
+        with pytest.raises(ConnectionError):
             client.call("SET", "a", "2")
+    with one.client() as client, pytest.raises(Refused, match="READONLY"):
+        client.call("SET", "a", "2")
 
 
 @pytest.mark.gate

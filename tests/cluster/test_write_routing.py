@@ -18,6 +18,7 @@ from cluster.setup_cluster import cluster_from_setup
 from cluster.harness import HAPROXY_CFG, STATS_SOCKET
 
 ATTEMPTS = 300  # This is how many writes the client tries in each phase of a test.
+HELD_ATTEMPTS = 12  # Without a primary, HAProxy holds each attempt until the writer gives up after 0.5 s.
 
 # The script prints one line for each line on its standard input: its attempts and acknowledged writes.
 WRITER = f"""
@@ -74,7 +75,7 @@ class Writer:
         return [int(word) for word in self.process.stdout.readline().split()]
 
     def wait_for_attempts(self):
-        target = self.counts()[0] + ATTEMPTS
+        target = self.counts()[0] + HELD_ATTEMPTS
         self.cluster.wait(lambda: self.counts()[0] >= target, 120, "the client has tried more writes")
 
     def wait_for_writes(self):
