@@ -167,6 +167,9 @@ local function hold(txn)
     local backend = txn.f:be_name()
     local servers = txn.f:nbsrv(backend)
     local has_primary = servers > 0 and not is_suspect(txn, backend)
+    -- A stopping worker is not notified of the next primary, and may not see the current one. HAProxy
+    -- itself closes the connection if there is no server.
+    local cannot_hold = txn.f:stopping() == 1
     local held_since_ms = txn:get_priv()
     local is_new = not held_since_ms or is_within(held_since_ms, REVIEW_MS)
 
@@ -177,10 +180,10 @@ local function hold(txn)
     if held_since_ms then
         if not is_client_waiting(txn) then return release(act.DENY) end
         if has_primary then return release(act.CONTINUE) end
-        -- A worker that is stopping is not notified of the next primary.
-        if txn.f:stopping() == 1 then return release(act.DENY) end
+        if cannot_hold then return release(act.CONTINUE) end
         return is_within(held_since_ms, HOLD_MS) and wait() or release(act.DENY)
     end
+    if cannot_hold then return act.CONTINUE end
     if not has_primary then
         return is_client_waiting(txn) and admit(txn) and wait() or act.DENY
     end
