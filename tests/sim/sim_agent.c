@@ -81,8 +81,11 @@ static void start_server(struct sim *sim, int node)
 static void demote_without_daemon(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
+    bool daemon_responds = n->watch.running && !n->watch.frozen;
+    bool reported_hung = daemon_responds && n->watch.protocol.server.state == MEMBER_SERVER_HUNG;
 
-    if (n->server.up && !server_runs(sim, node))
+    /* As in redis_demote_hung(), this also kills an isolated server that would respond locally. */
+    if (n->server.up && (reported_hung || !server_runs(sim, node)))
         server_end(sim, node, false, false);
     else if (n->server.up && n->server.script)
         server_end(sim, node, false, false);
