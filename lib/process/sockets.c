@@ -18,7 +18,9 @@
 #include <net/if.h>
 #include <string.h>
 
+#define TCP_TIME_WAIT  0x06
 #define TCP_LISTEN     0x0a
+#define DUMP_SIZE      32768   /* Bytes in the largest part of a netlink dump. */
 #define UNIX_ACCEPT    0x10000 /* __SO_ACCEPTCON */
 #define INITIAL_WINDOW 14600   /* Bytes in TCP's initial congestion window (RFC 6928). */
 
@@ -104,34 +106,86 @@ int listeners_read(struct listeners *listeners)
 }
 
 /*
- * Returns the send queue (TX) from a line such as "0: 0100007F:18EB 0100007F:C350 01 TX:RX", or 0
- * if the local port differs. Data within the initial window counts as delivered, because the peer
- * may delay its acknowledgement by 40 ms.
+ * Returns how much of a send queue counts as unsent. Data within the initial window counts as
+ * delivered, because the peer may delay its acknowledgement by 40 ms.
  */
-static int64_t parse_unsent(const char *line, int port)
+static int64_t count_unsent(uint32_t queued)
 {
-    unsigned local, unsent;
+    return queued > INITIAL_WINDOW ? queued : 0;
+}
 
-    if (sscanf(line, " %*d: %*[0-9A-F]:%x %*s %*x %x:", &local, &unsent) != 2)
-        return 0;
-    if (local != (unsigned)port || unsent <= INITIAL_WINDOW)
-        return 0;
-    return unsent;
+/* Sums the send queues in lines such as "0: 0100007F:18EB 0100007F:C350 01 TX:RX". */
+static int64_t read_unsent(const char *table, int port)
+{
+    cleanup_fclose FILE *file = fopen(table, "re");
+    cleanup_free char *line = NULL;
+    unsigned local, queued;
+    int64_t sum = 0;
+    size_t size = 0;
+
+    if (!file)
+        return errno == ENOENT ? 0 : -errno;
+    while (getline(&line, &size, file) >= 0) {
+        if (sscanf(line, " %*d: %*[0-9A-F]:%x %*s %*x %x:", &local, &queued) != 2)
+            continue;
+        if (local == (unsigned)port)
+            sum += count_unsent(queued);
+    }
+    return sum;
+}
+
+/*
+ * Sums the send queues by sock_diag(7), which takes a tenth of the time of read_unsent(). Returns
+ * -1 if the query fails.
+ */
+static int64_t query_unsent(uint8_t family, int port)
+{
+    const struct {
+        struct nlmsghdr header;
+        struct inet_diag_req_v2 body;
+    } request = {
+        .header = {.nlmsg_len = sizeof(request),
+                   .nlmsg_type = SOCK_DIAG_BY_FAMILY,
+                   .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
+        .body = {.sdiag_family = family,
+                 .sdiag_protocol = IPPROTO_TCP,
+                 .idiag_states = ~(1U << TCP_LISTEN | 1U << TCP_TIME_WAIT),
+                 .id = {.idiag_sport = htons((uint16_t)port)}},
+    };
+    struct nlmsghdr replies[DUMP_SIZE / sizeof(struct nlmsghdr)];
+    cleanup_close int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+    int64_t sum = 0;
+    ssize_t left;
+
+    if (fd < 0 || send(fd, &request, sizeof(request), 0) < 0)
+        return -1;
+    /* The kernel produces each part of the reply during the preceding call. */
+    while ((left = recv(fd, replies, sizeof(replies), MSG_DONTWAIT)) > 0) {
+        for (struct nlmsghdr *reply = replies; NLMSG_OK(reply, (size_t)left);
+             reply = NLMSG_NEXT(reply, left)) {
+            const struct inet_diag_msg *found = NLMSG_DATA(reply);
+
+            if (reply->nlmsg_type != SOCK_DIAG_BY_FAMILY)
+                return reply->nlmsg_type == NLMSG_DONE && !*(int *)NLMSG_DATA(reply) ? sum : -1;
+            sum += count_unsent(found->idiag_wqueue);
+        }
+    }
+    return -1;
 }
 
 int64_t port_unsent(int port)
 {
+    static const uint8_t families[] = {AF_INET, AF_INET6}; /* In the order of tcp_tables. */
     int64_t sum = 0;
 
-    for (size_t i = 0; i < ARRAY_SIZE(tcp_tables); i++) {
-        cleanup_fclose FILE *file = fopen(tcp_tables[i], "re");
-        cleanup_free char *line = NULL;
-        size_t size = 0;
+    for (size_t i = 0; i < ARRAY_SIZE(families); i++) {
+        int64_t unsent = query_unsent(families[i], port);
 
-        if (!file && errno != ENOENT)
-            return -errno;
-        while (file && getline(&line, &size, file) >= 0)
-            sum += parse_unsent(line, port);
+        if (unsent < 0) /* The kernel may lack inet_diag. */
+            unsent = read_unsent(tcp_tables[i], port);
+        if (unsent < 0)
+            return unsent;
+        sum += unsent;
     }
     return sum;
 }
