@@ -8,13 +8,16 @@
 
 #include "common/announcement.h"
 #include "common/blocked.h"
+#include "common/drain_messages.h"
 #include "common/state_file.h"
 #include "config.h"
 #include "lib/base/log.h"
 #include <glob.h>
 #include <string.h>
 
-#define DELAY_MS           200 /* A healthy haproxy-watch needs a few milliseconds. */
+#define DELAY_MS       200  /* A healthy haproxy-watch needs a few milliseconds. */
+#define DRAIN_DELAY_MS 1000 /* A handover resigns or repeats its drain request within this time.   \
+                             */
 #define HAPROXY_TIMEOUT_MS 1000
 
 struct haproxy_fallback {
@@ -63,23 +66,30 @@ static void on_timer(void *data)
     (void)worker_start(fallback->worker, unblock_primary, on_unblocked);
 }
 
+/* Returns true if a message is about this resource, and not about an earlier primary. */
+static bool is_current(const struct haproxy_fallback *fallback, const struct announcement *message)
+{
+    return str_eq(message->resource, fallback->resource) && message->epoch >= fallback->epoch;
+}
+
 void haproxy_fallback_on_message(struct haproxy_fallback *fallback, const char *text)
 {
-    struct announcement announcement;
+    struct announcement message;
+    uint64_t request;
 
-    if (resignation_read(text, strlen(text), announcement.resource, &announcement.epoch)) {
-        if (str_eq(announcement.resource, fallback->resource) &&
-            announcement.epoch >= fallback->epoch)
+    if (resignation_read(text, strlen(text), message.resource, &message.epoch)) {
+        if (is_current(fallback, &message))
             loop_timer_stop(fallback->timer);
-        return;
+    } else if (sscanf(text, DRAIN_REQUEST_SCAN, message.resource, &message.epoch, &request) == 3) {
+        /* A drained primary counts as blocked, and must stay so until it has resigned. */
+        if (is_current(fallback, &message) && loop_timer_is_running(fallback->timer))
+            loop_timer_start(fallback->timer, DRAIN_DELAY_MS);
+    } else if (announcement_read(text, strlen(text), &message) == 0 &&
+               is_current(fallback, &message)) {
+        fallback->epoch = message.epoch;
+        memcpy(fallback->primary, message.server[0].node, sizeof(fallback->primary));
+        loop_timer_start(fallback->timer, DELAY_MS);
     }
-    if (announcement_read(text, strlen(text), &announcement))
-        return;
-    if (!str_eq(announcement.resource, fallback->resource) || announcement.epoch < fallback->epoch)
-        return;
-    fallback->epoch = announcement.epoch;
-    memcpy(fallback->primary, announcement.server[0].node, sizeof(fallback->primary));
-    loop_timer_start(fallback->timer, DELAY_MS);
 }
 
 struct haproxy_fallback *haproxy_fallback_open(struct loop *loop, const char *resource)
