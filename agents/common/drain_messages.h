@@ -22,5 +22,7 @@
 /* The arguments are the resource and the number of the request. */
 #define DRAIN_REPLY      "redis-ha-drained 1 %s %" PRIu64
 #define DRAIN_REPLY_SCAN "redis-ha-drained 1 %255s %" SCNu64
+/* This is appended to the reply if a backend of that HAProxy has the server, and was drained. */
+#define DRAIN_REPLY_DRAINED " drained"
 
 #endif

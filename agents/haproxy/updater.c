@@ -36,7 +36,8 @@ struct update {
     struct update *next;
     enum route_trigger trigger;
     int64_t queued_ms;
-    char *reply; /* The message to send to the group after the update, or NULL. */
+    char *reply;      /* The message to send to the group after the update, or NULL. */
+    bool has_drained; /* The update has found the primary in a write backend, and drained it. */
     size_t count;
     struct haproxy_primary primary[];
 };
@@ -289,6 +290,7 @@ static int drain_run(void *data)
         rc = update_resource(updater, 0, ROUTE_DRAIN, &route);
         if (rc != -EINPROGRESS)
             record_drained(updater->context, &route);
+        updater->running->has_drained = rc >= 0 && route.blocked.count;
     } while (rc == -EINPROGRESS && deadline_sleep(deadline_in(CHECK_WAIT_MS), 1));
     return rc < 0 ? rc : 0;
 }
@@ -324,7 +326,11 @@ static void start_next_update(void *data, int rc)
     if (rc && !loop_timer_is_running(updater->verify))
         loop_timer_start(updater->verify, VERIFY_MS);
     if (updater->running && updater->running->reply) {
-        (void)send_message(updater, updater->running->reply);
+        cleanup_free char *reply =
+            xasprintf("%s%s", updater->running->reply,
+                      updater->running->has_drained ? DRAIN_REPLY_DRAINED : "");
+
+        (void)send_message(updater, reply);
         free(updater->running->reply);
     }
     free(updater->running);

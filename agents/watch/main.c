@@ -112,6 +112,7 @@ static void dispatch_event(struct watch *watch, struct protocol_event *event)
     for (size_t i = 0; i < effects.count; i++)
         apply_effect(watch, &effects.effect[i]);
 
+    drain_update(watch->drain);
     announcer_update(watch->announcer);
     epoch_store_update(watch->epoch_store);
     membership_update(watch->membership);

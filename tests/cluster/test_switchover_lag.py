@@ -123,13 +123,14 @@ def test_switchover_with_replicas_100_mb_behind(backup_cluster, report_figure):
 
 
 def test_switchover_is_canceled_if_the_link_stalls_at_the_pause(backup_cluster, report_figure):
-    """The demote action is held back until the command has seen n2 keep up. Only n2 stalls."""
+    """The demote action is held back until the command has seen n2 keep up. Only n2 stalls. Clients are closed once,
+    with the pause, and HAProxy returns them to the same primary."""
     cluster, n1, before = backup_cluster, backup_cluster.node("n1"), promotions(backup_cluster)
     executor = n1.output("pidof pacemaker-execd").strip()
     stall = (f"table inet slow {{ chain out {{ type filter hook output priority 0; ip daddr"
              f" {cluster.node('n2').address} tcp sport {cluster.redis_port} drop; }}; }}")
     try:
-        with writing(cluster, n1.address) as seen:
+        with writing(cluster, cluster.example.vip) as seen:
             n1.run(["kill", "-STOP", executor])
             with start(cluster, "n3", "switchover", "n2") as command:
                 cluster.wait(lambda: "1000" in n1.output("attrd_updater -Q -n master-redis -N n2"), 8,
@@ -141,7 +142,7 @@ def test_switchover_is_canceled_if_the_link_stalls_at_the_pause(backup_cluster, 
             assert command.returncode == 1 and "the switchover was canceled" in output
     finally:
         n1.run(f"kill -CONT {executor}; nft delete table inet slow", check=False)
-    assert seen.connections == 1 and promotions(cluster) == before
+    assert seen.connections == 2 and promotions(cluster) == before
     assert cluster.wait_healthy() == "n1" and not cluster.failures(expected="no traffic from the primary")
     report_figure(f"canceled switchover: longest write pause {seen.longest_s:.2f} s (documented: 1 s)")
     assert cluster.command("n1", "switchover", "n2").returncode == 0

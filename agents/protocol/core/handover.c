@@ -202,7 +202,7 @@ static void withdraw_switchover(struct protocol *p)
 }
 
 /*
- * Rule 6: abandons the operator's switchover. The server keeps its role, epoch and clients. The
+ * Rule 6: abandons the operator's switchover. The server keeps its role and its epoch. The
  * demote action must succeed nonetheless, or Pacemaker would restart the server. It is therefore a
  * primary that Pacemaker has yet to promote, exactly as after an early promotion, and hands over
  * after all if Pacemaker chooses another.

@@ -8,8 +8,13 @@
  *   would come straight back. It then waits for pending replies, which CLIENT KILL would discard.
  * - A replica checks whether any client is blocked. If none is, its readers stay connected.
  *
- * Both have a time limit, and end at once when the protocol issues another order. A primary that
- * gives up its role for safety is not held back at all.
+ * A write that waits in the pause before the seal would be closed without a reply, which libraries
+ * cannot retry safely. A connection that is closed between two commands is simply replaced. So the
+ * pause of a handover is prepared too: HAProxy holds new connections, the primary waits briefly for
+ * a lull in its writes, and then pauses and closes its clients at once.
+ *
+ * All of these have a time limit, and end at once when the protocol issues another order. A primary
+ * that gives up its role for safety is not held back at all.
  */
 #include "watch/routing/drain.h"
 
@@ -18,6 +23,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/process/sockets.h"
+#include "lib/redis/info.h"
 #include "watch/monitor/snapshot.h"
 #include "watch/server/commands.h"
 #include <errno.h>
@@ -27,12 +33,18 @@
 #define PAUSE_LIMIT_MS  800 /* Slow readers are waited for until the pause has lasted this long. */
 #define ROUND_MS        20  /* The interval between checks for pending replies. */
 #define REPLICA_WAIT_MS 50  /* The time limit for asking a replica about blocked clients. */
+#define LULL_MS         4   /* This long without a write, clients are taken to be idle. */
+#define LULL_WAIT_MS    60  /* The time limit for finding a lull. It delays only new connections. */
+#define PAUSE_DELAY_MS  150 /* The pause is sent by this time, before the protocol repeats it. */
+#define RENEW_MS        200 /* Renewing HAProxy's drain once, at this time, covers the longest pause. */
+#define DRAINED_MS      250 /* A confirmation is good for this long, half of HAProxy's own limit. */
 
 enum step {
     STEP_IDLE,
     STEP_ROUTING,  /* Waiting for the replies of haproxy-watch. */
     STEP_QUERYING, /* Waiting for the server to describe its clients. */
     STEP_RESTING,  /* Waiting for the next round. */
+    STEP_SAMPLING, /* Waiting to read the offset again, in search of a lull. */
 };
 
 struct drain {
@@ -40,9 +52,10 @@ struct drain {
     struct cpg_group *group;
     struct loop_timer *limit_timer, *step_timer;
     struct strlist routers; /* Each haproxy-watch that replies to requests, as NODE/PID. */
-    int64_t paused_ms;      /* When the latest pause was ordered. */
-    /* The previous order that set a role was a seal that closed clients. They may be coming back.
-     */
+    int64_t paused_ms;      /* When the latest pause was sent. */
+    bool is_pause_ordered;  /* The latest order about the pause was not to end it. */
+    int64_t drained_ms;     /* When all routers last confirmed a request. */
+    /* The latest role change was a seal that closed clients. They may be coming back. */
     bool was_closed_at_seal;
 
     /* These describe the order that is being held back. */
@@ -51,8 +64,10 @@ struct drain {
     int64_t held_ms; /* When the protocol issued it. */
     bool is_primary;
     bool has_blocked_clients;
+    int64_t sampled_offset;      /* The offset at the previous sample, or -1. */
     uint64_t request;            /* Identifies the latest request to HAProxy or query. */
     struct strlist replied;      /* The routers that have replied to that request. */
+    bool is_behind_haproxy;      /* One of them has a backend with the local server. */
     struct strlist slow_readers; /* The IDs of the clients with pending replies. */
 };
 
@@ -66,27 +81,41 @@ struct query {
 
 static void send_order(struct drain *drain, const struct protocol_effect *order)
 {
+    if (order->kind == PROTOCOL_EFFECT_PAUSE)
+        drain->paused_ms = clock_ms();
     commands_execute(drain->watch->commands, order);
     snapshots_refresh(drain->watch->snapshots); /* An outstanding INFO predates this command. */
 }
 
-/* Closes the clients if necessary, and sends the order that was held back. */
-static void release_order(struct drain *drain)
+/*
+ * Ends the preparations. Returns false if the order must not be sent any more: the protocol regards
+ * it as lost once the connection has been replaced.
+ */
+static bool stop_holding(struct drain *drain)
 {
-    struct watch *watch = drain->watch;
-    /* The protocol regards an order as lost once the connection has been replaced. */
-    bool is_lost = drain->order.order <= watch->protocol.commands.last_before_reconnect;
-    bool must_close = drain->is_primary || drain->has_blocked_clients || drain->was_closed_at_seal;
-
     drain->step = STEP_IDLE;
     loop_timer_stop(drain->limit_timer);
     loop_timer_stop(drain->step_timer);
+    return drain->order.order > drain->watch->protocol.commands.last_before_reconnect;
+}
+
+/* Sends the order that was held back. Before a role change, it closes the clients if necessary. */
+static void release_order(struct drain *drain)
+{
+    struct watch *watch = drain->watch;
+    bool is_lost = !stop_holding(drain);
+    bool must_close = drain->is_primary || drain->has_blocked_clients || drain->was_closed_at_seal;
+
     if (drain->slow_readers.count)
         log_warning("closing %zu clients that have not read their replies in time",
                     drain->slow_readers.count);
     strlist_clear(&drain->slow_readers);
     if (is_lost)
         return;
+    if (drain->order.kind == PROTOCOL_EFFECT_PAUSE) {
+        send_order(drain, &drain->order);
+        return;
+    }
     if (drain->is_primary)
         log_info("closing all clients after draining for %" PRId64 " ms",
                  clock_ms() - drain->held_ms);
@@ -137,10 +166,15 @@ static void on_replica_info(void *query, const struct redis_reply *reply)
     release_order(drain);
 }
 
-/* Returns true if a line of CLIENT LIST shows that the server waits for room in the socket. */
+/*
+ * Returns true if a line of CLIENT LIST shows that the server waits for room in the socket, or has
+ * just produced a reply that exceeds the client's fixed buffer.
+ */
 static bool has_pending_reply(const char *client)
 {
-    return strstr(client, " events=rw ") || strstr(client, " events=w ");
+    if (strstr(client, " events=rw ") || strstr(client, " events=w "))
+        return true;
+    return strstr(client, " oll=") && !strstr(client, " oll=0 ");
 }
 
 /*
@@ -196,10 +230,99 @@ static void list_clients(struct drain *drain)
     send_query(drain, on_client_list, COMMAND("CLIENT", "LIST", "TYPE", "normal"));
 }
 
+/* ---- Closing clients at the pause ---- */
+
+/* Returns true if the primary is known to be paused, and only because of a planned change. */
+static bool is_planned_handover(const struct protocol *p)
+{
+    return protocol_is_paused(p) && p->pause.reasons == PROTOCOL_PAUSE_HANDOVER;
+}
+
+/* Returns true if the primary is being paused, and only because of a planned change. */
+static bool is_pausing_for_handover(const struct protocol *p)
+{
+    return p->role.state == PROTOCOL_PAUSING && p->pause.reasons == PROTOCOL_PAUSE_HANDOVER;
+}
+
+/* Returns true if any client has a pending reply, or is blocked in WAIT or WAITAOF. */
+static bool has_client_awaiting_reply(const char *client_list)
+{
+    cleanup_free char *text = xstrdup(client_list);
+    char *rest = text, *client;
+
+    while ((client = strsep(&rest, "\n"))) {
+        bool awaits_replicas = strstr(client, " flags=b ") && strstr(client, " cmd=wait");
+
+        if (awaits_replicas || has_pending_reply(client))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Closes the clients of the server that has just paused. If one of them awaits the reply to an
+ * executed write, or if that is unknown, closing is left to the seal, which waits for them.
+ */
+static void on_paused_client_list(void *data, const struct redis_reply *reply)
+{
+    struct drain *drain = data;
+
+    if (drain->step != STEP_IDLE || !is_planned_handover(&drain->watch->protocol))
+        return;
+    loop_timer_start(drain->step_timer, RENEW_MS);
+    if (reply->rc || !reply->text || has_client_awaiting_reply(reply->text))
+        return;
+    log_info("closing all clients but subscribers; HAProxy holds their new connections");
+    commands_close_clients(drain->watch->commands, PROTOCOL_EFFECT_SEAL, false);
+}
+
+/*
+ * Sends the pause. CLIENT KILL follows a round trip later, when the replies to the last writes have
+ * been sent. The client list is requested before the snapshot that lets the handover continue.
+ */
+static void pause_and_close(struct drain *drain)
+{
+    struct commands *commands = drain->watch->commands;
+
+    if (!stop_holding(drain))
+        return;
+    drain->paused_ms = clock_ms();
+    commands_execute(commands, &drain->order);
+    (void)commands_send(commands, on_paused_client_list, drain,
+                        COMMAND("CLIENT", "LIST", "TYPE", "normal"));
+    snapshots_refresh(drain->watch->snapshots);
+}
+
+static void on_offset_sample(void *query, const struct redis_reply *reply)
+{
+    struct drain *drain = finish_query(query);
+    struct redis_info info;
+
+    if (!drain)
+        return;
+    if (reply->rc || redis_info_parse(reply->text, &info) < 0) {
+        release_order(drain);
+        return;
+    }
+
+    bool is_lull = redis_info_offset(&info) == drain->sampled_offset;
+    if (is_lull || clock_ms() >= drain->drained_ms + LULL_WAIT_MS) {
+        pause_and_close(drain);
+        return;
+    }
+    drain->sampled_offset = redis_info_offset(&info);
+    drain->step = STEP_SAMPLING;
+    loop_timer_start(drain->step_timer, LULL_MS);
+}
+
+static void sample_offset(struct drain *drain)
+{
+    send_query(drain, on_offset_sample, COMMAND("INFO", "replication"));
+}
+
 /* ---- Asking HAProxy ---- */
 
-/* Asks every haproxy-watch to drain the local server. Returns true if replies are to be expected.
- */
+/* Asks every haproxy-watch to drain the local server. Returns true if replies are expected. */
 static bool send_request(struct drain *drain)
 {
     const struct watch *watch = drain->watch;
@@ -207,13 +330,16 @@ static bool send_request(struct drain *drain)
                                         watch->protocol.own.epoch, ++drain->request);
 
     strlist_clear(&drain->replied);
+    drain->is_behind_haproxy = false;
     return cpg_group_send(drain->group, text, strlen(text)) == 0 && drain->routers.count;
 }
 
 /* Begins a round. The request is repeated in each, because it expires and a reload undoes it. */
 static void start_round(struct drain *drain)
 {
-    if (!send_request(drain)) {
+    bool is_drained = clock_ms() < drain->drained_ms + DRAINED_MS;
+
+    if (!send_request(drain) || is_drained) {
         list_clients(drain);
         return;
     }
@@ -225,8 +351,17 @@ static void on_step_timer(void *data)
 {
     struct drain *drain = data;
 
+    if (drain->step == STEP_IDLE) {
+        if (is_planned_handover(&drain->watch->protocol))
+            (void)send_request(drain);
+        return;
+    }
     if (drain->step == STEP_RESTING) {
         start_round(drain);
+        return;
+    }
+    if (drain->step == STEP_SAMPLING) {
+        sample_offset(drain);
         return;
     }
     log_warning("only %zu of %zu haproxy-watch daemons confirmed the handover in time",
@@ -244,6 +379,17 @@ static bool is_awaited_reply(const struct drain *drain, const char *text)
     return request == drain->request && str_eq(resource, drain->watch->context.instance);
 }
 
+static void on_all_replied(struct drain *drain)
+{
+    drain->drained_ms = clock_ms();
+    if (drain->order.kind != PROTOCOL_EFFECT_PAUSE)
+        list_clients(drain);
+    else if (drain->is_behind_haproxy)
+        sample_offset(drain);
+    else
+        release_order(drain); /* Clients that were closed now would come straight back. */
+}
+
 void drain_on_message(struct drain *drain, struct cpg_group_member from, const char *text)
 {
     cleanup_free char *sender = xasprintf("%" PRIu32 "/%" PRIu32, from.node, from.pid);
@@ -253,26 +399,36 @@ void drain_on_message(struct drain *drain, struct cpg_group_member from, const c
         strlist_add(&drain->routers, steal_pointer(&sender));
     } else if (is_known && is_awaited_reply(drain, text)) {
         strlist_add(&drain->replied, steal_pointer(&sender));
+        if (strstr(text, DRAIN_REPLY_DRAINED))
+            drain->is_behind_haproxy = true;
         if (drain->replied.count >= drain->routers.count)
-            list_clients(drain);
+            on_all_replied(drain);
     }
 }
 
 void drain_on_group_changed(struct drain *drain)
 {
+    drain->drained_ms = 0;
     strlist_clear(&drain->routers);
     strlist_clear(&drain->replied);
 }
 
 /* ---- Orders ---- */
 
-/* Returns true if the primary is known to be paused, and only because of a planned change. */
-static bool is_planned_handover(const struct protocol *p)
+/* Holds back the pause of a handover, unless there is no HAProxy that could hold the clients. */
+static void hold_pause(struct drain *drain, const struct protocol_effect *order)
 {
-    return protocol_is_paused(p) && p->pause.reasons == PROTOCOL_PAUSE_HANDOVER;
+    if (!drain->routers.count || !send_request(drain)) {
+        send_order(drain, order);
+        return;
+    }
+    drain->order = *order;
+    drain->sampled_offset = -1;
+    drain->step = STEP_ROUTING;
+    loop_timer_start(drain->limit_timer, PAUSE_DELAY_MS);
 }
 
-static void hold_order(struct drain *drain, const struct protocol_effect *order)
+static void hold_role_change(struct drain *drain, const struct protocol_effect *order)
 {
     const struct protocol *p = &drain->watch->protocol;
     int64_t pause_left_ms = drain->paused_ms + PAUSE_LIMIT_MS - clock_ms();
@@ -296,14 +452,28 @@ static void hold_order(struct drain *drain, const struct protocol_effect *order)
 
 void drain_execute(struct drain *drain, const struct protocol_effect *order)
 {
+    const struct protocol *p = &drain->watch->protocol;
+    bool begins_pause = order->kind == PROTOCOL_EFFECT_PAUSE && !drain->is_pause_ordered;
+
     if (drain->step != STEP_IDLE)
         release_order(drain);
-    if (order->kind == PROTOCOL_EFFECT_PAUSE)
-        drain->paused_ms = clock_ms();
+    if (order->kind == PROTOCOL_EFFECT_PAUSE || order->kind == PROTOCOL_EFFECT_RESUME)
+        drain->is_pause_ordered = order->kind == PROTOCOL_EFFECT_PAUSE;
     if (order->kind == PROTOCOL_EFFECT_SEAL || order->kind == PROTOCOL_EFFECT_REPLICATE)
-        hold_order(drain, order);
+        hold_role_change(drain, order);
+    else if (begins_pause && is_pausing_for_handover(p))
+        hold_pause(drain, order);
     else
         send_order(drain, order);
+}
+
+void drain_update(struct drain *drain)
+{
+    bool holds_pause = drain->step != STEP_IDLE && drain->order.kind == PROTOCOL_EFFECT_PAUSE;
+
+    /* The protocol does not repeat its order when a reason for the pause is added. */
+    if (holds_pause && !is_pausing_for_handover(&drain->watch->protocol))
+        release_order(drain);
 }
 
 struct drain *drain_open(struct watch *watch, struct cpg_group *group)

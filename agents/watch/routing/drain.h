@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Makes a role change look like a closed connection to the clients of the local server. All of the
- * protocol's orders pass through this module, which may hold back a REPLICAOF for a short time but
- * never changes their sequence.
+ * protocol's orders pass through this module, which may hold back a pause or a REPLICAOF for a
+ * short time but never changes their sequence.
  */
 #ifndef RHA_WATCH_ROUTING_DRAIN_H
 #define RHA_WATCH_ROUTING_DRAIN_H
@@ -21,5 +21,8 @@ void drain_on_message(struct drain *drain, struct cpg_group_member from, const c
 
 /* Forgets the known haproxy-watch daemons, which introduce themselves again. */
 void drain_on_group_changed(struct drain *drain);
+
+/* Sends a pause that is held back, once safety requires it. Call this after each protocol event. */
+void drain_update(struct drain *drain);
 
 #endif
