@@ -15,9 +15,10 @@
 #include <glob.h>
 #include <string.h>
 
-#define DELAY_MS       200  /* A healthy haproxy-watch needs a few milliseconds. */
-#define DRAIN_DELAY_MS 1000 /* A handover resigns or repeats its drain request within this time.   \
-                             */
+#define DELAY_MS 200 /* A healthy haproxy-watch needs a few milliseconds. */
+#define DRAIN_DELAY_MS                                                                             \
+    1000 /* A handover resigns or repeats its drain request within this time.                      \
+          */
 #define HAPROXY_TIMEOUT_MS 1000
 
 struct haproxy_fallback {
