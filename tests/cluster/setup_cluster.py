@@ -105,16 +105,16 @@ class TutorialCluster(SetupCluster):
 
 
 @contextmanager
-def tutorial_cluster(config, name):
-    """Yields a healthy TutorialCluster in a new lab."""
-    with new_lab(config, name) as lab:
+def tutorial_cluster(config, name, **options):
+    """Yields a healthy TutorialCluster in a new lab. The options are those of Lab."""
+    with new_lab(config, name, **options) as lab:
         yield TutorialCluster(lab)
 
 
 @contextmanager
-def cluster_from_setup(config, name, title=WITH_HAPROXY):
+def cluster_from_setup(config, name, title=WITH_HAPROXY, **options):
     """Yields a healthy cluster in a new lab, set up as under that title of docs/how-to/setup.md."""
-    with new_lab(config, name) as lab, tempfile.TemporaryDirectory(prefix=f"redis-ha-{name}-") as directory:
+    with new_lab(config, name, **options) as lab, tempfile.TemporaryDirectory(prefix=f"redis-ha-{name}-") as directory:
         cluster = SetupCluster(lab, "docs/how-to/setup.md", title)
         cluster.example.directory = Path(directory)
         cluster.example.password_file = Path(directory) / "password"

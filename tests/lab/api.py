@@ -21,6 +21,7 @@ from pathlib import Path
 from valkey import HIDDEN
 
 from . import launch
+from .corosync import TRANSPORTS
 from .dump import write_dump
 from .errors import LabError, LabTimeout
 from .member import Client, Node
@@ -33,7 +34,7 @@ class Lab:
     """A lab with the nodes n1 to nN. It is started by up(), or by entering it as a context manager."""
 
     def __init__(self, nodes=3, name="lab", install_dir=None, bare=False, ipv6=False, named=True, dump_dir=None,
-                 progress=None, patience=0.0):
+                 progress=None, patience=0.0, token=1, transport="knet"):
         """Describes a lab without starting it.
 
         install_dir: DESTDIR of `make install`, overlaid on each node's file system.
@@ -42,14 +43,21 @@ class Lab:
         named: put the node names into corosync.conf.
         dump_dir: where a timeout saves logs and state (default: under /tmp).
         patience: minimum timeout of wait() in seconds, for tests on busy machines.
+        token: corosync's token timeout in seconds.
+        transport: corosync's transport, knet or udpu.
         """
         if not 1 <= nodes <= 16:
             raise LabError(f"nodes {nodes}: expected 1 to 16")
+        if not 1 <= token <= 60:
+            raise LabError(f"token {token}: expected 1 to 60 seconds")
+        if transport not in TRANSPORTS:
+            raise LabError(f"transport '{transport}': expected {' or '.join(TRANSPORTS)}")
         self.state_dir = StateDir(name)
         self.folder = self.state_dir  # The name in 1.0.0, kept for external scripts
         self.name = name
         self.settings = {
-            "count": nodes, "bare": bare, "ipv6": ipv6, "named": named, "install_dir": _install_dir(install_dir), "hidden": HIDDEN}
+            "count": nodes, "bare": bare, "ipv6": ipv6, "named": named, "install_dir": _install_dir(install_dir), "hidden": HIDDEN,
+            "token_ms": round(token * 1000), "transport": transport}
         self.dump_dir = dump_dir
         self.patience = patience
         self.progress = progress or (lambda text: None)
@@ -151,7 +159,22 @@ class Lab:
     def faults(self):
         return self.state_dir.require_state()["faults"]
 
+    def lose_packets(self, percent):
+        """Drops that share of the packets between nodes at random. 0 ends the loss."""
+        self.state_dir.call(do="lose_packets", percent=percent)
+
+    def set_fencing(self, delay=0, fails=False):
+        """Makes the fence device take `delay` seconds before it switches a node off, or before it
+        fails. Its monitor still succeeds. Without arguments, fencing is instant again.
+        """
+        self.state_dir.call(do="set_fencing", delay=delay, fails=fails)
+
     # Waiting
+
+    def dc(self, seen_by=None):
+        """Waits until a node (default: the first that is on) knows a DC, and returns the DC's name."""
+        node = self.node(seen_by) if seen_by else self.nodes_on()[0]
+        return self.wait(node.dc, BOOT_DEADLINE, f"{node.name} knows a DC")
 
     def online(self, seen_by):
         """Returns the nodes that are online in the partition of `seen_by`, or [] if it has no quorum."""

@@ -9,6 +9,7 @@ import time
 
 from . import daemon, init, launch, state
 from .api import Lab
+from .corosync import TRANSPORTS
 from .errors import LabError
 from .state import StateDir
 
@@ -20,7 +21,7 @@ def up(options):
         print(f"{time.monotonic() - began:5.1f} s  {text}", flush=True)
 
     lab = Lab(nodes=options.nodes, name=options.name, install_dir=options.install_dir, ipv6=options.ipv6,
-              named=not options.unnamed, progress=progress)
+              named=not options.unnamed, progress=progress, token=options.token, transport=options.transport)
     lab.up()
     lab.detach()
     progress("all nodes online in one quorate partition")
@@ -100,6 +101,26 @@ def clear(options):
     Lab.attach(options.name).clear()
 
 
+def fencing(options):
+    Lab.attach(options.name).set_fencing(options.delay, options.fail)
+
+
+def freeze(options):
+    Lab.attach(options.name).node(options.node).freeze()
+
+
+def thaw(options):
+    Lab.attach(options.name).node(options.node).thaw()
+
+
+def lose(options):
+    Lab.attach(options.name).lose_packets(options.percent)
+
+
+def dc(options):
+    print(Lab.attach(options.name).dc())
+
+
 def dump(options):
     print(Lab.attach(options.name).dump(options.directory))
 
@@ -126,6 +147,8 @@ def parser():
     command = argument("command", metavar="CMD", nargs=argparse.REMAINDER)
     verb(up, "start a lab and wait until all nodes are online",
          argument("--nodes", type=int, default=3),
+         argument("--token", type=float, default=1, metavar="SECONDS", help="corosync's token timeout (default: 1)"),
+         argument("--transport", choices=TRANSPORTS, default="knet", help="corosync's transport (default: knet)"),
          argument("--ipv6", action="store_true", help="use IPv6 only"),
          argument("--unnamed", action="store_true", help="omit the node names from corosync.conf"),
          argument("--install-dir", metavar="DIR",
@@ -144,6 +167,13 @@ def parser():
     verb(drop, "block one TCP port between NODE and the other nodes", node,
          argument("--port", type=int, required=True))
     verb(clear, "unblock all ports")
+    verb(fencing, "make the fence device slow or make it fail; without options, make it instant again",
+         argument("--delay", type=float, default=0, metavar="SECONDS"), argument("--fail", action="store_true"))
+    verb(freeze, "pause NODE like a virtual machine", node)
+    verb(thaw, "resume a frozen node", node)
+    verb(lose, "drop a share of the packets between nodes; 0 ends the loss",
+         argument("percent", type=float, metavar="PERCENT"))
+    verb(dc, "print the name of Pacemaker's DC")
     verb(dump, "save the state and logs of all nodes to a directory",
          argument("directory", metavar="DIR"))
     return top

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Generates corosync.conf, /etc/hosts and the initial CIB of a lab.
 
-corosync.conf has the timers that crm-examples recommends for bare metal. The CIB shortens two
-delays, and leaves all other properties at their defaults:
+By default, corosync.conf has the timers that crm-examples recommends for bare metal. The CIB
+shortens two delays, and leaves all other properties at their defaults:
 
 - dc-deadtime: by default, a new cluster waits 20 s for a DC that cannot exist yet.
 - cluster-delay: after a partition has healed, Pacemaker 2.1 can wait this long (60 s by default)
@@ -14,13 +14,15 @@ from xml.etree import ElementTree
 
 from .errors import LabError
 
+TRANSPORTS = ("knet", "udpu")
+
 CONF = """totem {{
     version: 2
     cluster_name: {name}
-    transport: knet
+    transport: {transport}
     crypto_cipher: none
     crypto_hash: none
-    token: 1000
+    token: {token}
     token_coefficient: 0
     seqno_unchanged_const: 5
 }}
@@ -50,7 +52,13 @@ def conf(config):
     named = "        name: {}\n" if config["named"] else ""
     nodes = "".join(NODE.format(name=named.format(name), id=i, address=address)
                     for i, (name, address) in enumerate(config["nodes"].items(), 1))
-    return CONF.format(name=config["name"], quorum=quorum, nodes=nodes)
+    return CONF.format(name=config["name"], quorum=quorum, nodes=nodes, token=config["token_ms"],
+                       transport=config["transport"])
+
+
+def seconds_to_notice_loss(config):
+    """Returns the token timeout plus the consensus timeout, which is 1.2 times the former."""
+    return 2.2 * config["token_ms"] / 1000
 
 
 def first_cib():

@@ -24,7 +24,8 @@ from .errors import LabError
 from .machine import Machine
 from .state import CLIENT, StateDir
 
-LEAVE_TIMEOUT = 30.0
+LEAVE_TIMEOUT = 30.0  # In addition to the time that corosync needs to notice
+MAX_FENCE_DELAY = 100
 
 
 def main(name):
@@ -78,6 +79,7 @@ class Daemon:
         self.client = Machine(state_dir, CLIENT, 250)
         self.faults = switch.Faults(nodes)
         self.state_lock = threading.RLock()
+        self.fence_delay, self.fence_fails = 0, False
 
     def run(self):
         switch.create()
@@ -147,6 +149,8 @@ class Daemon:
         """Powers a node off, and returns its power change count for _power_on_after_leave()."""
         with machine.lock:
             machine.power_off()
+            with self.state_lock:
+                self.faults.set_frozen(machine.name, False)
             self._write_state()
             return machine.power_changes
 
@@ -157,11 +161,12 @@ class Daemon:
         times out. Without this wait, Pacemaker on the rebooted node would receive the notification
         of its own fencing and exit.
         """
-        end = time.monotonic() + LEAVE_TIMEOUT
+        timeout = LEAVE_TIMEOUT + corosync.seconds_to_notice_loss(self.config)
+        end = time.monotonic() + timeout
         others = [m for m in self.machines.values() if m is not machine]
         while any(m.counts_as_member(machine.number) for m in others):
             if time.monotonic() > end:
-                self._log(f"{machine.name} is still a member after {LEAVE_TIMEOUT:g} s: booting it anyway")
+                self._log(f"{machine.name} is still a member after {timeout:g} s: booting it anyway")
                 break
             time.sleep(0.1)
         with machine.lock:
@@ -181,11 +186,20 @@ class Daemon:
         if action == "status":
             return {"power": "on" if machine.is_on else "off"}
         self._log(f"fence {action} {plug}, requested by {sender}")
+        delay, fails = self.fence_delay, self.fence_fails
+        time.sleep(delay)
+        if fails:
+            raise LabError("the fence device is set to fail")
         if action != "reboot":
             return self.do_power(plug, action)
         power_changes = self._switch_off(machine)
         threading.Thread(target=self._boot_fenced, args=(machine, power_changes), daemon=True).start()
         return None
+
+    def do_set_fencing(self, delay, fails, sender=None):
+        if not 0 <= delay <= MAX_FENCE_DELAY:
+            raise LabError(f"delay {delay}: expected 0 to {MAX_FENCE_DELAY} seconds")
+        self.fence_delay, self.fence_fails = delay, fails
 
     def _boot_fenced(self, machine, power_changes):
         try:
@@ -203,6 +217,22 @@ class Daemon:
         with self.state_lock:
             self.faults.add(node, port)
             self._write_state()
+
+    def do_freeze(self, node, frozen, sender=None):
+        """Stops or continues all processes of a node except PID 1, together with its network."""
+        machine = self._machine(node)
+        with machine.lock, self.state_lock:
+            if machine.is_on:
+                self.faults.set_frozen(node, frozen)
+                machine.signal_all("STOP" if frozen else "CONT")
+            elif frozen:
+                raise LabError(f"{node} is switched off")
+
+    def do_lose_packets(self, percent, sender=None):
+        if percent != 0 and not 0.01 <= percent <= 100:
+            raise LabError(f"percent {percent}: expected 0, or 0.01 to 100")
+        with self.state_lock:
+            self.faults.set_loss(percent)
 
     def do_remove_faults(self, cuts, sender=None):
         with self.state_lock:

@@ -102,6 +102,10 @@ class Machine:
                 raise LabError(f"{self.name}: a process could not be killed; see ps on the host") from None
             self.process, self.pid = None, None
 
+    def signal_all(self, name):
+        """Sends a signal to all processes of the node except its PID 1."""
+        switch.call(["nsenter", "-t", str(self.pid), "-p", "--", "sh", "-c", f"kill -s {name} -- -1 || true"])
+
     def counts_as_member(self, number):
         """Returns true if corosync on this node lists node `number` as a member, and false if unknown."""
         if not self.is_on:

@@ -129,6 +129,16 @@ class Node(Member):
         """Boots from the same disk. Returns when PID 1 is running, before the cluster has started."""
         self.lab.state_dir.call(do="power", node=self.name, to="on")
 
+    def freeze(self):
+        """Pauses the node like a virtual machine: its processes stop, and it answers no packet, not
+        even the client's. Its clocks keep running.
+        """
+        self.lab.state_dir.call(do="freeze", node=self.name, frozen=True)
+
+    def thaw(self):
+        """Resumes a frozen node. This has no effect if the node was fenced meanwhile."""
+        self.lab.state_dir.call(do="freeze", node=self.name, frozen=False)
+
     def upgrade(self, *systems):
         """Replaces /usr of a node that is off with that of the given root directories, the first on
         top.
@@ -168,6 +178,11 @@ class Node(Member):
         available.
         """
         return ElementTree.fromstring(self.run(["crm_mon", "-1", "--output-as=xml"], timeout=30).stdout)
+
+    def dc(self):
+        """Returns the name of the DC as this node sees it, or None during an election."""
+        dc = self.crm_mon().find("summary/current_dc")
+        return None if dc is None else dc.get("name")
 
     def online(self):
         """Returns the sorted names of the online nodes in this node's partition, or [] without quorum."""

@@ -55,7 +55,7 @@ def configure_inside(address):
 
 class Faults:
     """The active fault rules, each between one node and all other nodes. The client is not
-    affected.
+    affected. Frozen nodes and packet loss are kept beside them.
 
     A rule is {"node": NAME, "port": BLOCKED_TCP_PORT}. The port is None for a full partition.
     """
@@ -63,6 +63,8 @@ class Faults:
     def __init__(self, nodes):
         self.nodes = nodes
         self.rules = []
+        self.frozen = set()
+        self.loss_percent = 0
 
     def add(self, node, port=None):
         self._replace([*self.rules, {"node": node, "port": port}])
@@ -71,6 +73,16 @@ class Faults:
         """Removes all partitions if `cuts` is true, and all port blocks otherwise."""
         self._replace([r for r in self.rules if (r["port"] is None) != cuts])
 
+    def set_frozen(self, node, frozen):
+        """Drops all packets of a frozen node, including those from and to the client."""
+        if frozen != (node in self.frozen):
+            self.frozen ^= {node}
+            self._replace(self.rules)
+
+    def set_loss(self, percent):
+        self.loss_percent = percent
+        self._replace(self.rules)
+
     def is_partitioned(self, node):
         """Returns true if the node is partitioned, which includes the management link used for
         fencing.
@@ -78,13 +90,19 @@ class Faults:
         return {"node": node, "port": None} in self.rules
 
     def _replace(self, rules):
-        call(["nft", "-f", "-"], ruleset(rules, self.nodes))
+        call(["nft", "-f", "-"], ruleset(rules, self.nodes, self.frozen, self.loss_percent))
         self.rules = rules
 
 
-def ruleset(rules, nodes):
+def ruleset(rules, nodes, frozen, loss_percent):
     """Returns all rules as one nft script, which nft applies atomically."""
-    body = "".join(f"    {line}\n" for rule in rules for line in _lines(rule, nodes))
+    lines = [line for rule in rules for line in _lines(rule, nodes)]
+    lines += [f'{side} "{node}" drop' for node in frozen for side in ("iifname", "oifname")]
+    if loss_percent:
+        ports = ", ".join(f'"{name}"' for name in nodes)
+        lines.append(f"iifname {{ {ports} }} oifname {{ {ports} }}"
+                     f" numgen random mod 10000 <= {round(loss_percent * 100) - 1} drop")
+    body = "".join(f"    {line}\n" for line in lines)
     return ("table bridge lab\n"
             "delete table bridge lab\n"
             "table bridge lab {\n"

@@ -210,3 +210,46 @@ def test_partitioned_node_is_fenced_and_cannot_fence():
         lab.wait(lambda: lab.online("n2") == ["n2", "n3"], 30, "n2 and n3 form a quorate partition")
         lab.heal()
         lab.wait_online(["n1", "n2", "n3"], 60)
+
+
+# Production conditions
+
+
+def test_frozen_node_and_packet_loss(bare):
+    n1, n2, _ = bare.nodes
+    start_redis(n1)
+    n1.freeze()
+    bare.wait(lambda: n1.output("ps -o state= -C redis-server") == "T", 10, "Redis is stopped")
+    assert is_silent(bare.client, n1.address) and is_silent(n2, n1.address)
+    n1.thaw()
+    assert n1.output("redis-cli PING") == "PONG"
+    bare.wait(lambda: pings(n2, n1.address), 30, "n1 is reachable again")
+    n1.freeze()
+    n1.power_off()
+    n1.power_on()
+    bare.wait(lambda: pings(bare.client, n1.address), 30, "a power cycle ends the freeze")
+
+    bare.lose_packets(100)
+    assert is_silent(n2, n1.address) and pings(bare.client, n1.address)
+    bare.lose_packets(0)
+    bare.wait(lambda: pings(n2, n1.address), 30, "the loss has ended")
+
+
+def test_slow_and_failing_fence_device(bare):
+    n1, n2, _ = bare.nodes
+    bare.set_fencing(fails=True)
+    assert n1.run("fence_lab -o off -n n2", check=False).returncode == 1 and n2.is_on
+    n1.run("fence_lab -o monitor")
+    bare.set_fencing(delay=100)
+    assert n1.run("timeout 1 fence_lab -o off -n n3", check=False).returncode == 124 and bare.node("n3").is_on
+    bare.set_fencing(delay=0.1)
+    n1.run("fence_lab -o off -n n2")
+    assert not n2.is_on
+
+
+def test_token_transport_and_dc():
+    with Lab(nodes=2, name=f"{RUN}-udpu", patience=PATIENCE, token=3, transport="udpu") as lab:
+        n1 = lab.node("n1")
+        assert n1.output("corosync-cmapctl -g runtime.config.totem.token").endswith("= 3000")
+        assert "transport udpu" in n1.output("corosync-cfgtool -s")
+        assert n1.output("crmadmin --dc_lookup").split()[-1] == lab.dc()
