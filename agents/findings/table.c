@@ -45,7 +45,6 @@ static const struct {
     {"backup", "if a backup may contain the lost writes", NULL},
     {"can_colocate", "if a colocation would resolve the conflict", NULL},
     {"candidate", "if a server can be promoted", "if no server can be promoted yet"},
-    {"corosync_stopped", "if Corosync is stopped", NULL},
     {"device", "if the fence device is disabled", "if no fence device is disabled"},
     {"failed", "if Pacemaker has recorded a failure", NULL},
     {"has_command", NULL, "if no command can fix the problem"},

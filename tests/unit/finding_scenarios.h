@@ -251,7 +251,7 @@ static void report_reason(const char *name, char *reason)
       lose_watch(); facts.pacemaker = FACTS_ABSENT; facts.corosync_runs = false) \
     X(partitioned, UNKNOWN, "no-quorum is_partitioned=yes is_read_only=yes", \
       lose_primary(5); facts.report.state = REPORT_NO_QUORUM; lose_uncleanly(n2, true)) \
-    X(corosync_died, UNKNOWN, "no-quorum corosync_stopped=yes", \
+    X(corosync_died, UNKNOWN, "corosync-stopped is_read_only=yes", \
       lose_primary(5); facts.report.state = REPORT_NO_QUORUM; facts.corosync_runs = false; \
       facts.pacemaker = FACTS_ABSENT) \
     X(partitioned_voter, UNKNOWN, "no-quorum node=n4", lose_watch(); facts.quorate = false) \

@@ -291,6 +291,19 @@ static void a_remedy_does_not_run_its_alternative(void **unused)
     assert_null(strstr(finding_remedy(findings.first, TOOL_PCS), "append-config"));
 }
 
+static void each_form_of_maintenance_warns_against_stopping_corosync(void **unused)
+{
+    void (*const forms[])(void) = {started_by_hand, node_in_maintenance, resource_in_maintenance,
+                                   unmanaged_without_primary};
+
+    for (size_t i = 0; i < ARRAY_SIZE(forms); i++) {
+        evaluate(forms[i]);
+        assert_contains(render(print_status), "Stopping Corosync stops writes");
+        assert_contains(render(print_whole_check), "Stopping Corosync stops writes");
+        assert_contains(finding_remedy(findings.first, TOOL_PCS), "Stopping Corosync stops writes");
+    }
+}
+
 static void json_keeps_its_keys(void **unused)
 {
     static const char *const parts[] = {
@@ -381,6 +394,7 @@ int main(void)
         cmocka_unit_test(a_long_command_is_complete_and_on_one_line),
         cmocka_unit_test(arguments_of_commands_are_quoted),
         cmocka_unit_test(a_remedy_does_not_run_its_alternative),
+        cmocka_unit_test(each_form_of_maintenance_warns_against_stopping_corosync),
         cmocka_unit_test(json_keeps_its_keys),
         cmocka_unit_test(metrics_keep_their_names),
         cmocka_unit_test(the_metrics_of_each_scenario_can_be_parsed),

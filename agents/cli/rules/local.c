@@ -9,20 +9,22 @@ static bool is_other_node(const struct facts *facts, const struct facts_node *no
     return !str_eq(node->name, facts->here);
 }
 
+/* Reports that the local node has no quorum, which is also the case if Corosync has stopped. */
 static void report_no_quorum(const struct facts *facts, struct findings *findings)
 {
     const struct report_node *local = report_find(&facts->report, facts->here);
     bool is_writable = local && local->status == PROTOCOL_STATUS_PRIMARY;
-    struct finding *finding = findings_add(findings, FINDING_NO_QUORUM, facts->here, "others",
-                                           list_nodes(facts, is_other_node));
+    bool has_lost_corosync = facts->watch == FACTS_RESPONDED && !facts->corosync_runs;
+    enum finding_id id = has_lost_corosync ? FINDING_COROSYNC_STOPPED : FINDING_NO_QUORUM;
+    struct finding *finding = findings_add(findings, id, facts->here);
 
     finding_set(finding, is_writable ? "is_writable" : "is_read_only", finding_flag(true));
+    if (has_lost_corosync)
+        return;
+    finding_set(finding, "others", list_nodes(facts, is_other_node));
     if (local && local->since_s)
         finding_set(finding, "time", format_time(local->since_s, facts->now_s));
-    if (!facts->corosync_runs)
-        finding_set(finding, "corosync_stopped", finding_flag(true));
-    else
-        finding_set(finding, facts->has_dc ? "is_partitioned" : "is_starting", finding_flag(true));
+    finding_set(finding, facts->has_dc ? "is_partitioned" : "is_starting", finding_flag(true));
 }
 
 static struct finding *report_no_pacemaker(const struct facts *facts, struct findings *findings)
