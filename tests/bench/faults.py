@@ -19,6 +19,8 @@ from .recording import recorded
 
 PARTITION_SECONDS, AFTER_HEAL = 12.0, 30.0
 SECOND_FAULT_AFTER = 10.0
+FROZEN_AFTER_RING_CHANGE = 10.0
+LOSS_PERCENT, LOSS_SECONDS = 1, 30.0
 
 
 def crash(system, signal="KILL"):
@@ -48,12 +50,75 @@ def hang(system):
     return record.result
 
 
+def lose_node(system, name):
+    with recorded(system) as record:
+        record.fault(system.lab.node(name).power_off)
+        system.replace_lost_vip()
+        record.wait_writes_resume()
+        record.wait_healthy()
+    return record.result
+
+
+def plain_replica(system):
+    """Returns the name of a node that has neither the primary nor the virtual IP."""
+    taken = system.primary(), system.vip_node()
+    return next(node.name for node in system.lab.nodes if node.name not in taken)
+
+
 def power_off(system):
     """Power-off of the primary's node"""
+    return lose_node(system, system.primary())
+
+
+def power_off_both(system):
+    """Power-off of a node that has both the primary and the virtual IP"""
+    system.move_vip(system.primary())
+    return lose_node(system, system.primary())
+
+
+def power_off_vip(system):
+    """Power-off of the node that has the virtual IP"""
+    return lose_node(system, system.vip_node())
+
+
+def power_off_dc(system):
+    """Power-off of the primary's node, which is also Pacemaker's DC"""
+    system.move_primary_to_dc()
+    return lose_node(system, system.primary())
+
+
+def power_off_replica(system):
+    """Power-off of a replica's node that does not have the virtual IP"""
+    return lose_node(system, plain_replica(system))
+
+
+def freeze_node(system, name):
     with recorded(system) as record:
-        old = system.lab.node(system.primary())
-        record.fault(old.power_off)
+        node = system.lab.node(name)
+        record.fault(node.freeze)
+        record.until(system.ring_change_s + FROZEN_AFTER_RING_CHANGE)
+        node.thaw()
         record.wait_writes_resume()
+        record.wait_healthy()
+    return record.result
+
+
+def freeze(system):
+    """The primary's node is frozen until 10 s after corosync's timeout"""
+    return freeze_node(system, system.primary())
+
+
+def freeze_replica(system):
+    """A replica's node without the virtual IP is frozen until 10 s after corosync's timeout"""
+    return freeze_node(system, plain_replica(system))
+
+
+def packet_loss(system):
+    """1 % of the packets between the nodes are lost for 30 s"""
+    with recorded(system) as record:
+        record.fault(lambda: system.lab.lose_packets(LOSS_PERCENT))
+        record.until(LOSS_SECONDS)
+        system.lab.lose_packets(0)
         record.wait_healthy()
     return record.result
 
@@ -148,7 +213,8 @@ def haproxy_crash(system):
 
 FAULTS = {fault.__name__.replace("_", "-"): fault
           for fault in (crash, segfault, hang, power_off, switchover, second_crash, switchover_after_crash,
-                        cluster_stop, standby, reboot, cut, haproxy_crash)}
+                        cluster_stop, standby, reboot, cut, haproxy_crash, power_off_both, power_off_vip, power_off_dc,
+                        power_off_replica, freeze, freeze_replica, packet_loss)}
 
 
 @contextmanager

@@ -56,7 +56,8 @@ class Recording:
 
     def _wait(self, condition, why):
         try:
-            return self.system.lab.wait(condition, HEALTHY_TIMEOUT, f"{self.system.title}: {why}", every=0.3)
+            return self.system.lab.wait(condition, HEALTHY_TIMEOUT + self.system.ring_change_s,
+                                        f"{self.system.title}: {why}", every=0.3)
         except LabTimeout:
             return False
 

@@ -3,13 +3,15 @@
 
 from lab import LabError
 
+from .infrastructure import Infrastructure
+
 
 class Stage:
     """The lab of one system under one condition."""
 
-    def __init__(self, kind, install_dir, condition, evidence, log):
+    def __init__(self, kind, install_dir, condition, evidence, log, infrastructure=Infrastructure()):
         self.kind, self.install_dir, self.condition = kind, install_dir, condition
-        self.evidence, self.log = evidence, log
+        self.infrastructure, self.evidence, self.log = infrastructure, evidence, log
         self.lab = self.system = None
 
     def __enter__(self):
@@ -25,6 +27,7 @@ class Stage:
         if not self.system:
             self._open()
         self.system.prepare()
+        self.lab.set_fencing(self.infrastructure.fence_delay, self.infrastructure.fence_fails)
         return self.system
 
     def _restore(self):
@@ -35,7 +38,7 @@ class Stage:
             self.close()
 
     def _open(self):
-        self.lab = self.kind.new_lab(self.install_dir, self.evidence)
+        self.lab = self.kind.new_lab(self.install_dir, self.evidence, self.infrastructure)
         self.lab.up()
         system = self.kind(self.lab, self.lab.state_dir.path / "bench")
         config = system.directory / "haproxy.cfg"

@@ -40,6 +40,7 @@ class Standalone(System):
 
     name, title = "standalone", "Sentinel + HAProxy"
     bare = True
+    _vip_node = None
     extra_conf = ""           # Additional lines for redis.conf
 
     def deploy(self):
@@ -113,11 +114,20 @@ class Standalone(System):
         self.cluster.sentinel(sentinel_node, "FAILOVER", MASTER)
 
     def move_vip(self, name):
+        self._vip_node = name
         vip_cidr = f"{self.example.vip}/24"
         for node in self.lab.nodes_on():
             verb = "replace" if node.name == name else "del"
             node.run(["ip", "address", verb, vip_cidr, "dev", "eth0"], check=node.name == name)
         self.lab.client.run(["ip", "neigh", "flush", "to", self.example.vip], check=False)
+
+    def vip_node(self):
+        return self._vip_node
+
+    def replace_lost_vip(self):
+        """Moves the virtual IP at once, which is faster than VRRP could."""
+        if not self.lab.node(self._vip_node).is_on:
+            self.move_vip(self.lab.nodes_on()[0].name)
 
     def restore(self):
         self.wake()

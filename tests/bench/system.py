@@ -10,6 +10,9 @@ import os
 from cluster.example import Example
 from cluster.harness import Cluster
 from lab import Lab
+from lab.corosync import seconds_to_notice_loss
+
+from .infrastructure import Infrastructure
 
 DOWN_AFTER = 1000        # Milliseconds, for every system that has such a setting
 
@@ -29,12 +32,13 @@ class System:
         self.lab, self.directory = lab, directory
         self.example = Example(lab, directory)
         self.cluster = self.cluster_class(lab, self.example)
+        self.ring_change_s = seconds_to_notice_loss(lab.state_dir.config())
         self._hung = []
 
     @classmethod
-    def new_lab(cls, install_dir, evidence):
+    def new_lab(cls, install_dir, evidence, infrastructure=Infrastructure()):
         return Lab(nodes=3, name=f"bench-{os.getpid()}", install_dir=install_dir, bare=cls.bare,
-                   dump_dir=evidence)
+                   dump_dir=evidence, token=infrastructure.token, transport=infrastructure.transport)
 
     def deploy(self):
         """Deploys the system on running nodes, and waits until it is healthy."""
@@ -55,6 +59,16 @@ class System:
     def move_vip(self, name):
         """Moves the virtual IP to a node."""
         raise NotImplementedError
+
+    def vip_node(self):
+        """Returns the name of the node that has the virtual IP."""
+        raise NotImplementedError
+
+    def move_primary_to_dc(self):
+        """Makes the node of Pacemaker's DC the primary. Without Pacemaker, this does nothing."""
+
+    def replace_lost_vip(self):
+        """Moves the virtual IP away from a lost node, if the system cannot do that itself."""
 
     def restore(self):
         """Undoes any fault, and waits until all three servers are healthy."""

@@ -87,7 +87,8 @@ def _origin(results):
     return (f"Measured {host['date']} at commit {host['commit']}: {host['cores']} cores ({host['processor']}),"
             f" {host['memory_gb']:g} GB, {host['system']}, Linux {host['kernel']}; {packages}."
             " Three nodes, clients and servers share these cores;"
-            f" the load was {min(loads):.0f} to {max(loads):.0f} when runs began.")
+            f" the load was {min(loads):.0f} to {max(loads):.0f} when runs began."
+            f" {results.get('infrastructure', '')}").rstrip()
 
 
 def _grid(head, rows):

@@ -44,8 +44,8 @@ class Readme(Clustered):
         self.cluster.settle()
         self.cluster.record_baseline()
 
-    def switchover(self):
-        self.lab.node("n1").run(["redis-ha", "switchover", self.cluster.replicas()[0]])
+    def switchover(self, target=None):
+        self.lab.node("n1").run(["redis-ha", "switchover", target or self.cluster.replicas()[0]])
 
 
 class AddressCluster(HeartbeatCluster):
@@ -70,5 +70,6 @@ class HeartbeatAddress(Readme):
     def prepare(self):
         """Does nothing, because the virtual IP is colocated with the primary."""
 
-    def switchover(self):
-        self.cluster.pcs("resource", "move-with-constraint", "redis-clone", self.cluster.replicas()[0], "--promoted")
+    def switchover(self, target=None):
+        self.cluster.pcs("resource", "move-with-constraint", "redis-clone", target or self.cluster.replicas()[0],
+                         "--promoted")

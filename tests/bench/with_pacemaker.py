@@ -42,13 +42,26 @@ class Clustered(System):
     def health_problem(self):
         return self.cluster.health_problem()
 
-    def switchover(self):
-        self.cluster.pcs("resource", self.move, "redis-clone", self.cluster.replicas()[0], "--promoted")
+    def switchover(self, target=None):
+        self.cluster.pcs("resource", self.move, "redis-clone", target or self.cluster.replicas()[0], "--promoted")
 
     def move_vip(self, name):
         self.cluster.move_vip_to(name)
 
+    def vip_node(self):
+        return self.cluster.vip_node()
+
+    def move_primary_to_dc(self):
+        dc = self.lab.dc()
+        if self.primary() != dc:
+            self.switchover(dc)
+            self.lab.wait(lambda: self.primary() == dc, 60, f"{dc} is the primary")
+            self.cluster.wait_healthy()
+            self.prepare()
+            self.cluster.settle()
+
     def restore(self):
+        self.lab.set_fencing()
         self.wake()
         self.lab.heal()
         for node in self.lab.nodes:
@@ -100,8 +113,8 @@ class Suite(Clustered):
         script = re.sub(r"\bdown_after=\d+ ?", "", script)
         return replace(script, created, f"{created}\tdown_after={DOWN_AFTER} \\\n")
 
-    def switchover(self):
-        self.lab.node("n1").run(["redis-ha", "switchover", self.cluster.replicas()[0]])
+    def switchover(self, target=None):
+        self.lab.node("n1").run(["redis-ha", "switchover", target or self.cluster.replicas()[0]])
 
 
 # ---- ocf:heartbeat:redis, without Sentinel ----
