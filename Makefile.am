@@ -190,6 +190,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/watch/clients/vips.c agents/watch/clients/vips.h \
 	agents/watch/cluster/config.c agents/watch/cluster/config.h \
 	agents/watch/cluster/membership.c agents/watch/cluster/membership.h \
+	agents/watch/cluster/ring_probe.c agents/watch/cluster/ring_probe.h \
 	agents/watch/cluster/settings.c agents/watch/cluster/settings.h \
 	agents/watch/cluster/ticks.c agents/watch/cluster/ticks.h \
 	agents/watch/core/history.c agents/watch/core/history.h \

@@ -36,6 +36,9 @@
 /* After this time, crm_mon shows that a crashed server is still waiting for its restart. */
 #define DYING_GRACE_MS 10000
 
+/* Pacemaker has elected a DC within this time after a change of Corosync's ring. */
+#define DC_ELECTION_MS 3000
+
 /* These state files time a condition (see condition_duration_ms()). */
 #define LINK_DOWN_FILE    "unlinked"
 #define UNRESPONSIVE_FILE "silent"
@@ -289,6 +292,22 @@ static enum ocf_exit report_past_crash(const struct redis_server *server, bool i
     return ocf_fail(is_promoted ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED, "%s", reason);
 }
 
+/*
+ * Returns true if a replica's degraded result has to wait, because it could delay a promotion.
+ *
+ * A new DC rebuilds the operation history, and omits the entry of a monitor whose last result was
+ * not a success. Before a promotion it cancels that monitor, and takes the removal of the entry as
+ * the confirmation. Without an entry, it waits for the monitor's timeout plus cluster-delay. Each
+ * monitor therefore succeeds while the ring is stalled, and at least once after the election.
+ */
+static bool should_defer_degradation(const struct redis_server *server,
+                                     const struct redis_watch_status *watch)
+{
+    if (server->context->is_probe || watch->state == REDIS_WATCH_NONE)
+        return false;
+    return redis_watch_is_ring_changing(server, DC_ELECTION_MS + server->context->interval_ms);
+}
+
 /* Checks the server, sets the exit reason, and returns the exit code. */
 static enum ocf_exit report_state(const struct redis_server *server, struct redis_view *view,
                                   const struct redis_watch_status *watch)
@@ -302,6 +321,11 @@ static enum ocf_exit report_state(const struct redis_server *server, struct redi
         crash = redis_crash_pending_reason(server, watch);
     if (crash)
         return report_past_crash(server, is_promoted_code(rc), crash);
+    if (rc == OCF_DEGRADED && should_defer_degradation(server, watch)) {
+        log_info("not reported while the cluster's membership is changing: %s", reason);
+        (void)redis_reason_needs_reset(server, NULL);
+        return OCF_SUCCESS;
+    }
     if (!server->context->is_probe &&
         redis_reason_needs_reset(server, rc == OCF_DEGRADED ? reason : NULL))
         return OCF_SUCCESS;

@@ -8,11 +8,13 @@
 #include "lib/base/log.h"
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define REDIS_WATCH_PARAMS "watch.params"
 #define HANDOVER_MS        5000
 #define FORCED_MS          5000 /* An operator is waiting for an action that was run by hand. */
 #define ACL_CHECK_MS       500 /* A hung server must not delay the start of redis-watch for long. */
+#define RING_PROBE_MS      1500
 #define REPLY_MARGIN_MS    500 /* The reply has to arrive before the action times out. */
 
 /*
@@ -88,6 +90,17 @@ enum redis_failure_advice redis_watch_query_failure(const struct redis_server *s
             return (enum redis_failure_advice)i;
     }
     return REDIS_FAILURE_MOVING;
+}
+
+bool redis_watch_is_ring_changing(const struct redis_server *server, int64_t recent_ms)
+{
+    struct deadline deadline = deadline_min(server->context->deadline, deadline_in(RING_PROBE_MS));
+    cleanup_free char *request = xasprintf("ring %d", (int)MIN(recent_ms, INT32_MAX));
+    char line[REQUEST_LINE_SIZE] = "";
+
+    if (helper_request(server->context, request, deadline, line))
+        return false;
+    return str_starts(line, "done changing");
 }
 
 void redis_watch_ensure_running(const struct redis_server *server,

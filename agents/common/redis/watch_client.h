@@ -8,6 +8,7 @@
  *   reload                            done | refused REASON
  *   promote MS, demote MS, stop MS    done | refused REASON    (MS is the time limit)
  *   failure INTERVAL_MS               done ADVICE
+ *   ring RECENT_MS                    done changing | done stable
  *
  * The same socket serves `give-up NODE`, `force NODE`, `move NODE` and `runs NODE` from redis-ha,
  * and `drop`, which sentinel-feed sends after another server has been promoted.
@@ -77,6 +78,12 @@ extern const char *const redis_failure_advice_names[REDIS_FAILURE_ADVICES];
  */
 enum redis_failure_advice redis_watch_query_failure(const struct redis_server *server,
                                                     struct deadline deadline);
+
+/*
+ * Returns true if Corosync's ring is stalled, or has changed within the last `recent_ms`. This can
+ * take half a second. Returns false if redis-watch does not respond or does not know the request.
+ */
+bool redis_watch_is_ring_changing(const struct redis_server *server, int64_t recent_ms);
 
 enum redis_watch_reply {
     REDIS_WATCH_DONE,

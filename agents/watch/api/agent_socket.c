@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Parses the requests on the control socket. A promote, demote or stop is passed to the protocol,
- * which handles one at a time and replies later. All other requests get an immediate reply.
+ * which handles one at a time and replies later. `ring` waits for a probe. All other requests get
+ * an immediate reply.
  *
  * A reply begins with "done" or "refused". The agent appends the text after "refused" to its exit
  * reason.
@@ -12,6 +13,7 @@
 #include "watch/api/decision_log.h"
 #include "watch/cluster/config.h"
 #include "watch/cluster/membership.h"
+#include "watch/cluster/ring_probe.h"
 #include "watch/core/node_map.h"
 #include "watch/pacemaker/failure.h"
 #include "watch/server/commands.h"
@@ -20,13 +22,15 @@
 
 #define REASON_SIZE (REQUEST_LINE_SIZE / 2)
 
-/* These tags identify the requests that wait for the protocol. */
+/* These tags identify the requests that wait for their reply. */
 #define TAG_DEMOTE_OR_STOP 1
 #define TAG_PROMOTE        2
+#define TAG_RING           3
 
 struct agent_socket {
     struct watch *watch;
     struct request_server *server;
+    struct ring_probe *ring_probe;
 };
 
 static const struct {
@@ -102,6 +106,27 @@ static bool handle_failure(struct watch *watch, struct request *request, const c
     reply = xasprintf("done %s", redis_failure_advice_names[advice]);
     request_reply(request, reply);
     return true;
+}
+
+/* Handles `ring RECENT_MS`. Returns false if the line is a different request. */
+static bool handle_ring(struct agent_socket *agents, struct request *request, const char *line)
+{
+    int32_t recent_ms;
+
+    if (sscanf(line, "ring %" SCNd32, &recent_ms) != 1)
+        return false;
+    request_set_tag(request, TAG_RING);
+    ring_probe_start(agents->ring_probe, recent_ms);
+    return true;
+}
+
+static void on_ring_probed(void *data, bool is_changing)
+{
+    struct agent_socket *agents = data;
+    struct request *request;
+
+    while ((request = request_find(agents->server, TAG_RING)))
+        request_reply(request, is_changing ? "done changing" : "done stable");
 }
 
 /* Handles `ACTION TIMEOUT_MS`. Returns false if the line is a different request. */
@@ -180,8 +205,11 @@ static bool handle_operator_command(struct watch *watch, struct request *request
 
 static void on_request(void *data, struct request *request, const char *line)
 {
-    struct watch *watch = data;
+    struct agent_socket *agents = data;
+    struct watch *watch = agents->watch;
 
+    if (handle_ring(agents, request, line))
+        return;
     if (str_starts(line, "ping"))
         handle_ping(watch, request);
     else if (str_eq(line, "reload"))
@@ -229,5 +257,7 @@ int agent_socket_open(struct watch *watch, struct agent_socket **result)
 
     *result = agents;
     agents->watch = watch;
-    return request_server_open(watch->loop, path, on_request, watch, &agents->server);
+    agents->ring_probe =
+        ring_probe_open(watch->loop, watch->protocol.config.self, on_ring_probed, agents);
+    return request_server_open(watch->loop, path, on_request, agents, &agents->server);
 }
