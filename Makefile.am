@@ -87,6 +87,7 @@ protocol_sources = \
 	agents/protocol/core/rank.c agents/protocol/core/rank.h \
 	agents/protocol/core/server.c \
 	agents/protocol/core/state.h \
+	agents/protocol/policy/deposed.c \
 	agents/protocol/policy/early_promotion.c \
 	agents/protocol/policy/hang.c \
 	agents/protocol/policy/isolation.c \

@@ -172,6 +172,7 @@ static void reconcile(struct protocol *p)
     protocol_consider_early_promotion(p);
     protocol_reconcile_claim(p);
     protocol_reconcile_early_primary(p);
+    protocol_reconcile_deposed(p);
     protocol_reconcile_server(p);
     protocol_reconcile_handover(p);
     protocol_reconcile_pause(p, protocol_role_pause_reasons(p));

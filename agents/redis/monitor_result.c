@@ -121,7 +121,12 @@ static enum ocf_exit replica_result(const struct redis_monitor_input *input, cha
         *reason = xstrdup(input->save_error);
     else if (input->link_lost && input->watch->state != REDIS_WATCH_ELECTED)
         *reason = replication_failure_reason(input);
-    return *reason ? OCF_DEGRADED : OCF_SUCCESS;
+    if (*reason)
+        return OCF_DEGRADED;
+    /* The Promoted monitor expects another code, so Pacemaker lists this result as a failure. */
+    if (input->promoted && !input->is_probe)
+        *reason = xstrdup("this server is no longer the primary; it has become a replica");
+    return OCF_SUCCESS;
 }
 
 static enum ocf_exit primary_result(const struct redis_monitor_input *input, char **reason)

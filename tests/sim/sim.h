@@ -197,6 +197,7 @@ struct sim_watch {
     struct connectivity connectivity;
     enum member_answer sentinel_sees, sentinel_reported;
     uint64_t sentinel_at; /* When Sentinel's view will be reported */
+    uint64_t deposed_at;  /* Since when it could have demoted a deposed primary, or 0 */
 };
 
 enum sim_act {
@@ -491,6 +492,7 @@ void check_isolation(struct sim *sim, int node);
 void check_promotion(struct sim *sim, int node);
 void check_adoption(struct sim *sim, int node);
 void check_available(struct sim *sim);
+void check_deposed(struct sim *sim);
 bool check_is_unprotected(struct sim *sim, int primary, int replica);
 bool check_is_manual_primary(const struct sim *sim, int node);
 bool check_is_of_no_epoch(const struct sim *sim, int stream);

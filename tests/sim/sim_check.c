@@ -5,7 +5,8 @@
  */
 #include "sim.h"
 
-#define SENTINEL_DELAY (3 * SECOND)
+#define SENTINEL_DELAY  (3 * SECOND)
+#define STEP_DOWN_LIMIT (500 * MS) /* For a deposed primary; Pacemaker often takes longer */
 
 /* Returns true if the node resumed from a freeze within the last 3 s. */
 static bool has_thawed(const struct sim *sim, int node)
@@ -753,6 +754,45 @@ void check_available(struct sim *sim)
     dump(sim);
     sim_violation(sim, "failover", "writes are unavailable %.0f s after a single failure",
                   (double)time_limit / 1e6);
+}
+
+/* Returns true if the daemon is running, and its server receives and executes its commands. */
+static bool controls_server(const struct sim *sim, int node)
+{
+    const struct sim_node *n = &sim->node[node];
+
+    if (!node_runs(n) || !watch_runs(&n->watch) || !server_runs(sim, node))
+        return false;
+    if (n->server.script || n->watch.connected_to != n->server.run)
+        return false;
+    return sim->now >= n->server.refuses_until && sim->now >= n->false_silence_until;
+}
+
+/* Returns true if the cluster once promoted this primary, and its daemon knows a later epoch. */
+static bool is_known_to_be_deposed(const struct sim *sim, int node)
+{
+    const struct sim_node *n = &sim->node[node];
+    const struct protocol *p = &n->watch.protocol;
+
+    if (n->server.role != MEMBER_ROLE_PRIMARY || check_is_of_no_epoch(sim, n->server.stream))
+        return false;
+    return p->own.epoch && p->own.epoch < protocol_newest_timeline(p)->epoch;
+}
+
+/* Checks that a deposed primary soon stops reporting that role, whatever Pacemaker does. */
+void check_deposed(struct sim *sim)
+{
+    for (int i = 0; i < sim->nodes; i++) {
+        struct sim_watch *watch = &sim->node[i].watch;
+
+        if (!is_known_to_be_deposed(sim, i) || !controls_server(sim, i))
+            watch->deposed_at = 0;
+        else if (!watch->deposed_at)
+            watch->deposed_at = sim->now;
+        else if (sim->now > watch->deposed_at + STEP_DOWN_LIMIT)
+            sim_violation(sim, "deposed primary steps down",
+                          "n%d is still a primary although it knows of a later epoch", i + 1);
+    }
 }
 
 /* Returns true if a promoted primary accepts writes and all other servers replicate from it. */

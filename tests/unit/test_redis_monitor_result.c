@@ -68,6 +68,8 @@ static const struct sample samples[] = {
     {REDIS_UNKNOWN, true, .view.timed_out = true, .code = OCF_FAILED_PROMOTED, .reason = "unknown"},
     /* The server is a replica. */
     {REDIS_REPLICA, .code = OCF_SUCCESS},
+    {REDIS_REPLICA, true, .code = OCF_SUCCESS, .reason = "no longer the primary"},
+    {REDIS_REPLICA, true, PROBE, .code = OCF_SUCCESS},
     {REDIS_REPLICA, .input.link_lost = true, .code = OCF_DEGRADED,
      .reason = "no link to the primary n2:6379"},
     {REDIS_REPLICA, .input.link_lost = true, .view.info.sync_in_progress = true,

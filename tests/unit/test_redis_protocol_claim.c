@@ -532,13 +532,20 @@ static void deposed_primary_is_demoted_immediately(void **unused)
     inject_state(1050, 2, &peer[2]);
     peer[3].epoch = 2;
     inject_state(1051, 3, &peer[3]);
+    seen = 0;
     confirm_pause(1052);
     inject_snapshot(1053);
-    seen = 0;
+    assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
+
+    /* Pacemaker's request joins the demotion that is in progress. */
     event.request = PROTOCOL_REQUEST_DEMOTE;
     event.deadline_ms = 60000;
     inject(1060, event);
-    assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
+    assert_false(was_seen(PROTOCOL_EFFECT_REPLY));
+    snapshot.role = MEMBER_ROLE_REPLICA;
+    snapshot.upstream = 0;
+    inject_snapshot(1061);
+    assert_true(was_seen(PROTOCOL_EFFECT_REPLY));
 }
 
 int main(void)

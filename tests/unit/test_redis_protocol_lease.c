@@ -193,6 +193,22 @@ static void higher_epoch_keeps_primary_paused(void **unused)
     assert_int_equal(score, RANK_SCORE_NEVER);
 }
 
+static void deposed_primary_is_sealed_without_a_demote_request(void **unused)
+{
+    start_as_primary();
+    peer[2].newest = (struct redis_timeline){.epoch = 2, .replid = {{8}}, .primary = 2};
+    peer[2].link = MEMBER_LINK_DOWN;
+    peer[3].link = MEMBER_LINK_DOWN;
+    inject_state(1049, 3, &peer[3]);
+    seen = 0;
+    inject_state(1050, 2, &peer[2]);
+    confirm_pause(1051);
+    inject_snapshot(1052);
+    assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
+    assert_false(was_seen(PROTOCOL_EFFECT_RESUME));
+    assert_false(was_seen(PROTOCOL_EFFECT_KILL));
+}
+
 static void links_extend_but_never_grant_a_lease(void **unused)
 {
     struct protocol_event links = {.kind = PROTOCOL_EVENT_LINKS};
@@ -407,6 +423,7 @@ int main(void)
         cmocka_unit_test(brief_cpg_disconnect_has_no_lasting_effect),
         cmocka_unit_test(lasting_cpg_disconnect_costs_the_role),
         cmocka_unit_test(higher_epoch_keeps_primary_paused),
+        cmocka_unit_test(deposed_primary_is_sealed_without_a_demote_request),
         cmocka_unit_test(links_extend_but_never_grant_a_lease),
         cmocka_unit_test(brief_stall_keeps_score),
         cmocka_unit_test(possible_primary_that_never_responded_is_stopped),

@@ -395,7 +395,7 @@ bool protocol_full_sync_is_delayed(const struct protocol *protocol);
 
 /*
  * Returns true if the local server is the primary of a superseded epoch. Its Promoted monitor then
- * fails with OCF_FAILED_PROMOTED.
+ * fails with OCF_FAILED_PROMOTED, unless the server has stepped down first.
  */
 bool protocol_is_deposed(const struct protocol *protocol);
 

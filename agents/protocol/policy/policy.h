@@ -44,6 +44,9 @@ void protocol_on_scheduler(struct protocol *p, uint64_t query_id, bool promotes,
 void protocol_consider_early_promotion(struct protocol *p);
 void protocol_reconcile_early_primary(struct protocol *p);
 
+/* deposed.c demotes a primary that has learned of a later epoch. */
+void protocol_reconcile_deposed(struct protocol *p);
+
 /* auto_switchover.c selects the successor of a primary that cannot accept writes. */
 uint32_t protocol_auto_switchover_target(const struct protocol *p);
 
