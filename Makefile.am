@@ -234,7 +234,8 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/haproxy/sections.c \
 	agents/haproxy/server.c \
 	agents/haproxy/startup.c \
-	agents/haproxy/stats.c
+	agents/haproxy/stats.c \
+	agents/haproxy/status.c
 
 ocf_PROGRAMS = agents/haproxy/haproxy agents/redis/redis agents/sentinel/sentinel
 sbin_PROGRAMS = agents/cli/redis-ha

@@ -96,6 +96,12 @@ char *certificate_refusals(const char *redis_run_dir)
 
 void attribute_publish(const struct ocf_context *context, const char *name, const char *value)
 {
+    attribute_publish_with(context, name, value, attr_set);
+}
+
+void attribute_publish_with(const struct ocf_context *context, const char *name, const char *value,
+                            attribute_setter *set)
+{
     /* These actions bypass the cache, because something else may have changed the attribute. */
     bool is_forced =
         context->is_probe || str_eq(context->action, "start") || str_eq(context->action, "stop");
@@ -108,7 +114,7 @@ void attribute_publish(const struct ocf_context *context, const char *name, cons
     state_file_read_pairs(context->run_dir, ATTRIBUTES_FILE, &written);
     if (!is_forced && strlist_contains(&written, pair))
         return;
-    rc = attr_set(name, value, context->deadline);
+    rc = set(name, value, context->deadline);
     if (rc) {
         log_warning("cannot set node attribute %s (%s); the next monitor will retry", pair,
                     strerror(-rc));

@@ -46,6 +46,10 @@ int64_t condition_duration_ms(const struct ocf_context *context, const char *nam
  * cluster this does nothing. A failure is logged, and the next monitor retries.
  */
 void attribute_publish(const struct ocf_context *context, const char *name, const char *value);
+/* Works like attribute_publish(), but writes with `set`, which returns 0 or -errno. */
+typedef int attribute_setter(const char *name, const char *value, struct deadline deadline);
+void attribute_publish_with(const struct ocf_context *context, const char *name, const char *value,
+                            attribute_setter *set);
 
 /* This file in any resource's run directory says why its renewed certificates were refused. */
 #define CERTIFICATE_REFUSAL_FILE "certificate-refusal"

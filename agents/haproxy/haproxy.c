@@ -53,10 +53,12 @@ static void publish_status(const struct haproxy_server *server, const char *stat
 {
     cleanup_free char *name = xasprintf("%s-status", server->context->instance);
     struct ocf_context limited = *server->context;
+    bool may_be_common = str_eq(status, server->status) && !server->is_unreachable;
 
     limited.deadline =
         deadline_min(deadline_in(deadline_left_ms(limited.deadline) / 4), deadline_in(CLUSTER_MS));
-    attribute_publish(&limited, name, status);
+    attribute_publish_with(&limited, name, status,
+                           may_be_common ? haproxy_status_set_together : haproxy_status_set_now);
 }
 
 static void ensure_helper(const struct haproxy_server *server)
@@ -298,7 +300,7 @@ static enum ocf_exit haproxy_monitor(const struct ocf_context *context, const vo
 
 /*
  * Resources that are ordered after this one may depend on <haproxy>-status, so the attribute is
- * published before the action returns.
+ * published before the action returns. It reaches the CIB later if other nodes disagree with it.
  */
 static enum ocf_exit haproxy_start(const struct ocf_context *context, const void *params)
 {

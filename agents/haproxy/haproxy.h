@@ -112,6 +112,7 @@ struct haproxy_server {
     /* haproxy_poll() sets the following fields. */
     const char *status;    /* The value for <haproxy>-status, "up" or "degraded". */
     char *service_problem; /* Why clients cannot be served, or NULL. */
+    bool is_unreachable;   /* HAProxy has a usable server, but clients cannot connect to it. */
     int limit;             /* See haproxy_limit_reached(). */
 };
 
@@ -433,6 +434,22 @@ struct haproxy_client {
  */
 bool haproxy_route_next_client(char **sessions, const struct strlist *to_disconnect,
                                struct haproxy_client *client);
+
+/* ---- status.c: writing <haproxy>-status. The functions return 0 or -errno. ---- */
+
+/* Writes a value that concerns only this node. Pacemaker sees it at once. */
+int haproxy_status_set_now(const char *name, const char *value, struct deadline deadline);
+/*
+ * Writes "up" or "degraded". Pacemaker sees it once no node has the other of these values, or else
+ * after a few seconds.
+ */
+int haproxy_status_set_together(const char *name, const char *value, struct deadline deadline);
+/*
+ * Works like haproxy_status_set_together(). Even after an error, *dampening_ms is the dampening
+ * with which the value may be written again.
+ */
+int haproxy_status_propose(const char *name, const char *value, struct deadline deadline,
+                           unsigned *dampening_ms);
 
 /* ---- updater.c: keeping the write backends on the elected primary ---- */
 

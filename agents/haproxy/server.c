@@ -100,8 +100,11 @@ int haproxy_poll(struct haproxy_server *server, struct deadline deadline, const 
     server->limit = haproxy_limit_reached(reply, &stat);
     free(server->service_problem);
     server->service_problem = haproxy_service_problem(&stat, server->params->backend, &is_pending);
-    if (!server->service_problem)
+    server->is_unreachable = false;
+    if (!server->service_problem) {
         server->service_problem = find_connectivity_problem(server);
+        server->is_unreachable = server->service_problem != NULL;
+    }
     stays_degraded = is_pending && str_eq(last, "degraded");
     server->status = server->service_problem || stays_degraded ? "degraded" : "up";
     return 0;

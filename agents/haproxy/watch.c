@@ -22,6 +22,7 @@
 #define HUNG_POLLS        3     /* The number of consecutive failed polls that indicates a hang. */
 #define START_MS          10000 /* The timeout of a restart. */
 #define EXIT_MS           1000  /* The CIB may take this long when the program exits. */
+#define ATTRD_MS          1000  /* The timeout for proposing a new status. */
 #define RESTARTS_MAX      3     /* The number of restarts allowed within RESTART_WINDOW_MS. */
 #define RESTART_WINDOW_MS 60000
 
@@ -35,6 +36,7 @@ struct haproxy_watch {
     /* The worker thread owns the following fields. */
     struct haproxy_params params;
     const char *status;                 /* NULL until the first successful poll. */
+    unsigned dampening_ms;              /* The dampening with which `status` is written. */
     struct proc_id last_worker;         /* The HAProxy worker that responded last. */
     uint64_t cpu_time_ns;               /* Its CPU time at the last failed poll. */
     int failed_polls;                   /* Consecutive failures. */
@@ -113,6 +115,18 @@ static bool has_exited(const struct haproxy_watch *watch, struct haproxy_server 
     return proc_wait_gone(&server->process, deadline_in(interval_ms)) == 0;
 }
 
+/* Records the result of a poll. The event loop then writes it, even if proposing it has failed. */
+static void update_status(struct haproxy_watch *watch, const struct haproxy_server *server)
+{
+    if (str_eq(watch->status, server->status))
+        return;
+    watch->status = server->status;
+    watch->dampening_ms = 0;
+    if (!server->is_unreachable)
+        (void)haproxy_status_propose(watch->status_name, watch->status, deadline_in(ATTRD_MS),
+                                     &watch->dampening_ms);
+}
+
 static int watch_once(struct haproxy_watch *watch, struct haproxy_server *server)
 {
     int rc;
@@ -129,7 +143,7 @@ static int watch_once(struct haproxy_watch *watch, struct haproxy_server *server
     if (rc)
         return 0;
     watch->failed_polls = 0;
-    watch->status = server->status;
+    update_status(watch, server);
     watch->last_worker = (struct proc_id){.pid = server->worker};
     return 0;
 }
@@ -144,7 +158,7 @@ static int watch_run(void *data)
     haproxy_server_open(&server, &watch->context, &watch->params);
     rc = watch_once(watch, &server);
     if (rc)
-        attribute_publish(&watch->context, watch->status_name, "down");
+        attribute_publish_with(&watch->context, watch->status_name, "down", haproxy_status_set_now);
     return rc;
 }
 
@@ -156,7 +170,7 @@ static void schedule_poll(void *data, int rc)
     struct haproxy_watch *watch = data;
 
     if (watch->status && !rc)
-        attr_manager_set(watch->manager, watch->status_name, watch->status, 0);
+        attr_manager_set(watch->manager, watch->status_name, watch->status, watch->dampening_ms);
     if (rc)
         loop_stop(watch->loop);
     else

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 /* ---- Running the tools, whose exit codes are defined in crm/common/results.h ---- */
 
@@ -42,15 +43,20 @@ static int exit_error(int code)
     }
 }
 
-int run_tool(const char *const *argv, struct deadline deadline, char **output)
+static int run_tool_as(const struct run_options *options, const char *const *argv, char **output)
 {
     cleanup_run struct run_result result = {0};
-    int rc = run_program(argv, deadline, &result);
+    int rc = run_program_as(options, argv, &result);
 
     if (!rc)
         rc = exit_error(result.exit_code);
     *output = rc ? NULL : steal_pointer(&result.output);
     return rc == -ENOENT ? -ENOTCONN : rc;
+}
+
+int run_tool(const char *const *argv, struct deadline deadline, char **output)
+{
+    return run_tool_as(&(struct run_options){.deadline = deadline}, argv, output);
 }
 
 /* ---- cibadmin ---- */
@@ -289,6 +295,40 @@ int attr_set(const char *name, const char *value, struct deadline deadline)
         return -EINVAL;
     rc = run_tool(argv, deadline, &output);
     return !value && rc == -ENODATA ? 0 : rc;
+}
+
+int attr_set_dampened(const char *name, const char *value, unsigned dampening_ms,
+                      struct deadline deadline)
+{
+    cleanup_free char *name_option = xasprintf("--name=%s", name);
+    cleanup_free char *update = xasprintf("--update-both=%s", value);
+    cleanup_free char *delay = xasprintf("--delay=%ums", dampening_ms);
+    const char *const argv[] = {"attrd_updater", name_option, update, delay, NULL};
+    cleanup_free char *output = NULL;
+
+    return run_tool(argv, deadline, &output);
+}
+
+/*
+ * The tool prints one line for each node: name="NAME" host="NODE" value="VALUE". In the environment
+ * of a resource agent, version 2.1.5 ignores --all and prints only the local node.
+ */
+int attr_is_anywhere(const char *name, const char *value, struct deadline deadline, bool *found)
+{
+    cleanup_free char *name_option = xasprintf("--name=%s", name);
+    cleanup_free char *field = xasprintf(" value=\"%s\"", value);
+    const char *const argv[] = {"attrd_updater", "--query", "--all", name_option, NULL};
+    cleanup_free char *output = NULL;
+    cleanup_strlist struct strlist environment = {0};
+    const struct run_options options = {.environment = &environment, .deadline = deadline};
+    int rc;
+
+    for (char **variable = environ; *variable; variable++)
+        if (!str_starts(*variable, "OCF_"))
+            strlist_add(&environment, xstrdup(*variable));
+    rc = run_tool_as(&options, argv, &output);
+    *found = output && strstr(output, field);
+    return rc;
 }
 
 /* The time is written first, because a fail count without it would never expire. */

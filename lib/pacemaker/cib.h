@@ -88,6 +88,18 @@ void cib_parse_node_names(const char *xml, struct nodes *nodes);
  */
 int attr_set(const char *name, const char *value, struct deadline deadline);
 /*
+ * Sets a transient attribute of the local node, and the dampening of that attribute on all nodes.
+ * attrd writes the values of all nodes to the CIB together, once none has changed for
+ * `dampening_ms`. When the dampening changes, it first writes the values that it has been holding.
+ */
+int attr_set_dampened(const char *name, const char *value, unsigned dampening_ms,
+                      struct deadline deadline);
+/*
+ * Determines whether a transient attribute has this value on any node. This asks attrd, so it
+ * includes values that are not in the CIB yet.
+ */
+int attr_is_anywhere(const char *name, const char *value, struct deadline deadline, bool *found);
+/*
  * Adds one to the fail count of a resource on this node and updates the time of its last failure,
  * as Pacemaker does when the monitor with that interval fails. Both count towards
  * migration-threshold, expire with failure-timeout, and are removed by a cleanup.

@@ -29,6 +29,7 @@ case " $* " in
     [ ! -e '{record}.fault' ] || exit "$(cat '{record}.fault')"
     exit 105
     ;;
+*" --query --all "*) exit ;;
 *" --query "*) exec /usr/sbin/cibadmin "$@" ;;
 esac
 printf '%s\\n' "$*" >>'{record}'
@@ -48,8 +49,10 @@ def fake_cluster_environment(directory, record):
 def attribute_values(record, name):
     """Returns the values written to an attribute, in order. A deletion is an empty string."""
     lines = record.read_text().splitlines() if record.exists() else []
-    options = (line.split()[1] for line in lines if line.split()[0] == f"--name={name}")
-    return ["" if option == "--delete" else option.removeprefix("--update=") for option in options]
+    writes = (line.split() for line in lines if line.split()[0] == f"--name={name}")
+    # A dampened write is repeated without a delay if no node disagrees, which none does here.
+    options = (words[1] for words in writes if words[-1] in ("--delay=0", "--delay=0ms"))
+    return [option.partition("=")[2] for option in options]
 
 
 class Redis:

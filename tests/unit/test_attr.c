@@ -83,6 +83,27 @@ static void value_is_passed_as_one_argument(void **state)
                      "--name=master-redis\n--delete\n--delay=0\n");
 }
 
+static void dampening_is_set_with_the_value(void **state)
+{
+    install_fake_tool("attrd_updater", "", 0);
+    assert_int_equal(attr_set_dampened("x", "up", 5000, test_deadline()), 0);
+    assert_arguments("--name=x\n--update-both=up\n--delay=5000ms\n");
+}
+
+static void value_is_found_on_any_node(void **state)
+{
+    bool found;
+
+    install_fake_tool("attrd_updater",
+                      "name=\"x\" host=\"up\" value=\"down\"\n"
+                      "name=\"x\" host=\"n2\" value=\"degraded\"\n",
+                      0);
+    assert_int_equal(attr_is_anywhere("x", "degraded", test_deadline(), &found), 0);
+    assert_true(found);
+    assert_int_equal(attr_is_anywhere("x", "up", test_deadline(), &found), 0);
+    assert_false(found);
+}
+
 static void increment_syntax_is_rejected(void **state)
 {
     install_fake_tool("attrd_updater", "", 0);
@@ -155,6 +176,8 @@ int main(void)
         cmocka_unit_test_setup(missing_cluster_is_reported, use_system_tools),
         WITH_FAKE_TOOLS(missing_tools_mean_no_cluster),
         WITH_FAKE_TOOLS(value_is_passed_as_one_argument),
+        WITH_FAKE_TOOLS(dampening_is_set_with_the_value),
+        WITH_FAKE_TOOLS(value_is_found_on_any_node),
         WITH_FAKE_TOOLS(increment_syntax_is_rejected),
         WITH_FAKE_TOOLS(permanent_value_is_written_for_any_node),
         WITH_FAKE_TOOLS(permanent_value_takes_precedence),
