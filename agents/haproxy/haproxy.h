@@ -450,6 +450,12 @@ int haproxy_status_set_together(const char *name, const char *value, struct dead
  */
 int haproxy_status_propose(const char *name, const char *value, struct deadline deadline,
                            unsigned *dampening_ms);
+/*
+ * Ends the dampening if the CIB still lacks the value that `node`, the local one, has proposed. A
+ * change on any node restarts attrd's timer, so one that flaps could hold the value back forever.
+ */
+int haproxy_status_release(const char *node, const char *name, const char *value,
+                           struct deadline deadline);
 
 /* ---- updater.c: keeping the write backends on the elected primary ---- */
 

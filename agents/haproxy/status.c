@@ -48,3 +48,18 @@ int haproxy_status_set_together(const char *name, const char *value, struct dead
 
     return haproxy_status_propose(name, value, deadline, &dampening_ms);
 }
+
+/*
+ * The CIB is read first, because once it has this value, attrd may be holding a later change on
+ * which the nodes are about to agree.
+ */
+int haproxy_status_release(const char *node, const char *name, const char *value,
+                           struct deadline deadline)
+{
+    cleanup_free char *in_cib = NULL;
+    int rc = attr_get(node, name, deadline, &in_cib);
+
+    if (rc || str_eq(in_cib, value))
+        return rc;
+    return haproxy_status_set_now(name, value, deadline);
+}

@@ -23,6 +23,7 @@
 #define START_MS          10000 /* The timeout of a restart. */
 #define EXIT_MS           1000  /* The CIB may take this long when the program exits. */
 #define ATTRD_MS          1000  /* The timeout for proposing a new status. */
+#define RELEASE_MS        10000 /* A new status is held back for at most this long. */
 #define RESTARTS_MAX      3     /* The number of restarts allowed within RESTART_WINDOW_MS. */
 #define RESTART_WINDOW_MS 60000
 
@@ -37,6 +38,7 @@ struct haproxy_watch {
     struct haproxy_params params;
     const char *status;                 /* NULL until the first successful poll. */
     unsigned dampening_ms;              /* The dampening with which `status` is written. */
+    int64_t release_ms;                 /* When to make sure that the CIB has `status`, or 0. */
     struct proc_id last_worker;         /* The HAProxy worker that responded last. */
     uint64_t cpu_time_ns;               /* Its CPU time at the last failed poll. */
     int failed_polls;                   /* Consecutive failures. */
@@ -125,6 +127,19 @@ static void update_status(struct haproxy_watch *watch, const struct haproxy_serv
     if (!server->is_unreachable)
         (void)haproxy_status_propose(watch->status_name, watch->status, deadline_in(ATTRD_MS),
                                      &watch->dampening_ms);
+    watch->release_ms = watch->dampening_ms ? clock_ms() + RELEASE_MS : 0;
+}
+
+/* Keeps attrd from holding the status back indefinitely. A failure is retried later. */
+static void release_overdue_status(struct haproxy_watch *watch)
+{
+    int rc;
+
+    if (!watch->release_ms || clock_ms() < watch->release_ms)
+        return;
+    rc = haproxy_status_release(watch->context.node, watch->status_name, watch->status,
+                                deadline_in(ATTRD_MS));
+    watch->release_ms = rc ? clock_ms() + RELEASE_MS : 0;
 }
 
 static int watch_once(struct haproxy_watch *watch, struct haproxy_server *server)
@@ -144,6 +159,7 @@ static int watch_once(struct haproxy_watch *watch, struct haproxy_server *server
         return 0;
     watch->failed_polls = 0;
     update_status(watch, server);
+    release_overdue_status(watch);
     watch->last_worker = (struct proc_id){.pid = server->worker};
     return 0;
 }

@@ -529,8 +529,8 @@ static enum ocf_exit monitor_with_watch(const struct redis_server *server, struc
     /* An adopted primary has never been through the promote action. */
     if (is_promoted_code(rc) && !redis_flag_is_set(server, REDIS_FLAG_PROMOTED))
         redis_flag_set(server, REDIS_FLAG_PROMOTED, true);
-    /* Pacemaker never demotes a deposed primary that a probe finds to be a replica already. */
-    if (is_probe && view->state == REDIS_REPLICA)
+    /* Pacemaker never demotes a deposed primary that it already considers a replica. */
+    if ((is_probe || server->context->for_unpromoted) && view->state == REDIS_REPLICA)
         redis_flag_set(server, REDIS_FLAG_PROMOTED, false);
     return rc;
 }

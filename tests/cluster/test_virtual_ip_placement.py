@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The virtual IP follows haproxy-status only where that differs between the nodes for more than a moment."""
 
+import itertools
 import time
 from xml.etree import ElementTree
+
+import pytest
 
 from .harness import HAPROXY_CFG
 
@@ -36,14 +39,23 @@ def test_the_virtual_ip_stays_through_a_long_outage(cluster):
         assert before and last_actions(cluster) == before
 
 
-def test_the_virtual_ip_leaves_a_node_that_alone_cannot_reach_the_primary(cluster, report_figure):
+@pytest.mark.parametrize("values", [["up"], ["degraded", "up"]], ids=["others are steady", "another node flaps"])
+def test_the_virtual_ip_leaves_a_node_that_alone_cannot_reach_the_primary(cluster, report_figure, values):
     primary = cluster.wait_healthy()
     if cluster.vip_node() == primary:
         cluster.move_vip_to(next(name for name in NODES if name != primary))
-    holder = cluster.vip_node()
+    holder, statuses = cluster.vip_node(), itertools.cycle(values)
+    third = cluster.node(next(name for name in NODES if name not in (primary, holder)))
+
+    def has_left():
+        third.run(f"attrd_updater --name haproxy-status --update {next(statuses)}")
+        return cluster.vip_node() not in (None, holder)
+
     cluster.node(holder).drop(cluster.redis_port)
     began = time.monotonic()
-    cluster.wait(lambda: cluster.vip_node() not in (None, holder), 60, f"the virtual IP has left {holder}")
-    report_figure(f"the virtual IP left a node that cannot reach the primary after {time.monotonic() - began:.0f} s")
+    cluster.wait(has_left, 60, f"the virtual IP has left {holder}", every=0.5)
+    report_figure(f"the virtual IP left a node that cannot reach the primary after {time.monotonic() - began:.0f} s"
+                  f" (third node: {'/'.join(values)})")
+    third.run("attrd_updater --name haproxy-status --update up")
     cluster.lab.clear()
     cluster.wait_attributes("haproxy-status", dict.fromkeys(NODES, "up"))
