@@ -209,6 +209,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/watch/pacemaker/early_promotion.c agents/watch/pacemaker/early_promotion.h \
 	agents/watch/pacemaker/epochs.c agents/watch/pacemaker/epochs.h \
 	agents/watch/pacemaker/failure.c agents/watch/pacemaker/failure.h \
+	agents/watch/pacemaker/fencing.c agents/watch/pacemaker/fencing.h \
 	agents/watch/routing/announcements.c agents/watch/routing/announcements.h \
 	agents/watch/routing/drain.c agents/watch/routing/drain.h \
 	agents/watch/routing/haproxy_fallback.c agents/watch/routing/haproxy_fallback.h \

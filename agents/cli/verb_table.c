@@ -313,6 +313,11 @@ const struct verb verb_table[] = {
                  .help =
                      "Add another Redis resource, with its own redis.conf and data directory. Its "
                      "virtual IP, if any, runs on its primary."},
+                {.name = "fast-failover",
+                 .help = "Do not wait for fencing when a node is lost: set `requires=quorum` on "
+                         "the new and existing resources. A frozen node that resumes may then "
+                         "acknowledge writes that are lost. This needs three or more nodes, and "
+                         "cannot be combined with `no-quorum-policy=ignore`."},
                 {.name = "crmsh",
                  .help = "Print input for `crm configure load update` instead of pcs commands."},
             },

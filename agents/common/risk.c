@@ -2,6 +2,7 @@
 /*
  * Without fencing, one side of a network partition has to stop accepting writes, and Corosync's
  * quorum decides which. Some quorum settings let both sides continue, which results in split-brain.
+ * The same is true with fencing if requires=quorum keeps Pacemaker from waiting for it.
  */
 #include "common/risk.h"
 
@@ -22,23 +23,39 @@
 /* This XPath matches resources that Pacemaker promotes without first fencing lost nodes. */
 #define NEEDS_NO_FENCING "//nvpair[@name='requires'][@value='quorum' or @value='nothing']"
 
-int cluster_risk(struct deadline deadline, char **risk, bool *is_fenced)
+/* Determines whether the resource has requires=quorum, either itself or by inheritance. */
+static int read_requires(const char *resource, struct deadline deadline, bool *requires_quorum)
+{
+    cleanup_free char *path = xasprintf("//primitive[@id='%s']" CIB_REQUIRES_QUORUM, resource);
+    cleanup_strlist struct strlist found = {0};
+    int rc = cib_values(path, "primitive", "id", deadline, &found);
+
+    *requires_quorum = found.count > 0;
+    return rc;
+}
+
+int cluster_risk(const char *resource, struct deadline deadline, struct cluster_risk *risk)
 {
     cleanup_strlist struct strlist found = {0};
     const char *split;
     struct nodes nodes;
     struct votes votes;
-    bool is_unfenced;
+    bool is_unfenced, has_requires, ignores_quorum;
     int rc;
 
-    *risk = NULL;
-    *is_fenced = false;
+    *risk = (struct cluster_risk){0};
     rc = cib_values(RISKY_OPTIONS " | " NEEDS_NO_FENCING, "nvpair", "name", deadline, &found);
     if (rc)
         return rc;
     is_unfenced =
         strlist_contains(&found, STONITH_ENABLED) || strlist_contains(&found, FENCING_ENABLED);
-    *is_fenced = !is_unfenced && !strlist_contains(&found, "requires");
+    has_requires = strlist_contains(&found, "requires");
+    ignores_quorum = strlist_contains(&found, NO_QUORUM_POLICY);
+    risk->is_fenced = !is_unfenced && !has_requires;
+    if (has_requires)
+        rc = read_requires(resource, deadline, &risk->requires_quorum);
+    if (rc)
+        return rc;
 
     rc = nodes_read(&nodes);
     if (rc)
@@ -48,8 +65,11 @@ int cluster_risk(struct deadline deadline, char **risk, bool *is_fenced)
         return rc;
     split = votes_split_brain_setting(&votes);
     if (split && is_unfenced)
-        *risk = finding_reason(FINDING_SPLIT_BRAIN_POSSIBLE, "setting", split);
-    else if (strlist_contains(&found, NO_QUORUM_POLICY))
-        *risk = finding_reason(FINDING_QUORUM_IGNORED, NULL);
+        risk->reason = finding_reason(FINDING_SPLIT_BRAIN_POSSIBLE, "setting", split);
+    else if (risk->requires_quorum && (split || ignores_quorum))
+        risk->reason = finding_reason(FINDING_FAST_FAILOVER_UNSAFE, "setting",
+                                      split ? split : NO_QUORUM_POLICY "=ignore");
+    else if (ignores_quorum)
+        risk->reason = finding_reason(FINDING_QUORUM_IGNORED, NULL);
     return 0;
 }

@@ -8,11 +8,16 @@
 #include "lib/base/clock.h"
 #include <stdbool.h>
 
+struct cluster_risk {
+    char *reason;   /* An exit reason for the most dangerous setting, or NULL if there is none. */
+    bool is_fenced; /* Pacemaker is known to fence lost nodes before a promotion. */
+    bool requires_quorum; /* The resource is known to have requires=quorum. */
+};
+
 /*
- * Queries Corosync and Pacemaker, which takes about 20 ms. *risk is set to an exit reason for the
- * most dangerous setting, or to NULL if there is none; the caller frees it. *is_fenced is set to
- * true only if Pacemaker is known to fence lost nodes before a promotion. Returns 0 or -errno.
+ * Queries Corosync and Pacemaker about the cluster and its Redis resource `resource`, which takes
+ * about 20 ms. Returns 0 or -errno. The caller frees risk->reason.
  */
-int cluster_risk(struct deadline deadline, char **risk, bool *is_fenced);
+int cluster_risk(const char *resource, struct deadline deadline, struct cluster_risk *risk);
 
 #endif

@@ -23,6 +23,7 @@
 #include "watch/pacemaker/early_promotion.h"
 #include "watch/pacemaker/epochs.h"
 #include "watch/pacemaker/failure.h"
+#include "watch/pacemaker/fencing.h"
 #include "watch/routing/announcements.h"
 #include "watch/routing/drain.h"
 #include "watch/server/commands.h"
@@ -117,6 +118,7 @@ static void dispatch_event(struct watch *watch, struct protocol_event *event)
     epoch_store_update(watch->epoch_store);
     membership_update(watch->membership);
     early_promotion_update(watch->early_promotion);
+    fencing_monitor_update(watch->fencing_monitor);
 }
 
 static void on_wake_timer(void *watch)
@@ -154,6 +156,7 @@ static int open_modules(void *data)
     watch->poller = poller_open(watch);
     watch->certificate_monitor = certificate_monitor_open(watch);
     watch->early_promotion = early_promotion_open(watch);
+    watch->fencing_monitor = fencing_monitor_open(watch);
     watch->membership = membership_open(watch);
     watch->ticks = ticks_open(watch);
     watch->announcer = announcer_open(watch);

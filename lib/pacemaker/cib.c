@@ -103,6 +103,19 @@ int cib_values(const char *xpath, const char *element, const char *attribute,
     return rc;
 }
 
+/* ---- Fencing ---- */
+
+int fencing_is_pending(const char *node, struct deadline deadline, bool *is_pending)
+{
+    const char *const argv[] = {"stonith_admin", "--history",       node,
+                                "--verbose",     "--output-as=xml", NULL};
+    cleanup_free char *xml = NULL;
+    int rc = run_tool(argv, deadline, &xml);
+
+    *is_pending = xml && strstr(xml, " status=\"pending\"");
+    return rc;
+}
+
 /* ---- Maintenance mode ---- */
 
 #define IS_MAINTENANCE "//nvpair[@name='maintenance']" CIB_IS_TRUE

@@ -22,6 +22,20 @@
 #define CIB_IS_ONE_OF(values)                                                                      \
     "[contains('" values "', concat(' ', translate(@value, 'AEFLNORSTUY', 'aeflnorstuy'), ' '))]"
 
+/*
+ * An XPath predicate that matches a `primitive` element with requires=quorum or requires=nothing,
+ * which Pacemaker recovers without first fencing a lost node. As in Pacemaker, the primitive's own
+ * value comes first, then that of its group or clone, and then the resource defaults.
+ * Templates are not followed. Rules are not evaluated, so a value under a rule counts as set.
+ */
+#define CIB_REQUIRES_QUORUM                                                                        \
+    "[" CIB_REQUIRES CIB_NO_FENCING " or (not(" CIB_REQUIRES                                       \
+    ") and (" CIB_INHERITED_REQUIRES CIB_NO_FENCING " or (not(" CIB_INHERITED_REQUIRES             \
+    ") and //rsc_defaults/" CIB_REQUIRES CIB_NO_FENCING ")))]"
+#define CIB_REQUIRES           "meta_attributes/nvpair[@name='requires']"
+#define CIB_NO_FENCING         "[@value='quorum' or @value='nothing']"
+#define CIB_INHERITED_REQUIRES "ancestor::*/" CIB_REQUIRES
+
 /* Appends to *values the given attribute of every `element` in the result of an XPath query. */
 int cib_values(const char *xpath, const char *element, const char *attribute,
                struct deadline deadline, struct strlist *values);
@@ -77,6 +91,11 @@ int64_t cib_change_stamp(void);
 
 /* Fills in missing node names from cibadmin's output. This does no I/O. */
 void cib_parse_node_names(const char *xml, struct nodes *nodes);
+
+/* ---- Fencing ---- */
+
+/* Determines whether the local fencer knows of a request to fence `node` that has not ended. */
+int fencing_is_pending(const char *node, struct deadline deadline, bool *is_pending);
 
 /* ---- Node attributes ---- */
 

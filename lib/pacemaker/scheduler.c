@@ -11,6 +11,7 @@
 #include "lib/pacemaker/private.h"
 #include "lib/pacemaker/transition.h"
 #include <crm/cib.h>
+#include <inttypes.h>
 #include <string.h>
 
 #define POLL_MS     1000 /* The CIB is quiet if two consecutive polls find the same version. */
@@ -33,6 +34,7 @@ struct scheduler {
     enum scheduler_topic prepared_topic;
     bool promotion_pending, failure_pending;
     uint64_t number; /* The number of the last promotion query. */
+    struct scheduler_absent_nodes absent;
 
     /* The remaining fields belong to the thread while a job runs. */
     cib_t *cib; /* NULL while disconnected. */
@@ -45,7 +47,8 @@ struct scheduler {
     struct {
         char version[VERSION_SIZE]; /* The CIB version for which the result is valid. */
         char *input;                /* Input of the last successful simulation, or NULL. */
-        char *obstacle;             /* NULL if early promotion is allowed */
+        struct scheduler_absent_nodes absent; /* The nodes that the result treats as lost. */
+        char *obstacle;                       /* NULL if early promotion is allowed */
         bool is_barred;
     } promotion;
     struct {
@@ -123,6 +126,23 @@ static bool move_scores(const struct scheduler *scheduler, xmlDoc *document)
     return xml_find(document, own, xml_set_value, (void *)scheduler->query.best_score) > 0;
 }
 
+/* Records the loss of a node as the DC would. This is a visitor for xml_find(). */
+static void mark_as_lost(xmlNode *node_state, void *data)
+{
+    xmlSetProp(node_state, (const xmlChar *)"in_ccm", (const xmlChar *)"false");
+    xmlSetProp(node_state, (const xmlChar *)"crmd", (const xmlChar *)"offline");
+    xmlSetProp(node_state, (const xmlChar *)"join", (const xmlChar *)"down");
+}
+
+static void mark_absent_nodes(const struct scheduler_absent_nodes *absent, xmlDoc *document)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(absent->id) && absent->id[i]; i++) {
+        cleanup_free char *path = xasprintf("//node_state[@id='%" PRIu32 "']", absent->id[i]);
+
+        xml_find(document, path, mark_as_lost, NULL);
+    }
+}
+
 /*
  * Returns the CIB as it will be after the primary has failed, or NULL if the local instance has no
  * score. num_updates is zeroed, so that the cached result stays valid when the real scores change
@@ -132,6 +152,7 @@ static char *build_failover_cib(const struct scheduler *scheduler, xmlDoc *docum
 {
     if (!move_scores(scheduler, document))
         return NULL;
+    mark_absent_nodes(&scheduler->promotion.absent, document);
     xmlSetProp(xmlDocGetRootElement(document), (const xmlChar *)"num_updates",
                (const xmlChar *)"0");
     return simulate_text(document);
@@ -348,6 +369,12 @@ static int job_run(void *data)
 
 static void start_next_job(struct scheduler *scheduler, enum scheduler_topic idle_topic);
 
+/* Returns true if the nodes in the ring have changed since the promotion result was computed. */
+static bool absent_nodes_have_changed(const struct scheduler *scheduler)
+{
+    return memcmp(&scheduler->absent, &scheduler->promotion.absent, sizeof(scheduler->absent)) != 0;
+}
+
 static void report_promotion(struct scheduler *scheduler, int rc)
 {
     const char *version = scheduler->job.version;
@@ -376,6 +403,11 @@ static void job_done(void *data, int rc)
 
     if (duration_ms && loop_timer_is_running(scheduler->poll_timer))
         loop_timer_start(scheduler->poll_timer, POLL_MS + BACKOFF_FACTOR * duration_ms);
+    if (is_promotion && absent_nodes_have_changed(scheduler)) {
+        /* The result is for another ring. A pending query is run again. */
+        start_next_job(scheduler, SCHEDULER_NOTHING);
+        return;
+    }
     if (scheduler->job.is_query && is_promotion)
         report_promotion(scheduler, rc);
     else if (scheduler->job.is_query)
@@ -399,6 +431,10 @@ static void start_next_job(struct scheduler *scheduler, enum scheduler_topic idl
         topic = SCHEDULER_FAILURE;
     if (topic == SCHEDULER_NOTHING || worker_busy(scheduler->worker))
         return;
+    if (absent_nodes_have_changed(scheduler)) {
+        scheduler->promotion.absent = scheduler->absent;
+        scheduler->promotion.version[0] = '\0';
+    }
     scheduler->job.topic = topic;
     scheduler->job.is_query = scheduler->promotion_pending || scheduler->failure_pending;
     (void)worker_start(scheduler->worker, job_run, job_done);
@@ -419,6 +455,12 @@ void scheduler_prepare(struct scheduler *scheduler, enum scheduler_topic topic)
         loop_timer_stop(scheduler->poll_timer);
     else if (!loop_timer_is_running(scheduler->poll_timer))
         loop_timer_start(scheduler->poll_timer, POLL_MS);
+}
+
+void scheduler_set_absent_nodes(struct scheduler *scheduler,
+                                const struct scheduler_absent_nodes *absent)
+{
+    scheduler->absent = *absent;
 }
 
 void scheduler_query_promotion(struct scheduler *scheduler, uint64_t number)

@@ -10,6 +10,7 @@
 #ifndef RHA_LIB_PACEMAKER_SCHEDULER_H
 #define RHA_LIB_PACEMAKER_SCHEDULER_H
 
+#include "lib/corosync/nodes.h"
 #include "lib/loop/loop.h"
 
 struct scheduler;
@@ -20,6 +21,11 @@ struct scheduler_query {
     const char *best_score;      /* Promotion score of the primary and of its successor. */
     const char *step_down_score; /* Promotion score of a primary that is stepping down. */
     const char *directory;       /* A directory that only root can read, for copies of the CIB. */
+};
+
+/* The Corosync IDs of the nodes that are outside the local ring. Unused entries are 0. */
+struct scheduler_absent_nodes {
+    uint32_t id[NODES_MAX];
 };
 
 enum scheduler_topic {
@@ -78,6 +84,12 @@ struct scheduler *scheduler_open(struct loop *loop, const struct scheduler_query
                                  const struct scheduler_events *events, void *data);
 /* Selects the result that is kept up to date in the background. Initially there is none. */
 void scheduler_prepare(struct scheduler *scheduler, enum scheduler_topic topic);
+/*
+ * Makes later predictions of a promotion treat these nodes as lost. The CIB shows a lost node as
+ * online until a DC has recorded its loss, which takes seconds if that node was the DC.
+ */
+void scheduler_set_absent_nodes(struct scheduler *scheduler,
+                                const struct scheduler_absent_nodes *absent);
 /* Requests one `promotion` event with this number. A newer query replaces a pending one. */
 void scheduler_query_promotion(struct scheduler *scheduler, uint64_t number);
 /* Requests one `failure` event. Queries that are pending at the same time share one event. */

@@ -250,7 +250,8 @@ struct sim_node {
     uint64_t last_delivery, delay_until;
     /* Pacemaker */
     bool started, promoted, failed;
-    bool demotes; /* Its promotion failed, so a demotion follows */
+    uint64_t fence_retry_at; /* No new attempt to fence it is made before then */
+    bool demotes;            /* Its promotion failed, so a demotion follows */
     enum sim_act act;
     uint64_t act_token, act_deadline;
     uint64_t act_stopped; /* Clock stoppage that this action has allowed for */
@@ -273,6 +274,13 @@ struct sim_ring {
     uint64_t broken_at;
 };
 
+/* How the fence device behaves until all faults have ended. */
+enum sim_fence_device {
+    FENCE_QUICK,
+    FENCE_SLOW,  /* It takes up to 40 s, and strikes even if the node has returned */
+    FENCE_FAILS, /* Each attempt fails after up to 20 s */
+};
+
 struct sim_options {
     int nodes;    /* If 0, the seed determines `nodes` and `voters` */
     int voters;   /* This many of the last nodes only vote */
@@ -288,6 +296,8 @@ struct sim {
     int listed; /* Size of corosync's node list */
     /* These are generated from the seed. */
     bool fencing, external_replica, demote_without_quorum;
+    bool requires_quorum; /* The resource has requires=quorum */
+    enum sim_fence_device fence_device;
     bool device;          /* There is a quorum device */
     uint64_t device_ring; /* The ring that has its vote, or 0 */
     int external_replica_of;
@@ -473,6 +483,8 @@ void pacemaker_reply(struct sim *sim, int node, const struct protocol_effect *ef
 void pacemaker_ring(struct sim *sim, int node);
 void pacemaker_query(struct sim *sim, int node, uint64_t number);
 void pacemaker_query_reply(struct sim *sim, const struct sim_event *event);
+bool pacemaker_is_stalled(const struct sim *sim);
+bool pacemaker_awaits_fencing(const struct sim *sim, int node);
 void pacemaker_kick(struct sim *sim, int node);
 bool pacemaker_event(struct sim *sim, const struct sim_event *event);
 void node_power_off(struct sim *sim, int node);

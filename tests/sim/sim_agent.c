@@ -49,7 +49,7 @@ static void request(struct sim *sim, int node, enum protocol_request request, ui
 
     event.request = request;
     event.deadline_ms = watch_clock(sim, node) + deadline / MS;
-    event.fenced = sim->fencing;
+    event.fenced = sim->fencing && !sim->requires_quorum;
     watch_event(sim, node, &event);
 }
 

@@ -626,6 +626,22 @@ void check_adoption(struct sim *sim, int node)
         check_data(sim, node);
 }
 
+/* Checks that, without requires=quorum, only Pacemaker replaces a primary whose node is lost. */
+static void check_fencing_first(struct sim *sim, int node)
+{
+    const struct sim_node *n = &sim->node[node];
+    const struct protocol *p = &n->watch.protocol;
+    const struct protocol_member *last =
+        protocol_find_member(p, protocol_newest_timeline(p)->primary);
+    bool is_early = p->early.promoted && !p->early.interim && n->act != ACT_PROMOTE;
+    bool queried_for_loss = p->scheduler.primary_lost && p->scheduler.ring == p->ring.number;
+
+    if (sim->requires_quorum || !is_early || !queried_for_loss)
+        return;
+    if (last && !last->in_ring)
+        sim_violation(sim, "fencing first", "n%d was promoted early after a node loss", node + 1);
+}
+
 /* Checks a server that is about to be promoted. */
 void check_promotion(struct sim *sim, int node)
 {
@@ -637,6 +653,7 @@ void check_promotion(struct sim *sim, int node)
         sim->node[node].act == ACT_PROMOTE || named || has_just_woken(sim, node);
     if (!sim->node[node].allowed && !p->early.interim)
         sim_violation(sim, "Pacemaker approval", "n%d was promoted without it", node + 1);
+    check_fencing_first(sim, node);
     if (is_forced(&sim->node[node])) {
         accept_loss(sim, node);
         return;

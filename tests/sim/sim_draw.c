@@ -181,12 +181,15 @@ void fault_generate(struct sim *sim)
 void fault_print(const struct sim *sim)
 {
     static const char *const persistence[] = {"RDB", "AOF", "nothing"};
+    static const char *const fence_device[] = {"quick", "slow", "failing"};
 
     printf("  %d nodes%s, Redis on %d, fencing %s, persistence %s, ring change after %.2f s%s%s\n",
            sim->nodes, sim->device ? " and a quorum device" : "", sim_servers(sim),
            sim->fencing ? "on" : "off", persistence[sim->persistence],
            (double)sim->ring_change / 1e6, sim->external_replica ? ", a replica outside" : "",
            sim->demote_without_quorum ? "" : ", no demotion without quorum");
+    if (sim->requires_quorum)
+        printf("  requires=quorum, %s fence device\n", fence_device[sim->fence_device]);
     for (int i = 0; i < sim_servers(sim); i++)
         if (sim->node[i].server.priority != 100)
             printf("  n%d has priority %u\n", i + 1, sim->node[i].server.priority);

@@ -72,7 +72,42 @@ static void schedule_action(struct sim *sim, int dc, int node, enum sim_act act)
     n->scheduler_busy = true;
 }
 
-/* Fences absent nodes that ran the resource. Returns true while that is pending. */
+/* Returns when an attempt to fence ends. The device works normally once all faults have ended. */
+static uint64_t fence_end(struct sim *sim)
+{
+    uint64_t quick = sim_delay(sim, 200 * MS, 1500 * MS);
+    uint64_t longest = sim->fence_device == FENCE_SLOW ? 40 * SECOND : 20 * SECOND;
+
+    if (sim->fence_device == FENCE_QUICK || sim->healed)
+        return sim->now + quick;
+
+    uint64_t end = sim->now + sim_delay(sim, 2 * SECOND, longest);
+    return (end < sim->heal_at ? end : sim->heal_at) + quick;
+}
+
+/* Returns true if Pacemaker is idle because it waits for a slow or failing fence device. */
+bool pacemaker_is_stalled(const struct sim *sim)
+{
+    for (int i = 0; i < sim->nodes; i++)
+        if (sim->node[i].fence_wanted && sim->fence_device != FENCE_QUICK)
+            return true;
+    return false;
+}
+
+/* Returns true if the node has returned and has learned that it is still being fenced. */
+bool pacemaker_awaits_fencing(const struct sim *sim, int node)
+{
+    const struct sim_node *n = &sim->node[node];
+
+    if (sim->fence_device == FENCE_QUICK || !n->fence_wanted)
+        return false;
+    return n->quorate && sim->now > n->ring_at + 2 * SECOND;
+}
+
+/*
+ * Fences absent nodes that ran the resource. Returns true while that is pending: Pacemaker starts
+ * no new transition then, even with requires=quorum. It does act between failed attempts.
+ */
 static bool fence_lost(struct sim *sim, int dc)
 {
     bool any = false;
@@ -80,20 +115,20 @@ static bool fence_lost(struct sim *sim, int dc)
     for (int i = 0; i < sim->nodes; i++) {
         struct sim_node *n = &sim->node[i];
         if (sim->node[dc].ring_members >> i & 1) {
-            n->fence_wanted = false;
+            if (sim->fence_device == FENCE_QUICK)
+                n->fence_wanted = false;
             continue;
         }
         if (!n->started && !n->promoted)
             continue;
-        if (!sim->fencing)
+        if (!sim->fencing || sim->now < n->fence_retry_at)
             continue;
         any = true;
         if (!n->fence_wanted)
-            sim_at(sim, sim->now + sim_delay(sim, 200 * MS, 1500 * MS), EV_FENCE, i)->a =
-                (uint64_t)dc;
+            sim_at(sim, fence_end(sim), EV_FENCE, i)->a = (uint64_t)dc;
         n->fence_wanted = true;
     }
-    return any;
+    return any || pacemaker_is_stalled(sim);
 }
 
 /* Schedules one start, stop or demote action. Returns true if an action is pending. */
@@ -213,10 +248,12 @@ void pacemaker_query(struct sim *sim, int node, uint64_t number)
     bool is_allowed = !is_banned(sim, node) && (sim->moved_to < 0 || sim->moved_to == node);
     bool is_candidate = is_active && is_managed && is_allowed;
     bool promotes = is_candidate && !sim_chance(sim, 10);
+    /* If Pacemaker is stalled too, nothing can make up for a very late reply. */
+    uint64_t longest = sim->fence_device == FENCE_QUICK ? 10 * SECOND : SECOND;
     uint64_t late = 0;
 
     if (sim_chance(sim, 20)) /* The scheduler may be busy with another query. */
-        late = sim_below(sim, sim_chance(sim, 20) ? 10 * SECOND : SECOND);
+        late = sim_below(sim, sim_chance(sim, 20) ? longest : SECOND);
     struct sim_event *event =
         sim_at(sim, sim->now + sim_delay(sim, 10 * MS, 80 * MS) + late, EV_PLAN, node);
 
@@ -409,6 +446,12 @@ static void fence(struct sim *sim, const struct sim_event *event)
     n->fence_wanted = false;
     if (!sim->node[event->a].up)
         return; /* The remaining nodes request it again. */
+    if (sim->fence_device == FENCE_FAILS && !sim->healed) {
+        sim_trace(sim, event->node, "cannot be fenced");
+        n->fence_retry_at = sim->now + sim_delay(sim, 10 * MS, 2 * SECOND);
+        pacemaker_kick(sim, (int)event->a);
+        return;
+    }
     node_power_off(sim, event->node);
     sim_at(sim, sim->now + sim_delay(sim, 3 * SECOND, 6 * SECOND), EV_BOOT, event->node);
     n->started = n->promoted = false;

@@ -395,7 +395,7 @@ void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snap
     snapshot->saving = sim->now < server->aof_complete_at;
     snapshot->saved_s = server->saved_at;
     snapshot->files = server->files;
-    snapshot->eligible = sim->now >= server->rejects_until;
+    snapshot->eligible = sim->now >= server->rejects_until && !pacemaker_awaits_fencing(sim, node);
     snapshot->full = server_is_full(sim, node);
     snapshot->memory_capacity = cannot_save(sim, server) ? 0 : server->maxmemory;
     snapshot->role = server->role;

@@ -61,6 +61,22 @@ static void draw_cluster(struct sim *sim)
     }
 }
 
+/*
+ * Chooses requires=quorum and the fence device, from a separate random sequence. With two nodes,
+ * that setting is unsafe in Pacemaker itself. The model then keeps Pacemaker waiting for a working
+ * device, so that it shows whether the daemon does any harm of its own.
+ */
+static void draw_requires(struct sim *sim)
+{
+    uint64_t random = sim->random;
+
+    sim->random = ~sim->seed * 5;
+    sim->requires_quorum = sim_chance(sim, sim->fencing ? 60 : 20);
+    if (sim->requires_quorum && sim->fencing && sim->nodes > 2)
+        sim->fence_device = (enum sim_fence_device)sim_below(sim, FENCE_FAILS + 1);
+    sim->random = random;
+}
+
 /* Boots the nodes and schedules the faults and periodic events. */
 static void schedule_initial_events(struct sim *sim)
 {
@@ -145,6 +161,7 @@ void sim_run(struct sim *sim, uint64_t seed, const struct sim_options *options,
     sim->nodes = sim->options.nodes;
     memset(sim->node, 0, sizeof(sim->node[0]) * (size_t)sim->nodes);
     draw_cluster(sim);
+    draw_requires(sim);
     fault_generate(sim);
     if (faults) {
         memcpy(sim->fault, faults, sizeof(*faults) * fault_count);

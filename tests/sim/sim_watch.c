@@ -114,6 +114,7 @@ void watch_start(struct sim *sim, int node)
                                      .down_after_ms = 1000,
                                      .priority = n->server.priority,
                                      .ring_change_ms = (uint32_t)(sim->ring_change / MS),
+                                     .requires_quorum = sim->requires_quorum,
                                      .was_promoted_early = n->promoted_early && n->server.up,
                                      .was_primary = was_promoted && is_promoted_process,
                                      .current_ring = n->current_ring};

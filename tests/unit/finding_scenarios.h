@@ -324,6 +324,9 @@ static void report_reason(const char *name, char *reason)
       lose_uncleanly(n3, false)) \
     X(replica_cannot_be_fenced, DEGRADED, "fencing-failed node=n3 | replica-syncing successors=", \
       lose_uncleanly(n3, true); n1->redis.status = PROTOCOL_STATUS_SYNCING) \
+    X(failover_does_not_wait_for_fencing, DEGRADED, \
+      "fencing-failed node=n3 requires_quorum=yes blocks_failover= successors=n1", \
+      lose_uncleanly(n3, true); facts.requires_quorum = true) \
     X(vip_holder_cannot_be_fenced, DOWN, "fencing-failed node=n3", \
       lose_uncleanly(n3, true); strcpy(vip->node, "n3")) \
     X(awaited_node_cannot_be_fenced, DOWN, "newest-data-unavailable is_unclean=yes | fencing-failed", \
@@ -620,6 +623,8 @@ static void report_reason(const char *name, char *reason)
     X(two_nodes_without_fencing, OK, "split-brain-possible has_device=", \
       facts.fencing_disabled = true; facts.config.device_count = 0; facts.config.risk = \
           text_own(finding_reason(FINDING_SPLIT_BRAIN_POSSIBLE, "setting", "two nodes"))) \
+    X(two_nodes_with_requires_quorum, OK, "fast-failover-unsafe", facts.config.risk = \
+          text_own(finding_reason(FINDING_FAST_FAILOVER_UNSAFE, "setting", "two nodes"))) \
     X(quorum_policy, OK, "quorum-ignored", \
       facts.config.risk = text_own(finding_reason(FINDING_QUORUM_IGNORED, NULL))) \
     X(no_device, OK, "no-fence-device", facts.config.device_count = 0) \

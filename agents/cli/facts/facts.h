@@ -149,6 +149,7 @@ struct facts {
     char version[REPORT_NAME_SIZE];
     bool has_dc, quorate, maintenance_mode, fencing_disabled;
     bool managed, disabled;                      /* The state of the Redis resource. */
+    bool requires_quorum;                        /* Its failover does not wait for fencing. */
     char maintenance_resource[REPORT_NAME_SIZE]; /* Redis or its HAProxy, if in maintenance. */
     char blocked_node[REPORT_NAME_SIZE];         /* Where on-fail=block leaves a failed primary. */
     char locked_by[REPORT_NAME_SIZE];            /* The node that holds the maintenance lock. */

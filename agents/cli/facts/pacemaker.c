@@ -17,6 +17,7 @@
 /* Takes the ID of a primitive, and that of its clone. */
 #define LOCATIONS CONFIGURATION "/constraints/rsc_location[@rsc='%s' or @rsc='%s']"
 /* Takes the ID of a primitive that is not cloned. */
+#define UNCLEAN_NODES STATUS "/nodes/node[@unclean='true']/@name"
 #define PLAIN_RESOURCE STATUS "/resources//resource[@id='%s']"
 /* The constraints that `move` and `ban` create are meant to be removed again. */
 #define IS_PERMANENT "[not(starts-with(@id, 'cli-'))]"
@@ -282,7 +283,11 @@ static void read_endpoint(const struct reader *reader, const char *id, bool with
 
     COPY_TEXT(endpoint->id, id);
     COPY_TEXT(endpoint->ip, pacemaker_param(cluster, id, "ip"));
-    COPY_XPATH(endpoint->node, cluster, PLAIN_RESOURCE "[@active='true']/node/@name", id);
+    /* With requires=quorum, it is listed on its new node and on a lost one that is not fenced. */
+    COPY_XPATH(endpoint->node, cluster,
+               PLAIN_RESOURCE "[@active='true']/node[not(@name = " UNCLEAN_NODES ")]/@name", id);
+    if (!*endpoint->node)
+        COPY_XPATH(endpoint->node, cluster, PLAIN_RESOURCE "[@active='true']/node/@name", id);
     COPY_XPATH(endpoint->locked_to, cluster, PLAIN_RESOURCE "/@locked_to", id);
     endpoint->with_primary = with_primary;
     endpoint->is_settled =
@@ -418,6 +423,8 @@ static void read_resources(const struct cluster_status *cluster, struct facts *f
                PLAIN_RESOURCE "[@role='Promoted' or @role='Master']"
                               "[@failed='true' and @blocked='true']/node/@name",
                id);
+    facts->requires_quorum =
+        cluster_status_has(cluster, CONFIGURATION "//primitive[@id='%s']" CIB_REQUIRES_QUORUM, id);
     facts->has_promotion_bans = cluster_status_has(
         cluster,
         LOCATIONS "/descendant-or-self::*[@score='-INFINITY'][@role='Promoted' or @role='Master']",

@@ -32,6 +32,8 @@ static void check_fencing(const struct facts *facts, struct findings *findings)
 
     if (finding_reason_is(risk, FINDING_QUORUM_IGNORED))
         findings_add(findings, FINDING_QUORUM_IGNORED, NULL);
+    if (finding_reason_is(risk, FINDING_FAST_FAILOVER_UNSAFE))
+        findings_add(findings, FINDING_FAST_FAILOVER_UNSAFE, NULL, "reason", reason_text(risk));
     if (finding_reason_is(risk, FINDING_SPLIT_BRAIN_POSSIBLE))
         id = FINDING_SPLIT_BRAIN_POSSIBLE;
     else if (facts->fencing_disabled)

@@ -84,9 +84,13 @@ static void report_fencing(const struct facts *facts, const struct facts_node *n
     bool is_stuck = awaits_promotion(facts) && facts_no_primary_s(facts) > FENCING_STUCK_S;
     bool has_failed = node->fencing_failed || *node->disabled_device || is_stuck;
     enum finding_id id = has_failed ? FINDING_FENCING_FAILED : FINDING_FENCING_PENDING;
+    struct finding *finding =
+        findings_add(findings, id, node->name, "device", node->disabled_device);
+    bool waits = !facts->requires_quorum;
 
-    escalate_without_primary(
-        facts, findings_add(findings, id, node->name, "device", node->disabled_device));
+    finding_set(finding, waits ? "waits_for_fencing" : "requires_quorum", finding_flag(true));
+    finding_set(finding, "blocks_failover", finding_flag(waits && facts_active_primary(facts)));
+    escalate_without_primary(facts, finding);
 }
 
 /*

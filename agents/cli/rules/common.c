@@ -74,7 +74,7 @@ bool awaits_fencing(const struct facts *facts, const struct facts_node *node)
 static bool is_failover_possible(const struct facts *facts)
 {
     for_each_node (node, facts) {
-        if (awaits_fencing(facts, node))
+        if (awaits_fencing(facts, node) && !facts->requires_quorum)
             return false;
     }
     if (*facts->failover.constraints)

@@ -20,14 +20,13 @@
 
 static void add_check_facts(const struct cluster_status *cluster, struct facts *facts)
 {
-    char *risk = NULL;
-    bool is_fenced;
+    struct cluster_risk risk;
 
     pacemaker_add_config(cluster, facts);
     if (!facts->failover.is_known)
         pacemaker_simulate_failover(cluster, deadline_in(PACEMAKER_MS), facts);
-    (void)cluster_risk(deadline_in(PACEMAKER_MS), &risk, &is_fenced);
-    facts->config.risk = text_own(risk);
+    (void)cluster_risk(facts->resource, deadline_in(PACEMAKER_MS), &risk);
+    facts->config.risk = text_own(risk.reason);
     gather_selfchecks(facts);
 }
 

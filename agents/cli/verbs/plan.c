@@ -32,6 +32,11 @@ bool plan_adds_fencing(const struct plan *plan)
     return !plan->has.redis && !plan->has.fencing;
 }
 
+bool plan_changes_requires(const struct plan *plan)
+{
+    return plan->wants_fast_failover && plan->waits_for_fencing[0];
+}
+
 static bool adds_sentinel(const struct plan *plan)
 {
     return plan->wants_sentinel && !plan->has.sentinel;
@@ -78,7 +83,7 @@ bool plan_is_needed(const struct plan *plan)
     bool adds_service = !plan->has.redis || adds_sentinel(plan) || plan_adds_haproxy(plan);
     bool changes_vip = adds_vip(plan) || moves_vip_to_haproxy(plan) || plan_adds_readers(plan);
 
-    return adds_service || changes_vip;
+    return adds_service || changes_vip || plan_changes_requires(plan);
 }
 
 /* ---- Template variables ---- */
@@ -202,6 +207,17 @@ static void add_coexistence(const struct plan *plan, struct strlist *variables)
     template_add(variables, "meta_overrides", plan->has.blocking_defaults ? overrides : "");
 }
 
+static void add_fast_failover(const struct plan *plan, struct strlist *variables)
+{
+    bool is_wanted = plan->wants_fast_failover;
+
+    template_add_flag(variables, "is_fast_failover", is_wanted);
+    template_add(variables, "requires", is_wanted ? " requires=quorum" : "");
+    template_add(variables, "meta_requires", is_wanted ? " meta requires=quorum" : "");
+    for (size_t i = 0; is_wanted && plan->waits_for_fencing[i]; i++)
+        template_add(variables, "waits_for_fencing", shell_quoted(plan->waits_for_fencing[i]));
+}
+
 const char *plan_render(const struct plan *plan, const char *template, const char *password,
                         FILE *out)
 {
@@ -217,6 +233,7 @@ const char *plan_render(const struct plan *plan, const char *template, const cha
     add_instance(plan, &variables);
     add_memory(plan, &variables);
     add_coexistence(plan, &variables);
+    add_fast_failover(plan, &variables);
     if (password) {
         cleanup_secret char *quoted = redis_conf_quote(password);
 

@@ -11,6 +11,8 @@
 
 /* The templates contain this where the operator must specify a fence device. */
 #define PLAN_DEVICE "DEVICE"
+/* The most primitives that serve one Redis, including its virtual IPs. */
+#define PLAN_PRIMITIVES_MAX 16
 
 struct plan_address {
     const char *ip;            /* NULL if this virtual IP was not requested. */
@@ -30,8 +32,9 @@ struct plan {
     struct plan_address vip;     /* The virtual IP for clients. */
     struct plan_address readers; /* The read-only virtual IP. */
     bool wants_haproxy, wants_sentinel;
-    bool uses_crmsh;    /* The output is for crmsh instead of pcs. */
-    bool uses_valkey;   /* The nodes have Valkey instead of Redis. */
+    bool wants_fast_failover; /* Our resources get requires=quorum. */
+    bool uses_crmsh;          /* The output is for crmsh instead of pcs. */
+    bool uses_valkey;         /* The nodes have Valkey instead of Redis. */
     const char *second; /* The name of an additional Redis resource, or NULL for the first one. */
     int second_port;
 
@@ -42,12 +45,16 @@ struct plan {
     struct plan_ids redis, sentinel, haproxy;
     const char *vip_id, *readers_id;
 
+    /* The IDs of our existing primitives that wait for fencing, up to the first NULL. */
+    const char *waits_for_fencing[PLAN_PRIMITIVES_MAX + 1];
+
     /* What the CIB already contains. */
     struct {
         bool redis, sentinel, haproxy, vip, readers;
         bool vip_on_primary;    /* The virtual IP is colocated with the primary. */
         bool fencing;           /* Fencing is configured, or was deliberately disabled. */
         bool custom_properties; /* A cluster property that setup would set already has a value. */
+        bool quorum_ignored;    /* The cluster has no-quorum-policy=ignore. */
         bool other_services;    /* These may own haproxy.cfg, so our file is called redis.cfg. */
         bool opt_in;            /* A resource runs only where a constraint allows it. */
         bool blocking_defaults; /* Resource defaults keep new resources stopped or unmanaged. */
@@ -60,6 +67,8 @@ bool plan_adds_haproxy(const struct plan *plan);
 bool plan_adds_readers(const struct plan *plan);
 /* Returns true if the output contains fence devices that the operator must fill in. */
 bool plan_adds_fencing(const struct plan *plan);
+/* Returns true if existing resources are to get requires=quorum. */
+bool plan_changes_requires(const struct plan *plan);
 /* Returns true if the cluster lacks anything that was requested. */
 bool plan_is_needed(const struct plan *plan);
 

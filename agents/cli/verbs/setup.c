@@ -145,6 +145,37 @@ static int validate_readers(const struct plan *plan)
     return CLI_DONE;
 }
 
+/* Refuses --fast-failover unless at most one side of a network partition can run resources. */
+static int validate_fast_failover(const struct plan *plan)
+{
+    const char *split;
+    struct votes votes;
+    int rc;
+
+    if (!plan->wants_fast_failover)
+        return CLI_DONE;
+    if (plan->nodes.count < 3)
+        return cli_refuse("--fast-failover needs at least three nodes, one of which may be a "
+                          "--voter. With two nodes, only fencing prevents split-brain.");
+    if (plan->has.quorum_ignored)
+        return cli_refuse("--fast-failover cannot be combined with no-quorum-policy=ignore, "
+                          "because a partitioned node would keep its resources. Set "
+                          "no-quorum-policy=demote first.");
+    rc = votes_read(&plan->nodes, &votes);
+    if (rc)
+        return cli_refuse("Corosync's quorum settings cannot be read: %s", strerror(-rc));
+    split = votes_split_brain_setting(&votes);
+    if (split)
+        return cli_refuse("--fast-failover cannot be combined with %s, because both sides of a "
+                          "network partition could have quorum.",
+                          split);
+    if (2 * (size_t)votes_smallest_quorum(&votes) <= plan->nodes.count)
+        return cli_refuse("--fast-failover needs every quorum to include more than half of the "
+                          "nodes. A quorum device, auto_tie_breaker or quorum_votes allows fewer "
+                          "in this cluster.");
+    return CLI_DONE;
+}
+
 /* Builds the plan from the options and the state of the cluster. Returns an exit code. */
 static int make_plan(struct plan *plan, const struct cli_args *args)
 {
@@ -163,7 +194,10 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
     plan->uses_crmsh = strlist_lookup(&args->options, "crmsh");
     plan->wants_sentinel = strlist_lookup(&args->options, "sentinel");
     plan->wants_haproxy = wants_haproxy(plan, args);
+    plan->wants_fast_failover = strlist_lookup(&args->options, "fast-failover");
     setup_survey_memory(plan);
+    if (validate_fast_failover(plan))
+        return CLI_NOT_DONE;
     return validate_readers(plan);
 }
 
@@ -327,6 +361,25 @@ static void print_step(int *number, const char *text)
     fprintf(stderr, "%d. %s\n", ++*number, text);
 }
 
+/* A file for `crm configure load update` can only replace a resource, not add an attribute. */
+static void print_crmsh_requires(const struct plan *plan, int *step)
+{
+    print_step(step, "On one node, run:");
+    for (size_t i = 0; plan->waits_for_fencing[i]; i++)
+        fprintf(stderr, "   crm resource meta %s set requires quorum\n",
+                shell_quoted(plan->waits_for_fencing[i]));
+}
+
+static void print_fast_failover_note(void)
+{
+    fputs("With --fast-failover, a lost node is still fenced, but the failover does not wait for "
+          "that.\nYou give up the protection against a frozen node, such as a paused virtual "
+          "machine. If it\nresumes before it is fenced, it may briefly serve stale reads, hold "
+          "the virtual IP, and\nacknowledge writes that are then lost. Writes confirmed with WAIT "
+          "are not lost.\nTo turn this off, set requires=fencing on the same resources.\n",
+          stderr);
+}
+
 static void print_instructions(const struct plan *plan)
 {
     const char *file = output_file_name(plan);
@@ -351,12 +404,16 @@ static void print_instructions(const struct plan *plan)
                                       "node, so that Redis listens on %s.",
                                       plan->readers.ip));
     print_step(&step, text_format("On one node, run: %s %s", command, file));
+    if (plan->uses_crmsh && plan_changes_requires(plan))
+        print_crmsh_requires(plan, &step);
     if (plan_adds_haproxy(plan) && plan->has.vip_on_primary)
         print_step(&step, "Switch your clients to ports 6380 and 6381 of the virtual IP. Port 6379 "
                           "keeps working until you run\n   this setup command again, which lets "
                           "the virtual IP run on other nodes than the primary.");
     if (!plan->has.redis)
         print_step(&step, "On every node, delete the copies of the password: rm -r " OUTPUT_DIR);
+    if (plan->wants_fast_failover)
+        print_fast_failover_note();
     if (can_split(&plan->nodes))
         fputs("Two nodes need fencing. Without it, a network partition can cause split-brain: both "
               "nodes\naccept writes, and the writes of one are lost.\n",

@@ -41,6 +41,8 @@
     PROPERTY "[@name='stonith-enabled' or @name='fencing-enabled']" CIB_IS_FALSE
 #define WATCHDOG_FENCING PROPERTY "[contains(@name, '-watchdog-timeout') and @value!='0']"
 
+#define QUORUM_IGNORED PROPERTY "[@name='no-quorum-policy' and @value='ignore']"
+
 #define OPT_IN_CLUSTER PROPERTY "[@name='symmetric-cluster']" CIB_IS_FALSE
 
 /* A property that setup would set, and for which an administrator has already chosen a value. */
@@ -95,6 +97,7 @@ static void survey_settings(struct plan *plan, const struct cluster_status *cib)
 {
     plan->has.fencing =
         cluster_status_has(cib, FENCE_DEVICE " | " FENCING_DISABLED " | " WATCHDOG_FENCING);
+    plan->has.quorum_ignored = cluster_status_has(cib, QUORUM_IGNORED);
     plan->has.opt_in = cluster_status_has(cib, OPT_IN_CLUSTER);
     plan->has.other_services = cluster_status_has(cib, OTHER_SERVICE, "redis", "haproxy");
     plan->has.custom_properties = cluster_status_has(cib, CUSTOM_PROPERTY);
@@ -138,6 +141,39 @@ static int survey_readers(struct plan *plan, const struct cluster_status *cib)
     return CLI_DONE;
 }
 
+/* Adds those of the primitives that `path` selects to the plan that lack requires=quorum. */
+static void add_waiting_primitives(struct plan *plan, const struct cluster_status *cib,
+                                   const char *path)
+{
+    cleanup_strlist struct strlist ids =
+        cluster_status_all(cib, "(%s)[not(self::*" CIB_REQUIRES_QUORUM ")]/@id", path);
+
+    for (size_t i = 0; i < ids.count && i < PLAN_PRIMITIVES_MAX; i++)
+        plan->waits_for_fencing[i] = text_format("%s", ids.item[i]);
+}
+
+/* Finds the existing primitives that serve this Redis and still wait for fencing. */
+static void survey_requires(struct plan *plan, const struct cluster_status *cib)
+{
+    /* HAProxy serves the first Redis. An ID that is not in use selects nothing. */
+    const char *haproxy = plan->second ? "" : plan->haproxy.primitive;
+    const char *redis = plan->redis.primitive;
+    const char *services =
+        text_format(CONFIGURATION "//primitive[@id='%s' or @id='%s' or @id='%s']", redis,
+                    plan->sentinel.primitive, haproxy);
+    const char *readers = text_format(
+        CONFIGURATION "//primitive[@id = //rsc_location[@id = concat(@rsc, '-on-servers')]"
+                      "[.//expression/@attribute='%s-status']/@rsc]",
+        redis);
+    const char *endpoints = text_format("%s | %s", text_own(cib_endpoints_xpath(redis, true)),
+                                        text_own(cib_endpoints_xpath(haproxy, false)));
+
+    /* Another service that is colocated with Redis may well need fencing. */
+    add_waiting_primitives(
+        plan, cib,
+        text_format("%s | %s | (%s)[starts-with(@type, 'IPaddr')]", services, readers, endpoints));
+}
+
 int setup_survey_cluster(struct plan *plan)
 {
     cleanup_cluster_status struct cluster_status *cib = NULL;
@@ -159,6 +195,7 @@ int setup_survey_cluster(struct plan *plan)
         survey_second_redis(plan, cib);
     else
         survey_first_redis(plan, cib);
+    survey_requires(plan, cib);
     return plan->readers.ip ? survey_readers(plan, cib) : CLI_DONE;
 }
 

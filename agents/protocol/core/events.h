@@ -36,6 +36,7 @@ struct protocol_config {
     uint64_t current_ring;   /* Ring in which the previous daemon was current, or 0 */
     bool was_primary;        /* The server was the primary when this daemon started */
     bool was_promoted_early; /* Pacemaker had not promoted it yet */
+    bool requires_quorum;    /* The resource has requires=quorum and need not wait for fencing */
     size_t node_count;       /* Size of corosync's node list; others are added without a name */
     struct protocol_node nodes[REDIS_NODES_MAX];
 };

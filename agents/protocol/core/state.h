@@ -265,8 +265,8 @@ struct protocol {
         uint64_t query_id;
         bool will_promote;   /* The scheduler would promote the local server */
         bool approval_valid; /* That reply is recent and still applies */
-        uint64_t replied_ms;
-        uint64_t barred_ms; /* Since when a constraint has banned the early primary */
+        uint64_t replied_ms; /* 0 while the reply is outstanding */
+        uint64_t barred_ms;  /* Since when a constraint has banned the early primary */
     } scheduler;
 
     /* The state message as it is now, and as it was last sent (policy/state_message.c). */

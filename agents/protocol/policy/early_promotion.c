@@ -5,6 +5,10 @@
  * Pacemaker has demoted the primary but runs other actions before the promotion. Pacemaker's own
  * demote and promote actions follow later.
  *
+ * With requires=quorum, it also applies when the primary's node has left the ring. Pacemaker need
+ * not fence that node first, but starts no new transition until the fencing has ended. The claim
+ * still waits for the lost primary's lease to expire (rule 5).
+ *
  * If Pacemaker promotes a different server after all, the early primary hands over to it. Pacemaker
  * considers the early primary a replica and would never demote it.
  */
@@ -14,6 +18,8 @@
 #define SUCCESSOR_MS 30000
 /* Pacemaker normally promotes within this time after a demotion in the same transition. */
 #define PROMOTION_DELAY_MS 100
+/* With requires=quorum, a query that did not lead to a promotion is repeated after this time. */
+#define REPEAT_QUERY_MS 300
 
 bool protocol_role_is_moving(const struct protocol *p)
 {
@@ -54,6 +60,16 @@ static bool primary_has_failed(const struct protocol *p)
     return protocol_primary_is(p, MEMBER_SERVER_GONE) || protocol_primary_is(p, MEMBER_SERVER_HUNG);
 }
 
+/* Returns true if the primary's node has left the ring, and may be replaced without fencing. */
+static bool primary_node_is_lost(const struct protocol *p)
+{
+    const struct protocol_member *m = protocol_last_primary(p);
+
+    if (!p->config.requires_quorum)
+        return false;
+    return m && !m->in_ring;
+}
+
 /* Returns true if the last scheduler query was made in the present epoch and ring. */
 static bool query_is_current(const struct protocol *p)
 {
@@ -67,6 +83,7 @@ static void query_scheduler(struct protocol *p, bool primary_lost)
     p->scheduler.ring = p->ring.number;
     p->scheduler.primary_lost = primary_lost;
     p->scheduler.will_promote = false;
+    p->scheduler.replied_ms = 0;
     protocol_add_effect(p, PROTOCOL_EFFECT_QUERY_SCHEDULER)->number = ++p->scheduler.query_id;
 }
 
@@ -78,14 +95,30 @@ static bool has_scheduler_approval(const struct protocol *p)
     return !has_elapsed(p, p->scheduler.replied_ms, PROTOCOL_WAIT_MS);
 }
 
-/* Returns true if the scheduler should be queried, which happens once per loss of a primary. */
+/*
+ * Returns true if it is time to repeat the query. The CIB is incomplete while a new DC collects the
+ * nodes' status, and Pacemaker's own promotion may be as far away as the end of a fencing.
+ */
+static bool query_must_be_repeated(struct protocol *p)
+{
+    uint64_t due_ms = p->scheduler.replied_ms + REPEAT_QUERY_MS;
+
+    if (!p->config.requires_quorum || !p->scheduler.replied_ms)
+        return false;
+    protocol_wake_at(p, due_ms);
+    return p->now_ms >= due_ms;
+}
+
+/* Returns true if the scheduler should be queried, which is normally once per loss of a primary. */
 static bool needs_query(struct protocol *p)
 {
     bool already_queried = query_is_current(p) && p->scheduler.primary_lost;
 
-    if (already_queried || !newest_epoch(p))
+    if (!newest_epoch(p))
         return false;
-    return primary_has_failed(p) || promotion_is_late(p);
+    if (already_queried && !query_must_be_repeated(p))
+        return false;
+    return primary_has_failed(p) || primary_node_is_lost(p) || promotion_is_late(p);
 }
 
 /* Returns true if Pacemaker has sent a promote request to another node. */

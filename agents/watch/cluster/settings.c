@@ -5,7 +5,6 @@
  */
 #include "watch/cluster/settings.h"
 
-#include "common/risk.h"
 #include "lib/base/log.h"
 #include "watch/cluster/membership.h"
 #include "watch/pacemaker/attributes.h"
@@ -18,10 +17,10 @@ int cluster_settings_read(struct cluster_settings *settings, const struct watch 
 
     context.deadline = deadline;
     settings->address[0] = '\0';
-    free(steal_pointer(&settings->warning));
+    free(steal_pointer(&settings->risk.reason));
     (void)node_address(&context, watch->params.address, settings->address,
                        sizeof(settings->address), &error);
-    settings->rc = cluster_risk(deadline, &settings->warning, &settings->has_fencing);
+    settings->rc = cluster_risk(context.instance, deadline, &settings->risk);
     return settings->rc;
 }
 
@@ -42,8 +41,11 @@ static void update_address(struct watch *watch, const char address[REDIS_ADDRESS
 
 void cluster_settings_apply(const struct cluster_settings *settings, struct watch *watch)
 {
-    watch->has_fencing = settings->has_fencing;
-    if (!settings->rc)
-        attributes_set_warning(watch->attributes, WARNING_CLUSTER_SETTINGS, settings->warning);
+    watch->has_fencing = settings->risk.is_fenced;
+    /* An outdated requires=quorum is harmless, because the scheduler has the last word. */
+    if (!settings->rc) {
+        watch->protocol.config.requires_quorum = settings->risk.requires_quorum;
+        attributes_set_warning(watch->attributes, WARNING_CLUSTER_SETTINGS, settings->risk.reason);
+    }
     update_address(watch, settings->address);
 }

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Checks the cluster settings that an operator can change at run time: those that put writes at
- * risk (common/risk.c), whether fencing is enabled, and the replication address of this node.
+ * risk (common/risk.c), whether a failover waits for fencing, and the replication address of this
+ * node.
  */
 #ifndef RHA_WATCH_CLUSTER_SETTINGS_H
 #define RHA_WATCH_CLUSTER_SETTINGS_H
 
 #include "common/address.h"
+#include "common/risk.h"
 #include "watch/core/watch.h"
 
 /* The result of the last check. A zeroed struct is ready for use. */
 struct cluster_settings {
     char address[REDIS_ADDRESS_SIZE]; /* Empty if it could not be determined. */
-    char *warning;                    /* NULL if no setting is risky. */
-    bool has_fencing;
+    struct cluster_risk risk;
     int rc;
 };
 

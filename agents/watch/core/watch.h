@@ -51,6 +51,7 @@ struct watch {
     char *haproxy_run_dir;     /* The run directory of this Redis's HAProxy, or NULL. */
     struct report diagnostics; /* The report's probe results, tick latency and certificate. */
     bool has_fencing;          /* Pacemaker fences a lost node before it promotes a replica. */
+    bool awaits_fencing;       /* The local node is about to be fenced. */
     bool must_restart;         /* The loop was stopped because the node list has changed. */
     void (*dispatch)(struct watch *watch, struct protocol_event *event);
 
@@ -62,6 +63,7 @@ struct watch {
     struct attributes *attributes;
     struct failure_reporter *failure_reporter;
     struct early_promotion *early_promotion;
+    struct fencing_monitor *fencing_monitor;
     struct epoch_store *epoch_store;
     struct membership *membership;
     struct ticks *ticks;

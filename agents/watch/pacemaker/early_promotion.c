@@ -15,8 +15,23 @@
 
 struct early_promotion {
     struct watch *watch;
-    bool is_persisted; /* FLAG_EARLY is set. */
+    bool is_persisted;      /* FLAG_EARLY is set. */
+    char *obstacle;         /* The reply to the last query, which the protocol may repeat. */
+    uint64_t replied_epoch; /* The newest epoch at that time. */
 };
+
+/* Logs why the local server is not promoted early, unless this repeats the last reply. */
+static void log_obstacle(struct early_promotion *early, const char *obstacle)
+{
+    uint64_t epoch = protocol_newest_timeline(&early->watch->protocol)->epoch;
+    bool is_repeated = epoch == early->replied_epoch && str_eq(obstacle, early->obstacle);
+
+    if (obstacle && !is_repeated)
+        log_notice("no early promotion: %s", obstacle);
+    free(early->obstacle);
+    early->obstacle = xstrdup(obstacle);
+    early->replied_epoch = epoch;
+}
 
 /*
  * Passes the scheduler's prediction to the protocol. `obstacle` explains why Pacemaker will not
@@ -29,9 +44,8 @@ static void on_promotion_result(void *data, uint64_t query_number, const char *o
 
     if (!early->watch->params.early_promotion)
         obstacle = "early_promotion is false";
-    if (obstacle)
-        log_notice("no early promotion: %s", obstacle);
-    else
+    log_obstacle(early, obstacle);
+    if (!obstacle)
         log_notice("Pacemaker is about to promote this server; promoting it early");
     event.query_id = query_number;
     event.promotes = !obstacle;
@@ -70,8 +84,27 @@ static enum scheduler_topic next_topic(const struct protocol *p)
     return SCHEDULER_NOTHING;
 }
 
+/*
+ * Gives the scheduler Corosync's membership, which the CIB can lag behind. Without requires=quorum
+ * no promotion depends on that, because the loss of a node is left to Pacemaker.
+ */
+static void update_absent_nodes(const struct watch *watch)
+{
+    const struct protocol *p = &watch->protocol;
+    bool applies = p->config.requires_quorum && protocol_quorate(p);
+    struct scheduler_absent_nodes absent = {0};
+    size_t count = 0;
+
+    for_each_member (p, m) {
+        if (applies && !m->in_ring && count < ARRAY_SIZE(absent.id))
+            absent.id[count++] = m->id;
+    }
+    scheduler_set_absent_nodes(watch->scheduler, &absent);
+}
+
 void early_promotion_query(struct early_promotion *early, uint64_t query_number)
 {
+    update_absent_nodes(early->watch);
     scheduler_query_promotion(early->watch->scheduler, query_number);
 }
 
@@ -91,6 +124,7 @@ void early_promotion_update(struct early_promotion *early)
         redis_flag_set(&watch->server, FLAG_EARLY, p->early.promoted);
         early->is_persisted = p->early.promoted;
     }
+    update_absent_nodes(watch);
     scheduler_prepare(watch->scheduler, next_topic(p));
 }
 
