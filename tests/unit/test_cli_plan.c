@@ -217,6 +217,44 @@ static void test_haproxy_is_added_first_and_the_vip_moved_later(void **state)
     assert_false(plan_is_needed(&plan));
 }
 
+static size_t count_of(const char *text, const char *part)
+{
+    size_t count = 0;
+
+    for (text = strstr(text, part); text; text = strstr(text + 1, part))
+        count++;
+    return count;
+}
+
+static void test_fast_failover_is_set_on_every_primitive_and_on_no_clone(void **state)
+{
+    plan.wants_haproxy = true;
+    plan.wants_sentinel = true;
+    assert_lacks(render_cluster(), "requires");
+
+    plan.wants_fast_failover = true;
+    for (int uses_crmsh = 0; uses_crmsh <= 1; uses_crmsh++) {
+        plan.uses_crmsh = uses_crmsh;
+        assert_int_equal(count_of(render_cluster(), "requires=quorum"), 4);
+        assert_contains(render_cluster(), "ocf:redis-ha:redis meta requires=quorum");
+        assert_contains(render_cluster(), "/etc/redis-ha/auth meta requires=quorum");
+        assert_contains(render_cluster(), "primary-in-sight meta requires=quorum");
+        assert_contains(render_cluster(), "=24 \\\n    meta requires=quorum");
+    }
+}
+
+static void test_fast_failover_is_added_to_existing_resources(void **state)
+{
+    plan.has.redis = true;
+    plan.has.vip = true;
+    plan.waits_for_fencing[0] = "redis";
+    assert_false(plan_is_needed(&plan));
+
+    plan.wants_fast_failover = true;
+    assert_true(plan_is_needed(&plan));
+    assert_contains(render_cluster(), "resource meta redis requires=quorum");
+}
+
 static void test_redis_is_banned_from_voters(void **state)
 {
     plan.is_voter[2] = true;
@@ -359,6 +397,8 @@ int main(void)
         TEST(test_valkey_has_its_own_paths),
         TEST(test_haproxy_is_added_first_and_the_vip_moved_later),
         TEST(test_redis_is_banned_from_voters),
+        TEST(test_fast_failover_is_set_on_every_primitive_and_on_no_clone),
+        TEST(test_fast_failover_is_added_to_existing_resources),
         TEST(test_second_redis_does_not_touch_the_first),
         TEST(test_opt_in_cluster_gets_location_constraints),
         TEST(test_haproxy_has_its_own_files_beside_other_services),

@@ -15,9 +15,9 @@
 #define ACTIVE_INSTANCES                                                                           \
     STATUS "/resources//resource[@id='%s' or starts-with(@id, '%s:')][@active='true']"
 /* Takes the ID of a primitive, and that of its clone. */
-#define LOCATIONS CONFIGURATION "/constraints/rsc_location[@rsc='%s' or @rsc='%s']"
-/* Takes the ID of a primitive that is not cloned. */
+#define LOCATIONS     CONFIGURATION "/constraints/rsc_location[@rsc='%s' or @rsc='%s']"
 #define UNCLEAN_NODES STATUS "/nodes/node[@unclean='true']/@name"
+/* Takes the ID of a primitive that is not cloned. */
 #define PLAIN_RESOURCE STATUS "/resources//resource[@id='%s']"
 /* The constraints that `move` and `ban` create are meant to be removed again. */
 #define IS_PERMANENT "[not(starts-with(@id, 'cli-'))]"

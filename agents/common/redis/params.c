@@ -126,7 +126,8 @@ const struct param redis_param_table[] = {
         .shortdesc = "Let the successor accept writes before Pacemaker promotes it",
         .longdesc =
             "If true, the successor of a primary that crashed, hangs or was switched over may "
-            "accept writes before Pacemaker has run the promote action. This happens only if "
+            "accept writes before Pacemaker has run the promote action. With requires=quorum, so "
+            "may the successor of a primary whose node was lost. This happens only if "
             "Pacemaker's scheduler would promote that server, if no action of another resource and "
             "no fencing is ordered before that promotion, and if on-fail of every Promoted monitor "
             "is demote or restart. If false, the successor always waits for the promote action, "
