@@ -250,6 +250,7 @@ struct sim_node {
     uint64_t last_delivery, delay_until;
     /* Pacemaker */
     bool started, promoted, failed;
+    bool unclean; /* It lost power while it ran the resource, and a slow device must confirm that */
     uint64_t fence_retry_at; /* No new attempt to fence it is made before then */
     bool demotes;            /* Its promotion failed, so a demotion follows */
     enum sim_act act;
@@ -387,6 +388,8 @@ static inline void sim_list_nodes(struct sim *sim, int count)
 {
     sim->listed = count;
     sim->quorum = count == 2 && sim->fencing ? 1 : sim_majority(sim);
+    if (count <= 2) /* See draw_requires(). */
+        sim->fence_device = FENCE_QUICK;
     if (sim->device)
         sim->quorum = (count + 1) / 2;
 }

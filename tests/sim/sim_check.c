@@ -735,6 +735,25 @@ static void check_clients_served(struct sim *sim, const struct sim_fault *fault)
                   fault->node + 1);
 }
 
+/* Checks that the loss of a node costs little more than the ring change, however slow fencing is.
+ */
+static void check_no_wait_for_fencing(struct sim *sim, const struct sim_fault *fault)
+{
+    bool is_node_loss = fault->kind == FAULT_POWER || fault->kind == FAULT_GONE;
+    uint64_t due = fault->at + sim->ring_change + 4 * SECOND;
+
+    if (!is_node_loss || sim->node[fault->node].up || !pacemaker_is_stalled(sim))
+        return;
+    /* A constraint, or a server that cannot keep the role, may leave the next step to Pacemaker. */
+    for (int i = 0; i < sim_servers(sim); i++)
+        if (!sim->node[i].server.priority)
+            return;
+    if (sim->planned_moves || sim->now < due || sim->now < sim->served_at + SECOND)
+        return;
+    dump(sim);
+    sim_violation(sim, "failover", "writes wait for the fencing of n%d", fault->node + 1);
+}
+
 /* Checks that writes resume soon after a single failure that a replica and a quorum survive. */
 void check_available(struct sim *sim)
 {
@@ -751,9 +770,12 @@ void check_available(struct sim *sim)
             sim->served_at = sim->now;
     if (!is_single_failure(sim) || sim->healed)
         return;
-    if (sim_servers(sim) < 2 || sim->now < sim->last_fault_at + time_limit)
+    if (sim_servers(sim) < 2)
         return;
     fault = only_fault(sim);
+    check_no_wait_for_fencing(sim, fault);
+    if (sim->now < sim->last_fault_at + time_limit)
+        return;
     check_clients_served(sim, fault);
     if (sim->now > fault->at + fault->length && sim->now < fault->at + fault->length + time_limit)
         return; /* The end of a partition is a disruption of its own. */

@@ -117,9 +117,10 @@ static bool fence_lost(struct sim *sim, int dc)
         if (sim->node[dc].ring_members >> i & 1) {
             if (sim->fence_device == FENCE_QUICK)
                 n->fence_wanted = false;
+            n->unclean = n->unclean && !n->up;
             continue;
         }
-        if (!n->started && !n->promoted)
+        if (!n->started && !n->promoted && !n->unclean)
             continue;
         if (!sim->fencing || sim->now < n->fence_retry_at)
             continue;
@@ -399,6 +400,7 @@ void node_power_off(struct sim *sim, int node)
     if (sim->now < n->ring_at + 30 * SECOND && sim_chance(sim, 50))
         n->sequence = n->sequence_on_disk;
     server_end(sim, node, false, true);
+    n->unclean = n->started && sim->fence_device != FENCE_QUICK;
     n->up = n->corosync = n->frozen = false;
     n->started = n->promoted = n->failed = n->demotes = false;
     n->current_ring = 0;
@@ -454,7 +456,7 @@ static void fence(struct sim *sim, const struct sim_event *event)
     }
     node_power_off(sim, event->node);
     sim_at(sim, sim->now + sim_delay(sim, 3 * SECOND, 6 * SECOND), EV_BOOT, event->node);
-    n->started = n->promoted = false;
+    n->started = n->promoted = n->unclean = false;
     pacemaker_kick(sim, (int)event->a);
 }
 

@@ -67,6 +67,9 @@ static bool primary_node_is_lost(const struct protocol *p)
 
     if (!p->config.requires_quorum)
         return false;
+    /* A ring that is quorate with fewer nodes than expected shows that the votes have changed. */
+    if (p->ring.count < p->ring.quorum)
+        return false;
     return m && !m->in_ring;
 }
 
