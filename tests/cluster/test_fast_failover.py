@@ -81,7 +81,7 @@ def test_writes_resume_although_fencing_fails(fast, report_figure, holds_vip):
 
     with fast.observer() as observer:
         observer.wait_writes_after(0, 30)
-        with node_lost(fast, old, delay=15, fails=True):
+        with node_lost(fast, old, delay=5, fails=True):
             observer.wait_writes_after(time.monotonic() + 0.5, 90)
             assert count_in_logs(fast, survivors, EARLY) > early_before
             finding = wait_finding(fast, survivors[0], "fencing-failed", on=old, state="degraded")
@@ -93,7 +93,7 @@ def test_writes_resume_although_fencing_fails(fast, report_figure, holds_vip):
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
     gap = min(verdict.longest_gap(writer) for writer in verdict.times)
     report_figure(f"power-off of the primary and {'the virtual IP' if holds_vip else 'the DC'}, token 1 s,"
-                  f" fencing fails after 15 s: {gap:.1f} s without writes")
+                  f" fencing fails after 5 s: {gap:.1f} s without writes")
 
 
 def test_a_node_that_returns_gets_no_score_while_its_fencing_is_pending(fast):

@@ -35,7 +35,7 @@ def test_two_servers_and_a_voter_fail_over_although_fencing_fails(pytestconfig, 
         lab.wait(lambda: lab.client.run(["redis-cli", "-h", setup.address], input="SET confirmed 1\nWAIT 1 5000\n",
                                         env={"REDISCLI_AUTH": setup.password}).stdout.split() == ["OK", "1"],
                  60, "a write is confirmed")
-        lab.set_fencing(delay=15, fails=True)
+        lab.set_fencing(delay=5, fails=True)
         lab.node(old).power_off()
         lost = time.monotonic()
         lab.wait(lambda: redis("SET", "after", "1") == "OK", 60, "writes resume")

@@ -58,11 +58,8 @@ static bool moves_vip_to_haproxy(const struct plan *plan)
     return plan->vip.ip && plan->has.vip_on_primary;
 }
 
-/*
- * Returns true if the plan sets cluster properties. Cluster properties affect every resource, so
- * they are set only in an otherwise unused cluster.
- */
-static bool sets_properties(const struct plan *plan)
+/* Cluster properties affect every resource, so they are set only in an otherwise unused cluster. */
+bool plan_sets_properties(const struct plan *plan)
 {
     bool is_shared = plan->has.other_services || plan->has.custom_properties;
 
@@ -93,7 +90,7 @@ static void add_sections(const struct plan *plan, struct strlist *variables)
     bool moves_vip = moves_vip_to_haproxy(plan);
 
     template_add_flag(variables, "adds_fencing", plan_adds_fencing(plan));
-    template_add_flag(variables, "sets_properties", sets_properties(plan));
+    template_add_flag(variables, "sets_properties", plan_sets_properties(plan));
     template_add_flag(variables, "adds_redis", !plan->has.redis);
     template_add_flag(variables, "adds_sentinel", adds_sentinel(plan));
     template_add_flag(variables, "adds_haproxy", plan_adds_haproxy(plan));

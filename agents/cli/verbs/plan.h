@@ -67,6 +67,8 @@ bool plan_adds_haproxy(const struct plan *plan);
 bool plan_adds_readers(const struct plan *plan);
 /* Returns true if the output contains fence devices that the operator must fill in. */
 bool plan_adds_fencing(const struct plan *plan);
+/* Returns true if the output sets cluster properties. */
+bool plan_sets_properties(const struct plan *plan);
 /* Returns true if existing resources are to get requires=quorum. */
 bool plan_changes_requires(const struct plan *plan);
 /* Returns true if the cluster lacks anything that was requested. */

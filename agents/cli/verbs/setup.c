@@ -370,7 +370,7 @@ static void print_crmsh_requires(const struct plan *plan, int *step)
                 shell_quoted(plan->waits_for_fencing[i]));
 }
 
-static void print_fast_failover_note(void)
+static void print_fast_failover_note(const struct plan *plan)
 {
     fputs("With --fast-failover, a lost node is still fenced, but the failover does not wait for "
           "that.\nYou give up the protection against a frozen node, such as a paused virtual "
@@ -378,6 +378,10 @@ static void print_fast_failover_note(void)
           "the virtual IP, and\nacknowledge writes that are then lost. Writes confirmed with WAIT "
           "are not lost.\nTo turn this off, set requires=fencing on the same resources.\n",
           stderr);
+    if (!plan_sets_properties(plan))
+        fputs("On a busy node, the virtual IP still waits for fencing, unless the cluster property"
+              "\nload-threshold is 1000%. It affects all resources, so setup has not changed it.\n",
+              stderr);
 }
 
 static void print_instructions(const struct plan *plan)
@@ -413,7 +417,7 @@ static void print_instructions(const struct plan *plan)
     if (!plan->has.redis)
         print_step(&step, "On every node, delete the copies of the password: rm -r " OUTPUT_DIR);
     if (plan->wants_fast_failover)
-        print_fast_failover_note();
+        print_fast_failover_note(plan);
     if (can_split(&plan->nodes))
         fputs("Two nodes need fencing. Without it, a network partition can cause split-brain: both "
               "nodes\naccept writes, and the writes of one are lost.\n",
