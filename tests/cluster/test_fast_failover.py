@@ -36,15 +36,18 @@ def fast(_fast):
 
 @contextmanager
 def node_lost(cluster, name, **fencing):
-    """Powers a node off while the fence device behaves as given. Yields the time, and restores the node afterwards."""
+    """Powers a node off while the fence device behaves as given. Afterwards the device works, and reboots it."""
     cluster.lab.set_fencing(**fencing)
     cluster.node(name).power_off()
     try:
-        yield time.monotonic()
+        yield
     finally:
         cluster.lab.set_fencing()
-        cluster.pcs("stonith", "confirm", name, "--force")
-        cluster.node(name).power_on()
+        cluster.wait(lambda: not is_being_fenced(cluster), 120, "no fencing is pending")
+        if is_unclean(cluster, name):  # Pacemaker has given up.
+            cluster.pcs("stonith", "fence", name)
+        cluster.wait(lambda: cluster.node(name) in cluster.lab.nodes_on(), 60, f"{name} has been rebooted")
+        cluster.lab.wait_online()
 
 
 def count_in_logs(cluster, names, text):
@@ -57,6 +60,10 @@ def others(cluster, name):
 
 def is_unclean(cluster, name):
     return cluster.crm_mon().find(f"nodes/node[@name='{name}']").get("unclean") == "true"
+
+
+def is_being_fenced(cluster):
+    return cluster.crm_mon().find("fence_history/fence_event[@status='pending']") is not None
 
 
 def requires(cluster):
@@ -76,30 +83,33 @@ def test_writes_resume_although_fencing_fails(fast, report_figure, holds_vip):
         fast.node(old).run(["redis-ha", "switchover", old], timeout=90)
     fast.move_vip_to(old if holds_vip else survivors[0])
     assert fast.wait_healthy() == old
+    if not holds_vip:  # As under load, the fencing then keeps Pacemaker from doing anything else.
+        fast.pcs("property", "set", "batch-limit=1")
     fast.settle()
     early_before = count_in_logs(fast, survivors, EARLY)
 
     with fast.observer() as observer:
         observer.wait_writes_after(0, 30)
-        with node_lost(fast, old, delay=5, fails=True):
+        with node_lost(fast, old, delay=3, fails=True):
             observer.wait_writes_after(time.monotonic() + 0.5, 90)
-            assert count_in_logs(fast, survivors, EARLY) > early_before
+            fast.wait(lambda: count_in_logs(fast, survivors, EARLY) > early_before, 30, "the scheduler has approved")
             finding = wait_finding(fast, survivors[0], "fencing-failed", on=old, state="degraded")
             assert "fails over without fencing" in finding["text"]
             assert "Clients can write" in report(fast, survivors[0])["says"]
             assert "failover is not possible" not in output_of(fast, survivors[0], "redis-ha")
             assert is_unclean(fast, old)
             verdict = observer.finish()
+    fast.pcs("property", "set", "batch-limit=")
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
     gap = min(verdict.longest_gap(writer) for writer in verdict.times)
     report_figure(f"power-off of the primary and {'the virtual IP' if holds_vip else 'the DC'}, token 1 s,"
-                  f" fencing fails after 5 s: {gap:.1f} s without writes")
+                  f" fencing fails after 3 s: {gap:.1f} s without writes")
 
 
 def test_a_node_that_returns_gets_no_score_while_its_fencing_is_pending(fast):
     old = next(name for name in fast.replicas() if name != fast.lab.dc())
     survivor = fast.node(others(fast, old)[0])
-    fast.lab.set_fencing(delay=40)
+    fast.lab.set_fencing(delay=30)
     try:
         fast.node(old).cut()
         wait_finding(fast, survivor.name, "fencing-pending", on=old)

@@ -31,17 +31,20 @@ def test_two_servers_and_a_voter_fail_over_although_fencing_fails(pytestconfig, 
 
         old = wait_ok(lab)
         new = "n2" if old == "n1" else "n1"
+        # As under load, the fencing keeps Pacemaker from doing anything else.
+        lab.node("n3").run("crm configure property batch-limit=1")
         lab.node("n3").run("crm resource move floating-ip n3 && crm_resource --wait", timeout=120)
         lab.wait(lambda: lab.client.run(["redis-cli", "-h", setup.address], input="SET confirmed 1\nWAIT 1 5000\n",
                                         env={"REDISCLI_AUTH": setup.password}).stdout.split() == ["OK", "1"],
                  60, "a write is confirmed")
-        lab.set_fencing(delay=5, fails=True)
+        lab.set_fencing(delay=3, fails=True)
         lab.node(old).power_off()
         lost = time.monotonic()
         lab.wait(lambda: redis("SET", "after", "1") == "OK", 60, "writes resume")
         report_figure(f"two servers and a voter, token 1 s, fencing fails: {time.monotonic() - lost:.1f} s without writes")
         assert redis("GET", "confirmed") == "1"
-        assert "promoting it early" in lab.node(new).read("/run/redis-ha/redis/redis/watch.log")
+        lab.wait(lambda: "promoting it early" in lab.node(new).read("/run/redis-ha/redis/redis/watch.log"), 30,
+                 "the scheduler has approved")
         wait_finding(lab, new, "fencing-failed", on=old, state="degraded")
 
 

@@ -446,8 +446,11 @@ static void fence(struct sim *sim, const struct sim_event *event)
         return;
     }
     n->fence_wanted = false;
-    if (!sim->node[event->a].up)
-        return; /* The remaining nodes request it again. */
+    if (!sim->node[event->a].up) { /* The remaining nodes request it again. */
+        for (int i = 0; i < sim->nodes && sim->fence_device != FENCE_QUICK; i++)
+            pacemaker_kick(sim, i);
+        return;
+    }
     if (sim->fence_device == FENCE_FAILS && !sim->healed) {
         sim_trace(sim, event->node, "cannot be fenced");
         n->fence_retry_at = sim->now + sim_delay(sim, 10 * MS, 2 * SECOND);
