@@ -66,9 +66,13 @@ int cluster_risk(const char *resource, struct deadline deadline, struct cluster_
     split = votes_split_brain_setting(&votes);
     if (split && is_unfenced)
         risk->reason = finding_reason(FINDING_SPLIT_BRAIN_POSSIBLE, "setting", split);
-    else if (risk->requires_quorum && (split || ignores_quorum))
-        risk->reason = finding_reason(FINDING_FAST_FAILOVER_UNSAFE, "setting",
-                                      split ? split : NO_QUORUM_POLICY "=ignore");
+    else if (split && risk->requires_quorum)
+        risk->reason = finding_reason(FINDING_FAST_FAILOVER_UNSAFE, "setting", split, "risk",
+                                      "a network partition can cause split-brain");
+    else if (ignores_quorum && risk->requires_quorum)
+        risk->reason =
+            finding_reason(FINDING_FAST_FAILOVER_UNSAFE, "setting", NO_QUORUM_POLICY "=ignore",
+                           "risk", "both sides of a partition may hold a virtual IP");
     else if (ignores_quorum)
         risk->reason = finding_reason(FINDING_QUORUM_IGNORED, NULL);
     return 0;

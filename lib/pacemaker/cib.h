@@ -25,16 +25,21 @@
 /*
  * An XPath predicate that matches a `primitive` element with requires=quorum or requires=nothing,
  * which Pacemaker recovers without first fencing a lost node. As in Pacemaker, the primitive's own
- * value comes first, then that of its group or clone, and then the resource defaults.
- * Templates are not followed. Rules are not evaluated, so a value under a rule counts as set.
+ * value comes first, then that of its template, group or clone, and then the resource defaults.
+ * Rules are not evaluated, so a value under a rule counts as set.
  */
-#define CIB_REQUIRES_QUORUM                                                                        \
-    "[" CIB_REQUIRES CIB_NO_FENCING " or (not(" CIB_REQUIRES                                       \
-    ") and (" CIB_INHERITED_REQUIRES CIB_NO_FENCING " or (not(" CIB_INHERITED_REQUIRES             \
-    ") and //rsc_defaults/" CIB_REQUIRES CIB_NO_FENCING ")))]"
-#define CIB_REQUIRES           "meta_attributes/nvpair[@name='requires']"
-#define CIB_NO_FENCING         "[@value='quorum' or @value='nothing']"
-#define CIB_INHERITED_REQUIRES "ancestor::*/" CIB_REQUIRES
+#define CIB_REQUIRES_QUORUM                                                                                                                           \
+    "[" CIB_OWN_REQUIRES(CIB_NO_FENCING) " or (not" CIB_OWN_REQUIRES(                                                                                 \
+        "") " and (" CIB_INHERITED_REQUIRES(CIB_NO_FENCING) " or (not" CIB_INHERITED_REQUIRES("") " and //rsc_defaults/meta_attributes/" CIB_REQUIRES \
+        CIB_NO_FENCING ")))]"
+#define CIB_REQUIRES   "nvpair[@name='requires']"
+#define CIB_NO_FENCING "[@value='quorum' or @value='nothing']"
+#define CIB_OWN_REQUIRES(value)                                                                    \
+    "(meta_attributes/" CIB_REQUIRES value                                                         \
+    " or meta_attributes/@id-ref = //meta_attributes[" CIB_REQUIRES value "]/@id)"
+#define CIB_INHERITED_REQUIRES(value)                                                              \
+    "(ancestor::*/meta_attributes/" CIB_REQUIRES value " or @template = //template["               \
+    "meta_attributes/" CIB_REQUIRES value "]/@id)"
 
 /* Appends to *values the given attribute of every `element` in the result of an XPath query. */
 int cib_values(const char *xpath, const char *element, const char *attribute,

@@ -141,14 +141,16 @@ def test_pacemaker_keeps_the_last_word(fast, change, undo, reason):
     fast.pcs(*undo.split())
 
 
-def test_it_is_turned_off_and_added_to_a_running_cluster(fast):
+@pytest.mark.parametrize("uses_crmsh", [False, True], ids=["pcs", "crmsh"])
+def test_it_is_turned_off_and_added_to_a_running_cluster(fast, uses_crmsh):
     primitives = {"redis", "haproxy", "floating-ip"}
     assert requires(fast) == primitives
     run_ids = {name: fast.run_id(name) for name in fast.names}
     for command in TURN_OFF:
         fast.node("n1").run(command)
     assert requires(fast) == set()
-    extend_setup(fast.lab, SETUP)
+    fast.node("n1").run(["cibadmin", "--delete-all", "--force", "--xpath", "//nvpair[@name='requires']"])
+    extend_setup(fast.lab, SETUP.replace(">redis.sh", "--crmsh >redis.crm") if uses_crmsh else SETUP)
     assert requires(fast) == primitives
     assert "nothing to add" in output_of(fast, "n1", "redis-ha setup --fast-failover 2>&1")
     fast.settle()

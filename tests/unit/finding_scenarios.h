@@ -327,6 +327,10 @@ static void report_reason(const char *name, char *reason)
     X(failover_does_not_wait_for_fencing, DEGRADED, \
       "fencing-failed node=n3 requires_quorum=yes blocks_failover= successors=n1", \
       lose_uncleanly(n3, true); facts.requires_quorum = true) \
+    X(failover_may_wait_for_fencing, DOWN, "fencing-pending node=n2 may_wait=yes requires_quorum=", \
+      lose_primary(2); lose_uncleanly(n2, false); facts.requires_quorum = true) \
+    X(newest_server_returned_before_its_fencing, DOWN, "fencing-pending node=n2", \
+      block_election(RANK_REASON_AHEAD); n2->fencing_pending = true; facts.requires_quorum = true) \
     X(vip_holder_cannot_be_fenced, DOWN, "fencing-failed node=n3", \
       lose_uncleanly(n3, true); strcpy(vip->node, "n3")) \
     X(awaited_node_cannot_be_fenced, DOWN, "newest-data-unavailable is_unclean=yes | fencing-failed", \
@@ -624,7 +628,8 @@ static void report_reason(const char *name, char *reason)
       facts.fencing_disabled = true; facts.config.device_count = 0; facts.config.risk = \
           text_own(finding_reason(FINDING_SPLIT_BRAIN_POSSIBLE, "setting", "two nodes"))) \
     X(two_nodes_with_requires_quorum, OK, "fast-failover-unsafe", facts.config.risk = \
-          text_own(finding_reason(FINDING_FAST_FAILOVER_UNSAFE, "setting", "two nodes"))) \
+          text_own(finding_reason(FINDING_FAST_FAILOVER_UNSAFE, "setting", "two nodes", \
+                                  "risk", "split-brain"))) \
     X(quorum_policy, OK, "quorum-ignored", \
       facts.config.risk = text_own(finding_reason(FINDING_QUORUM_IGNORED, NULL))) \
     X(no_device, OK, "no-fence-device", facts.config.device_count = 0) \

@@ -172,6 +172,9 @@ void pacemaker_add_config(const struct cluster_status *cluster, struct facts *fa
         cluster, OUR_PRIMITIVES "//nvpair[@name='config' and @value='/etc/haproxy/redis.cfg']",
         "haproxy");
 
+    config->ignores_quorum = cluster_status_has(
+        cluster, CONFIGURATION "/crm_config//nvpair[@name='no-quorum-policy' and @value='ignore']");
+
     read_fence_devices(cluster, config);
     read_pinned_resources(cluster, config);
 }

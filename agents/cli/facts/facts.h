@@ -46,13 +46,14 @@ struct facts_node {
 
     /* The following come from Pacemaker. */
     bool in_cib, online, standby, in_maintenance, unclean;
-    bool is_unhealthy;                      /* Its health is red, and a health strategy is set. */
-    bool is_joining, is_leaving;            /* Pacemaker is starting or shutting down there. */
-    bool runs, promoted;                    /* The state of its Redis instance. */
-    bool has_past_failure;                  /* A failed monitor of Redis is still in the history. */
-    bool fencing_failed;                    /* The last completed attempt to fence it failed. */
-    char disabled_device[REPORT_NAME_SIZE]; /* One of its fence devices, if all are disabled. */
-    char score[16];                         /* Its promotion score. */
+    bool is_unhealthy;           /* Its health is red, and a health strategy is set. */
+    bool is_joining, is_leaving; /* Pacemaker is starting or shutting down there. */
+    bool runs, promoted;         /* The state of its Redis instance. */
+    bool has_past_failure;       /* A failed monitor of Redis is still in the history. */
+    bool fencing_pending;        /* A request to fence it has not ended, even if it has returned. */
+    bool fencing_failed;         /* The last completed attempt to fence it failed. */
+    char disabled_device[REPORT_NAME_SIZE];  /* One of its fence devices, if all are disabled. */
+    char score[16];                          /* Its promotion score. */
     char sentinel_primary[REPORT_NAME_SIZE]; /* The node that its Sentinel announces. */
     struct facts_failure redis_failure;
     struct facts_service sentinel, haproxy;
@@ -114,6 +115,7 @@ struct facts_config {
     bool has_sentinel, has_haproxy;
     bool haproxy_has_own_file; /* It leaves haproxy.cfg to another service's HAProxy. */
     bool has_watchdog;
+    bool ignores_quorum;                       /* The cluster has no-quorum-policy=ignore. */
     size_t device_count, onboard_device_count; /* All fence devices, and those like IPMI. */
     struct strlist stopped_devices;
     struct strlist pinned_resources; /* Those with a constraint from `move` or `ban`. */

@@ -157,6 +157,9 @@ static void read_membership(const struct reader *reader, struct facts_node *node
         STATUS "/nodes/node[@name='%s' and @health='red'][" CONFIGURATION
                "/crm_config//nvpair[@name='node-health-strategy' and @value!='none']]",
         node->name);
+    node->fencing_pending = cluster_status_has(
+        reader->cluster, STATUS "/fence_history/fence_event[@target='%s' and @status='pending']",
+        node->name);
     /* The fencing history lists the newest event first. */
     node->fencing_failed = cluster_status_has(
         reader->cluster,

@@ -30,7 +30,7 @@ static void check_fencing(const struct facts *facts, struct findings *findings)
     const char *risk = config->risk ? config->risk : "";
     enum finding_id id;
 
-    if (finding_reason_is(risk, FINDING_QUORUM_IGNORED))
+    if (config->ignores_quorum || finding_reason_is(risk, FINDING_QUORUM_IGNORED))
         findings_add(findings, FINDING_QUORUM_IGNORED, NULL);
     if (finding_reason_is(risk, FINDING_FAST_FAILOVER_UNSAFE))
         findings_add(findings, FINDING_FAST_FAILOVER_UNSAFE, NULL, "reason", reason_text(risk));

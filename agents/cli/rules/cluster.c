@@ -87,9 +87,13 @@ static void report_fencing(const struct facts *facts, const struct facts_node *n
     struct finding *finding =
         findings_add(findings, id, node->name, "device", node->disabled_device);
     bool waits = !facts->requires_quorum;
+    bool has_primary = facts_active_primary(facts);
 
-    finding_set(finding, waits ? "waits_for_fencing" : "requires_quorum", finding_flag(true));
-    finding_set(finding, "blocks_failover", finding_flag(waits && facts_active_primary(facts)));
+    finding_set(finding, "waits_for_fencing", finding_flag(waits));
+    finding_set(finding, "blocks_failover", finding_flag(waits && has_primary));
+    finding_set(finding, "requires_quorum", finding_flag(!waits && has_primary));
+    /* An order constraint or early_promotion=false can still make the promotion wait. */
+    finding_set(finding, "may_wait", finding_flag(!waits && !has_primary));
     escalate_without_primary(facts, finding);
 }
 

@@ -90,6 +90,14 @@ static void suggest_candidate(struct finding *finding, const struct report *repo
         finding_set(finding, "keys", format_keys(best->keys));
 }
 
+/* The server of such a node is ineligible only until the fencing has ended. `node` may be NULL. */
+static bool has_returned_before_fencing(const struct facts *facts, const struct facts_node *node)
+{
+    if (!node || !facts->requires_quorum)
+        return false;
+    return node->fencing_pending && !node->unclean;
+}
+
 void rule_blocked_election(const struct facts *facts, struct findings *findings)
 {
     const char *awaited = list_nodes(facts, is_awaited);
@@ -103,6 +111,12 @@ void rule_blocked_election(const struct facts *facts, struct findings *findings)
     if (findings_find(findings, FINDING_REDIS_DISABLED, NULL) ||
         findings_find(findings, FINDING_MAINTENANCE_LOCK_HELD, NULL))
         return;
+    if (id == FINDING_NEWEST_SERVER_UNUSABLE && has_returned_before_fencing(facts, node)) {
+        finding = findings_add(findings, FINDING_FENCING_PENDING, node->name, "may_wait",
+                               finding_flag(true));
+        finding_escalate(finding, SERVICE_DOWN);
+        return;
+    }
     finding = findings_add(findings, id, NULL, "awaited", awaited);
     if (!node && is_about_one_node(id))
         finding_set(finding, "is_offline", finding_flag(true));

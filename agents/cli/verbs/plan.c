@@ -59,11 +59,16 @@ static bool moves_vip_to_haproxy(const struct plan *plan)
 }
 
 /* Cluster properties affect every resource, so they are set only in an otherwise unused cluster. */
-bool plan_sets_properties(const struct plan *plan)
+static bool sets_properties(const struct plan *plan)
 {
     bool is_shared = plan->has.other_services || plan->has.custom_properties;
 
     return !plan->has.redis && !is_shared;
+}
+
+bool plan_sets_load_threshold(const struct plan *plan)
+{
+    return plan->wants_fast_failover && sets_properties(plan) && !plan->has.load_threshold;
 }
 
 /*
@@ -90,7 +95,7 @@ static void add_sections(const struct plan *plan, struct strlist *variables)
     bool moves_vip = moves_vip_to_haproxy(plan);
 
     template_add_flag(variables, "adds_fencing", plan_adds_fencing(plan));
-    template_add_flag(variables, "sets_properties", plan_sets_properties(plan));
+    template_add_flag(variables, "sets_properties", sets_properties(plan));
     template_add_flag(variables, "adds_redis", !plan->has.redis);
     template_add_flag(variables, "adds_sentinel", adds_sentinel(plan));
     template_add_flag(variables, "adds_haproxy", plan_adds_haproxy(plan));
@@ -209,6 +214,7 @@ static void add_fast_failover(const struct plan *plan, struct strlist *variables
     bool is_wanted = plan->wants_fast_failover;
 
     template_add_flag(variables, "is_fast_failover", is_wanted);
+    template_add_flag(variables, "sets_load_threshold", plan_sets_load_threshold(plan));
     template_add(variables, "requires", is_wanted ? " requires=quorum" : "");
     template_add(variables, "meta_requires", is_wanted ? " meta requires=quorum" : "");
     for (size_t i = 0; is_wanted && plan->waits_for_fencing[i]; i++)

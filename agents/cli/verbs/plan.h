@@ -55,6 +55,8 @@ struct plan {
         bool fencing;           /* Fencing is configured, or was deliberately disabled. */
         bool custom_properties; /* A cluster property that setup would set already has a value. */
         bool quorum_ignored;    /* The cluster has no-quorum-policy=ignore. */
+        bool quorum_freezes;    /* The cluster has no-quorum-policy=freeze. */
+        bool load_threshold;    /* An administrator has set that cluster property. */
         bool other_services;    /* These may own haproxy.cfg, so our file is called redis.cfg. */
         bool opt_in;            /* A resource runs only where a constraint allows it. */
         bool blocking_defaults; /* Resource defaults keep new resources stopped or unmanaged. */
@@ -67,8 +69,8 @@ bool plan_adds_haproxy(const struct plan *plan);
 bool plan_adds_readers(const struct plan *plan);
 /* Returns true if the output contains fence devices that the operator must fill in. */
 bool plan_adds_fencing(const struct plan *plan);
-/* Returns true if the output sets cluster properties. */
-bool plan_sets_properties(const struct plan *plan);
+/* Returns true if the output sets the cluster property load-threshold. */
+bool plan_sets_load_threshold(const struct plan *plan);
 /* Returns true if existing resources are to get requires=quorum. */
 bool plan_changes_requires(const struct plan *plan);
 /* Returns true if the cluster lacks anything that was requested. */

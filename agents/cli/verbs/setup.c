@@ -361,24 +361,36 @@ static void print_step(int *number, const char *text)
     fprintf(stderr, "%d. %s\n", ++*number, text);
 }
 
-/* A file for `crm configure load update` can only replace a resource, not add an attribute. */
+/*
+ * A file for `crm configure load update` can only replace a resource, not add an attribute. Without
+ * --force, and with `crm resource meta`, the attribute would be set on the clone.
+ */
 static void print_crmsh_requires(const struct plan *plan, int *step)
 {
-    print_step(step, "On one node, run:");
     for (size_t i = 0; plan->waits_for_fencing[i]; i++)
-        fprintf(stderr, "   crm resource meta %s set requires quorum\n",
-                shell_quoted(plan->waits_for_fencing[i]));
+        print_step(step, text_format("On one node, run: crm_resource --force --meta -r %s "
+                                     "-p requires -v quorum",
+                                     shell_quoted(plan->waits_for_fencing[i])));
 }
 
 static void print_fast_failover_note(const struct plan *plan)
 {
-    fputs("With --fast-failover, a lost node is still fenced, but the failover does not wait for "
-          "that.\nYou give up the protection against a frozen node, such as a paused virtual "
-          "machine. If it\nresumes before it is fenced, it may briefly serve stale reads, hold "
-          "the virtual IP, and\nacknowledge writes that are then lost. Writes confirmed with WAIT "
-          "are not lost.\nTo turn this off, set requires=fencing on the same resources.\n",
-          stderr);
-    if (!plan_sets_properties(plan))
+    fputs(
+        "With --fast-failover, a lost node is still fenced, but the failover does not wait for "
+        "that.\nWhat you give up:\n"
+        "- A frozen node, such as a paused virtual machine, that resumes before it is fenced may "
+        "briefly\n  serve stale reads and acknowledge writes that are lost. Writes confirmed with "
+        "WAIT 1 are\n  safe with up to three servers; with more, WAIT for half of them.\n"
+        "- Until it is fenced, a node may keep the virtual IP although another has taken it over."
+        "\nTo turn this off, set requires=fencing on the same resources.\n",
+        stderr);
+    if (plan->has.quorum_freezes)
+        fputs("With no-quorum-policy=freeze, a partitioned node keeps the virtual IP until it is "
+              "fenced.\nPrefer no-quorum-policy=demote if your other services allow it.\n",
+              stderr);
+    if (plan_sets_load_threshold(plan))
+        fputs("The configuration also sets the cluster property load-threshold=1000%.\n", stderr);
+    else
         fputs("On a busy node, the virtual IP still waits for fencing, unless the cluster property"
               "\nload-threshold is 1000%. It affects all resources, so setup has not changed it.\n",
               stderr);

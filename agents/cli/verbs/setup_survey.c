@@ -41,7 +41,8 @@
     PROPERTY "[@name='stonith-enabled' or @name='fencing-enabled']" CIB_IS_FALSE
 #define WATCHDOG_FENCING PROPERTY "[contains(@name, '-watchdog-timeout') and @value!='0']"
 
-#define QUORUM_IGNORED PROPERTY "[@name='no-quorum-policy' and @value='ignore']"
+#define QUORUM_POLICY  PROPERTY "[@name='no-quorum-policy' and @value='%s']"
+#define LOAD_THRESHOLD PROPERTY "[@name='load-threshold']"
 
 #define OPT_IN_CLUSTER PROPERTY "[@name='symmetric-cluster']" CIB_IS_FALSE
 
@@ -97,7 +98,9 @@ static void survey_settings(struct plan *plan, const struct cluster_status *cib)
 {
     plan->has.fencing =
         cluster_status_has(cib, FENCE_DEVICE " | " FENCING_DISABLED " | " WATCHDOG_FENCING);
-    plan->has.quorum_ignored = cluster_status_has(cib, QUORUM_IGNORED);
+    plan->has.quorum_ignored = cluster_status_has(cib, QUORUM_POLICY, "ignore");
+    plan->has.quorum_freezes = cluster_status_has(cib, QUORUM_POLICY, "freeze");
+    plan->has.load_threshold = cluster_status_has(cib, LOAD_THRESHOLD);
     plan->has.opt_in = cluster_status_has(cib, OPT_IN_CLUSTER);
     plan->has.other_services = cluster_status_has(cib, OTHER_SERVICE, "redis", "haproxy");
     plan->has.custom_properties = cluster_status_has(cib, CUSTOM_PROPERTY);
