@@ -99,7 +99,7 @@ def test_writes_resume_although_fencing_fails(fast, report_figure, holds_vip):
             assert "failover is not possible" not in output_of(fast, survivors[0], "redis-ha")
             assert is_unclean(fast, old)
             verdict = observer.finish()
-    fast.pcs("property", "set", "batch-limit=")
+    fast.pcs("property", "set", "batch-limit=0")
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
     gap = min(verdict.longest_gap(writer) for writer in verdict.times)
     report_figure(f"power-off of the primary and {'the virtual IP' if holds_vip else 'the DC'}, token 1 s,"
