@@ -41,6 +41,7 @@ def run_setup(lab, command):
 def extend_setup(lab, command):
     """Runs another setup command in a cluster made by run_setup(), and carries out any printed steps."""
     first = lab.node("n1")
+    first.run(["mkdir", "-p", SETUP_DIR])  # It is lost when the node reboots.
     first.run(["rm", "-rf", f"{SETUP_DIR}/files"])
     _, output = _run_with_lab_addresses(first, command)
     for command in STEP_COMMAND.findall(output):
