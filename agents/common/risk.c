@@ -71,7 +71,7 @@ int cluster_risk(const char *resource, struct deadline deadline, struct cluster_
                                       "a network partition can cause split-brain");
     else if (ignores_quorum && risk->requires_quorum)
         risk->reason =
-            finding_reason(FINDING_FAST_FAILOVER_UNSAFE, "setting", NO_QUORUM_POLICY "=ignore",
+            finding_reason(FINDING_FAST_FAILOVER_UNSAFE, "setting", (NO_QUORUM_POLICY "=ignore"),
                            "risk", "both sides of a partition may hold a virtual IP");
     else if (ignores_quorum)
         risk->reason = finding_reason(FINDING_QUORUM_IGNORED, NULL);
