@@ -6,7 +6,9 @@ import os
 import pwd
 import signal
 import socket
-from contextlib import contextmanager
+import socketserver
+import threading
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import pytest
@@ -248,3 +250,27 @@ def command_lines():
             yield path.read_bytes().replace(b"\0", b" ").decode(errors="replace")
         except (FileNotFoundError, ProcessLookupError):
             pass
+
+
+@contextmanager
+def stub_watch(one, report):
+    """Serves the status socket of a resource in place of redis-watch. `report` is called for each request, and returns
+    the reply."""
+    path = ocf.RUN_DIR / "status" / f"{one.agent.instance}.sock"
+
+    class Watch(socketserver.StreamRequestHandler):
+        def handle(self):
+            with suppress(OSError):
+                if self.rfile.readline():
+                    self.wfile.write(report().encode())
+
+    path.parent.mkdir(parents=True, exist_ok=True)
+    one.agent.run_dir.mkdir(parents=True, exist_ok=True)
+    (one.agent.run_dir / "watch.params").write_text(f"config {one.config}\n")
+    with socketserver.UnixStreamServer(str(path), Watch) as server:
+        threading.Thread(target=server.serve_forever, args=(0.05,)).start()
+        try:
+            yield
+        finally:
+            server.shutdown()
+            path.unlink()

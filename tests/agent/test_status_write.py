@@ -12,7 +12,7 @@ from contextlib import suppress
 import pytest
 
 import ocf
-from redis_kit import promoted
+from redis_kit import promoted, stub_watch
 
 SILENT, PRESENT = 1, 2  # Values of enum report_presence.
 PRIMARY, REPLICA = 2, 4  # Values of enum protocol_status.
@@ -33,25 +33,9 @@ def status():
     is called for each request to redis-watch."""
     def run(one, report):
         instance = one.agent.instance
-        path = ocf.RUN_DIR / "status" / f"{instance}.sock"
-
-        class Watch(socketserver.StreamRequestHandler):
-            def handle(self):
-                with suppress(OSError):
-                    if self.rfile.readline():
-                        self.wfile.write(f"redis-ha-report 1 {instance} n0\n{report()}".encode())
-
-        path.parent.mkdir(parents=True, exist_ok=True)
-        one.agent.run_dir.mkdir(parents=True, exist_ok=True)
-        (one.agent.run_dir / "watch.params").write_text(f"config {one.config}\n")
-        with socketserver.UnixStreamServer(str(path), Watch) as server:
-            threading.Thread(target=server.serve_forever, args=(0.05,)).start()
-            try:
-                return json.loads(subprocess.run([ocf.INSTALLED / "usr/sbin/redis-ha", "status", "--json", "--resource",
-                                                  instance], capture_output=True, timeout=60, check=False).stdout)
-            finally:
-                server.shutdown()
-                path.unlink()
+        with stub_watch(one, lambda: f"redis-ha-report 1 {instance} n0\n{report()}"):
+            return json.loads(subprocess.run([ocf.INSTALLED / "usr/sbin/redis-ha", "status", "--json", "--resource",
+                                              instance], capture_output=True, timeout=60, check=False).stdout)
     return run
 
 

@@ -2,15 +2,12 @@
 """Tests `redis-ha sync` against two real servers. A stub provides the report of redis-watch."""
 
 import hashlib
-import socketserver
 import subprocess
-import threading
-from contextlib import suppress
 
 import pytest
 
 import ocf
-from redis_kit import promoted
+from redis_kit import promoted, stub_watch
 
 REPORT = """redis-ha-report 1 {} n1
 state 0 0 0 0 n1 - 1
@@ -26,24 +23,9 @@ def sync():
     """sync(PRIMARY, REPLICA) returns the exit code and the output of the command."""
     def run(primary, replica):
         instance = primary.agent.instance
-        path = ocf.RUN_DIR / "status" / f"{instance}.sock"
-
-        class Watch(socketserver.StreamRequestHandler):
-            def handle(self):
-                with suppress(OSError):
-                    if self.rfile.readline():
-                        self.wfile.write(REPORT.format(instance, primary.port, replica.port).encode())
-
-        path.parent.mkdir(parents=True, exist_ok=True)
-        (primary.agent.run_dir / "watch.params").write_text(f"config {primary.config}\n")
-        with socketserver.UnixStreamServer(str(path), Watch) as server:
-            threading.Thread(target=server.serve_forever, args=(0.05,)).start()
-            try:
-                result = subprocess.run([ocf.INSTALLED / "usr/sbin/redis-ha", "sync", "--resource", instance], text=True,
-                                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, check=False)
-            finally:
-                server.shutdown()
-                path.unlink()
+        with stub_watch(primary, lambda: REPORT.format(instance, primary.port, replica.port)):
+            result = subprocess.run([ocf.INSTALLED / "usr/sbin/redis-ha", "sync", "--resource", instance], text=True,
+                                    stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, check=False)
         print(result.stdout)
         assert SECRET not in result.stdout and hashlib.sha256(SECRET.encode()).hexdigest() not in result.stdout
         return result.returncode, result.stdout
