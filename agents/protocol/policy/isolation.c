@@ -64,7 +64,8 @@ void protocol_check_isolation(struct protocol *p, const struct connectivity *con
     bool has_no_carrier = connectivity->server_has_no_carrier;
     bool is_replicating = p->server.snapshot.replicas && !has_no_carrier;
 
-    if (!protocol_is_primary(p) || is_replicating) {
+    /* Without a lease the server is paused, so the lack of writes says nothing about clients. */
+    if (!protocol_is_primary(p) || is_replicating || !protocol_has_lease(p)) {
         p->isolation.since_ms = 0;
         return;
     }
