@@ -19,7 +19,8 @@ AM_CPPFLAGS = -D_GNU_SOURCE -I$(srcdir)/agents -DRHA_LIBEXEC_DIR='"$(residentdir
 AM_CFLAGS = $(RHA_CFLAGS) -pthread
 AM_LDFLAGS = $(RHA_LDFLAGS)
 LDADD = agents/libagents.a lib/librha.a $(CMOCKA_LIBS) $(HIREDIS_LIBS) \
-	$(CMAP_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) $(VOTEQUORUM_LIBS) $(PACEMAKER_LIBS) $(XML_LIBS) $(QB_LIBS)
+	$(CMAP_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) $(VOTEQUORUM_LIBS) $(PACEMAKER_LIBS) $(XML_LIBS) $(QB_LIBS) \
+	$(OPENSSL_LIBS)
 
 noinst_LIBRARIES = lib/librha.a agents/libagents.a
 lib_librha_a_SOURCES = \
@@ -82,6 +83,8 @@ protocol_sources = \
 	agents/protocol/core/file.c \
 	agents/protocol/core/role.c \
 	agents/protocol/core/handover.c \
+	agents/protocol/core/heartbeat.c \
+	agents/protocol/core/interim_ring.c \
 	agents/protocol/core/lease.c \
 	agents/protocol/core/message.c agents/protocol/core/message.h \
 	agents/protocol/core/rank.c agents/protocol/core/rank.h \
@@ -190,6 +193,8 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/watch/clients/reachability.c agents/watch/clients/reachability.h \
 	agents/watch/clients/vips.c agents/watch/clients/vips.h \
 	agents/watch/cluster/config.c agents/watch/cluster/config.h \
+	agents/watch/cluster/datagram.c agents/watch/cluster/datagram.h \
+	agents/watch/cluster/heartbeats.c agents/watch/cluster/heartbeats.h \
 	agents/watch/cluster/membership.c agents/watch/cluster/membership.h \
 	agents/watch/cluster/ring_probe.c agents/watch/cluster/ring_probe.h \
 	agents/watch/cluster/settings.c agents/watch/cluster/settings.h \
@@ -403,6 +408,7 @@ tests_sim_sim_SOURCES = $(protocol_sources) \
 	tests/sim/sim_campaign.c \
 	tests/sim/sim_check.c \
 	tests/sim/sim_core.c \
+	tests/sim/sim_datagram.c \
 	tests/sim/sim_device.c \
 	tests/sim/sim_draw.c \
 	tests/sim/sim_effect.c \

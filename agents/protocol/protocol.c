@@ -27,10 +27,13 @@ static void dispatch_message(struct protocol *p, const struct protocol_event *ev
 
     switch (message->kind) {
     case REDIS_MESSAGE_TICK:
-        if (event->node == p->config.self)
+        if (event->node == p->config.self) {
+            protocol_on_probe_tick(p, message->tick_ms);
             protocol_on_own_tick(p, message->tick_ms);
+        }
         break;
     case REDIS_MESSAGE_STATE:
+        protocol_on_session(p, event->node, message->state.heartbeat.session);
         protocol_on_state_message(p, event->node, &message->state);
         break;
     case REDIS_MESSAGE_GIVE_UP:
@@ -94,6 +97,29 @@ static void dispatch_request(struct protocol *p, const struct protocol_event *ev
         protocol_start_handover(p, event->request, p->move.to, event->deadline_ms);
 }
 
+/* A heartbeat from inside an interim ring also carries a state message. */
+static void dispatch_heartbeat(struct protocol *p, const struct redis_heartbeat *heartbeat)
+{
+    if (p->file.loaded && protocol_on_heartbeat(p, heartbeat) && heartbeat->has_entered)
+        protocol_on_interim_state(p, heartbeat);
+}
+
+/* Passes on what corosync has delivered. Any such event ends an interim ring. */
+static void dispatch_corosync(struct protocol *p, const struct protocol_event *event)
+{
+    protocol_leave_interim_ring(p);
+    if (event->kind == PROTOCOL_EVENT_RING)
+        protocol_on_ring(p, &event->members);
+    else if (event->kind == PROTOCOL_EVENT_GROUP)
+        protocol_on_group(p, &event->members);
+    else if (event->kind == PROTOCOL_EVENT_GROUP_LOST)
+        protocol_on_group_lost(p);
+    else if (event->kind == PROTOCOL_EVENT_QUORUM)
+        protocol_on_quorum(p, event);
+    else
+        dispatch_message(p, event);
+}
+
 /* Passes an event to the module that handles its kind. */
 static void dispatch(struct protocol *p, const struct protocol_event *event)
 {
@@ -124,19 +150,14 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
         dispatch_server_exit(p);
         break;
     case PROTOCOL_EVENT_RING:
-        protocol_on_ring(p, &event->members);
-        break;
     case PROTOCOL_EVENT_GROUP:
-        protocol_on_group(p, &event->members);
-        break;
     case PROTOCOL_EVENT_GROUP_LOST:
-        protocol_on_group_lost(p);
-        break;
     case PROTOCOL_EVENT_QUORUM:
-        protocol_on_quorum(p, event);
-        break;
     case PROTOCOL_EVENT_MESSAGE:
-        dispatch_message(p, event);
+        dispatch_corosync(p, event);
+        break;
+    case PROTOCOL_EVENT_HEARTBEAT:
+        dispatch_heartbeat(p, &event->heartbeat);
         break;
     case PROTOCOL_EVENT_LINKS:
         protocol_on_links(p, &event->members, event->at_ms);
@@ -160,11 +181,13 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
 }
 
 /*
- * Lets every module request what is missing. The lease comes first, so that a daemon whose event
- * loop was stalled does not act on an expired lease.
+ * Lets every module request what is missing. The ring and the lease come first, so that a daemon
+ * whose event loop was stalled does not act on an expired lease.
  */
 static void reconcile(struct protocol *p)
 {
+    protocol_reconcile_peers(p);
+    protocol_reconcile_interim_ring(p);
     protocol_reconcile_lease(p);
     protocol_reconcile_current(p);
     protocol_reconcile_election(p);
@@ -181,7 +204,9 @@ static void reconcile(struct protocol *p)
     protocol_reconcile_witness(p);
     protocol_reconcile_file(p);
     protocol_reconcile_score(p);
+    protocol_reconcile_grant(p);
     protocol_reconcile_state_message(p);
+    protocol_reconcile_heartbeat(p);
 }
 
 void protocol_event(struct protocol *p, const struct protocol_event *event,
@@ -195,6 +220,7 @@ void protocol_event(struct protocol *p, const struct protocol_event *event,
     p->unix_s = event->unix_s;
     memset(&p->event, 0, sizeof(p->event));
 
+    protocol_detect_own_stall(p);
     dispatch(p, event);
     if (p->event.new_process) {
         protocol_reset_role_command(p);

@@ -8,8 +8,8 @@
  * state and requests the difference. An effect that gets lost is therefore requested again.
  *
  * Times ending in _ms are milliseconds on this node's monotonic clock. They leave the node only in
- * ticks, which no node but the sender interprets. Nodes are identified by their corosync node ID,
- * which is never 0.
+ * ticks and heartbeats, and no node but the sender interprets them. Nodes are identified by their
+ * corosync node ID, which is never 0.
  */
 #ifndef RHA_PROTOCOL_PROTOCOL_H
 #define RHA_PROTOCOL_PROTOCOL_H

@@ -13,6 +13,7 @@
 #include "watch/clients/addresses.h"
 #include "watch/clients/reachability.h"
 #include "watch/cluster/config.h"
+#include "watch/cluster/heartbeats.h"
 #include "watch/cluster/membership.h"
 #include "watch/cluster/ticks.h"
 #include "watch/core/node_map.h"
@@ -75,6 +76,12 @@ static void apply_effect(struct watch *watch, const struct protocol_effect *effe
         break;
     case PROTOCOL_EFFECT_TICK:
         ticks_send(watch->ticks);
+        break;
+    case PROTOCOL_EFFECT_PROBE_RING:
+        ticks_send_own(watch->ticks);
+        break;
+    case PROTOCOL_EFFECT_SEND_HEARTBEATS:
+        heartbeats_send(watch->heartbeats);
         break;
     case PROTOCOL_EFFECT_SCORE:
         failure_reporter_set_score(watch->failure_reporter, effect->score);
@@ -157,6 +164,7 @@ static int open_modules(void *data)
     watch->certificate_monitor = certificate_monitor_open(watch);
     watch->early_promotion = early_promotion_open(watch);
     watch->fencing_monitor = fencing_monitor_open(watch);
+    watch->heartbeats = heartbeats_open(watch);
     watch->membership = membership_open(watch);
     watch->ticks = ticks_open(watch);
     watch->announcer = announcer_open(watch);

@@ -101,6 +101,17 @@ uint32_t votes_smallest_quorum(const struct votes *votes)
     return nodes_needed(votes, needed);
 }
 
+bool votes_are_equal(const struct votes *votes)
+{
+    if (!votes->quorum || votes->device)
+        return false;
+    for (size_t i = 0; i < votes->count; i++) {
+        if (votes->node[i] != votes->node[0])
+            return false;
+    }
+    return (uint64_t)votes_smallest_quorum(votes) * votes->node[0] >= votes->quorum;
+}
+
 const char *votes_split_brain_setting(const struct votes *votes)
 {
     uint64_t total = votes->device;

@@ -28,6 +28,11 @@ int votes_read(const struct nodes *nodes, struct votes *votes);
  * the most votes, have the quorum device's vote, and win a tie. Returns 0 if that is not known.
  */
 uint32_t votes_smallest_quorum(const struct votes *votes);
+/*
+ * Returns true if any set of votes_smallest_quorum() nodes is quorate by itself, so that it does
+ * not matter which nodes they are.
+ */
+bool votes_are_equal(const struct votes *votes);
 /* Names the setting that lets both sides of a network partition be quorate, or returns NULL. */
 const char *votes_split_brain_setting(const struct votes *votes);
 

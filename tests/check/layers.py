@@ -12,7 +12,7 @@ import source
 # (library, pattern of its headers, the only places that may include them)
 HEADERS = (
     ("hiredis", r"(hiredis/.*|hiredis\.h|sds\.h|async\.h)$", ("lib/redis",)),
-    ("OpenSSL", r"openssl/", ("lib/redis",)),
+    ("OpenSSL", r"openssl/", ("lib/redis", "agents/watch/cluster/datagram")),
     ("libqb", r"qb/", ("lib/base/log",)),
     ("corosync", r"corosync/", ("lib/corosync",)),
     ("Pacemaker", r"(crm/|pacemaker/)", ("lib/pacemaker",)),

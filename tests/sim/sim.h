@@ -11,19 +11,20 @@
 #include "protocol/protocol.h"
 #include "sim_fault.h"
 
-#define SIM_NODES    7
-#define SIM_STREAMS  96
-#define SIM_RENEWALS 16
-#define SIM_WRITES   2048   /* Most writes in a schedule or a stream */
-#define SIM_PING     0xffff /* Stream entry that advances the offset without a write */
-#define SIM_COMMANDS 64
-#define SIM_OUTBOX   256
-#define SIM_FAULTS   24
-#define SIM_COUNTERS 4
-#define SIM_JOBS     256
-#define SIM_MESSAGES 2048
-#define SIM_EVENTS   8192  /* Most pending events */
-#define SIM_BUCKETS  65536 /* 2 ms each, which covers any schedule */
+#define SIM_NODES     7
+#define SIM_STREAMS   96
+#define SIM_RENEWALS  16
+#define SIM_WRITES    2048   /* Most writes in a schedule or a stream */
+#define SIM_PING      0xffff /* Stream entry that advances the offset without a write */
+#define SIM_COMMANDS  64
+#define SIM_OUTBOX    256
+#define SIM_FAULTS    24
+#define SIM_COUNTERS  5
+#define SIM_JOBS      256
+#define SIM_MESSAGES  2048
+#define SIM_DATAGRAMS 512
+#define SIM_EVENTS    8192   /* Most pending events */
+#define SIM_BUCKETS   131072 /* 2 ms each, which covers nearly any schedule */
 
 #define MS     1000ULL /* Simulated time is in microseconds */
 #define SECOND (1000 * MS)
@@ -34,6 +35,7 @@ enum sim_counter {
     COUNTER_CONFIRMED_WRITES,
     COUNTER_LOST_WRITES,
     COUNTER_FORCED,
+    COUNTER_INTERIM_RINGS,
 };
 
 enum sim_event_kind {
@@ -44,6 +46,7 @@ enum sim_event_kind {
     EV_WATCH_LOAD,
     EV_WATCH_POLL,
     EV_MESSAGE,
+    EV_DATAGRAM,
     EV_RING,
     EV_QUORUM,
     EV_GROUP,
@@ -194,6 +197,7 @@ struct sim_watch {
     size_t busy_wakeups;   /* Consecutive requests for a wakeup within 1 ms */
     uint64_t connected_to; /* The connected server process, or 0 */
     size_t unanswered;     /* Commands delivered over a connection that then broke */
+    size_t buffered;       /* Datagrams that have arrived while it was frozen */
     struct connectivity connectivity;
     enum member_answer sentinel_sees, sentinel_reported;
     uint64_t sentinel_at; /* When Sentinel's view will be reported */
@@ -273,6 +277,7 @@ struct sim_ring {
     unsigned members;
     bool broken;
     uint64_t broken_at;
+    uint64_t idle_token_until; /* Until then, a broken ring can still return one tick */
 };
 
 /* How the fence device behaves until all faults have ended. */
@@ -303,6 +308,9 @@ struct sim {
     uint64_t device_ring; /* The ring that has its vote, or 0 */
     int external_replica_of;
     uint64_t ring_change, token;
+    uint64_t node_down_after; /* 0 if it is off */
+    bool udpu;                /* Corosync's transport has no link state */
+    unsigned old_release;     /* Mask of nodes whose daemons know no heartbeats */
     enum sim_persistence persistence;
     size_t fault_count;
     /* With targets resolved, and as generated */
@@ -313,19 +321,21 @@ struct sim {
     bool reform_pending;
     uint64_t reform_at;
     /* Bit b of entry a is set if packets from a to b are lost. */
-    unsigned ring_drops[SIM_NODES], redis_drops[SIM_NODES];
+    unsigned ring_drops[SIM_NODES], redis_drops[SIM_NODES], datagram_drops[SIM_NODES];
+    unsigned datagram_loss; /* Percentage of datagrams that are lost, and of those that are late */
     uint64_t link_changed[SIM_NODES][SIM_NODES];
     uint64_t late_group, slow_scheduler, slow_file;
     uint32_t backlog;   /* Most writes that a partial resync can transfer */
     uint64_t data_size; /* A server with no higher maxmemory rejects writes */
     int moves;          /* Promotions after a single disk or memory fault */
-    size_t message_next;
+    size_t message_next, datagram_next;
     int stream_count;
     uint32_t write_count;
     int planned_moves, powered_off, last_primary;
     int faults_begun;          /* Number of faults that have begun */
     uint64_t last_fault_at;    /* When the last one began */
     bool was_healthy;          /* The cluster was healthy at that time */
+    int faulted_primary;       /* The primary at that time */
     uint64_t served_at;        /* When a server last accepted writes */
     int primaries;             /* Servers in the primary role, including dead ones */
     bool moves_only;           /* All faults so far were planned changes or lag */
@@ -338,7 +348,8 @@ struct sim {
     int moved_to, disturbing;  /* Preferred node; number of disruptive faults */
     uint64_t heal_at;
     bool healed, ended;
-    bool settled; /* The cluster has been healthy at least once */
+    bool settled;        /* The cluster has been healthy at least once */
+    uint64_t settled_at; /* When it first was */
     uint64_t events;
     uint64_t action_hash;  /* Hash of all actions on servers, scores and clients */
     const char *violation; /* The violated invariant, or NULL */
@@ -348,7 +359,8 @@ struct sim {
     /* The rest is not cleared between schedules; unused entries are never read. */
     struct sim_node node[SIM_NODES]; /* Entries in use are cleared */
     struct sim_queue queue;
-    struct protocol_event message[SIM_MESSAGES]; /* CPG messages in transit */
+    struct protocol_event message[SIM_MESSAGES];   /* CPG messages in transit */
+    struct protocol_event datagram[SIM_DATAGRAMS]; /* Heartbeats in transit */
     struct sim_write write[SIM_WRITES];
     struct sim_stream stream[SIM_STREAMS];
 };
@@ -458,6 +470,12 @@ void group_flush(struct sim *sim, int node);
 void group_message(struct sim *sim, const struct sim_event *event);
 void group_membership(struct sim *sim, const struct sim_event *event);
 
+/* sim_datagram.c */
+void datagram_send(struct sim *sim, int node);
+void datagram_arrives(struct sim *sim, const struct sim_event *event);
+void check_interim_ring(struct sim *sim, int node);
+void check_heartbeats(struct sim *sim);
+
 /* sim_effect.c */
 void effect_execute(struct sim *sim, int node, const struct protocol_effect *effect);
 
@@ -511,6 +529,7 @@ void check_deposed(struct sim *sim);
 bool check_is_unprotected(struct sim *sim, int primary, int replica);
 bool check_is_manual_primary(const struct sim *sim, int node);
 bool check_is_of_no_epoch(const struct sim *sim, int stream);
+const struct sim_fault *check_only_fault(const struct sim *sim);
 void check_end(struct sim *sim);
 bool check_is_healthy(const struct sim *sim);
 

@@ -4,6 +4,8 @@
  */
 #include "sim.h"
 
+#define TICK_WINDOW 64 /* Like redis-watch, the model drops further ticks during a long stall. */
+
 /* Schedules delivery to all ring members. A tick matters only to its sender. */
 static void broadcast(struct sim *sim, int node, bool tick, uint64_t value)
 {
@@ -29,6 +31,19 @@ static bool can_broadcast(const struct sim *sim, int node, const struct sim_ring
     return ring_runs(sim, node) && sim->node[node].ring == ring->id;
 }
 
+/* Returns true if the token of a broken ring was resting on this node, which happens only once. */
+static bool takes_idle_token(struct sim *sim, int node, struct sim_ring *ring)
+{
+    const struct sim_node *n = &sim->node[node];
+
+    if (!ring || sim->now >= ring->idle_token_until || n->ring != ring->id)
+        return false;
+    if (node != __builtin_ctz(ring->members) || !ring_runs(sim, node) || n->outbox_count)
+        return false;
+    ring->idle_token_until = 0;
+    return true;
+}
+
 /* Broadcasts a tick or a stored message, or queues it while there is no working ring. */
 static void send(struct sim *sim, int node, bool tick, uint64_t value)
 {
@@ -38,8 +53,8 @@ static void send(struct sim *sim, int node, bool tick, uint64_t value)
     if (!n->corosync || n->watch.off_group)
         return;
     /* Messages are queued until the new ring has been announced on this node. */
-    if (!can_broadcast(sim, node, ring)) {
-        if (n->outbox_count < SIM_OUTBOX) {
+    if (!can_broadcast(sim, node, ring) && !(tick && takes_idle_token(sim, node, ring))) {
+        if (n->outbox_count < (tick ? TICK_WINDOW : SIM_OUTBOX)) {
             n->outbox[n->outbox_count].tick = tick;
             n->outbox[n->outbox_count++].value = value;
         }
@@ -109,7 +124,7 @@ void group_message(struct sim *sim, const struct sim_event *event)
     if (n->corosync_stopped || n->frozen) /* Delivered later if the ring survives. */
         n->delay_until = sim->now + 20 * MS;
     bool gap = ring && ring->broken && !ring_connected(sim, event->node, sender);
-    if (gap && sim->now < ring->broken_at + sim->token)
+    if (gap && ring->broken_at && sim->now < ring->broken_at + sim->token)
         n->delay_until = sim->now + 5 * MS; /* It may be retransmitted, and later messages wait. */
     if (sim->now < n->delay_until) {
         sim_again(sim, event, n->delay_until);

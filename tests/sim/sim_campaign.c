@@ -247,12 +247,14 @@ static void print_summary(const struct campaign *campaign)
                  (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6;
     printf("%llu schedules, %llu failed, %.0f schedules/s (%.0f a second of CPU), "
            "%.0f events each; %llu promotions, %llu writes confirmed by WAIT, %llu of them lost to "
-           "several failures\n",
+           "several failures; "
+           "%llu entries into an interim ring\n",
            (unsigned long long)run, (unsigned long long)broken, (double)run / elapsed,
            (double)run / cpu, (double)events / (run ? (double)run : 1.0),
            (unsigned long long)totals[COUNTER_PROMOTIONS],
            (unsigned long long)totals[COUNTER_CONFIRMED_WRITES],
-           (unsigned long long)totals[COUNTER_LOST_WRITES]);
+           (unsigned long long)totals[COUNTER_LOST_WRITES],
+           (unsigned long long)totals[COUNTER_INTERIM_RINGS]);
     if (campaign->signal)
         printf("interrupted: resume with --seeds %llu-%llu\n",
                (unsigned long long)first_unfinished(campaign), (unsigned long long)config->to);

@@ -377,6 +377,15 @@ static void check_planned(struct sim *sim, int node)
             sim_violation(sim, "lossless move", "n%d was promoted without write %u", node + 1, i);
 }
 
+/* Returns true if a fault of this kind has been injected. */
+static bool has_begun(const struct sim *sim, enum sim_fault_kind kind)
+{
+    for (const struct sim_fault *fault = sim->fault; fault < sim->fault + sim->fault_count; fault++)
+        if (fault->kind == kind && (fault->phase == FAULT_ACTIVE || fault->phase == FAULT_ENDED))
+            return true;
+    return false;
+}
+
 /* Checks that the failure of another node does not pause the primary. */
 void check_pause(struct sim *sim, int node)
 {
@@ -387,6 +396,10 @@ void check_pause(struct sim *sim, int node)
     bool is_undisturbed = !n->disturbed_at && !n->disturbances;
     bool must_keep_lease = !sim->fencing && sim->quorum < sim->nodes && !sim->device;
     if (!one_node_died || !is_undisturbed || !must_keep_lease)
+        return;
+    /* check_heartbeats() covers a transport without link state. */
+    if (sim->udpu || (has_begun(sim, FAULT_PORT_CLOSED) || has_begun(sim, FAULT_DATAGRAMS) ||
+                      has_begun(sim, FAULT_REDIS_LINK_DOWN)))
         return;
 
     bool lost_lease = !protocol_accepts_writes(p) && (p->pause.reasons & PROTOCOL_PAUSE_LEASE);
@@ -648,7 +661,8 @@ void check_promotion(struct sim *sim, int node)
     sim->counters[COUNTER_PROMOTIONS]++;
     const struct protocol *p = &sim->node[node].watch.protocol;
     /* The claim may be gone already if a stop arrived during the promotion. */
-    bool named = p->scheduler.ring && p->scheduler.ring == sim->node[node].approved_ring;
+    bool named =
+        p->scheduler.ring && p->scheduler.ring >> 32 == sim->node[node].approved_ring >> 32;
     sim->node[node].allowed =
         sim->node[node].act == ACT_PROMOTE || named || has_just_woken(sim, node);
     if (!sim->node[node].allowed && !p->early.interim)
@@ -670,7 +684,7 @@ void check_promotion(struct sim *sim, int node)
 }
 
 /* Returns the fault of a schedule in which exactly one has begun. */
-static const struct sim_fault *only_fault(const struct sim *sim)
+const struct sim_fault *check_only_fault(const struct sim *sim)
 {
     const struct sim_fault *fault = sim->fault;
 
@@ -684,7 +698,7 @@ void check_isolation(struct sim *sim, int node)
 {
     if (sim->faults_begun != 1 || !sim->was_healthy)
         return;
-    const struct sim_fault *fault = only_fault(sim);
+    const struct sim_fault *fault = check_only_fault(sim);
     bool blocks_clients = fault->kind == FAULT_ISOLATION && !(fault->mask & FAULT_MASK_FIREWALL);
 
     if (!blocks_clients || fault->node != node)
@@ -772,7 +786,7 @@ void check_available(struct sim *sim)
         return;
     if (sim_servers(sim) < 2)
         return;
-    fault = only_fault(sim);
+    fault = check_only_fault(sim);
     check_no_wait_for_fencing(sim, fault);
     if (sim->now < sim->last_fault_at + time_limit)
         return;

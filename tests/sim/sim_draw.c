@@ -47,12 +47,18 @@ const char *const fault_names[FAULT_KINDS] = {
     "manual promotion",
     "node isolated",
     "unreachable for clients",
+    "heartbeat port closed",
+    "heartbeats disturbed",
 };
 
 static const uint8_t weight[FAULT_KINDS] = {
     14, 10, 3, 3, 8, 3, 2, 2, 2, 9, 6, 4, 3, 3, 4, 5, 2, 3, 8,
     5,  5,  2, 3, 6, 4, 3, 2, 3, 2, 2, 4, 4, 4, 3, 3, 4, 2,
 };
+
+/* These faults exercise the heartbeats, and are drawn more often with node_down_after. */
+static const uint8_t heartbeat_faults[] = {FAULT_PORT_CLOSED, FAULT_DATAGRAMS, FAULT_FREEZE,
+                                           FAULT_PARTITION_NODE};
 
 /* Returns one of the fault kinds given with --aim, all with equal probability. */
 static enum sim_fault_kind draw_aimed(struct sim *sim)
@@ -71,6 +77,8 @@ static enum sim_fault_kind draw_kind(struct sim *sim)
 
     if (sim->options.aim && sim_chance(sim, 85))
         return draw_aimed(sim);
+    if (sim_chance(sim, sim->node_down_after ? 35 : 8))
+        return heartbeat_faults[sim_below(sim, sizeof(heartbeat_faults))];
 
     for (int i = 0; i < FAULT_KINDS; i++)
         total += weight[i];
@@ -107,11 +115,22 @@ static bool takes_node_down(enum sim_fault_kind kind)
     }
 }
 
+/* Returns true for the faults that should sometimes outlast even a long token. */
+static bool stalls_ring(enum sim_fault_kind kind)
+{
+    return kind == FAULT_POWER || kind == FAULT_COROSYNC_STOP ||
+           (kind >= FAULT_FREEZE && kind <= FAULT_SPLIT);
+}
+
 /* Returns a random duration that suits the kind of fault. */
 static uint64_t draw_length(struct sim *sim, enum sim_fault_kind kind)
 {
     if (kind == FAULT_COROSYNC_STOP && sim_chance(sim, 50))
         return 6 * SECOND;
+    if (kind == FAULT_FREEZE && sim_chance(sim, 50))
+        return sim_delay(sim, 300 * MS, 3 * SECOND);
+    if (sim->token >= 3 * SECOND && stalls_ring(kind) && sim_chance(sim, 30))
+        return sim_delay(sim, sim->token, sim->ring_change + 5 * SECOND);
     if (kind == FAULT_LINK_DOWN && sim->device && sim_chance(sim, 50))
         return sim_delay(sim, 10 * SECOND, 20 * SECOND);
     if ((kind == FAULT_ISOLATION || kind == FAULT_UNREACHABLE) && sim_chance(sim, 70))
@@ -188,6 +207,9 @@ void fault_print(const struct sim *sim)
            sim->fencing ? "on" : "off", persistence[sim->persistence],
            (double)sim->ring_change / 1e6, sim->external_replica ? ", a replica outside" : "",
            sim->demote_without_quorum ? "" : ", no demotion without quorum");
+    printf("  %s, node_down_after %llu ms, nodes without heartbeats %#x\n",
+           sim->udpu ? "udpu" : "knet", (unsigned long long)(sim->node_down_after / MS),
+           sim->old_release);
     if (sim->requires_quorum)
         printf("  requires=quorum, %s fence device\n", fence_device[sim->fence_device]);
     for (int i = 0; i < sim_servers(sim); i++)

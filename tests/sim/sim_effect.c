@@ -113,7 +113,11 @@ void effect_execute(struct sim *sim, int node, const struct protocol_effect *eff
     case PROTOCOL_EFFECT_SEND_STATE:
         ring_send_state(sim, node, &watch->protocol.outgoing);
         break;
+    case PROTOCOL_EFFECT_SEND_HEARTBEATS:
+        datagram_send(sim, node);
+        break;
     case PROTOCOL_EFFECT_TICK:
+    case PROTOCOL_EFFECT_PROBE_RING:
         ring_tick(sim, node, watch_clock(sim, node));
         break;
     case PROTOCOL_EFFECT_SCORE:

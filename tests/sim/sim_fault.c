@@ -71,11 +71,28 @@ static void apply_network_fault(struct sim *sim, const struct sim_fault *fault)
     }
 }
 
+/* Applies a fault that affects heartbeats differently from Redis's connections. */
+static void apply_datagram_fault(struct sim *sim, const struct sim_fault *fault)
+{
+    if (fault->kind == FAULT_DATAGRAMS)
+        sim->datagram_loss = 5 + fault->mask % 8 * 10;
+    if (fault->kind == FAULT_LINK_ONE_WAY)
+        drop_link(sim->datagram_drops, fault->node, fault->other, false);
+    for (int i = 0; i < sim->nodes && fault->kind == FAULT_PORT_CLOSED; i++) {
+        if (fault->mask & 2)
+            drop_link(sim->datagram_drops, fault->node, i, !(fault->mask & 1));
+        else
+            drop_link(sim->datagram_drops, i, fault->node, !(fault->mask & 1));
+    }
+}
+
 /* Rebuilds the link matrices from all active faults, since partitions can overlap. */
 static void update_partitions(struct sim *sim)
 {
     memset(sim->ring_drops, 0, sizeof(sim->ring_drops));
     memset(sim->redis_drops, 0, sizeof(sim->redis_drops));
+    memset(sim->datagram_drops, 0, sizeof(sim->datagram_drops));
+    sim->datagram_loss = 0;
     for (int i = 0; i < sim->nodes; i++) {
         sim->node[i].device_unreachable = false;
         sim->node[i].clients_blocked = false;
@@ -88,6 +105,7 @@ static void update_partitions(struct sim *sim)
             continue;
         int node = fault->node, other = fault->other;
         apply_network_fault(sim, fault);
+        apply_datagram_fault(sim, fault);
         if (fault->kind == FAULT_PARTITION_NODE)
             sim->node[node].device_unreachable = true;
         for (int j = 0; j < sim->nodes; j++) {
@@ -133,6 +151,8 @@ static bool is_disruptive(enum sim_fault_kind kind)
     case FAULT_FILE:
     case FAULT_REFUSAL:
     case FAULT_UNREACHABLE:
+    case FAULT_PORT_CLOSED:
+    case FAULT_DATAGRAMS:
         return false;
     default:
         return true;
@@ -455,6 +475,7 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
     sim->faults_begun++;
     sim->last_fault_at = sim->now;
     sim->was_healthy = check_is_healthy(sim);
+    sim->faulted_primary = sim->last_primary;
     sim->planned_moves += justifies_promotion(sim, fault->kind);
     sim->moves_only = sim->moves_only && is_switchover_or_lag(fault->kind);
     sim->powered_off += fault->kind == FAULT_POWER;
@@ -492,6 +513,8 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
     case FAULT_REDIS_LINK_DOWN:
     case FAULT_ISOLATION:
     case FAULT_UNREACHABLE:
+    case FAULT_PORT_CLOSED:
+    case FAULT_DATAGRAMS:
         update_partitions(sim);
         break;
     case FAULT_LAG:
@@ -619,6 +642,8 @@ static void end_fault(struct sim *sim, struct sim_fault *fault)
     case FAULT_REDIS_LINK_DOWN:
     case FAULT_ISOLATION:
     case FAULT_UNREACHABLE:
+    case FAULT_PORT_CLOSED:
+    case FAULT_DATAGRAMS:
         update_partitions(sim);
         break;
     case FAULT_FULL:

@@ -61,6 +61,9 @@ enum sim_fault_kind {
      */
     FAULT_ISOLATION,
     FAULT_UNREACHABLE, /* Only the clients' network fails on this node */
+    /* A firewall drops heartbeats. Mask bit 1 spares one direction, and 2 selects which. */
+    FAULT_PORT_CLOSED,
+    FAULT_DATAGRAMS, /* Heartbeats of all nodes are lost, late, duplicated and reordered */
     FAULT_KINDS
 };
 

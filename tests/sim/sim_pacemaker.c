@@ -225,6 +225,9 @@ static void schedule(struct sim *sim, int dc)
         return;
     if (n->scheduler_busy || sim->maintenance)
         return;
+    /* In the other schedules, Pacemaker even acts during a stall, which covers late actions. */
+    if (sim->node_down_after && (!ring_of(sim, dc) || ring_of(sim, dc)->broken))
+        return;
     if (n->ring_members & ((1U << dc) - 1))
         return; /* Only the lowest node of the ring, the DC, decides. */
     if (n->quorum_ring != n->ring)
@@ -250,7 +253,8 @@ void pacemaker_query(struct sim *sim, int node, uint64_t number)
     bool is_candidate = is_active && is_managed && is_allowed;
     bool promotes = is_candidate && !sim_chance(sim, 10);
     /* If Pacemaker is stalled too, nothing can make up for a very late reply. */
-    uint64_t longest = sim->fence_device == FENCE_QUICK ? 10 * SECOND : SECOND;
+    bool may_be_stalled = sim->fence_device != FENCE_QUICK || sim->node_down_after;
+    uint64_t longest = may_be_stalled ? SECOND : 10 * SECOND;
     uint64_t late = 0;
 
     if (sim_chance(sim, 20)) /* The scheduler may be busy with another query. */

@@ -99,8 +99,10 @@ static void resume_ring(struct sim *sim, struct sim_ring *ring)
 {
     ring->broken = false;
     for (int i = 0; i < sim->nodes; i++)
-        if (ring->members >> i & 1)
+        if (ring->members >> i & 1) {
             group_flush(sim, i);
+            pacemaker_kick(sim, i);
+        }
 }
 
 /* Detects broken and mergeable rings. This must be called whenever connectivity changes. */
@@ -115,9 +117,10 @@ void ring_check(struct sim *sim)
         if (!whole && !ring->broken) {
             ring->broken = true;
             ring->broken_at = sim->now;
+            ring->idle_token_until = sim_chance(sim, 50) ? sim->now + sim->token / 5 : 0;
             want_reform(sim, sim->now + sim->ring_change + sim_below(sim, 20 * MS));
         } else if (whole && ring->broken) {
-            if (sim->now < ring->broken_at + sim->token)
+            if (ring->broken_at && sim->now < ring->broken_at + sim->token)
                 resume_ring(sim, ring);
             else
                 want_reform(sim, sim->now + sim_delay(sim, 200 * MS, 400 * MS));
@@ -402,18 +405,20 @@ void ring_remove_node(struct sim *sim, int node)
     }
 }
 
-/* Reports corosync's link status, which lags behind the network by 200 to 600 ms. */
+/* Reports corosync's link status, which lags by 200 to 600 ms, or by half of a long token. */
 static void on_links(struct sim *sim, const struct sim_event *event)
 {
     struct protocol_event input = {.kind = PROTOCOL_EVENT_LINKS};
     unsigned connected = 0;
 
-    if (!ring_runs(sim, event->node))
-        return; /* The query hangs along with corosync. */
+    if (sim->udpu || !ring_runs(sim, event->node))
+        return; /* The query fails, or hangs along with corosync. */
     for (int i = 0; i < sim->nodes; i++) {
         uint64_t changed = sim->link_changed[event->node][i];
         uint64_t lag = 200 * MS + (uint64_t)((event->node * 7 + i * 3) % 5) * 100 * MS;
         bool up = changed & 1;
+        if (!up && sim->token >= 3 * SECOND)
+            lag = sim->token / 2;
         if (i != event->node && (sim->now - (changed & ~1ULL) < lag ? !up : up))
             connected |= 1U << i;
     }

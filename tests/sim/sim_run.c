@@ -71,10 +71,27 @@ static void draw_requires(struct sim *sim)
     uint64_t random = sim->random;
 
     sim->random = ~sim->seed * 5;
-    sim->requires_quorum = sim_chance(sim, sim->fencing ? 60 : 20);
+    sim->requires_quorum = sim_chance(sim, sim->fencing ? 70 : 45);
     if (sim->requires_quorum && sim->fencing && sim->nodes > 2)
         sim->fence_device = (enum sim_fence_device)sim_below(sim, FENCE_FAILS + 1);
     sim->random = random;
+}
+
+/* Chooses the transport, a token of 3, 10 or 30 s for some schedules, and the use of heartbeats. */
+static void draw_timing(struct sim *sim)
+{
+    static const uint64_t node_down_after[] = {0, 600, 600, 700, 1000, 1000, 1000, 3000};
+    uint64_t dice = sim_below(sim, 100);
+
+    if (dice < 14) {
+        sim->token = (dice < 1 ? 30 : dice < 4 ? 10 : 3) * SECOND;
+        sim->ring_change = sim->token * 22 / 10;
+    }
+    sim->udpu = sim_chance(sim, 25);
+    if (sim_chance(sim, 15))
+        sim->old_release = sim_chance(sim, 50) ? ~0U : (unsigned)sim_below(sim, 1U << sim->nodes);
+    if (sim->requires_quorum)
+        sim->node_down_after = node_down_after[sim_below(sim, 8)] * MS;
 }
 
 /* Boots the nodes and schedules the faults and periodic events. */
@@ -100,7 +117,7 @@ static void schedule_initial_events(struct sim *sim)
     sim_at(sim, sim->heal_at, EV_HEAL, 0);
     sim_at(sim, sim_delay(sim, 8 * SECOND, 25 * SECOND), EV_OPERATOR, 0);
     sim_at(sim, sim->heal_at + 18 * SECOND, EV_OPERATOR, 0);
-    sim_at(sim, sim->heal_at + QUIET, EV_END, 0);
+    sim_at(sim, sim->heal_at + QUIET + 4 * sim->token, EV_END, 0);
 }
 
 /* Lets clients write, and ends the schedule early once the cluster has recovered. */
@@ -109,8 +126,13 @@ static void client(struct sim *sim)
     server_client(sim);
     check_available(sim);
     check_deposed(sim);
+    check_heartbeats(sim);
     sim_at(sim, sim->now + sim_delay(sim, 10 * MS, 130 * MS), EV_CLIENT, 0);
-    sim->settled = sim->settled || check_is_healthy(sim);
+    /* Pacemaker may still be correcting a first promotion that it based on incomplete scores. */
+    if (!sim->settled && check_is_healthy(sim) && sim->node[sim->last_primary].act == ACT_NONE) {
+        sim->settled = true;
+        sim->settled_at = sim->now;
+    }
     if (sim->healed && sim->now > sim->heal_at + 5 * SECOND && check_is_healthy(sim))
         sim->ended = true;
 }
@@ -162,6 +184,7 @@ void sim_run(struct sim *sim, uint64_t seed, const struct sim_options *options,
     memset(sim->node, 0, sizeof(sim->node[0]) * (size_t)sim->nodes);
     draw_cluster(sim);
     draw_requires(sim);
+    draw_timing(sim);
     fault_generate(sim);
     if (faults) {
         memcpy(sim->fault, faults, sizeof(*faults) * fault_count);

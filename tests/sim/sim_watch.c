@@ -72,7 +72,12 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
     if (event->kind == PROTOCOL_EVENT_MESSAGE && event->message.kind == REDIS_MESSAGE_FORCE &&
         event->message.node == (uint32_t)node + 1)
         n->forced_run = n->server.run;
+    bool was_in_interim_ring = watch->protocol.interim_ring.lost;
     protocol_event(&watch->protocol, event, &effects);
+    if (watch->protocol.interim_ring.lost && !was_in_interim_ring)
+        check_interim_ring(sim, node);
+    else if (!watch->protocol.interim_ring.lost && was_in_interim_ring)
+        sim_trace(sim, node, "leaves the interim ring");
     if (claimed && protocol_newest_timeline(&watch->protocol)->epoch == claimed)
         server_promoted(sim, node);
     if (watch->protocol.role.invalid_transition)
@@ -112,6 +117,9 @@ void watch_start(struct sim *sim, int node)
     bool is_promoted_process = n->server.up && n->promoted_run == n->server.run;
     struct protocol_config config = {.self = (uint32_t)node + 1,
                                      .down_after_ms = 1000,
+                                     .node_down_after_ms = (uint32_t)(sim->node_down_after / MS),
+                                     .session = sim->old_release >> node & 1 ? 0 : sim_random(sim),
+                                     .has_equal_votes = !sim->device,
                                      .priority = n->server.priority,
                                      .ring_change_ms = (uint32_t)(sim->ring_change / MS),
                                      .requires_quorum = sim->requires_quorum,
@@ -505,6 +513,10 @@ bool watch_sim_event(struct sim *sim, const struct sim_event *event)
     case EV_GROUP_REJOIN:
         if (!defer_if_frozen(sim, event))
             ring_event(sim, event);
+        return true;
+    case EV_DATAGRAM:
+        if (!defer_if_frozen(sim, event))
+            datagram_arrives(sim, event);
         return true;
     case EV_GONE:
         input.kind = PROTOCOL_EVENT_SERVER_GONE;

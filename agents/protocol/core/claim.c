@@ -233,10 +233,12 @@ static bool may_have_lease(const struct protocol *p, const struct protocol_membe
 /*
  * Rule 5: returns true once no absent node can have a lease. A primary that left the ring without
  * being demoted accepts writes until its lease expires, and so may a node that claimed and then
- * left.
+ * left. An interim ring forms only after all leases have expired.
  */
 static bool old_leases_have_expired(struct protocol *p)
 {
+    if (p->interim_ring.lost)
+        return true;
     for_each_member (p, m)
         if (may_have_lease(p, m) && !lease_has_expired(p, m))
             return false;

@@ -335,6 +335,23 @@ void protocol_restore_cluster(struct protocol *p)
             merge_report(p, m);
 }
 
+/* Records only which epochs have begun and ended, according to a node in another ring. */
+void protocol_learn_epochs(struct protocol *p, const struct redis_state_message *state)
+{
+    if (!has_plausible_epochs(p, state))
+        return;
+    protocol_timeline_add(p, &state->newest);
+    protocol_end_epoch(p, state->ended);
+}
+
+/* Returns true if a later message of `m` arrived in a heartbeat while corosync queued this one. */
+static bool is_overtaken(const struct protocol_member *m, const struct redis_state_message *state)
+{
+    if (state->heartbeat.session != m->last.heartbeat.session || !state->heartbeat.session)
+        return false;
+    return state->heartbeat.sequence < m->last.heartbeat.sequence;
+}
+
 /* Records a state message from `node`, which may be the local node. */
 void protocol_on_state_message(struct protocol *p, uint32_t node,
                                const struct redis_state_message *state)
@@ -344,7 +361,7 @@ void protocol_on_state_message(struct protocol *p, uint32_t node,
     if (!has_plausible_epochs(p, state))
         return;
     m = add_member(p, node);
-    if (!m)
+    if (!m || is_overtaken(m, state))
         return;
     m->last = *state;
     m->has_state = true;

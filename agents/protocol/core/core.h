@@ -84,6 +84,7 @@ void protocol_on_quorum(struct protocol *p, const struct protocol_event *event);
 void protocol_on_group_lost(struct protocol *p);
 void protocol_on_state_message(struct protocol *p, uint32_t node,
                                const struct redis_state_message *state);
+void protocol_learn_epochs(struct protocol *p, const struct redis_state_message *state);
 void protocol_invalidate_reports(struct protocol *p, bool same_ring);
 void protocol_write_off(struct protocol *p, uint32_t node);
 bool protocol_intersects_quorums(const struct protocol *p, size_t nodes);
@@ -113,6 +114,20 @@ void protocol_poll_server(struct protocol *p, uint64_t interval_ms);
 void protocol_keep_polling(struct protocol *p, uint64_t interval_ms);
 void protocol_reconcile_server(struct protocol *p);
 
+/* heartbeat.c exchanges heartbeats with the other daemons, and grants the primary its lease. */
+void protocol_detect_own_stall(struct protocol *p);
+void protocol_on_session(struct protocol *p, uint32_t node, uint64_t session);
+bool protocol_on_heartbeat(struct protocol *p, const struct redis_heartbeat *heartbeat);
+void protocol_on_probe_tick(struct protocol *p, uint64_t sent_ms);
+uint64_t protocol_unheard_since(const struct protocol *p, const struct protocol_member *m);
+bool protocol_hears(const struct protocol *p, const struct protocol_member *m);
+bool protocol_ring_is_stalled(const struct protocol *p, uint64_t duration_ms);
+bool protocol_allows_interim_ring(const struct protocol *p);
+void protocol_hasten_heartbeat(struct protocol *p);
+void protocol_reconcile_peers(struct protocol *p);
+void protocol_reconcile_grant(struct protocol *p);
+void protocol_reconcile_heartbeat(struct protocol *p);
+
 /* lease.c decides whether the local server may accept writes. */
 void protocol_on_own_tick(struct protocol *p, uint64_t sent_ms);
 void protocol_on_links(struct protocol *p, const struct protocol_members *members, uint64_t at_ms);
@@ -125,6 +140,11 @@ void protocol_kill(struct protocol *p);
 void protocol_reconcile_lease(struct protocol *p);
 void protocol_reconcile_pause(struct protocol *p, unsigned role_reasons);
 void protocol_reconcile_min_replicas(struct protocol *p);
+
+/* interim_ring.c continues without a silent primary while corosync's ring is stalled. */
+void protocol_on_interim_state(struct protocol *p, const struct redis_heartbeat *heartbeat);
+void protocol_leave_interim_ring(struct protocol *p);
+void protocol_reconcile_interim_ring(struct protocol *p);
 
 /* election.c ranks the servers while there is no primary. */
 void protocol_set_forced(struct protocol *p, bool forced);

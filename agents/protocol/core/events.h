@@ -28,8 +28,10 @@ struct protocol_node {
 };
 
 struct protocol_config {
-    uint32_t self;           /* Corosync ID of the local node */
-    uint32_t down_after_ms;  /* The down_after parameter */
+    uint32_t self;               /* Corosync ID of the local node */
+    uint32_t down_after_ms;      /* The down_after parameter */
+    uint32_t node_down_after_ms; /* The node_down_after parameter; 0 for no interim ring */
+    uint64_t session;        /* Random and unique to this run of the daemon; 0 for no heartbeats */
     uint32_t priority;       /* The configured replica-priority */
     uint64_t max_lag;        /* In bytes; 0 for no limit */
     uint32_t ring_change_ms; /* Corosync's token + consensus timeouts */
@@ -37,6 +39,7 @@ struct protocol_config {
     bool was_primary;        /* The server was the primary when this daemon started */
     bool was_promoted_early; /* Pacemaker had not promoted it yet */
     bool requires_quorum;    /* The resource has requires=quorum and need not wait for fencing */
+    bool has_equal_votes;    /* Any set of nodes as large as the smallest quorum is quorate */
     size_t node_count;       /* Size of corosync's node list; others are added without a name */
     struct protocol_node nodes[REDIS_NODES_MAX];
 };
@@ -186,7 +189,8 @@ enum protocol_event_kind {
      * if the scheduler promotes no server because the local one is banned.
      */
     PROTOCOL_EVENT_SCHEDULER,
-    PROTOCOL_EVENT_PROBED, /* A probe round has ended; `connectivity` has its results */
+    PROTOCOL_EVENT_PROBED,    /* A probe round has ended; `connectivity` has its results */
+    PROTOCOL_EVENT_HEARTBEAT, /* A heartbeat whose authentication code is valid */
 };
 
 /* A list of node IDs: the members of a ring or of the CPG group, or the connected links. */
@@ -209,6 +213,7 @@ struct protocol_event {
             struct connectivity connectivity;
         };
         struct protocol_members members;
+        struct redis_heartbeat heartbeat;
         struct {
             uint32_t node;
             struct redis_message message;
@@ -273,6 +278,9 @@ enum protocol_effect_kind {
      * must not be polled while protocol_is_isolated() is true.
      */
     PROTOCOL_EFFECT_ISOLATE,
+    PROTOCOL_EFFECT_SEND_HEARTBEATS, /* Send each member what protocol_make_heartbeat() returns */
+    PROTOCOL_EFFECT_PROBE_RING, /* Send a tick now, even if another daemon supplies the usual ones
+                                 */
 };
 
 struct protocol_effect {

@@ -119,6 +119,9 @@ void protocol_start_handover(struct protocol *p, enum protocol_request request, 
  */
 bool protocol_can_take_over(const struct protocol *p, const struct protocol_member *m)
 {
+    /* A primary that has learned of a later epoch from a heartbeat still has the old reports. */
+    if (protocol_is_deposed(p))
+        return false;
     if (is_self(p, m) || !m->has_reported)
         return false;
     if (p->handover.to && p->handover.to != m->id)

@@ -53,14 +53,14 @@ static bool was_last_quorate(const struct protocol *p)
  * nodes for seconds while another node is being declared dead. If we have links to so many members
  * of this ring that the rest is no quorum, no ring can be quorate without us. Links to just any
  * node are not enough, since two nodes can be partitioned together. Links can extend a lease but
- * never grant one.
+ * never grant one. They do not count in an interim ring, which corosync may end at any moment.
  */
 void protocol_on_links(struct protocol *p, const struct protocol_members *members, uint64_t at_ms)
 {
     bool read_during_lease = at_ms < p->lease.until_ms && at_ms <= p->now_ms;
     size_t peers = 0;
 
-    if (!was_last_quorate(p) || !read_during_lease)
+    if (!was_last_quorate(p) || !read_during_lease || p->interim_ring.lost)
         return;
     for (size_t i = 0; i < members->count; i++) {
         const struct protocol_member *m = protocol_find_member(p, members->id[i]);
@@ -74,13 +74,97 @@ void protocol_on_links(struct protocol *p, const struct protocol_members *member
         extend_lease(p, at_ms + PROTOCOL_LEASE_MS);
 }
 
+/* Returns when the last grant of `m` for the local server's epoch expires, or 0. */
+static uint64_t grant_expiry(const struct protocol *p, const struct protocol_member *m)
+{
+    if (!p->own.epoch || m->peer.granted_epoch != p->own.epoch)
+        return 0;
+    return m->peer.granted_ms + PROTOCOL_LEASE_MS;
+}
+
+/* Returns true if `m` may help to replace the local primary once its last grant has expired. */
+static bool is_armed(const struct protocol *p, const struct protocol_member *m)
+{
+    if (is_self(p, m) || m->peer.is_released)
+        return false;
+    return p->own.epoch && m->last.heartbeat.armed_epoch == p->own.epoch;
+}
+
+/* Returns until when at least `needed` nodes, or that many armed nodes, have granted the lease. */
+static uint64_t granted_until(const struct protocol *p, size_t needed, bool armed_only)
+{
+    uint64_t until_ms = 0;
+
+    for_each_member (p, candidate) {
+        uint64_t expiry_ms = grant_expiry(p, candidate);
+        size_t grants = 0;
+
+        if (expiry_ms <= until_ms)
+            continue;
+        for_each_member (p, m)
+            if (grant_expiry(p, m) >= expiry_ms && (!armed_only || is_armed(p, m)))
+                grants++;
+        if (grants >= needed)
+            until_ms = expiry_ms;
+    }
+    return until_ms;
+}
+
+/*
+ * Rule 5: returns when the armed replicas whose grants have expired will be a quorum. The lease
+ * ends then, whatever corosync reports, because they may continue in an interim ring.
+ */
+static uint64_t armed_limit(const struct protocol *p)
+{
+    size_t armed = 0;
+
+    for_each_member (p, m)
+        if (is_armed(p, m))
+            armed++;
+    if (armed < p->ring.quorum)
+        return UINT64_MAX;
+    return granted_until(p, armed - p->ring.quorum + 1, true);
+}
+
+/*
+ * Stops depending on daemons that have exited without disarming. This is safe only before the
+ * limit, since they may otherwise have helped to promote another server first.
+ */
+static void release_exited_daemons(struct protocol *p)
+{
+    for_each_member (p, m) {
+        if (m->in_group)
+            m->peer.is_released = false;
+        else if (m->in_ring && p->now_ms < p->lease.limit_ms)
+            m->peer.is_released = true;
+    }
+}
+
+/*
+ * Rule 5: combines the sources of the lease. Grants renew it without corosync if they come from so
+ * many nodes that the rest is no quorum.
+ */
+static void update_expiry(struct protocol *p)
+{
+    p->lease.expiry_ms = p->lease.until_ms;
+    if (!protocol_is_primary(p) || !p->ring.quorum) {
+        p->lease.limit_ms = UINT64_MAX;
+        return;
+    }
+    release_exited_daemons(p);
+    p->lease.limit_ms = armed_limit(p);
+
+    uint64_t granted_ms = granted_until(p, p->config.node_count - p->ring.quorum, false);
+    p->lease.expiry_ms = MIN(MAX(p->lease.until_ms, granted_ms), p->lease.limit_ms);
+}
+
 /*
  * Rule 5: returns true if the lease is valid. Writes must have stopped by the time it expires, so
  * it counts as lost CONFIRM_MS earlier.
  */
 bool protocol_has_lease(const struct protocol *p)
 {
-    return p->now_ms + CONFIRM_MS < p->lease.until_ms;
+    return p->now_ms + CONFIRM_MS < p->lease.expiry_ms;
 }
 
 /* Returns true if the local server is a primary or may become one. Other replicas need no ticks. */
@@ -103,7 +187,10 @@ static void send_ticks(struct protocol *p)
     protocol_wake_at(p, p->lease.tick_sent_ms + PROTOCOL_TICK_MS);
 }
 
-/* Returns when a lost lease ended. That can be long ago if this daemon was stalled. */
+/*
+ * Returns when corosync stopped supporting a lease that is now lost. That can be long ago if this
+ * daemon was stalled, or if grants had kept the lease.
+ */
 static uint64_t lease_end_ms(const struct protocol *p)
 {
     return p->lease.until_ms ? MIN(p->lease.until_ms, p->now_ms) : p->now_ms;
@@ -164,8 +251,9 @@ static void poll_links_if_stalled(struct protocol *p)
 /* Rule 5: revokes the lease when quorum is lost, and otherwise keeps renewing it. */
 void protocol_reconcile_lease(struct protocol *p)
 {
+    update_expiry(p);
     if (!may_be_quorate(p))
-        p->lease.until_ms = 0;
+        p->lease.until_ms = p->lease.expiry_ms = 0;
 
     bool has_lease = protocol_has_lease(p);
     track_lease_loss(p, has_lease);
@@ -173,7 +261,7 @@ void protocol_reconcile_lease(struct protocol *p)
     if (!has_lease)
         return;
     if (protocol_is_primary(p) || protocol_is_claiming(p)) {
-        protocol_wake_at(p, p->lease.until_ms - CONFIRM_MS);
+        protocol_wake_at(p, p->lease.expiry_ms - CONFIRM_MS);
         poll_links_if_stalled(p);
     }
 }
@@ -287,6 +375,14 @@ static bool may_be_superseded(const struct protocol *p, uint64_t since_ms)
     return has_elapsed(p, since_ms, p->config.ring_change_ms);
 }
 
+/* Rule 5: returns true if the replicas may have entered an interim ring by now. */
+static bool may_be_declared_down(const struct protocol *p)
+{
+    if (!protocol_allows_interim_ring(p) || p->lease.limit_ms == UINT64_MAX)
+        return false;
+    return has_elapsed(p, p->lease.limit_ms, p->config.node_down_after_ms - PROTOCOL_LEASE_MS);
+}
+
 /* Returns true if the command to disconnect clients has not been sent yet, or was lost. */
 static bool client_drop_is_due(const struct protocol *p)
 {
@@ -308,7 +404,7 @@ static void drop_waiting_clients(struct protocol *p)
         p->pause.drop_sequence = 0;
         return;
     }
-    if (!may_be_superseded(p, p->pause.partitioned_ms)) {
+    if (!may_be_superseded(p, p->pause.partitioned_ms) && !may_be_declared_down(p)) {
         if (p->pause.reasons & PROTOCOL_PAUSE_LEASE)
             protocol_wake_at(p, p->pause.partitioned_ms + p->config.ring_change_ms);
         return;

@@ -14,7 +14,7 @@
 static const uint8_t magic[2] = {'R', 'H'};
 
 struct field {
-    uint16_t at;         /* Offset in struct redis_message */
+    uint16_t at;         /* Offset in the struct */
     uint8_t size, width; /* Size in memory and on the wire */
     uint8_t max;         /* Highest value known to this build; 0 for no limit */
 };
@@ -92,9 +92,31 @@ static const struct field state_extension_fields[] = {{NUMBER(address.host)},
                                                       {NUMBER(state.display.totals.epoch)},
                                                       {NUMBER(state.display.totals.failovers)},
                                                       {NUMBER(state.display.totals.switchovers)},
-                                                      {NUMBER(state.display.totals.downtime_ms)}};
+                                                      {NUMBER(state.display.totals.downtime_ms)},
+                                                      {NUMBER(key)},
+                                                      {NUMBER(state.heartbeat.session)},
+                                                      {NUMBER(state.heartbeat.sequence)},
+                                                      {NUMBER(state.heartbeat.armed_epoch)},
+                                                      {NUMBER(state.heartbeat.unheard_node)},
+                                                      {NUMBER(state.heartbeat.longest_silence_ms)}};
 static const struct field tick_fields[] = {{NUMBER(tick_ms)}};
 static const struct field node_fields[] = {{NUMBER(node)}};
+
+/*
+ * A heartbeat begins with its magic and the length of its header, so that a later release can add
+ * fields. A complete state message follows the header if `has_entered` is set.
+ */
+static const uint8_t heartbeat_magic[2] = {'R', 'B'};
+#define HEARTBEAT_LENGTH_AT        2
+#define HEARTBEAT_FIELDS_AT        3
+#define HEARTBEAT(name, size, max) offsetof(struct redis_heartbeat, name), size, size, max
+static const struct field heartbeat_fields[] = {
+    {HEARTBEAT(from, 4, 0)},          {HEARTBEAT(session, 8, 0)},
+    {HEARTBEAT(to_session, 8, 0)},    {HEARTBEAT(number, 8, 0)},
+    {HEARTBEAT(sent_ms, 8, 0)},       {HEARTBEAT(echo_ms, 8, 0)},
+    {HEARTBEAT(granted_epoch, 8, 0)}, {HEARTBEAT(acknowledged, 8, 0)},
+    {HEARTBEAT(interim_ring, 8, 0)},  {HEARTBEAT(wants_reply, 1, 1)},
+    {HEARTBEAT(has_entered, 1, 1)}};
 
 struct cursor {
     uint8_t *out;      /* Buffer when encoding, otherwise NULL */
@@ -213,6 +235,52 @@ int redis_message_decode(const uint8_t *bytes, size_t length, struct redis_messa
     message->kind = (enum redis_message_kind)bytes[3];
     walk_message(&cursor, message);
     return cursor.failed ? -EBADMSG : 0;
+}
+
+int redis_heartbeat_encode(const struct redis_heartbeat *heartbeat, uint8_t *bytes, size_t size)
+{
+    struct cursor cursor = {.out = bytes, .size = size, .at = HEARTBEAT_FIELDS_AT};
+    struct redis_message message = {.kind = REDIS_MESSAGE_STATE};
+    int length;
+
+    if (size < HEARTBEAT_FIELDS_AT)
+        return -ENOSPC;
+    WALK(&cursor, heartbeat_fields, heartbeat);
+    if (cursor.failed)
+        return -ENOSPC;
+    memcpy(bytes, heartbeat_magic, sizeof(heartbeat_magic));
+    bytes[HEARTBEAT_LENGTH_AT] = (uint8_t)cursor.at;
+    if (!heartbeat->has_entered)
+        return (int)cursor.at;
+    message.state = heartbeat->state;
+    length = redis_message_encode(&message, bytes + cursor.at, size - cursor.at);
+    return length < 0 ? length : (int)cursor.at + length;
+}
+
+int redis_heartbeat_decode(const uint8_t *bytes, size_t length, struct redis_heartbeat *heartbeat)
+{
+    struct cursor cursor = {.in = bytes, .at = HEARTBEAT_FIELDS_AT};
+    struct redis_message message;
+    int rc;
+
+    memset(heartbeat, 0, sizeof(*heartbeat));
+    if (length < cursor.at || memcmp(bytes, heartbeat_magic, sizeof(heartbeat_magic)) != 0)
+        return -EBADMSG;
+    cursor.size = bytes[HEARTBEAT_LENGTH_AT];
+    if (cursor.size < cursor.at || cursor.size > length)
+        return -EBADMSG;
+    WALK(&cursor, heartbeat_fields, heartbeat);
+    if (cursor.failed)
+        return -EBADMSG;
+    if (!heartbeat->has_entered)
+        return 0;
+    rc = redis_message_decode(bytes + cursor.size, length - cursor.size, &message);
+    if (rc)
+        return rc;
+    if (message.kind != REDIS_MESSAGE_STATE)
+        return -EBADMSG;
+    heartbeat->state = message.state;
+    return 0;
 }
 
 int redis_replid_parse(const char *text, struct redis_replid *replid)

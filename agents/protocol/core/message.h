@@ -19,7 +19,8 @@
 #define REDIS_MESSAGE_VERSION 10
 #define REDIS_MEMBERS_MAX     16  /* Servers of one resource */
 #define REDIS_NODES_MAX       128 /* Cluster nodes, including those without a server */
-#define REDIS_MESSAGE_SIZE    704 /* Size in bytes of the longest message of this build */
+#define REDIS_MESSAGE_SIZE    768 /* Size in bytes of the longest message of this build */
+#define REDIS_HEARTBEAT_SIZE  (REDIS_MESSAGE_SIZE + 80) /* Likewise, of the longest heartbeat */
 
 /* A replication ID in binary form. All zero means none. */
 struct redis_replid {
@@ -137,6 +138,15 @@ struct redis_display_state {
     struct redis_totals totals;
 };
 
+/* The part of a state message that concerns heartbeats. Release 1.0.0 sends none of it. */
+struct redis_heartbeat_state {
+    uint64_t session;      /* Random number that identifies this run of the daemon */
+    uint64_t sequence;     /* Counts the state messages of the session */
+    uint64_t armed_epoch;  /* The primary of this epoch depends on our grants; 0 if disarmed */
+    uint32_t unheard_node; /* A peer with which heartbeats fail although corosync works, or 0 */
+    uint32_t longest_silence_ms; /* Of any peer that was heard again; 0 if none was ever heard */
+};
+
 /*
  * The complete state of one node. `keys` must directly follow `offset`, and `holders` must be last,
  * because policy/state_message.c compares messages bytewise.
@@ -187,6 +197,7 @@ struct redis_state_message {
     /* The position of what the server did load if `files_missing` is set, otherwise 0. It is shown
      * to the operator; no protocol rule depends on it. An epoch of 0 means that it is unknown. */
     uint64_t loaded_epoch, loaded_offset;
+    struct redis_heartbeat_state heartbeat;
     uint8_t holder_count;
     struct redis_holder holders[REDIS_MEMBERS_MAX];
 };
@@ -195,6 +206,11 @@ struct redis_state_message {
 struct redis_address {
     char host[64]; /* Numeric address; empty if unknown */
     uint32_t port;
+};
+
+/* The key with which a daemon authenticates its heartbeats. All zero means none. */
+struct redis_heartbeat_key {
+    uint8_t byte[32];
 };
 
 enum redis_message_kind {
@@ -207,7 +223,8 @@ enum redis_message_kind {
 
 struct redis_message {
     enum redis_message_kind kind;
-    struct redis_address address; /* Address of the sender's server, in a state message */
+    struct redis_address address;   /* Address of the sender's server, in a state message */
+    struct redis_heartbeat_key key; /* The sender's key, in a state message that CPG carries */
     union {
         struct redis_state_message state;
         /*
@@ -227,6 +244,25 @@ int redis_message_encode(const struct redis_message *message, uint8_t *bytes, si
  * the message is malformed.
  */
 int redis_message_decode(const uint8_t *bytes, size_t length, struct redis_message *message);
+
+/* A datagram from one daemon to another. It may be lost, delayed, duplicated or overtaken. */
+struct redis_heartbeat {
+    uint32_t from;                /* Node ID of the sender */
+    uint64_t session, to_session; /* Of the sender and of the receiver */
+    uint64_t number;              /* Counts the heartbeats of the sender's session */
+    uint64_t sent_ms;             /* On the sender's monotonic clock */
+    uint64_t echo_ms;             /* The last `sent_ms` of the receiver, or 0 */
+    uint64_t granted_epoch;       /* The echo renews the receiver's lease for this epoch, or 0 */
+    uint64_t acknowledged;        /* Sequence number of the receiver's last state message */
+    uint64_t interim_ring;        /* ID of the interim ring that is proposed or entered, or 0 */
+    bool wants_reply;
+    bool has_entered;                 /* The sender is in that ring */
+    struct redis_state_message state; /* Valid only if `has_entered` is set */
+};
+
+/* These work like their counterparts for messages. Authentication is left to the caller. */
+int redis_heartbeat_encode(const struct redis_heartbeat *heartbeat, uint8_t *bytes, size_t size);
+int redis_heartbeat_decode(const uint8_t *bytes, size_t length, struct redis_heartbeat *heartbeat);
 
 /* Compares two replication IDs. This is inline because it is on the simulation's hot path. */
 static inline bool redis_replid_equal(const struct redis_replid *a, const struct redis_replid *b)

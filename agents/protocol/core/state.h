@@ -12,18 +12,34 @@
 #include "protocol/core/events.h"
 #include "protocol/core/rank.h"
 
+/* The exchange of heartbeats with the present daemon of another node (heartbeat.c). */
+struct protocol_peer {
+    uint64_t heard_ms; /* When its last heartbeat arrived */
+    /* These are copied from that heartbeat. */
+    uint64_t number, sent_ms, echo_ms, acknowledged, interim_ring;
+    bool has_entered;
+    uint64_t granted_epoch, granted_ms; /* Its last grant, and our timestamp in it */
+    /* Heartbeats have worked in both directions, and have not failed since in a working ring. */
+    bool connected;
+    uint32_t probes_returned; /* Ticks that corosync has delivered since it became late */
+    uint64_t disconnected_ms; /* Since when it has not been connected */
+    uint64_t silence_ms;      /* How long it had not been heard at that time */
+    bool is_released;         /* Its daemon exited while our lease was valid (lease.c) */
+};
+
 /* What is known about one node. The entry is kept when the node leaves. */
 struct protocol_member {
     uint32_t id;
     char name[64];
-    bool in_ring;                    /* Member of the corosync ring */
-    bool in_group;                   /* Its redis-watch is in the CPG group */
-    bool left;                       /* Has left the ring since its last state message */
-    bool has_reported;               /* Has sent its state since it joined the group */
-    bool fresh;                      /* Has sent its state in the present ring */
-    bool has_state;                  /* `last` is valid */
-    uint64_t joined_ms;              /* When it joined the group */
-    uint64_t left_s;                 /* When it left the ring */
+    bool in_ring;       /* Member of the corosync ring */
+    bool in_group;      /* Its redis-watch is in the CPG group */
+    bool left;          /* Has left the ring since its last state message */
+    bool has_reported;  /* Has sent its state since it joined the group */
+    bool fresh;         /* Has sent its state in the present ring */
+    bool has_state;     /* `last` is valid */
+    uint64_t joined_ms; /* When it joined the group */
+    uint64_t left_s;    /* When it left the ring */
+    struct protocol_peer peer;
     struct redis_state_message last; /* Its most recent state message */
 };
 
@@ -185,9 +201,37 @@ struct protocol {
         uint32_t outage_ms; /* How long the node had been unreachable when detected, or 0 */
     } reachability;
 
+    /* Heartbeats (heartbeat.c). */
+    struct {
+        uint64_t number, sent_ms; /* Of the last heartbeats sent */
+        bool wants_reply;
+        bool is_awaited;         /* The next ones must be sent at once */
+        uint64_t event_ms;       /* Time of the previous event */
+        uint64_t resumed_ms;     /* When the last stall of this daemon ended */
+        uint64_t probe_since_ms; /* When the oldest outstanding probe of the ring was sent */
+        uint64_t probe_due_ms;   /* Earliest time for the next probe */
+        uint64_t granted_epoch;  /* The epoch whose primary gets our grants, or 0 */
+        uint64_t granted_since_ms;
+        uint64_t armed_sequence; /* The first state message that has reported `armed_epoch` */
+        /* See struct redis_heartbeat_state for these. */
+        uint64_t armed_epoch;
+        uint32_t unheard_node, longest_silence_ms;
+    } heartbeat;
+
+    /* The interim ring (interim_ring.c). While it lasts, `ring` and `member` describe it. */
+    struct {
+        uint64_t id;              /* Of the ring that this node proposes or has entered, or 0 */
+        uint32_t lost;            /* The silent primary's node; 0 unless this node has entered */
+        uint64_t epoch;           /* The epoch that the last interim ring has ended */
+        uint64_t silent_since_ms; /* When the primary of that epoch was last heard */
+        bool is_persisted;        /* This node has entered, and the end of that epoch is on disk */
+    } interim_ring;
+
     /* The lease and its enforcement (lease.c). */
     struct {
-        uint64_t until_ms;     /* Expiry time */
+        uint64_t expiry_ms;    /* Expiry time, derived from `until_ms` and from the grants */
+        uint64_t limit_ms;     /* Latest expiry that armed replicas allow; UINT64_MAX for any */
+        uint64_t until_ms;     /* Expiry time according to ticks and links */
         uint64_t tick_ms;      /* When the last valid tick was delivered */
         uint64_t tick_sent_ms; /* When the last tick was sent */
         uint64_t links_polled_ms;
@@ -413,6 +457,28 @@ void protocol_on_promoted(struct protocol *protocol);
 
 /* Returns true if the last primary's own daemon has reported this process state in this ring. */
 bool protocol_primary_is(const struct protocol *protocol, enum member_server state);
+
+/* Returns the number of corosync's ring, which differs from `ring.number` in an interim ring. */
+uint64_t protocol_corosync_ring(const struct protocol *protocol);
+
+/* Returns true if the heartbeats of `m` have stopped for 0.3 s, and corosync's ring is stalled. */
+bool protocol_is_silent(const struct protocol *protocol, const struct protocol_member *m);
+
+/*
+ * Returns true if so many nodes are silent that the rest of the ring cannot be quorate. A firewall
+ * or a dead daemon does not cause this, because neither stalls the ring.
+ */
+bool protocol_is_in_minority(const struct protocol *protocol);
+
+/* Returns true if the replicas' daemons alone are a quorum, and any two quorums share a node. */
+bool protocol_can_bind(const struct protocol *protocol);
+
+/* Returns true if a quorum of replicas is armed, so that the primary depends on their grants. */
+bool protocol_is_bound(const struct protocol *protocol);
+
+/* Fills in the heartbeat for the member `to`. Returns false if that node gets none. */
+bool protocol_make_heartbeat(const struct protocol *protocol, const struct protocol_member *to,
+                             struct redis_heartbeat *heartbeat);
 
 /* Returns true if the protocol allows clients to write to the local server. */
 bool protocol_accepts_writes(const struct protocol *protocol);

@@ -106,6 +106,15 @@ static void fill_record(const struct protocol *p, struct redis_state_message *st
     memcpy(state->holders, on_disk->holders, sizeof(state->holders));
 }
 
+/* Fills in the heartbeat fields, except for the sequence number, which changes when it is sent. */
+static void fill_heartbeat(const struct protocol *p, struct redis_heartbeat_state *heartbeat)
+{
+    heartbeat->session = p->config.session;
+    heartbeat->armed_epoch = p->heartbeat.armed_epoch;
+    heartbeat->unheard_node = p->heartbeat.unheard_node;
+    heartbeat->longest_silence_ms = p->heartbeat.longest_silence_ms;
+}
+
 /* Updates all fields of the outgoing message except those that redis-watch sets for display. */
 static void build_message(struct protocol *p)
 {
@@ -115,6 +124,7 @@ static void build_message(struct protocol *p)
     fill_server(p, state);
     fill_role(p, state);
     fill_record(p, state);
+    fill_heartbeat(p, &state->heartbeat);
     state->claim = protocol_is_claiming(p) ? p->claim.epoch : 0;
     state->early = p->early.promoted && protocol_is_primary(p);
     state->interim = state->early && protocol_is_interim_primary(p);
@@ -175,6 +185,11 @@ static bool has_urgent_change(const struct redis_state_message *state,
     urgent.holder_count = sent->holder_count;
     memcpy(urgent.holders, sent->holders, sizeof(urgent.holders));
     urgent.memory_capacity = sent->memory_capacity;
+    urgent.heartbeat.unheard_node = sent->heartbeat.unheard_node;
+    urgent.heartbeat.longest_silence_ms = sent->heartbeat.longest_silence_ms;
+    /* The primary of an ended epoch is paused anyway, so it is not waiting to be released. */
+    if (!state->heartbeat.armed_epoch && state->ended >= sent->heartbeat.armed_epoch)
+        urgent.heartbeat.armed_epoch = sent->heartbeat.armed_epoch;
     urgent.writable = sent->writable;
     urgent.switchover_target = state->switchover_target || sent->switchover_target;
     urgent.moving = state->moving || sent->moving;
@@ -214,7 +229,11 @@ void protocol_reconcile_state_message(struct protocol *p)
     }
     if (!message_is_due(p))
         return;
-    protocol_add_effect(p, PROTOCOL_EFFECT_SEND_STATE);
+    if (p->interim_ring.lost)
+        protocol_hasten_heartbeat(p);
+    else
+        protocol_add_effect(p, PROTOCOL_EFFECT_SEND_STATE);
+    p->outgoing.heartbeat.sequence++;
     p->sent.outgoing = p->outgoing;
     p->sent.at_ms = p->now_ms;
     p->sent.resend_count = p->ring.resend_count;

@@ -19,7 +19,7 @@ static void apply_reloadable_params(struct protocol_config *config,
     config->max_lag = (uint64_t)params->max_lag_bytes;
 }
 
-static int load_nodes(struct watch *watch)
+static int load_nodes(struct watch *watch, struct protocol_config *config)
 {
     struct votes votes;
     int rc = nodes_read(&watch->nodes);
@@ -35,6 +35,7 @@ static int load_nodes(struct watch *watch)
     if (watch->nodes.local >= watch->nodes.count)
         return -ENOENT;
     watch->smallest_quorum = votes_smallest_quorum(&votes);
+    config->has_equal_votes = votes_are_equal(&votes);
     log_info("a quorum needs at least %u of %zu nodes", watch->smallest_quorum, watch->nodes.count);
     return 0;
 }
@@ -46,7 +47,7 @@ int watch_config_load(struct watch *watch)
                                      .priority = (uint32_t)watch->server.priority,
                                      .current_ring = membership_read_persisted_ring(watch)};
     const struct nodes *nodes = &watch->nodes;
-    int rc = load_nodes(watch);
+    int rc = load_nodes(watch, &config);
 
     if (rc)
         return rc;

@@ -7,6 +7,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/corosync/quorum.h"
+#include "watch/cluster/heartbeats.h"
 #include "watch/core/node_map.h"
 #include "watch/pacemaker/attributes.h"
 #include <errno.h>
@@ -129,6 +130,7 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
     switch (message->kind) {
     case REDIS_MESSAGE_STATE:
         node_map_set_address(map, from.node, &message->address);
+        heartbeats_set_peer_key(membership->watch->heartbeats, from.node, &message->key);
         break;
     case REDIS_MESSAGE_GIVE_UP:
         log_notice("operator request: discard the data of %s", node_map_name(map, message->node));
@@ -152,6 +154,7 @@ void membership_send_state(struct membership *membership)
     const struct watch *watch = membership->watch;
     struct redis_message message = {.kind = REDIS_MESSAGE_STATE,
                                     .address.port = (uint32_t)watch->server.port,
+                                    .key = *heartbeats_key(watch->heartbeats),
                                     .state = watch->protocol.outgoing};
 
     snprintf(message.address.host, sizeof(message.address.host), "%.63s", watch->server.address);
@@ -201,7 +204,7 @@ static void on_quorum_unknown(void *data, int rc)
 
     log_warning("cannot determine whether this node has quorum: %s", strerror(-rc));
     watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_QUORUM,
-                                                .ring = watch->protocol.ring.number,
+                                                .ring = protocol_corosync_ring(&watch->protocol),
                                                 .quorate = false});
 }
 

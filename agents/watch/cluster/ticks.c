@@ -62,18 +62,22 @@ static void on_tick(void *data, struct cpg_group_member from, const void *bytes,
         ticks->shared_tick_ms = clock_ms();
     record_latency(ticks, (int64_t)event.message.tick_ms);
     /* The two groups may learn of a new ring at different times. A tick needs them to agree. */
-    if (ticks->ring == watch->protocol.ring.number)
+    if (ticks->ring == protocol_corosync_ring(&watch->protocol))
         watch_event(watch, &event);
+}
+
+void ticks_send_own(struct ticks *ticks)
+{
+    const struct redis_message message = {.kind = REDIS_MESSAGE_TICK,
+                                          .tick_ms = (uint64_t)clock_ms()};
+
+    (void)send_protocol_message(ticks->group, &message); /* The next tick serves as the retry. */
 }
 
 void ticks_send(struct ticks *ticks)
 {
-    int64_t now = clock_ms();
-    const struct redis_message message = {.kind = REDIS_MESSAGE_TICK, .tick_ms = (uint64_t)now};
-
-    if (ticks->shared_tick_ms && now < ticks->shared_tick_ms + SENDER_TIMEOUT_MS)
-        return;
-    (void)send_protocol_message(ticks->group, &message); /* The next tick serves as the retry. */
+    if (!ticks->shared_tick_ms || clock_ms() >= ticks->shared_tick_ms + SENDER_TIMEOUT_MS)
+        ticks_send_own(ticks);
 }
 
 struct ticks *ticks_open(struct watch *watch)

@@ -115,6 +115,8 @@ static bool has_node_list_changed(const struct node_map *map)
         return true;
     if (votes_smallest_quorum(&map->current_votes) != map->watch->smallest_quorum)
         return true;
+    if (votes_are_equal(&map->current_votes) != map->watch->protocol.config.has_equal_votes)
+        return true;
     for (size_t i = 0; i < current->count; i++) {
         const struct node *known = node_map_find(map, current->node[i].id);
 

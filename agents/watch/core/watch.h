@@ -65,6 +65,7 @@ struct watch {
     struct early_promotion *early_promotion;
     struct fencing_monitor *fencing_monitor;
     struct epoch_store *epoch_store;
+    struct heartbeats *heartbeats;
     struct membership *membership;
     struct ticks *ticks;
     struct address_monitor *address_monitor;

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The datagram that carries a heartbeat: the sender's node ID in four little-endian bytes, the
+ * encoded heartbeat, and an HMAC-SHA-256 of both under the sender's key. Only the node ID is read
+ * before that code has been verified. The protocol rejects replays by their session and number.
+ *
+ * This module does no I/O.
+ */
+#ifndef RHA_WATCH_CLUSTER_DATAGRAM_H
+#define RHA_WATCH_CLUSTER_DATAGRAM_H
+
+#include "protocol/core/message.h"
+
+#define DATAGRAM_SIZE 1232 /* The largest UDP payload that IPv6 never has to fragment. */
+
+/* Encodes and signs a heartbeat. Returns its length, -ENOSPC, or -EIO if libcrypto fails. */
+int datagram_write(const struct redis_heartbeat *heartbeat, const struct redis_heartbeat_key *key,
+                   uint8_t bytes[DATAGRAM_SIZE]);
+
+/* Returns the node that untrusted bytes claim to be from, or 0 if they are too short. */
+uint32_t datagram_sender(const uint8_t *bytes, size_t length);
+
+/*
+ * Verifies untrusted bytes with the key of their sender, and decodes them. Returns 0 on success,
+ * -EACCES if the code is wrong or the key is all zero, or an error of redis_heartbeat_decode().
+ */
+int datagram_read(const uint8_t *bytes, size_t length, const struct redis_heartbeat_key *key,
+                  struct redis_heartbeat *heartbeat);
+
+#endif
