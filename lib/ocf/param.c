@@ -74,7 +74,10 @@ static int parse_number(const char *text, const struct param *param, int64_t *fi
         return -EINVAL;
     if (__builtin_mul_overflow(count, unit->factor, &total))
         return -ERANGE;
-    if (total < param->min || total > param->max)
+
+    bool is_disabled = param->zero_disables && total == 0;
+
+    if (!is_disabled && (total < param->min || total > param->max))
         return -ERANGE;
     *field = total;
     return 0;
@@ -107,13 +110,15 @@ static int parse_value(const struct param *param, const char *text, void *values
 char *param_expected(const struct param *param)
 {
     const struct type *type = &types[param->type];
+    const char *zero = param->zero_disables ? "0, or " : "";
 
     if (!type->units)
         return xstrdup(type->description);
     if (param->max == INT64_MAX)
-        return xasprintf("%" PRId64 "%s or more%s", param->min, type->description, type->units);
-    return xasprintf("%" PRId64 " to %" PRId64 "%s%s", param->min, param->max, type->description,
-                     type->units);
+        return xasprintf("%s%" PRId64 "%s or more%s", zero, param->min, type->description,
+                         type->units);
+    return xasprintf("%s%" PRId64 " to %" PRId64 "%s%s", zero, param->min, param->max,
+                     type->description, type->units);
 }
 
 /*

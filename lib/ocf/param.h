@@ -31,6 +31,7 @@ struct param {
     const char *default_description; /* Description of a default that is computed at run time. */
     const char *default_typical;     /* Typical value of such a default, for tools, or NULL. */
     int64_t min, max;                /* Inclusive range of a number, in the unit of the field. */
+    bool zero_disables;              /* The value 0 is valid too, although it is below `min`. */
     const char *unique_group;        /* OCF unique-group, or NULL. */
     bool reloadable;
     const char *shortdesc;

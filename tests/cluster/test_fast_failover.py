@@ -150,8 +150,12 @@ def test_it_is_turned_off_and_added_to_a_running_cluster(fast, uses_crmsh):
         fast.node("n1").run(command)
     assert requires(fast) == set()
     fast.node("n1").run(["cibadmin", "--delete-all", "--force", "--xpath", "//nvpair[@name='requires']"])
+    fast.clear_probe_history()
+    fast.pcs("resource", "update", "redis", "node_down_after=0")
+    fast.settle()
     extend_setup(fast.lab, SETUP.replace(">redis.sh", "--crmsh >redis.crm") if uses_crmsh else SETUP)
     assert requires(fast) == primitives
+    assert fast.node("n1").output("crm_resource -r redis -g node_down_after") == "1000"
     assert "nothing to add" in output_of(fast, "n1", "redis-ha setup --fast-failover 2>&1")
     fast.settle()
     assert {name: fast.run_id(name) for name in fast.names} == run_ids

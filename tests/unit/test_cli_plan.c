@@ -236,7 +236,8 @@ static void test_fast_failover_is_set_on_every_primitive_and_on_no_clone(void **
     for (int uses_crmsh = 0; uses_crmsh <= 1; uses_crmsh++) {
         plan.uses_crmsh = uses_crmsh;
         assert_int_equal(count_of(render_cluster(), "requires=quorum"), 4);
-        assert_contains(render_cluster(), "ocf:redis-ha:redis meta requires=quorum");
+        assert_contains(render_cluster(),
+                        "ocf:redis-ha:redis node_down_after=1000 meta requires=quorum");
         assert_contains(render_cluster(), "/etc/redis-ha/auth meta requires=quorum");
         assert_contains(render_cluster(), "primary-in-sight meta requires=quorum");
         assert_contains(render_cluster(), "=24 \\\n    meta requires=quorum");
@@ -253,6 +254,31 @@ static void test_fast_failover_is_added_to_existing_resources(void **state)
     plan.wants_fast_failover = true;
     assert_true(plan_is_needed(&plan));
     assert_contains(render_cluster(), "resource meta redis requires=quorum");
+}
+
+static void test_node_down_after_needs_three_servers_and_no_vip_on_the_primary(void **state)
+{
+    plan.wants_fast_failover = true;
+    assert_lacks(render_cluster(), "node_down_after");
+    plan.wants_haproxy = true;
+    assert_contains(render_cluster(), "node_down_after=1000");
+    plan.is_voter[2] = true;
+    assert_lacks(render_cluster(), "node_down_after");
+}
+
+static void test_node_down_after_is_added_but_never_overwritten(void **state)
+{
+    plan.has.redis = true;
+    plan.has.vip = true;
+    plan.wants_fast_failover = true;
+    assert_true(plan_is_needed(&plan));
+    assert_contains(render_cluster(), "resource update redis node_down_after=1000");
+
+    plan.has.ban[2] = true;
+    assert_false(plan_is_needed(&plan));
+    plan.has.ban[2] = false;
+    plan.has.node_down_after = true;
+    assert_false(plan_is_needed(&plan));
 }
 
 static void test_redis_is_banned_from_voters(void **state)
@@ -399,6 +425,8 @@ int main(void)
         TEST(test_redis_is_banned_from_voters),
         TEST(test_fast_failover_is_set_on_every_primitive_and_on_no_clone),
         TEST(test_fast_failover_is_added_to_existing_resources),
+        TEST(test_node_down_after_needs_three_servers_and_no_vip_on_the_primary),
+        TEST(test_node_down_after_is_added_but_never_overwritten),
         TEST(test_second_redis_does_not_touch_the_first),
         TEST(test_opt_in_cluster_gets_location_constraints),
         TEST(test_haproxy_has_its_own_files_beside_other_services),

@@ -80,12 +80,45 @@ static bool shares_port(const struct plan *plan)
     return plan_adds_haproxy(plan) && plan->vip.ip && !plan->has.redis;
 }
 
+/* Returns true if clients will depend on a virtual IP that Pacemaker moves with the primary. */
+static bool has_vip_on_primary(const struct plan *plan)
+{
+    if (plan->declines_haproxy)
+        return true;
+    if (adds_vip(plan))
+        return !plan->wants_haproxy;
+    return plan->has.endpoint_on_primary && !moves_vip_to_haproxy(plan);
+}
+
+const char *plan_node_down_after_obstacle(const struct plan *plan)
+{
+    size_t server_count = 0;
+
+    for (size_t i = 0; i < plan->nodes.count; i++) {
+        if (!plan->is_voter[i] && !plan->has.ban[i])
+            server_count++;
+    }
+    if (server_count < 3)
+        return "it needs three or more Redis servers";
+    if (has_vip_on_primary(plan))
+        return "without HAProxy, clients wait until Pacemaker moves the virtual IP";
+    return NULL;
+}
+
+bool plan_sets_node_down_after(const struct plan *plan)
+{
+    if (!plan->wants_fast_failover || plan->has.node_down_after)
+        return false;
+    return !plan_node_down_after_obstacle(plan);
+}
+
 bool plan_is_needed(const struct plan *plan)
 {
     bool adds_service = !plan->has.redis || adds_sentinel(plan) || plan_adds_haproxy(plan);
     bool changes_vip = adds_vip(plan) || moves_vip_to_haproxy(plan) || plan_adds_readers(plan);
+    bool changes_failover = plan_changes_requires(plan) || plan_sets_node_down_after(plan);
 
-    return adds_service || changes_vip || plan_changes_requires(plan);
+    return adds_service || changes_vip || changes_failover;
 }
 
 /* ---- Template variables ---- */
@@ -212,8 +245,12 @@ static void add_coexistence(const struct plan *plan, struct strlist *variables)
 static void add_fast_failover(const struct plan *plan, struct strlist *variables)
 {
     bool is_wanted = plan->wants_fast_failover;
+    bool sets_timeout = plan_sets_node_down_after(plan);
 
     template_add_flag(variables, "is_fast_failover", is_wanted);
+    template_add_flag(variables, "updates_node_down_after", sets_timeout && plan->has.redis);
+    template_add(variables, "node_down_after",
+                 sets_timeout ? " node_down_after=" PLAN_NODE_DOWN_AFTER : "");
     template_add_flag(variables, "sets_load_threshold", plan_sets_load_threshold(plan));
     template_add(variables, "requires", is_wanted ? " requires=quorum" : "");
     template_add(variables, "meta_requires", is_wanted ? " meta requires=quorum" : "");

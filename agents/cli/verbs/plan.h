@@ -13,6 +13,8 @@
 #define PLAN_DEVICE "DEVICE"
 /* The most primitives that serve one Redis, including its virtual IPs. */
 #define PLAN_PRIMITIVES_MAX 16
+/* The value of node_down_after that --fast-failover sets, in milliseconds. */
+#define PLAN_NODE_DOWN_AFTER "1000"
 
 struct plan_address {
     const char *ip;            /* NULL if this virtual IP was not requested. */
@@ -32,6 +34,7 @@ struct plan {
     struct plan_address vip;     /* The virtual IP for clients. */
     struct plan_address readers; /* The read-only virtual IP. */
     bool wants_haproxy, wants_sentinel;
+    bool declines_haproxy;    /* The operator has given --no-haproxy. */
     bool wants_fast_failover; /* Our resources get requires=quorum. */
     bool uses_crmsh;          /* The output is for crmsh instead of pcs. */
     bool uses_valkey;         /* The nodes have Valkey instead of Redis. */
@@ -51,15 +54,18 @@ struct plan {
     /* What the CIB already contains. */
     struct {
         bool redis, sentinel, haproxy, vip, readers;
-        bool vip_on_primary;    /* The virtual IP is colocated with the primary. */
-        bool fencing;           /* Fencing is configured, or was deliberately disabled. */
-        bool custom_properties; /* A cluster property that setup would set already has a value. */
-        bool quorum_ignored;    /* The cluster has no-quorum-policy=ignore. */
-        bool quorum_freezes;    /* The cluster has no-quorum-policy=freeze. */
-        bool load_threshold;    /* An administrator has set that cluster property. */
-        bool other_services;    /* These may own haproxy.cfg, so our file is called redis.cfg. */
-        bool opt_in;            /* A resource runs only where a constraint allows it. */
-        bool blocking_defaults; /* Resource defaults keep new resources stopped or unmanaged. */
+        bool vip_on_primary;      /* The virtual IP is colocated with the primary. */
+        bool endpoint_on_primary; /* That or any other client endpoint is colocated with it. */
+        bool node_down_after;     /* Redis has that parameter, and it is not 0. */
+        bool ban[NODES_MAX];      /* A constraint keeps Redis off that node. */
+        bool fencing;             /* Fencing is configured, or was deliberately disabled. */
+        bool custom_properties;   /* A cluster property that setup would set already has a value. */
+        bool quorum_ignored;      /* The cluster has no-quorum-policy=ignore. */
+        bool quorum_freezes;      /* The cluster has no-quorum-policy=freeze. */
+        bool load_threshold;      /* An administrator has set that cluster property. */
+        bool other_services;      /* These may own haproxy.cfg, so our file is called redis.cfg. */
+        bool opt_in;              /* A resource runs only where a constraint allows it. */
+        bool blocking_defaults;   /* Resource defaults keep new resources stopped or unmanaged. */
     } has;
 };
 
@@ -73,6 +79,10 @@ bool plan_adds_fencing(const struct plan *plan);
 bool plan_sets_load_threshold(const struct plan *plan);
 /* Returns true if existing resources are to get requires=quorum. */
 bool plan_changes_requires(const struct plan *plan);
+/* Returns why node_down_after would not speed up a failover in this cluster, or NULL. */
+const char *plan_node_down_after_obstacle(const struct plan *plan);
+/* Returns true if the new or existing Redis resource is to get node_down_after. */
+bool plan_sets_node_down_after(const struct plan *plan);
 /* Returns true if the cluster lacks anything that was requested. */
 bool plan_is_needed(const struct plan *plan);
 

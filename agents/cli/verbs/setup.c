@@ -194,6 +194,7 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
     plan->uses_crmsh = strlist_lookup(&args->options, "crmsh");
     plan->wants_sentinel = strlist_lookup(&args->options, "sentinel");
     plan->wants_haproxy = wants_haproxy(plan, args);
+    plan->declines_haproxy = strlist_lookup(&args->options, "no-haproxy");
     plan->wants_fast_failover = strlist_lookup(&args->options, "fast-failover");
     setup_survey_memory(plan);
     if (validate_fast_failover(plan))
@@ -373,6 +374,54 @@ static void print_crmsh_requires(const struct plan *plan, int *step)
                                      shell_quoted(plan->waits_for_fencing[i])));
 }
 
+/*
+ * Prints the steps that load the configuration. Pacemaker 2.1.5 restarts a resource instead of
+ * reloading it while the result of a probe that found it running is on record.
+ */
+static void print_load_steps(const struct plan *plan, const char *file, int *step)
+{
+    const char *command = plan->uses_crmsh ? "crm configure load update" : "sh";
+    const char *redis = plan->redis.primitive;
+    bool reloads_redis = plan->has.redis && plan_sets_node_down_after(plan);
+
+    if (reloads_redis)
+        print_step(
+            step,
+            text_format(
+                "So that Pacemaker 2.1 does not restart Redis, run on one node: cibadmin "
+                "--delete-all --force --xpath "
+                "\"//lrm_rsc_op[@id='%s_last_failure_0'][@operation='monitor'][@interval='0']\"",
+                redis));
+    print_step(step, text_format("On one node, run: %s %s", command, file));
+    if (!plan->uses_crmsh)
+        return;
+    if (plan_changes_requires(plan))
+        print_crmsh_requires(plan, step);
+    if (reloads_redis)
+        print_step(
+            step,
+            text_format(
+                "On one node, run: crm_resource -r %s -p node_down_after -v " PLAN_NODE_DOWN_AFTER,
+                shell_quoted(redis)));
+}
+
+static void print_node_down_after_note(const struct plan *plan)
+{
+    if (plan_sets_node_down_after(plan))
+        fputs(
+            "With node_down_after=" PLAN_NODE_DOWN_AFTER
+            ", the failover does not wait for Corosync either. What you give up:\n"
+            "- A pause of the primary's node or network of more than 0.7 s can cause a failover.\n"
+            "Allow UDP between the nodes on the port number of Redis. To turn this off, set it to "
+            "0.\n",
+            stderr);
+    else if (!plan->has.node_down_after)
+        fprintf(stderr,
+                "The failover still waits for Corosync to detect the loss. node_down_after stays "
+                "off, because\n%s.\n",
+                plan_node_down_after_obstacle(plan));
+}
+
 static void print_fast_failover_note(const struct plan *plan)
 {
     fputs(
@@ -384,6 +433,7 @@ static void print_fast_failover_note(const struct plan *plan)
         "- Until it is fenced, a node may keep the virtual IP although another has taken it over."
         "\nTo turn this off, set requires=fencing on the same resources.\n",
         stderr);
+    print_node_down_after_note(plan);
     if (plan->has.quorum_freezes)
         fputs("With no-quorum-policy=freeze, a partitioned node keeps the virtual IP until it is "
               "fenced.\nPrefer no-quorum-policy=demote if your other services allow it.\n",
@@ -399,7 +449,6 @@ static void print_fast_failover_note(const struct plan *plan)
 static void print_instructions(const struct plan *plan)
 {
     const char *file = output_file_name(plan);
-    const char *command = plan->uses_crmsh ? "crm configure load update" : "sh";
     int step = 0;
 
     fputs("Corosync nodes:", stderr);
@@ -419,9 +468,7 @@ static void print_instructions(const struct plan *plan)
         print_step(&step, text_format("Make sure that redis.conf contains `bind * -::*` on every "
                                       "node, so that Redis listens on %s.",
                                       plan->readers.ip));
-    print_step(&step, text_format("On one node, run: %s %s", command, file));
-    if (plan->uses_crmsh && plan_changes_requires(plan))
-        print_crmsh_requires(plan, &step);
+    print_load_steps(plan, file, &step);
     if (plan_adds_haproxy(plan) && plan->has.vip_on_primary)
         print_step(&step, "Switch your clients to ports 6380 and 6381 of the virtual IP. Port 6379 "
                           "keeps working until you run\n   this setup command again, which lets "

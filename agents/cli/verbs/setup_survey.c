@@ -177,6 +177,27 @@ static void survey_requires(struct plan *plan, const struct cluster_status *cib)
         text_format("%s | %s | (%s)[starts-with(@type, 'IPaddr')]", services, readers, endpoints));
 }
 
+/* Finds what decides whether an existing Redis gets node_down_after. */
+static void survey_node_down_after(struct plan *plan, const struct cluster_status *cib)
+{
+    const char *redis = plan->redis.primitive;
+
+    plan->has.node_down_after = cluster_status_has(
+        cib,
+        CONFIGURATION "//primitive[@id='%s']/instance_attributes/nvpair[@name='node_down_after' "
+                      "and @value!='0' and @value!='']",
+        redis);
+    plan->has.endpoint_on_primary =
+        cluster_status_has(cib, "(%s)[instance_attributes/nvpair/@name='ip']",
+                           text_own(cib_endpoints_xpath(redis, true)));
+    for (size_t i = 0; i < plan->nodes.count; i++)
+        plan->has.ban[i] = cluster_status_has(
+            cib,
+            CONFIGURATION
+            "//rsc_location[@rsc='%s' and @node='%s' and @score='-INFINITY'][not(@role)]",
+            plan->redis.clone, plan->nodes.node[i].name);
+}
+
 int setup_survey_cluster(struct plan *plan)
 {
     cleanup_cluster_status struct cluster_status *cib = NULL;
@@ -199,6 +220,7 @@ int setup_survey_cluster(struct plan *plan)
     else
         survey_first_redis(plan, cib);
     survey_requires(plan, cib);
+    survey_node_down_after(plan, cib);
     return plan->readers.ip ? survey_readers(plan, cib) : CLI_DONE;
 }
 

@@ -104,6 +104,26 @@ const struct param redis_param_table[] = {
             "seconds.",
     },
     {
+        .name = "node_down_after",
+        .type = PARAM_MS,
+        .offset = FIELD(node_down_after_ms),
+        .default_text = "0",
+        .min = NODE_DOWN_AFTER_MIN_MS,
+        .max = 600000,
+        .zero_disables = true,
+        .reloadable = true,
+        .shortdesc = "Node loss detection timeout (ms)",
+        .longdesc =
+            "The time in milliseconds for which the primary's node may be silent before the other "
+            "nodes fail over without waiting for corosync. The value 0 disables this. A node that "
+            "is paused for nearly this long can cause a failover, and may acknowledge writes that "
+            "are lost when it resumes.\n\nThis parameter takes effect only if the primitive has "
+            "the meta attribute requires=quorum, early promotion is possible, the replicas' nodes "
+            "alone are a quorum, and the nodes can exchange UDP datagrams at the server's address "
+            "and port number. `redis-ha check` reports when it has no effect, and the lowest value "
+            "that would have been safe so far.",
+    },
+    {
         .name = "max_lag",
         .type = PARAM_BYTES,
         .offset = FIELD(max_lag_bytes),

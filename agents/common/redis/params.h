@@ -7,6 +7,8 @@
 
 #include "lib/ocf/ocf.h"
 
+#define NODE_DOWN_AFTER_MIN_MS 600
+
 struct redis_params {
     const char *binary; /* NULL selects redis-server or valkey-server, whichever is installed. */
     const char *config; /* NULL selects the distribution's redis.conf. */
@@ -15,7 +17,8 @@ struct redis_params {
     const char *address; /* NULL selects this node's address (common/address.h). */
     const char *auth_file;
     int64_t down_after_ms;
-    int64_t max_lag_bytes; /* 0 disables the limit. */
+    int64_t node_down_after_ms; /* 0 leaves the detection of a lost node to Corosync. */
+    int64_t max_lag_bytes;      /* 0 disables the limit. */
     bool early_promotion;
     bool tls;
     const char *tls_ca_file, *tls_cert_file, *tls_key_file;
