@@ -41,6 +41,7 @@ struct scheduler {
     struct {
         enum scheduler_topic topic;
         bool is_query;              /* A caller is waiting for the result. */
+        bool is_urgent;             /* It does not wait for the CIB to be quiet. */
         char version[VERSION_SIZE]; /* CIB version, or "" if it could not be read. */
         int64_t duration_ms; /* Computation time, or 0 if the cached result was still valid. */
     } job;
@@ -348,7 +349,7 @@ static int job_run(void *data)
     xmlFreeDoc(root ? root->doc : NULL);
     if (str_eq(version, cached_version))
         return 0;
-    if (!scheduler->job.is_query && !str_eq(version, previous))
+    if (!scheduler->job.is_urgent && !str_eq(version, previous))
         return 0; /* The CIB is not quiet yet. */
     root = read_cib(scheduler, 0);
     get_version(root, version);
@@ -417,13 +418,22 @@ static void job_done(void *data, int rc)
     start_next_job(scheduler, SCHEDULER_NOTHING);
 }
 
+/* Returns true if a node has just been lost, so that a promotion query is likely to follow. */
+static bool expects_promotion_query(const struct scheduler *scheduler)
+{
+    if (scheduler->prepared_topic != SCHEDULER_PROMOTION)
+        return false;
+    return scheduler->absent.id[0] && absent_nodes_have_changed(scheduler);
+}
+
 /*
  * Starts a job for a pending query if there is one, and otherwise prepares the result for
  * `idle_topic`.
  */
 static void start_next_job(struct scheduler *scheduler, enum scheduler_topic idle_topic)
 {
-    enum scheduler_topic topic = idle_topic;
+    bool expects_query = expects_promotion_query(scheduler);
+    enum scheduler_topic topic = expects_query ? SCHEDULER_PROMOTION : idle_topic;
 
     if (scheduler->promotion_pending)
         topic = SCHEDULER_PROMOTION;
@@ -437,6 +447,7 @@ static void start_next_job(struct scheduler *scheduler, enum scheduler_topic idl
     }
     scheduler->job.topic = topic;
     scheduler->job.is_query = scheduler->promotion_pending || scheduler->failure_pending;
+    scheduler->job.is_urgent = scheduler->job.is_query || expects_query;
     (void)worker_start(scheduler->worker, job_run, job_done);
 }
 
@@ -461,6 +472,8 @@ void scheduler_set_absent_nodes(struct scheduler *scheduler,
                                 const struct scheduler_absent_nodes *absent)
 {
     scheduler->absent = *absent;
+    if (expects_promotion_query(scheduler))
+        start_next_job(scheduler, SCHEDULER_NOTHING);
 }
 
 void scheduler_query_promotion(struct scheduler *scheduler, uint64_t number)

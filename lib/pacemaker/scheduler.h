@@ -86,7 +86,8 @@ struct scheduler *scheduler_open(struct loop *loop, const struct scheduler_query
 void scheduler_prepare(struct scheduler *scheduler, enum scheduler_topic topic);
 /*
  * Makes later predictions of a promotion treat these nodes as lost. The CIB shows a lost node as
- * online until a DC has recorded its loss, which takes seconds if that node was the DC.
+ * online until a DC has recorded its loss, which takes seconds if that node was the DC. If the
+ * promotion result is being kept up to date, a lost node has it prepared again immediately.
  */
 void scheduler_set_absent_nodes(struct scheduler *scheduler,
                                 const struct scheduler_absent_nodes *absent);

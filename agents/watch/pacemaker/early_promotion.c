@@ -85,6 +85,17 @@ static enum scheduler_topic next_topic(const struct protocol *p)
 }
 
 /*
+ * Returns true if the scheduler should treat a node as lost. A silent primary counts before it has
+ * left the ring, so that the result is ready when node_down_after expires.
+ */
+static bool is_absent(const struct protocol *p, const struct protocol_member *m)
+{
+    if (!m->in_ring)
+        return true;
+    return m == protocol_writable_primary(p) && protocol_is_silent(p, m);
+}
+
+/*
  * Gives the scheduler Corosync's membership, which the CIB can lag behind. Without requires=quorum
  * no promotion depends on that, because the loss of a node is left to Pacemaker.
  */
@@ -96,7 +107,7 @@ static void update_absent_nodes(const struct watch *watch)
     size_t count = 0;
 
     for_each_member (p, m) {
-        if (applies && !m->in_ring && count < ARRAY_SIZE(absent.id))
+        if (applies && is_absent(p, m) && count < ARRAY_SIZE(absent.id))
             absent.id[count++] = m->id;
     }
     scheduler_set_absent_nodes(watch->scheduler, &absent);
