@@ -16,6 +16,8 @@ static void apply_reloadable_params(struct protocol_config *config,
                                     const struct redis_params *params)
 {
     config->down_after_ms = (uint32_t)params->down_after_ms;
+    /* Without early promotion, an interim ring could depose a primary but never replace it. */
+    config->node_down_after_ms = params->early_promotion ? (uint32_t)params->node_down_after_ms : 0;
     config->max_lag = (uint64_t)params->max_lag_bytes;
 }
 
@@ -72,10 +74,12 @@ int watch_config_reload(struct watch *watch)
         return rc;
     apply_reloadable_params(&watch->protocol.config, &params);
     watch->params.early_promotion = params.early_promotion;
+    watch->params.node_down_after_ms = params.node_down_after_ms;
     (void)redis_server_reload(&watch->server);
-    log_notice("reloaded parameters: down_after is %lld ms, max_lag %lld bytes, early_promotion %s",
+    log_notice("reloaded parameters: down_after is %lld ms, max_lag %lld bytes, early_promotion "
+               "%s, node_down_after %lld ms",
                (long long)params.down_after_ms, (long long)params.max_lag_bytes,
-               params.early_promotion ? "true" : "false");
+               params.early_promotion ? "true" : "false", (long long)params.node_down_after_ms);
     watch_signal_event(watch, PROTOCOL_EVENT_WAKE);
     return 0;
 }

@@ -37,7 +37,7 @@ struct local_server {
 
 struct watch {
     struct ocf_context context; /* The same context as in the agent's actions. */
-    struct redis_params params; /* A reload updates early_promotion here, and protocol.config. */
+    struct redis_params params; /* A reload updates some of these, and protocol.config. */
     struct redis_server server; /* The local server's address, configuration and credentials. */
     struct nodes nodes;         /* The node list at startup. */
     uint32_t smallest_quorum;   /* In nodes, at startup; see votes_smallest_quorum(). */
