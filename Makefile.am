@@ -153,6 +153,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/common/announcement.c agents/common/announcement.h \
 	agents/common/state_file.c agents/common/state_file.h \
 	agents/common/process.c agents/common/process.h \
+	agents/common/relay.c agents/common/relay.h \
 	agents/common/risk.c agents/common/risk.h \
 	agents/common/redis/watch_client.c agents/common/redis/watch_client.h \
 	agents/redis/crash_report.c \

@@ -9,6 +9,7 @@
 
 #include "common/blocked.h"
 #include "common/drain_messages.h"
+#include "common/relay.h"
 #include "lib/base/log.h"
 #include "lib/corosync/cpg_group.h"
 #include "lib/pacemaker/cib.h"
@@ -417,27 +418,35 @@ static void handle_resignation(struct haproxy_updater *updater, const char *reso
     verify_after(updater, SUCCESSOR_MS);
 }
 
+/* Switches to an announced primary. Any other message, or an outdated one, is ignored. */
+static void handle_announcement(void *data, const void *bytes, size_t length)
+{
+    struct haproxy_updater *updater = data;
+    const struct haproxy_primary *changed;
+    struct announcement announcement;
+
+    if (announcement_read(bytes, length, &announcement))
+        return;
+    changed = haproxy_primaries_announce(&updater->primaries, &announcement);
+    if (!changed)
+        return;
+    queue_update(updater, ROUTE_PROMOTION, changed, NULL);
+    verify_after(updater, VERIFY_MS);
+}
+
 static void on_message(void *data, struct cpg_group_member from, const void *bytes, size_t length)
 {
     struct haproxy_updater *updater = data;
     cleanup_free char *text = strndup(bytes, length);
     char resource[ANNOUNCEMENT_NAME_SIZE];
-    struct announcement announcement;
     uint64_t epoch, number;
 
-    if (announcement_read(bytes, length, &announcement) == 0) {
-        const struct haproxy_primary *changed =
-            haproxy_primaries_announce(&updater->primaries, &announcement);
-
-        if (!changed)
-            return;
-        queue_update(updater, ROUTE_PROMOTION, changed, NULL);
-        verify_after(updater, VERIFY_MS);
-    } else if (resignation_read(bytes, length, resource, &epoch)) {
+    if (resignation_read(bytes, length, resource, &epoch))
         handle_resignation(updater, resource, epoch);
-    } else if (sscanf(text, DRAIN_REQUEST_SCAN, resource, &epoch, &number) == 3) {
+    else if (sscanf(text, DRAIN_REQUEST_SCAN, resource, &epoch, &number) == 3)
         handle_drain_request(updater, resource, epoch, number);
-    }
+    else
+        handle_announcement(updater, bytes, length);
 }
 
 static void send_hello(struct haproxy_updater *updater)
@@ -548,4 +557,5 @@ void haproxy_updater_open(struct loop *loop, const struct ocf_context *context,
     updater->periodic = loop_timer_new(loop, on_periodic_timer, updater);
     loop_timer_start(updater->periodic, PERIODIC_MS);
     updater->group = cpg_group_open(loop, HELPER_CPG_GROUP, &events, updater);
+    relay_listen(loop, context->run_dir, handle_announcement, updater);
 }

@@ -15,6 +15,7 @@
  */
 #include "common/announcement.h"
 #include "common/helper.h"
+#include "common/relay.h"
 #include "config.h"
 #include "lib/base/log.h"
 #include "lib/corosync/cpg_group.h"
@@ -559,26 +560,31 @@ static void poll_sentinel(void *data)
                                    "sentinel");
 }
 
-/* ---- messages from the CPG group ---- */
+/* ---- messages from the CPG group and the local redis-watch ---- */
 
-static void on_message(void *data, struct cpg_group_member from, const void *bytes, size_t length)
+static void handle_announcement(void *data, const void *bytes, size_t length)
 {
     struct feed *feed = data;
-    const struct announcement *announcement;
+    const struct announcement *announcement = announcement_receive(&feed->known, bytes, length);
     bool was_primary;
 
-    if (receive_peer(feed, from.node, bytes, length))
-        return;
-    announcement = announcement_receive(&feed->known, bytes, length);
     if (!announcement)
         return;
     was_primary = announcement->previous < announcement->count &&
                   str_eq(announcement->server[announcement->previous].node, feed->context.node);
-    log_info("%s is the primary of %s since epoch %" PRIu64 ", announced by node %u",
-             announcement->server[0].node, announcement->resource, announcement->epoch, from.node);
+    log_info("%s is the primary of %s since epoch %" PRIu64, announcement->server[0].node,
+             announcement->resource, announcement->epoch);
     feed->tasks[announcement - feed->known.latest] =
         (struct task){.disconnects_left = was_primary ? DISCONNECT_ROUNDS : 0};
     poll_sentinel(feed);
+}
+
+static void on_message(void *data, struct cpg_group_member from, const void *bytes, size_t length)
+{
+    struct feed *feed = data;
+
+    if (!receive_peer(feed, from.node, bytes, length))
+        handle_announcement(feed, bytes, length);
 }
 
 /* ---- startup and exit ---- */
@@ -595,6 +601,7 @@ static int feed_open(void *data)
     feed->manager = helper_attributes_open(feed->loop, "Sentinel's state");
     feed->worker = worker_new(feed->loop, feed);
     feed->group = cpg_group_open(feed->loop, HELPER_CPG_GROUP, &events, feed);
+    relay_listen(feed->loop, feed->context.run_dir, handle_announcement, feed);
     loop_timer_start(feed->poll_timer, 0);
     return 0;
 }

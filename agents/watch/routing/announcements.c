@@ -4,10 +4,15 @@
  * writes until it may accept them. With min-replicas-to-write it would reject them instead, so the
  * announcement then waits briefly for a replica. It is repeated whenever the group's membership
  * changes, for daemons that have missed it.
+ *
+ * In an interim ring the group delivers nothing, so every watch relays the announcement to the
+ * helper daemons of its own node. They ignore the messages of earlier epochs that Corosync may
+ * still deliver afterwards.
  */
 #include "watch/routing/announcements.h"
 
 #include "common/announcement.h"
+#include "common/relay.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/corosync/cpg_group.h"
@@ -21,7 +26,11 @@
 #include <errno.h>
 #include <string.h>
 
-#define RETRY_MS 5
+#define RETRY_MS         5
+#define STALLED_RETRY_MS 100 /* The interval after REPLICA_WAIT_MS. */
+#define RELAY_REPEAT_MS                                                                            \
+    500 /* A restarted helper daemon learns of the primary within this time.                       \
+         */
 /* After this, clients are sent here even without a replica, since no other server is writable. */
 #define REPLICA_WAIT_MS 500
 
@@ -37,6 +46,12 @@ struct announcer {
     int64_t pending_since_ms;  /* The time of that promotion, or 0 once it has been announced. */
     uint64_t announced_epoch;  /* The epoch that was last announced, or 0 after a resignation. */
     bool needs_repeat;
+
+    struct {
+        uint64_t epoch;  /* The latest epoch whose primary was seen in an interim ring. */
+        int64_t seen_ms; /* When it was first seen. */
+        int64_t due_ms;  /* When its announcement is relayed next. */
+    } relay;
 };
 
 /* ---- Sending ---- */
@@ -51,31 +66,40 @@ static void add_server(struct node_map *map, uint32_t node, struct announcement 
 }
 
 /*
- * Announces the local server as the primary of `epoch`. The clients of node `previous` have to
- * move, unless it is 0. Returns 0 on success, or a negative errno.
+ * Formats the announcement of node `primary` for `epoch`. The clients of node `previous` have to
+ * move, unless it is 0. Returns the length of the text, or a negative errno.
  */
-static int announce(struct announcer *announcer, uint64_t epoch, uint32_t previous)
+static int format_announcement(const struct watch *watch, uint32_t primary, uint64_t epoch,
+                               uint32_t previous, char text[ANNOUNCEMENT_MAX])
 {
-    const struct watch *watch = announcer->watch;
     struct announcement announcement = {.epoch = epoch, .previous = ANNOUNCEMENT_SERVERS_MAX};
-    uint32_t self = watch->protocol.config.self;
-    char bytes[ANNOUNCEMENT_MAX];
-    int length, rc;
 
     snprintf(announcement.resource, sizeof(announcement.resource), "%s", watch->context.instance);
-    add_server(watch->node_map, self, &announcement);
+    add_server(watch->node_map, primary, &announcement);
+    if (!announcement.count)
+        return -ENOENT;
     for (size_t i = 0; i < watch->nodes.count; i++) {
         uint32_t node = watch->nodes.node[i].id;
 
         if (announcement.count >= ANNOUNCEMENT_SERVERS_MAX)
             break;
-        if (node == self)
+        if (node == primary)
             continue;
         if (node == previous)
             announcement.previous = announcement.count;
         add_server(watch->node_map, node, &announcement);
     }
-    length = announcement_write(&announcement, bytes, sizeof(bytes));
+    return announcement_write(&announcement, text, ANNOUNCEMENT_MAX);
+}
+
+/* Announces the local server to the group. Returns 0 on success, or a negative errno. */
+static int announce(struct announcer *announcer, uint64_t epoch, uint32_t previous)
+{
+    const struct watch *watch = announcer->watch;
+    char bytes[ANNOUNCEMENT_MAX];
+    int length = format_announcement(watch, watch->protocol.config.self, epoch, previous, bytes);
+    int rc;
+
     if (length < 0)
         return length;
     rc = cpg_group_send(announcer->group, bytes, (size_t)length);
@@ -95,15 +119,15 @@ static bool lacks_replicas(const struct protocol *p)
 
 static void announce_pending_promotion(struct announcer *announcer)
 {
+    bool is_overdue = clock_ms() >= announcer->pending_since_ms + REPLICA_WAIT_MS;
     int rc = -EAGAIN;
 
     if (!announcer->pending_since_ms)
         return;
-    if (!lacks_replicas(&announcer->watch->protocol) ||
-        clock_ms() >= announcer->pending_since_ms + REPLICA_WAIT_MS)
+    if (!lacks_replicas(&announcer->watch->protocol) || is_overdue)
         rc = announce(announcer, announcer->promoted_epoch, announcer->previous_primary);
     if (rc == -EAGAIN) {
-        loop_timer_start(announcer->retry_timer, RETRY_MS);
+        loop_timer_start(announcer->retry_timer, is_overdue ? STALLED_RETRY_MS : RETRY_MS);
         return;
     }
     announcer->pending_since_ms = 0;
@@ -167,6 +191,44 @@ static bool was_just_promoted(const struct announcer *announcer)
     return epoch == p->claim.epoch && epoch != announcer->promoted_epoch;
 }
 
+/* Returns true if the new primary may still reject writes for a lack of replicas. */
+static bool may_lack_replicas(const struct watch *watch, const struct protocol_member *primary)
+{
+    if (primary->id == watch->protocol.config.self)
+        return lacks_replicas(&watch->protocol);
+    return watch->server.min_replicas > 0 &&
+           primary->last.display.status != PROTOCOL_STATUS_PRIMARY;
+}
+
+/* Relays the primary of an interim ring. Heartbeats cause enough events to need no timer here. */
+static void relay_announcement(struct announcer *announcer)
+{
+    const struct watch *watch = announcer->watch;
+    const struct protocol_member *primary = protocol_writable_primary(&watch->protocol);
+    const struct redis_timeline *newest = protocol_newest_timeline(&watch->protocol);
+    int64_t now_ms = clock_ms();
+    char text[ANNOUNCEMENT_MAX];
+    int length;
+
+    if (!primary || primary->last.interim || newest->primary != primary->id)
+        return;
+    if (announcer->relay.epoch != newest->epoch) {
+        announcer->relay.epoch = newest->epoch;
+        announcer->relay.seen_ms = now_ms;
+        announcer->relay.due_ms = now_ms;
+    }
+    if (now_ms < announcer->relay.due_ms)
+        return;
+    if (may_lack_replicas(watch, primary) && now_ms < announcer->relay.seen_ms + REPLICA_WAIT_MS)
+        return;
+    announcer->relay.due_ms = now_ms + RELAY_REPEAT_MS;
+    length = format_announcement(watch, primary->id, newest->epoch, newest->from, text);
+    if (length < 0)
+        return;
+    relay_send(text, (size_t)length);
+    haproxy_fallback_on_message(announcer->haproxy_fallback, text);
+}
+
 void announcer_update(struct announcer *announcer)
 {
     const struct protocol *p = &announcer->watch->protocol;
@@ -181,6 +243,8 @@ void announcer_update(struct announcer *announcer)
         announcer->pending_since_ms = 0;
     resign_if_deposed(announcer);
     announce_pending_promotion(announcer);
+    if (p->interim_ring.lost)
+        relay_announcement(announcer);
 
     /* HAProxy blocks a primary that was not announced, so retry as long as it accepts writes. */
     bool was_missed = !announcer->pending_since_ms && announcer->announced_epoch != newest->epoch;

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Carries announcements (announcement.h) from redis-watch to the other helper daemons of its own
+ * node while Corosync delivers nothing. Each receiver has a Unix datagram socket in its run
+ * directory, which only root can access. Release 1.0.0 has no such socket.
+ */
+#ifndef RHA_COMMON_RELAY_H
+#define RHA_COMMON_RELAY_H
+
+#include "lib/loop/loop.h"
+
+/* Receives one message on the loop. The bytes are valid only during the call. */
+typedef void (*relay_fn)(void *data, const void *bytes, size_t length);
+
+/*
+ * Receives relayed messages until the process exits. A failure is only logged, because the same
+ * messages arrive later through Corosync.
+ */
+void relay_listen(struct loop *loop, const char *run_dir, relay_fn fn, void *data);
+
+/* Sends a message to every receiver on this node. It never blocks, and skips a dead or hung one. */
+void relay_send(const void *bytes, size_t length);
+
+#endif
