@@ -107,6 +107,9 @@ void check_interim_ring(struct sim *sim, int node)
     /* A daemon that has lost its corosync is paused, and sends no heartbeats. */
     if (!fault || fault->kind == FAULT_SPLIT || fault->kind == FAULT_COROSYNC_KILL)
         return;
+    /* Any fault may have got the node fenced. */
+    if (!sim->node[sim->node[node].watch.protocol.interim_ring.lost - 1].up)
+        return;
 
     bool is_pause = fault->kind == FAULT_FREEZE || fault->kind == FAULT_PARTITION_NODE;
     bool is_short = is_pause && fault->length + 300 * MS < sim->node_down_after;
@@ -117,17 +120,20 @@ void check_interim_ring(struct sim *sim, int node)
 /* Checks that a silent primary stops within a lease, and is replaced without corosync. */
 static void check_silent_primary(struct sim *sim, const struct sim_fault *fault)
 {
+    uint64_t entered_at = fault->at + sim->node_down_after + 10 * MS;
     /* This allows for a few slow or negative replies of the scheduler. */
-    uint64_t replaced_at = fault->at + sim->node_down_after + 4 * SECOND;
+    uint64_t replaced_at = entered_at + 4 * SECOND;
 
     if (sim->now > fault->at + PROTOCOL_LEASE_MS * MS && server_accepts(sim, fault->node))
         sim_violation(sim, "partitioned primary stops", "n%d accepts writes", fault->node + 1);
     for (int i = 0; i < sim_servers(sim); i++)
         if (!sim->node[i].server.priority)
             return;
-    if (!sim->node_down_after || sim->now < replaced_at || sim->now > fault->at + sim->ring_change)
+    if (!sim->node_down_after || sim->now > fault->at + sim->ring_change)
         return;
-    if (sim->now > sim->served_at + 300 * MS)
+
+    bool has_not_entered = sim->now > entered_at && !sim->counters[COUNTER_INTERIM_RINGS];
+    if (has_not_entered || (sim->now > replaced_at && sim->now > sim->served_at + 300 * MS))
         sim_violation(sim, "failover", "writes wait for corosync to miss n%d", fault->node + 1);
 }
 

@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Tests the lease by grants, the arming of replicas, and the interim ring.
+ */
+#include "heartbeat_machine.h"
+
+/* ---- The primary ---- */
+
+static void bound_primary_pauses_whatever_corosync_reports(void **unused)
+{
+    start_bound(SELF);
+    pass(300, RING | LINKS);
+    assert_false(protocol_accepts_writes(&machine));
+}
+
+static void one_replica_keeps_the_lease_through_a_stall(void **unused)
+{
+    start_bound(SELF);
+    pass(66000, N2);
+    assert_false(was_seen(PROTOCOL_EFFECT_PAUSE));
+}
+
+/* A short hiccup during a long stall must not pause writes until the new ring has formed. */
+static void grant_restores_an_expired_lease(void **unused)
+{
+    start_bound(SELF);
+    pass(600, 0);
+    assert_false(protocol_accepts_writes(&machine));
+    pass(20, N2);
+    assert_true(protocol_accepts_writes(&machine));
+}
+
+static void grants_do_not_count_if_the_rest_is_a_quorum(void **unused)
+{
+    start_with_sessions(SELF);
+    machine.config.node_count = 4;
+    pass(500, N2);
+    assert_false(protocol_accepts_writes(&machine));
+}
+
+static void daemons_that_exit_release_the_primary(void **unused)
+{
+    start_bound(SELF);
+    inject_members(machine.now_ms, PROTOCOL_EVENT_GROUP, 1, 1);
+    pass(2000, RING);
+    assert_false(was_seen(PROTOCOL_EFFECT_PAUSE));
+}
+
+/* Node 3 may have helped to promote node 2, whose report is still queued. */
+static void daemon_that_exits_after_the_limit_releases_nothing(void **unused)
+{
+    start_bound(SELF);
+    pass(1500, 0);
+    inject_members(machine.now_ms, PROTOCOL_EVENT_GROUP, 1, 2);
+    pass(100, RING);
+    assert_false(protocol_accepts_writes(&machine));
+}
+
+static void clients_are_dropped_when_a_successor_may_exist(void **unused)
+{
+    start_bound(SELF);
+    pass(800, LINKS);
+    assert_false(was_seen(PROTOCOL_EFFECT_DROP_CLIENTS));
+    pass(200, LINKS);
+    assert_true(was_seen(PROTOCOL_EFFECT_DROP_CLIENTS));
+}
+
+static void returning_primary_steps_down_without_corosync(void **unused)
+{
+    start_bound(SELF);
+    beat[2].has_entered = true;
+    beat[2].state.newest = (struct redis_timeline){.epoch = 2, .replid = {{8}}, .primary = 2};
+    pass(50, N2);
+    assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
+}
+
+static void only_a_stalled_ring_makes_a_minority(void **unused)
+{
+    start_bound(SELF);
+    pass(1000, N2);
+    assert_false(protocol_is_in_minority(&machine));
+    pass(310, 0);
+    assert_true(protocol_is_in_minority(&machine));
+
+    start_bound(SELF);
+    for (int i = 0; i < 400; i++) {
+        pass(STEP_MS, RING);
+        assert_false(protocol_is_in_minority(&machine));
+    }
+    assert_int_not_equal(machine.outgoing.heartbeat.unheard_node, 0);
+}
+
+static void silence_is_reported_once_it_has_ended(void **unused)
+{
+    start_bound(SELF);
+    pass(680, N2);
+    assert_int_equal(machine.outgoing.heartbeat.longest_silence_ms, 50);
+    hear(3);
+    assert_int_equal(machine.outgoing.heartbeat.longest_silence_ms, 700);
+}
+
+/* ---- A replica ---- */
+
+static void replica_arms_only_after_its_grant_has_arrived(void **unused)
+{
+    start_bound(2);
+    peer[2].epoch = peer[2].newest.epoch = 2;
+    inject_state(machine.now_ms, 2, &peer[2]);
+    assert_int_equal(heartbeat_for(2).granted_epoch, 2);
+    assert_int_equal(machine.outgoing.heartbeat.armed_epoch, 0);
+    pass(200, ALL);
+    assert_int_equal(machine.outgoing.heartbeat.armed_epoch, 2);
+}
+
+static void replica_that_is_no_quorum_does_not_arm(void **unused)
+{
+    start_bound(2);
+    inject_members(machine.now_ms, PROTOCOL_EVENT_GROUP, 1, 2);
+    assert_int_equal(machine.outgoing.heartbeat.armed_epoch, 0);
+}
+
+static void replica_disarms_if_the_ring_turns(void **unused)
+{
+    start_bound(2);
+    pass(260, RING | N3);
+    assert_int_equal(machine.sent.outgoing.heartbeat.armed_epoch, 0);
+    pass(2000, N3);
+    assert_int_equal(heartbeat_for(3).interim_ring, 0);
+}
+
+static void replays_do_not_hide_a_silent_primary(void **unused)
+{
+    struct redis_heartbeat from_old_daemon, for_old_daemon;
+
+    start_bound(2);
+    from_old_daemon = for_old_daemon = beat[2];
+    from_old_daemon.number = for_old_daemon.number = 99999;
+    from_old_daemon.session = for_old_daemon.to_session = 7;
+    pass(900, N3);
+    inject_heartbeat(&beat[2]);
+    inject_heartbeat(&from_old_daemon);
+    inject_heartbeat(&for_old_daemon);
+    pass(100, N3);
+    assert_int_not_equal(heartbeat_for(3).interim_ring, 0);
+}
+
+static void no_proposal_unless_the_primary_knew_of_the_arming(void **unused)
+{
+    start_with_sessions(2);
+    peers_acknowledge = false;
+    pass(500, ALL);
+    pass(2000, N3);
+    assert_int_equal(heartbeat_for(3).interim_ring, 0);
+}
+
+static void no_proposal_without_the_operators_consent_or_equal_votes(void **unused)
+{
+    for (int lacking = 0; lacking < 3; lacking++) {
+        start_bound(2);
+        machine.config.node_down_after_ms = lacking == 0 ? 0 : 1000;
+        machine.config.requires_quorum = lacking != 1;
+        machine.config.has_equal_votes = lacking != 2;
+        pass(2000, N3);
+        assert_int_equal(heartbeat_for(3).interim_ring, 0);
+    }
+}
+
+static void no_proposal_while_a_slow_ring_still_turns(void **unused)
+{
+    start_bound(2);
+    pass(900, N3);
+    pass(STEP_MS, RING | N3);
+    pass(200, N3);
+    assert_int_equal(heartbeat_for(3).interim_ring, 0);
+}
+
+static void own_stall_does_not_count_as_silence(void **unused)
+{
+    start_bound(2);
+    wake(machine.now_ms + 5000);
+    pass(990, N3);
+    assert_int_equal(heartbeat_for(3).interim_ring, 0);
+}
+
+/* ---- The interim ring ---- */
+
+static void replica_does_not_enter_alone(void **unused)
+{
+    start_bound(2);
+    pass(1500, N3);
+    beat[3].interim_ring = heartbeat_for(3).interim_ring + 1;
+    pass(100, N3);
+    assert_false(was_seen(PROTOCOL_EFFECT_SEAL));
+}
+
+static void entering_ends_the_grants_for_good(void **unused)
+{
+    enter_interim_ring();
+    inject_state(machine.now_ms, 2, &peer[2]);
+    assert_int_equal(machine.interim_ring.lost, 0);
+    assert_int_equal(machine.ring.number, 1);
+    pass(200, ALL);
+    assert_int_equal(heartbeat_for(2).granted_epoch, 0);
+}
+
+static void entry_is_persisted_before_it_counts(void **unused)
+{
+    enter_interim_ring();
+    pass(100, N3);
+    assert_false(heartbeat_for(3).has_entered);
+    pass(20, N3 | DISK);
+    assert_true(heartbeat_for(3).has_entered);
+}
+
+static void own_message_counts_once_it_is_acknowledged(void **unused)
+{
+    enter_interim_ring();
+    peers_acknowledge = false;
+    pass(100, N3 | DISK);
+    assert_false(machine.member[machine.self].fresh);
+    peers_acknowledge = true;
+    hear(3);
+    assert_true(machine.member[machine.self].fresh);
+}
+
+static void links_extend_no_lease_in_an_interim_ring(void **unused)
+{
+    enter_interim_ring();
+    pass(100, N3 | DISK);
+    assert_true(machine.lease.expiry_ms > machine.now_ms);
+    pass(500, LINKS);
+    assert_true(machine.lease.expiry_ms <= machine.now_ms);
+}
+
+/* It would call the new primary a replica, which ends its epoch. */
+static void message_that_corosync_had_queued_is_dropped(void **unused)
+{
+    enter_interim_ring();
+    beat[3].state.role = MEMBER_ROLE_PRIMARY;
+    beat[3].state.epoch = 2;
+    beat[3].state.newest = (struct redis_timeline){.epoch = 2, .replid = {{8}}, .primary = 3};
+    hear(3);
+    inject_state(machine.now_ms, 3, &peer[3]);
+    assert_int_equal(machine.record.ended, 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(bound_primary_pauses_whatever_corosync_reports),
+        cmocka_unit_test(one_replica_keeps_the_lease_through_a_stall),
+        cmocka_unit_test(grant_restores_an_expired_lease),
+        cmocka_unit_test(grants_do_not_count_if_the_rest_is_a_quorum),
+        cmocka_unit_test(daemons_that_exit_release_the_primary),
+        cmocka_unit_test(daemon_that_exits_after_the_limit_releases_nothing),
+        cmocka_unit_test(clients_are_dropped_when_a_successor_may_exist),
+        cmocka_unit_test(returning_primary_steps_down_without_corosync),
+        cmocka_unit_test(only_a_stalled_ring_makes_a_minority),
+        cmocka_unit_test(silence_is_reported_once_it_has_ended),
+        cmocka_unit_test(replica_arms_only_after_its_grant_has_arrived),
+        cmocka_unit_test(replica_that_is_no_quorum_does_not_arm),
+        cmocka_unit_test(replica_disarms_if_the_ring_turns),
+        cmocka_unit_test(replays_do_not_hide_a_silent_primary),
+        cmocka_unit_test(no_proposal_unless_the_primary_knew_of_the_arming),
+        cmocka_unit_test(no_proposal_without_the_operators_consent_or_equal_votes),
+        cmocka_unit_test(no_proposal_while_a_slow_ring_still_turns),
+        cmocka_unit_test(own_stall_does_not_count_as_silence),
+        cmocka_unit_test(replica_does_not_enter_alone),
+        cmocka_unit_test(entering_ends_the_grants_for_good),
+        cmocka_unit_test(entry_is_persisted_before_it_counts),
+        cmocka_unit_test(own_message_counts_once_it_is_acknowledged),
+        cmocka_unit_test(links_extend_no_lease_in_an_interim_ring),
+        cmocka_unit_test(message_that_corosync_had_queued_is_dropped),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

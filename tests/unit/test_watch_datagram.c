@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Tests the encoding and the authentication of heartbeats.
+ */
+#include "heartbeat_machine.h"
+
+#include "watch/cluster/datagram.h"
+#include <errno.h>
+
+static const struct redis_heartbeat_key key = {{1, 2, 3}};
+static struct redis_heartbeat sent, received;
+static uint8_t bytes[DATAGRAM_SIZE];
+
+/* Writes the longest possible datagram, and returns its length. */
+static size_t write_datagram(const struct redis_heartbeat_key *with)
+{
+    int length;
+
+    enter_interim_ring();
+    pass(20, N3 | DISK);
+    sent = heartbeat_for(3);
+    sent.state.holder_count = REDIS_MEMBERS_MAX;
+    length = datagram_write(&sent, with, bytes);
+    assert_true(length > 0);
+    return (size_t)length;
+}
+
+static void datagram_round_trip(void **unused)
+{
+    size_t length = write_datagram(&key);
+
+    assert_int_equal(datagram_sender(bytes, length), SELF);
+    assert_int_equal(datagram_read(bytes, length, &key, &received), 0);
+    assert_memory_equal(&received.session, &sent.session,
+                        offsetof(struct redis_heartbeat, has_entered) -
+                            offsetof(struct redis_heartbeat, session));
+    assert_true(received.has_entered);
+    assert_memory_equal(&received.state.heartbeat, &sent.state.heartbeat,
+                        sizeof(sent.state.heartbeat));
+}
+
+static void any_change_is_rejected(void **unused)
+{
+    size_t length = write_datagram(&key);
+
+    for (size_t i = 0; i < length; i++) {
+        assert_int_equal(datagram_read(bytes, i, &key, &received), -EACCES);
+        bytes[i] ^= 1;
+        assert_int_equal(datagram_read(bytes, length, &key, &received), -EACCES);
+        bytes[i] ^= 1;
+    }
+    assert_int_equal(datagram_read(bytes, length + 1, &key, &received), -EACCES);
+}
+
+/* The key of a node that has sent none is all zero, which an attacker could use too. */
+static void wrong_and_missing_keys_are_rejected(void **unused)
+{
+    static const struct redis_heartbeat_key none;
+    size_t length = write_datagram(&none);
+
+    assert_int_equal(datagram_read(bytes, length, &key, &received), -EACCES);
+    assert_int_equal(datagram_read(bytes, length, &none, &received), -EACCES);
+}
+
+static void fields_of_a_later_release_are_skipped(void **unused)
+{
+    size_t header, length;
+
+    (void)write_datagram(&key);
+    length = (size_t)redis_heartbeat_encode(&sent, bytes, sizeof(bytes));
+    header = bytes[2];
+    memmove(bytes + header + 8, bytes + header, length - header);
+    bytes[2] += 8;
+    assert_int_equal(redis_heartbeat_decode(bytes, length + 16, &received), 0);
+    assert_int_equal(received.state.ended, 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(datagram_round_trip),
+        cmocka_unit_test(any_change_is_rejected),
+        cmocka_unit_test(wrong_and_missing_keys_are_rejected),
+        cmocka_unit_test(fields_of_a_later_release_are_skipped),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
