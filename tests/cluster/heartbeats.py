@@ -4,7 +4,7 @@
 import time
 from contextlib import contextmanager
 
-from .example import REDIS, WATCH_LOG
+from .example import EPOCHS, REDIS, WATCH_LOG
 from .findings import report
 
 
@@ -21,6 +21,14 @@ def ring_changes(cluster, name):
     return count_in_logs(cluster, [name], "nodes were in the previous ring")
 
 
+def promotions(cluster, name):
+    """Returns the epochs of the latest promotions that a node has recorded."""
+    lines = cluster.node(name).read(EPOCHS).splitlines()
+    epochs = [line.split()[1] for line in lines if line.startswith("timeline ")]
+    assert epochs, lines
+    return epochs
+
+
 def keep_writing(observer, seconds):
     """Waits for a write that is acknowledged at least that long from now."""
     observer.wait_writes_after(time.monotonic() + seconds, seconds + 120)
@@ -33,6 +41,28 @@ def wait_ready(cluster):
     cluster.wait(lambda: all(report(cluster, name).get("replicas_linked") == 2 for name in cluster.names), 60,
                  "all daemons report two replicas")
     return cluster.wait_healthy()
+
+
+def transport(cluster):
+    return cluster.lab.settings["transport"]
+
+
+def direct_observer(cluster, primary):
+    return cluster.observer(write_to=(cluster.host_of(primary), REDIS), timeout=60)
+
+
+@contextmanager
+def stays_primary(cluster, report_figure, what):
+    """Yields the primary and its observer. Afterwards, no promotion may have taken place and no write may be lost."""
+    primary = wait_ready(cluster)
+    before = promotions(cluster, primary)
+    with direct_observer(cluster, primary) as observer:
+        keep_writing(observer, 0.5)
+        yield primary, observer
+        verdict = observer.finish()
+    report_figure(f"{what}, {transport(cluster)}: longest gap between writes {verdict.longest_gap('plain'):.2f} s")
+    assert promotions(cluster, primary) == before
+    assert (verdict.lost_acknowledged, verdict.errors["plain"]) == ([], {})
 
 
 @contextmanager

@@ -9,6 +9,7 @@ import pytest
 from documents import commands
 
 from .findings import finding_ids, report, wait_finding
+from .heartbeats import count_in_logs, others
 from .setup_cluster import cluster_from_setup, output_of
 from .setup_steps import extend_setup
 
@@ -48,14 +49,6 @@ def node_lost(cluster, name, **fencing):
             cluster.pcs("stonith", "fence", name)
         cluster.wait(lambda: cluster.node(name) in cluster.lab.nodes_on(), 60, f"{name} has been rebooted")
         cluster.lab.wait_online()
-
-
-def count_in_logs(cluster, names, text):
-    return sum(len(cluster.log_lines(name, WATCH_LOG, text)) for name in names)
-
-
-def others(cluster, name):
-    return [other for other in cluster.names if other != name]
 
 
 def is_unclean(cluster, name):

@@ -7,18 +7,16 @@ directly to the primary, which shows the pauses of redis-watch without those of 
 
 import re
 import time
-from contextlib import contextmanager
 from subprocess import PIPE
 
 import pytest
 
 from .example import REDIS
-from .heartbeats import (count_in_logs, frozen, keep_writing, others, partitioned, port_closed, powered_off,
-                         ring_changes, wait_ready)
+from .heartbeats import (direct_observer, frozen, keep_writing, others, partitioned, port_closed, powered_off,
+                         ring_changes, stays_primary, transport, wait_ready)
 from .setup_cluster import cluster_from_setup
 
 TOKEN = 10
-ELECTION = "starting an election"
 
 # Records the heartbeats that arrive for a second. After a line of input, it sends them to the same port for four
 # seconds, both unchanged and with higher numbers and timestamps.
@@ -46,26 +44,7 @@ while (now := time.monotonic()) < end:
 @pytest.fixture(scope="module", params=["knet", "udpu"])
 def slow(pytestconfig, request):
     with cluster_from_setup(pytestconfig, "beat", token=TOKEN, transport=request.param) as cluster:
-        cluster.transport = request.param
         yield cluster
-
-
-def direct_observer(cluster, primary):
-    return cluster.observer(write_to=(cluster.host_of(primary), REDIS), timeout=60)
-
-
-@contextmanager
-def stays_primary(cluster, report_figure, what):
-    """Yields the primary and its observer. Afterwards, no election may have taken place and no write may be lost."""
-    primary = wait_ready(cluster)
-    elections = count_in_logs(cluster, [primary], ELECTION)
-    with direct_observer(cluster, primary) as observer:
-        keep_writing(observer, 0.5)
-        yield primary, observer
-        verdict = observer.finish()
-    report_figure(f"{what}, {cluster.transport}: longest gap between writes {verdict.longest_gap('plain'):.2f} s")
-    assert count_in_logs(cluster, [primary], ELECTION) == elections
-    assert (verdict.lost_acknowledged, verdict.errors["plain"]) == ([], {})
 
 
 def connected_links(node):
@@ -85,10 +64,10 @@ def test_a_partitioned_primary_stops_although_heartbeats_are_forged_and_replayed
             began = time.monotonic()
             observer.wait_event(30, lambda event: event.get("state") == "hangs" and event["t"] > began)
             assert attacker.poll() is None
-            assert slow.transport == "udpu" or connected_links(node) == 2
+            assert transport(slow) == "udpu" or connected_links(node) == 2
             last_write = observer.report()["writers"]["plain"]["last_ok"]
         keep_writing(observer, 0)
-    report_figure(f"a partitioned primary wrote for {last_write - began:.2f} s, {slow.transport}, token {TOKEN} s")
+    report_figure(f"a partitioned primary wrote for {last_write - began:.2f} s, {transport(slow)}, token {TOKEN} s")
 
 
 @pytest.mark.parametrize("fault", [frozen, powered_off])

@@ -17,6 +17,7 @@ import pytest
 import builds
 from cluster.conftest import new_lab, undeployed_cluster
 from cluster.example import EPOCHS
+from cluster.heartbeats import count_in_logs, keep_writing, others, powered_off
 from cluster.package import install, with_higher_version
 from documents import commands
 
@@ -177,6 +178,41 @@ def test_rolling_upgrade_and_downgrade(pytestconfig, previous_package, next_pack
             verdict = observer.finish()
         assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
         assert int(cluster.via_vip_retrying("DBSIZE")) >= 2000
+
+
+def test_power_failures_during_an_upgrade(pytestconfig, previous_package, package, report_figure):
+    """The primary's node loses power after each node's upgrade, with node_down_after set throughout.
+
+    The previous release sends no heartbeats, so only the last failover may come before corosync's timeout.
+    """
+    with undeployed_cluster(pytestconfig, "halfway", install_dir=None, token=3) as cluster:
+        for node in cluster.lab.nodes:
+            install(node, previous_package)
+        cluster.example.deploy("pcs")
+        cluster.wait_healthy()
+        cluster.pcs("resource", "meta", "redis", "requires=quorum")
+        cluster.pcs("resource", "update", "redis", "node_down_after=1000", "--force")
+        cluster.settle()
+        for upgraded, node in enumerate(cluster.lab.nodes, 1):
+            with cluster.observer() as observer:
+                keep_writing(observer, 0)
+                node.run("pcs cluster stop", timeout=240)
+                install(node, package)
+                node.run("pcs cluster start")
+                cluster.lab.wait_online()
+                primary = cluster.wait_healthy()
+                cluster.move_vip_to(others(cluster, primary)[0])
+                cluster.settle()
+                keep_writing(observer, 1)
+                with powered_off(cluster, primary):
+                    keep_writing(observer, 0.5)
+                    was_fast = count_in_logs(cluster, others(cluster, primary), "interim ring") > 0
+                    cluster.wait(lambda primary=primary: cluster.node(primary).is_on, 90, f"{primary} was fenced")
+                cluster.wait_healthy()
+                verdict = observer.finish()
+            report_figure(f"power-off of {primary} with {upgraded} of 3 nodes upgraded: {verdict.longest_gap('plain'):.1f} s")
+            assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
+            assert was_fast == (upgraded == 3)
 
 
 def test_sos_report_is_complete_and_has_no_password(packaged):
