@@ -61,6 +61,18 @@ static bool is_excused(const struct sim *sim, int node)
     return watchless && !must_reject_writes;
 }
 
+/* Returns true if nothing but min-replicas-to-write, the last resort, keeps a primary from writing.
+ */
+static bool relies_on_min_replicas(const struct sim *sim, int node)
+{
+    const struct sim_node *n = &sim->node[node];
+
+    if (!server_runs(sim, node) || n->server.paused || !watch_runs(&n->watch))
+        return false;
+    return protocol_accepts_writes(&n->watch.protocol) &&
+           watch_clock(sim, node) < n->watch.protocol.lease.expiry_ms;
+}
+
 /* Checks that no two servers accept writes at the same time. */
 void check_step(struct sim *sim)
 {
@@ -69,7 +81,8 @@ void check_step(struct sim *sim)
     if (sim->primaries < 2) /* This is the common case. */
         return;
     for (int i = 0; i < sim->nodes; i++)
-        if (sim->node[i].server.role == MEMBER_ROLE_PRIMARY && server_accepts(sim, i)) {
+        if (sim->node[i].server.role == MEMBER_ROLE_PRIMARY &&
+            (server_accepts(sim, i) || relies_on_min_replicas(sim, i))) {
             accepting++;
             excused += is_excused(sim, i);
             second = first;
@@ -377,12 +390,18 @@ static void check_planned(struct sim *sim, int node)
             sim_violation(sim, "lossless move", "n%d was promoted without write %u", node + 1, i);
 }
 
-/* Returns true if a fault of this kind has been injected. */
-static bool has_begun(const struct sim *sim, enum sim_fault_kind kind)
+/* Returns true if a fault affects heartbeats now, or did so within the last lease. */
+static bool heartbeats_are_disturbed(const struct sim *sim)
 {
-    for (const struct sim_fault *fault = sim->fault; fault < sim->fault + sim->fault_count; fault++)
-        if (fault->kind == kind && (fault->phase == FAULT_ACTIVE || fault->phase == FAULT_ENDED))
+    for (const struct sim_fault *fault = sim->fault; fault < sim->fault + sim->fault_count;
+         fault++) {
+        bool affects_them = fault->kind == FAULT_PORT_CLOSED || fault->kind == FAULT_DATAGRAMS ||
+                            fault->kind == FAULT_REDIS_LINK_DOWN;
+        uint64_t end = fault->at + fault->length + PROTOCOL_LEASE_MS * MS;
+
+        if (affects_them && sim->now >= fault->at && sim->now < end)
             return true;
+    }
     return false;
 }
 
@@ -397,9 +416,11 @@ void check_pause(struct sim *sim, int node)
     bool must_keep_lease = !sim->fencing && sim->quorum < sim->nodes && !sim->device;
     if (!one_node_died || !is_undisturbed || !must_keep_lease)
         return;
-    /* check_heartbeats() covers a transport without link state. */
-    if (sim->udpu || (has_begun(sim, FAULT_PORT_CLOSED) || has_begun(sim, FAULT_DATAGRAMS) ||
-                      has_begun(sim, FAULT_REDIS_LINK_DOWN)))
+    /*
+     * check_heartbeats() covers a transport without link state. A primary that hears no replica
+     * during a stall must pause, because it may be the node that is partitioned.
+     */
+    if (sim->udpu || heartbeats_are_disturbed(sim))
         return;
 
     bool lost_lease = !protocol_accepts_writes(p) && (p->pause.reasons & PROTOCOL_PAUSE_LEASE);

@@ -263,6 +263,13 @@ static void announce_ring(struct sim *sim, int node)
 
     if (n->watch.off_group)
         return;
+    /* CPG may report that daemons have left before it reports that their nodes have. */
+    if (n->watch.protocol.ring.connected && sim_chance(sim, 50)) {
+        struct protocol_event left = {.kind = PROTOCOL_EVENT_GROUP};
+
+        watch_members(sim, node, n->group_announced & n->ring_members, &left.members);
+        watch_event(sim, node, &left);
+    }
     watch_members(sim, node, n->ring_members, &input.members);
     watch_event(sim, node, &input);
     input = (struct protocol_event){.kind = PROTOCOL_EVENT_GROUP};

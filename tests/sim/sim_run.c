@@ -177,6 +177,7 @@ void sim_run(struct sim *sim, uint64_t seed, const struct sim_options *options,
     queue_clear(&sim->queue);
     sim->options = *options;
     sim->seed = seed;
+    sim->run_counter = PROTOCOL_RUN_UNKNOWN; /* No process may get that reserved value. */
     if (!options->nodes)
         draw_shape(sim);
     sim->random = seed * 0x2545f4914f6cdd1dULL + 1;

@@ -97,6 +97,7 @@ static inline void start_bound(uint32_t primary)
     pass(500, ALL);
     for (uint32_t i = 2; i <= 3; i++) {
         peer[i].heartbeat.armed_epoch = i != primary;
+        peer[i].heartbeat.allows_interim_ring = true;
         inject_state(machine.now_ms, i, &peer[i]);
     }
     assert_true(protocol_is_bound(&machine));

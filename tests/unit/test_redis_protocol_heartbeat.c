@@ -13,6 +13,30 @@ static void bound_primary_pauses_whatever_corosync_reports(void **unused)
     assert_false(protocol_accepts_writes(&machine));
 }
 
+/* Without node_down_after, frozen daemons on the replicas' nodes must not stop the primary. */
+static void ticks_suffice_unless_an_interim_ring_is_allowed(void **unused)
+{
+    start_bound(SELF);
+    for (uint32_t i = 2; i <= 3; i++) {
+        peer[i].heartbeat.allows_interim_ring = false;
+        inject_state(machine.now_ms, i, &peer[i]);
+    }
+    pass(2000, RING);
+    assert_false(was_seen(PROTOCOL_EFFECT_PAUSE));
+    pass(300, LINKS);
+    assert_false(protocol_accepts_writes(&machine));
+}
+
+static void primary_keeps_its_score_and_role_through_a_stall(void **unused)
+{
+    start_bound(SELF);
+    machine.early.promoted = true;
+    pass(2500, 0);
+    pass(100, ALL);
+    assert_true(protocol_accepts_writes(&machine));
+    assert_false(was_seen(PROTOCOL_EFFECT_SCORE) || was_seen(PROTOCOL_EFFECT_SEAL));
+}
+
 static void one_replica_keeps_the_lease_through_a_stall(void **unused)
 {
     start_bound(SELF);
@@ -110,6 +134,26 @@ static void replica_arms_only_after_its_grant_has_arrived(void **unused)
     assert_int_equal(machine.outgoing.heartbeat.armed_epoch, 0);
     pass(200, ALL);
     assert_int_equal(machine.outgoing.heartbeat.armed_epoch, 2);
+}
+
+/* Node 2 learns of the new ring late, and grants the lease to node 3 until then. */
+static void successor_outwaits_the_last_grant(void **unused)
+{
+    start_bound(3);
+    inject_ring(machine.now_ms, 2, 2, true);
+    snapshot.link = MEMBER_LINK_DOWN;
+    snapshot.upstream = 0;
+    inject(machine.now_ms,
+           (struct protocol_event){.kind = PROTOCOL_EVENT_REQUEST, .deadline_ms = 9000});
+    pass(400, RING | DISK);
+    peer[2].ring = 2;
+    peer[2].ended = 1;
+    peer[2].final = true;
+    inject_state(machine.now_ms, 2, &peer[2]);
+    pass(490, RING | DISK);
+    assert_false(was_seen(PROTOCOL_EFFECT_PROMOTE));
+    pass(20, RING | DISK);
+    assert_true(was_seen(PROTOCOL_EFFECT_PROMOTE));
 }
 
 static void replica_that_is_no_quorum_does_not_arm(void **unused)
@@ -248,6 +292,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bound_primary_pauses_whatever_corosync_reports),
+        cmocka_unit_test(ticks_suffice_unless_an_interim_ring_is_allowed),
+        cmocka_unit_test(primary_keeps_its_score_and_role_through_a_stall),
         cmocka_unit_test(one_replica_keeps_the_lease_through_a_stall),
         cmocka_unit_test(grant_restores_an_expired_lease),
         cmocka_unit_test(grants_do_not_count_if_the_rest_is_a_quorum),
@@ -258,6 +304,7 @@ int main(void)
         cmocka_unit_test(only_a_stalled_ring_makes_a_minority),
         cmocka_unit_test(silence_is_reported_once_it_has_ended),
         cmocka_unit_test(replica_arms_only_after_its_grant_has_arrived),
+        cmocka_unit_test(successor_outwaits_the_last_grant),
         cmocka_unit_test(replica_that_is_no_quorum_does_not_arm),
         cmocka_unit_test(replica_disarms_if_the_ring_turns),
         cmocka_unit_test(replays_do_not_hide_a_silent_primary),

@@ -8,6 +8,7 @@
 #include "protocol/core/core.h"
 
 #include <errno.h>
+#include <sys/param.h>
 
 #define PERSIST_WAIT_MS  300  /* Longest wait for peers to persist the epoch and for a replica */
 #define REPLICA_POLL_MS  2    /* Interval between checks for a connected replica */
@@ -199,13 +200,26 @@ static bool is_fenced(const struct protocol *p, const struct protocol_member *m)
 }
 
 /*
+ * Rule 5: returns the last time at which a node of this ring can have renewed the lease of an
+ * absent one. A daemon keeps granting until it learns of the ring, which its first report confirms.
+ */
+static uint64_t last_renewal_ms(const struct protocol *p)
+{
+    uint64_t renewed_ms = p->ring.since_ms;
+
+    for_each_member (p, m)
+        if (m->fresh && m->last.heartbeat.session)
+            renewed_ms = MAX(renewed_ms, m->fresh_ms);
+    return renewed_ms;
+}
+
+/*
  * Rule 5: returns true if `m` cannot be accepting writes out of our sight, and otherwise schedules
- * a wakeup. An absent node may have renewed its lease, together with nodes that are here now, until
- * this ring formed.
+ * a wakeup.
  */
 static bool lease_has_expired(struct protocol *p, const struct protocol_member *m)
 {
-    uint64_t expiry_ms = p->ring.since_ms + PROTOCOL_LEASE_MS;
+    uint64_t expiry_ms = last_renewal_ms(p) + PROTOCOL_LEASE_MS;
 
     if (m->in_ring || is_self(p, m))
         return true;

@@ -370,6 +370,8 @@ void protocol_on_state_message(struct protocol *p, uint32_t node,
     /* A message that was queued during a ring change describes the time before that change. */
     bool is_member = m->in_ring && m->in_group;
     if (is_member && state->ring == p->ring.number) {
+        if (!m->fresh)
+            m->fresh_ms = p->now_ms;
         m->has_reported = true;
         m->fresh = true;
     }

@@ -122,7 +122,6 @@ void protocol_on_probe_tick(struct protocol *p, uint64_t sent_ms);
 uint64_t protocol_unheard_since(const struct protocol *p, const struct protocol_member *m);
 bool protocol_hears(const struct protocol *p, const struct protocol_member *m);
 bool protocol_ring_is_stalled(const struct protocol *p, uint64_t duration_ms);
-bool protocol_allows_interim_ring(const struct protocol *p);
 void protocol_hasten_heartbeat(struct protocol *p);
 void protocol_reconcile_peers(struct protocol *p);
 void protocol_reconcile_grant(struct protocol *p);

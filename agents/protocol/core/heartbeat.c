@@ -221,7 +221,7 @@ bool protocol_can_bind(const struct protocol *p)
 }
 
 /* Returns true if the operator has asked for interim rings, and the votes allow them. */
-bool protocol_allows_interim_ring(const struct protocol *p)
+static bool allows_interim_ring(const struct protocol *p)
 {
     if (p->config.node_down_after_ms <= PROTOCOL_LEASE_MS)
         return false;
@@ -250,6 +250,7 @@ void protocol_reconcile_grant(struct protocol *p)
     const struct protocol_member *primary = protocol_writable_primary(p);
     uint64_t epoch = primary && is_peer(p, primary) ? primary->last.epoch : 0;
     uint64_t armed_epoch = 0;
+    bool is_allowed = allows_interim_ring(p);
 
     if (epoch != p->heartbeat.granted_epoch) {
         p->heartbeat.granted_epoch = epoch;
@@ -259,7 +260,8 @@ void protocol_reconcile_grant(struct protocol *p)
         if (primary->peer.echo_ms > p->heartbeat.granted_since_ms)
             armed_epoch = epoch;
     }
-    if (armed_epoch != p->heartbeat.armed_epoch) {
+    if (armed_epoch != p->heartbeat.armed_epoch || is_allowed != p->heartbeat.allows_interim_ring) {
+        p->heartbeat.allows_interim_ring = is_allowed;
         p->heartbeat.armed_epoch = armed_epoch;
         p->heartbeat.armed_sequence = p->outgoing.heartbeat.sequence + 1;
     }

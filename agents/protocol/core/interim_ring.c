@@ -87,7 +87,7 @@ static uint64_t interim_ring_id(const struct protocol *p)
 /* Returns the ID of the interim ring that this node wants to enter, or 0. */
 static uint64_t proposal(struct protocol *p, const struct protocol_member *primary)
 {
-    if (!primary || !protocol_allows_interim_ring(p) || !protocol_quorate(p))
+    if (!primary || !p->heartbeat.allows_interim_ring || !protocol_quorate(p))
         return 0;
     return primary_is_down(p, primary) && protocol_can_bind(p) ? interim_ring_id(p) : 0;
 }

@@ -18,6 +18,71 @@
  */
 #define SPLIT_BRAIN_RISK (PROTOCOL_PAUSE_NO_LEASE | PROTOCOL_PAUSE_STALE_EPOCH)
 
+/* ---- Grants ---- */
+
+/* Returns when the last grant of `m` for the local server's epoch expires, or 0. */
+static uint64_t grant_expiry(const struct protocol *p, const struct protocol_member *m)
+{
+    if (!p->own.epoch || m->peer.granted_epoch != p->own.epoch)
+        return 0;
+    return m->peer.granted_ms + PROTOCOL_LEASE_MS;
+}
+
+/* Selects the nodes whose grants count. */
+typedef bool member_filter(const struct protocol *p, const struct protocol_member *m);
+
+static bool is_other(const struct protocol *p, const struct protocol_member *m)
+{
+    return !is_self(p, m);
+}
+
+/* Returns true if `m` has reported that the local primary can rely on getting its grants. */
+static bool is_armed(const struct protocol *p, const struct protocol_member *m)
+{
+    if (is_self(p, m) || m->peer.is_released || !protocol_is_primary(p))
+        return false;
+    return p->own.epoch && m->last.heartbeat.armed_epoch == p->own.epoch;
+}
+
+/* Returns true if `m` may help to replace the local primary once its last grant has expired. */
+static bool may_enter_interim_ring(const struct protocol *p, const struct protocol_member *m)
+{
+    return m->last.heartbeat.allows_interim_ring && is_armed(p, m);
+}
+
+/* Returns until when at least `needed` of the selected nodes have granted the lease. */
+static uint64_t granted_until(const struct protocol *p, size_t needed, member_filter *counts)
+{
+    uint64_t until_ms = 0;
+
+    for_each_member (p, candidate) {
+        uint64_t expiry_ms = grant_expiry(p, candidate);
+        size_t grants = 0;
+
+        if (expiry_ms <= until_ms)
+            continue;
+        for_each_member (p, m)
+            if (grant_expiry(p, m) >= expiry_ms && counts(p, m))
+                grants++;
+        if (grants >= needed)
+            until_ms = expiry_ms;
+    }
+    return until_ms;
+}
+
+/* Returns when the selected nodes whose grants have expired will be a quorum, or UINT64_MAX. */
+static uint64_t quorum_expiry(const struct protocol *p, member_filter *counts)
+{
+    size_t selected = 0;
+
+    for_each_member (p, m)
+        if (counts(p, m))
+            selected++;
+    if (!selected || selected < p->ring.quorum)
+        return UINT64_MAX;
+    return granted_until(p, selected - p->ring.quorum + 1, counts);
+}
+
 /* ---- The lease ---- */
 
 /* Extends the lease to `until_ms`, unless it already lasts longer. */
@@ -53,7 +118,10 @@ static bool was_last_quorate(const struct protocol *p)
  * nodes for seconds while another node is being declared dead. If we have links to so many members
  * of this ring that the rest is no quorum, no ring can be quorate without us. Links to just any
  * node are not enough, since two nodes can be partitioned together. Links can extend a lease but
- * never grant one. They do not count in an interim ring, which corosync may end at any moment.
+ * never grant one.
+ *
+ * The status lags by half of the token, so the silence of armed replicas overrules it. Links do not
+ * count in an interim ring, which corosync may end at any moment.
  */
 void protocol_on_links(struct protocol *p, const struct protocol_members *members, uint64_t at_ms)
 {
@@ -71,59 +139,7 @@ void protocol_on_links(struct protocol *p, const struct protocol_members *member
             peers++;
     }
     if (peers && protocol_intersects_quorums(p, peers + 1))
-        extend_lease(p, at_ms + PROTOCOL_LEASE_MS);
-}
-
-/* Returns when the last grant of `m` for the local server's epoch expires, or 0. */
-static uint64_t grant_expiry(const struct protocol *p, const struct protocol_member *m)
-{
-    if (!p->own.epoch || m->peer.granted_epoch != p->own.epoch)
-        return 0;
-    return m->peer.granted_ms + PROTOCOL_LEASE_MS;
-}
-
-/* Returns true if `m` may help to replace the local primary once its last grant has expired. */
-static bool is_armed(const struct protocol *p, const struct protocol_member *m)
-{
-    if (is_self(p, m) || m->peer.is_released)
-        return false;
-    return p->own.epoch && m->last.heartbeat.armed_epoch == p->own.epoch;
-}
-
-/* Returns until when at least `needed` nodes, or that many armed nodes, have granted the lease. */
-static uint64_t granted_until(const struct protocol *p, size_t needed, bool armed_only)
-{
-    uint64_t until_ms = 0;
-
-    for_each_member (p, candidate) {
-        uint64_t expiry_ms = grant_expiry(p, candidate);
-        size_t grants = 0;
-
-        if (expiry_ms <= until_ms)
-            continue;
-        for_each_member (p, m)
-            if (grant_expiry(p, m) >= expiry_ms && (!armed_only || is_armed(p, m)))
-                grants++;
-        if (grants >= needed)
-            until_ms = expiry_ms;
-    }
-    return until_ms;
-}
-
-/*
- * Rule 5: returns when the armed replicas whose grants have expired will be a quorum. The lease
- * ends then, whatever corosync reports, because they may continue in an interim ring.
- */
-static uint64_t armed_limit(const struct protocol *p)
-{
-    size_t armed = 0;
-
-    for_each_member (p, m)
-        if (is_armed(p, m))
-            armed++;
-    if (armed < p->ring.quorum)
-        return UINT64_MAX;
-    return granted_until(p, armed - p->ring.quorum + 1, true);
+        extend_lease(p, MIN(at_ms + PROTOCOL_LEASE_MS, quorum_expiry(p, is_armed)));
 }
 
 /*
@@ -142,7 +158,8 @@ static void release_exited_daemons(struct protocol *p)
 
 /*
  * Rule 5: combines the sources of the lease. Grants renew it without corosync if they come from so
- * many nodes that the rest is no quorum.
+ * many nodes that the rest is no quorum. Whatever corosync reports, it ends before an interim ring
+ * can form.
  */
 static void update_expiry(struct protocol *p)
 {
@@ -152,9 +169,9 @@ static void update_expiry(struct protocol *p)
         return;
     }
     release_exited_daemons(p);
-    p->lease.limit_ms = armed_limit(p);
+    p->lease.limit_ms = quorum_expiry(p, may_enter_interim_ring);
 
-    uint64_t granted_ms = granted_until(p, p->config.node_count - p->ring.quorum, false);
+    uint64_t granted_ms = granted_until(p, p->config.node_count - p->ring.quorum, is_other);
     p->lease.expiry_ms = MIN(MAX(p->lease.until_ms, granted_ms), p->lease.limit_ms);
 }
 
@@ -378,9 +395,10 @@ static bool may_be_superseded(const struct protocol *p, uint64_t since_ms)
 /* Rule 5: returns true if the replicas may have entered an interim ring by now. */
 static bool may_be_declared_down(const struct protocol *p)
 {
-    if (!protocol_allows_interim_ring(p) || p->lease.limit_ms == UINT64_MAX)
+    if (p->lease.limit_ms == UINT64_MAX)
         return false;
-    return has_elapsed(p, p->lease.limit_ms, p->config.node_down_after_ms - PROTOCOL_LEASE_MS);
+    return p->now_ms + PROTOCOL_LEASE_MS >=
+           p->lease.limit_ms + MAX(p->config.node_down_after_ms, PROTOCOL_LEASE_MS);
 }
 
 /* Returns true if the command to disconnect clients has not been sent yet, or was lost. */

@@ -98,7 +98,8 @@ static const struct field state_extension_fields[] = {{NUMBER(address.host)},
                                                       {NUMBER(state.heartbeat.sequence)},
                                                       {NUMBER(state.heartbeat.armed_epoch)},
                                                       {NUMBER(state.heartbeat.unheard_node)},
-                                                      {NUMBER(state.heartbeat.longest_silence_ms)}};
+                                                      {NUMBER(state.heartbeat.longest_silence_ms)},
+                                                      {FLAG(heartbeat.allows_interim_ring)}};
 static const struct field tick_fields[] = {{NUMBER(tick_ms)}};
 static const struct field node_fields[] = {{NUMBER(node)}};
 

@@ -140,10 +140,11 @@ struct redis_display_state {
 
 /* The part of a state message that concerns heartbeats. Release 1.0.0 sends none of it. */
 struct redis_heartbeat_state {
-    uint64_t session;      /* Random number that identifies this run of the daemon */
-    uint64_t sequence;     /* Counts the state messages of the session */
-    uint64_t armed_epoch;  /* The primary of this epoch depends on our grants; 0 if disarmed */
-    uint32_t unheard_node; /* A peer with which heartbeats fail although corosync works, or 0 */
+    uint64_t session;         /* Random number that identifies this run of the daemon */
+    uint64_t sequence;        /* Counts the state messages of the session */
+    uint64_t armed_epoch;     /* The primary of this epoch depends on our grants; 0 if disarmed */
+    bool allows_interim_ring; /* The sender may enter one while it is armed */
+    uint32_t unheard_node;    /* A peer with which heartbeats fail although corosync works, or 0 */
     uint32_t longest_silence_ms; /* Of any peer that was heard again; 0 if none was ever heard */
 };
 

@@ -37,6 +37,7 @@ struct protocol_member {
     bool has_reported;  /* Has sent its state since it joined the group */
     bool fresh;         /* Has sent its state in the present ring */
     bool has_state;     /* `last` is valid */
+    uint64_t fresh_ms;  /* When it first did so */
     uint64_t joined_ms; /* When it joined the group */
     uint64_t left_s;    /* When it left the ring */
     struct protocol_peer peer;
@@ -212,9 +213,10 @@ struct protocol {
         uint64_t probe_due_ms;   /* Earliest time for the next probe */
         uint64_t granted_epoch;  /* The epoch whose primary gets our grants, or 0 */
         uint64_t granted_since_ms;
-        uint64_t armed_sequence; /* The first state message that has reported `armed_epoch` */
+        uint64_t armed_sequence; /* The first state message that has reported the next two */
         /* See struct redis_heartbeat_state for these. */
         uint64_t armed_epoch;
+        bool allows_interim_ring;
         uint32_t unheard_node, longest_silence_ms;
     } heartbeat;
 
@@ -230,7 +232,7 @@ struct protocol {
     /* The lease and its enforcement (lease.c). */
     struct {
         uint64_t expiry_ms;    /* Expiry time, derived from `until_ms` and from the grants */
-        uint64_t limit_ms;     /* Latest expiry that armed replicas allow; UINT64_MAX for any */
+        uint64_t limit_ms;     /* Latest expiry if an interim ring is possible, or UINT64_MAX */
         uint64_t until_ms;     /* Expiry time according to ticks and links */
         uint64_t tick_ms;      /* When the last valid tick was delivered */
         uint64_t tick_sent_ms; /* When the last tick was sent */
@@ -466,7 +468,8 @@ bool protocol_is_silent(const struct protocol *protocol, const struct protocol_m
 
 /*
  * Returns true if so many nodes are silent that the rest of the ring cannot be quorate. A firewall
- * or a dead daemon does not cause this, because neither stalls the ring.
+ * or a dead daemon alone does not cause this, because neither stalls the ring. If it begins while a
+ * lost node does, it cannot be distinguished from a partition.
  */
 bool protocol_is_in_minority(const struct protocol *protocol);
 

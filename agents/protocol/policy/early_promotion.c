@@ -207,6 +207,9 @@ static bool is_stuck(const struct protocol *p)
 {
     if (!protocol_quorate(p) || !p->pause.blocked_ms)
         return false;
+    /* The ring is not stable if it had to be probed within that time. */
+    if (p->interim_ring.lost || !has_elapsed(p, p->heartbeat.probe_due_ms, PROTOCOL_WAIT_MS))
+        return false;
     return has_elapsed(p, p->pause.blocked_ms, PROTOCOL_WAIT_MS) &&
            has_elapsed(p, p->ring.since_ms, PROTOCOL_WAIT_MS);
 }

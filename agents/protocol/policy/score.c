@@ -140,12 +140,23 @@ static uint64_t publish_time_ms(const struct protocol *p, int score)
     return p->published.outdated_ms + delay_ms;
 }
 
+/*
+ * Returns true if the primary is only waiting for the end of a stall. A lower score would reach
+ * Pacemaker just when it is outdated, and would get a healthy server demoted.
+ */
+static bool awaits_end_of_stall(const struct protocol *p)
+{
+    if (protocol_writable_primary(p) != local_member(p) || !is_promotable(p))
+        return false;
+    return p->pause.blocked_ms && protocol_ring_is_stalled(p, 0);
+}
+
 /* Publishes the promotion score if it has changed and the change is due. */
 void protocol_reconcile_score(struct protocol *p)
 {
     int score = compute_score(p);
 
-    if (p->published.has_score && score == p->published.score) {
+    if (p->published.has_score && (score == p->published.score || awaits_end_of_stall(p))) {
         p->published.outdated_ms = 0;
         return;
     }

@@ -111,6 +111,7 @@ static void fill_heartbeat(const struct protocol *p, struct redis_heartbeat_stat
 {
     heartbeat->session = p->config.session;
     heartbeat->armed_epoch = p->heartbeat.armed_epoch;
+    heartbeat->allows_interim_ring = p->heartbeat.allows_interim_ring;
     heartbeat->unheard_node = p->heartbeat.unheard_node;
     heartbeat->longest_silence_ms = p->heartbeat.longest_silence_ms;
 }
