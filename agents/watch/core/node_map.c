@@ -115,8 +115,6 @@ static bool has_node_list_changed(const struct node_map *map)
         return true;
     if (votes_smallest_quorum(&map->current_votes) != map->watch->smallest_quorum)
         return true;
-    if (votes_are_equal(&map->current_votes) != map->watch->protocol.config.has_equal_votes)
-        return true;
     for (size_t i = 0; i < current->count; i++) {
         const struct node *known = node_map_find(map, current->node[i].id);
 
@@ -137,7 +135,10 @@ static void on_node_list_read(void *data, int rc)
 {
     struct node_map *map = data;
 
-    if (rc || !has_node_list_changed(map))
+    if (rc)
+        return;
+    map->watch->protocol.config.has_equal_votes = votes_are_equal(&map->current_votes);
+    if (!has_node_list_changed(map))
         return;
     log_notice("the node list or the quorum has changed (%zu nodes); restarting redis-watch",
                map->current_nodes.count);
