@@ -155,6 +155,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/common/process.c agents/common/process.h \
 	agents/common/relay.c agents/common/relay.h \
 	agents/common/risk.c agents/common/risk.h \
+	agents/common/vrrp.h \
 	agents/common/redis/watch_client.c agents/common/redis/watch_client.h \
 	agents/redis/crash_report.c \
 	agents/common/redis/data_files.c agents/common/redis/data_files.h \
@@ -191,6 +192,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/watch/clients/endpoint_probes.c agents/watch/clients/endpoint_probes.h \
 	agents/watch/clients/endpoints.c agents/watch/clients/endpoints.h \
 	agents/watch/clients/local_vips.c agents/watch/clients/local_vips.h \
+	agents/watch/clients/minority.c agents/watch/clients/minority.h \
 	agents/watch/clients/reachability.c agents/watch/clients/reachability.h \
 	agents/watch/clients/vips.c agents/watch/clients/vips.h \
 	agents/watch/cluster/config.c agents/watch/cluster/config.h \
@@ -222,6 +224,16 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/watch/server/commands.c agents/watch/server/commands.h \
 	agents/watch/server/process.c agents/watch/server/process.h \
 	agents/watch/server/witness.c agents/watch/server/witness.h \
+	agents/vrrp/adverts.c agents/vrrp/adverts.h \
+	agents/vrrp/connections.c agents/vrrp/connections.h \
+	agents/vrrp/eligibility.c agents/vrrp/eligibility.h \
+	agents/vrrp/fitness.c agents/vrrp/fitness.h \
+	agents/vrrp/group.c agents/vrrp/group.h \
+	agents/vrrp/keepalived.c agents/vrrp/keepalived.h \
+	agents/vrrp/params.c agents/vrrp/params.h \
+	agents/vrrp/router.c agents/vrrp/router.h \
+	agents/vrrp/supervisor.c agents/vrrp/supervisor.h \
+	agents/vrrp/tickle.c agents/vrrp/tickle.h \
 	agents/sentinel/file.c \
 	agents/sentinel/takeover.c \
 	agents/sentinel/params.c \
@@ -244,10 +256,10 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/haproxy/stats.c \
 	agents/haproxy/status.c
 
-ocf_PROGRAMS = agents/haproxy/haproxy agents/redis/redis agents/sentinel/sentinel
+ocf_PROGRAMS = agents/haproxy/haproxy agents/redis/redis agents/sentinel/sentinel agents/vrrp/vrrp
 sbin_PROGRAMS = agents/cli/redis-ha
 resident_PROGRAMS = agents/haproxy/haproxy-watch agents/watch/redis-watch agents/sentinel/sentinel-feed \
-	agents/cli/redis-selfcheck
+	agents/vrrp/vrrp-watch agents/cli/redis-selfcheck
 agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/help.c agents/cli/help.h \
 	agents/cli/verb_table.c agents/cli/verb_table.h \
@@ -288,6 +300,7 @@ agents_cli_redis_selfcheck_SOURCES = agents/cli/redis-selfcheck.c \
 	agents/cli/support/startable.c agents/cli/support/watch.c
 agents_haproxy_haproxy_watch_SOURCES = agents/haproxy/watch.c
 agents_sentinel_sentinel_feed_SOURCES = agents/sentinel/feed.c
+agents_vrrp_vrrp_watch_SOURCES = agents/vrrp/watch.c
 agents_watch_redis_watch_SOURCES = agents/watch/main.c
 
 dist_pkgdata_DATA = lib/ocf/resource-agent.dtd agents/cli/sos/redis_ha.py agents/haproxy/hold.lua
@@ -306,7 +319,8 @@ dist_pacemakerunit_DATA = agents/common/pacemaker.service.d/redis-ha-agents.conf
 
 # The programs print their own man pages, so the pages cannot differ from the code.
 if CAN_RUN
-nodist_man7_MANS = man/ocf_redis-ha_haproxy.7 man/ocf_redis-ha_redis.7 man/ocf_redis-ha_sentinel.7
+nodist_man7_MANS = man/ocf_redis-ha_haproxy.7 man/ocf_redis-ha_redis.7 man/ocf_redis-ha_sentinel.7 \
+	man/ocf_redis-ha_vrrp.7
 nodist_man8_MANS = man/redis-ha.8
 endif
 man/ocf_redis-ha_%.7: $(ocf_PROGRAMS)
@@ -375,6 +389,7 @@ unit_tests = \
 	tests/unit/test_transition \
 	tests/unit/test_util \
 	tests/unit/test_watch_datagram \
+	tests/unit/test_vrrp \
 	tests/unit/test_watch_downtime \
 	tests/unit/test_watch_failure \
 	tests/unit/test_watch_commands \
@@ -464,7 +479,7 @@ AM_DISTCHECK_CONFIGURE_FLAGS = --with-ocf-root='$$dc_install_base/lib/ocf'
 source_dirs = lib/base lib/process lib/loop lib/ocf lib/corosync lib/pacemaker lib/redis \
 	agents/watch agents/watch/api agents/watch/clients agents/watch/cluster agents/watch/core agents/watch/monitor \
 	agents/watch/pacemaker agents/watch/routing agents/watch/server \
-	agents/common agents/common/redis agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/sentinel agents/haproxy \
+	agents/common agents/common/redis agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/sentinel agents/haproxy agents/vrrp \
 	agents/findings agents/cli agents/cli/facts agents/cli/render agents/cli/rules agents/cli/support agents/cli/templates agents/cli/text agents/cli/verbs
 EXTRA_DIST = $(unit_headers) $(source_dirs:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
 	.github mkdocs.yml tests/docs_site \
@@ -492,7 +507,7 @@ site:
 # and the package have them.
 reference_dir = $(srcdir)/docs/reference
 update-reference: $(ocf_PROGRAMS) $(sbin_PROGRAMS)
-	for agent in redis sentinel haproxy; do \
+	for agent in redis sentinel haproxy vrrp; do \
 	  agents/$$agent/$$agent markdown >'$(reference_dir)'/$$agent-agent.md || exit 1; \
 	done
 	agents/cli/redis-ha help --markdown >'$(reference_dir)/commands.md'

@@ -147,6 +147,9 @@ static int launch_process(const struct ocf_context *context, struct proc_id *id)
     /* haproxy-watch reloads HAProxy, whose configuration may need any capability. */
     if (str_eq(context->agent, "haproxy"))
         spec.capabilities = 0;
+    /* vrrp-watch removes addresses, and restarts keepalived, which raises its own priority. */
+    if (str_eq(context->agent, "vrrp"))
+        spec.capabilities |= 1 << CAP_NET_ADMIN | 1 << CAP_SYS_NICE | 1 << CAP_SYS_RESOURCE;
     rc = proc_start(&spec, id);
     if (rc)
         return rc;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Each agent runs a helper daemon next to its server: redis-watch, haproxy-watch or sentinel-feed.
- * The agent starts it with the instance and node names as arguments, sends it requests, and stops
- * it. Requests and replies are single lines. The reply to `ping` begins with `done`.
+ * Each agent runs a helper daemon next to its server: redis-watch, haproxy-watch, vrrp-watch or
+ * sentinel-feed. The agent starts it with the instance and node names as arguments, sends it
+ * requests, and stops it. Requests and replies are single lines. The reply to `ping` begins with
+ * `done`.
  *
  * A helper's files are in the run directory: watch.sock, watch.params (lines of `NAME VALUE`),
  * watch.process and watch.log. Those of sentinel-feed are named feed.* instead.

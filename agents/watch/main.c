@@ -11,6 +11,7 @@
 #include "watch/api/decision_log.h"
 #include "watch/api/report_socket.h"
 #include "watch/clients/addresses.h"
+#include "watch/clients/minority.h"
 #include "watch/clients/reachability.h"
 #include "watch/cluster/config.h"
 #include "watch/cluster/heartbeats.h"
@@ -109,6 +110,7 @@ static void dispatch_event(struct watch *watch, struct protocol_event *event)
     event->unix_s = (uint64_t)time(NULL);
     protocol_event(&watch->protocol, event, &effects);
 
+    minority_notify(protocol_is_in_minority(&watch->protocol), &watch->minority_sent_ms);
     history_update(&watch->history, &watch->protocol);
     lag_log_update(&watch->lag_log, &watch->protocol);
     attributes_update_status(watch->attributes);

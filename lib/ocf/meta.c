@@ -88,7 +88,7 @@ static void print_param(FILE *out, const struct param *table, const struct param
     if (param->unique_group)
         print_attribute(out, "unique-group", param->unique_group);
     print_attribute(out, "unique", is_sole_member_of_group(table, param) ? "1" : "0");
-    print_attribute(out, "required", "0");
+    print_attribute(out, "required", param->required ? "1" : "0");
     print_attribute(out, "reloadable", param->reloadable ? "1" : "0");
     fputs(">\n", out);
     print_param_longdesc(out, param);

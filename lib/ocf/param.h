@@ -33,6 +33,7 @@ struct param {
     int64_t min, max;                /* Inclusive range of a number, in the unit of the field. */
     bool zero_disables;              /* The value 0 is valid too, although it is below `min`. */
     const char *unique_group;        /* OCF unique-group, or NULL. */
+    bool required; /* This is only advertised. The agent must check that there is a value. */
     bool reloadable;
     const char *shortdesc;
     const char *longdesc;

@@ -23,9 +23,10 @@ from ports import unused_port  # noqa: E402
 from redis_kit import busy, full, node, pair, redis  # noqa: E402
 from sentinel_kit import redis_id, redis_port, sentinel  # noqa: E402
 from valkey import SERVER, named  # noqa: E402
+from vrrp_kit import vrrp  # noqa: E402
 
 __all__ = ["busy", "echo", "full", "node", "pair", "proxy", "redis", "redis_id", "redis_port", "sentinel",
-           ]
+           "vrrp"]
 
 PROGRAMS = {"redis": "/usr/bin/redis-server", "sentinel": "/usr/bin/redis-sentinel"}
 numbers = itertools.count(1)

@@ -21,10 +21,11 @@ PARAMETERS = {
                  "quorum": "2", "down_after": "1000", "config": None, "auth_file": None, "address": None},
     "haproxy": {"binary": None, "user": None, "config": "/etc/haproxy/haproxy.cfg",
                 "extra_config": None, "environment": None, "backend": None, "drain_timeout": "10", "max_old_workers": "8", "reload_token": None},
+    "vrrp": dict.fromkeys(["ip", "cidr_netmask", "nic", "router_id", "haproxy", "binary"]),
 }
 RELOADABLE = {"redis": {"down_after", "max_lag", "early_promotion"}, "sentinel": {"down_after"},
-              "haproxy": {"drain_timeout", "max_old_workers", "reload_token"}}
-UNIQUE = {"redis": {"config", "port"}, "sentinel": {"port"}, "haproxy": {"config"}}
+              "haproxy": {"drain_timeout", "max_old_workers", "reload_token"}, "vrrp": set()}
+UNIQUE = {"redis": {"config", "port"}, "sentinel": {"port"}, "haproxy": {"config"}, "vrrp": {"ip"}}
 
 
 def output(*arguments, **options):
@@ -71,7 +72,7 @@ def test_actions(name, text, agent):
     """Every advertised action is implemented, and recurring monitors have distinct intervals."""
     found = list(ElementTree.fromstring(text).iter("action"))
     monitors = [action.get("interval") for action in found if action.get("name") == "monitor"]
-    assert len(monitors) == len(set(monitors)) > 1
+    assert len(monitors) == len(set(monitors)) >= (1 if name == "vrrp" else 2)
     one = agent(name, binary="/nowhere/server")  # No server on this machine must be adopted.
     for action in {action.get("name") for action in found} - {"start", "promote", "stop"}:
         assert one(action).code != ocf.ERR_UNIMPLEMENTED, action
@@ -86,6 +87,6 @@ def test_ocf_tester_passes(name, directory, request):
     catalog = directory / "catalog.xml"
     catalog.write_text(f"""<catalog xmlns="urn:oasis:names:tc:entity:xmlns:xml:catalog"><rewriteSystem
         systemIdStartString="/usr/share/redis-ha-agents/" rewritePrefix="{(ocf.INSTALLED / DATA).resolve().as_uri()}/"/></catalog>""")
-    report = output("ocf-tester", "-n", resource.agent.instance, *options, ocf.open_copy(name, directory),
-                  env={**os.environ, "XML_CATALOG_FILES": str(catalog)})
+    report = output(*resource.agent.inside, "ocf-tester", "-n", resource.agent.instance, *options,
+                    ocf.open_copy(name, directory), env={**os.environ, "XML_CATALOG_FILES": str(catalog)})
     assert "passed all tests" in report, report

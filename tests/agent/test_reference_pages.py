@@ -10,6 +10,7 @@ REDIS_HA = ocf.INSTALLED / "usr/sbin/redis-ha"
 GENERATORS = {
     "redis-agent.md": [ocf.agent_path("redis"), "markdown"],
     "sentinel-agent.md": [ocf.agent_path("sentinel"), "markdown"],
+    "vrrp-agent.md": [ocf.agent_path("vrrp"), "markdown"],
     "haproxy-agent.md": [ocf.agent_path("haproxy"), "markdown"],
     "commands.md": [REDIS_HA, "help", "--markdown"],
     "findings.md": [REDIS_HA, "findings", "--markdown"],

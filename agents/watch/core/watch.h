@@ -49,6 +49,7 @@ struct watch {
     struct local_server local;
     struct connectivity connectivity;
     char *haproxy_run_dir;     /* The run directory of this Redis's HAProxy, or NULL. */
+    int64_t minority_sent_ms;  /* See minority_notify(). */
     struct report diagnostics; /* The report's probe results, tick latency and certificate. */
     bool has_fencing;          /* Pacemaker fences a lost node before it promotes a replica. */
     bool awaits_fencing;       /* The local node is about to be fenced. */

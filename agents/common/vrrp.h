@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The interfaces of vrrp-watch that other programs use.
+ */
+#ifndef RHA_COMMON_VRRP_H
+#define RHA_COMMON_VRRP_H
+
+#define VRRP_RUN_DIRS RHA_RUN_DIR "/vrrp/"
+
+/* These are the values of the node attribute <vrrp>-status. */
+#define VRRP_HOLDER     "holder"
+#define VRRP_DUPLICATE  "duplicate"
+#define VRRP_BACKUP     "backup"
+#define VRRP_BLOCKED    "blocked"
+#define VRRP_INELIGIBLE "ineligible"
+
+/*
+ * The reply to this request is "done NODE" for the node that holds the address according to the
+ * local interface and the advertisements, or "done" if there is no sign of one.
+ */
+#define VRRP_HOLDER_REQUEST "holder"
+
+/*
+ * Any datagram on this Unix socket in the run directory means that the node is in a minority. It
+ * expires, so that a redis-watch which dies or freezes leaves the decision to corosync's quorum.
+ */
+#define VRRP_MINORITY_SOCKET    "minority.sock"
+#define VRRP_MINORITY_REPEAT_MS 50
+#define VRRP_MINORITY_EXPIRY_MS 300
+
+#endif

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A lost node remains a member, with its last state, until corosync has formed a new ring. A node
+ * therefore gives way only to a peer that keeps reporting: a condition must last for CONFIRM_MS,
+ * which is longer than one message stays fresh.
+ */
+#include "vrrp/eligibility.h"
+
+#include "common/vrrp.h"
+
+#define FRESH_MS   (3 * STATE_REPEAT_MS)
+#define CONFIRM_MS 3000 /* This also exceeds the spread of the nodes' HAProxy health checks. */
+
+static bool is_fresh(const struct vrrp_member *peer, int64_t now_ms)
+{
+    return peer->reported_ms && now_ms - peer->reported_ms < FRESH_MS;
+}
+
+/* Tracks a condition in *since_ms, and returns true once it has lasted for CONFIRM_MS. */
+static bool is_confirmed(int64_t *since_ms, bool condition, int64_t now_ms)
+{
+    if (!condition)
+        *since_ms = 0;
+    else if (!*since_ms)
+        *since_ms = now_ms;
+    return condition && now_ms - *since_ms >= CONFIRM_MS;
+}
+
+size_t eligibility_count_other_holders(const struct vrrp_view *view)
+{
+    size_t count = 0;
+
+    for_each_peer (peer, view)
+        count += peer->holds;
+    return count;
+}
+
+bool eligibility_is_contested(const struct vrrp_view *view)
+{
+    for_each_peer (peer, view) {
+        if (peer->fitness == FITNESS_DEGRADED)
+            return true;
+    }
+    return view->self.holds && eligibility_count_other_holders(view);
+}
+
+static bool has_fitter_peer(const struct vrrp_view *view, int64_t now_ms)
+{
+    for_each_peer (peer, view) {
+        if (is_fresh(peer, now_ms) && peer->fitness > view->self.fitness)
+            return true;
+    }
+    return false;
+}
+
+/* Returns true if the address is known to be free, and no peer is a better choice to take it. */
+static bool is_first_in_line(const struct vrrp_view *view)
+{
+    const struct vrrp_member *self = &view->self;
+
+    if (!view->is_joined || self->fitness == FITNESS_NONE)
+        return false;
+    for_each_peer (peer, view) {
+        if (!peer->reported_ms || peer->holds || peer->fitness > self->fitness)
+            return false;
+        if (peer->fitness == self->fitness && peer->node < self->node)
+            return false;
+    }
+    return true;
+}
+
+static size_t count_listeners(const struct vrrp_view *view, uint32_t node)
+{
+    size_t count = view->self.hears == node;
+
+    for_each_peer (peer, view)
+        count += peer->hears == node;
+    return count;
+}
+
+/*
+ * Returns true if another holder should keep the address rather than this one. The one that more
+ * nodes hear is more likely to be reachable for clients. Two nodes alone cannot determine which of
+ * them has lost the client network, so both keep the address.
+ */
+static bool is_outranked_by(const struct vrrp_view *view, const struct vrrp_member *peer)
+{
+    size_t ours = count_listeners(view, view->self.node);
+    size_t theirs = count_listeners(view, peer->node);
+
+    if (ours != theirs)
+        return theirs > ours;
+    return view->peer_count > 1 && peer->node < view->self.node;
+}
+
+/* Updates `is_deferring`. Returns true if this node and another have held the address for long. */
+static bool arbitrate(struct eligibility *state, const struct vrrp_view *view, int64_t now_ms)
+{
+    bool is_duplicate = false, is_outranked = false;
+
+    for_each_peer (peer, view) {
+        if (!view->self.holds || !peer->holds || !is_fresh(peer, now_ms))
+            continue;
+        is_duplicate = true;
+        is_outranked |= is_outranked_by(view, peer);
+    }
+    if (is_confirmed(&state->outranked_ms, is_outranked, now_ms))
+        state->is_deferring = true;
+    else if (view->self.hears || is_first_in_line(view))
+        state->is_deferring = false;
+    return is_confirmed(&state->duplicate_ms, is_duplicate, now_ms);
+}
+
+void eligibility_update(struct eligibility *state, const struct vrrp_view *view, int64_t now_ms)
+{
+    bool is_unfit = view->self.fitness == FITNESS_NONE;
+    bool is_duplicate = arbitrate(state, view, now_ms);
+    bool is_less_fit = is_confirmed(&state->less_fit_ms, has_fitter_peer(view, now_ms), now_ms);
+    bool misses_adverts = !is_unfit && !view->self.hears && eligibility_count_other_holders(view);
+    bool is_blocked = is_confirmed(&state->blocked_ms, misses_adverts, now_ms);
+
+    if (is_unfit)
+        state->obstacle = "it cannot serve clients";
+    else if (is_less_fit)
+        state->obstacle = "its HAProxy is degraded, and that of another node is not";
+    else if (state->is_deferring)
+        state->obstacle = "it is waiting for advertisements from the holder";
+    else
+        state->obstacle = NULL;
+
+    if (view->self.holds)
+        state->status = is_duplicate ? VRRP_DUPLICATE : VRRP_HOLDER;
+    else if (is_blocked)
+        state->status = VRRP_BLOCKED;
+    else
+        state->status = state->obstacle ? VRRP_INELIGIBLE : VRRP_BACKUP;
+}

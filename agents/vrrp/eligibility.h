@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Decides whether this node may hold the virtual IP. VRRP then chooses among the nodes that may.
+ * This module performs no I/O. docs/dev/vrrp.md gives the reasons for its rules.
+ */
+#ifndef RHA_VRRP_ELIGIBILITY_H
+#define RHA_VRRP_ELIGIBILITY_H
+
+#include "lib/corosync/nodes.h"
+#include <netinet/in.h>
+
+/* While eligibility_is_contested(), every member repeats its state at this interval. */
+#define STATE_REPEAT_MS 500
+
+/* These values are part of the state message. */
+enum fitness {
+    FITNESS_NONE = 0,     /* The node cannot serve clients. */
+    FITNESS_DEGRADED = 1, /* Its HAProxy responds, but has a problem such as no primary. */
+    FITNESS_FULL = 2,
+};
+
+/* The vrrp-watch of one node. */
+struct vrrp_member {
+    uint32_t node;
+    char name[64];
+    char source[INET6_ADDRSTRLEN];
+    enum fitness fitness;
+    bool holds;
+    uint32_t hears;      /* The lowest node whose advertisements it receives, or 0. */
+    int64_t reported_ms; /* When its last state message arrived here, or 0. */
+    int64_t advert_ms;   /* When its last advertisement arrived here, or 0. */
+};
+
+struct vrrp_view {
+    bool is_joined; /* The list of peers is known. */
+    struct vrrp_member self;
+    size_t peer_count;
+    struct vrrp_member peers[NODES_MAX];
+};
+
+#define for_each_peer(peer, view)                                                                  \
+    for (__auto_type peer = &(view)->peers[0]; peer < (view)->peers + (view)->peer_count; peer++)
+
+struct eligibility {
+    /* The node stays out of VRRP until it receives advertisements, or is the first in line. */
+    bool is_deferring;
+    /* Each of these is the time at which a condition became true, or 0 while it is false. */
+    int64_t less_fit_ms, duplicate_ms, outranked_ms, blocked_ms;
+
+    /* These are the results. */
+    const char *obstacle; /* Why the node is not eligible, or NULL if it is. */
+    const char *status;   /* The value of the status attribute. */
+};
+
+void eligibility_update(struct eligibility *state, const struct vrrp_view *view, int64_t now_ms);
+
+/* Returns true if some member's decision depends on recent state messages of the others. */
+bool eligibility_is_contested(const struct vrrp_view *view);
+
+/* Returns the number of peers whose last state message says that they hold the address. */
+size_t eligibility_count_other_holders(const struct vrrp_view *view);
+
+#endif

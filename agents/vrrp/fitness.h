@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Determines from local sources whether this node can serve clients: HAProxy, the interface,
+ * corosync's quorum and redis-watch's heartbeats. None of them needs a working ring.
+ */
+#ifndef RHA_VRRP_FITNESS_H
+#define RHA_VRRP_FITNESS_H
+
+#include "lib/loop/loop.h"
+#include "vrrp/eligibility.h"
+#include "vrrp/keepalived.h"
+
+struct fitness_monitor;
+
+/*
+ * Starts monitoring until the process exits. `haproxy` is the parameter of that name. `on_change`
+ * is called when quorum or the majority may have been lost. Returns 0 or -errno.
+ */
+int fitness_monitor_open(struct loop *loop, const struct keepalived *keepalived,
+                         const char *haproxy, loop_fn on_change, void *data,
+                         struct fitness_monitor **result);
+
+/* Returns the current fitness. *reason is a static text for FITNESS_NONE, and otherwise NULL. */
+enum fitness fitness_monitor_read(const struct fitness_monitor *monitor, const char **reason);
+
+#endif

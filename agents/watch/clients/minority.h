@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Notifies every local vrrp-watch while this node is in a minority, so that it gives up its virtual
+ * IP long before corosync reports the loss of quorum.
+ */
+#ifndef RHA_WATCH_CLIENTS_MINORITY_H
+#define RHA_WATCH_CLIENTS_MINORITY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/*
+ * Sends the notification if one is due, without blocking. This must be called after every event.
+ * *sent_ms is the time of the last notification, and starts as 0.
+ */
+void minority_notify(bool is_in_minority, int64_t *sent_ms);
+
+#endif
