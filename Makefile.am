@@ -138,6 +138,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/cli/rules/rules.h \
 	agents/cli/rules/servers.c \
 	agents/cli/rules/services.c \
+	agents/cli/rules/vrrp.c \
 	agents/cli/rules/writes.c \
 	agents/cli/text/format.c agents/cli/text/format.h \
 	agents/findings/findings.h agents/findings/table.def \

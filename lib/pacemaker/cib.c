@@ -208,7 +208,7 @@ int cib_name_nodes(struct nodes *nodes, struct deadline deadline)
 
 char *cib_endpoints_xpath(const char *resource, bool to_primary)
 {
-    return xasprintf("//resources//primitive[not(@provider='redis-ha')]"
+    return xasprintf("//resources//primitive[not(@provider='redis-ha') or @type='vrrp']"
                      "[not(" ENDPOINT_META CIB_IS_FALSE ")]"
                      "[ancestor-or-self::*/@id = (" COLOCATED_IDS
                      ") or parent::group[primitive[@id='%s']]]",

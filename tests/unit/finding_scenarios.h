@@ -483,6 +483,10 @@ static void report_reason(const char *name, char *reason)
       add_probe("n1", 6379, ETIMEDOUT, NOW_S - 70); add_probe("n1", 6380, 0, NOW_S)) \
     X(vip_not_bound, DOWN, "endpoint-not-bound family=4", \
       vip->with_primary = true; add_probe("n2", 6379, ECONNREFUSED, 0)) \
+    X(vrrp_no_holder, DOWN, "vrrp-no-holder", vip->vrrp.is_running = true; *vip->node = 0) \
+    X(vrrp_duplicate, DEGRADED, "vrrp-duplicate", strcpy(vip->vrrp.duplicate_nodes, "n1 and n2")) \
+    X(vrrp_blocked, DEGRADED, "vrrp-blocked nodes=n3", strcpy(vip->vrrp.blocked_nodes, "n3")) \
+    X(vrrp_not_ready, DEGRADED, "vrrp-not-ready node=n3", strcpy(vip->vrrp.unready_node, "n3")) \
     X(read_only_ip_stopped, DEGRADED, "read-only-ip-stopped ip=192.0.2.20", stop_read_only_ip()) \
     X(read_only_ip_disabled, DEGRADED, "endpoint-disabled endpoint=readers-ip", \
       stop_read_only_ip(); facts.stopped_read_only_ip.disabled = true) \

@@ -73,6 +73,13 @@ struct facts_endpoint {
     char failed_action[32], failed_node[REPORT_NAME_SIZE]; /* Its last failure. */
     char failure_reason[FACTS_TEXT_SIZE];
     bool lacks_interface; /* IPaddr2 found no matching interface. */
+
+    /* These are for ocf:redis-ha:vrrp, which runs on several nodes. `node` is then the holder. */
+    struct {
+        bool is_running;
+        char blocked_nodes[FACTS_TEXT_SIZE], duplicate_nodes[FACTS_TEXT_SIZE]; /* As prose. */
+        char unready_node[REPORT_NAME_SIZE]; /* One that should be a backup, and is not. */
+    } vrrp;
 };
 
 /* What Pacemaker's scheduler reported about a resource that is not where it should be. */

@@ -6,7 +6,9 @@
 #include "cli/facts/private.h"
 
 #include "cli/support/cli.h"
+#include "common/helper.h"
 #include "common/state_file.h"
+#include "common/vrrp.h"
 #include "config.h"
 #include <errno.h>
 #include <signal.h>
@@ -184,6 +186,21 @@ static void add_local_name(struct facts *facts)
         facts->here[strcspn(facts->here, ".")] = '\0';
 }
 
+/* The local vrrp-watch knows the holder even while the node attributes are stale. */
+static void update_vrrp_holder(const struct facts *facts, struct facts_endpoint *endpoint)
+{
+    const struct ocf_context context = {.agent = "vrrp",
+                                        .run_dir = text_format(VRRP_RUN_DIRS "%s", endpoint->id)};
+    char line[REQUEST_LINE_SIZE];
+
+    if (!endpoint->vrrp.is_running)
+        return;
+    if (helper_request(&context, VRRP_HOLDER_REQUEST, deadline_in(GATHER_WATCH_MS), line))
+        return;
+    if (sscanf(line, "done %63s", endpoint->node) != 1 && str_eq(endpoint->node, facts->here))
+        *endpoint->node = '\0';
+}
+
 static void add_local_facts(struct facts *facts)
 {
     const char *haproxy_dir = text_format(HAPROXY_RUN_DIRS "%s", facts->haproxy.id);
@@ -196,6 +213,8 @@ static void add_local_facts(struct facts *facts)
         add_nodes_from_corosync_conf(facts, conf);
     if (!*facts->here)
         add_local_name(facts);
+    for_each_endpoint (endpoint, facts)
+        update_vrrp_holder(facts, endpoint);
 }
 
 /* ---- All resources ---- */

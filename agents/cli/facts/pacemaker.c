@@ -5,6 +5,7 @@
  */
 #include "cli/facts/private.h"
 
+#include "common/vrrp.h"
 #include "lib/pacemaker/cib.h"
 #include <string.h>
 #include <sys/param.h>
@@ -279,6 +280,40 @@ static void read_endpoint_failure(const struct reader *reader, struct facts_endp
     endpoint->lacks_interface = strstr(failure->reason, "[findif]") != NULL;
 }
 
+static void read_vrrp(const struct reader *reader, struct facts_endpoint *endpoint)
+{
+    const struct cluster_status *cluster = reader->cluster;
+    cleanup_strlist struct strlist blocked = {0}, duplicate = {0};
+    struct facts_clone clone = {0};
+
+    COPY_TEXT(clone.id, endpoint->id);
+    COPY_TEXT(clone.clone, pacemaker_clone(cluster, endpoint->id));
+    endpoint->vrrp.is_running = *endpoint->node;
+    *endpoint->node = '\0';
+    for_each_node (node, reader->facts) {
+        const char *status = xpath_text(cluster, ATTRIBUTE, node->name, endpoint->id, "-status");
+        bool is_unready =
+            str_eq(status, VRRP_INELIGIBLE) || is_instance_missing(reader, &clone, node);
+
+        if (!node->online || node->unclean)
+            continue;
+        if (is_unready && str_eq(node->haproxy.status, "up"))
+            COPY_TEXT(endpoint->vrrp.unready_node, node->name);
+        if (!is_active_on(cluster, endpoint->id, node->name))
+            continue;
+        if (str_eq(status, VRRP_HOLDER) || str_eq(status, VRRP_DUPLICATE))
+            COPY_TEXT(endpoint->node, node->name);
+        if (str_eq(status, VRRP_DUPLICATE))
+            strlist_add(&duplicate, xstrdup(node->name));
+        if (str_eq(status, VRRP_BLOCKED))
+            strlist_add(&blocked, xstrdup(node->name));
+    }
+    COPY_TEXT(endpoint->vrrp.blocked_nodes,
+              text_own(strlist_join((const char *const *)blocked.item, ", ", " and ")));
+    COPY_TEXT(endpoint->vrrp.duplicate_nodes,
+              text_own(strlist_join((const char *const *)duplicate.item, ", ", " and ")));
+}
+
 static void read_endpoint(const struct reader *reader, const char *id, bool with_primary,
                           struct facts_endpoint *endpoint)
 {
@@ -298,6 +333,8 @@ static void read_endpoint(const struct reader *reader, const char *id, bool with
     endpoint->disabled = cluster_status_has(cluster, PLAIN_RESOURCE "[@target_role='Stopped']", id);
     endpoint->unmanaged = cluster_status_has(cluster, PLAIN_RESOURCE "[@managed='false']", id);
     read_endpoint_failure(reader, endpoint);
+    if (cluster_status_has(cluster, OUR_PRIMITIVES "[@id='%s']", "vrrp", id))
+        read_vrrp(reader, endpoint);
 }
 
 static bool is_grouped_with_address(const struct cluster_status *cluster, const char *id,

@@ -92,7 +92,7 @@ static bool is_stopped_without_cause(const struct facts_node *node)
 
 static bool is_misplaced_without_cause(const struct facts_endpoint *endpoint, const char *primary)
 {
-    if (!endpoint->is_settled || endpoint->disabled)
+    if (!endpoint->is_settled || endpoint->disabled || endpoint->vrrp.is_running)
         return false;
     if (!*endpoint->node)
         return !*endpoint->failed_node;

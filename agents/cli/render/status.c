@@ -145,6 +145,18 @@ static void add_healthy_summary(const struct facts *facts, struct strlist *lines
     }
 }
 
+/* Pacemaker's tools do not show the holder of a VRRP address, so it is named during faults too. */
+static void add_vrrp_holders(const struct facts *facts, struct strlist *lines)
+{
+    for_each_endpoint (endpoint, facts) {
+        bool has_one_holder = *endpoint->node && !*endpoint->vrrp.duplicate_nodes;
+
+        if (endpoint->vrrp.is_running && has_one_holder)
+            strlist_add(lines,
+                        xasprintf("The virtual IP %s is now on %s.", endpoint->ip, endpoint->node));
+    }
+}
+
 static void print_summary(FILE *out, const struct view *view)
 {
     const struct facts *facts = view->facts;
@@ -155,6 +167,8 @@ static void print_summary(FILE *out, const struct view *view)
         return;
     if (findings_state(view->findings) == SERVICE_OK)
         add_healthy_summary(facts, &lines);
+    else
+        add_vrrp_holders(facts, &lines);
     if (last->when_s && !find_recent_failover(view->findings))
         strlist_add(&lines,
                     xasprintf("Last change: %s, %s, %s.", format_time(last->when_s, facts->now_s),

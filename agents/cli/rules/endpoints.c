@@ -141,7 +141,7 @@ static struct finding *explain_stopped(const struct facts_endpoint *endpoint,
         return NULL;
     if (endpoint->disabled)
         return add_endpoint_finding(findings, FINDING_ENDPOINT_DISABLED, endpoint);
-    if (!*endpoint->failed_node)
+    if (!*endpoint->failed_node || endpoint->vrrp.is_running)
         return NULL;
     finding = add_endpoint_finding(findings, FINDING_ENDPOINT_FAILED, endpoint);
     finding_set(finding, "node", endpoint->failed_node, "action", endpoint->failed_action);
@@ -187,6 +187,8 @@ static struct finding *explain_unreachable(const struct facts *facts,
 
     if (finding)
         return finding;
+    if (!node && endpoint->vrrp.is_running)
+        return add_endpoint_finding(findings, FINDING_VRRP_NO_HOLDER, endpoint);
     if (has_just_changed(facts) && !result->is_placed)
         return report_misplaced(endpoint, true, findings);
     if (result->is_unbound) {

@@ -37,7 +37,7 @@ extern const struct node_check node_checks[];
 rule_fn rule_local_view;
 rule_fn rule_stopped_on_purpose, rule_blocked_election, rule_no_primary;
 rule_fn rule_writes, rule_primary_reachable;
-rule_fn rule_endpoints, rule_read_only_ip, rule_foreign_addresses;
+rule_fn rule_endpoints, rule_read_only_ip, rule_foreign_addresses, rule_vrrp;
 rule_fn rule_recent_promotion;
 
 /* Adds and returns the finding if the primary refused us or its monitor. There must be a primary.

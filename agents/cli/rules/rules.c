@@ -7,10 +7,21 @@
 #include "cli/rules/private.h"
 
 static rule_fn *const cluster_rules[] = {
-    rule_local_view,        rule_stopped_on_purpose, rule_blocked_election, rule_management,
-    rule_fencing,           rule_constraints,        rule_voters,           rule_writes,
-    rule_haproxy_available, rule_haproxy_routing,    rule_endpoints,        rule_primary_reachable,
-    rule_read_only_ip,      rule_foreign_addresses,
+    rule_local_view,
+    rule_stopped_on_purpose,
+    rule_blocked_election,
+    rule_management,
+    rule_fencing,
+    rule_constraints,
+    rule_voters,
+    rule_writes,
+    rule_haproxy_available,
+    rule_haproxy_routing,
+    rule_endpoints,
+    rule_primary_reachable,
+    rule_read_only_ip,
+    rule_foreign_addresses,
+    rule_vrrp,
 };
 
 static node_rule_fn *const node_rules[] = {
