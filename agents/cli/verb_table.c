@@ -320,6 +320,10 @@ const struct verb verb_table[] = {
                          "`node_down_after=1000`. A frozen node that resumes may then "
                          "acknowledge writes that are lost. This needs three or more nodes, and "
                          "cannot be combined with `no-quorum-policy=ignore`."},
+                {.name = "vrrp",
+                 .help = "Let keepalived move the virtual IP, which then leaves a lost node in "
+                         "half a second. This needs HAProxy, and a network that passes VRRP and "
+                         "gratuitous ARP, as most clouds do not."},
                 {.name = "crmsh",
                  .help = "Print input for `crm configure load update` instead of pcs commands."},
             },

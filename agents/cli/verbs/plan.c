@@ -133,7 +133,8 @@ static void add_sections(const struct plan *plan, struct strlist *variables)
     template_add_flag(variables, "adds_sentinel", adds_sentinel(plan));
     template_add_flag(variables, "adds_haproxy", plan_adds_haproxy(plan));
     template_add_flag(variables, "adds_readers", plan_adds_readers(plan));
-    template_add_flag(variables, "adds_vip", adds_vip(plan) && !moves_vip);
+    template_add_flag(variables, "adds_vip", adds_vip(plan) && !moves_vip && !plan->wants_vrrp);
+    template_add_flag(variables, "adds_vrrp", adds_vip(plan) && plan->wants_vrrp);
     template_add_flag(variables, "moves_vip_to_haproxy", moves_vip);
     template_add_flag(variables, "uses_haproxy", plan->wants_haproxy);
     template_add_flag(variables, "shares_port", shares_port(plan));

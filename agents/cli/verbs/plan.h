@@ -36,6 +36,7 @@ struct plan {
     bool wants_haproxy, wants_sentinel;
     bool declines_haproxy;    /* The operator has given --no-haproxy. */
     bool wants_fast_failover; /* Our resources get requires=quorum. */
+    bool wants_vrrp;          /* The virtual IP is a clone of ocf:redis-ha:vrrp. */
     bool uses_crmsh;          /* The output is for crmsh instead of pcs. */
     bool uses_valkey;         /* The nodes have Valkey instead of Redis. */
     const char *second; /* The name of an additional Redis resource, or NULL for the first one. */
@@ -54,6 +55,7 @@ struct plan {
     /* What the CIB already contains. */
     struct {
         bool redis, sentinel, haproxy, vip, readers;
+        bool vrrp;                /* The virtual IP is a clone of ocf:redis-ha:vrrp. */
         bool vip_on_primary;      /* The virtual IP is colocated with the primary. */
         bool endpoint_on_primary; /* That or any other client endpoint is colocated with it. */
         bool node_down_after;     /* Redis has that parameter, and it is not 0. */

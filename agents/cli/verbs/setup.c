@@ -9,6 +9,7 @@
 
 #include "cli/verbs/plan.h"
 #include "cli/verbs/setup_survey.h"
+#include "common/process.h"
 #include "lib/corosync/votes.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/redis/credentials.h"
@@ -127,6 +128,8 @@ static bool wants_haproxy(const struct plan *plan, const struct cli_args *args)
         return true;
     if (strlist_lookup(&args->options, "no-haproxy"))
         return false;
+    if (plan->wants_vrrp)
+        return true;
     return is_new_cluster && plan->vip.ip;
 }
 
@@ -176,6 +179,26 @@ static int validate_fast_failover(const struct plan *plan)
     return CLI_DONE;
 }
 
+static int validate_vrrp(const struct plan *plan)
+{
+    if (!plan->wants_vrrp)
+        return CLI_DONE;
+    if (plan->second || !plan->wants_haproxy)
+        return cli_refuse("--vrrp cannot be combined with %s, because only HAProxy lets any node "
+                          "hold the virtual IP.",
+                          plan->second ? "--second" : "--no-haproxy");
+    if (plan->has.vip && !plan->has.vrrp)
+        return cli_refuse(
+            "--vrrp: the cluster already has the virtual IP %s, which uses IPaddr2. To replace it, "
+            "see \"Change from IPaddr2 to VRRP\" in the documentation.",
+            plan->vip_id);
+    if (!plan->vip.ip && !plan->has.vrrp)
+        return cli_refuse("--vrrp needs a virtual IP, such as --address 192.0.2.10/24.");
+    if (!server_find_program("keepalived", NULL))
+        return cli_refuse("--vrrp needs keepalived. Install that package on every node.");
+    return CLI_DONE;
+}
+
 /* Builds the plan from the options and the state of the cluster. Returns an exit code. */
 static int make_plan(struct plan *plan, const struct cli_args *args)
 {
@@ -193,11 +216,12 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
         !file_is_program("/usr/bin/redis-server") && file_is_program("/usr/bin/valkey-server");
     plan->uses_crmsh = strlist_lookup(&args->options, "crmsh");
     plan->wants_sentinel = strlist_lookup(&args->options, "sentinel");
+    plan->wants_vrrp = strlist_lookup(&args->options, "vrrp");
     plan->wants_haproxy = wants_haproxy(plan, args);
     plan->declines_haproxy = strlist_lookup(&args->options, "no-haproxy");
     plan->wants_fast_failover = strlist_lookup(&args->options, "fast-failover");
     setup_survey_memory(plan);
-    if (validate_fast_failover(plan))
+    if (validate_fast_failover(plan) || validate_vrrp(plan))
         return CLI_NOT_DONE;
     return validate_readers(plan);
 }
@@ -477,6 +501,10 @@ static void print_instructions(const struct plan *plan)
         print_step(&step, "On every node, delete the copies of the password: rm -r " OUTPUT_DIR);
     if (plan->wants_fast_failover)
         print_fast_failover_note(plan);
+    if (plan->wants_vrrp)
+        fputs("With --vrrp, every node needs keepalived, and firewalls must pass IP protocol 112 "
+              "between them.\n",
+              stderr);
     if (can_split(&plan->nodes))
         fputs("Two nodes need fencing. Without it, a network partition can cause split-brain: both "
               "nodes\naccept writes, and the writes of one are lost.\n",

@@ -22,10 +22,12 @@
 /* A colocation with such a resource, or with the clone or group that contains it. */
 #define OUR_COLOCATION "//rsc_colocation[@with-rsc = " OUR_RESOURCE "/ancestor-or-self::*/@id]"
 
+#define IS_VIP "[starts-with(@type, 'IPaddr') or (@provider='redis-ha' and @type='vrrp')]"
+
 /* The ID of a virtual IP that is colocated with a resource of either of two agents. */
 #define OUR_VIP_ID                                                                                 \
-    CONFIGURATION "//primitive[starts-with(@type, 'IPaddr')]"                                      \
-                  "[ancestor-or-self::*/@id = (" OUR_COLOCATION " | " OUR_COLOCATION ")/@rsc]/@id"
+    CONFIGURATION "//primitive" IS_VIP "[ancestor-or-self::*/@id = (" OUR_COLOCATION               \
+                  " | " OUR_COLOCATION ")/@rsc]/@id"
 
 /* These two recognize constraints by the IDs that the templates give them. */
 #define VIP_COLOCATION OUR_COLOCATION "[@id = concat(@rsc, '-place')]"
@@ -113,6 +115,7 @@ static void survey_first_redis(struct plan *plan, const struct cluster_status *c
 
     plan->has.sentinel = find_resource(cib, "sentinel", "", &plan->sentinel);
     plan->has.vip = vip_id != NULL;
+    plan->has.vrrp = vip_id && cluster_status_has(cib, OUR_RESOURCE "[@id='%s']", "vrrp", vip_id);
     plan->has.vip_on_primary = cluster_status_has(cib, VIP_COLOCATION, "redis");
     plan->vip_id = vip_id ? vip_id : unused_id(cib, "floating-ip");
 }
@@ -172,9 +175,8 @@ static void survey_requires(struct plan *plan, const struct cluster_status *cib)
                                         text_own(cib_endpoints_xpath(haproxy, false)));
 
     /* Another service that is colocated with Redis may well need fencing. */
-    add_waiting_primitives(
-        plan, cib,
-        text_format("%s | %s | (%s)[starts-with(@type, 'IPaddr')]", services, readers, endpoints));
+    add_waiting_primitives(plan, cib,
+                           text_format("%s | %s | (%s)" IS_VIP, services, readers, endpoints));
 }
 
 /* Finds what decides whether an existing Redis gets node_down_after. */
