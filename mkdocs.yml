@@ -97,6 +97,7 @@ nav:
           - reference/redis-agent.md
           - reference/haproxy-agent.md
           - reference/sentinel-agent.md
+          - reference/vrrp-agent.md
       - reference/cluster-settings.md
       - reference/node-attributes.md
       - reference/json.md
@@ -114,6 +115,7 @@ nav:
       - dev/architecture.md
       - dev/protocol.md
       - dev/holding.md
+      - dev/vrrp.md
       - dev/bench.md
       - dev/applications.md
       - dev/field.md

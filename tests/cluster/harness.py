@@ -21,6 +21,7 @@ from valkey import named  # noqa: E402
 from .example import READS, REDIS, SENTINEL, SENTINEL_LOG, WRITES  # noqa: E402
 
 CLONES = ("redis-clone", "sentinel-clone", "haproxy-clone")
+VRRP_CLONE = "floating-ip-clone"
 SERVERS = ("redis-server", "redis-sentinel", "haproxy")
 HAPROXY_CFG = "/etc/haproxy/haproxy.cfg"
 STATS_SOCKET = "/run/haproxy/admin.sock"
@@ -79,9 +80,22 @@ class Cluster:
         names = [name for name, role in self.roles().items() if role == "Promoted"]
         return names[0] if len(names) == 1 else None
 
+    def uses_vrrp(self, view=None):
+        view = self.crm_mon() if view is None else view
+        return view.find(f"resources/clone[@id='{VRRP_CLONE}']") is not None
+
+    def vip_holders(self):
+        """Returns the names of the running nodes that have the virtual IP on an interface."""
+        return [node.name for node in self.lab.nodes_on()
+                if node.output(["ip", "-oneline", "address", "show", "to", self.example.vip])]
+
     def vip_node(self):
-        """Returns the name of the node that has the virtual IP, or None."""
-        node = self.crm_mon().find("resources/resource[@id='floating-ip'][@active='true']/node")
+        """Returns the name of the node that has the virtual IP, or None unless there is exactly one."""
+        view = self.crm_mon()
+        if self.uses_vrrp(view):
+            holders = self.vip_holders()
+            return holders[0] if len(holders) == 1 else None
+        node = view.find("resources/resource[@id='floating-ip'][@active='true']/node")
         return None if node is None else node.get("name")
 
     def attributes(self, name):
@@ -263,8 +277,14 @@ class Cluster:
     def _vip_problem(self):
         if not self.vip_node():
             return "the virtual IP is not running"
+        if self.uses_vrrp() and not self._is_vrrp_ready():
+            return "not every server is a VRRP holder or backup"
         self.via_vip("SET", "probe:healthy", "1")
         return None
+
+    def _is_vrrp_ready(self):
+        status = self.attributes("floating-ip-status")
+        return all(status.get(name) in ("holder", "backup") for name in self.roles())
 
     # Waiting
 
@@ -384,9 +404,23 @@ class Cluster:
 
     def move_vip_to(self, name):
         """Moves the virtual IP to a node. pcs removes its constraint afterwards."""
-        if self.vip_node() != name:
+        if self.uses_vrrp():
+            self._move_vrrp_to(name)
+        elif self.vip_node() != name:
             self.pcs("resource", "move", "floating-ip", name)
         self.wait(lambda: self.vip_node() == name, 30, f"the virtual IP runs on {name}")
+
+    def _move_vrrp_to(self, name):
+        """Stops keepalived on the other nodes until this one has the address."""
+        if self.vip_node() == name:
+            return
+        command = ["crm_resource", "--resource", VRRP_CLONE]
+        for other in self.roles(VRRP_CLONE).keys() - {name}:
+            self.node(name).run([*command, "--ban", "--node", other])
+        self.wait(lambda: list(self.attributes("floating-ip-status").items()) == [(name, "holder")], 60,
+                  f"only {name} runs keepalived")
+        self.node(name).run([*command, "--clear"])
+        self.wait(self._is_vrrp_ready, 60, "the other nodes are VRRP backups again")
 
     def reload_haproxy(self, token, nodes=None):
         """Reloads HAProxy and waits for it on the given nodes (default: all). Use a new token each

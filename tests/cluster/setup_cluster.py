@@ -40,8 +40,12 @@ class TutorialCluster(SetupCluster):
     Its health check relies on `redis-ha --json` and writes no key, so tests can count keys.
     """
 
-    def __init__(self, lab):
-        super().__init__(lab, "docs/tutorial.md", "4. Configure Redis")
+    def __init__(self, lab, fast=True):
+        """Unless `fast`, the cluster has the defaults of `setup`: it uses IPaddr2 and waits for fencing."""
+        if fast:
+            super().__init__(lab, "docs/tutorial.md", "4. Configure Redis")
+        else:
+            super().__init__(lab, "docs/how-to/setup.md", WITH_HAPROXY)
         self.conf = self.node("n1").read(CONF)
         self.wait_healthy()
 
@@ -105,10 +109,10 @@ class TutorialCluster(SetupCluster):
 
 
 @contextmanager
-def tutorial_cluster(config, name, **options):
+def tutorial_cluster(config, name, fast=True, **options):
     """Yields a healthy TutorialCluster in a new lab. The options are those of Lab."""
     with new_lab(config, name, **options) as lab:
-        yield TutorialCluster(lab)
+        yield TutorialCluster(lab, fast)
 
 
 @contextmanager

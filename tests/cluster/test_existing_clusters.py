@@ -197,7 +197,7 @@ def run_script(node, script, existing_vip):
 def test_existing_services_are_not_disturbed(pytestconfig, tmp_path, guide):
     """The other services are neither moved nor restarted, and their configuration does not change."""
     node_script, cluster_script, allowed_errors = GUIDES[guide]
-    (setup_command,) = commands("docs/tutorial.md", "4. Configure Redis")
+    (setup_command,) = commands("docs/how-to/setup.md", "With HAProxy")
     status, check, switchover = commands("docs/tutorial.md", "6. Check the cluster and switch over")
     with new_lab(pytestconfig, "neighbours") as lab:
         first = lab.node("n1")
@@ -241,12 +241,12 @@ def test_existing_services_are_not_disturbed(pytestconfig, tmp_path, guide):
 
 def test_second_resource_in_an_opt_in_cluster(pytestconfig):
     """Db2's defaults make the cluster opt-in. n3 runs the first resource, but is only a voter for the second."""
-    (setup_command,) = commands("docs/tutorial.md", "4. Configure Redis")
+    (setup_command,) = commands("docs/how-to/setup.md", "With HAProxy")
     (command,) = commands("docs/how-to/setup.md", "Add a second Redis instance")
     with new_lab(pytestconfig, "opt-in") as lab:
         first = lab.node("n1")
         run_script(first, DB2, first.address.removesuffix("1") + "50")
-        setup = run_setup(lab, setup_command)
+        setup = run_setup(lab, setup_command.replace(" >", " --vrrp >"))
         lab.wait(lambda: healthy_primary(lab), 90, "the status is OK")
         before, _, _ = snapshot(first)
         assert "port 6381" in first.run(f"redis-ha setup --readers {DOCUMENTED_READ_ONLY_VIP}", check=False).stderr

@@ -11,7 +11,7 @@ from .setup_cluster import CONF, DATA, tutorial_cluster
 
 @pytest.fixture(scope="module")
 def _tutorial(pytestconfig):
-    with tutorial_cluster(pytestconfig, "findings") as cluster:
+    with tutorial_cluster(pytestconfig, "findings", fast=False) as cluster:
         yield cluster
 
 

@@ -14,7 +14,7 @@ RESULT = "Result of monitor operation for redis on"
 
 @pytest.fixture(scope="module")
 def long_token(pytestconfig):
-    with tutorial_cluster(pytestconfig, "lost-dc", token=TOKEN) as cluster:
+    with tutorial_cluster(pytestconfig, "lost-dc", fast=False, token=TOKEN) as cluster:
         yield cluster
 
 

@@ -22,6 +22,7 @@ COMMANDS = {
     "haproxy": "tail -n 1000 /run/redis-ha/haproxy/*/*.log",
     "processes": ["ps", "-eo", "pid,ppid,stat,lstart,args", "--forest"],
     "network": "ip address; ip neighbour; ss -tnpa",
+    "vrrp": "tail -n 1000 /run/redis-ha/vrrp/*/*.log /run/redis-ha/vrrp/*/*.conf",
     "files": "ls -lR /run/redis-ha /var/lib/redis-ha /var/lib/redis /etc/redis /etc/haproxy 2>&1",
 }
 TIMEOUT = 10.0

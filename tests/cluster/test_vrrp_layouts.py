@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A VRRP address survives the loss of its holder with two servers, with crmsh, and with IPv6."""
+
+from types import SimpleNamespace
+
+import pytest
+
+from .conftest import new_lab
+from .example import REDIS
+from .harness import Cluster
+from .setup_steps import DOCUMENTED_VIP, run_setup
+from .test_vrrp import idle_subscriber, log_count, wait_moved
+
+
+@pytest.mark.parametrize("options, servers, lab_options", [
+    ("--fast-failover --voter n3 --crmsh", 2, {"token": 8}),  # HAProxy is degraded before the ring forms.
+    ("", 2, {"nodes": 2}),
+    ("--fast-failover", 3, {"ipv6": True}),
+], ids=["voter", "two-nodes", "ipv6"])
+def test_loss_of_the_primary_and_holder(pytestconfig, options, servers, lab_options):
+    with new_lab(pytestconfig, "vrrp-layout", **lab_options) as lab:
+        address = f"{lab.node('n1').address}00/64" if "ipv6" in lab_options else DOCUMENTED_VIP
+        setup = run_setup(lab, f"redis-ha setup --address {address} --vrrp {options} >redis.txt")
+        cluster = Cluster(lab, SimpleNamespace(vip=setup.address, password=setup.password))
+        cluster.writes_port = REDIS
+        lab.wait(lambda: lab.node("n1").output("redis-ha").startswith("OK"), 90, "the status is OK")
+        lab.wait(lambda: sorted(cluster.attributes("floating-ip-status").values()) == ["backup"] * (servers - 1) + ["holder"],
+                 60, "every server takes part in VRRP")
+        old = lab.wait(cluster.promoted, 60, "a server is promoted")
+        cluster.move_vip_to(old)
+        with idle_subscriber(cluster) as wait_reset:
+            lab.node(old).power_off()
+            new = wait_moved(cluster, old)
+            verdicts = log_count(cluster, new, "may not hold")
+            wait_reset()
+        cluster.via_vip_retrying("SET", "key", "value")
+        assert (cluster.vip_node(), log_count(cluster, new, "may not hold")) == (new, verdicts)
