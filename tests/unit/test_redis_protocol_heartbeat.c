@@ -98,6 +98,17 @@ static void returning_primary_steps_down_without_corosync(void **unused)
     assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
 }
 
+/* Its last report of node 2, and another that corosync had queued, still show a replica. */
+static void returning_primary_does_not_end_its_successors_epoch(void **unused)
+{
+    start_bound(SELF);
+    peer[3].heartbeat.armed_epoch = 0;
+    peer[3].newest = (struct redis_timeline){.epoch = 2, .replid = {{8}}, .primary = 2};
+    inject_state(machine.now_ms, 3, &peer[3]);
+    inject_state(machine.now_ms, 2, &peer[2]);
+    assert_true(machine.record.ended < 2);
+}
+
 static void only_a_stalled_ring_makes_a_minority(void **unused)
 {
     start_bound(SELF);
@@ -301,6 +312,7 @@ int main(void)
         cmocka_unit_test(daemon_that_exits_after_the_limit_releases_nothing),
         cmocka_unit_test(clients_are_dropped_when_a_successor_may_exist),
         cmocka_unit_test(returning_primary_steps_down_without_corosync),
+        cmocka_unit_test(returning_primary_does_not_end_its_successors_epoch),
         cmocka_unit_test(only_a_stalled_ring_makes_a_minority),
         cmocka_unit_test(silence_is_reported_once_it_has_ended),
         cmocka_unit_test(replica_arms_only_after_its_grant_has_arrived),

@@ -211,12 +211,23 @@ static bool reports_end_of_epoch(const struct redis_state_message *state, uint64
     return responds_as(state, MEMBER_ROLE_REPLICA) && state->claim != epoch;
 }
 
+/*
+ * Returns true if `m` was still a replica of an earlier epoch at its last report. A node that was
+ * left out of an interim ring sees no ring change that would invalidate such reports.
+ */
+static bool report_predates_epoch(const struct protocol *p, const struct protocol_member *m)
+{
+    uint64_t armed_epoch = m->last.heartbeat.armed_epoch;
+
+    return armed_epoch && armed_epoch < newest_epoch(p);
+}
+
 /* Rule 2: ends the newest epoch if `m` is its primary and is no longer serving it. */
 static void check_primary_report(struct protocol *p, const struct protocol_member *m)
 {
     const struct redis_timeline *newest = protocol_newest_timeline(p);
 
-    if (m->id != newest->primary || !m->has_reported)
+    if (m->id != newest->primary || !m->has_reported || report_predates_epoch(p, m))
         return;
     if (reports_end_of_epoch(&m->last, newest->epoch))
         protocol_end_epoch(p, newest->epoch);
@@ -581,7 +592,7 @@ const struct protocol_member *protocol_last_primary(const struct protocol *p)
  */
 static bool report_is_outstanding(const struct protocol *p, const struct protocol_member *m)
 {
-    if (!m->in_ring || m->has_reported)
+    if (!m->in_ring || (m->has_reported && !report_predates_epoch(p, m)))
         return false;
     if (m->left && !m->in_group)
         return false;
