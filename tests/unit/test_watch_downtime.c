@@ -68,6 +68,25 @@ static void a_hang_without_a_duration_counts_as_down_after(void **unused)
     assert_int_equal(history.outage_start_ms, DETECTED_MS - config.down_after_ms);
 }
 
+static void downtime_of_a_lost_node_starts_at_its_last_heartbeat(void **unused)
+{
+    struct protocol_member *primary;
+
+    start_as_replica();
+    primary = (struct protocol_member *)protocol_writable_primary(&machine);
+    primary->peer = (struct protocol_peer){.connected = true, .heard_ms = 100000};
+    machine.config.ring_change_ms = 66000;
+    machine.heartbeat.probe_since_ms = 100300;
+    machine.now_ms = 100900;
+    history_update(&history, &machine);
+
+    primary->in_ring = false;
+    machine.primary = NULL;
+    machine.now_ms = 101000;
+    history_update(&history, &machine);
+    assert_int_equal(history.outage_start_ms, 100000);
+}
+
 /* ---- Totals ---- */
 
 /* Lets node 2 report the next promotion, in which the role moves between the nodes 2 and 3. */
@@ -163,6 +182,7 @@ int main(void)
         cmocka_unit_test(downtime_includes_the_busy_period_before_a_crash),
         cmocka_unit_test(downtime_of_a_responsive_primary_starts_at_its_crash),
         cmocka_unit_test(a_hang_without_a_duration_counts_as_down_after),
+        cmocka_unit_test(downtime_of_a_lost_node_starts_at_its_last_heartbeat),
         cmocka_unit_test(more_promotions_are_counted_than_the_history_keeps),
         cmocka_unit_test(a_returning_node_adopts_what_it_has_missed),
         cmocka_unit_test(a_restarted_watch_counts_each_promotion_once),

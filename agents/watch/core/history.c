@@ -126,7 +126,8 @@ static uint64_t hang_duration_ms(const struct protocol *p, const struct protocol
 
 /*
  * Returns how long the last primary had been failing, at least, before that was detected. Corosync,
- * for example, reports a lost node only after its timeouts have expired.
+ * for example, reports a lost node only after its timeouts have expired. Heartbeats date the
+ * loss more exactly.
  */
 static uint64_t detection_delay_ms(const struct history *h, const struct protocol *p)
 {
@@ -135,7 +136,9 @@ static uint64_t detection_delay_ms(const struct history *h, const struct protoco
 
     if (!m)
         return 0;
-    if (!m->in_ring)
+    if (!m->in_ring && h->silent_since_ms)
+        delay_ms = p->now_ms - h->silent_since_ms;
+    else if (!m->in_ring)
         delay_ms = p->config.ring_change_ms;
     else if (m->last.server == MEMBER_SERVER_HUNG)
         delay_ms = hang_duration_ms(p, m);
@@ -226,6 +229,9 @@ static void record_available(struct history *h, struct protocol *p,
         track_remote_offset(p, primary);
     h->writes_unavailable = false;
     h->outage_start_ms = 0;
+    h->silent_since_ms = 0;
+    if (protocol_is_silent(p, primary))
+        h->silent_since_ms = MAX(primary->peer.heard_ms, p->heartbeat.resumed_ms);
     h->last_writable_node = primary->id;
     h->last_writable_epoch = primary->last.epoch;
     if (rounded_s <= p->record.served_s)
