@@ -206,6 +206,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/watch/core/history.c agents/watch/core/history.h \
 	agents/watch/core/lag.c agents/watch/core/lag.h \
 	agents/watch/core/node_map.c agents/watch/core/node_map.h \
+	agents/watch/core/stall.c agents/watch/core/stall.h \
 	agents/watch/core/watch.h \
 	agents/watch/monitor/backlog.c agents/watch/monitor/backlog.h \
 	agents/watch/monitor/write_probe.c agents/watch/monitor/write_probe.h \

@@ -388,6 +388,14 @@ static void report_promotion(struct scheduler *scheduler, int rc)
     scheduler->events.promotion(scheduler->data, scheduler->number, obstacle);
 }
 
+static void report_prepared(struct scheduler *scheduler)
+{
+    /* The callback may start a job, which frees the original. */
+    cleanup_free char *obstacle = xstrdup(scheduler->promotion.obstacle);
+
+    scheduler->events.prepared(scheduler->data, scheduler->promotion.is_barred, obstacle);
+}
+
 static void report_failure(struct scheduler *scheduler)
 {
     struct failure_rules rules = scheduler->failure.rules;
@@ -414,7 +422,7 @@ static void job_done(void *data, int rc)
     else if (scheduler->job.is_query)
         report_failure(scheduler);
     else if (is_promotion && duration_ms && !scheduler->promotion_pending)
-        scheduler->events.prepared(scheduler->data, scheduler->promotion.is_barred);
+        report_prepared(scheduler);
     start_next_job(scheduler, SCHEDULER_NOTHING);
 }
 

@@ -67,8 +67,9 @@ struct scheduler_events {
     /*
      * Called whenever a promotion result has been prepared. `is_barred` means that Pacemaker
      * manages the local instance and would promote none, although this one has the best score.
+     * `obstacle` is as above.
      */
-    void (*prepared)(void *data, bool is_barred);
+    void (*prepared)(void *data, bool is_barred, const char *obstacle);
     /*
      * Delivers the result of scheduler_query_failure(), or the last known rules if the CIB cannot
      * be read.

@@ -8,6 +8,7 @@
  *     node NAME PRESENCE STATUS SINCE UNTIL EPOCH OFFSET PRIORITY HANGS AWAITED - HOST PORT KEYS
  *          IS_INTERIM DATASET_EPOCH DATASET_OFFSET IS_EXACT FILES_MISSING IS_BARRED
  *     lag SECONDS (of the preceding node, if known)
+ *     peer STALLS_RING LONGEST_SILENCE UNHEARD (of the preceding node, if it sends heartbeats)
  *     switchover CANCELED AWAITS_PROMOTE
  *     promotion WHEN CAUSE DOWNTIME LOST FROM TO KEYS KEYS_BEFORE UNTIL LAST
  *     way NODE HOST PORT ERROR LAST_SUCCESS
@@ -18,6 +19,8 @@
  *     totals FAILOVERS SWITCHOVERS DOWNTIME
  *     compared NODE HAS_REJECTED_WRITES PRIMARY UNKNOWN
  *     differs NODE GROUP COUNT TEXT
+ *     heartbeats NODE_DOWN_AFTER EARLY_PROMOTION CAN_BIND NEEDS_MAJORITY HAS_EQUAL_VOTES
+ *     obstacle TEXT
  *     end
  *
  * An unknown name is written as `-`. The literal `0` and `-` above are unused fields that release
@@ -78,6 +81,17 @@ static void write_node(FILE *out, const struct report_node *node)
             node->dataset.is_exact, node->dataset.files_missing, node->dataset.rejects_commands);
     if (node->lag_s >= 0)
         fprintf(out, "lag %" PRId64 "\n", node->lag_s);
+    if (node->peer.sends_heartbeats)
+        fprintf(out, "peer %d %" PRIu32 " %s\n", node->peer.stalls_ring,
+                node->peer.longest_silence_ms, name_or_dash(node->peer.unheard));
+}
+
+static void write_heartbeats(FILE *out, const struct report_heartbeats *heartbeats)
+{
+    if (heartbeats->is_known)
+        fprintf(out, "heartbeats %" PRIu32 " %d %d %d %d\n", heartbeats->node_down_after_ms,
+                heartbeats->early_promotion, heartbeats->can_bind, heartbeats->needs_majority,
+                heartbeats->has_equal_votes);
 }
 
 void report_write_comparison(FILE *out, const char *node, const struct report_comparison *result)
@@ -134,6 +148,9 @@ char *report_write(const struct report *report)
                 report->totals.switchovers, report->totals.downtime_ms);
     for (size_t i = 0; i < report->node_count; i++)
         report_write_comparison(out, report->nodes[i].name, &report->nodes[i].comparison);
+    write_heartbeats(out, &report->heartbeats);
+    if (*report->obstacle)
+        fprintf(out, "obstacle %s\n", report->obstacle);
     fputs("end", out);
     if (fclose(out))
         abort();
@@ -204,6 +221,37 @@ static bool read_lag(const char *line, struct report *report)
 {
     return report->node_count &&
            sscanf(line, "lag %" SCNd64, &report->nodes[report->node_count - 1].lag_s) == 1;
+}
+
+static bool read_peer(const char *line, struct report *report)
+{
+    struct report_peer peer = {.sends_heartbeats = true};
+    int stalls_ring;
+
+    if (!report->node_count)
+        return false;
+    if (sscanf(line, "peer %d %" SCNu32 " %63s", &stalls_ring, &peer.longest_silence_ms,
+               peer.unheard) != 3)
+        return false;
+    peer.stalls_ring = stalls_ring;
+    clear_unknown(peer.unheard);
+    report->nodes[report->node_count - 1].peer = peer;
+    return true;
+}
+
+static bool read_heartbeats(const char *line, struct report_heartbeats *heartbeats)
+{
+    int early_promotion, can_bind, needs_majority, has_equal_votes;
+
+    if (sscanf(line, "heartbeats %" SCNu32 " %d %d %d %d", &heartbeats->node_down_after_ms,
+               &early_promotion, &can_bind, &needs_majority, &has_equal_votes) != 5)
+        return false;
+    heartbeats->is_known = true;
+    heartbeats->early_promotion = early_promotion;
+    heartbeats->can_bind = can_bind;
+    heartbeats->needs_majority = needs_majority;
+    heartbeats->has_equal_votes = has_equal_votes;
+    return true;
 }
 
 static bool read_switchover(const char *line, struct report *report)
@@ -314,6 +362,10 @@ static bool read_line(const char *line, struct report *report)
         return read_node(line, report);
     if (str_starts(line, "lag "))
         return read_lag(line, report);
+    if (str_starts(line, "peer "))
+        return read_peer(line, report);
+    if (str_starts(line, "heartbeats "))
+        return read_heartbeats(line, &report->heartbeats);
     if (str_starts(line, "switchover "))
         return read_switchover(line, report);
     if (str_starts(line, "promotion "))
@@ -330,6 +382,8 @@ static bool read_line(const char *line, struct report *report)
                       &report->late_ms) == 2;
     if (str_starts(line, "foreign "))
         read_foreign(line, report);
+    else if (str_starts(line, "obstacle "))
+        (void)sscanf(line, "obstacle %159[ -~]", report->obstacle);
     else if (str_starts(line, "compared ") || str_starts(line, "differs "))
         read_comparison(line, report);
     else

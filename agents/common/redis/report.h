@@ -76,6 +76,25 @@ struct report_comparison {
     struct report_differences groups[REPORT_GROUPS];
 };
 
+/* A node's part in the heartbeats. All zero if its redis-watch sends none, as in release 1.0.0. */
+struct report_peer {
+    bool sends_heartbeats;
+    bool stalls_ring; /* It is listed as offline, but Corosync is still waiting for it. */
+    uint32_t longest_silence_ms;    /* Of any other node that it has heard again; 0 if unknown. */
+    char unheard[REPORT_NAME_SIZE]; /* Its heartbeats with that node fail, although Corosync works.
+                                     */
+};
+
+/* What the reporting node's configuration allows heartbeats to do. */
+struct report_heartbeats {
+    bool is_known;               /* False for release 1.0.0. */
+    uint32_t node_down_after_ms; /* The parameter. */
+    bool early_promotion;        /* The parameter. */
+    bool can_bind;               /* See protocol_can_bind(). */
+    bool needs_majority;         /* Every quorum has more than half of the nodes. */
+    bool has_equal_votes; /* There is no quorum device, and no node has more votes than another. */
+};
+
 /* Apart from `name` and `presence`, the fields have the last values that the node has sent. */
 struct report_node {
     char name[REPORT_NAME_SIZE]; /* The node ID if the node was removed from the cluster. */
@@ -95,6 +114,7 @@ struct report_node {
     int64_t lag_s;   /* The age of the oldest write that the server lacks, or -1 if unknown. */
     struct report_dataset dataset; /* Valid if report_has_dataset(). */
     struct report_comparison comparison;
+    struct report_peer peer;
 };
 
 struct report_promotion {
@@ -152,6 +172,9 @@ struct report {
     /* These addresses are colocated with the primary, but are not configured for Redis. */
     size_t foreign_count;
     char foreign[REPORT_FOREIGN_MAX][REPORT_NAME_SIZE];
+    struct report_heartbeats heartbeats;
+    /* Why the scheduler last ruled out an early promotion of the local replica, or empty. */
+    char obstacle[160];
 };
 
 /* Formats a report as text. The caller frees the result. */

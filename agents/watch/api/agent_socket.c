@@ -15,6 +15,7 @@
 #include "watch/cluster/membership.h"
 #include "watch/cluster/ring_probe.h"
 #include "watch/core/node_map.h"
+#include "watch/core/stall.h"
 #include "watch/pacemaker/failure.h"
 #include "watch/server/commands.h"
 #include <inttypes.h>
@@ -115,6 +116,10 @@ static bool handle_ring(struct agent_socket *agents, struct request *request, co
 
     if (sscanf(line, "ring %" SCNd32, &recent_ms) != 1)
         return false;
+    if (stall_is_in_progress(&agents->watch->protocol)) {
+        request_reply(request, "done changing");
+        return true;
+    }
     request_set_tag(request, TAG_RING);
     ring_probe_start(agents->ring_probe, recent_ms);
     return true;
@@ -171,6 +176,9 @@ static char *run_operator_command(struct watch *watch, const struct operator_com
         return xasprintf("refused %s is not a node of this cluster", name);
     if (!protocol_quorate(&watch->protocol))
         return xstrdup("refused this partition has no quorum");
+    /* Corosync would queue the command, and deliver it when the situation has changed. */
+    if (stall_is_in_progress(&watch->protocol))
+        return xstrdup("refused Corosync is waiting for a node that does not respond");
 
     member = protocol_find_member(&watch->protocol, (uint32_t)id);
     has_watch = member && member->in_group;

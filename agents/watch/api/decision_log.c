@@ -7,6 +7,7 @@
 #include "lib/base/log.h"
 #include "watch/api/explain.h"
 #include "watch/core/node_map.h"
+#include "watch/core/stall.h"
 #include <inttypes.h>
 #include <time.h>
 
@@ -23,6 +24,8 @@ struct decisions {
     unsigned pause_reasons;
     bool is_local_primary;
     enum member_server server;
+    uint32_t lost_node;    /* The node that an interim ring excludes, or 0. */
+    uint32_t unheard_node; /* A node with which heartbeats fail although Corosync works, or 0. */
 
     /* Each of these is the time since when a condition has been true, or 0 if it is false. */
     uint64_t no_primary_ms;
@@ -33,6 +36,7 @@ struct decisions {
 struct decision_log {
     struct watch *watch;
     struct decisions last;
+    bool is_silent[REDIS_NODES_MAX]; /* Indexed like the members of the protocol. */
 };
 
 static const char *const role_texts[] = {
@@ -157,6 +161,45 @@ static void log_local_server(const struct decision_log *log, const struct decisi
         log_error("the local primary does not respond, as confirmed by a second witness");
 }
 
+static void log_silent_nodes(struct decision_log *log)
+{
+    const struct protocol *p = &log->watch->protocol;
+
+    for_each_member (p, m) {
+        bool *is_silent = &log->is_silent[m - p->member];
+
+        if (!*is_silent && stall_is_caused_by(p, m)) {
+            log_warning("heartbeats with %s have stopped, and corosync's ring is stalled", m->name);
+            *is_silent = true;
+        } else if (*is_silent && !stall_is_caused_by(p, m) && m->peer.heard_ms == p->now_ms) {
+            log_notice("heartbeats with %s have resumed", m->name);
+            *is_silent = false;
+        }
+    }
+}
+
+static void log_unheard_node(const struct watch *watch, uint32_t node)
+{
+    if (node)
+        log_warning("no heartbeats with %s although corosync works; check that UDP port %d is open",
+                    node_map_name(watch->node_map, node), watch->server.port);
+    else
+        log_notice("heartbeats are no longer missing from any running watch");
+}
+
+static void log_interim_ring(const struct watch *watch, uint32_t lost_node)
+{
+    const struct protocol *p = &watch->protocol;
+
+    if (lost_node)
+        log_warning("the primary's node %s has been silent for %" PRIu64
+                    " ms; entering an interim ring without it",
+                    node_map_name(watch->node_map, lost_node),
+                    p->now_ms - p->interim_ring.silent_since_ms);
+    else
+        log_notice("leaving the interim ring; corosync's membership applies again");
+}
+
 static bool is_same_ranking(const struct rank_result *a, const struct rank_result *b)
 {
     return a->verdict == b->verdict && a->reason == b->reason && a->node == b->node &&
@@ -184,6 +227,8 @@ static struct decisions current_decisions(const struct protocol *p, const struct
         .pause_reasons = p->pause.reasons,
         .is_local_primary = protocol_is_primary(p),
         .server = p->server.state,
+        .lost_node = p->interim_ring.lost,
+        .unheard_node = p->heartbeat.unheard_node,
         .no_primary_ms = true_since(!primary, last->no_primary_ms, p->now_ms),
         .early_primary_ms = true_since(is_early, last->early_primary_ms, p->now_ms),
         .paused_ms = true_since(p->pause.reasons != 0, last->paused_ms, p->now_ms),
@@ -195,6 +240,11 @@ void decision_log_update(struct decision_log *log)
     const struct watch *watch = log->watch;
     struct decisions now = current_decisions(&watch->protocol, &log->last);
 
+    log_silent_nodes(log);
+    if (now.unheard_node != log->last.unheard_node)
+        log_unheard_node(watch, now.unheard_node);
+    if (now.lost_node != log->last.lost_node)
+        log_interim_ring(watch, now.lost_node);
     if (now.is_electing != log->last.is_electing || now.primary != log->last.primary)
         log_election(watch, &now);
     if (now.is_electing && !is_same_ranking(&now.rank, &log->last.rank))

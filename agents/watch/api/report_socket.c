@@ -11,6 +11,7 @@
 #include "watch/api/explain.h"
 #include "watch/clients/endpoint_probes.h"
 #include "watch/core/node_map.h"
+#include "watch/core/stall.h"
 #include "watch/monitor/comparison.h"
 #include <errno.h>
 #include <grp.h>
@@ -50,7 +51,9 @@ static enum report_state cluster_state(const struct watch *watch, enum rank_reas
 
     *reason = RANK_REASON_HOLDER_ABSENT;
     *awaited = 0;
-    if (!protocol_quorate(p))
+    if (!protocol_quorate(p) || stall_excludes_local_node(p))
+        return REPORT_NO_QUORUM;
+    if (stall_is_in_progress(p) && protocol_is_in_minority(p))
         return REPORT_NO_QUORUM;
     *awaited = protocol_missing_node(p);
     if (primary)
@@ -94,6 +97,33 @@ static struct report_comparison current_comparison(const struct watch *watch,
     return result;
 }
 
+/* Adds what heartbeats show. A silent node is offline, although Corosync does not know that yet. */
+static void add_peer(const struct watch *watch, const struct protocol_member *m,
+                     const struct redis_heartbeat_state *state, struct report_node *node)
+{
+    const struct protocol *p = &watch->protocol;
+    uint64_t heard_ms =
+        m->id == p->interim_ring.lost ? p->interim_ring.silent_since_ms : m->peer.heard_ms;
+
+    node->peer.sends_heartbeats = state->session != 0;
+    node->peer.longest_silence_ms = state->longest_silence_ms;
+    copy_node_name(watch, state->unheard_node, node->peer.unheard);
+    if (!stall_is_caused_by(p, m))
+        return;
+    node->peer.stalls_ring = true;
+    node->presence = REPORT_OFFLINE;
+    node->since_s = p->unix_s - (p->now_ms - heard_ms) / 1000;
+}
+
+/*
+ * Returns true if the local primary's ticks do not return, so that the replicas' offsets do not
+ * arrive either. The ring can stay stalled for a token timeout after a silent node has returned.
+ */
+static bool has_stale_offsets(const struct protocol *p)
+{
+    return protocol_is_primary(p) && p->now_ms > p->lease.tick_ms + PROTOCOL_WAIT_MS;
+}
+
 static void add_node(const struct watch *watch, const struct protocol_member *m,
                      struct report *report, uint32_t awaited)
 {
@@ -108,8 +138,11 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
     /* A watch that started after the promotion does not know how long its server was primary. */
     if (!node->since_s && str_eq(node->name, report->primary))
         node->since_s = protocol_newest_timeline(&watch->protocol)->unix_s;
+    add_peer(watch, m, &state->heartbeat, node);
     node->until_s = state->display.until_s;
     node->lag_s = lag_log_seconds(&watch->lag_log, &watch->protocol, m);
+    if (has_stale_offsets(&watch->protocol))
+        node->lag_s = -1;
     node->comparison = current_comparison(watch, m, report);
     node->awaited = has_data_at_risk(report, m, awaited);
     (void)node_map_get_address(watch->node_map, m->id, node->host, &node->port);
@@ -157,6 +190,36 @@ static void add_promotion(const struct watch *watch, size_t index, struct report
     promotion->last_s = timeline[-1].last_offset.last_s;
 }
 
+static struct report_heartbeats describe_heartbeats(const struct watch *watch)
+{
+    return (struct report_heartbeats){
+        .is_known = true,
+        .node_down_after_ms = (uint32_t)watch->params.node_down_after_ms,
+        .early_promotion = watch->params.early_promotion,
+        .can_bind = protocol_can_bind(&watch->protocol),
+        .needs_majority = 2 * (size_t)watch->smallest_quorum > watch->nodes.count,
+        .has_equal_votes = watch->protocol.config.has_equal_votes,
+    };
+}
+
+/*
+ * Removes a primary that is silent but has not been replaced. If heartbeats bound its lease, it has
+ * stopped accepting writes. Otherwise it stays in the report, since this node may be the lost one.
+ */
+static void withdraw_silent_primary(const struct protocol *p, struct report *report)
+{
+    const struct report_node *primary = report_find(report, report->primary);
+
+    if (!primary || !primary->peer.stalls_ring)
+        return;
+    if (report->state != REPORT_HAS_PRIMARY || !protocol_is_bound(p))
+        return;
+    report->state = REPORT_ELECTING;
+    report->primary[0] = '\0';
+    report->down_since_s = primary->since_s;
+    report->is_down_since_exact = true;
+}
+
 static void build_report(const struct watch *watch, struct report *report)
 {
     const struct protocol *p = &watch->protocol;
@@ -183,6 +246,8 @@ static void build_report(const struct watch *watch, struct report *report)
     }
     for (size_t i = 0; i < p->record.timeline_count; i++)
         add_promotion(watch, i, report);
+    report->heartbeats = describe_heartbeats(watch);
+    withdraw_silent_primary(p, report);
 }
 
 /* ---- The socket ---- */

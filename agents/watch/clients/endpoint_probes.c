@@ -4,7 +4,8 @@
  *
  * Every node probes when a round is requested, and a few seconds after a promotion. The coordinator
  * also probes once a minute. A probe connects as a client would, but sends no password. Addresses
- * in other nodes' results are only passed on to redis-ha and are never connected to.
+ * in other nodes' results are only passed on to redis-ha and are never connected to. While
+ * Corosync is stalled, a round consists of this node's probes alone.
  */
 #include "watch/clients/endpoint_probes.h"
 
@@ -18,6 +19,7 @@
 #include "watch/clients/addresses.h"
 #include "watch/clients/local_vips.h"
 #include "watch/core/node_map.h"
+#include "watch/core/stall.h"
 #include <errno.h>
 #include <string.h>
 #include <time.h>
@@ -55,13 +57,15 @@ struct endpoint_probes {
     probe_round_fn *waiters[WAITERS_MAX];
 };
 
+static void on_results(struct endpoint_probes *probes, const struct report *results);
+
 /* ---- This node's probes ---- */
 
 /*
  * Sends the probe results to the other nodes. HAProxy may have ports for other services, so only
  * those where Redis has responded are sent.
  */
-static void send_results(const struct endpoint_probes *probes)
+static void send_results(struct endpoint_probes *probes)
 {
     const struct ocf_context *context = &probes->watch->context;
     struct report results = {0};
@@ -78,6 +82,11 @@ static void send_results(const struct endpoint_probes *probes)
         result = &results.endpoints[results.endpoint_count++];
         *result = endpoint->probe;
         memcpy(result->node, results.node, sizeof(results.node));
+    }
+    if (stall_is_in_progress(&probes->watch->protocol)) {
+        probes->awaited_nodes = 1;
+        on_results(probes, &results);
+        return;
     }
     text = report_write(&results);
     (void)cpg_group_send(probes->group, text, strlen(text)); /* The round has a timeout. */
@@ -162,6 +171,8 @@ static void add_peer_servers(struct endpoint_probes *probes)
         int port;
 
         if (!m->in_group || m->id == watch->protocol.config.self)
+            continue;
+        if (stall_is_caused_by(&watch->protocol, m))
             continue;
         if (list->count == ARRAY_SIZE(list->endpoint))
             break;
@@ -429,6 +440,11 @@ void endpoint_probes_request(struct endpoint_probes *probes, probe_round_fn *on_
     while (probes->waiters[slot] && probes->waiters[slot] != on_done)
         slot++;
     probes->waiters[slot] = on_done;
+    if (stall_is_in_progress(&probes->watch->protocol)) {
+        loop_timer_start(probes->round_timer, ROUND_TIMEOUT_MS);
+        start_round(probes);
+        return;
+    }
     rc = cpg_group_send(probes->group, request, strlen(request));
     loop_timer_start(probes->round_timer, rc ? 0 : ROUND_TIMEOUT_MS);
 }

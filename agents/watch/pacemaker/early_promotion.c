@@ -52,11 +52,13 @@ static void on_promotion_result(void *data, uint64_t query_number, const char *o
     watch_event(early->watch, &event);
 }
 
-static void on_promotion_prepared(void *data, bool is_barred)
+static void on_promotion_prepared(void *data, bool is_barred, const char *obstacle)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_SCHEDULER};
     struct early_promotion *early = data;
+    struct report *diagnostics = &early->watch->diagnostics;
 
+    snprintf(diagnostics->obstacle, sizeof(diagnostics->obstacle), "%s", obstacle ? obstacle : "");
     if (is_barred && early->watch->protocol.early.promoted)
         log_notice("Pacemaker's constraints do not allow promotion here; handing over the role");
     event.barred = is_barred;

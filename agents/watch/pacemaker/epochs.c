@@ -8,6 +8,7 @@
 #include "lib/base/dual_file.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
+#include "watch/core/stall.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -194,7 +195,7 @@ static bool needs_attribute_write(const struct epoch_store *store)
 {
     const struct protocol *p = &store->watch->protocol;
 
-    if (!store->has_read_cib || !is_epoch_stable(p))
+    if (!store->has_read_cib || !is_epoch_stable(p) || stall_is_in_progress(p))
         return false;
     return (int64_t)p->outgoing.epoch != store->published_epoch;
 }

@@ -18,6 +18,7 @@
 #include "lib/corosync/cpg_group.h"
 #include "watch/clients/endpoint_probes.h"
 #include "watch/core/node_map.h"
+#include "watch/core/stall.h"
 #include "watch/monitor/comparison.h"
 #include "watch/monitor/snapshot.h"
 #include "watch/routing/drain.h"
@@ -28,9 +29,7 @@
 
 #define RETRY_MS         5
 #define STALLED_RETRY_MS 100 /* The interval after REPLICA_WAIT_MS. */
-#define RELAY_REPEAT_MS                                                                            \
-    500 /* A restarted helper daemon learns of the primary within this time.                       \
-         */
+#define RELAY_REPEAT_MS  500 /* The repetition serves a restarted helper daemon. */
 /* After this, clients are sent here even without a replica, since no other server is writable. */
 #define REPLICA_WAIT_MS 500
 
@@ -201,10 +200,9 @@ static bool may_lack_replicas(const struct watch *watch, const struct protocol_m
 }
 
 /* Relays the primary of an interim ring. Heartbeats cause enough events to need no timer here. */
-static void relay_announcement(struct announcer *announcer)
+static void relay_announcement(struct announcer *announcer, const struct protocol_member *primary)
 {
     const struct watch *watch = announcer->watch;
-    const struct protocol_member *primary = protocol_writable_primary(&watch->protocol);
     const struct redis_timeline *newest = protocol_newest_timeline(&watch->protocol);
     int64_t now_ms = clock_ms();
     char text[ANNOUNCEMENT_MAX];
@@ -244,7 +242,9 @@ void announcer_update(struct announcer *announcer)
     resign_if_deposed(announcer);
     announce_pending_promotion(announcer);
     if (p->interim_ring.lost)
-        relay_announcement(announcer);
+        relay_announcement(announcer, protocol_writable_primary(p));
+    else if (stall_excludes_local_node(p))
+        relay_announcement(announcer, protocol_find_member(p, newest->primary));
 
     /* HAProxy blocks a primary that was not announced, so retry as long as it accepts writes. */
     bool was_missed = !announcer->pending_since_ms && announcer->announced_epoch != newest->epoch;
