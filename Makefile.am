@@ -124,6 +124,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/cli/render/tables.c \
 	agents/cli/render/terminal.c \
 	agents/cli/rules/check_cluster.c \
+	agents/cli/rules/check_heartbeats.c \
 	agents/cli/rules/check_node.c \
 	agents/cli/rules/check_settings.c \
 	agents/cli/rules/cluster.c \

@@ -117,6 +117,8 @@ static int run_verb(const struct verb *verb, int argc, char **argv)
         if (!args.resource)
             return CLI_NOT_DONE;
     }
+    if (verb->needs_ring && cli_require_ring())
+        return CLI_NOT_DONE;
     return verb->run(&args);
 }
 

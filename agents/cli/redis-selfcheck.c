@@ -520,13 +520,28 @@ static void report_from_watch(const struct report *report)
     if (report->ticks_since_s)
         print_fact("ticks", "%" PRId64 " %" PRId64,
                    (int64_t)time(NULL) - (int64_t)report->ticks_since_s, report->late_ms);
+    if (*report->obstacle)
+        print_fact("obstacle", "%s", report->obstacle);
+}
+
+static void report_corosync(void)
+{
+    bool is_connected[NODES_MAX];
+    struct nodes nodes;
+    int rc;
+
+    if (nodes_read(&nodes))
+        return;
+    print_fact("ring-change", "%" PRIu32 " %" PRIu32, nodes.ring_change_ms, nodes.token_ms);
+    rc = nodes_connected(&nodes, is_connected);
+    if (rc == 0 || rc == -ENOTSUP)
+        print_fact("link-state", "%d", rc == 0);
 }
 
 static void report_redis(struct dump *dump)
 {
     const struct redis_server *server = &dump->server;
     struct report report = {0};
-    struct nodes nodes;
 
     if (server->conf)
         report_settings(server);
@@ -539,8 +554,7 @@ static void report_redis(struct dump *dump)
     report_haproxy_backends("mixed");
     report_haproxy_backends(NOT_HOLDING_FILE);
     report_start(dump);
-    if (nodes_read(&nodes) == 0)
-        print_fact("ring-change", "%" PRIu32 " %" PRIu32, nodes.ring_change_ms, nodes.token_ms);
+    report_corosync();
     report_units();
     report_peers(server, &report);
 }

@@ -52,6 +52,7 @@ const struct verb verb_table[] = {
     {
         .name = "check",
         .run = cli_check,
+        .needs_ring = true,
         .summary = "Find configuration problems before they cause an outage",
         .description =
             "Checks all nodes for problems that would make a failover, a restart or a restore "
@@ -103,6 +104,7 @@ const struct verb verb_table[] = {
     {
         .name = "switchover",
         .run = cli_switchover,
+        .needs_ring = true,
         .operand = "NODE",
         .needs_local_watch = true,
         .summary = "Move the primary role to a replica without losing writes",
@@ -155,6 +157,7 @@ const struct verb verb_table[] = {
     {
         .name = "restart",
         .run = cli_restart,
+        .needs_ring = true,
         .operand = "NODE",
         .needs_local_watch = true,
         .summary = "Restart the servers one at a time (rolling restart)",
@@ -191,6 +194,7 @@ const struct verb verb_table[] = {
     {
         .name = "force-promote",
         .run = cli_force_promote,
+        .needs_ring = true,
         .operand = "NODE",
         .requires_operand = true,
         .summary = "Promote a node when there is no primary, accepting data loss",
@@ -238,6 +242,7 @@ const struct verb verb_table[] = {
     {
         .name = "restore",
         .run = cli_restore,
+        .needs_ring = true,
         .operand = "FILE",
         .requires_operand = true,
         .summary = "Replace the dataset on all nodes with a backup",

@@ -115,6 +115,20 @@ static void lose_uncleanly(struct facts_node *node, bool fencing_failed)
     node->fencing_failed = fencing_failed;
 }
 
+/* Pacemaker still shows the node as online. */
+static void fall_silent(struct facts_node *node)
+{
+    node->redis.presence = REPORT_OFFLINE;
+    node->redis.peer.stalls_ring = true;
+}
+
+static void replace_silent_primary(void)
+{
+    fall_silent(n2);
+    strcpy(facts.report.primary, "n3");
+    n3->redis.status = PROTOCOL_STATUS_PRIMARY;
+}
+
 static void stop_redis(struct facts_node *node)
 {
     node->redis.presence = REPORT_SILENT;
@@ -221,6 +235,20 @@ static void add_check_facts(void)
         "same.maxmemory=0\nway.n1=open 192.0.2.11 6379\nway.n2=open 192.0.2.12 6379\nend=\n");
 }
 
+static void enable_heartbeats(uint32_t node_down_after_ms)
+{
+    facts.requires_quorum = node_down_after_ms > 0;
+    facts.report.heartbeats = (struct report_heartbeats){.is_known = true,
+                                                         .node_down_after_ms = node_down_after_ms,
+                                                         .early_promotion = true,
+                                                         .can_bind = true,
+                                                         .needs_majority = true,
+                                                         .has_equal_votes = true};
+    for_each_node (node, &facts)
+        node->redis.peer.sends_heartbeats = true;
+    report_everywhere("link-state=1");
+}
+
 static void report_reason(const char *name, char *reason)
 {
     report(n3, text_format("%s=%s", name, text_own(reason)));
@@ -259,6 +287,21 @@ static void report_reason(const char *name, char *reason)
     X(no_resource, UNKNOWN, "resource-not-found", lose_watch(); facts.resource[0] = '\0') \
     X(seen_from_voter, OK, "watch-unavailable other=n1", lose_watch()) \
     X(pacemaker_hangs, DEGRADED, "pacemaker-unresponsive", facts.pacemaker = FACTS_TIMED_OUT) \
+    /* Corosync waits for a silent node. */ \
+    X(silent_replica, DEGRADED, "node-silent node=n3 linked=1", \
+      fall_silent(n3); n1->redis.lag_s = 60) \
+    X(silent_primary, DOWN, "node-silent node=n2 awaits_failover=yes", \
+      fall_silent(n2); lose_primary(40)) \
+    X(silent_primary_may_still_write, UNKNOWN, "node-silent node=n2", \
+      fall_silent(n2); strcpy(vip->node, "n1")) \
+    X(silent_primary_is_replaced, DEGRADED, "node-silent node=n2 primary=n3", \
+      replace_silent_primary(); strcpy(vip->node, "n1")) \
+    X(silent_node_has_the_vip, DOWN, "node-silent node=n2 address=192.0.2.10", \
+      replace_silent_primary()) \
+    X(vip_has_left_the_silent_node, DEGRADED, "node-silent node=n2", \
+      replace_silent_primary(); add_probe("n1", 6379, 0, NOW_S)) \
+    X(all_others_are_silent, UNKNOWN, "no-quorum", \
+      fall_silent(n2); fall_silent(n3); facts.report.state = REPORT_NO_QUORUM) \
     /* There is no primary. */ \
     X(disabled, DOWN, "redis-disabled", \
       stop_all_servers(); facts.disabled = true) \
@@ -640,6 +683,27 @@ static void report_reason(const char *name, char *reason)
     X(device_stopped, OK, "fence-device-stopped device=pdu", \
       strlist_add(&facts.config.stopped_devices, xstrdup("pdu"))) \
     X(only_ipmi, OK, "fencing-shares-power", facts.config.onboard_device_count = 1) \
+    X(heartbeats_work, OK, "", enable_heartbeats(0); n1->redis.peer.longest_silence_ms = 150) \
+    X(short_silence, OK, "longest-silence safe=600 is_too_short=", \
+      enable_heartbeats(1000); n1->redis.peer.longest_silence_ms = 150) \
+    X(long_silence, OK, "longest-silence silence=850 safe=1150 is_too_short=yes", \
+      enable_heartbeats(1000); n3->redis.peer.longest_silence_ms = 850) \
+    X(udp_port_closed, OK, "heartbeats-blocked port=6379 | node-down-after-ineffective | " \
+      "lease-depends-on-corosync window=1.5 pause=", \
+      enable_heartbeats(1000); strcpy(n1->redis.peer.unheard, "n3")) \
+    X(older_release_on_udpu, OK, "lease-depends-on-corosync window= pause=6.6", \
+      enable_heartbeats(0); n3->redis.peer.sends_heartbeats = false; \
+      report_everywhere("link-state=0")) \
+    X(half_is_a_quorum, OK, "lease-depends-on-corosync window= may_keep_quorum=yes", \
+      enable_heartbeats(0); facts.report.heartbeats.needs_majority = false) \
+    X(node_down_after_waits_for_fencing, OK, "node-down-after-ineffective", \
+      enable_heartbeats(1000); facts.requires_quorum = false) \
+    X(node_down_after_without_early_promotion, OK, "node-down-after-ineffective", \
+      enable_heartbeats(1000); report_everywhere("obstacle=a time-based rule")) \
+    X(node_down_after_with_one_banned_replica, OK, "", \
+      enable_heartbeats(1000); report(n1, "obstacle=a ban")) \
+    X(node_down_after_without_haproxy, OK, "routing-waits-for-corosync clients=192.0.2.10", \
+      enable_heartbeats(1000); vip->with_primary = true) \
     X(short_token, OK, "token-too-short token=3000", report_everywhere("ring-change=8500 1000")) \
     X(long_token, OK, "token-could-be-shorter token=1000 downtime=12.8 shorter_downtime=2.5", \
       report_everywhere("ring-change=12500 5000"); report(n3, "ticks=1040000 190")) \

@@ -39,6 +39,15 @@ bool facts_are_current(const struct facts *facts)
     return facts->has_dc && facts->quorate;
 }
 
+bool facts_ring_is_stalled(const struct facts *facts)
+{
+    for_each_node (node, facts) {
+        if (node->redis.peer.stalls_ring)
+            return true;
+    }
+    return false;
+}
+
 const struct facts_node *facts_active_primary(const struct facts *facts)
 {
     if (facts->watch == FACTS_RESPONDED && facts->report.state != REPORT_HAS_PRIMARY)
@@ -98,6 +107,9 @@ int64_t facts_lag_bytes(const struct facts *facts, const struct facts_node *node
     const struct facts_node *primary = facts_primary(facts);
 
     if (!primary || !primary->in_report || !facts_link(facts, node))
+        return -1;
+    /* The other nodes may have been unable to report their offsets. */
+    if (facts_ring_is_stalled(facts))
         return -1;
     /* Offsets of different epochs cannot be compared. */
     if (node->redis.epoch != primary->redis.epoch || !node->redis.offset)

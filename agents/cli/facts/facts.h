@@ -200,6 +200,8 @@ struct facts_node *facts_find(const struct facts *facts, const char *name);
 const struct facts_node *facts_primary(const struct facts *facts);
 /* Returns true if the local node has quorum and a current view of the resource. */
 bool facts_are_current(const struct facts *facts);
+/* Returns true if Corosync is waiting for a silent node, so that Pacemaker's status is stale. */
+bool facts_ring_is_stalled(const struct facts *facts);
 /* Returns the primary, or NULL if the facts are not current or if the election is blocked. */
 const struct facts_node *facts_active_primary(const struct facts *facts);
 /* Returns for how many seconds the local node has seen no primary, or 0 if that is unknown. */

@@ -326,6 +326,8 @@ void gather_for_rules(const char *resource, int64_t pacemaker_ms, struct gathere
     for (size_t i = 0; i < gathered->count; i++) {
         struct facts *facts = gathered->facts[i];
 
+        if (facts_ring_is_stalled(facts))
+            continue;
         pacemaker_explain_placement(gathered->cluster, deadline_in(pacemaker_ms), facts);
         if (facts->has_promotion_bans && !facts->placement.is_known)
             pacemaker_simulate_failover(gathered->cluster, deadline_in(pacemaker_ms), facts);

@@ -80,16 +80,6 @@ static void check_device_power(const struct facts *facts, struct findings *findi
 
 /* ---- Corosync's token ---- */
 
-/* Returns a value that is the same on all nodes, from the first node that reported it, or NULL. */
-static const char *from_any_node(const struct facts *facts, const char *name)
-{
-    for_each_node (node, facts) {
-        if (!str_is_empty(facts_selfcheck(node, name)))
-            return facts_selfcheck(node, name);
-    }
-    return NULL;
-}
-
 static bool knows_token(const struct facts *facts)
 {
     return from_any_node(facts, "ring-change") != NULL;
@@ -150,9 +140,13 @@ static void check_token(const struct facts *facts, struct findings *findings)
         token_ms <= 0)
         return;
     /* Enough measurements replace the general advice for virtual machines. */
-    if (latency.observed_s >= OBSERVATION_S)
-        suggest_shorter_token(latency, token_ms, ring_change_ms, findings);
-    else if (token_ms < VM_TOKEN_MS && has_fencing(facts) && from_any_node(facts, "virtual"))
+    if (latency.observed_s >= OBSERVATION_S) {
+        /* With node_down_after, the downtime does not depend on the token. */
+        if (!facts->report.heartbeats.node_down_after_ms)
+            suggest_shorter_token(latency, token_ms, ring_change_ms, findings);
+        return;
+    }
+    if (token_ms < VM_TOKEN_MS && has_fencing(facts) && from_any_node(facts, "virtual"))
         findings_add(findings, FINDING_TOKEN_TOO_SHORT, NULL, "current", format_integer(token_ms),
                      "token", format_integer(VM_TOKEN_MS));
 }

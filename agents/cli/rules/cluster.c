@@ -65,6 +65,26 @@ void rule_management(const struct facts *facts, struct findings *findings)
         escalate_without_primary(facts, report_unmanaged(facts, facts->clone, findings));
 }
 
+/* ---- A stalled ring ---- */
+
+void rule_stalled_ring(const struct facts *facts, struct findings *findings)
+{
+    if (!facts_are_current(facts))
+        return;
+    for_each_node (node, facts) {
+        struct finding *finding;
+
+        if (!node->redis.peer.stalls_ring)
+            continue;
+        finding = findings_add(findings, FINDING_NODE_SILENT, node->name, "time",
+                               format_time(node->redis.since_s, facts->now_s));
+        finding_set(finding, "awaits_failover", finding_flag(awaits_promotion(facts)));
+        escalate_without_primary(facts, finding);
+        if (node == facts_primary(facts))
+            finding_escalate(finding, SERVICE_UNKNOWN);
+    }
+}
+
 /* ---- Fencing ---- */
 
 struct finding *find_fencing(const struct findings *findings, const char *node)

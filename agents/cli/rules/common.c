@@ -25,6 +25,20 @@ const char *format_integer(int64_t number)
     return text_format("%" PRId64, number);
 }
 
+const char *from_any_node(const struct facts *facts, const char *name)
+{
+    for_each_node (node, facts) {
+        if (!str_is_empty(facts_selfcheck(node, name)))
+            return facts_selfcheck(node, name);
+    }
+    return NULL;
+}
+
+void record_passed(struct findings *findings, const char *node, const char *title)
+{
+    strlist_add(&findings->passed, xasprintf("%s=%s", node, title));
+}
+
 /* ---- Conditions ---- */
 
 bool has_just_changed(const struct facts *facts)

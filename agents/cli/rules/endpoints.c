@@ -37,8 +37,13 @@ static bool is_placed(const struct facts *facts, const struct facts_endpoint *en
 {
     const struct facts_node *node = facts_find(facts, endpoint->node);
 
+    if (!node)
+        return false;
+
     /* Pacemaker lists the resources of a lost node as running until that node has been fenced. */
-    if (!node || (awaits_fencing(facts, node) && !facts_endpoint_is_reached(facts, endpoint)))
+    bool is_lost = awaits_fencing(facts, node) || node->redis.peer.stalls_ring;
+
+    if (is_lost && !facts_endpoint_is_reached(facts, endpoint))
         return false;
     if (endpoint->with_primary)
         return node == facts_primary(facts);
@@ -187,8 +192,13 @@ static struct finding *explain_unreachable(const struct facts *facts,
 
     if (finding)
         return finding;
-    if (!node && endpoint->vrrp.is_running)
+    if (endpoint->vrrp.is_running && (!node || node->redis.peer.stalls_ring))
         return add_endpoint_finding(findings, FINDING_VRRP_NO_HOLDER, endpoint);
+    if (node && node->redis.peer.stalls_ring) {
+        finding = findings_find(findings, FINDING_NODE_SILENT, node->name);
+        finding_set(finding, "address", *endpoint->ip ? endpoint->ip : endpoint->id);
+        return finding;
+    }
     if (has_just_changed(facts) && !result->is_placed)
         return report_misplaced(endpoint, true, findings);
     if (result->is_unbound) {

@@ -9,6 +9,18 @@ static bool is_other_node(const struct facts *facts, const struct facts_node *no
     return !str_eq(node->name, facts->here);
 }
 
+/* Returns when the last of the nodes that Corosync is waiting for fell silent, or 0. */
+static uint64_t silent_since_s(const struct facts *facts)
+{
+    uint64_t since_s = 0;
+
+    for_each_node (node, facts) {
+        if (node->redis.peer.stalls_ring && node->redis.since_s > since_s)
+            since_s = node->redis.since_s;
+    }
+    return since_s;
+}
+
 /* Reports that the local node has no quorum, which is also the case if Corosync has stopped. */
 static void report_no_quorum(const struct facts *facts, struct findings *findings)
 {
@@ -22,7 +34,9 @@ static void report_no_quorum(const struct facts *facts, struct findings *finding
     if (has_lost_corosync)
         return;
     finding_set(finding, "others", list_nodes(facts, is_other_node));
-    if (local && local->since_s)
+    if (facts_ring_is_stalled(facts))
+        finding_set(finding, "time", format_time(silent_since_s(facts), facts->now_s));
+    else if (local && local->since_s)
         finding_set(finding, "time", format_time(local->since_s, facts->now_s));
     finding_set(finding, facts->has_dc ? "is_partitioned" : "is_starting", finding_flag(true));
 }

@@ -46,7 +46,7 @@ struct finding *report_primary_at_maxclients(const struct facts *facts, struct f
 
 /* ---- cluster.c ---- */
 
-rule_fn rule_management, rule_fencing, rule_constraints, rule_voters;
+rule_fn rule_management, rule_stalled_ring, rule_fencing, rule_constraints, rule_voters;
 
 /* Returns the finding that explains why Pacemaker does not act on that resource, and adds it if
  * needed. */
@@ -79,6 +79,10 @@ node_rule_fn rule_haproxy, rule_sentinel;
 struct finding *report_haproxy_outage(const struct facts *facts, const struct facts_node *node,
                                       struct findings *findings);
 
+/* ---- check_heartbeats.c ---- */
+
+rule_fn check_heartbeats;
+
 /* ---- check_settings.c ---- */
 
 node_rule_fn check_backlog, check_replica_buffer, check_repl_timeout, check_replica_copy;
@@ -93,6 +97,10 @@ void set_context(const struct facts *facts, struct findings *findings);
 const char *list_nodes(const struct facts *facts,
                        bool (*matches)(const struct facts *facts, const struct facts_node *node));
 const char *format_integer(int64_t number);
+/* Returns a value that is the same on all nodes, from the first node that reported it, or NULL. */
+const char *from_any_node(const struct facts *facts, const char *name);
+/* Records a check that has found nothing. `node` is empty for the whole cluster. */
+void record_passed(struct findings *findings, const char *node, const char *title);
 
 /* Returns true if the primary changed so recently that virtual IPs and proxies may lag behind. */
 bool has_just_changed(const struct facts *facts);

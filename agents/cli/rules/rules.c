@@ -11,6 +11,7 @@ static rule_fn *const cluster_rules[] = {
     rule_stopped_on_purpose,
     rule_blocked_election,
     rule_management,
+    rule_stalled_ring,
     rule_fencing,
     rule_constraints,
     rule_voters,
@@ -31,11 +32,6 @@ static node_rule_fn *const node_rules[] = {
 
 /* These depend on whether anything else was found. */
 static rule_fn *const final_rules[] = {rule_no_primary, rule_recent_promotion};
-
-static void record_passed(struct findings *findings, const char *node, const char *title)
-{
-    strlist_add(&findings->passed, xasprintf("%s=%s", node, title));
-}
 
 static void run_node_checks(const struct facts *facts, const struct facts_node *node,
                             struct findings *findings)
@@ -66,6 +62,7 @@ static void run_checks(const struct facts *facts, struct findings *findings)
         if (findings->count == before)
             record_passed(findings, "", check->title);
     }
+    check_heartbeats(facts, findings);
     if (facts->failover.is_known && !*facts->failover.constraints)
         record_passed(findings, "", "constraints allow a failover");
 }
@@ -77,6 +74,9 @@ void rules_evaluate(const struct facts *facts, struct findings *findings)
     for (size_t i = 0; i < ARRAY_SIZE(cluster_rules); i++)
         cluster_rules[i](facts, findings);
     for_each_node (node, facts) {
+        /* Whatever else is known about a silent node is out of date. */
+        if (node->redis.peer.stalls_ring)
+            continue;
         for (size_t i = 0; i < ARRAY_SIZE(node_rules); i++)
             node_rules[i](facts, node, findings);
     }

@@ -247,6 +247,9 @@ void rule_sentinel(const struct facts *facts, const struct facts_node *node,
     /* A Sentinel's state reaches this node a moment after the promotion. */
     if (has_just_changed(facts))
         return;
+    /* That needs Corosync, and a Pacemaker that has caught up with the promotion. */
+    if (facts_ring_is_stalled(facts) || facts->report.awaits_promote)
+        return;
     if (announces && !str_eq(node->sentinel_primary, facts_primary(facts)->name))
         findings_add(findings, FINDING_SENTINEL_WRONG_PRIMARY, node->name, "announced",
                      node->sentinel_primary);

@@ -103,6 +103,13 @@ const char *cli_find_resource(void);
  */
 const char *cli_watch_request(const char *resource, const char *command, const char *node);
 
+/*
+ * Refuses to continue if a local redis-watch finds Corosync's ring stalled for a few seconds.
+ * Corosync would queue any change, and apply it long after the verb has given up. Returns an exit
+ * code, which is CLI_DONE if no redis-watch responds.
+ */
+int cli_require_ring(void);
+
 /* Queries the local redis-watch for its report. Prints an error and returns false on failure. */
 bool cli_query_report(const char *resource, struct report *report);
 

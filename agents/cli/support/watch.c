@@ -14,6 +14,8 @@
 
 #define REQUEST_MS       5000
 #define CIB_MS           2000
+#define RING_PROBE_MS    1000
+#define STALL_MS         2500 /* A shorter stall only delays a verb. */
 #define POLL_MS          20
 #define SOCKET_DIRECTORY RHA_RUN_DIR "/" REPORT_DIRECTORY "/"
 
@@ -96,6 +98,35 @@ const char *cli_watch_request(const char *resource, const char *command, const c
     if (str_starts(reply, REPLY_REFUSED))
         return text_format("%s", reply + strlen(REPLY_REFUSED));
     return text_format("%s", reply);
+}
+
+static bool is_ring_stalled(const struct strlist *resources)
+{
+    for (size_t i = 0; i < resources->count; i++) {
+        const struct ocf_context context = helper_context("redis", resources->item[i], "");
+        char reply[REQUEST_LINE_SIZE];
+        int rc = helper_request(&context, "ring 0", deadline_in(RING_PROBE_MS), reply);
+
+        free((char *)context.run_dir);
+        free((char *)context.state_dir);
+        if (rc == 0)
+            return str_starts(reply, REPLY_ACCEPTED " changing");
+    }
+    return false;
+}
+
+int cli_require_ring(void)
+{
+    cleanup_strlist struct strlist resources = cli_local_resources();
+    struct deadline deadline = deadline_in(STALL_MS);
+
+    while (is_ring_stalled(&resources)) {
+        if (!deadline_sleep(deadline, POLL_MS))
+            return cli_refuse("Corosync is stalled, probably because a node does not respond. "
+                              "Nothing was changed.\nRun `redis-ha status`, and try again when "
+                              "Corosync has formed a new membership.");
+    }
+    return CLI_DONE;
 }
 
 bool cli_query_report(const char *resource, struct report *report)

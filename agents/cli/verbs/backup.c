@@ -98,7 +98,8 @@ static void report_backup(const struct backup *backup)
            format_bytes(summary->size), format_utc((uint64_t)summary->saved_s), backup->path,
            backup->dir.name);
     fflush(stdout);
-    if (attr_set_permanent(facts->here, text_format("%s-backup", facts->resource),
+    if (facts_ring_is_stalled(facts) ||
+        attr_set_permanent(facts->here, text_format("%s-backup", facts->resource),
                            text_format("%" PRId64, summary->saved_s), deadline_in(PACEMAKER_MS)))
         fputs("Warning: the time of this backup could not be recorded in the CIB.\n", stderr);
 }

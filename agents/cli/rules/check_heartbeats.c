@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Finds out whether the heartbeats between the nodes work, what a lost node costs where they do not
+ * help, and whether node_down_after has an effect and a safe value.
+ */
+#include "cli/rules/private.h"
+
+#include "common/redis/params.h"
+#include <sys/param.h>
+
+#define SILENCE_MARGIN_MS 300 /* A safe node_down_after exceeds every silence by this much. */
+
+static bool has_watch(const struct facts_node *node)
+{
+    return node->in_report && node->redis.presence == REPORT_PRESENT;
+}
+
+static bool sends_no_heartbeats(const struct facts *facts, const struct facts_node *node)
+{
+    return has_watch(node) && !node->redis.peer.sends_heartbeats;
+}
+
+/* ---- Blocked heartbeats ---- */
+
+/* Returns the node with which this one reports failing heartbeats, or NULL. */
+static const struct facts_node *unheard_peer(const struct facts *facts,
+                                             const struct facts_node *node)
+{
+    return has_watch(node) ? facts_find(facts, node->redis.peer.unheard) : NULL;
+}
+
+static void check_port(const struct facts *facts, struct findings *findings)
+{
+    cleanup_strlist struct strlist pairs = {0};
+    int port = 0;
+
+    for_each_node (node, facts) {
+        const struct facts_node *peer = unheard_peer(facts, node);
+        const char *pair;
+
+        if (!peer)
+            continue;
+        pair = text_format("between %s and %s", MIN(node, peer)->name, MAX(node, peer)->name);
+        if (!strlist_contains(&pairs, pair))
+            strlist_add(&pairs, xstrdup(pair));
+        port = peer->redis.port;
+    }
+    if (pairs.count)
+        findings_add(findings, FINDING_HEARTBEATS_BLOCKED, NULL, "port", format_integer(port),
+                     "pairs",
+                     text_own(strlist_join((const char *const *)pairs.item, ", ", ", and ")));
+}
+
+/* ---- The lease ---- */
+
+/* Returns why heartbeats do not bound the primary's lease, or NULL if they do. */
+static const char *lease_obstacle(const struct facts *facts, const struct findings *findings)
+{
+    const char *outdated = list_nodes(facts, sends_no_heartbeats);
+
+    if (facts_count_replicas(facts) < 2)
+        return "there are fewer than three Redis servers";
+    if (!facts->report.heartbeats.needs_majority)
+        return "half of the nodes can have quorum";
+    if (!facts->report.heartbeats.can_bind)
+        return "the nodes of the running replicas alone are not a quorum";
+    if (*outdated)
+        return text_format("an older release of redis-watch runs on %s", outdated);
+    if (findings_find(findings, FINDING_HEARTBEATS_BLOCKED, NULL))
+        return "heartbeats are blocked";
+    return NULL;
+}
+
+/* Reports what a partition or a lost node costs. A figure that is not known is left out. */
+static void report_corosync_lease(const struct facts *facts, const char *obstacle,
+                                  struct findings *findings)
+{
+    const char *timeouts = from_any_node(facts, "ring-change");
+    const char *link_state = from_any_node(facts, "link-state");
+    bool needs_majority = facts->report.heartbeats.needs_majority;
+    struct finding *finding =
+        findings_add(findings, FINDING_LEASE_DEPENDS_ON_COROSYNC, NULL, "reason", obstacle,
+                     "may_keep_quorum", finding_flag(!needs_majority));
+    int ring_change_ms, token_ms;
+
+    if (!timeouts || sscanf(timeouts, "%d %d", &ring_change_ms, &token_ms) != 2 || token_ms <= 0)
+        return;
+    if (str_eq(link_state, "0"))
+        finding_set(finding, "pause", text_format("%.1f", ring_change_ms / 1000.0));
+    else if (link_state && needs_majority)
+        finding_set(finding, "window", text_format("%.1f", token_ms / 2000.0));
+}
+
+/* ---- node_down_after ---- */
+
+/* Returns why the scheduler rules out an early promotion, unless any replica is free of that. */
+static const char *scheduler_obstacle(const struct facts *facts)
+{
+    const char *obstacle = NULL;
+
+    for_each_node (node, facts) {
+        if (!facts_is_replicating(node))
+            continue;
+        obstacle = facts_selfcheck(node, "obstacle");
+        if (!obstacle)
+            return NULL;
+    }
+    return obstacle ? text_format("no replica can be promoted early: %s", shell_quoted(obstacle))
+                    : NULL;
+}
+
+/* Returns why a silent primary would not be replaced after node_down_after, or NULL. */
+static const char *failover_obstacle(const struct facts *facts, const struct findings *findings)
+{
+    const char *obstacle = lease_obstacle(facts, findings);
+
+    if (obstacle)
+        return obstacle;
+    if (!facts->report.heartbeats.has_equal_votes)
+        return "the cluster has a quorum device or unequal votes";
+    if (!facts->requires_quorum)
+        return "the primitive does not have requires=quorum";
+    if (!facts->report.heartbeats.early_promotion)
+        return "early_promotion is false";
+    return scheduler_obstacle(facts);
+}
+
+static bool routes_without_watch(const struct facts *facts, const struct facts_node *node)
+{
+    bool has_router = str_eq(node->haproxy.status, "up") || *node->sentinel.status;
+
+    return has_router && node->online && !node->has_redis;
+}
+
+static void check_node_down_after(const struct facts *facts, struct findings *findings)
+{
+    const char *obstacle = failover_obstacle(facts, findings);
+    const char *routers = list_nodes(facts, routes_without_watch);
+
+    if (obstacle) {
+        findings_add(findings, FINDING_NODE_DOWN_AFTER_INEFFECTIVE, NULL, "reason", obstacle);
+        return;
+    }
+    record_passed(findings, "", "node_down_after is in effect");
+    if (*routers)
+        findings_add(findings, FINDING_ROUTING_WAITS_FOR_COROSYNC, NULL, "clients",
+                     text_format("HAProxy or Sentinel on %s", routers));
+    for_each_endpoint (endpoint, facts) {
+        if (endpoint->with_primary && *endpoint->ip)
+            findings_add(findings, FINDING_ROUTING_WAITS_FOR_COROSYNC, NULL, "clients",
+                         endpoint->ip);
+    }
+}
+
+/* Reports the longest silence. Without fast failover, only `check --all` shows it. */
+static void report_silence(const struct facts *facts, struct findings *findings)
+{
+    uint32_t current_ms = facts->report.heartbeats.node_down_after_ms;
+    int64_t longest_ms = 0, safe_ms;
+    struct finding *finding;
+
+    for_each_node (node, facts)
+        longest_ms = MAX(longest_ms, node->redis.peer.longest_silence_ms);
+    if (!longest_ms)
+        return;
+    safe_ms = MAX(longest_ms + SILENCE_MARGIN_MS, NODE_DOWN_AFTER_MIN_MS);
+    if (!current_ms && !facts->requires_quorum) {
+        record_passed(findings, "",
+                      text_format("the longest silence of a node was %s ms, so node_down_after=%s "
+                                  "would have been safe",
+                                  format_integer(longest_ms), format_integer(safe_ms)));
+        return;
+    }
+    finding = findings_add(findings, FINDING_LONGEST_SILENCE, NULL, "silence",
+                           format_integer(longest_ms), "safe", format_integer(safe_ms));
+    if (current_ms)
+        finding_set(finding, "current", format_integer(current_ms), "is_too_short",
+                    finding_flag(current_ms < safe_ms));
+}
+
+void check_heartbeats(const struct facts *facts, struct findings *findings)
+{
+    const char *obstacle;
+
+    if (!facts->report.heartbeats.is_known || !facts_active_primary(facts))
+        return;
+    check_port(facts, findings);
+    obstacle = lease_obstacle(facts, findings);
+    if (obstacle && facts_count_replicas(facts))
+        report_corosync_lease(facts, obstacle, findings);
+    if (facts->report.heartbeats.node_down_after_ms)
+        check_node_down_after(facts, findings);
+    if (!obstacle)
+        report_silence(facts, findings);
+}
