@@ -9,25 +9,37 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from apps.systems import OurSentinel, deployed  # noqa: E402 - the path must be known first
+from apps.systems import OurSentinel, VirtualIp, deployed  # noqa: E402 - the path must be known first
+from bench.infrastructure import Infrastructure  # noqa: E402
 from cluster.conftest import pytest_terminal_summary, report_figure  # noqa: E402
 from documents import TOP  # noqa: E402
 from waits import PATIENCE  # noqa: E402
 
 __all__ = ["pytest_terminal_summary", "report_figure"]
 
+INSTALL_DIR = os.environ.get("RHA_INSTALL_DIR", TOP / "build/root")
+
 
 @pytest.fixture(scope="session")
 def _deployed():
-    with deployed(OurSentinel, os.environ.get("RHA_INSTALL_DIR", TOP / "build/root"), None) as result:
+    with deployed(OurSentinel, INSTALL_DIR, None) as result:
         result.lab.patience = PATIENCE
         yield result
 
 
 @pytest.fixture
 def system(_deployed):
-    """The README's cluster with Sentinel added, healthy and without keys. All tests share it."""
+    """The default cluster with Sentinel added, healthy and without keys. All tests share it."""
     _deployed.lab.clear()
     _deployed.recover()
     _deployed.cluster.via_vip_retrying("FLUSHALL")
     return _deployed
+
+
+@pytest.fixture
+def readme_system():
+    """The README's cluster, with a token of 3 s and a fence device that takes 15 s."""
+    with deployed(VirtualIp, INSTALL_DIR, None, Infrastructure(token=3)) as result:
+        result.lab.patience = PATIENCE
+        result.lab.set_fencing(delay=15)
+        yield result

@@ -6,6 +6,7 @@ Each event method returns once the system has a primary again. recover() then ma
 
 from contextlib import contextmanager
 
+from bench.infrastructure import Infrastructure
 from bench.standalone import Standalone
 from bench.with_address import Readme, ReadmeCluster
 from cluster.harness import CLONES
@@ -121,9 +122,9 @@ SYSTEMS = {kind.name: kind for kind in (VirtualIp, OurSentinel, PlainSentinel)}
 
 
 @contextmanager
-def deployed(kind, install_dir, evidence):
+def deployed(kind, install_dir, evidence, infrastructure=Infrastructure()):
     """Yields a healthy system in a new lab."""
-    with kind.new_lab(install_dir, evidence) as lab:
+    with kind.new_lab(install_dir, evidence, infrastructure) as lab:
         system = kind(lab, lab.state_dir.path / "apps")
         system.deploy()
         yield system

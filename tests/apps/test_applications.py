@@ -23,6 +23,15 @@ def names_with(rows, field, **wanted):
     return {each.name for each in APPLICATIONS if total(rows, field, application=each.name, **wanted)}
 
 
+def test_default_settings_resume_after_the_loss_of_the_primary_and_the_virtual_ip(readme_system, tmp_path, report_figure):
+    """Blocked workers and subscribers send nothing, so they depend on the reset by the address's new holder."""
+    readme_system.move_vip(readme_system.primary())
+    rows = run(readme_system, endpoint_of(readme_system), tmp_path, ["node-loss"])
+    for row in rows:
+        report_figure(f"{row['application']} after a lost node: pause {row['pause_s']} s, {row['exits']} exits, {row['lost']} jobs lost")
+    assert names_with(rows, "hangs") == set()
+
+
 def test_default_settings_survive_through_the_virtual_ip(system, tmp_path):
     """Nothing hangs, and no client sees a role change as an error reply. Unless a library gives up on
     closed connections, its worker keeps running and a planned change loses no job.

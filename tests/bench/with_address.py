@@ -48,6 +48,16 @@ class Readme(Clustered):
         self.lab.node("n1").run(["redis-ha", "switchover", target or self.cluster.replicas()[0]])
 
 
+class Readme700(Readme):
+    name, title = "readme-700", "README's cluster, node_down_after=700"
+
+    def healthy(self):
+        self.cluster.wait_healthy()
+        self.cluster.pcs("resource", "update", "redis", "node_down_after=700")
+        self.cluster.settle()
+        super().healthy()
+
+
 class AddressCluster(HeartbeatCluster):
     writes_port = REDIS
     reads_port = None

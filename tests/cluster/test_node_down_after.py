@@ -18,7 +18,7 @@ SHORT_PAUSE = NODE_DOWN_AFTER - 0.3
 
 @pytest.fixture(scope="module")
 def fast(pytestconfig):
-    with cluster_from_setup(pytestconfig, "down", "With fast failover", token=3) as cluster:
+    with cluster_from_setup(pytestconfig, "down", "With VRRP", token=3) as cluster:
         yield cluster
 
 
