@@ -8,8 +8,9 @@
 
 #include "common/vrrp.h"
 
-#define FRESH_MS   (3 * STATE_REPEAT_MS)
-#define CONFIRM_MS 3000 /* This also exceeds the spread of the nodes' HAProxy health checks. */
+#define FRESH_MS    (3 * STATE_REPEAT_MS)
+#define TAKEOVER_MS 1000 /* A backup has taken a released address and reported that by then. */
+#define CONFIRM_MS  3000 /* This also exceeds the spread of the nodes' HAProxy health checks. */
 
 static bool is_fresh(const struct vrrp_member *peer, int64_t now_ms)
 {
@@ -104,9 +105,11 @@ static bool arbitrate(struct eligibility *state, const struct vrrp_view *view, i
         is_duplicate = true;
         is_outranked |= is_outranked_by(view, peer);
     }
+    if (eligibility_count_other_holders(view))
+        state->takeover_until_ms = now_ms + TAKEOVER_MS;
     if (is_confirmed(&state->outranked_ms, is_outranked, now_ms))
         state->is_deferring = true;
-    else if (view->self.hears || is_first_in_line(view))
+    else if (view->self.hears || (is_first_in_line(view) && now_ms >= state->takeover_until_ms))
         state->is_deferring = false;
     return is_confirmed(&state->duplicate_ms, is_duplicate, now_ms);
 }

@@ -44,6 +44,7 @@ struct vrrp_view {
 struct eligibility {
     /* The node stays out of VRRP until it receives advertisements, or is the first in line. */
     bool is_deferring;
+    int64_t takeover_until_ms; /* Until then, the address may be moving between two peers. */
     /* Each of these is the time at which a condition became true, or 0 while it is false. */
     int64_t less_fit_ms, duplicate_ms, outranked_ms, blocked_ms;
 

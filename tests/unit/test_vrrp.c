@@ -93,6 +93,15 @@ static void first_fit_node_takes_a_free_address(void **state)
     assert_true(stays_eligible(WORKING));
 }
 
+static void blocked_node_stays_out_of_a_planned_move(void **state)
+{
+    verdict.is_deferring = n1->holds = true;
+    assert_false(stays_eligible(WORKING));
+    *n1 = (struct vrrp_member){.node = 1, .reported_ms = now_ms};
+    eligibility_update(&verdict, &view, now_ms + 100);
+    assert_true(verdict.is_deferring);
+}
+
 static void sets_of_connections(void **state)
 {
     static struct connections all, some;
@@ -121,6 +130,7 @@ int main(void)
         cmocka_unit_test_setup(two_instances_are_not_arbitrated, reset),
         cmocka_unit_test_setup(starting_node_waits_for_advertisements, reset),
         cmocka_unit_test_setup(first_fit_node_takes_a_free_address, reset),
+        cmocka_unit_test_setup(blocked_node_stays_out_of_a_planned_move, reset),
         cmocka_unit_test(sets_of_connections),
     };
 
