@@ -90,7 +90,7 @@ static bool has_vip_on_primary(const struct plan *plan)
     return plan->has.endpoint_on_primary && !moves_vip_to_haproxy(plan);
 }
 
-const char *plan_node_down_after_obstacle(const struct plan *plan)
+size_t plan_count_servers(const struct plan *plan)
 {
     size_t server_count = 0;
 
@@ -98,7 +98,12 @@ const char *plan_node_down_after_obstacle(const struct plan *plan)
         if (!plan->is_voter[i] && !plan->has.ban[i])
             server_count++;
     }
-    if (server_count < 3)
+    return server_count;
+}
+
+const char *plan_node_down_after_obstacle(const struct plan *plan)
+{
+    if (plan_count_servers(plan) < 3)
         return "it needs three or more Redis servers";
     if (has_vip_on_primary(plan))
         return "without HAProxy, clients wait until Pacemaker moves the virtual IP";
@@ -152,6 +157,8 @@ static void add_nodes(const struct plan *plan, struct strlist *variables)
         const struct node *node = &plan->nodes.node[i];
 
         template_add(variables, "node", shell_quoted(node->name));
+        if (plan->is_voter[i] || plan->has.ban[i])
+            template_add(variables, "node_without_redis", shell_quoted(node->name));
         if (plan->is_voter[i]) {
             template_add(variables, "voter", shell_quoted(node->name));
             continue;

@@ -81,6 +81,8 @@ bool plan_adds_fencing(const struct plan *plan);
 bool plan_sets_load_threshold(const struct plan *plan);
 /* Returns true if existing resources are to get requires=quorum. */
 bool plan_changes_requires(const struct plan *plan);
+/* Returns the number of nodes that will run Redis. */
+size_t plan_count_servers(const struct plan *plan);
 /* Returns why node_down_after would not speed up a failover in this cluster, or NULL. */
 const char *plan_node_down_after_obstacle(const struct plan *plan);
 /* Returns true if the new or existing Redis resource is to get node_down_after. */

@@ -187,6 +187,8 @@ static int validate_vrrp(const struct plan *plan)
         return cli_refuse("--vrrp cannot be combined with %s, because only HAProxy lets any node "
                           "hold the virtual IP.",
                           plan->second ? "--second" : "--no-haproxy");
+    if (!server_find_program("keepalived", NULL))
+        return cli_refuse("--vrrp needs keepalived. Install that package on every node.");
     if (plan->has.vip && !plan->has.vrrp)
         return cli_refuse(
             "--vrrp: the cluster already has the virtual IP %s, which uses IPaddr2. To replace it, "
@@ -194,8 +196,6 @@ static int validate_vrrp(const struct plan *plan)
             plan->vip_id);
     if (!plan->vip.ip && !plan->has.vrrp)
         return cli_refuse("--vrrp needs a virtual IP, such as --address 192.0.2.10/24.");
-    if (!server_find_program("keepalived", NULL))
-        return cli_refuse("--vrrp needs keepalived. Install that package on every node.");
     return CLI_DONE;
 }
 
@@ -410,12 +410,12 @@ static void print_load_steps(const struct plan *plan, const char *file, int *ste
 
     if (reloads_redis)
         print_step(
-            step,
-            text_format(
-                "So that Pacemaker 2.1 does not restart Redis, run on one node: cibadmin "
-                "--delete-all --force --xpath "
-                "\"//lrm_rsc_op[@id='%s_last_failure_0'][@operation='monitor'][@interval='0']\"",
-                redis));
+            step, text_format(
+                      "So that Pacemaker 2.1 does not restart Redis, run on one node: cibadmin "
+                      "--delete-all --force --xpath "
+                      "\"//lrm_rsc_op[@id='%s_last_failure_0'][@operation='monitor'][@interval='0']"
+                      "[@rc-code='0' or @rc-code='8']\"",
+                      redis));
     print_step(step, text_format("On one node, run: %s %s", command, file));
     if (!plan->uses_crmsh)
         return;
@@ -470,6 +470,17 @@ static void print_fast_failover_note(const struct plan *plan)
               stderr);
 }
 
+static void print_vrrp_note(const struct plan *plan)
+{
+    fputs("With --vrrp, every node needs keepalived, and firewalls must pass IP protocol 112 "
+          "between them.\n",
+          stderr);
+    if (plan_count_servers(plan) < 3)
+        fputs("With two servers, both sides of a network partition hold the virtual IP until "
+              "Corosync's timeout.\n",
+              stderr);
+}
+
 static void print_instructions(const struct plan *plan)
 {
     const char *file = output_file_name(plan);
@@ -502,9 +513,7 @@ static void print_instructions(const struct plan *plan)
     if (plan->wants_fast_failover)
         print_fast_failover_note(plan);
     if (plan->wants_vrrp)
-        fputs("With --vrrp, every node needs keepalived, and firewalls must pass IP protocol 112 "
-              "between them.\n",
-              stderr);
+        print_vrrp_note(plan);
     if (can_split(&plan->nodes))
         fputs("Two nodes need fencing. Without it, a network partition can cause split-brain: both "
               "nodes\naccept writes, and the writes of one are lost.\n",

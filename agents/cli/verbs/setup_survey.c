@@ -196,7 +196,8 @@ static void survey_node_down_after(struct plan *plan, const struct cluster_statu
         plan->has.ban[i] = cluster_status_has(
             cib,
             CONFIGURATION
-            "//rsc_location[@rsc='%s' and @node='%s' and @score='-INFINITY'][not(@role)]",
+            "//rsc_location[@rsc='%s' and @node='%s' and @score='-INFINITY'][not(@role)]"
+            "[not(starts-with(@id, 'cli-ban-'))]",
             plan->redis.clone, plan->nodes.node[i].name);
 }
 
