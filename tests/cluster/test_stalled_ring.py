@@ -10,6 +10,7 @@ from contextlib import contextmanager
 import pytest
 
 from .findings import finding_ids, report, wait_finding
+from .heartbeats import frozen
 from .setup_cluster import cluster_from_setup, output_of
 from .setup_steps import extend_setup
 
@@ -42,12 +43,15 @@ def stalling(_stalling):
 
 
 @contextmanager
-def frozen(cluster, name):
-    cluster.node(name).freeze()
+def port_closed(cluster, name):
+    other = next(other for other in cluster.names if other != name)
+    cluster.node(name).run("nft -f -", input=CLOSE_PORT)
     try:
+        wait_finding(cluster, other, "heartbeats-blocked", "check")
         yield
     finally:
-        cluster.node(name).thaw()
+        cluster.node(name).run("nft delete table inet closed")
+    cluster.wait(lambda: "heartbeats-blocked" not in finding_ids(cluster, other, "check"), 60, "heartbeats work again")
 
 
 @contextmanager
@@ -159,16 +163,18 @@ def test_pause_in_maintenance_mode_does_not_depose_the_primary(stalling):
 
 def test_check_names_a_closed_port(stalling):
     primary = stalling.promoted()
-    stalling.node("n3").run("nft -f -", input=CLOSE_PORT)
-    try:
+    with port_closed(stalling, "n3"):
         stalling.wait(lambda: "UDP port 6379 do not get through between n1 and n3, and between n2 and n3"
                       in output_of(stalling, "n1", "redis-ha check"), 60, "check names the port and the nodes")
         assert f"{TOKEN_S / 2} s" in wait_finding(stalling, "n1", "lease-depends-on-corosync", "check")["text"]
         assert "blocked" in wait_finding(stalling, "n1", "node-down-after-ineffective", "check")["text"]
-    finally:
-        stalling.node("n3").run("nft delete table inet closed")
-    stalling.wait(lambda: "heartbeats-blocked" not in finding_ids(stalling, "n1", "check"), 60, "heartbeats work again")
     assert stalling.wait_healthy() == primary
+
+
+def test_old_probes_do_not_vouch_for_the_virtual_ip_of_a_silent_node_without_heartbeats(stalling):
+    primary, holder = stalling.promoted(), stalling.vip_node()
+    with port_closed(stalling, holder), frozen(stalling, holder):
+        assert "Clients can write" not in report(stalling, primary)["says"]
 
 
 def test_lost_dc_is_replaced_and_nothing_fails_during_the_whole_stall(stalling, report_figure):

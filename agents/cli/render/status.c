@@ -149,9 +149,10 @@ static void add_healthy_summary(const struct facts *facts, struct strlist *lines
 static void add_vrrp_holders(const struct facts *facts, struct strlist *lines)
 {
     for_each_endpoint (endpoint, facts) {
-        bool has_one_holder = *endpoint->node && !*endpoint->vrrp.duplicate_nodes;
+        const struct facts_node *holder = facts_find(facts, endpoint->node);
+        bool has_one_holder = holder && !*endpoint->vrrp.duplicate_nodes;
 
-        if (endpoint->vrrp.is_running && has_one_holder)
+        if (endpoint->vrrp.is_running && has_one_holder && !holder->redis.peer.stalls_ring)
             strlist_add(lines,
                         xasprintf("The virtual IP %s is now on %s.", endpoint->ip, endpoint->node));
     }

@@ -55,11 +55,13 @@ static bool is_placed(const struct facts *facts, const struct facts_endpoint *en
 
 /*
  * Collects the nodes whose probes now fail. A probe from the node that holds the address proves
- * nothing, because clients are elsewhere.
+ * nothing, because clients are elsewhere. Its failure does count during a stall, when neither the
+ * other nodes' probes nor Pacemaker's attributes are available.
  */
-static struct failed_probes find_failed_probes(const struct report *report,
+static struct failed_probes find_failed_probes(const struct facts *facts,
                                                const struct facts_endpoint *endpoint, int port)
 {
+    const struct report *report = &facts->report;
     struct failed_probes failed = {0};
 
     for (size_t i = 0; i < report->endpoint_count; i++) {
@@ -67,7 +69,7 @@ static struct failed_probes find_failed_probes(const struct report *report,
 
         if (!str_eq(probe->host, endpoint->ip) || probe->port != port)
             continue;
-        if (str_eq(probe->node, endpoint->node))
+        if (str_eq(probe->node, endpoint->node) && !facts_ring_is_stalled(facts))
             continue;
         if (!probe->error)
             return (struct failed_probes){0};
@@ -93,7 +95,7 @@ static void read_probes(const struct facts *facts, struct assessment *result)
             continue;
         if (str_eq(probe->node, endpoint->node))
             result->is_unbound = should_be_bound && probe->error == ECONNREFUSED;
-        failed = find_failed_probes(&facts->report, endpoint, probe->port);
+        failed = find_failed_probes(facts, endpoint, probe->port);
         if (failed.count > result->failed.count)
             result->failed = failed;
     }

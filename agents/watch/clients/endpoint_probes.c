@@ -33,6 +33,7 @@
 #define FIRST_DISCOVERY_MS    1000
 #define DISCOVERY_INTERVAL_MS 5000 /* It also gives the VIPs time to move after a promotion. */
 #define PROBE_TIMEOUT_MS      1500 /* This tolerates one lost SYN, which is resent after 1 s. */
+#define REQUEST_TIMEOUT_MS    250  /* Corosync counts as stalled if our request takes longer. */
 #define ROUND_TIMEOUT_MS      (REPORT_PROBE_MS - 200)
 
 struct endpoint_probes {
@@ -53,6 +54,8 @@ struct endpoint_probes {
 
     /* The current round. */
     struct loop_timer *round_timer;
+    struct loop_timer *request_timer; /* It runs until Corosync delivers a request. */
+    bool is_local_round;
     int awaited_nodes; /* Unsolicited results make this negative. */
     probe_round_fn *waiters[WAITERS_MAX];
 };
@@ -83,7 +86,8 @@ static void send_results(struct endpoint_probes *probes)
         *result = endpoint->probe;
         memcpy(result->node, results.node, sizeof(results.node));
     }
-    if (stall_is_in_progress(&probes->watch->protocol)) {
+    if (probes->is_local_round || stall_is_in_progress(&probes->watch->protocol)) {
+        probes->is_local_round = false;
         probes->awaited_nodes = 1;
         on_results(probes, &results);
         return;
@@ -297,10 +301,12 @@ static void on_discovery_timer(void *data)
 
 /* ---- Rounds ---- */
 
-static void start_round(struct endpoint_probes *probes)
+static void start_round(struct endpoint_probes *probes, bool is_local)
 {
     struct watch *watch = probes->watch;
 
+    loop_timer_stop(probes->request_timer);
+    probes->is_local_round = is_local;
     watch->diagnostics.endpoint_count = 0;
     watch->connectivity.vip_is_reachable = false;
     watch->connectivity.primary_responds = false;
@@ -312,6 +318,12 @@ static void start_round(struct endpoint_probes *probes)
     for_each_member (&watch->protocol, m)
         probes->awaited_nodes += m->in_group;
     probe_all(probes);
+}
+
+/* A node that sends no heartbeats may have stalled the ring. Old results must not pass as new. */
+static void on_request_timeout(void *probes)
+{
+    start_round(probes, true);
 }
 
 static void finish_round(void *data)
@@ -422,7 +434,7 @@ void endpoint_probes_on_message(struct endpoint_probes *probes, const char *text
     struct report results;
 
     if (request_matches(text, ROUND_REQUEST_KEYWORD, resource)) {
-        start_round(probes);
+        start_round(probes, false);
     } else if (report_read(text, &results) == 0 && str_eq(results.resource, resource)) {
         on_results(probes, &results);
     } else if (announcement_read(text, strlen(text), &announcement) == 0) {
@@ -440,13 +452,13 @@ void endpoint_probes_request(struct endpoint_probes *probes, probe_round_fn *on_
     while (probes->waiters[slot] && probes->waiters[slot] != on_done)
         slot++;
     probes->waiters[slot] = on_done;
+    loop_timer_start(probes->round_timer, ROUND_TIMEOUT_MS);
     if (stall_is_in_progress(&probes->watch->protocol)) {
-        loop_timer_start(probes->round_timer, ROUND_TIMEOUT_MS);
-        start_round(probes);
+        start_round(probes, true);
         return;
     }
     rc = cpg_group_send(probes->group, request, strlen(request));
-    loop_timer_start(probes->round_timer, rc ? 0 : ROUND_TIMEOUT_MS);
+    loop_timer_start(probes->request_timer, rc ? 0 : REQUEST_TIMEOUT_MS);
 }
 
 static void on_addresses_changed(void *local_vips)
@@ -471,6 +483,7 @@ struct endpoint_probes *endpoint_probes_open(struct watch *watch, struct cpg_gro
                     strerror(-rc));
     probes->worker = worker_new(watch->loop, probes);
     probes->discovery_timer = loop_timer_new(watch->loop, on_discovery_timer, probes);
+    probes->request_timer = loop_timer_new(watch->loop, on_request_timeout, probes);
     probes->round_timer = loop_timer_new(watch->loop, finish_round, probes);
     loop_timer_start(probes->discovery_timer, FIRST_DISCOVERY_MS);
     return probes;
