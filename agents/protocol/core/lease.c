@@ -229,9 +229,11 @@ static void track_lease_loss(struct protocol *p, bool has_lease)
 
     /*
      * A corosync process that was stopped resumes in its old ring and delivers our last ticks
-     * before it learns that the other nodes formed a new ring long ago.
+     * before it learns that the other nodes formed a new ring long ago. A ring change restarts that
+     * time, because it renews all reports, and the other nodes do not repeat them.
      */
-    if (p->lease.lost_ms && has_elapsed(p, p->lease.lost_ms, p->config.ring_change_ms)) {
+    uint64_t confirmed_ms = MAX(p->lease.lost_ms, p->ring.since_ms);
+    if (p->lease.lost_ms && has_elapsed(p, confirmed_ms, p->config.ring_change_ms)) {
         protocol_invalidate_reports(p, p->ring.since_ms <= p->lease.lost_ms);
         p->lease.lost_ms = 0;
     }
