@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A VRRP address survives the loss of its holder with two servers, with crmsh, and with IPv6."""
+"""A VRRP address survives the loss of its holder with two servers, crmsh, IPv6 or a client network."""
 
 from types import SimpleNamespace
 
@@ -9,7 +9,8 @@ from .conftest import new_lab
 from .example import REDIS
 from .harness import Cluster
 from .setup_steps import DOCUMENTED_VIP, run_setup
-from .test_vrrp import idle_subscriber, log_count, wait_moved
+from .test_client_network_loss import VIP, ClientNetwork
+from .test_vrrp import address_stays, idle_subscriber, log_count, wait_moved
 
 
 @pytest.mark.parametrize("options, servers, lab_options", [
@@ -35,3 +36,21 @@ def test_loss_of_the_primary_and_holder(pytestconfig, options, servers, lab_opti
             wait_reset()
         cluster.via_vip_retrying("SET", "key", "value")
         assert (cluster.vip_node(), log_count(cluster, new, "may not hold")) == (new, verdicts)
+
+
+def test_loss_of_a_separate_client_network(pytestconfig):
+    """Corosync keeps working. n1 has the highest priority, and must still give way."""
+    with new_lab(pytestconfig, "vrrp-clients") as lab:
+        network = ClientNetwork(lab)
+        setup = run_setup(lab, f"redis-ha setup --address {VIP}/24 --vrrp >redis.sh")
+        cluster = Cluster(lab, SimpleNamespace(vip=VIP, password=setup.password))
+        cluster.clones = ("redis-clone", "haproxy-clone")
+        cluster.wait_healthy()
+        for fault, repair in ("down", "up"), ("nomaster", "master clients"):  # The second keeps the carrier.
+            cluster.move_vip_to("n1")
+            network.set_link("n1", fault)
+            wait_moved(cluster, "n1")
+            cluster.via_vip_retrying("SET", "key", "value")
+            with address_stays(cluster):
+                network.set_link("n1", repair)
+                cluster.wait_healthy()
