@@ -114,7 +114,9 @@ def test_a_node_that_returns_gets_no_score_while_its_fencing_is_pending(fast):
     finally:
         fast.lab.heal()
         fast.lab.set_fencing()
-    fast.wait(lambda: fast.was_fenced(old), 90, f"{old} has been fenced")
+    # The history may also have a fencing of that node from an earlier test.
+    fast.wait(lambda: fast.was_fenced(old) and not is_being_fenced(fast), 90, f"{old} has been fenced")
+    fast.lab.wait_online(fast.names)
 
 
 @pytest.mark.parametrize("change, undo, reason", [
