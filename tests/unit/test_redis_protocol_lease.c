@@ -134,6 +134,37 @@ static void new_ring_resumes_after_all_reports(void **unused)
     assert_true(has_effect(PROTOCOL_EFFECT_RESUME));
 }
 
+/* Delivers a new ring shortly before the reports would expire, and the first tick shortly after. */
+static bool resumes_in_late_ring(bool daemon_stalls)
+{
+    start_as_primary();
+    wake(1300);
+    confirm_pause(1310);
+
+    uint64_t ring_ms = machine.lease.lost_ms + machine.config.ring_change_ms - 20;
+    for (uint64_t now = 1350; !daemon_stalls && now < ring_ms; now += 50)
+        wake(now);
+    inject_ring(ring_ms, 3, 3, true);
+    for (uint32_t i = 2; i <= 3; i++) {
+        peer[i].ring = 3;
+        inject_state(ring_ms, i, &peer[i]);
+    }
+    wake(ring_ms + 40);
+    deliver_own_state(ring_ms + 40);
+    inject_tick(ring_ms + 50, ring_ms + 49);
+    return has_effect(PROTOCOL_EFFECT_RESUME);
+}
+
+static void reports_of_a_new_ring_are_kept(void **unused)
+{
+    assert_true(resumes_in_late_ring(false));
+}
+
+static void reports_that_waited_for_a_stalled_daemon_expire(void **unused)
+{
+    assert_false(resumes_in_late_ring(true));
+}
+
 /* A replica sends no ticks, so their absence means nothing. */
 static void replica_without_lease_keeps_reports(void **unused)
 {
@@ -415,11 +446,13 @@ int main(void)
         cmocka_unit_test(pause_is_complete_when_lease_expires),
         cmocka_unit_test(partitioned_primary_drops_waiting_clients),
         cmocka_unit_test(stall_in_same_ring_resumes_writes),
-        cmocka_unit_test(replica_without_lease_keeps_reports),
         cmocka_unit_test(stalled_machine_waits_for_all_reports),
         cmocka_unit_test(stalled_machine_does_not_kill_its_server),
         cmocka_unit_test(stale_ticks_and_ticks_of_another_ring_grant_no_lease),
         cmocka_unit_test(new_ring_resumes_after_all_reports),
+        cmocka_unit_test(reports_of_a_new_ring_are_kept),
+        cmocka_unit_test(reports_that_waited_for_a_stalled_daemon_expire),
+        cmocka_unit_test(replica_without_lease_keeps_reports),
         cmocka_unit_test(brief_cpg_disconnect_has_no_lasting_effect),
         cmocka_unit_test(lasting_cpg_disconnect_costs_the_role),
         cmocka_unit_test(higher_epoch_keeps_primary_paused),
@@ -435,5 +468,6 @@ int main(void)
         cmocka_unit_test(either_second_witness_is_sufficient),
         cmocka_unit_test(silent_primary_with_lease_is_not_killed),
     };
+
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

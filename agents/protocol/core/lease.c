@@ -214,6 +214,17 @@ static uint64_t lease_end_ms(const struct protocol *p)
 }
 
 /*
+ * Returns when corosync was last known to work, while the lease is lost. A ring change proves that,
+ * unless this daemon has stalled and may have handled it late.
+ */
+static uint64_t ring_worked_ms(const struct protocol *p)
+{
+    if (p->heartbeat.resumed_ms > p->lease.lost_ms)
+        return p->lease.lost_ms;
+    return MAX(p->lease.lost_ms, p->ring.since_ms);
+}
+
+/*
  * Rule 5: after the loss of a lease, keeps writes paused until all nodes have reported, because
  * they may have promoted another server. This is unnecessary if the lease returns in the same ring
  * before another ring could have formed.
@@ -229,11 +240,9 @@ static void track_lease_loss(struct protocol *p, bool has_lease)
 
     /*
      * A corosync process that was stopped resumes in its old ring and delivers our last ticks
-     * before it learns that the other nodes formed a new ring long ago. A ring change restarts that
-     * time, because it renews all reports, and the other nodes do not repeat them.
+     * before it learns that the other nodes formed a new ring long ago.
      */
-    uint64_t confirmed_ms = MAX(p->lease.lost_ms, p->ring.since_ms);
-    if (p->lease.lost_ms && has_elapsed(p, confirmed_ms, p->config.ring_change_ms)) {
+    if (p->lease.lost_ms && has_elapsed(p, ring_worked_ms(p), p->config.ring_change_ms)) {
         protocol_invalidate_reports(p, p->ring.since_ms <= p->lease.lost_ms);
         p->lease.lost_ms = 0;
     }
