@@ -302,6 +302,8 @@ static void report_reason(const char *name, char *reason)
       replace_silent_primary(); add_probe("n1", 6379, 0, NOW_S)) \
     X(own_vip_fails_during_a_stall, UNKNOWN, "endpoint-unconfirmed | node-silent node=n3", \
       fall_silent(n3); strcpy(vip->node, "n1"); add_probe("n1", 6379, ECONNREFUSED, NOW_S - 5)) \
+    X(own_vip_fails_during_an_unnoticed_stall, UNKNOWN, "endpoint-unconfirmed", \
+      strcpy(vip->node, "n1"); add_probe("n1", 6379, ECONNREFUSED, NOW_S - 5)) \
     X(all_others_are_silent, UNKNOWN, "no-quorum", \
       fall_silent(n2); fall_silent(n3); facts.report.state = REPORT_NO_QUORUM) \
     /* There is no primary. */ \

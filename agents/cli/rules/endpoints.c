@@ -53,10 +53,18 @@ static bool is_placed(const struct facts *facts, const struct facts_endpoint *en
     return !*node->haproxy.status || str_eq(node->haproxy.status, "up");
 }
 
+/* Returns true if the latest round of probes has no result from any other node, as in a stall. */
+static bool has_only_local_probes(const struct facts *facts)
+{
+    for (size_t i = 0; i < facts->report.endpoint_count; i++)
+        if (!str_eq(facts->report.endpoints[i].node, facts->here))
+            return false;
+    return true;
+}
+
 /*
  * Collects the nodes whose probes now fail. A probe from the node that holds the address proves
- * nothing, because clients are elsewhere. Its failure does count during a stall, when neither the
- * other nodes' probes nor Pacemaker's attributes are available.
+ * nothing, because clients are elsewhere. Its failure does count if there are no other probes.
  */
 static struct failed_probes find_failed_probes(const struct facts *facts,
                                                const struct facts_endpoint *endpoint, int port)
@@ -69,7 +77,7 @@ static struct failed_probes find_failed_probes(const struct facts *facts,
 
         if (!str_eq(probe->host, endpoint->ip) || probe->port != port)
             continue;
-        if (str_eq(probe->node, endpoint->node) && !facts_ring_is_stalled(facts))
+        if (str_eq(probe->node, endpoint->node) && !has_only_local_probes(facts))
             continue;
         if (!probe->error)
             return (struct failed_probes){0};
