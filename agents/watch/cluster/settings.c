@@ -42,7 +42,7 @@ static void update_address(struct watch *watch, const char address[REDIS_ADDRESS
 void cluster_settings_apply(const struct cluster_settings *settings, struct watch *watch)
 {
     watch->has_fencing = settings->risk.is_fenced;
-    /* An outdated requires=quorum is harmless, because the scheduler has the last word. */
+    /* An outdated requires=quorum can end an epoch, but only the scheduler allows a promotion. */
     if (!settings->rc) {
         watch->protocol.config.requires_quorum = settings->risk.requires_quorum;
         attributes_set_warning(watch->attributes, WARNING_CLUSTER_SETTINGS, settings->risk.reason);
