@@ -287,7 +287,7 @@ static void links_extend_no_lease_in_an_interim_ring(void **unused)
     assert_true(machine.lease.expiry_ms <= machine.now_ms);
 }
 
-/* It would call the new primary a replica, which ends its epoch. */
+/* It would call the new primary a replica. */
 static void message_that_corosync_had_queued_is_dropped(void **unused)
 {
     enter_interim_ring();
@@ -297,6 +297,7 @@ static void message_that_corosync_had_queued_is_dropped(void **unused)
     hear(3);
     inject_state(machine.now_ms, 3, &peer[3]);
     assert_int_equal(machine.record.ended, 1);
+    assert_int_equal(protocol_find_member(&machine, 3)->last.role, MEMBER_ROLE_PRIMARY);
 }
 
 int main(void)
