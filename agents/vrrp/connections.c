@@ -5,11 +5,9 @@
  */
 #include "vrrp/connections.h"
 
+#include "lib/process/sockets.h"
 #include <arpa/inet.h>
-#include <errno.h>
 #include <linux/inet_diag.h>
-#include <linux/netlink.h>
-#include <linux/sock_diag.h>
 #include <netinet/tcp.h>
 #include <string.h>
 
@@ -72,9 +70,17 @@ size_t connections_subtract(const struct connections *set, const struct connecti
 
 /* ---- The kernel's sockets ---- */
 
-static void append_if_client(const struct router *router, const struct in6_addr *vip,
-                             const struct inet_diag_msg *entry, struct connections *set)
+struct client_search {
+    const struct router *router;
+    struct in6_addr vip;
+    struct connections *set;
+};
+
+static void append_if_client(void *data, const struct inet_diag_msg *entry)
 {
+    const struct client_search *search = data;
+    const struct router *router = search->router;
+    struct connections *set = search->set;
     const uint32_t *local = entry->id.idiag_src, *remote = entry->id.idiag_dst;
     size_t size = router_address_size(router);
     struct connection connection = {0};
@@ -86,7 +92,7 @@ static void append_if_client(const struct router *router, const struct in6_addr 
         local += 3;
         remote += 3;
     }
-    if (memcmp(local, vip, size) != 0 || set->count == CONNECTIONS_MAX)
+    if (memcmp(local, &search->vip, size) != 0 || set->count == CONNECTIONS_MAX)
         return;
     memcpy(connection.client, remote, size);
     memcpy(connection.client_port, &entry->id.idiag_dport, sizeof(connection.client_port));
@@ -94,38 +100,12 @@ static void append_if_client(const struct router *router, const struct in6_addr 
     set->item[set->count++] = connection;
 }
 
-/* The kernel produces each part of the dump during recv(), so this never waits. */
 static int append_family(const struct router *router, uint8_t family, struct connections *set)
 {
-    const struct {
-        struct nlmsghdr header;
-        struct inet_diag_req_v2 query;
-    } request = {
-        .header = {.nlmsg_len = sizeof(request),
-                   .nlmsg_type = SOCK_DIAG_BY_FAMILY,
-                   .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
-        .query = {.sdiag_family = family,
-                  .sdiag_protocol = IPPROTO_TCP,
-                  .idiag_states = 1 << TCP_ESTABLISHED},
-    };
-    cleanup_close int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-    _Alignas(struct nlmsghdr) char bytes[32768];
-    struct in6_addr vip;
-    ssize_t left;
+    struct client_search search = {.router = router, .set = set};
 
-    inet_pton(router->family, router->ip, &vip);
-    if (fd < 0 || send(fd, &request, sizeof(request), 0) < 0)
-        return -errno;
-    while ((left = recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT)) > 0) {
-        for (const struct nlmsghdr *message = (const struct nlmsghdr *)bytes;
-             NLMSG_OK(message, left); message = NLMSG_NEXT(message, left)) {
-            /* Both of these messages begin with 0 or a negative errno value. */
-            if (message->nlmsg_type == NLMSG_DONE || message->nlmsg_type == NLMSG_ERROR)
-                return *(const int *)NLMSG_DATA(message);
-            append_if_client(router, &vip, NLMSG_DATA(message), set);
-        }
-    }
-    return -EIO;
+    inet_pton(router->family, router->ip, &search.vip);
+    return tcp_sockets_visit(family, 1 << TCP_ESTABLISHED, 0, append_if_client, &search);
 }
 
 int connections_read(const struct router *router, struct connections *set)

@@ -134,11 +134,7 @@ static int64_t read_unsent(const char *table, int port)
     return sum;
 }
 
-/*
- * Sums the send queues by sock_diag(7), which takes a tenth of the time of read_unsent(). Returns
- * -1 if the query fails.
- */
-static int64_t query_unsent(uint8_t family, int port)
+int tcp_sockets_visit(uint8_t family, uint32_t states, int port, tcp_socket_fn *visit, void *data)
 {
     const struct {
         struct nlmsghdr header;
@@ -149,28 +145,42 @@ static int64_t query_unsent(uint8_t family, int port)
                    .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
         .body = {.sdiag_family = family,
                  .sdiag_protocol = IPPROTO_TCP,
-                 .idiag_states = ~(1U << TCP_LISTEN | 1U << TCP_TIME_WAIT),
+                 .idiag_states = states,
                  .id = {.idiag_sport = htons((uint16_t)port)}},
     };
     struct nlmsghdr replies[DUMP_SIZE / sizeof(struct nlmsghdr)];
     cleanup_close int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-    int64_t sum = 0;
     ssize_t left;
 
     if (fd < 0 || send(fd, &request, sizeof(request), 0) < 0)
-        return -1;
+        return -errno;
     /* The kernel produces each part of the reply during the preceding call. */
     while ((left = recv(fd, replies, sizeof(replies), MSG_DONTWAIT)) > 0) {
         for (struct nlmsghdr *reply = replies; NLMSG_OK(reply, (size_t)left);
              reply = NLMSG_NEXT(reply, left)) {
-            const struct inet_diag_msg *found = NLMSG_DATA(reply);
-
+            /* Both of these messages begin with 0 or a negative errno value. */
+            if (reply->nlmsg_type == NLMSG_DONE || reply->nlmsg_type == NLMSG_ERROR)
+                return *(const int *)NLMSG_DATA(reply);
             if (reply->nlmsg_type != SOCK_DIAG_BY_FAMILY)
-                return reply->nlmsg_type == NLMSG_DONE && !*(int *)NLMSG_DATA(reply) ? sum : -1;
-            sum += count_unsent(found->idiag_wqueue);
+                return -EIO;
+            visit(data, NLMSG_DATA(reply));
         }
     }
-    return -1;
+    return -EIO;
+}
+
+static void add_unsent(void *sum, const struct inet_diag_msg *entry)
+{
+    *(int64_t *)sum += count_unsent(entry->idiag_wqueue);
+}
+
+/* Sums the send queues in a tenth of the time of read_unsent(). Returns -1 if the query fails. */
+static int64_t query_unsent(uint8_t family, int port)
+{
+    uint32_t states = ~(1U << TCP_LISTEN | 1U << TCP_TIME_WAIT);
+    int64_t sum = 0;
+
+    return tcp_sockets_visit(family, states, port, add_unsent, &sum) ? -1 : sum;
 }
 
 int64_t port_unsent(int port)

@@ -26,6 +26,16 @@ struct listeners {
     struct listener *listener; /* Freed by listeners_clear(). */
 };
 
+struct inet_diag_msg;
+typedef void tcp_socket_fn(void *data, const struct inet_diag_msg *entry);
+
+/*
+ * Calls `visit` for each TCP socket of a family, by sock_diag(7) and without waiting. `states` is a
+ * mask of bits such as 1 << TCP_ESTABLISHED, and `port` is the local port or 0 for any. Returns 0
+ * or a negative errno value.
+ */
+int tcp_sockets_visit(uint8_t family, uint32_t states, int port, tcp_socket_fn *visit, void *data);
+
 /*
  * Returns the bytes that are still queued for sending on all sockets with this local TCP port,
  * including those of exited processes, or a negative errno value. A small amount that is in flight
