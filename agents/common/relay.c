@@ -59,28 +59,36 @@ static int start_receiving(struct relay_receiver *receiver, struct loop *loop, c
     return loop_watch_new(loop, receiver->fd, POLLIN, on_readable, receiver, &receiver->input);
 }
 
-void relay_listen(struct loop *loop, const char *run_dir, relay_fn fn, void *data)
+int relay_listen_at(struct loop *loop, const char *path, relay_fn fn, void *data)
 {
-    cleanup_free char *path = xasprintf("%s/" SOCKET_NAME, run_dir);
     struct relay_receiver *receiver = xcalloc(1, sizeof(*receiver));
     int rc;
 
     *receiver = (struct relay_receiver){.fn = fn, .data = data};
     rc = start_receiving(receiver, loop, path);
     if (!rc)
-        return;
-    log_warning("cannot listen at %s: %s; a new primary is announced only through Corosync", path,
-                strerror(-rc));
+        return 0;
     if (receiver->fd >= 0)
         close(receiver->fd);
     free(receiver);
+    return rc;
 }
 
-void relay_send(const void *bytes, size_t length)
+void relay_listen(struct loop *loop, const char *run_dir, relay_fn fn, void *data)
+{
+    cleanup_free char *path = xasprintf("%s/" SOCKET_NAME, run_dir);
+    int rc = relay_listen_at(loop, path, fn, data);
+
+    if (rc)
+        log_warning("cannot listen at %s: %s; a new primary is announced only through Corosync",
+                    path, strerror(-rc));
+}
+
+void relay_send_to(const char *pattern, const void *bytes, size_t length)
 {
     glob_t paths = {0};
 
-    (void)glob(RHA_RUN_DIR "/{haproxy,sentinel}/*/" SOCKET_NAME, GLOB_BRACE, NULL, &paths);
+    (void)glob(pattern, GLOB_BRACE, NULL, &paths);
     for (size_t i = 0; i < paths.gl_pathc; i++) {
         struct sockaddr_un address;
         cleanup_close int fd = open_socket(paths.gl_pathv[i], &address);
@@ -89,4 +97,9 @@ void relay_send(const void *bytes, size_t length)
             (void)sendto(fd, bytes, length, 0, (struct sockaddr *)&address, sizeof(address));
     }
     globfree(&paths);
+}
+
+void relay_send(const void *bytes, size_t length)
+{
+    relay_send_to(RHA_RUN_DIR "/{haproxy,sentinel}/*/" SOCKET_NAME, bytes, length);
 }

@@ -21,4 +21,11 @@ void relay_listen(struct loop *loop, const char *run_dir, relay_fn fn, void *dat
 /* Sends a message to every receiver on this node. It never blocks, and skips a dead or hung one. */
 void relay_send(const void *bytes, size_t length);
 
+/*
+ * These carry other messages of 1 to ANNOUNCEMENT_MAX bytes in the same way. `pattern` is a glob(3)
+ * pattern for the receivers' paths. Listening returns 0 or -errno, and logs nothing.
+ */
+int relay_listen_at(struct loop *loop, const char *path, relay_fn fn, void *data);
+void relay_send_to(const char *pattern, const void *bytes, size_t length);
+
 #endif

@@ -21,7 +21,7 @@
 #define VRRP_HOLDER_REQUEST "holder"
 
 /*
- * Any datagram on this Unix socket in the run directory means that the node is in a minority. It
+ * A datagram on this Unix socket in the run directory means that the node is in a minority. It
  * expires, so that a redis-watch which dies or freezes leaves the decision to corosync's quorum.
  */
 #define VRRP_MINORITY_SOCKET    "minority.sock"

@@ -5,6 +5,7 @@
  */
 #include "vrrp/fitness.h"
 
+#include "common/relay.h"
 #include "common/vrrp.h"
 #include "config.h"
 #include "haproxy/haproxy.h"
@@ -23,7 +24,6 @@ struct fitness_monitor {
     void *data;
 
     bool is_quorate;
-    int minority_fd;
     int64_t minority_until_ms;
 
     enum fitness haproxy;
@@ -120,13 +120,10 @@ static void on_quorum_unknown(void *data, int rc)
     on_quorum(data, &(struct quorum_view){.quorate = false});
 }
 
-static void on_minority(void *data)
+static void on_minority(void *data, const void *bytes, size_t length)
 {
     struct fitness_monitor *monitor = data;
-    char byte;
 
-    if (recv(monitor->minority_fd, &byte, sizeof(byte), 0) < 0)
-        return;
     monitor->minority_until_ms = clock_ms() + VRRP_MINORITY_EXPIRY_MS;
     monitor->on_change(monitor->data);
 }
@@ -134,19 +131,9 @@ static void on_minority(void *data)
 static int open_minority_socket(struct fitness_monitor *monitor, struct loop *loop,
                                 const char *run_dir)
 {
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    size_t size = sizeof(address.sun_path);
-    struct loop_watch *watch;
+    cleanup_free char *path = xasprintf("%s/" VRRP_MINORITY_SOCKET, run_dir);
 
-    if ((size_t)snprintf(address.sun_path, size, "%s/" VRRP_MINORITY_SOCKET, run_dir) >= size)
-        return -ENAMETOOLONG;
-    (void)file_remove(address.sun_path);
-    monitor->minority_fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (monitor->minority_fd < 0)
-        return -errno;
-    if (bind(monitor->minority_fd, (struct sockaddr *)&address, sizeof(address)) < 0)
-        return -errno;
-    return loop_watch_new(loop, monitor->minority_fd, POLLIN, on_minority, monitor, &watch);
+    return relay_listen_at(loop, path, on_minority, monitor);
 }
 
 /* ---- The result ---- */
