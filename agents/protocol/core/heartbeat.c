@@ -35,7 +35,6 @@ static bool is_peer(const struct protocol *p, const struct protocol_member *m)
     return p->ring.connected && (m->in_group || m->id == p->interim_ring.lost);
 }
 
-/* Returns since when nothing was heard from `m`, not counting a stall of this daemon. */
 uint64_t protocol_unheard_since(const struct protocol *p, const struct protocol_member *m)
 {
     return MAX(m->peer.heard_ms, p->heartbeat.resumed_ms);
@@ -55,7 +54,6 @@ bool protocol_hears(const struct protocol *p, const struct protocol_member *m)
     return m->peer.connected && p->now_ms < late_at(p, m);
 }
 
-/* Returns true if a probe has not come back through corosync for `duration_ms`. */
 bool protocol_ring_is_stalled(const struct protocol *p, uint64_t duration_ms)
 {
     return p->heartbeat.probe_since_ms && has_elapsed(p, p->heartbeat.probe_since_ms, duration_ms);

@@ -463,6 +463,12 @@ bool protocol_primary_is(const struct protocol *protocol, enum member_server sta
 /* Returns the number of corosync's ring, which differs from `ring.number` in an interim ring. */
 uint64_t protocol_corosync_ring(const struct protocol *protocol);
 
+/* Returns since when nothing was heard from `m`, not counting a stall of this daemon. */
+uint64_t protocol_unheard_since(const struct protocol *protocol, const struct protocol_member *m);
+
+/* Returns true if a probe has not come back through corosync for `duration_ms`. */
+bool protocol_ring_is_stalled(const struct protocol *protocol, uint64_t duration_ms);
+
 /* Returns true if the heartbeats of `m` have stopped for 0.3 s, and corosync's ring is stalled. */
 bool protocol_is_silent(const struct protocol *protocol, const struct protocol_member *m);
 

@@ -231,7 +231,7 @@ static void record_available(struct history *h, struct protocol *p,
     h->outage_start_ms = 0;
     h->silent_since_ms = 0;
     if (protocol_is_silent(p, primary))
-        h->silent_since_ms = MAX(primary->peer.heard_ms, p->heartbeat.resumed_ms);
+        h->silent_since_ms = protocol_unheard_since(p, primary);
     h->last_writable_node = primary->id;
     h->last_writable_epoch = primary->last.epoch;
     if (rounded_s <= p->record.served_s)

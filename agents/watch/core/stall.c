@@ -11,7 +11,7 @@ bool stall_is_caused_by(const struct protocol *p, const struct protocol_member *
 {
     if (m->id == p->interim_ring.lost)
         return true;
-    return protocol_is_silent(p, m) && p->now_ms >= p->heartbeat.probe_since_ms + LASTING_MS;
+    return protocol_is_silent(p, m) && protocol_ring_is_stalled(p, LASTING_MS);
 }
 
 bool stall_excludes_local_node(const struct protocol *p)
