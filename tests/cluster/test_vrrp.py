@@ -125,7 +125,7 @@ def test_no_primary_moves_nothing(vrrp):
 
 def test_closed_heartbeat_port_moves_nothing(vrrp):
     with address_stays(vrrp), firewall(vrrp, vrrp.names, "udp dport 6379"):
-        time.sleep(4)
+        time.sleep(4)  # The test is about nothing happening.
 
 
 @pytest.mark.parametrize("signal", ["KILL", "STOP"])
@@ -235,7 +235,7 @@ def test_lost_holder_with_closed_heartbeat_port(vrrp):
     old = vrrp.vip_node()
     verdicts = {name: log_count(vrrp, name, "may not hold") for name in others(vrrp, old)}
     with firewall(vrrp, vrrp.names, "udp dport 6379"):
-        time.sleep(2)  # The daemons notice that only their heartbeats have failed.
+        wait_finding(vrrp, old, "heartbeats-blocked", "check")
         with node_lost(vrrp, old):
             wait_moved(vrrp, old)
             vrrp.wait(lambda: vrrp.was_fenced(old), 90, f"{old} is fenced")
