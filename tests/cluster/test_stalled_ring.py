@@ -9,15 +9,14 @@ from contextlib import contextmanager
 
 import pytest
 
+from .example import WATCH_LOG
 from .findings import finding_ids, report, wait_finding
-from .heartbeats import frozen
+from .heartbeats import frozen, others, port_closed
 from .setup_cluster import cluster_from_setup, output_of
 from .setup_steps import extend_setup
 
 TOKEN_S = 30
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
-WATCH_LOG = "/run/redis-ha/redis/redis/watch.log"
-CLOSE_PORT = "table inet closed { chain input { type filter hook input priority 0; udp dport 6379 drop; }; }\n"
 
 
 @pytest.fixture(scope="module")
@@ -43,14 +42,11 @@ def stalling(_stalling):
 
 
 @contextmanager
-def port_closed(cluster, name):
-    other = next(other for other in cluster.names if other != name)
-    cluster.node(name).run("nft -f -", input=CLOSE_PORT)
-    try:
+def heartbeats_blocked(cluster, name):
+    other = others(cluster, name)[0]
+    with port_closed(cluster, [name], ["input"]):
         wait_finding(cluster, other, "heartbeats-blocked", "check")
         yield
-    finally:
-        cluster.node(name).run("nft delete table inet closed")
     cluster.wait(lambda: "heartbeats-blocked" not in finding_ids(cluster, other, "check"), 60, "heartbeats work again")
 
 
@@ -163,7 +159,7 @@ def test_pause_in_maintenance_mode_does_not_depose_the_primary(stalling):
 
 def test_check_names_a_closed_port(stalling):
     primary = stalling.promoted()
-    with port_closed(stalling, "n3"):
+    with heartbeats_blocked(stalling, "n3"):
         stalling.wait(lambda: "UDP port 6379 do not get through between n1 and n3, and between n2 and n3"
                       in output_of(stalling, "n1", "redis-ha check"), 60, "check names the port and the nodes")
         assert f"{TOKEN_S / 2} s" in wait_finding(stalling, "n1", "lease-depends-on-corosync", "check")["text"]
@@ -173,7 +169,7 @@ def test_check_names_a_closed_port(stalling):
 
 def test_old_probes_do_not_vouch_for_the_virtual_ip_of_a_silent_node_without_heartbeats(stalling):
     primary, holder = stalling.promoted(), stalling.vip_node()
-    with port_closed(stalling, holder), frozen(stalling, holder):
+    with heartbeats_blocked(stalling, holder), frozen(stalling, holder):
         assert "Clients can write" not in report(stalling, primary)["says"]
 
 
