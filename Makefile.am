@@ -100,8 +100,11 @@ protocol_sources = \
 	agents/protocol/policy/score.c \
 	agents/protocol/policy/state_message.c
 
+# The barrier is shared by redis-gate and the simulation.
+barrier_sources = agents/gate/core/barrier.c agents/gate/core/barrier.h
+
 # Everything except the main programs.
-agents_libagents_a_SOURCES = $(protocol_sources) \
+agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 	agents/protocol/core/record.c \
 	agents/cli/verbs/plan.c agents/cli/verbs/plan.h \
 	agents/cli/verbs/template.c agents/cli/verbs/template.h \
@@ -166,6 +169,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) \
 	agents/common/redis/differences.c agents/common/redis/differences.h \
 	agents/common/redis/setting_rules.c \
 	agents/common/redis/user_rules.c \
+	agents/common/redis/gate_status.c agents/common/redis/gate_status.h \
 	agents/common/redis/last_save.c agents/common/redis/last_save.h \
 	agents/common/redis/log_parser.c agents/common/redis/log_parser.h \
 	agents/common/redis/probe.c agents/common/redis/probe.h \

@@ -6,8 +6,10 @@
  *     leads NODE HOST PORT
  *     led NODE HOST PORT
  *     other NODE HOST PORT
+ *     gate PORT
  *
- * Unknown lines and extra fields are ignored, so that a later release can add them.
+ * The last line is present only in synchronous mode. Unknown lines and extra fields are ignored, so
+ * that a later release can add them.
  */
 #include "common/announcement.h"
 
@@ -22,6 +24,8 @@
 #define KEYWORD_PRIMARY          "leads"
 #define KEYWORD_PREVIOUS_PRIMARY "led"
 #define KEYWORD_OTHER            "other"
+
+#define GATE_PREFIX "gate "
 
 static bool is_printable(char c)
 {
@@ -59,6 +63,9 @@ int announcement_write(const struct announcement *announcement, char *bytes, siz
         length += snprintf(bytes + length, size - (size_t)length, "%s %s %s %d\n",
                            role_keyword(announcement, i), server->node, server->host, server->port);
     }
+    if (announcement->gate_port && (size_t)length < size)
+        length += snprintf(bytes + length, size - (size_t)length, GATE_PREFIX "%d\n",
+                           announcement->gate_port);
     return (size_t)length < size ? length : -ENOSPC;
 }
 
@@ -106,6 +113,17 @@ static int parse_server(const char *line, struct announcement *announcement)
     return 0;
 }
 
+static int parse_gate(const char *line, struct announcement *announcement)
+{
+    char port[8];
+    int64_t number;
+
+    if (sscanf(line, GATE_PREFIX "%7s", port) != 1 || parse_int64(port, 1, 65535, &number))
+        return -EBADMSG;
+    announcement->gate_port = (int)number;
+    return 0;
+}
+
 static bool is_text(const char *bytes, size_t length)
 {
     for (size_t i = 0; i < length; i++) {
@@ -131,7 +149,8 @@ int announcement_read(const void *bytes, size_t length, struct announcement *ann
     if (rc)
         return rc;
     while ((line = strsep(&rest, "\n"))) {
-        rc = parse_server(line, announcement);
+        rc = str_starts(line, GATE_PREFIX) ? parse_gate(line, announcement)
+                                           : parse_server(line, announcement);
         if (rc)
             return rc;
     }

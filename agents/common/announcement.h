@@ -32,6 +32,9 @@
 #define WITNESS_MESSAGE      "redis-ha-witness 1 %s %d"
 #define WITNESS_MESSAGE_SCAN "redis-ha-witness 1 %255s %d"
 
+/* A primary whose gate has failed announces this port, which only root could listen on. */
+#define ANNOUNCEMENT_CLOSED_PORT 1
+
 struct announced_server {
     char node[ANNOUNCEMENT_NAME_SIZE];
     char host[ANNOUNCEMENT_NAME_SIZE]; /* IP address or host name. */
@@ -44,6 +47,8 @@ struct announcement {
     size_t count;
     /* Index of the previous primary, or ANNOUNCEMENT_SERVERS_MAX if none is known. */
     size_t previous;
+    /* In synchronous mode, the port to which HAProxy must send clients. Otherwise 0. */
+    int gate_port;
     /* All servers of the resource. The first one is the new primary. */
     struct announced_server server[ANNOUNCEMENT_SERVERS_MAX];
 };

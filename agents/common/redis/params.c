@@ -154,6 +154,35 @@ const struct param redis_param_table[] = {
             "which makes a failover take longer.",
     },
     {
+        .name = "synchronous",
+        .type = PARAM_BOOLEAN,
+        .offset = FIELD(synchronous),
+        .default_text = "false",
+        .reloadable = true,
+        .shortdesc = "Hold replies until replicas have the write",
+        .longdesc =
+            "If true, HAProxy sends its clients through redis-gate, which holds each reply until a "
+            "majority of the servers have all writes that preceded it. A failover then loses no "
+            "acknowledged write, and applications need not send WAIT. If too few replicas confirm "
+            "for four seconds, clients are disconnected; the cluster never falls back to "
+            "asynchronous replication.\n\nThe mode requires at least three servers and "
+            "ocf:redis-ha:haproxy. It does not cover clients that connect directly to Redis, "
+            "including those that ask Sentinel for the address. Changing this parameter restarts "
+            "no server, but closes HAProxy's connections to the primary once.",
+    },
+    {
+        .name = "gate_port",
+        .type = PARAM_INTEGER,
+        .offset = FIELD(gate_port),
+        .min = 1,
+        .max = 65535,
+        .default_description = "the server's port plus 10000",
+        .shortdesc = "TCP port of redis-gate",
+        .longdesc = "The TCP port on which redis-gate accepts connections in synchronous mode, at "
+                    "the same addresses as the server. A firewall must allow it between the nodes, "
+                    "and should restrict it like the server's own port.",
+    },
+    {
         .name = "tls",
         .type = PARAM_BOOLEAN,
         .offset = FIELD(tls),

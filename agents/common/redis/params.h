@@ -20,6 +20,8 @@ struct redis_params {
     int64_t node_down_after_ms; /* 0 leaves the detection of a lost node to Corosync. */
     int64_t max_lag_bytes;      /* 0 disables the limit. */
     bool early_promotion;
+    bool synchronous;
+    int64_t gate_port; /* 0 selects the default, which depends on the server's port. */
     bool tls;
     const char *tls_ca_file, *tls_cert_file, *tls_key_file;
 };

@@ -9,6 +9,7 @@
  *          IS_INTERIM DATASET_EPOCH DATASET_OFFSET IS_EXACT FILES_MISSING IS_BARRED
  *     lag SECONDS (of the preceding node, if known)
  *     peer STALLS_RING LONGEST_SILENCE UNHEARD (of the preceding node, if it sends heartbeats)
+ *     gate STATUS (of the preceding node, unless synchronous mode is off; see gate_status.c)
  *     switchover CANCELED AWAITS_PROMOTE
  *     promotion WHEN CAUSE DOWNTIME LOST FROM TO KEYS KEYS_BEFORE UNTIL LAST
  *     way NODE HOST PORT ERROR LAST_SUCCESS
@@ -84,6 +85,11 @@ static void write_node(FILE *out, const struct report_node *node)
     if (node->peer.sends_heartbeats)
         fprintf(out, "peer %d %" PRIu32 " %s\n", node->peer.stalls_ring,
                 node->peer.longest_silence_ms, name_or_dash(node->peer.unheard));
+    if (node->gate.state != GATE_OFF) {
+        cleanup_free char *gate = gate_status_write(&node->gate);
+
+        fprintf(out, "gate %s\n", gate);
+    }
 }
 
 static void write_heartbeats(FILE *out, const struct report_heartbeats *heartbeats)
@@ -239,6 +245,12 @@ static bool read_peer(const char *line, struct report *report)
     return true;
 }
 
+static bool read_gate(const char *line, struct report *report)
+{
+    return report->node_count &&
+           gate_status_read(line + strlen("gate "), &report->nodes[report->node_count - 1].gate);
+}
+
 static bool read_heartbeats(const char *line, struct report_heartbeats *heartbeats)
 {
     int early_promotion, can_bind, needs_majority, has_equal_votes;
@@ -364,6 +376,8 @@ static bool read_line(const char *line, struct report *report)
         return read_lag(line, report);
     if (str_starts(line, "peer "))
         return read_peer(line, report);
+    if (str_starts(line, "gate "))
+        return read_gate(line, report);
     if (str_starts(line, "heartbeats "))
         return read_heartbeats(line, &report->heartbeats);
     if (str_starts(line, "switchover "))

@@ -8,6 +8,7 @@
 #define RHA_COMMON_REDIS_REPORT_H
 
 #include "common/redis/dataset.h"
+#include "common/redis/gate_status.h"
 #include "common/redis/selfcheck.h"
 #include "lib/base/clock.h"
 #include "lib/base/strlist.h"
@@ -115,6 +116,7 @@ struct report_node {
     struct report_dataset dataset; /* Valid if report_has_dataset(). */
     struct report_comparison comparison;
     struct report_peer peer;
+    struct gate_status gate;
 };
 
 struct report_promotion {
