@@ -15,12 +15,13 @@ ARFLAGS = cq
 AM_CPPFLAGS = -D_GNU_SOURCE -I$(srcdir)/agents -DRHA_LIBEXEC_DIR='"$(residentdir)"' \
 	-DRHA_DATA_DIR='"$(pkgdatadir)"' \
 	$(QB_CFLAGS) $(CMAP_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(VOTEQUORUM_CFLAGS) \
-	$(PACEMAKER_CFLAGS) $(XML_CFLAGS) $(HIREDIS_CFLAGS) $(OPENSSL_CFLAGS) $(CMOCKA_CFLAGS)
+	$(PACEMAKER_CFLAGS) $(XML_CFLAGS) $(HIREDIS_CFLAGS) $(OPENSSL_CFLAGS) $(EVENT_CFLAGS) \
+	$(CMOCKA_CFLAGS)
 AM_CFLAGS = $(RHA_CFLAGS) -pthread
 AM_LDFLAGS = $(RHA_LDFLAGS)
 LDADD = agents/libagents.a lib/librha.a $(CMOCKA_LIBS) $(HIREDIS_LIBS) \
 	$(CMAP_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) $(VOTEQUORUM_LIBS) $(PACEMAKER_LIBS) $(XML_LIBS) $(QB_LIBS) \
-	$(OPENSSL_LIBS)
+	$(OPENSSL_LIBS) $(EVENT_LIBS)
 
 noinst_LIBRARIES = lib/librha.a agents/libagents.a
 lib_librha_a_SOURCES = \
@@ -169,6 +170,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 	agents/common/redis/differences.c agents/common/redis/differences.h \
 	agents/common/redis/setting_rules.c \
 	agents/common/redis/user_rules.c \
+	agents/common/redis/gate_control.c agents/common/redis/gate_control.h \
 	agents/common/redis/gate_status.c agents/common/redis/gate_status.h \
 	agents/common/redis/last_save.c agents/common/redis/last_save.h \
 	agents/common/redis/log_parser.c agents/common/redis/log_parser.h \
@@ -213,6 +215,9 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 	agents/watch/core/node_map.c agents/watch/core/node_map.h \
 	agents/watch/core/stall.c agents/watch/core/stall.h \
 	agents/watch/core/watch.h \
+	agents/watch/gate/mode.c agents/watch/gate/mode.h \
+	agents/watch/gate/settings.c agents/watch/gate/settings.h \
+	agents/watch/gate/supervisor.c agents/watch/gate/supervisor.h \
 	agents/watch/monitor/backlog.c agents/watch/monitor/backlog.h \
 	agents/watch/monitor/write_probe.c agents/watch/monitor/write_probe.h \
 	agents/watch/monitor/certificates.c agents/watch/monitor/certificates.h \
@@ -231,6 +236,9 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 	agents/watch/server/commands.c agents/watch/server/commands.h \
 	agents/watch/server/process.c agents/watch/server/process.h \
 	agents/watch/server/witness.c agents/watch/server/witness.h \
+	agents/gate/poller.c agents/gate/poller.h \
+	agents/gate/query.c agents/gate/query.h \
+	agents/gate/relay.c agents/gate/relay.h \
 	agents/vrrp/adverts.c agents/vrrp/adverts.h \
 	agents/vrrp/connections.c agents/vrrp/connections.h \
 	agents/vrrp/eligibility.c agents/vrrp/eligibility.h \
@@ -256,6 +264,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 	agents/haproxy/params.c \
 	agents/haproxy/ports.c \
 	agents/haproxy/primaries.c \
+	agents/haproxy/redirects.c \
 	agents/haproxy/route.c \
 	agents/haproxy/sections.c \
 	agents/haproxy/server.c \
@@ -266,7 +275,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 ocf_PROGRAMS = agents/haproxy/haproxy agents/redis/redis agents/sentinel/sentinel agents/vrrp/vrrp
 sbin_PROGRAMS = agents/cli/redis-ha
 resident_PROGRAMS = agents/haproxy/haproxy-watch agents/watch/redis-watch agents/sentinel/sentinel-feed \
-	agents/vrrp/vrrp-watch agents/cli/redis-selfcheck
+	agents/vrrp/vrrp-watch agents/cli/redis-selfcheck agents/gate/redis-gate
 agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/help.c agents/cli/help.h \
 	agents/cli/verb_table.c agents/cli/verb_table.h \
@@ -305,6 +314,7 @@ agents_cli_redis_selfcheck_SOURCES = agents/cli/redis-selfcheck.c \
 	agents/cli/selfcheck_settings.c agents/cli/selfcheck_settings.h \
 	agents/cli/support/dump.c agents/cli/support/progress.c agents/cli/support/scratch.c \
 	agents/cli/support/startable.c agents/cli/support/watch.c
+agents_gate_redis_gate_SOURCES = agents/gate/main.c
 agents_haproxy_haproxy_watch_SOURCES = agents/haproxy/watch.c
 agents_sentinel_sentinel_feed_SOURCES = agents/sentinel/feed.c
 agents_vrrp_vrrp_watch_SOURCES = agents/vrrp/watch.c
@@ -485,7 +495,7 @@ AM_DISTCHECK_CONFIGURE_FLAGS = --with-ocf-root='$$dc_install_base/lib/ocf'
 # Releases include all tests, examples and documents, but no Python or build artifacts.
 source_dirs = lib/base lib/process lib/loop lib/ocf lib/corosync lib/pacemaker lib/redis \
 	agents/watch agents/watch/api agents/watch/clients agents/watch/cluster agents/watch/core agents/watch/monitor \
-	agents/watch/pacemaker agents/watch/routing agents/watch/server \
+	agents/watch/pacemaker agents/watch/routing agents/watch/server agents/watch/gate agents/gate agents/gate/core \
 	agents/common agents/common/redis agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/sentinel agents/haproxy agents/vrrp \
 	agents/findings agents/cli agents/cli/facts agents/cli/render agents/cli/rules agents/cli/support agents/cli/templates agents/cli/text agents/cli/verbs
 EXTRA_DIST = $(unit_headers) $(source_dirs:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \

@@ -31,7 +31,7 @@ jobs:
           apt-get update
           apt-get install --yes --no-install-recommends ca-certificates git \
             gcc libc6-dev make autoconf automake pkgconf libqb-dev libcpg-dev libquorum-dev \
-            libcmap-dev libvotequorum-dev pacemaker-dev libxml2-dev libhiredis-dev libssl-dev \
+            libcmap-dev libvotequorum-dev pacemaker-dev libxml2-dev libhiredis-dev libevent-dev libssl-dev \
             libcmocka-dev
       - uses: actions/checkout@v4
       - name: Build

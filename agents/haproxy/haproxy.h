@@ -67,6 +67,7 @@ enum haproxy_column {
 };
 struct haproxy_row {
     const char *field[HAPROXY_COLUMNS];
+    int gate_port; /* See haproxy_redirects_resolve(). */
 };
 struct haproxy_stat {
     char *text; /* The buffer that the fields point into. */
@@ -80,6 +81,8 @@ struct haproxy_stat {
 int haproxy_stat_read(const char *reply, struct haproxy_stat *stat);
 void haproxy_stat_clear(struct haproxy_stat *stat);
 #define cleanup_haproxy_stat __attribute__((cleanup(haproxy_stat_clear)))
+/* Returns "BACKEND/SERVER", as used in runtime API commands. The caller frees it. */
+char *haproxy_row_name(const struct haproxy_row *row);
 bool haproxy_row_is_server(const struct haproxy_row *row);
 /* Returns false for a server that is down or in maintenance mode. */
 bool haproxy_row_is_up(const struct haproxy_row *row);
@@ -170,6 +173,8 @@ enum ocf_exit haproxy_terminate(struct haproxy_server *server);
 #define WRITE_BACKENDS_FILE "write-backends"
 /* This list in the state directory has all servers of those backends (see common/blocked.h). */
 #define SERVERS_FILE "servers"
+/* This list of redirects.c is in the run directory, with a copy in the state directory. */
+#define REDIRECTS_FILE "redirects"
 
 /* ---- sections.c: the sections of the configuration ---- */
 
@@ -221,7 +226,7 @@ int haproxy_startup_prepare(const struct haproxy_server *server, char **directiv
 void haproxy_record_holding(const struct haproxy_server *server);
 /*
  * Rebuilds the list of blocked servers before the resource starts, since no haproxy-watch has kept
- * it current. Only the primary that Pacemaker reports is left out.
+ * it current. Only the primary that Pacemaker reports is left out. Redirects are restored too.
  */
 void haproxy_startup_restore(const struct ocf_context *context);
 /*
@@ -319,7 +324,8 @@ enum primary_state {
 struct haproxy_primary {
     struct announcement announcement;
     enum primary_state state;
-    bool is_confirmed; /* It has announced itself since the group's membership last changed. */
+    bool is_confirmed;  /* It has announced itself since the group's membership last changed. */
+    bool was_announced; /* announcement.gate_port is known. */
     bool has_resigned;
     /* Until this time, the primary is expected to close its clients and resign. */
     int64_t drain_until_ms;
@@ -339,7 +345,10 @@ struct haproxy_primaries {
 
 /* Adds the resources and servers of SERVERS_FILE. `list` may be NULL; its text is modified. */
 void haproxy_primaries_restore(struct haproxy_primaries *all, char *list);
-/* Records an announcement. Returns the resource's entry if the primary has changed, else NULL. */
+/*
+ * Records an announcement. Returns the resource's entry if the primary or its gate's port has
+ * changed, else NULL.
+ */
 struct haproxy_primary *haproxy_primaries_announce(struct haproxy_primaries *all,
                                                    const struct announcement *announcement);
 /*
@@ -406,7 +415,10 @@ struct haproxy_route {
     struct strlist up, down;
     struct strlist to_disconnect; /* The clients of each BACKEND/SERVER are to be disconnected. */
     struct strlist servers, blocked; /* The lines for SERVERS_FILE and BLOCKED_FILE. */
-    char *mixed;        /* A backend with replicas, if none routes to the primary only. */
+    /* Each BACKEND/SERVER that sends writes to a server of the resource, if that is the primary. */
+    struct strlist writers;
+    bool has_unknown_writer; /* A server that could not be identified may also get writes. */
+    char *mixed;             /* A backend with replicas, if none routes to the primary only. */
     char *failed_check; /* The result of a check in `backend` that has marked the primary DOWN. */
     bool has_servers;   /* HAProxy has a server of the resource. */
     bool has_running_check; /* A health check in progress would undo the draining when it ends. */
@@ -435,6 +447,60 @@ struct haproxy_client {
 bool haproxy_route_next_client(char **sessions, const struct strlist *to_disconnect,
                                struct haproxy_client *client);
 
+/* ---- redirects.c: sending the write backends through redis-gate ---- */
+
+struct haproxy_redirect {
+    bool is_active; /* If not, it only serves to recognize a server that still has the port. */
+    char resource[ANNOUNCEMENT_NAME_SIZE];
+    char backend[ANNOUNCEMENT_NAME_SIZE];
+    char address[ANNOUNCEMENT_NAME_SIZE]; /* HOST:PORT from the configuration. */
+    int gate_port;
+    struct haproxy_redirect *next;
+};
+
+struct haproxy_redirects {
+    struct haproxy_redirect *first;
+};
+
+/* These read and write REDIRECTS_FILE in the run directory. Writing returns 0 or -errno. */
+void haproxy_redirects_load(const char *run_dir, struct haproxy_redirects *redirects);
+int haproxy_redirects_save(const char *run_dir, const struct haproxy_redirects *redirects);
+void haproxy_redirects_clear(struct haproxy_redirects *redirects);
+#define cleanup_haproxy_redirects __attribute__((cleanup(haproxy_redirects_clear)))
+/* Copies that file from one directory to the other, or removes the copy. */
+void haproxy_redirects_copy(const char *from_directory, const char *to_directory);
+
+/*
+ * Gives each redirected server in *stat its configured address again, and sets its `gate_port`.
+ * The rows then point into `redirects`.
+ */
+void haproxy_redirects_resolve(const struct haproxy_redirects *redirects,
+                               struct haproxy_stat *stat);
+
+/*
+ * Updates the resource's redirects for the servers in `writers`, and adds the commands and the
+ * disconnections that HAProxy needs to *changes. Returns true if the resource is in synchronous
+ * mode, and all of those servers were already redirected. This does no I/O.
+ */
+bool haproxy_redirects_plan(struct haproxy_redirects *redirects, const struct haproxy_stat *stat,
+                            const struct haproxy_primary *primary, const struct strlist *writers,
+                            struct haproxy_route *changes);
+
+/*
+ * Adds commands that keep the health checks of redirected servers on the configured port, unless
+ * they have a port of their own. `state` is the output of `show servers state`, and is modified.
+ */
+void haproxy_redirects_plan_checks(const struct haproxy_stat *stat, char *state,
+                                   struct haproxy_route *changes);
+
+/*
+ * Resets the direct connections to the resource's servers in all of HAProxy's processes except
+ * `worker`. Workers from before a reload take no commands. Returns 0 or -errno.
+ */
+int haproxy_redirects_reset_old_workers(const struct haproxy_redirects *redirects,
+                                        const char *resource, const struct haproxy_server *server,
+                                        pid_t worker);
+
 /* ---- status.c: writing <haproxy>-status. The functions return 0 or -errno. ---- */
 
 /* Writes a value that concerns only this node. Pacemaker sees it at once. */
@@ -459,8 +525,8 @@ int haproxy_status_release(const char *node, const char *name, const char *value
 
 /* ---- updater.c: keeping the write backends on the elected primary ---- */
 
-/* Runs until the program exits. `context` and `params` must live as long. */
+/* Runs until the program exits. The arguments must live as long. */
 void haproxy_updater_open(struct loop *loop, const struct ocf_context *context,
-                          const struct haproxy_params *params);
+                          const struct haproxy_params *params, struct attr_manager *attributes);
 
 #endif

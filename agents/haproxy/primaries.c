@@ -89,14 +89,16 @@ struct haproxy_primary *haproxy_primaries_announce(struct haproxy_primaries *all
     bool is_repetition = primary->state == PRIMARY_ELECTED &&
                          announcement->epoch == primary->announcement.epoch &&
                          str_eq(announcement->server[0].node, primary->announcement.server[0].node);
+    bool has_same_gate = announcement->gate_port == primary->announcement.gate_port;
 
     *primary =
         (struct haproxy_primary){.announcement = *announcement,
                                  .state = PRIMARY_ELECTED,
                                  .is_confirmed = true,
+                                 .was_announced = true,
                                  .drain_until_ms = is_repetition ? primary->drain_until_ms : 0,
                                  .finish_by_ms = primary->finish_by_ms};
-    return is_repetition ? NULL : primary;
+    return is_repetition && has_same_gate ? NULL : primary;
 }
 
 struct haproxy_primary *haproxy_primaries_drain(struct haproxy_primaries *all, const char *resource,

@@ -125,12 +125,6 @@ static bool routes_by_role(const struct server *servers, size_t count,
     return has_primary && (!is_primary_up || has_replica_down);
 }
 
-/* Returns "BACKEND/SERVER", as used in runtime API commands. The caller frees it. */
-static char *name_of(const struct server *server)
-{
-    return xasprintf("%s/%s", server->row->field[HAPROXY_PROXY], server->row->field[HAPROXY_NAME]);
-}
-
 /*
  * Adds the command that marks a server up or down. With `toggle_check`, its health check is also
  * enabled or disabled, respectively.
@@ -139,7 +133,7 @@ static void set_health(struct haproxy_route *route, const struct server *server,
                        bool toggle_check)
 {
     struct strlist *commands = up ? &route->up : &route->down;
-    cleanup_free char *name = name_of(server);
+    cleanup_free char *name = haproxy_row_name(server->row);
 
     if (toggle_check)
         strlist_add(commands, xasprintf("%s health %s;", up ? "enable" : "disable", name));
@@ -158,7 +152,7 @@ static void plan_server(struct haproxy_route *route, const struct server *server
     if (is_primary)
         return;
     if (must_change || !is_up(server))
-        strlist_add(&route->to_disconnect, name_of(server));
+        strlist_add(&route->to_disconnect, haproxy_row_name(server->row));
 }
 
 static void plan_backend(struct haproxy_route *route, const struct server *servers, size_t count,
@@ -244,7 +238,7 @@ static void block(struct haproxy_route *route, const struct server *server, bool
     if (!is_forced_down(server) || is_drained(server))
         set_health(route, server, false, true);
     if (is_up(server) || is_promotion)
-        strlist_add(&route->to_disconnect, name_of(server));
+        strlist_add(&route->to_disconnect, haproxy_row_name(server->row));
 }
 
 /*
@@ -260,7 +254,7 @@ static bool is_delivering(const struct server *server, const struct haproxy_rout
 
 static void unblock(struct haproxy_route *route, const struct server *server, bool is_promotion)
 {
-    cleanup_free char *name = name_of(server);
+    cleanup_free char *name = haproxy_row_name(server->row);
 
     /* A server that left maintenance mode while it was blocked is up, but not checked. */
     if (has_status(server, "no check"))
@@ -318,7 +312,7 @@ static void list_server(struct haproxy_route *route, const struct server *server
 {
     const char *node =
         server->index == UNIDENTIFIED ? BLOCKED_NO_NODE : announcement->server[server->index].node;
-    cleanup_free char *name = name_of(server);
+    cleanup_free char *name = haproxy_row_name(server->row);
     char *line =
         blocked_line(announcement->resource, node, server->row->field[HAPROXY_ADDRESS], name);
 
@@ -343,6 +337,10 @@ static void pin_backend(struct haproxy_route *route, const struct server *server
 
         bool is_blocked = must_be_blocked(server, primary->state, is_primary_identified);
 
+        if (server->index != UNIDENTIFIED)
+            strlist_add(&route->writers, haproxy_row_name(server->row));
+        else if (!is_blocked)
+            route->has_unknown_writer = true;
         if (is_blocked && !is_delivering(server, request))
             block(route, server, is_promotion);
         else if (!is_blocked && !request->is_draining)
@@ -456,7 +454,7 @@ static void plan_drain(struct haproxy_route *route, const struct server *servers
         if (best_claim_on(server->row, request) > (int)request->primary->state)
             continue;
 
-        cleanup_free char *name = name_of(server);
+        cleanup_free char *name = haproxy_row_name(server->row);
 
         strlist_add(&route->down,
                     xasprintf("disable health %s;set server %s health stopping;", name, name));
@@ -465,20 +463,23 @@ static void plan_drain(struct haproxy_route *route, const struct server *servers
     }
 }
 
-/* Extends to_disconnect by the servers that track one in it, directly or through other servers. */
-static void disconnect_tracking_servers(struct haproxy_route *route, const struct server *servers,
-                                        size_t count)
+static bool is_identified(const struct server *server)
 {
-    struct strlist *names = &route->to_disconnect;
+    return server->index != UNIDENTIFIED;
+}
 
+/* Extends *names by the qualifying servers that track one in it, directly or through others. */
+static void add_tracking_servers(struct strlist *names, const struct server *servers, size_t count,
+                                 bool (*qualifies)(const struct server *))
+{
     for (size_t i = 0; i < names->count; i++) {
         for (const struct server *server = servers; server < servers + count; server++) {
             if (!str_eq(server->row->field[HAPROXY_TRACKED], names->item[i]))
                 continue;
 
-            cleanup_free char *name = name_of(server);
+            cleanup_free char *name = haproxy_row_name(server->row);
 
-            if (is_in_service(server) && !strlist_contains(names, name))
+            if (qualifies(server) && !strlist_contains(names, name))
                 strlist_add(names, steal_pointer(&name));
         }
     }
@@ -525,7 +526,8 @@ void haproxy_route_plan(const struct haproxy_stat *stat,
         plan_drain(route, servers, count, request);
     else
         plan_backends(route, stat, servers, count, request);
-    disconnect_tracking_servers(route, servers, count);
+    add_tracking_servers(&route->to_disconnect, servers, count, is_in_service);
+    add_tracking_servers(&route->writers, servers, count, is_identified);
     if (request->trigger == ROUTE_PERIODIC && request->primary->state == PRIMARY_ELECTED)
         route->failed_check = find_failed_check(servers, count, request->backend);
 }
@@ -538,6 +540,7 @@ void haproxy_route_clear(struct haproxy_route *route)
     strlist_clear(&route->to_disconnect);
     strlist_clear(&route->servers);
     strlist_clear(&route->blocked);
+    strlist_clear(&route->writers);
     free(route->mixed);
     free(route->failed_check);
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Keeps servers blocked across a start or reload of HAProxy. A new worker considers every server
- * up, and it accepts clients before haproxy-watch can send it a command. HAProxy's server state
- * file would close that gap, but only with a directive in the user's own sections. So our `global`
- * section loads a Lua script, which runs once, before the first client is accepted.
+ * Keeps servers blocked and redirected across a start or reload of HAProxy. A new worker considers
+ * every server up, and it accepts clients before haproxy-watch can send it a command. HAProxy's
+ * server state file would close that gap, but only with a directive in the user's own sections. So
+ * our `global` section loads a Lua script, which runs once, before the first client is accepted.
  *
  * That section also loads hold.lua if the configuration uses its action.
  */
@@ -42,7 +42,24 @@
     "        end\n"                                                                                \
     "    end\n"                                                                                    \
     "end\n"                                                                                        \
-    "core.register_init(function() pcall(block_servers) end)\n"
+    "local function redirect_servers()\n"                                                          \
+    "    local ports, names = {}, {}\n"                                                            \
+    "    for line in io.lines(run_dir .. '/" REDIRECTS_FILE "') do\n"                              \
+    "        local name, address, port = line:match('^on [^ ]+ ([^ ]+) ([^ ]+) ([0-9]+)')\n"       \
+    "        if name then names[name], ports[bare(address)] = true, port end\n"                    \
+    "    end\n"                                                                                    \
+    "    for name in io.lines(run_dir .. '/" WRITE_BACKENDS_FILE "') do names[name] = true end\n"  \
+    "    for name in pairs(names) do\n"                                                            \
+    "        local backend = core.backends[name]\n"                                                \
+    "        for _, server in pairs(backend and backend.servers or {}) do\n"                       \
+    "            local address = bare(server:get_addr() or '')\n"                                  \
+    "            if ports[address] then\n"                                                         \
+    "                server:set_addr(address:match('(.*):'), ports[address])\n"                    \
+    "            end\n"                                                                            \
+    "        end\n"                                                                                \
+    "    end\n"                                                                                    \
+    "end\n"                                                                                        \
+    "core.register_init(function() pcall(block_servers) pcall(redirect_servers) end)\n"
 
 char *haproxy_write_backends_text(const struct haproxy_params *params)
 {
@@ -135,6 +152,7 @@ void haproxy_startup_restore(const struct ocf_context *context)
     }
     text = strlist_join((const char *const *)lines.item, "", "");
     (void)state_file_write(context->run_dir, BLOCKED_FILE, *text ? text : NULL);
+    haproxy_redirects_copy(context->state_dir, context->run_dir);
 }
 
 void haproxy_release_servers(const struct ocf_context *context)

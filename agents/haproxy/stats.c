@@ -150,6 +150,11 @@ void haproxy_stat_clear(struct haproxy_stat *stat)
     free(stat->text);
 }
 
+char *haproxy_row_name(const struct haproxy_row *row)
+{
+    return xasprintf("%s/%s", row->field[HAPROXY_PROXY], row->field[HAPROXY_NAME]);
+}
+
 bool haproxy_row_is_server(const struct haproxy_row *row)
 {
     return str_eq(row->field[HAPROXY_TYPE], "2");

@@ -47,6 +47,7 @@ struct haproxy_updater {
     const struct ocf_context *context;
     const char *backend;
     struct haproxy_primaries primaries;
+    struct attr_manager *attributes;
     struct cpg_group *group;
     bool needs_hello; /* DRAIN_HELLO has not been sent since the membership changed. */
     struct loop_timer *periodic, *verify;
@@ -54,8 +55,10 @@ struct haproxy_updater {
 
     struct worker *update_worker;
     struct update *queue;
-    struct update *running; /* The update thread owns this and the next field. */
+    struct update *running; /* The update thread owns this and the next three fields. */
     bool was_mixed;
+    bool had_redirects;
+    struct strlist gated; /* RESOURCE=yes if no connection bypasses its gate, or else RESOURCE=. */
 
     struct worker *poll_worker;
     int64_t polled_ms;
@@ -132,12 +135,76 @@ static int send_commands(const struct ocf_context *context, const char *socket,
     return disconnect_clients(context, socket, &route->to_disconnect, reply);
 }
 
+static bool is_gated(const struct haproxy_updater *updater, const char *resource)
+{
+    return !str_is_empty(strlist_lookup(&updater->gated, resource));
+}
+
+/* Completes a redirection that HAProxy has been seen to have. Returns 0 or -errno. */
+static int complete_redirection(const struct haproxy_updater *updater, const char *resource,
+                                const struct haproxy_redirects *redirects,
+                                const struct haproxy_stat *stat)
+{
+    const struct ocf_context *context = updater->context;
+    cleanup_free char *socket = haproxy_socket(context), *reply = NULL;
+    cleanup_free char *log = xasprintf("%s/haproxy.log", context->run_dir);
+    cleanup_haproxy_route struct haproxy_route changes = {0};
+    int rc =
+        haproxy_request(socket, "show info;show servers state", deadline_in(REQUEST_MS), &reply);
+    pid_t worker = rc ? 0 : haproxy_worker_pid(reply);
+
+    if (!worker)
+        return -EAGAIN;
+    haproxy_redirects_plan_checks(stat, reply, &changes);
+    rc = send_commands(context, socket, &changes);
+    if (rc < 0 || is_gated(updater, resource))
+        return rc;
+    return haproxy_redirects_reset_old_workers(redirects, resource,
+                                               &(struct haproxy_server){.log_path = log}, worker);
+}
+
+/*
+ * Points the resource's write backends at the gates or back at the servers. A later update verifies
+ * the result, and only that one marks the resource as gated. Returns 0 or -errno.
+ */
+static int update_redirects(struct haproxy_updater *updater, const struct haproxy_primary *primary,
+                            struct haproxy_redirects *redirects, const struct haproxy_stat *stat,
+                            const struct haproxy_route *route)
+{
+    const char *resource = primary->announcement.resource;
+    cleanup_free char *socket = haproxy_socket(updater->context);
+    cleanup_haproxy_route struct haproxy_route changes = {0};
+    bool is_redirected =
+        haproxy_redirects_plan(redirects, stat, primary, &route->writers, &changes);
+    int rc;
+
+    updater->had_redirects |= redirects->first != NULL;
+    if (!updater->had_redirects)
+        return 0;
+    if (!is_redirected || route->has_unknown_writer)
+        strlist_assign(&updater->gated, xasprintf("%s=", resource));
+    rc = haproxy_redirects_save(updater->context->run_dir, redirects);
+    if (rc)
+        return rc;
+    rc = send_commands(updater->context, socket, &changes);
+    if (rc < 0)
+        return rc;
+
+    /* After a promotion, clients are waiting. */
+    if (!is_redirected || route->has_unknown_writer || updater->running->trigger == ROUTE_PROMOTION)
+        return 0;
+    if (complete_redirection(updater, resource, redirects, stat) == 0)
+        strlist_assign(&updater->gated, xasprintf("%s=yes", resource));
+    return 0;
+}
+
 /* Returns the number of clients that were disconnected, or -errno. */
-static int update_resource(const struct haproxy_updater *updater, size_t index,
+static int update_resource(struct haproxy_updater *updater, size_t index,
                            enum route_trigger trigger, struct haproxy_route *route)
 {
     cleanup_free char *socket = haproxy_socket(updater->context), *reply = NULL, *names = NULL;
     cleanup_haproxy_stat struct haproxy_stat stat = {0};
+    cleanup_haproxy_redirects struct haproxy_redirects redirects = {0};
     cleanup_strlist struct strlist write_backends = {0};
     const struct haproxy_primary *primary = &updater->running->primary[index];
     const struct haproxy_route_request request = {
@@ -158,7 +225,12 @@ static int update_resource(const struct haproxy_updater *updater, size_t index,
         return rc;
     names = state_file_read(updater->context->run_dir, WRITE_BACKENDS_FILE);
     strlist_split(names ? names : "", &write_backends);
+    haproxy_redirects_load(updater->context->run_dir, &redirects);
+    haproxy_redirects_resolve(&redirects, &stat);
     haproxy_route_plan(&stat, &request, route);
+    rc = trigger == ROUTE_DRAIN ? 0 : update_redirects(updater, primary, &redirects, &stat, route);
+    if (rc)
+        return rc;
 
     bool may_wait = request.is_draining && clock_ms() < updater->running->queued_ms + CHECK_WAIT_MS;
 
@@ -229,9 +301,11 @@ static void write_periodic_state(struct haproxy_updater *updater,
         return;
     if (*served)
         (void)state_file_write(context->run_dir, SERVED_RESOURCES_FILE, served);
-    /* This list does not change with the primary, so a failover never waits for the disk. */
-    if (dir_make(context->state_dir, 0700) == 0)
-        write_list(context->state_dir, SERVERS_FILE, &result->servers);
+    /* These lists do not change with the primary, so a failover never waits for the disk. */
+    if (dir_make(context->state_dir, 0700))
+        return;
+    write_list(context->state_dir, SERVERS_FILE, &result->servers);
+    haproxy_redirects_copy(context->run_dir, context->state_dir);
 }
 
 static int update_run(void *data)
@@ -282,7 +356,7 @@ static void record_drained(const struct ocf_context *context, const struct hapro
 
 static int drain_run(void *data)
 {
-    const struct haproxy_updater *updater = data;
+    struct haproxy_updater *updater = data;
     int rc;
 
     do {
@@ -317,12 +391,31 @@ static bool send_message(struct haproxy_updater *updater, const char *text)
     return cpg_group_send(updater->group, text, strlen(text)) == 0;
 }
 
+/* Lists the gated resources in <haproxy>-synchronous. The update thread must be idle. */
+static void publish_gated(const struct haproxy_updater *updater)
+{
+    cleanup_free char *name = xasprintf("%s-synchronous", updater->context->instance),
+                      *value = NULL;
+    cleanup_strlist struct strlist resources = {0};
+
+    for (size_t i = 0; i < updater->primaries.count; i++) {
+        const char *resource = updater->primaries.primary[i].announcement.resource;
+
+        if (is_gated(updater, resource))
+            strlist_add(&resources, xstrdup(resource));
+    }
+    value = strlist_join((const char *const *)resources.item, " ", " ");
+    attr_manager_set(updater->attributes, name, *value ? value : NULL, 0);
+}
+
 static void start_next_update(void *data, int rc)
 {
     struct haproxy_updater *updater = data;
 
     if (worker_busy(updater->update_worker))
         return;
+    if (updater->gated.count)
+        publish_gated(updater);
     /* HAProxy is probably restarting, with a list of blocked servers that may be out of date. */
     if (rc && !loop_timer_is_running(updater->verify))
         loop_timer_start(updater->verify, VERIFY_MS);
@@ -540,7 +633,7 @@ static void ensure_write_backends(const struct ocf_context *context,
 }
 
 void haproxy_updater_open(struct loop *loop, const struct ocf_context *context,
-                          const struct haproxy_params *params)
+                          const struct haproxy_params *params, struct attr_manager *attributes)
 {
     static const struct cpg_group_events events = {
         .message = on_message, .members = on_membership, .down = on_corosync_lost};
@@ -550,6 +643,7 @@ void haproxy_updater_open(struct loop *loop, const struct ocf_context *context,
     ensure_write_backends(context, params);
     haproxy_primaries_restore(&updater->primaries, servers);
     updater->context = context;
+    updater->attributes = attributes;
     updater->backend = params->backend;
     updater->update_worker = worker_new(loop, updater);
     updater->poll_worker = worker_new(loop, updater);

@@ -204,7 +204,7 @@ static int watch_open(void *data)
         return rc;
     watch->status_name = xasprintf("%s-status", watch->context.instance);
     watch->manager = helper_attributes_open(watch->loop, watch->status_name);
-    haproxy_updater_open(watch->loop, &watch->context, &watch->params);
+    haproxy_updater_open(watch->loop, &watch->context, &watch->params, watch->manager);
     watch->worker = worker_new(watch->loop, watch);
     schedule_poll(watch, 0);
     return 0;

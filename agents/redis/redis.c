@@ -7,6 +7,7 @@
 #include "redis/redis.h"
 
 #include "common/process.h"
+#include "common/redis/gate_control.h"
 #include "common/redis/set_aside.h"
 #include "common/redis/state_files.h"
 #include "lib/base/log.h"
@@ -176,8 +177,10 @@ static enum ocf_exit redis_stop(const struct ocf_context *context, const void *p
     server_remove_record(context);
     redis_flag_set(&server, REDIS_FLAG_RESTART, false);
     redis_flag_set(&server, REDIS_FLAG_PROMOTED, false);
-    if (redis_server_is_watched(&server))
+    if (redis_server_is_watched(&server)) {
         (void)helper_terminate(context);
+        (void)gate_terminate(context, context->deadline);
+    }
     redis_status_publish_stopped(&server);
     return OCF_SUCCESS;
 }

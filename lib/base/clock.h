@@ -14,6 +14,8 @@
  * across a reboot.
  */
 int64_t clock_ms(void);
+/* Returns the same time in microseconds. */
+int64_t clock_us(void);
 
 struct deadline {
     int64_t at_ms;

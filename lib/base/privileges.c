@@ -18,7 +18,6 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
-#define NOBODY_ID     65534
 #define FILE_SIZE_MAX 1024
 
 #ifdef SYS_setgroups32 /* On these architectures SYS_setgroups takes 16-bit IDs. */

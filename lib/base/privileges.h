@@ -13,6 +13,7 @@
 #include <sys/types.h>
 
 #define PRIVILEGES_MAX_GROUPS 64
+#define NOBODY_ID             65534 /* The user and group ID of "nobody". */
 
 struct privileges {
     uid_t uid;

@@ -328,12 +328,30 @@ int fd_wait(int fd, short events, struct deadline deadline)
     }
 }
 
+static int send_text(int fd, const char *text, struct deadline deadline)
+{
+    for (;;) {
+        ssize_t count = send(fd, text, strlen(text), MSG_NOSIGNAL);
+        int rc;
+
+        if (count < 0 && errno != EAGAIN)
+            return errno == EPIPE ? -ECONNRESET : -errno;
+        if (count > 0)
+            text += count;
+        if (!*text)
+            return 0;
+        rc = fd_wait(fd, POLLOUT, deadline);
+        if (rc)
+            return rc;
+    }
+}
+
 int fd_request(int fd, const char *line, size_t limit, struct deadline deadline, char **reply)
 {
-    int rc;
+    int rc = send_text(fd, line, deadline);
 
-    if (send(fd, line, strlen(line), MSG_NOSIGNAL) < 0)
-        return errno == EPIPE ? -ECONNRESET : -errno;
+    if (rc)
+        return rc;
     rc = fd_read_all(fd, 0, limit, &deadline, reply);
     if (rc || **reply)
         return rc;
@@ -351,6 +369,21 @@ int fd_unix(const char *path, struct sockaddr_un *address)
     strcpy(address->sun_path, path);
     fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     return fd < 0 ? -errno : fd;
+}
+
+int fd_unix_listen(const char *path, int backlog)
+{
+    struct sockaddr_un address;
+    int fd = fd_unix(path, &address);
+
+    if (fd < 0)
+        return fd;
+    (void)file_remove(path);
+    if (bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0 && listen(fd, backlog) == 0)
+        return fd;
+    int rc = -errno;
+    close(fd);
+    return rc;
 }
 
 int fd_unix_connect(const char *path)

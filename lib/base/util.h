@@ -142,9 +142,9 @@ bool file_is_program(const char *path);
 int fd_wait(int fd, short events, struct deadline deadline);
 
 /*
- * Sends a request line, which must fit into the socket buffer, and reads the reply until the server
- * closes the connection. The caller frees *reply. Returns 0 on success, -ECONNRESET if the reply is
- * empty, -EFBIG if it exceeds `limit` bytes, -ETIMEDOUT, or another negative errno value.
+ * Sends a request and reads the reply until the server closes the connection. The caller frees
+ * *reply. Returns 0 on success, -ECONNRESET if the reply is empty, -EFBIG if it exceeds `limit`
+ * bytes, -ETIMEDOUT, or another negative errno value.
  */
 int fd_request(int fd, const char *line, size_t limit, struct deadline deadline, char **reply);
 
@@ -159,6 +159,8 @@ int fd_unix(const char *path, struct sockaddr_un *address);
  * negative errno value.
  */
 int fd_unix_connect(const char *path);
+/* Listens at `path`, replacing any existing socket. Returns the same as fd_unix_connect(). */
+int fd_unix_listen(const char *path, int backlog);
 /*
  * Starts a non-blocking TCP connection. The socket becomes writable when the attempt has finished,
  * and SO_ERROR then gives the result. `host` may be a name only if `resolve` is true. Returns a

@@ -137,26 +137,10 @@ static void accept_connection(void *data)
         request_close(request);
 }
 
-static int listen_at(const char *path)
-{
-    struct sockaddr_un address;
-    int fd = fd_unix(path, &address);
-
-    if (fd < 0)
-        return fd;
-    (void)file_remove(path);
-    if (bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0 &&
-        listen(fd, CONNECTIONS_MAX) == 0)
-        return fd;
-    int rc = -errno;
-    close(fd);
-    return rc;
-}
-
 int request_server_open(struct loop *loop, const char *path, request_fn fn, void *data,
                         struct request_server **server)
 {
-    int fd = listen_at(path);
+    int fd = fd_unix_listen(path, CONNECTIONS_MAX);
     struct loop_watch *input;
 
     if (fd < 0)

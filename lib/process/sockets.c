@@ -524,6 +524,31 @@ int connection_reset(pid_t pid, int fd, const char *peer)
     return disconnect(copy);
 }
 
+int connections_reset(pid_t pid, const char *peer)
+{
+    cleanup_free char *directory = xasprintf("/proc/%d/fd", (int)pid);
+    cleanup_closedir DIR *dir = opendir(directory);
+    const struct dirent *entry;
+
+    if (!dir)
+        return errno == ENOENT ? 0 : -errno;
+    while ((entry = readdir(dir))) {
+        int rc = connection_reset(pid, (int)strtol(entry->d_name, NULL, 10), peer);
+        bool is_gone = rc == -ESRCH || rc == -EBADF;
+
+        if (rc && rc != -ESTALE && !is_gone)
+            return rc;
+    }
+    return 0;
+}
+
+int connection_local_host(int fd, char host[INET6_ADDRSTRLEN])
+{
+    int port;
+
+    return get_address(fd, getsockname, host, &port);
+}
+
 /*
  * Returns true if `fd` is a TCP connection with this local address. A listener has no peer, so it
  * does not match.
@@ -633,4 +658,53 @@ bool port_is_open(const char *address, int port)
 
     /* A loopback connection is refused before connect() returns, but only SO_ERROR reports it. */
     return fd >= 0 && getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 && !error;
+}
+
+/* ---- Sharing a port ---- */
+
+static void set_option(int fd, int level, int name, bool value)
+{
+    (void)setsockopt(fd, level, name, &(int){value}, sizeof(int));
+}
+
+/* The kernel lets sockets with SO_REUSEPORT share a port only if they belong to the same user. */
+static int bind_shared(const char *host, int port, bool is_dual_stack)
+{
+    int family = strchr(host, ':') ? AF_INET6 : AF_INET, fd, rc;
+    union address address = {
+        .v6 = {.sin6_family = (sa_family_t)family, .sin6_port = htons((uint16_t)port)}};
+    void *bytes = family == AF_INET6 ? (void *)&address.v6.sin6_addr : (void *)&address.v4.sin_addr;
+
+    if (port > UINT16_MAX || inet_pton(family, host, bytes) != 1)
+        return -EINVAL;
+    fd = socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0)
+        return -errno;
+    set_option(fd, SOL_SOCKET, SO_REUSEADDR, true);
+    set_option(fd, SOL_SOCKET, SO_REUSEPORT, true);
+    set_option(fd, SOL_IP, IP_FREEBIND, true);
+    if (family == AF_INET6)
+        set_option(fd, SOL_IPV6, IPV6_V6ONLY, !is_dual_stack);
+    if (bind(fd, &address.any, sizeof(address)) == 0)
+        return fd;
+    rc = -errno;
+    close(fd);
+    return rc;
+}
+
+int port_bind_shared(const char *address, int port)
+{
+    return bind_shared(address, port, false);
+}
+
+int port_reserve(int port)
+{
+    int fd = bind_shared("::", port, true);
+
+    if (fd == -EAFNOSUPPORT)
+        fd = bind_shared("0.0.0.0", port, false);
+    /* SO_REUSEADDR was needed to bind beside old connections, but would now admit any user. */
+    if (fd >= 0)
+        set_option(fd, SOL_SOCKET, SO_REUSEADDR, false);
+    return fd;
 }

@@ -8,6 +8,7 @@
 #define RHA_LIB_PROCESS_SOCKETS_H
 
 #include "lib/process/proc.h"
+#include <netinet/in.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/un.h>
@@ -54,6 +55,18 @@ bool address_has_no_carrier(const char *address);
 bool port_is_open(const char *address, int port);
 
 /*
+ * Reserves a TCP port on all addresses without listening. As long as the returned descriptor is
+ * open, only our own user can listen there, and only with port_bind_shared(). Returns a negative
+ * errno value on failure.
+ */
+int port_reserve(int port);
+/*
+ * Binds a non-blocking socket to a numeric address, which need not be local at the moment. Returns
+ * a descriptor that the caller closes, or a negative errno value.
+ */
+int port_bind_shared(const char *address, int port);
+
+/*
  * Lists all listening TCP sockets, IPv4 and IPv6. Returns 0 or a negative errno value. The caller
  * must always call listeners_clear().
  */
@@ -95,6 +108,12 @@ int listener_user(int fd, uid_t *uid);
  * refers to a different connection, -EPERM, or another negative errno value.
  */
 int connection_reset(pid_t pid, int fd, const char *peer);
+
+/* Resets all of a process's TCP connections to `peer`. Returns 0 or a negative errno value. */
+int connections_reset(pid_t pid, const char *peer);
+
+/* Writes the numeric local address of a TCP connection. Returns 0 or a negative errno value. */
+int connection_local_host(int fd, char host[INET6_ADDRSTRLEN]);
 
 /*
  * Duplicates the descriptors of a process's TCP connections that use this local address. Up to

@@ -13,6 +13,7 @@ import source
 HEADERS = (
     ("hiredis", r"(hiredis/.*|hiredis\.h|sds\.h|async\.h)$", ("lib/redis",)),
     ("OpenSSL", r"openssl/", ("lib/redis", "agents/watch/cluster/datagram")),
+    ("libevent", r"event2/", ("agents/gate",)),
     ("libqb", r"qb/", ("lib/base/log",)),
     ("corosync", r"corosync/", ("lib/corosync",)),
     ("Pacemaker", r"(crm/|pacemaker/)", ("lib/pacemaker",)),

@@ -16,6 +16,7 @@
 #include "watch/cluster/ring_probe.h"
 #include "watch/core/node_map.h"
 #include "watch/core/stall.h"
+#include "watch/gate/mode.h"
 #include "watch/pacemaker/failure.h"
 #include "watch/server/commands.h"
 #include <inttypes.h>
@@ -73,10 +74,12 @@ static void handle_ping(struct watch *watch, struct request *request)
 
 static void handle_reload(struct watch *watch, struct request *request)
 {
-    if (watch_config_reload(watch) == 0)
-        request_reply(request, "done");
-    else
+    if (watch_config_reload(watch)) {
         request_reply(request, "refused redis-watch cannot read its parameters; see its log");
+        return;
+    }
+    gate_mode_reload(watch->gate_mode);
+    request_reply(request, "done");
 }
 
 /*

@@ -12,6 +12,7 @@
 #include "watch/clients/endpoint_probes.h"
 #include "watch/core/node_map.h"
 #include "watch/core/stall.h"
+#include "watch/gate/mode.h"
 #include "watch/monitor/comparison.h"
 #include <errno.h>
 #include <grp.h>
@@ -144,18 +145,10 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
     if (has_stale_offsets(&watch->protocol))
         node->lag_s = -1;
     node->comparison = current_comparison(watch, m, report);
+    if (node->presence == REPORT_PRESENT)
+        node->gate = gate_mode_status(watch->gate_mode, m->id);
     node->awaited = has_data_at_risk(report, m, awaited);
     (void)node_map_get_address(watch->node_map, m->id, node->host, &node->port);
-}
-
-/* Returns false for a node that only votes, which has neither a watch nor data on record. */
-static bool runs_redis(const struct protocol *p, const struct protocol_member *m)
-{
-    const struct redis_holder *holder = protocol_find_holder(p, m->id);
-
-    if (m->has_state)
-        return true;
-    return holder->node && !holder->written_off;
 }
 
 /*
@@ -241,7 +234,7 @@ static void build_report(const struct watch *watch, struct report *report)
     report->awaits_promote = p->early.promoted || (primary && primary->last.early);
     snprintf(report->successor, sizeof(report->successor), "%.63s", explain_successor(watch));
     for_each_member (p, m) {
-        if (runs_redis(p, m) || m->id == awaited)
+        if (node_map_runs_redis(watch->node_map, m) || m->id == awaited)
             add_node(watch, m, report, awaited);
     }
     for (size_t i = 0; i < p->record.timeline_count; i++)

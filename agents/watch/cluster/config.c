@@ -75,6 +75,7 @@ int watch_config_reload(struct watch *watch)
     apply_reloadable_params(&watch->protocol.config, &params);
     watch->params.early_promotion = params.early_promotion;
     watch->params.node_down_after_ms = params.node_down_after_ms;
+    watch->params.synchronous = params.synchronous;
     (void)redis_server_reload(&watch->server);
     log_notice("reloaded parameters: down_after is %lld ms, max_lag %lld bytes, early_promotion "
                "%s, node_down_after %lld ms",

@@ -158,6 +158,15 @@ static void on_poll_timer(void *map)
     node_map_check(map);
 }
 
+bool node_map_runs_redis(const struct node_map *map, const struct protocol_member *m)
+{
+    const struct redis_holder *holder = protocol_find_holder(&map->watch->protocol, m->id);
+
+    if (m->has_state)
+        return true;
+    return holder->node && !holder->written_off;
+}
+
 struct node_map *node_map_open(struct watch *watch)
 {
     struct node_map *map = xcalloc(1, sizeof(*map));

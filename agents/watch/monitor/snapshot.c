@@ -79,13 +79,16 @@ static bool is_save_incomplete(const struct redis_info *info)
     return str_eq(info->aof_rewrite_status, "err") || str_eq(info->aof_write_status, "err");
 }
 
-/* Returns how many bytes the server could store as a primary, which is 0 if it cannot save. */
+/*
+ * Returns how many bytes the server could store as a primary, which is 0 if it cannot save or its
+ * gate has failed.
+ */
 static uint64_t memory_capacity(const struct snapshots *snapshots, const struct redis_info *info)
 {
     bool has_disk_error =
         str_eq(info->rdb_save_status, "err") || str_eq(info->aof_write_status, "err");
 
-    if (snapshots->cannot_save)
+    if (snapshots->cannot_save || snapshots->watch->has_failed_gate)
         return 0;
     /* Before Redis 7.0, a replica does not report a disk error in its reply to PING. */
     if (info->role == REDIS_ROLE_REPLICA && has_disk_error)

@@ -3,7 +3,7 @@
  * A promotion is announced as soon as the server has the role, because a paused primary queues
  * writes until it may accept them. With min-replicas-to-write it would reject them instead, so the
  * announcement then waits briefly for a replica. It is repeated whenever the group's membership
- * changes, for daemons that have missed it.
+ * changes, for daemons that have missed it, and when synchronous mode changes the clients' port.
  *
  * In an interim ring the group delivers nothing, so every watch relays the announcement to the
  * helper daemons of its own node. They ignore the messages of earlier epochs that Corosync may
@@ -19,6 +19,7 @@
 #include "watch/clients/endpoint_probes.h"
 #include "watch/core/node_map.h"
 #include "watch/core/stall.h"
+#include "watch/gate/mode.h"
 #include "watch/monitor/comparison.h"
 #include "watch/monitor/snapshot.h"
 #include "watch/routing/drain.h"
@@ -44,6 +45,7 @@ struct announcer {
     uint32_t previous_primary; /* The primary before that promotion, or 0. */
     int64_t pending_since_ms;  /* The time of that promotion, or 0 once it has been announced. */
     uint64_t announced_epoch;  /* The epoch that was last announced, or 0 after a resignation. */
+    int announced_gate_port;
     bool needs_repeat;
 
     struct {
@@ -73,6 +75,9 @@ static int format_announcement(const struct watch *watch, uint32_t primary, uint
 {
     struct announcement announcement = {.epoch = epoch, .previous = ANNOUNCEMENT_SERVERS_MAX};
 
+    announcement.gate_port = gate_mode_client_port(watch->gate_mode, primary);
+    if (announcement.gate_port < 0)
+        return announcement.gate_port;
     snprintf(announcement.resource, sizeof(announcement.resource), "%s", watch->context.instance);
     add_server(watch->node_map, primary, &announcement);
     if (!announcement.count)
@@ -91,6 +96,11 @@ static int format_announcement(const struct watch *watch, uint32_t primary, uint
     return announcement_write(&announcement, text, ANNOUNCEMENT_MAX);
 }
 
+static int local_gate_port(const struct watch *watch)
+{
+    return gate_mode_client_port(watch->gate_mode, watch->protocol.config.self);
+}
+
 /* Announces the local server to the group. Returns 0 on success, or a negative errno. */
 static int announce(struct announcer *announcer, uint64_t epoch, uint32_t previous)
 {
@@ -105,6 +115,7 @@ static int announce(struct announcer *announcer, uint64_t epoch, uint32_t previo
     if (rc)
         return rc;
     announcer->announced_epoch = epoch;
+    announcer->announced_gate_port = local_gate_port(watch);
     return 0;
 }
 
@@ -251,6 +262,9 @@ void announcer_update(struct announcer *announcer)
 
     if (was_missed && protocol_accepts_writes(p))
         announcer->needs_repeat = true;
+    if (announcer->announced_epoch &&
+        announcer->announced_gate_port != local_gate_port(announcer->watch))
+        announcer->needs_repeat = true;
     repeat_announcement(announcer);
 }
 
@@ -263,6 +277,7 @@ static void on_group_changed(void *data, const uint32_t *nodes, size_t count)
     drain_on_group_changed(announcer->watch->drain);
     announcer->needs_repeat = true;
     repeat_announcement(announcer);
+    gate_mode_on_group_changed(announcer->watch->gate_mode);
     comparison_on_group_changed(announcer->watch->comparison);
 }
 
@@ -298,6 +313,7 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
         handle_witness_report(watch, text);
     endpoint_probes_on_message(watch->endpoint_probes, text);
     drain_on_message(watch->drain, from, text);
+    gate_mode_on_message(watch->gate_mode, from.node, text);
     comparison_on_message(watch->comparison, from.node, text);
     haproxy_fallback_on_message(announcer->haproxy_fallback, text);
     /* If a self-check is already running, its result also serves this request. */
@@ -318,6 +334,7 @@ struct announcer *announcer_open(struct watch *watch)
     announcer->haproxy_fallback = haproxy_fallback_open(watch->loop, watch->context.instance);
     announcer->group = cpg_group_open(watch->loop, HELPER_CPG_GROUP, &events, announcer);
     watch->endpoint_probes = endpoint_probes_open(watch, announcer->group);
+    watch->gate_mode = gate_mode_open(watch, announcer->group);
     watch->drain = drain_open(watch, announcer->group);
     watch->comparison = comparison_open(watch, announcer->group);
     return announcer;

@@ -24,6 +24,7 @@
 #include "lib/base/log.h"
 #include "lib/process/sockets.h"
 #include "lib/redis/info.h"
+#include "watch/gate/mode.h"
 #include "watch/monitor/snapshot.h"
 #include "watch/server/commands.h"
 #include <errno.h>
@@ -43,6 +44,7 @@ enum step {
     STEP_IDLE,
     STEP_ROUTING,  /* Waiting for the replies of haproxy-watch. */
     STEP_QUERYING, /* Waiting for the server to describe its clients. */
+    STEP_FLUSHING, /* Waiting for redis-gate to release its replies. */
     STEP_RESTING,  /* Waiting for the next round. */
     STEP_SAMPLING, /* Waiting to read the offset again, in search of a lull. */
 };
@@ -199,6 +201,14 @@ static void update_slow_readers(struct drain *drain, const char *client_list)
     drain->slow_readers = remaining;
 }
 
+static void on_flushed_before_seal(void *data)
+{
+    struct drain *drain = data;
+
+    if (drain->step == STEP_FLUSHING)
+        release_order(drain);
+}
+
 static void on_client_list(void *query, const struct redis_reply *reply)
 {
     struct drain *drain = finish_query(query);
@@ -214,7 +224,8 @@ static void on_client_list(void *query, const struct redis_reply *reply)
         must_wait = port_unsent(drain->watch->server.port) > 0;
     }
     if (!must_wait) {
-        release_order(drain);
+        drain->step = STEP_FLUSHING;
+        gate_mode_flush(drain->watch->gate_mode, on_flushed_before_seal, drain);
         return;
     }
     drain->step = STEP_RESTING;
@@ -259,6 +270,22 @@ static bool has_client_awaiting_reply(const char *client_list)
     return false;
 }
 
+/* Returns true between the pause of a handover and the order to seal. */
+static bool awaits_seal(const struct drain *drain)
+{
+    return drain->step == STEP_IDLE && is_planned_handover(&drain->watch->protocol);
+}
+
+static void on_flushed_after_pause(void *data)
+{
+    struct drain *drain = data;
+
+    if (!awaits_seal(drain))
+        return;
+    log_info("closing all clients but subscribers; HAProxy holds their new connections");
+    commands_close_clients(drain->watch->commands, PROTOCOL_EFFECT_SEAL, false);
+}
+
 /*
  * Closes the clients of the server that has just paused. If one of them awaits the reply to an
  * executed write, or if that is unknown, closing is left to the seal, which waits for them.
@@ -267,13 +294,12 @@ static void on_paused_client_list(void *data, const struct redis_reply *reply)
 {
     struct drain *drain = data;
 
-    if (drain->step != STEP_IDLE || !is_planned_handover(&drain->watch->protocol))
+    if (!awaits_seal(drain))
         return;
     loop_timer_start(drain->step_timer, RENEW_MS);
     if (reply->rc || !reply->text || has_client_awaiting_reply(reply->text))
         return;
-    log_info("closing all clients but subscribers; HAProxy holds their new connections");
-    commands_close_clients(drain->watch->commands, PROTOCOL_EFFECT_SEAL, false);
+    gate_mode_flush(drain->watch->gate_mode, on_flushed_after_pause, drain);
 }
 
 /*

@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The status changes from GATE_OFF only when the supervisor has a result, so HAProxy is not sent to
+ * a gate that has yet to start. In the other direction, the status changes first, and the gate is
+ * stopped after HAProxy has had time to leave it.
+ */
+#include "watch/gate/mode.h"
+
+#include "common/announcement.h"
+#include "lib/base/log.h"
+#include "watch/core/node_map.h"
+#include "watch/gate/settings.h"
+#include "watch/gate/supervisor.h"
+#include <errno.h>
+#include <string.h>
+
+#define POLL_MS       100
+#define REPEAT_MS     1000 /* The interval for sending an unchanged state, and for new credentials. */
+#define STOP_DELAY_MS 1500
+#define FLUSH_MS      100
+
+#define STATUS_PREFIX "redis-ha-gate 1 %s " /* The resource's ID is followed by the status. */
+
+struct known_status {
+    struct gate_status status;
+    int64_t received_ms;
+};
+
+struct gate_mode {
+    struct watch *watch;
+    struct cpg_group *group;
+    struct loop_timer *timer;
+    char *prefix;
+    struct known_status known[REDIS_NODES_MAX]; /* In the order of the node list. */
+    bool is_undecided;  /* The daemon started with the mode on, and has no result yet. */
+    bool needs_stop;    /* A gate may be running. */
+    int64_t stop_ms;    /* When it is stopped if the mode is off. */
+    bool needs_sending; /* Other nodes may have an outdated state. */
+    int64_t sent_ms, reloaded_ms;
+
+    struct redis_async *flush;
+    loop_fn on_flushed;
+    void *flush_data;
+
+    /* The worker owns these while it runs. */
+    struct worker *worker;
+    struct gate_supervisor supervisor;
+    struct gate_task task;
+};
+
+/* ---- The status of all gates ---- */
+
+/* Returns the node's index in the node list, or -1. */
+static ptrdiff_t index_of(const struct gate_mode *mode, uint32_t id)
+{
+    const struct node *node = node_map_find(mode->watch->node_map, id);
+
+    return node ? node - mode->watch->nodes.node : -1;
+}
+
+static struct known_status *local_status(struct gate_mode *mode)
+{
+    return &mode->known[mode->watch->nodes.local];
+}
+
+struct gate_status gate_mode_status(const struct gate_mode *mode, uint32_t node)
+{
+    ptrdiff_t index = index_of(mode, node);
+    struct gate_status status = {.state = GATE_OFF};
+
+    if (index < 0)
+        return status;
+    status = mode->known[index].status;
+    status.age_ms = (uint64_t)(clock_ms() - mode->known[index].received_ms);
+    return status;
+}
+
+static int client_port(const struct gate_status *status)
+{
+    if (status->state == GATE_OFF || status->state == GATE_REFUSED)
+        return 0;
+    return status->state == GATE_FAILED ? ANNOUNCEMENT_CLOSED_PORT : status->port;
+}
+
+int gate_mode_client_port(const struct gate_mode *mode, uint32_t node)
+{
+    struct gate_status status = gate_mode_status(mode, node);
+
+    if (mode->is_undecided && node == mode->watch->protocol.config.self)
+        return -EAGAIN;
+    return client_port(&status);
+}
+
+static void send_status_if_due(struct gate_mode *mode)
+{
+    const struct gate_status *status = &local_status(mode)->status;
+    bool is_repetition_due = status->state != GATE_OFF && clock_ms() >= mode->sent_ms + REPEAT_MS;
+    cleanup_free char *line = NULL, *text = NULL;
+
+    if (mode->is_undecided || (!mode->needs_sending && !is_repetition_due))
+        return;
+    line = gate_status_write(status);
+    text = xasprintf("%s%s", mode->prefix, line);
+    mode->needs_sending = cpg_group_send(mode->group, text, strlen(text)) != 0;
+    mode->sent_ms = clock_ms();
+}
+
+static void set_local_status(struct gate_mode *mode, const struct gate_status *status)
+{
+    struct known_status *local = local_status(mode);
+    bool has_new_route = mode->is_undecided || client_port(status) != client_port(&local->status);
+
+    if (status->state != local->status.state)
+        log_notice("synchronous mode: %s%s%s", gate_state_names[status->state],
+                   *status->problem ? "; " : "", status->problem);
+    if (status->state != local->status.state || status->linked != local->status.linked)
+        mode->needs_sending = true;
+    *local = (struct known_status){.status = *status, .received_ms = clock_ms()};
+    mode->is_undecided = false;
+    mode->watch->has_failed_gate = status->state == GATE_FAILED;
+    send_status_if_due(mode);
+    if (has_new_route) /* The announcement is repeated after the next event. */
+        watch_signal_event(mode->watch, PROTOCOL_EVENT_WAKE);
+}
+
+void gate_mode_on_message(struct gate_mode *mode, uint32_t node, const char *text)
+{
+    ptrdiff_t index = index_of(mode, node);
+
+    if (index < 0 || node == mode->watch->protocol.config.self || !str_starts(text, mode->prefix))
+        return;
+    if (gate_status_read(text + strlen(mode->prefix), &mode->known[index].status))
+        mode->known[index].received_ms = clock_ms();
+}
+
+/* Even GATE_OFF is sent, because a node that was partitioned may remember another state. */
+void gate_mode_on_group_changed(struct gate_mode *mode)
+{
+    mode->needs_sending = true;
+    if (!loop_timer_is_running(mode->timer))
+        loop_timer_start(mode->timer, POLL_MS);
+}
+
+/* ---- The local gate ---- */
+
+static int run_check(void *data)
+{
+    struct gate_mode *mode = data;
+
+    gate_supervisor_check(&mode->supervisor, &mode->task);
+    return 0;
+}
+
+static void on_checked(void *data, int rc)
+{
+    struct gate_mode *mode = data;
+    const struct gate_status *status = &mode->supervisor.status;
+
+    strlist_clear(&mode->task.settings);
+    if (rc || !mode->watch->params.synchronous)
+        return;
+    /* Our own connection outlives a change of the password, so the gate may notice that first. */
+    if (*status->problem && status->state != GATE_REFUSED &&
+        clock_ms() >= mode->reloaded_ms + REPEAT_MS) {
+        mode->reloaded_ms = clock_ms();
+        (void)redis_server_reload(&mode->watch->server);
+    }
+    set_local_status(mode, status);
+}
+
+static void start_check(struct gate_mode *mode)
+{
+    const struct watch *watch = mode->watch;
+    const struct privileges *user = &watch->server.privileges;
+
+    mode->task = (struct gate_task){
+        .port = gate_port_of(&watch->server),
+        .server_port = watch->server.port,
+        .server_pid = watch->local.is_connected ? watch->local.process.pid : 0,
+        .uid = user->uid ? user->uid : NOBODY_ID,
+        .gid = user->uid ? user->gid : NOBODY_ID,
+        .nodes = watch->nodes.count,
+    };
+    gate_settings_collect(watch, &mode->task.settings);
+    mode->needs_stop = true;
+    (void)worker_start(mode->worker, run_check, on_checked);
+}
+
+static int run_stop(void *data)
+{
+    struct gate_mode *mode = data;
+
+    return gate_supervisor_stop(&mode->supervisor);
+}
+
+static void on_stopped(void *data, int rc)
+{
+    struct gate_mode *mode = data;
+
+    if (rc)
+        log_warning("cannot stop redis-gate: %s", proc_terminate_error(rc));
+    mode->needs_stop = rc != 0;
+    mode->stop_ms = clock_ms() + STOP_DELAY_MS;
+}
+
+static void on_timer(void *data)
+{
+    struct gate_mode *mode = data;
+    bool is_on = mode->watch->params.synchronous;
+
+    send_status_if_due(mode);
+    if (is_on || mode->needs_stop || mode->needs_sending)
+        loop_timer_start(mode->timer, POLL_MS);
+    if (worker_busy(mode->worker))
+        return;
+    if (is_on)
+        start_check(mode);
+    else if (mode->needs_stop && clock_ms() >= mode->stop_ms)
+        (void)worker_start(mode->worker, run_stop, on_stopped);
+}
+
+void gate_mode_reload(struct gate_mode *mode)
+{
+    mode->stop_ms = clock_ms() + STOP_DELAY_MS;
+    loop_timer_start(mode->timer, 0);
+    if (!mode->watch->params.synchronous)
+        set_local_status(mode, &(struct gate_status){.state = GATE_OFF});
+}
+
+static void on_flushed(void *data, int rc, const char *error)
+{
+    struct gate_mode *mode = data;
+
+    if (rc)
+        log_info("redis-gate may still be holding replies: %s", strerror(-rc));
+    redis_async_free(steal_pointer(&mode->flush));
+    mode->on_flushed(mode->flush_data);
+}
+
+/* The gate releases replies in the order in which it has read them, so one more shows the end. */
+void gate_mode_flush(struct gate_mode *mode, loop_fn done, void *data)
+{
+    static const struct redis_async_events events = {.down = on_flushed};
+    const struct gate_status *status = &local_status(mode)->status;
+    struct redis_endpoint gate = mode->watch->server.endpoint;
+
+    redis_async_free(steal_pointer(&mode->flush));
+    mode->on_flushed = done;
+    mode->flush_data = data;
+    gate.port = status->port;
+    if (status->state == GATE_OPEN)
+        (void)redis_async_open(mode->watch->loop, &gate, FLUSH_MS, &events, mode, &mode->flush);
+    if (!mode->flush)
+        done(data);
+}
+
+struct gate_mode *gate_mode_open(struct watch *watch, struct cpg_group *group)
+{
+    struct gate_mode *mode = xcalloc(1, sizeof(*mode));
+
+    mode->watch = watch;
+    mode->group = group;
+    mode->prefix = xasprintf(STATUS_PREFIX, watch->context.instance);
+    mode->is_undecided = watch->params.synchronous;
+    mode->needs_stop = true;
+    mode->stop_ms = clock_ms() + STOP_DELAY_MS;
+    mode->worker = worker_new(watch->loop, mode);
+    mode->timer = loop_timer_new(watch->loop, on_timer, mode);
+    gate_supervisor_open(&mode->supervisor, &watch->context);
+    loop_timer_start(mode->timer, 0);
+    return mode;
+}

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The settings that redis-watch sends to redis-gate.
+ */
+#ifndef RHA_WATCH_GATE_SETTINGS_H
+#define RHA_WATCH_GATE_SETTINGS_H
+
+#include "watch/core/watch.h"
+
+/* Appends the current settings as NAME=VALUE strings. They include secrets. */
+void gate_settings_collect(const struct watch *watch, struct strlist *settings);
+
+#endif

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Keeps redis-gate running. The functions block, so they must run on a worker's thread.
+ */
+#ifndef RHA_WATCH_GATE_SUPERVISOR_H
+#define RHA_WATCH_GATE_SUPERVISOR_H
+
+#include "common/redis/gate_control.h"
+
+#define GATE_STARTS_MAX 5 /* The number of starts that are allowed within 30 seconds. */
+
+/* What the event loop knows, copied for the worker. */
+struct gate_task {
+    struct strlist settings;
+    int port, server_port;
+    pid_t server_pid; /* 0 unless the server accepts connections. */
+    uid_t uid;
+    gid_t gid;
+    size_t nodes; /* The size of Corosync's node list. */
+};
+
+struct gate_supervisor {
+    const struct ocf_context *context;
+    struct gate_status status; /* The result of the last call. */
+    int reservation;           /* The socket that keeps other users off the port, or -1. */
+    int64_t retry_ms;          /* No gate is started before this time. */
+    int failed_polls;          /* Consecutive failures. */
+    uint64_t cpu_time_ns;      /* The gate's CPU time at the last of them. */
+    int64_t started_ms[GATE_STARTS_MAX]; /* A ring buffer; 0 if unused. */
+    size_t starts;
+};
+
+void gate_supervisor_open(struct gate_supervisor *supervisor, const struct ocf_context *context);
+
+/* Adopts, starts or restarts the gate as necessary, sends it the settings, and sets `status`. */
+void gate_supervisor_check(struct gate_supervisor *supervisor, const struct gate_task *task);
+
+/* Stops the gate and frees its port. Returns 0 or -errno. */
+int gate_supervisor_stop(struct gate_supervisor *supervisor);
+
+#endif
