@@ -50,13 +50,17 @@ static void query_watch_and_probe(struct redis_server *server, struct redis_watc
 static enum ocf_exit check_server(struct redis_server *server)
 {
     cleanup_free char *problem = NULL;
+    enum ocf_exit rc;
 
     if (server->context->is_remote && redis_server_is_watched(server))
         return ocf_fail(OCF_ERR_INSTALLED, "a promotable Redis cannot run on remote nodes or in "
                                            "bundles; restrict this resource to full cluster nodes");
     if (redis_server_locate(server, &problem))
         return ocf_fail(OCF_ERR_GENERIC, "%s", problem);
-    return redis_server_validate(server);
+    rc = redis_server_validate(server);
+    if (rc)
+        return rc;
+    return gate_validate(server);
 }
 
 /*
@@ -76,9 +80,13 @@ static void kill_outdated_server(const struct redis_server *server, struct redis
 static enum ocf_exit redis_validate_all(const struct ocf_context *context, const void *params)
 {
     cleanup_redis_server struct redis_server server = {0};
+    enum ocf_exit rc;
 
     redis_server_open(&server, context, params);
-    return check_server(&server);
+    rc = check_server(&server);
+    if (rc)
+        return rc;
+    return gate_validate_layout(&server);
 }
 
 static enum ocf_exit ensure_running(const struct redis_server *server, struct redis_view *view)

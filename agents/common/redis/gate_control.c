@@ -85,3 +85,38 @@ size_t gate_count_possible_servers(const char *resource, size_t nodes, struct de
         (void)parse_int64(limits.item[0], 0, INT_MAX, &limit);
     return MIN(nodes - MIN(banned.count, nodes), (size_t)limit);
 }
+
+static enum ocf_exit refuse_layout(size_t servers)
+{
+    return ocf_fail(OCF_ERR_CONFIGURED,
+                    "synchronous: true with %zu server%s; expected at least %d, or any one failure "
+                    "would stop all writes",
+                    servers, servers == 1 ? "" : "s", SYNCHRONOUS_SERVERS_MIN);
+}
+
+enum ocf_exit gate_validate(const struct redis_server *server)
+{
+    int port = gate_port_of(server);
+
+    if (!server->params->synchronous)
+        return OCF_SUCCESS;
+    if (server->mode == REDIS_MODE_PLAIN)
+        return refuse_layout(1);
+    if (port == server->port || port > UINT16_MAX)
+        return ocf_fail(OCF_ERR_ARGS,
+                        "gate_port: %d; expected a port up to %d that differs from the server's",
+                        port, UINT16_MAX);
+    return OCF_SUCCESS;
+}
+
+enum ocf_exit gate_validate_layout(const struct redis_server *server)
+{
+    const struct ocf_context *context = server->context;
+    struct nodes nodes;
+    size_t servers;
+
+    if (!server->params->synchronous || nodes_read(&nodes))
+        return OCF_SUCCESS;
+    servers = gate_count_possible_servers(context->instance, nodes.count, context->deadline);
+    return servers < SYNCHRONOUS_SERVERS_MIN ? refuse_layout(servers) : OCF_SUCCESS;
+}

@@ -12,9 +12,10 @@
 #include "common/redis/gate_status.h"
 #include "common/redis/server.h"
 
-#define GATE_SETTING_SERVER  "server"    /* "HOST PORT" of the local server. */
-#define GATE_SETTING_OWNER   "owner"     /* The user ID under which it runs. */
-#define GATE_SETTING_REPLICA "replica"   /* With an index appended, "HOST PORT" of another server. \
+#define GATE_SETTING_SERVER "server" /* "HOST PORT" of the local server. */
+#define GATE_SETTING_OWNER  "owner"  /* The user ID under which it runs. */
+#define GATE_SETTING_REPLICA                                                                       \
+    "replica"                            /* With an index appended, "HOST PORT" of another server. \
                                           */
 #define GATE_SETTING_REQUIRED "required" /* The number of replicas that must confirm a write. */
 #define GATE_SETTING_USERNAME "username"
@@ -30,6 +31,11 @@ char *gate_path(const struct ocf_context *context, const char *suffix);
 
 /* Returns the parameter gate_port or its default, which can exceed the highest port number. */
 int gate_port_of(const struct redis_server *server);
+
+/* Returns OCF_SUCCESS unless the mode is on and cannot work. In that case, sets the exit reason. */
+enum ocf_exit gate_validate(const struct redis_server *server);
+/* Does the same for the number of servers, which is checked only in a cluster. */
+enum ocf_exit gate_validate_layout(const struct redis_server *server);
 
 /* Returns true, and sets *process, unless the recorded gate is known to be gone. */
 bool gate_find(const struct ocf_context *context, struct proc_id *process);
