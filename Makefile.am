@@ -415,7 +415,7 @@ unit_tests = \
 unit_headers = tests/unit/agent_call.h tests/unit/finding_scenarios.h tests/unit/heartbeat_machine.h tests/unit/protocol_machine.h tests/unit/sample_agent.h tests/unit/scratch.h tests/unit/server_run.h
 
 # Each fuzz target has its own main(). `make check` runs them briefly. See docs/dev/building.md.
-fuzz_targets = tests/fuzz/fuzz_data_files tests/fuzz/fuzz_haproxy_reply tests/fuzz/fuzz_haproxy_conf \
+fuzz_targets = tests/fuzz/fuzz_gate_relay tests/fuzz/fuzz_data_files tests/fuzz/fuzz_haproxy_reply tests/fuzz/fuzz_haproxy_conf \
 	tests/fuzz/fuzz_log_parser tests/fuzz/fuzz_announcement tests/fuzz/fuzz_message tests/fuzz/fuzz_redis_reply \
 	tests/fuzz/fuzz_redis_conf tests/fuzz/fuzz_redis_info tests/fuzz/fuzz_selfcheck tests/fuzz/fuzz_sentinel_conf \
 	tests/fuzz/fuzz_sentinel_feed tests/fuzz/fuzz_heartbeat
@@ -425,6 +425,7 @@ tests_fuzz_fuzz_haproxy_conf_SOURCES = tests/fuzz/fuzz_haproxy_conf.c tests/fuzz
 tests_fuzz_fuzz_log_parser_SOURCES = tests/fuzz/fuzz_log_parser.c tests/fuzz/replay.h
 tests_fuzz_fuzz_announcement_SOURCES = tests/fuzz/fuzz_announcement.c tests/fuzz/replay.h
 tests_fuzz_fuzz_heartbeat_SOURCES = tests/fuzz/fuzz_heartbeat.c tests/fuzz/replay.h
+tests_fuzz_fuzz_gate_relay_SOURCES = tests/fuzz/fuzz_gate_relay.c tests/fuzz/replay.h
 tests_fuzz_fuzz_message_SOURCES = tests/fuzz/fuzz_message.c tests/fuzz/replay.h
 tests_fuzz_fuzz_redis_reply_SOURCES = tests/fuzz/fuzz_redis_reply.c tests/fuzz/replay.h
 tests_fuzz_fuzz_redis_conf_SOURCES = tests/fuzz/fuzz_redis_conf.c tests/fuzz/replay.h

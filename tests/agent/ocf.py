@@ -29,7 +29,7 @@ def agent_path(name):
 def resident_path(name):
     """Returns the path of a helper daemon, preferring a build with sanitizers."""
     sanitized = TOP / "build/sanitized/agents" / name
-    return sanitized if sanitized.is_file() else INSTALLED / "usr/libexec/redis-ha" / name
+    return sanitized if sanitized.is_file() else INSTALLED / "usr/libexec/redis-ha" / sanitized.name
 
 
 def open_copy(name, directory):

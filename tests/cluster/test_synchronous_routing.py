@@ -77,6 +77,12 @@ def turn_off(cluster):
                  90, "the gates have stopped")
 
 
+def load_config(cluster, text, token):
+    for node in cluster.lab.nodes:
+        node.write(HAPROXY_CFG, text, 0o644)
+    cluster.reload_haproxy(token)
+
+
 def replace_gate(cluster, name, signal):
     old = cluster.processes(name, "redis-gate")
     cluster.signal(name, "redis-gate", signal)
@@ -125,7 +131,7 @@ def test_the_mode_is_switched_under_writers_and_closes_every_bypass(asynchronous
     cluster = asynchronous
     run_ids, config = [cluster.run_id(name) for name in cluster.names], cluster.node("n1").read(HAPROXY_CFG)
     with writing(cluster) as writer, session(cluster) as through_old_worker:
-        cluster.reload_haproxy("before the mode")
+        cluster.reload_haproxy("asynchronous")
         with session(cluster) as through_new_worker:
             assert through_old_worker("PING") == "+PONG"
             turn_on(cluster)
@@ -148,17 +154,20 @@ def test_no_write_bypasses_the_gate_when_haproxy_reloads_or_restarts(synchronous
 def test_a_backend_that_tracks_the_write_backend_uses_the_gate(synchronous):
     servers = "\n".join(f"    server {node.name} {node.address}:{REDIS} track writes/{node.name}"
                         for node in synchronous.lab.nodes)
-    config = synchronous.node("n1").read(HAPROXY_CFG) + TRACKING_CONFIG.format(servers=servers)
+    original = synchronous.node("n1").read(HAPROXY_CFG)
     primary, proxy = synchronous.host_of(synchronous.promoted()), synchronous.host_of(synchronous.replicas()[0])
-    with synchronous.haproxy_config(config, "tracking"):
+    load_config(synchronous, original + TRACKING_CONFIG.format(servers=servers), "tracking")
+    try:
         assert f" addr={primary}:" in synchronous.lab.client.output(
             f"redis-cli -h {proxy} -p 6390 CLIENT INFO", env={"REDISCLI_AUTH": synchronous.example.password})
+    finally:
+        load_config(synchronous, original, "original")
 
 
 def test_connections_survive_a_reload_and_the_restart_of_the_helper_daemons(synchronous):
     before = gates(synchronous)
     with session(synchronous) as send, writing(synchronous) as writer:
-        synchronous.reload_haproxy("with a session")
+        synchronous.reload_haproxy("session")
         for program in ("haproxy-watch", "redis-watch"):
             for name in synchronous.names:
                 synchronous.signal(name, program)

@@ -6,14 +6,10 @@ client writes through every HAProxy with a new connection for each write.
 """
 
 import csv
-import subprocess
-import sys
-import time
-from contextlib import contextmanager
 
 import pytest
 
-from cluster.example import REDIS, WRITES
+from cluster.example import REDIS
 from cluster.routing_kit import reload_and_restart_haproxy, rogue_server, standby, writing
 from cluster.setup_cluster import cluster_from_setup
 from cluster.harness import HAPROXY_CFG, STATS_SOCKET

@@ -1,0 +1,183 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""redis-gate relays every kind of traffic, releases no reply before a replica has the write, and bounds its memory."""
+
+import random
+import resource
+import socket
+from contextlib import ExitStack, suppress
+
+import pytest
+
+from gate_kit import HOST, NOBODY, Deployment, read_until_closed, suspended
+from ocf import INSTALLED, resident_path
+
+MEGABYTE = 1 << 20
+PLAIN_BUILD = INSTALLED / "usr/libexec/redis-ha/redis-gate"  # Sanitizers keep freed memory.
+
+
+@pytest.fixture
+def deploy(spawn, port, directory):
+    deployed = []
+
+    def start(program=resident_path("gate/redis-gate"), **options):
+        deployed.append(Deployment(spawn, port, directory, program, **options))
+        return deployed[-1]
+
+    yield start
+    for one in deployed:
+        one.gate.terminate()
+        assert one.gate.wait(60) == 0
+
+
+@pytest.fixture
+def gated(deploy):
+    return deploy()
+
+
+def without_replicas(gated):
+    return suspended(*(replica.process for replica in gated.replicas))
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("tls", [False, True], ids=["plain", "tls"])
+def test_transactions_scripts_subscriptions_and_blocking_commands_pass(deploy, until, tls):
+    gated = deploy(tls=tls)
+    client, value = gated.client(), random.Random(1).randbytes(3 * MEGABYTE)
+    assert client.pipeline().set("large", value).incr("counter").get("large").execute() == [True, 1, value]
+    assert client.eval("return redis.call('INCR', 'counter')", 0) == 2
+
+    subscriber = client.pubsub()
+    subscriber.subscribe("channel")
+    assert subscriber.get_message(timeout=60)["type"] == "subscribe"
+    assert client.publish("channel", "news") == 1
+    assert subscriber.get_message(timeout=60)["data"] == b"news"
+
+    worker = client.connection_pool.make_connection()
+    worker.send_command("BRPOP", "queue", 0)
+    until(lambda: client.info()["blocked_clients"] == 1, "the worker is blocked")
+    client.lpush("queue", "job")
+    assert worker.read_response() == [b"queue", b"job"]
+    worker.send_command("BRPOP", "queue", 0)
+    until(lambda: client.info()["blocked_clients"] == 1, "the worker is blocked again")
+    worker.disconnect()
+    until(lambda: client.info()["blocked_clients"] == 0, "the server has noticed that the worker is gone")
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("required", [1, 2])
+def test_a_reply_is_held_until_enough_replicas_have_the_write(gated, required):
+    gated.settings["required"] = required
+    gated.wait_status(required=required)
+    with gated.connect() as connection:
+        with suspended(*(replica.process for replica in gated.replicas[required - 1:])):
+            connection.sendall(b"SET key value\r\n")
+            connection.shutdown(socket.SHUT_WR)
+            gated.wait_holding()
+        assert read_until_closed(connection) == b"+OK\r\n"
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("command", ["CLIENT KILL TYPE normal", f"REPLICAOF {HOST} 1"])
+def test_a_held_reply_is_discarded_when_the_session_ends(gated, until, command):
+    """The gate finds the replicas' confirmations and the end of the session at the same time."""
+    with gated.connect() as connection, ExitStack() as replicas:
+        replicas.enter_context(without_replicas(gated))
+        connection.sendall(b"SET key value\r\n")
+        gated.wait_holding()
+        with suspended(gated.gate):
+            replicas.close()
+            until(lambda: all(replica.client.get("key") for replica in gated.replicas), "the write is replicated")
+            gated.primary.client.execute_command(*command.split())
+        assert read_until_closed(connection) == b""
+    assert gated.status()["unanswered"] == 1
+
+
+def test_without_its_own_replicas_the_gate_closes_clients_until_they_return(gated):
+    foreign = gated.start_replica()
+    with gated.connect() as connection, without_replicas(gated):
+        connection.sendall(b"SET key value\r\n")
+        assert read_until_closed(connection) == b""
+        assert foreign.client.get("key") == b"value"
+        gated.wait_status(state="stalled", linked=0)
+        with socket.create_connection((HOST, gated.port), timeout=60) as refused:
+            assert read_until_closed(refused) == b""
+    gated.wait_status(state="open", linked=2)
+    assert gated.client().set("key", "again")
+
+
+def test_a_client_that_arrives_just_before_the_promotion_is_served(gated):
+    gated.primary.client.execute_command("REPLICAOF", HOST, 1)
+    gated.wait_status(state="standby")
+    with socket.create_connection((HOST, gated.port), timeout=60) as connection:
+        connection.sendall(b"PING\r\n")
+        gated.wait_status(clients=1)
+        gated.primary.client.execute_command("REPLICAOF", "NO", "ONE")
+        assert connection.recv(100).startswith(b"-NOAUTH")
+
+
+def test_a_wrong_password_is_reported_and_can_be_replaced(gated):
+    gated.primary.client.config_set("requirepass", "changed")
+    gated.primary.client.client_kill_filter(_type="normal")
+    gated.wait_status(state="failed")
+    assert "WRONGPASS" in gated.status()["problem"]
+    gated.settings["password"] = "changed"
+    gated.wait_status(state="open")
+
+
+def test_an_idle_monitor_does_not_make_the_gate_spin(gated):
+    """Each line has the server's time. A slow machine only spreads them further."""
+    with gated.connect() as connection, connection.makefile() as lines:
+        connection.sendall(b"MONITOR\r\n")
+        assert next(lines) == "+OK\n"
+        times = [float(next(lines).split()[0]) for _ in range(200)]
+    assert times[-1] - times[100] > 0.5
+
+
+@pytest.mark.gate
+def test_the_gate_has_no_privileges(gated):
+    assert gated.process_status("Uid").split() == [str(NOBODY)] * 4
+    assert int(gated.process_status("CapPrm"), 16) == 0
+    assert gated.process_status("NoNewPrivs") == "1"
+
+
+def test_a_reply_of_512_megabytes_and_a_client_that_never_reads_need_little_memory(deploy):
+    gated, size = deploy(PLAIN_BUILD), 512 * MEGABYTE
+    gated.primary.client.setrange("large", size - 1, "x")
+    assert gated.primary.client.wait(2, 50_000) == 2
+    gated.wait_status(state="open")
+    with gated.connect() as deaf, gated.connect() as reader:
+        deaf.sendall(b"GET large\r\n")
+        reader.sendall(b"GET large\r\nQUIT\r\n")
+        assert sum(map(len, iter(lambda: reader.recv(MEGABYTE), b""))) == size + len(f"${size}\r\n\r\n+OK\r\n")
+    print(f"peak memory: {gated.peak_memory_mb():.0f} MB")
+    assert gated.peak_memory_mb() < 16
+
+
+def test_ten_thousand_connections_need_bounded_memory(deploy):
+    """A tenth of them never read their large replies. The gate needs two descriptors for each."""
+    limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
+    gated, count = deploy(PLAIN_BUILD), min(10_000, (limit - 26) // 2)
+    gated.primary.client.setrange("large", MEGABYTE // 2, "x")
+    with ExitStack() as stack:
+        connections = [stack.enter_context(gated.connect()) for _ in range(count)]
+        deaf, active = connections[:count // 10], connections[count // 10:]
+        with suspended(gated.gate):
+            for connection in deaf:
+                connection.sendall(b"GET large\r\n")
+            for connection in active:
+                connection.sendall(b"INCR counter\r\n")
+        assert sorted(int(connection.recv(100)[1:]) for connection in active) == list(range(1, len(active) + 1))
+        assert gated.status()["clients"] == count
+    print(f"{count} connections, peak memory: {gated.peak_memory_mb():.0f} MB")
+    assert gated.peak_memory_mb() < 128
+    gated.wait_status(clients=0)
+
+
+def test_random_bytes_and_abrupt_closes_disturb_no_other_client(gated):
+    client, chance = gated.client(), random.Random(2)
+    for number in range(1, 500):
+        with gated.connect() as connection, suppress(ConnectionError):
+            connection.sendall(b"INFO\r\n" * chance.randrange(20) + chance.randbytes(chance.randrange(100_000)))
+        assert client.incr("counter") == number
+    gated.wait_status(clients=1)
