@@ -366,6 +366,7 @@ unit_tests = \
 	tests/unit/test_haproxy_config \
 	tests/unit/test_haproxy_updater \
 	tests/unit/test_haproxy_primaries \
+	tests/unit/test_haproxy_redirects \
 	tests/unit/test_haproxy_route \
 	tests/unit/test_haproxy_sections \
 	tests/unit/test_haproxy_stats \

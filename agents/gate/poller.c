@@ -22,9 +22,8 @@
 #define MISS_US            250 /* Each further one adds this to the delay of a query. */
 #define DELAY_MAX_US       10000
 #define FAILURE_US         5000 /* Each failure in a row adds this to the delay of a connection. */
-#define REPLICA_TIMEOUT_US 1500000 /* The local server has none, since redis-watch detects hangs.  \
-                                    */
-#define REFUSED_US 3000000         /* redis-watch has this long to supply new credentials. */
+#define REPLICA_TIMEOUT_US 1500000 /* redis-watch detects a hang of the local server. */
+#define REFUSED_US         3000000 /* redis-watch has this long to supply new credentials. */
 
 struct server {
     struct gate_poller *poller;

@@ -15,8 +15,8 @@
 #include <sys/socket.h>
 
 #define READ_MAX (64 << 10)
-#define LINGER_S                                                                                   \
-    10 /* A client that has lost its server is closed if it reads nothing for this long. */
+/* A client that has lost its server is closed if it reads nothing for this long. */
+#define LINGER_S 10
 
 struct stream {
     struct event *readable, *writable; /* These watch the source and the destination. */
@@ -34,6 +34,7 @@ struct hold {
     int64_t since_us;
 };
 
+TAILQ_HEAD(hold_list, hold);
 TAILQ_HEAD(client_list, client);
 
 struct client {
@@ -54,8 +55,8 @@ struct gate_relay {
     void *data;
     struct client_list waiting, connected, closing;
     size_t clients, clients_max;
-    TAILQ_HEAD(, hold) holds; /* In the order of their tickets. */
-    size_t buffered;          /* The bytes in all buffers. */
+    struct hold_list holds; /* In the order of their tickets. */
+    size_t buffered;        /* The bytes in all buffers. */
     uint64_t activity, released_holds, held_us, unanswered;
 };
 

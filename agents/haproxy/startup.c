@@ -42,6 +42,12 @@
     "        end\n"                                                                                \
     "    end\n"                                                                                    \
     "end\n"                                                                                        \
+    "local function gets_writes(names, name, server)\n"                                            \
+    "    if names[name] then return true end\n"                                                    \
+    "    local backend, tracked = (server:get_stats().tracked or ''):match('(.*)/(.*)')\n"         \
+    "    if not backend then return false end\n"                                                   \
+    "    return gets_writes(names, backend, core.backends[backend].servers[tracked])\n"            \
+    "end\n"                                                                                        \
     "local function redirect_servers()\n"                                                          \
     "    local ports, names = {}, {}\n"                                                            \
     "    for line in io.lines(run_dir .. '/" REDIRECTS_FILE "') do\n"                              \
@@ -49,11 +55,10 @@
     "        if name then names[name], ports[bare(address)] = true, port end\n"                    \
     "    end\n"                                                                                    \
     "    for name in io.lines(run_dir .. '/" WRITE_BACKENDS_FILE "') do names[name] = true end\n"  \
-    "    for name in pairs(names) do\n"                                                            \
-    "        local backend = core.backends[name]\n"                                                \
-    "        for _, server in pairs(backend and backend.servers or {}) do\n"                       \
+    "    for name, backend in pairs(core.backends) do\n"                                           \
+    "        for _, server in pairs(backend.servers) do\n"                                         \
     "            local address = bare(server:get_addr() or '')\n"                                  \
-    "            if ports[address] then\n"                                                         \
+    "            if ports[address] and gets_writes(names, name, server) then\n"                    \
     "                server:set_addr(address:match('(.*):'), ports[address])\n"                    \
     "            end\n"                                                                            \
     "        end\n"                                                                                \

@@ -31,7 +31,7 @@ class Watch:
         (proxy.agent.run_dir / "watch.params").write_text(f"config {proxy.file}\n")
         self.log = directory / "watch.log"
         with open(self.log, "w") as log:
-            self.process = spawn(ocf.resident_path("haproxy-watch"), proxy.agent.instance, "n1", stderr=log,
+            self.process = spawn(ocf.resident_path("haproxy/haproxy-watch"), proxy.agent.instance, "n1", stderr=log,
                                  env={**os.environ, "CIB_file": str(directory / "cib.xml")})
         until((proxy.agent.run_dir / "watch.sock").exists, "it runs")
 

@@ -39,6 +39,11 @@ def test_bad_parameter(redis, name, value, code):
     refused(redis(), code, f"{name}:", value, **{name: value})
 
 
+def test_gate_port_must_differ_from_the_servers_port(redis):
+    one = redis()
+    refused(one, ocf.ERR_ARGS, "gate_port:", one.port, "expected", synchronous="true", gate_port=one.port)
+
+
 def test_fifo_as_configuration_does_not_block(redis, directory):
     os.mkfifo(directory / "pipe")
     refused(redis(), ocf.ERR_ARGS, "config:", directory / "pipe", "expected", config=directory / "pipe")

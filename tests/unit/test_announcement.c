@@ -19,6 +19,7 @@ static const struct announcement announcement = {
     .epoch = ANNOUNCEMENT_EPOCH_MAX,
     .count = 3,
     .previous = 2,
+    .gate_port = 16379,
     .server = {{"n2", "192.0.2.12", 6379}, {"n3", "2001:db8::3", 1}, {"n1", "n1.example", 65535}}};
 
 static void announcement_survives_round_trip(void **state)

@@ -12,11 +12,9 @@
 #include "common/redis/gate_status.h"
 #include "common/redis/server.h"
 
-#define GATE_SETTING_SERVER "server" /* "HOST PORT" of the local server. */
-#define GATE_SETTING_OWNER  "owner"  /* The user ID under which it runs. */
-#define GATE_SETTING_REPLICA                                                                       \
-    "replica"                            /* With an index appended, "HOST PORT" of another server. \
-                                          */
+#define GATE_SETTING_SERVER   "server"   /* "HOST PORT" of the local server. */
+#define GATE_SETTING_REPLICA  "replica"  /* Likewise for another server, with an index appended. */
+#define GATE_SETTING_OWNER    "owner"    /* The user ID of the local server. */
 #define GATE_SETTING_REQUIRED "required" /* The number of replicas that must confirm a write. */
 #define GATE_SETTING_USERNAME "username"
 #define GATE_SETTING_PASSWORD "password"
