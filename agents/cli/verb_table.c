@@ -329,6 +329,10 @@ const struct verb verb_table[] = {
                  .help = "Let keepalived move the virtual IP, which then leaves a lost node in "
                          "half a second. This needs HAProxy, and a network that passes VRRP and "
                          "gratuitous ARP, as most clouds do not."},
+                {.name = "synchronous",
+                 .help = "Hold each reply until a majority of the servers have the write, so that "
+                         "a failover loses no acknowledged write: set `synchronous=true`. This "
+                         "needs three or more servers and HAProxy. Clients of Sentinel bypass it."},
                 {.name = "crmsh",
                  .help = "Print input for `crm configure load update` instead of pcs commands."},
             },

@@ -281,6 +281,32 @@ static void test_node_down_after_is_added_but_never_overwritten(void **state)
     assert_false(plan_is_needed(&plan));
 }
 
+static void test_synchronous_mode_needs_three_servers_behind_haproxy(void **state)
+{
+    assert_contains(plan_synchronous_obstacle(&plan), "needs HAProxy");
+    plan.has.haproxy = true;
+    assert_contains(plan_synchronous_obstacle(&plan), "virtual IP");
+    plan.wants_haproxy = true;
+    assert_null(plan_synchronous_obstacle(&plan));
+    plan.is_voter[2] = true;
+    assert_contains(plan_synchronous_obstacle(&plan), "three Redis servers");
+}
+
+static void test_synchronous_mode_is_set_on_a_new_or_existing_resource(void **state)
+{
+    assert_lacks(render_cluster(), "synchronous");
+    plan.wants_synchronous = plan.uses_crmsh = true;
+    assert_contains(render_cluster(), "ocf:redis-ha:redis synchronous=true");
+    plan.uses_crmsh = false;
+    assert_contains(render_cluster(), "ocf:redis-ha:redis synchronous=true");
+
+    plan.has.redis = plan.has.vip = true;
+    assert_true(plan_is_needed(&plan));
+    assert_contains(render_cluster(), "resource update redis synchronous=true");
+    plan.has.synchronous = true;
+    assert_false(plan_is_needed(&plan));
+}
+
 static void test_redis_is_banned_from_voters(void **state)
 {
     plan.is_voter[2] = true;
@@ -422,6 +448,8 @@ int main(void)
         TEST(test_password_may_contain_any_characters),
         TEST(test_valkey_has_its_own_paths),
         TEST(test_haproxy_is_added_first_and_the_vip_moved_later),
+        TEST(test_synchronous_mode_needs_three_servers_behind_haproxy),
+        TEST(test_synchronous_mode_is_set_on_a_new_or_existing_resource),
         TEST(test_redis_is_banned_from_voters),
         TEST(test_fast_failover_is_set_on_every_primitive_and_on_no_clone),
         TEST(test_fast_failover_is_added_to_existing_resources),

@@ -297,6 +297,8 @@ void pacemaker_simulate_failover(const struct cluster_status *cluster, struct de
 
 /* Returns the resource's stop timeout in milliseconds, or -1 if its value cannot be parsed. */
 int64_t pacemaker_stop_timeout_ms(const struct cluster_status *cluster, const char *resource);
+/* Returns true if the resource has synchronous=true. */
+bool pacemaker_is_synchronous(const struct cluster_status *cluster, const char *resource);
 /* Returns the IDs of all resources of ocf:redis-ha:redis. The caller clears them. */
 struct strlist pacemaker_resources(const struct cluster_status *cluster);
 /* Returns the ID of the clone that contains the primitive, or `id` if there is none. */

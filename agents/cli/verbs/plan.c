@@ -7,11 +7,11 @@
 #include "cli/rules/rules.h"
 #include "cli/text/format.h"
 #include "cli/verbs/template.h"
+#include "common/redis/gate_status.h"
 #include "lib/redis/conf.h"
 #include <inttypes.h>
 #include <sys/param.h>
 
-#define REDIS_PORT           6379
 #define SENTINEL_PORT_OFFSET 20000 /* By convention, 6379 pairs with 26379. */
 #define ASSUMED_MAXMEMORY    (INT64_C(1) << 30)
 
@@ -117,13 +117,36 @@ bool plan_sets_node_down_after(const struct plan *plan)
     return !plan_node_down_after_obstacle(plan);
 }
 
+const char *plan_synchronous_obstacle(const struct plan *plan)
+{
+    bool uses_haproxy = plan->wants_haproxy || plan->has.haproxy;
+
+    if (plan_count_servers(plan) < SYNCHRONOUS_SERVERS_MIN)
+        return "needs at least three Redis servers, and a voter does not count. With fewer, the "
+               "failure of any one would stop all writes";
+    if (plan->second)
+        return "needs HAProxy, which setup does not configure for a --second Redis";
+    if (!uses_haproxy || plan->declines_haproxy)
+        return "needs HAProxy, because only HAProxy sends clients through redis-gate. Use "
+               "--haproxy";
+    if (has_vip_on_primary(plan))
+        return "needs the virtual IP behind HAProxy, because clients of a virtual IP on the "
+               "primary bypass redis-gate. Move it first, with --haproxy and --address";
+    return NULL;
+}
+
+bool plan_sets_synchronous(const struct plan *plan)
+{
+    return plan->wants_synchronous && !plan->has.synchronous;
+}
+
 bool plan_is_needed(const struct plan *plan)
 {
     bool adds_service = !plan->has.redis || adds_sentinel(plan) || plan_adds_haproxy(plan);
     bool changes_vip = adds_vip(plan) || moves_vip_to_haproxy(plan) || plan_adds_readers(plan);
     bool changes_failover = plan_changes_requires(plan) || plan_sets_node_down_after(plan);
 
-    return adds_service || changes_vip || changes_failover;
+    return adds_service || changes_vip || changes_failover || plan_sets_synchronous(plan);
 }
 
 /* ---- Template variables ---- */
@@ -202,7 +225,7 @@ static void add_instance(const struct plan *plan, struct strlist *variables)
 
     template_add(variables, "server", server);
     if (!second) {
-        template_add(variables, "port", text_format("%d", REDIS_PORT));
+        template_add(variables, "port", text_format("%d", PLAN_REDIS_PORT));
         template_add(variables, "config_name", server);
         template_add(variables, "data_name", server);
         template_add(variables, "log_name", text_format("%s-server", server));
@@ -266,6 +289,14 @@ static void add_fast_failover(const struct plan *plan, struct strlist *variables
         template_add(variables, "waits_for_fencing", shell_quoted(plan->waits_for_fencing[i]));
 }
 
+static void add_synchronous(const struct plan *plan, struct strlist *variables)
+{
+    bool is_set = plan_sets_synchronous(plan);
+
+    template_add_flag(variables, "updates_synchronous", is_set && plan->has.redis);
+    template_add(variables, "synchronous", is_set ? " synchronous=true" : "");
+}
+
 const char *plan_render(const struct plan *plan, const char *template, const char *password,
                         FILE *out)
 {
@@ -282,6 +313,7 @@ const char *plan_render(const struct plan *plan, const char *template, const cha
     add_memory(plan, &variables);
     add_coexistence(plan, &variables);
     add_fast_failover(plan, &variables);
+    add_synchronous(plan, &variables);
     if (password) {
         cleanup_secret char *quoted = redis_conf_quote(password);
 

@@ -11,6 +11,8 @@
 
 /* The templates contain this where the operator must specify a fence device. */
 #define PLAN_DEVICE "DEVICE"
+/* The port of the first Redis in a new cluster. */
+#define PLAN_REDIS_PORT 6379
 /* The most primitives that serve one Redis, including its virtual IPs. */
 #define PLAN_PRIMITIVES_MAX 16
 /* The value of node_down_after that --fast-failover sets, in milliseconds. */
@@ -37,10 +39,12 @@ struct plan {
     bool declines_haproxy;    /* The operator has given --no-haproxy. */
     bool wants_fast_failover; /* Our resources get requires=quorum. */
     bool wants_vrrp;          /* The virtual IP is a clone of ocf:redis-ha:vrrp. */
+    bool wants_synchronous;   /* Redis gets synchronous=true. */
     bool uses_crmsh;          /* The output is for crmsh instead of pcs. */
     bool uses_valkey;         /* The nodes have Valkey instead of Redis. */
     const char *second; /* The name of an additional Redis resource, or NULL for the first one. */
     int second_port;
+    int gate_port; /* The port that redis-gate would use. It may exceed 65535. */
 
     /* The memory of this node, and the limit in the redis.conf that will be replaced. */
     int64_t memory, maxmemory;    /* In bytes; 0 if unknown or not set. */
@@ -59,6 +63,7 @@ struct plan {
         bool vip_on_primary;      /* The virtual IP is colocated with the primary. */
         bool endpoint_on_primary; /* That or any other client endpoint is colocated with it. */
         bool node_down_after;     /* Redis has that parameter, and it is not 0. */
+        bool synchronous;         /* Redis has synchronous=true. */
         bool ban[NODES_MAX];      /* A constraint keeps Redis off that node. */
         bool fencing;             /* Fencing is configured, or was deliberately disabled. */
         bool custom_properties;   /* A cluster property that setup would set already has a value. */
@@ -87,6 +92,10 @@ size_t plan_count_servers(const struct plan *plan);
 const char *plan_node_down_after_obstacle(const struct plan *plan);
 /* Returns true if the new or existing Redis resource is to get node_down_after. */
 bool plan_sets_node_down_after(const struct plan *plan);
+/* Returns why synchronous mode would not work in this cluster, or NULL. */
+const char *plan_synchronous_obstacle(const struct plan *plan);
+/* Returns true if the new or existing Redis resource is to get synchronous=true. */
+bool plan_sets_synchronous(const struct plan *plan);
 /* Returns true if the cluster lacks anything that was requested. */
 bool plan_is_needed(const struct plan *plan);
 

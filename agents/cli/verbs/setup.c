@@ -12,6 +12,7 @@
 #include "common/process.h"
 #include "lib/corosync/votes.h"
 #include "lib/pacemaker/cib.h"
+#include "lib/process/sockets.h"
 #include "lib/redis/credentials.h"
 #include <errno.h>
 #include <libgen.h>
@@ -199,6 +200,34 @@ static int validate_vrrp(const struct plan *plan)
     return CLI_DONE;
 }
 
+static bool is_port_in_use(int port)
+{
+    struct proc_id owner;
+    int rc = listener_owner(NULL, NULL, port, NULL, &owner);
+
+    return rc == 0 || rc == -ESRCH;
+}
+
+static int validate_synchronous(const struct plan *plan)
+{
+    const char *obstacle = plan_synchronous_obstacle(plan);
+
+    if (!plan->wants_synchronous)
+        return CLI_DONE;
+    if (obstacle)
+        return cli_refuse("--synchronous %s.", obstacle);
+    if (plan->gate_port > UINT16_MAX)
+        return cli_refuse("--synchronous: the default port of redis-gate would be %d. Set the "
+                          "parameter gate_port of %s to an unused port first.",
+                          plan->gate_port, plan->redis.primitive);
+    if (plan_sets_synchronous(plan) && is_port_in_use(plan->gate_port))
+        return cli_refuse("--synchronous: redis-gate needs port %d, which is in use on this node. "
+                          "Free it, or set the parameter gate_port of the Redis resource before "
+                          "you use this option.",
+                          plan->gate_port);
+    return CLI_DONE;
+}
+
 /* Builds the plan from the options and the state of the cluster. Returns an exit code. */
 static int make_plan(struct plan *plan, const struct cli_args *args)
 {
@@ -220,8 +249,9 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
     plan->wants_haproxy = wants_haproxy(plan, args);
     plan->declines_haproxy = strlist_lookup(&args->options, "no-haproxy");
     plan->wants_fast_failover = strlist_lookup(&args->options, "fast-failover");
+    plan->wants_synchronous = strlist_lookup(&args->options, "synchronous");
     setup_survey_memory(plan);
-    if (validate_fast_failover(plan) || validate_vrrp(plan))
+    if (validate_fast_failover(plan) || validate_vrrp(plan) || validate_synchronous(plan))
         return CLI_NOT_DONE;
     return validate_readers(plan);
 }
@@ -406,9 +436,10 @@ static void print_load_steps(const struct plan *plan, const char *file, int *ste
 {
     const char *command = plan->uses_crmsh ? "crm configure load update" : "sh";
     const char *redis = plan->redis.primitive;
-    bool reloads_redis = plan->has.redis && plan_sets_node_down_after(plan);
+    bool updates_timeout = plan->has.redis && plan_sets_node_down_after(plan);
+    bool updates_mode = plan->has.redis && plan_sets_synchronous(plan);
 
-    if (reloads_redis)
+    if (updates_timeout || updates_mode)
         print_step(
             step, text_format(
                       "So that Pacemaker 2.1 does not restart Redis, run on one node: cibadmin "
@@ -421,12 +452,15 @@ static void print_load_steps(const struct plan *plan, const char *file, int *ste
         return;
     if (plan_changes_requires(plan))
         print_crmsh_requires(plan, step);
-    if (reloads_redis)
+    if (updates_timeout)
         print_step(
             step,
             text_format(
                 "On one node, run: crm_resource -r %s -p node_down_after -v " PLAN_NODE_DOWN_AFTER,
                 shell_quoted(redis)));
+    if (updates_mode)
+        print_step(step, text_format("On one node, run: crm_resource -r %s -p synchronous -v true",
+                                     shell_quoted(redis)));
 }
 
 static void print_node_down_after_note(const struct plan *plan)
@@ -481,6 +515,18 @@ static void print_vrrp_note(const struct plan *plan)
               stderr);
 }
 
+static void print_synchronous_note(const struct plan *plan)
+{
+    fprintf(stderr,
+            "With --synchronous, HAProxy sends writes through redis-gate. Firewalls must allow TCP "
+            "port %d\nbetween the nodes. What you give up:\n"
+            "- Replies wait for a replica, which adds latency and lowers throughput.\n"
+            "- Unless a majority of the servers are replicating, clients cannot write.\n"
+            "Clients that connect directly to Redis or through Sentinel bypass the gate, and can "
+            "still lose\nwrites. To turn this off, set synchronous=false.\n",
+            plan->gate_port);
+}
+
 static void print_instructions(const struct plan *plan)
 {
     const char *file = output_file_name(plan);
@@ -514,6 +560,8 @@ static void print_instructions(const struct plan *plan)
         print_fast_failover_note(plan);
     if (plan->wants_vrrp)
         print_vrrp_note(plan);
+    if (plan->wants_synchronous)
+        print_synchronous_note(plan);
     if (can_split(&plan->nodes))
         fputs("Two nodes need fencing. Without it, a network partition can cause split-brain: both "
               "nodes\naccept writes, and the writes of one are lost.\n",

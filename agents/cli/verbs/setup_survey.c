@@ -201,6 +201,25 @@ static void survey_node_down_after(struct plan *plan, const struct cluster_statu
             plan->redis.clone, plan->nodes.node[i].name);
 }
 
+/* Returns a parameter of a resource that is a port number, or `fallback` if it is not set. */
+static int port_param(const struct cluster_status *cib, const char *resource, const char *name,
+                      int fallback)
+{
+    const char *text = pacemaker_param(cib, resource, name);
+    int64_t port;
+
+    return text && parse_int64(text, 1, UINT16_MAX, &port) == 0 ? (int)port : fallback;
+}
+
+static void survey_synchronous(struct plan *plan, const struct cluster_status *cib)
+{
+    const char *redis = plan->redis.primitive;
+    int port = port_param(cib, redis, "port", PLAN_REDIS_PORT);
+
+    plan->has.synchronous = pacemaker_is_synchronous(cib, redis);
+    plan->gate_port = port_param(cib, redis, "gate_port", port + GATE_PORT_OFFSET);
+}
+
 int setup_survey_cluster(struct plan *plan)
 {
     cleanup_cluster_status struct cluster_status *cib = NULL;
@@ -224,6 +243,7 @@ int setup_survey_cluster(struct plan *plan)
         survey_first_redis(plan, cib);
     survey_requires(plan, cib);
     survey_node_down_after(plan, cib);
+    survey_synchronous(plan, cib);
     return plan->readers.ip ? survey_readers(plan, cib) : CLI_DONE;
 }
 
