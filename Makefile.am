@@ -112,6 +112,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 	agents/cli/facts/config.c \
 	agents/cli/facts/facts.c \
 	agents/cli/facts/facts.h \
+	agents/cli/facts/synchronous.c \
 	agents/cli/facts/failures.c \
 	agents/cli/facts/pacemaker.c \
 	agents/cli/facts/private.h \
@@ -143,6 +144,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 	agents/cli/rules/rules.h \
 	agents/cli/rules/servers.c \
 	agents/cli/rules/services.c \
+	agents/cli/rules/synchronous.c \
 	agents/cli/rules/vrrp.c \
 	agents/cli/rules/writes.c \
 	agents/cli/text/format.c agents/cli/text/format.h \
@@ -311,6 +313,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/support/watch.c \
 	agents/cli/verbs/write_pause.c agents/cli/verbs/write_pause.h
 agents_cli_redis_selfcheck_SOURCES = agents/cli/redis-selfcheck.c \
+	agents/cli/selfcheck_gate.c agents/cli/selfcheck_gate.h \
 	agents/cli/selfcheck_settings.c agents/cli/selfcheck_settings.h \
 	agents/cli/support/dump.c agents/cli/support/progress.c agents/cli/support/scratch.c \
 	agents/cli/support/startable.c agents/cli/support/watch.c

@@ -5,6 +5,7 @@
  * with another release, so names and values must stay compatible. Steps that may hang come last,
  * because the program is killed after SELFCHECK_MS.
  */
+#include "cli/selfcheck_gate.h"
 #include "cli/selfcheck_settings.h"
 #include "cli/support/scratch.h"
 #include "cli/support/startable.h"
@@ -324,6 +325,8 @@ static void report_running_server(const struct redis_server *server)
     report_running_settings(client, deadline_in(RESPONSE_MS));
     report_drift(server, client, &info);
     print_owned("right", redis_missing_permission(server, deadline_in(RESPONSE_MS)));
+    if (server->params->synchronous && info.role != REDIS_ROLE_REPLICA)
+        report_direct_clients(server, client, deadline_in(RESPONSE_MS));
 }
 
 /* ---- redis.conf ---- */
@@ -557,6 +560,7 @@ static void report_redis(struct dump *dump)
     report_corosync();
     report_units();
     report_peers(server, &report);
+    report_gate_ports(&report, PEER_MS);
 }
 
 int main(int argc, char **argv)

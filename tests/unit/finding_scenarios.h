@@ -249,6 +249,34 @@ static void enable_heartbeats(uint32_t node_down_after_ms)
     report_everywhere("link-state=1");
 }
 
+static void enable_gates(void)
+{
+    facts.wants_synchronous = true;
+    for_each_node (node, &facts) {
+        node->redis.gate =
+            (struct gate_status){.state = GATE_STANDBY, .port = 16379, .required = 1};
+        node->uses_gate = true;
+    }
+    n2->redis.gate.state = GATE_OPEN;
+    n2->redis.gate.linked = 2;
+}
+
+static void remove_haproxy(void)
+{
+    facts.haproxy = (struct facts_clone){0};
+    set_all_haproxies("");
+    for_each_node (node, &facts)
+        node->uses_gate = false;
+}
+
+static void add_voter(const char *name)
+{
+    struct facts_node *node = &facts.nodes[facts.node_count++];
+
+    *node = (struct facts_node){.in_cib = true, .online = true};
+    snprintf(node->name, sizeof(node->name), "%s", name);
+}
+
 static void report_reason(const char *name, char *reason)
 {
     report(n3, text_format("%s=%s", name, text_own(reason)));
@@ -432,6 +460,47 @@ static void report_reason(const char *name, char *reason)
     X(replica_hangs, DEGRADED, "replica-unresponsive", n3->redis.is_hung = true) \
     X(second_primary, DEGRADED, "resource-unmanaged | unexpected-primary node=n3", \
       facts.managed = false; n3->redis.status = PROTOCOL_STATUS_PAUSED) \
+    X(synchronous_on, OK, "", \
+      enable_gates()) \
+    X(no_replica_confirms, DOWN, \
+      "synchronous-replicas-missing required=1 | redis-stopped | redis-stopped", \
+      enable_gates(); n2->redis.gate.linked = 0; stop_redis(n1); stop_redis(n3); \
+      fail_two_probes()) \
+    X(gate_stalled, DOWN, "synchronous-stalled port=6379", \
+      enable_gates(); n2->redis.gate.state = GATE_STALLED; fail_two_probes()) \
+    X(reply_held_long, DOWN, "synchronous-stalled", \
+      enable_gates(); n2->redis.gate.oldest_held_us = 2500000) \
+    X(reply_held_by_script, DOWN, "writes-rejected", \
+      enable_gates(); n2->redis.gate.oldest_held_us = 6000000; facts.write = WRITE_REJECTED) \
+    X(primary_gate_failed, DOWN, "gate-failed node=n2", \
+      enable_gates(); n2->redis.gate.state = GATE_FAILED; fail_two_probes()) \
+    X(replica_gate_failed, DEGRADED, "gate-failed node=n3 successors=n1", \
+      enable_gates(); n3->redis.gate.state = GATE_FAILED) \
+    X(gate_restarts, UNKNOWN, "gate-starting", \
+      enable_gates(); n2->redis.gate.state = GATE_STARTING) \
+    X(replica_not_queried, DEGRADED, "gate-query-failed", \
+      enable_gates(); n2->redis.gate.linked = 1; strcpy(n2->redis.gate.problem, "timeout")) \
+    X(gate_port_blocked, DOWN, "endpoint-unreachable gate_port=16379", \
+      enable_gates(); fail_two_probes()) \
+    X(synchronous_refused, DEGRADED, "synchronous-refused", \
+      enable_gates(); n2->redis.gate.state = GATE_REFUSED) \
+    X(gate_without_haproxy, DEGRADED, "synchronous-without-haproxy", \
+      enable_gates(); remove_haproxy(); n2->redis.gate.linked = 0) \
+    X(haproxy_bypasses_gate, DEGRADED, "synchronous-turning-on nodes=n3", \
+      enable_gates(); n3->bypasses_gate = true) \
+    X(replica_without_gate, DEGRADED, "synchronous-turning-on nodes=n1", \
+      enable_gates(); n1->redis.gate.state = GATE_OFF) \
+    X(gates_still_running, DEGRADED, "synchronous-turning-off", \
+      enable_gates(); facts.wants_synchronous = false) \
+    X(gate_status_stale, DEGRADED, "synchronous-unknown", \
+      enable_gates(); n2->redis.gate.age_ms = 5000) \
+    X(gate_seen_from_voter, OK, "watch-unavailable", \
+      enable_gates(); lose_watch()) \
+    X(no_replica_seen_from_voter, DOWN, \
+      "synchronous-replicas-missing | redis-stopped | redis-stopped | watch-unavailable", \
+      enable_gates(); lose_watch(); stop_redis(n1); stop_redis(n3)) \
+    X(synchronous_failover, OK, "recent-failover counts_unacknowledged=yes", \
+      enable_gates(); add_promotion(REDIS_CAUSE_CRASHED, 2001, -1, 0)) \
     X(link_down, DEGRADED, "replica-link-down address=192.0.2.12:6379", \
       n3->redis.status = PROTOCOL_STATUS_DISCONNECTED) \
     X(local_link_down, DEGRADED, "replica-link-down node=n1", \
@@ -687,6 +756,16 @@ static void report_reason(const char *name, char *reason)
     X(device_stopped, OK, "fence-device-stopped device=pdu", \
       strlist_add(&facts.config.stopped_devices, xstrdup("pdu"))) \
     X(only_ipmi, OK, "fencing-shares-power", facts.config.onboard_device_count = 1) \
+    X(direct_clients, OK, "gate-bypassed count=2 addresses=::1 | sentinel-bypasses-gate", \
+      enable_gates(); report(n2, "direct.count=2\ndirect.addresses=::1")) \
+    X(clients_not_listed, OK, "gate-bypass-unknown | sentinel-bypasses-gate", \
+      enable_gates()) \
+    X(gate_firewalled, OK, "gate-unreachable peer=n3 port=16379 | sentinel-bypasses-gate", \
+      enable_gates(); report(n2, "direct.count=0\ngate-unreachable=n3 16379")) \
+    X(gates_and_one_voter, OK, "sentinel-bypasses-gate", \
+      enable_gates(); report(n2, "direct.count=0\ngate-unreachable="); add_voter("n4")) \
+    X(gates_and_two_voters, OK, "sentinel-bypasses-gate | synchronous-minority copies=2", \
+      enable_gates(); report(n2, "direct.count=0"); add_voter("n4"); add_voter("n5")) \
     X(heartbeats_work, OK, "", enable_heartbeats(0); n1->redis.peer.longest_silence_ms = 150) \
     X(short_silence, OK, "longest-silence safe=600 is_too_short=", \
       enable_heartbeats(1000); n1->redis.peer.longest_silence_ms = 150) \

@@ -369,6 +369,21 @@ static void metrics_keep_their_names(void **unused)
         assert_contains(render(print_one_resource_metrics), parts[i]);
 }
 
+static void synchronous_mode_is_shown_as_on_only_if_it_is(void **unused)
+{
+    evaluate(synchronous_on);
+    n2->redis.gate.held_us = 1500000;
+    assert_contains(render(print_json), "\"synchronous\": true");
+    assert_contains(render(print_one_resource_metrics),
+                    "redis_ha_gate_held_seconds_total{resource=\"redis\",node=\"n2\"} 1.5\n");
+    evaluate(haproxy_bypasses_gate);
+    assert_contains(render(print_json), "\"synchronous\": false");
+    evaluate(gate_status_stale);
+    assert_contains(render(print_json), "\"synchronous\": null");
+    assert_null(strstr(render(print_one_resource_metrics), "\nredis_ha_synchronous"));
+    assert_null(strstr(render(print_one_resource_metrics), "\nredis_ha_gate"));
+}
+
 /* Prometheus's text format has no escape for a control character, and no null. */
 static void the_metrics_of_each_scenario_can_be_parsed(void **unused)
 {
@@ -397,6 +412,7 @@ int main(void)
         cmocka_unit_test(each_form_of_maintenance_warns_against_stopping_corosync),
         cmocka_unit_test(json_keeps_its_keys),
         cmocka_unit_test(metrics_keep_their_names),
+        cmocka_unit_test(synchronous_mode_is_shown_as_on_only_if_it_is),
         cmocka_unit_test(the_metrics_of_each_scenario_can_be_parsed),
     };
 

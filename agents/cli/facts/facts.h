@@ -57,6 +57,8 @@ struct facts_node {
     char sentinel_primary[REPORT_NAME_SIZE]; /* The node that its Sentinel announces. */
     struct facts_failure redis_failure;
     struct facts_service sentinel, haproxy;
+    bool uses_gate;     /* An HAProxy on this node sends all writes through redis-gate. */
+    bool bypasses_gate; /* An HAProxy of this Redis runs here, and does not report that. */
 
     struct strlist selfcheck; /* The NAME=VALUE lines of redis-selfcheck; empty without a reply. */
 };
@@ -159,6 +161,7 @@ struct facts {
     bool has_dc, quorate, maintenance_mode, fencing_disabled;
     bool managed, disabled;                      /* The state of the Redis resource. */
     bool requires_quorum;                        /* Its failover does not wait for fencing. */
+    bool wants_synchronous;                      /* It has synchronous=true. */
     char maintenance_resource[REPORT_NAME_SIZE]; /* Redis or its HAProxy, if in maintenance. */
     char blocked_node[REPORT_NAME_SIZE];         /* Where on-fail=block leaves a failed primary. */
     char locked_by[REPORT_NAME_SIZE];            /* The node that holds the maintenance lock. */
@@ -234,6 +237,35 @@ int64_t facts_selfcheck_number(const struct facts_node *node, const char *name);
 
 /* Frees the lists in the facts, but not the struct itself. */
 void facts_clear(struct facts *facts);
+
+/* ---- synchronous.c: the state of synchronous mode ---- */
+
+enum synchronous_state {
+    SYNCHRONOUS_OFF,
+    SYNCHRONOUS_ON,
+    SYNCHRONOUS_BLOCKED, /* No write is acknowledged, for lack of a primary, a gate or replicas. */
+    SYNCHRONOUS_TURNING_ON,
+    SYNCHRONOUS_TURNING_OFF,
+    SYNCHRONOUS_REFUSED,
+    SYNCHRONOUS_NO_HAPROXY,
+    SYNCHRONOUS_UNKNOWN,
+};
+
+/* The keyword of each state. These are values of the JSON. */
+extern const char *const synchronous_state_names[];
+
+enum synchronous_state facts_synchronous(const struct facts *facts);
+/* Returns the status of a node's gate, or NULL if `node` is NULL or has no recent one. */
+const struct gate_status *facts_gate(const struct facts_node *node);
+/* Returns the status of the primary's gate if its figures are valid, and otherwise NULL. */
+const struct gate_status *facts_active_gate(const struct facts *facts);
+/* Returns true if the primary's gate lacks replicas, or has held a reply for seconds. */
+bool facts_gate_is_waiting(const struct facts *facts);
+/* Returns true if Pacemaker shows that no HAProxy could send clients to the gate. */
+bool facts_lack_haproxy(const struct facts *facts);
+/* These return true if the node's server or its HAProxy has the mode on, or has it off. */
+bool facts_node_is_synchronous(const struct facts *facts, const struct facts_node *node);
+bool facts_node_is_asynchronous(const struct facts *facts, const struct facts_node *node);
 
 /* ---- gather.c: queries the sources ---- */
 

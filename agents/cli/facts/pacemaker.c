@@ -265,6 +265,48 @@ static void read_nodes(const struct reader *reader)
     }
 }
 
+/* ---- Synchronous mode ---- */
+
+/* Takes the ID of an HAProxy, and that of a Redis resource. */
+#define NODES_USING_GATE                                                                           \
+    STATUS "/node_attributes/node[attribute[@name='%s-synchronous']"                               \
+           "[contains(concat(' ', @value, ' '), ' %s ')]]/@name"
+
+/* An HAProxy that routes to several Redis resources is recognized only by its attribute. */
+static void read_gate_routing(const struct reader *reader, const char *haproxy)
+{
+    struct facts *facts = reader->facts;
+    cleanup_strlist struct strlist routed =
+        cluster_status_all(reader->cluster, NODES_USING_GATE, haproxy, facts->resource);
+
+    if (!routed.count && !str_eq(haproxy, facts->haproxy.id))
+        return;
+    for_each_node (node, facts) {
+        /* The attribute covers the time in which Pacemaker probes its resources again. */
+        const char *status = xpath_text(reader->cluster, ATTRIBUTE, node->name, haproxy, "-status");
+        bool is_running =
+            str_eq(status, "up") || is_active_on(reader->cluster, haproxy, node->name);
+
+        if (!node->online || !is_running)
+            continue;
+        if (strlist_contains(&routed, node->name))
+            node->uses_gate = true;
+        else
+            node->bypasses_gate = true;
+    }
+}
+
+static void read_synchronous(const struct reader *reader)
+{
+    struct facts *facts = reader->facts;
+    cleanup_strlist struct strlist ids =
+        cluster_status_all(reader->cluster, OUR_PRIMITIVES "/@id", "haproxy");
+
+    facts->wants_synchronous = pacemaker_is_synchronous(reader->cluster, facts->resource);
+    for (size_t i = 0; i < ids.count; i++)
+        read_gate_routing(reader, ids.item[i]);
+}
+
 /* ---- Client endpoints ---- */
 
 static void read_endpoint_failure(const struct reader *reader, struct facts_endpoint *endpoint)
@@ -522,6 +564,7 @@ void pacemaker_add_facts(const struct cluster_status *cluster, struct facts *fac
     read_maintenance_lock(cluster, facts);
     read_last_backup(cluster, facts);
     read_nodes(&reader);
+    read_synchronous(&reader);
     read_endpoints(&reader, facts->resource, true);
     read_endpoints(&reader, facts->haproxy.id, false);
     read_stopped_read_only_ip(&reader);

@@ -89,6 +89,18 @@ static void print_nodes(FILE *out, const struct facts *facts)
     fputc(']', out);
 }
 
+static void print_synchronous(FILE *out, const struct facts *facts)
+{
+    enum synchronous_state state = facts_synchronous(facts);
+    const struct gate_status *gate = facts_active_gate(facts);
+    const char *is_on = state == SYNCHRONOUS_ON ? "true" : "false";
+
+    fprintf(out, ", \"synchronous\": %s", state == SYNCHRONOUS_UNKNOWN ? "null" : is_on);
+    print_json_text(out, ", \"synchronous_state\": ", synchronous_state_names[state]);
+    print_json_number(out, ", \"replicas_required\": ", gate ? (int64_t)gate->required : -1);
+    print_json_number(out, ", \"replicas_confirming\": ", gate ? (int64_t)gate->linked : -1);
+}
+
 static void print_findings(FILE *out, const struct view *view)
 {
     fputs(", \"findings\": [", out);
@@ -120,6 +132,7 @@ void print_json(FILE *out, const struct view *view)
     print_json_text(out, "{\"resource\": ", facts->resource);
     print_json_text(out, ", \"state\": ", states[findings_state(view->findings)]);
     print_json_text(out, ", \"says\": ", status_headline(view));
+    print_synchronous(out, facts);
     print_json_text(out, ", \"primary\": ", primary ? primary->name : NULL);
     print_json_number(out, ", \"replicas_linked\": ", (int64_t)facts_count_linked(facts));
     print_json_text(out, ", \"writes_off_since\": ", format_utc(view->findings->down_since_s));

@@ -98,6 +98,50 @@ static double certificate_expiry_s(const struct view *view)
     return if_known(view->facts->report.certificate_s, (double)view->facts->report.certificate_s);
 }
 
+static double is_synchronous(const struct view *view)
+{
+    enum synchronous_state mode = facts_synchronous(view->facts);
+
+    return if_known(mode != SYNCHRONOUS_UNKNOWN, mode == SYNCHRONOUS_ON);
+}
+
+/* ---- One sample for the primary's gate ---- */
+
+static double required_replicas(const struct gate_status *gate)
+{
+    return gate->required;
+}
+
+static double confirming_replicas(const struct gate_status *gate)
+{
+    return gate->linked;
+}
+
+static double gate_clients(const struct gate_status *gate)
+{
+    return gate->clients;
+}
+
+static double oldest_held_s(const struct gate_status *gate)
+{
+    return (double)gate->oldest_held_us / 1e6;
+}
+
+static double holds(const struct gate_status *gate)
+{
+    return (double)gate->holds;
+}
+
+static double held_s(const struct gate_status *gate)
+{
+    return (double)gate->held_us / 1e6;
+}
+
+static double unanswered(const struct gate_status *gate)
+{
+    return (double)gate->unanswered;
+}
+
 /* ---- One sample per node ---- */
 
 static double is_primary(const struct facts *facts, const struct facts_node *node)
@@ -183,6 +227,7 @@ static const struct metric {
     bool is_counter;
     double (*of_resource)(const struct view *view);
     double (*of_node)(const struct facts *facts, const struct facts_node *node);
+    double (*of_gate)(const struct gate_status *gate);
     void (*print)(FILE *out, const char *name, const struct view *view);
 } metrics[] = {
     {"redis_ha_state", "Whether clients can write (0 OK, 1 degraded, 2 down, 3 unknown).",
@@ -207,6 +252,23 @@ static const struct metric {
     {"redis_ha_certificate_end_time_seconds",
      "Unix time at which the local server's certificate expires.",
      .of_resource = certificate_expiry_s},
+    {"redis_ha_synchronous", "Whether synchronous mode is on and confirms writes.",
+     .of_resource = is_synchronous},
+    {"redis_ha_gate_required_replicas", "Replicas that must confirm a write.",
+     .of_gate = required_replicas},
+    {"redis_ha_gate_confirming_replicas", "Replicas that can confirm a write.",
+     .of_gate = confirming_replicas},
+    {"redis_ha_gate_clients", "Connections through the primary's gate.", .of_gate = gate_clients},
+    {"redis_ha_gate_oldest_held_seconds", "Age of the oldest held reply, or 0 if none is held.",
+     .of_gate = oldest_held_s},
+    {"redis_ha_gate_holds_total",
+     "Holds that were released. Replies that were read together are one hold.", .is_counter = true,
+     .of_gate = holds},
+    {"redis_ha_gate_held_seconds_total",
+     "Duration of all released holds, which is the added latency.", .is_counter = true,
+     .of_gate = held_s},
+    {"redis_ha_gate_unanswered_total", "Connections that were closed while a reply was held.",
+     .is_counter = true, .of_gate = unanswered},
     {"redis_ha_primary", "Whether this node is the primary.", .of_node = is_primary},
     {"redis_ha_replica_linked", "Whether this replica is connected to the primary.",
      .of_node = is_linked},
@@ -247,6 +309,16 @@ static void print_node_samples(FILE *out, const struct metric *metric, const str
     }
 }
 
+/* Each gate has counters of its own, so the label makes a new primary start a new series. */
+static void print_gate_sample(FILE *out, const struct metric *metric, const struct facts *facts)
+{
+    const struct gate_status *gate = facts_active_gate(facts);
+
+    if (gate)
+        fprintf(out, "%s{resource=\"%s\",node=\"%s\"} %.15g\n", metric->name, facts->resource,
+                facts_primary(facts)->name, metric->of_gate(gate));
+}
+
 void print_metrics(FILE *out, const struct view *views, size_t count)
 {
     for (const struct metric *metric = metrics; metric < metrics + ARRAY_SIZE(metrics); metric++) {
@@ -257,6 +329,8 @@ void print_metrics(FILE *out, const struct view *views, size_t count)
                 print_resource_sample(out, metric, view);
             else if (metric->of_node)
                 print_node_samples(out, metric, view->facts);
+            else if (metric->of_gate)
+                print_gate_sample(out, metric, view->facts);
             else
                 metric->print(out, metric->name, view);
         }

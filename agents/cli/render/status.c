@@ -158,6 +158,21 @@ static void add_vrrp_holders(const struct facts *facts, struct strlist *lines)
     }
 }
 
+/* The states that are not mentioned here have a finding. */
+static void add_synchronous_mode(const struct facts *facts, struct strlist *lines)
+{
+    enum synchronous_state state = facts_synchronous(facts);
+
+    if (state == SYNCHRONOUS_ON)
+        strlist_add(
+            lines,
+            xasprintf("Synchronous mode is on: replies wait until %u servers have the write.",
+                      facts_active_gate(facts)->required + 1));
+    else if (facts->wants_synchronous && facts->watch != FACTS_RESPONDED)
+        strlist_add(lines,
+                    xstrdup("Synchronous mode is configured, but this node cannot verify it."));
+}
+
 static void print_summary(FILE *out, const struct view *view)
 {
     const struct facts *facts = view->facts;
@@ -170,6 +185,7 @@ static void print_summary(FILE *out, const struct view *view)
         add_healthy_summary(facts, &lines);
     else
         add_vrrp_holders(facts, &lines);
+    add_synchronous_mode(facts, &lines);
     if (last->when_s && !find_recent_failover(view->findings))
         strlist_add(&lines,
                     xasprintf("Last change: %s, %s, %s.", format_time(last->when_s, facts->now_s),

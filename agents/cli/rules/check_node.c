@@ -310,6 +310,7 @@ const struct node_check node_checks[] = {
     {"Redis would start again", check_start, "start"},
     {"no other Redis uses the same log or pid file", check_shared_files, "shared"},
     {"Redis could replicate from every other node", check_peers, "port"},
+    {"the gates of the other nodes are reachable", check_gate_ports, "gate-unreachable"},
     {"writes continue after a single failure", check_min_replicas, "min-replicas"},
     {"Redis persists its data", check_persistence, "saves"},
     {"a save fits in the stop timeout", check_save, "end"},

@@ -100,7 +100,7 @@ static bool can_take_over(const struct facts *facts, const struct facts_node *no
 {
     bool is_eligible = !node->in_report || node->redis.priority > 0;
 
-    if (node->redis.comparison.has_rejected_writes)
+    if (node->redis.comparison.has_rejected_writes || node->redis.gate.state == GATE_FAILED)
         return false;
     return node != facts_primary(facts) && facts_is_replicating(node) && is_eligible;
 }
@@ -128,6 +128,7 @@ void set_context(const struct facts *facts, struct findings *findings)
 {
     const struct facts_node *primary = facts_active_primary(facts);
     size_t replicas = facts_count_replicas(facts);
+    const struct gate_status *gate = facts_lack_haproxy(facts) ? NULL : facts_active_gate(facts);
 
     set(findings, "resource", facts->resource);
     set(findings, "selector", facts->is_one_of_several ? facts->resource : "");
@@ -139,6 +140,7 @@ void set_context(const struct facts *facts, struct findings *findings)
     set(findings, "primary", primary ? primary->name : "");
     set(findings, "linked", format_integer((int64_t)facts_count_linked(facts)));
     set(findings, "replicas", replicas ? format_integer((int64_t)replicas) : "");
+    set(findings, "gate_port", gate ? format_integer(gate->port) : "");
     if (primary) {
         const char *successors =
             is_failover_possible(facts) ? list_nodes(facts, can_take_over) : "";

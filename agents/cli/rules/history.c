@@ -107,6 +107,8 @@ static void report_promotion(const struct facts *facts, const struct report_prom
     finding_set(finding, "backup", backup, "is_resolved", finding_flag(is_resolved));
     if (last->downtime_ms)
         finding_set(finding, "downtime", format_downtime(last));
+    if (is_failover(last) && last->lost != 0 && facts_synchronous(facts) == SYNCHRONOUS_ON)
+        finding_set(finding, "counts_unacknowledged", finding_flag(true));
     describe_loss(finding, facts, last);
 }
 

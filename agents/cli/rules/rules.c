@@ -16,6 +16,8 @@ static rule_fn *const cluster_rules[] = {
     rule_constraints,
     rule_voters,
     rule_writes,
+    rule_primary_gate,
+    rule_synchronous,
     rule_haproxy_available,
     rule_haproxy_routing,
     rule_endpoints,
@@ -27,7 +29,7 @@ static rule_fn *const cluster_rules[] = {
 
 static node_rule_fn *const node_rules[] = {
     rule_server_absent, rule_replication, rule_lag,     rule_server_degraded, rule_acl,
-    rule_config_drift,  rule_differences, rule_haproxy, rule_sentinel,
+    rule_config_drift,  rule_differences, rule_haproxy, rule_sentinel,        rule_replica_gate,
 };
 
 /* These depend on whether anything else was found. */

@@ -175,7 +175,7 @@ const char *format_cause(const struct report_promotion *promotion)
         [REDIS_CAUSE_FORCED] = "forced by an operator",
         [REDIS_CAUSE_STAYED] = "the primary resumed after the other nodes had declared it failed",
         [REDIS_CAUSE_FULL] =
-            "Redis on %s refused writes because its disk was full or it reached maxmemory",
+            "%s could not accept writes (full disk, maxmemory, or a failed redis-gate)",
         [REDIS_CAUSE_DETACHED] = "%s was partitioned or demoted",
         [REDIS_CAUSE_UNREACHABLE] = "%s was unreachable for clients",
         [REDIS_CAUSE_KILLED] = "Redis on %s was killed because its writes could not be paused",

@@ -21,6 +21,7 @@
 #define SETTLE_MS           10000 /* Sentinels and HAProxies need a moment after the last restart. */
 #define FAILOVER_MS         20000 /* A failed run waits this long for a failover before it reports. */
 #define PROBE_MS            2000 /* A healthy primary may pause this long, for example to fork. */
+#define GATE_MS             5000
 #define POLL_MS             100
 #define SWITCHOVER_ATTEMPTS 3
 
@@ -262,6 +263,36 @@ static bool verify_can_save(struct restart *run, const char *name)
     return fail(run, "a server may be unable to save its dataset, so no further one was stopped.");
 }
 
+/* Returns false if synchronous mode needs this server in order to confirm writes. */
+static bool is_dispensable(const struct report *report, const char *name)
+{
+    const struct report_node *primary = report_find(report, report->primary);
+    const struct report_node *node = report_find(report, name);
+
+    if (!primary || !node || primary->gate.state != GATE_OPEN)
+        return true;
+    if (node != primary && !cli_is_replicating(report, node))
+        return true;
+    return primary->gate.linked > primary->gate.required;
+}
+
+/* The gate needs a moment to count a replica that has just been restarted. */
+static bool verify_dispensable(struct restart *run, const char *name)
+{
+    struct report *report = &run->lock.report;
+    const char *id = text_format("%s", shell_quoted(report->resource));
+
+    if (is_dispensable(report, name) || cli_wait(report, GATE_MS, name, is_dispensable))
+        return true;
+    return fail(
+        run, text_format(
+                 "without %s, too few replicas would confirm writes. Bring the other servers back "
+                 "first, or turn synchronous mode off:\n%s",
+                 name,
+                 for_default_tool(text_format("pcs resource update %s synchronous=false", id),
+                                  text_format("crm resource param %s set synchronous false", id))));
+}
+
 /*
  * Checks that the node is online and its server has stopped. A server also disappears from
  * Pacemaker's status if its node is partitioned and still runs it.
@@ -432,6 +463,8 @@ static bool restart_all(struct restart *run)
         name = text_format("%s", next->name); /* The next report overwrites `next`. */
         is_primary = str_eq(name, run->lock.report.primary);
 
+        if (!verify_dispensable(run, name))
+            return false;
         /* A switchover must not promote a server that cannot save, so all nodes count then. */
         if (!verify_can_save(run, is_primary ? NULL : name))
             return false;

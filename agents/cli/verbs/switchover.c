@@ -52,7 +52,7 @@ static bool is_connected_replica(const struct report_node *node)
 
 static bool is_eligible(const struct report_node *node)
 {
-    return is_connected_replica(node) && node->priority != 0;
+    return is_connected_replica(node) && node->priority != 0 && node->gate.state != GATE_FAILED;
 }
 
 static const struct replica_lag *lag_of(const struct switchover *run,
@@ -124,6 +124,10 @@ static int refuse_target(const struct switchover *run, const struct report_node 
 
     if (node->presence == REPORT_PRESENT && node->priority == 0)
         return cli_refuse("%s has `replica-priority 0`, so it is never promoted.", node->name);
+    if (is_connected_replica(node) && node->gate.state == GATE_FAILED)
+        return cli_refuse(
+            "redis-gate on %s has failed, so clients could not write there. See redis-ha status.",
+            node->name);
     if (node->since_s)
         since = text_format(" (since %s)", format_time(node->since_s, (uint64_t)time(NULL)));
     if (best)

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Reports whether synchronous mode is in effect, whether it keeps clients from writing, and what it
+ * does not cover. Our test write goes to the server's own port, so it says nothing about the gate.
+ */
+#include "cli/rules/private.h"
+
+/* ---- The current state ---- */
+
+/* The primary and this many replicas are a majority of the servers. */
+static size_t required_replicas(const struct facts *facts)
+{
+    const struct gate_status *gate = facts_active_gate(facts);
+
+    return gate ? gate->required : (facts_count_replicas(facts) + 1) / 2;
+}
+
+static bool uses_gate(const struct facts *facts, const struct facts_node *node)
+{
+    return node->uses_gate;
+}
+
+static void report_missing_replicas(const struct facts *facts, size_t confirming,
+                                    const char *problem, struct findings *findings)
+{
+    findings_add(findings, FINDING_SYNCHRONOUS_REPLICAS_MISSING, facts_primary(facts)->name,
+                 "confirming", format_integer((int64_t)confirming), "required",
+                 format_integer((int64_t)required_replicas(facts)), "problem", problem);
+}
+
+static struct finding *report_failed_gate(const struct facts_node *node, struct findings *findings)
+{
+    return findings_add(findings, FINDING_GATE_FAILED, node->name, "problem",
+                        node->redis.gate.problem);
+}
+
+void rule_primary_gate(const struct facts *facts, struct findings *findings)
+{
+    const struct facts_node *primary = facts_active_primary(facts);
+    const struct gate_status *gate = facts_gate(primary);
+    /* A paused or busy primary also makes the gate wait, and is the better explanation. */
+    bool is_explained = findings_state(findings) == SERVICE_DOWN;
+
+    if (!primary || primary->redis.is_hung)
+        return;
+    if (!gate) {
+        if (*list_nodes(facts, uses_gate) && facts_count_linked(facts) < required_replicas(facts))
+            report_missing_replicas(facts, facts_count_linked(facts), NULL, findings);
+        return;
+    }
+    if (gate->state == GATE_OFF || gate->state == GATE_REFUSED || facts_lack_haproxy(facts))
+        return;
+    if (gate->state == GATE_FAILED)
+        finding_escalate(report_failed_gate(primary, findings), SERVICE_DOWN);
+    else if (facts_active_gate(facts) && gate->linked < gate->required)
+        report_missing_replicas(facts, gate->linked, gate->problem, findings);
+    else if (!is_explained && facts_gate_is_waiting(facts))
+        findings_add(findings, FINDING_SYNCHRONOUS_STALLED, primary->name, "host",
+                     primary->redis.host, "port", format_integer(primary->redis.port));
+    else if (!is_explained && gate->state != GATE_OPEN)
+        findings_add(findings, FINDING_GATE_STARTING, primary->name);
+}
+
+void rule_replica_gate(const struct facts *facts, const struct facts_node *node,
+                       struct findings *findings)
+{
+    const struct gate_status *gate = facts_gate(node);
+
+    /* A gate also fails when its server does, which other rules report. */
+    if (gate && gate->state == GATE_FAILED && facts_is_replicating(node))
+        report_failed_gate(node, findings);
+}
+
+/* A replica that the gate cannot query looks healthy, but confirms nothing. */
+static void report_unqueried_replica(const struct facts *facts, struct findings *findings)
+{
+    const struct gate_status *gate = facts_active_gate(facts);
+
+    if (*gate->problem && gate->linked < facts_count_linked(facts))
+        findings_add(findings, FINDING_GATE_QUERY_FAILED, facts_primary(facts)->name, "problem",
+                     gate->problem);
+}
+
+void rule_synchronous(const struct facts *facts, struct findings *findings)
+{
+    if (!facts_active_primary(facts))
+        return;
+    switch (facts_synchronous(facts)) {
+    case SYNCHRONOUS_ON:
+        report_unqueried_replica(facts, findings);
+        break;
+    case SYNCHRONOUS_TURNING_ON:
+        findings_add(findings, FINDING_SYNCHRONOUS_TURNING_ON, NULL, "nodes",
+                     list_nodes(facts, facts_node_is_asynchronous));
+        break;
+    case SYNCHRONOUS_TURNING_OFF:
+        findings_add(findings, FINDING_SYNCHRONOUS_TURNING_OFF, NULL, "nodes",
+                     list_nodes(facts, facts_node_is_synchronous));
+        break;
+    case SYNCHRONOUS_REFUSED:
+        findings_add(findings, FINDING_SYNCHRONOUS_REFUSED, NULL);
+        break;
+    case SYNCHRONOUS_NO_HAPROXY:
+        findings_add(findings, FINDING_SYNCHRONOUS_WITHOUT_HAPROXY, NULL);
+        break;
+    case SYNCHRONOUS_UNKNOWN:
+        /* A voter never knows the state, and rule_local_view() says so. */
+        if (facts->watch == FACTS_RESPONDED)
+            findings_add(findings, FINDING_SYNCHRONOUS_UNKNOWN, NULL);
+        break;
+    case SYNCHRONOUS_OFF:
+    case SYNCHRONOUS_BLOCKED:
+        break;
+    }
+}
+
+/* ---- The next failure ---- */
+
+bool has_synchronous_primary(const struct facts *facts)
+{
+    bool is_refused = facts_synchronous(facts) == SYNCHRONOUS_REFUSED;
+
+    return facts->wants_synchronous && !is_refused && facts_active_primary(facts);
+}
+
+void check_direct_clients(const struct facts *facts, struct findings *findings)
+{
+    const struct facts_node *primary = facts_primary(facts);
+    int64_t count = facts_selfcheck_number(primary, "direct.count");
+
+    if (count < 0)
+        findings_add(findings, FINDING_GATE_BYPASS_UNKNOWN, primary->name);
+    else if (count > 0)
+        findings_add(findings, FINDING_GATE_BYPASSED, primary->name, "count", format_integer(count),
+                     "addresses", facts_selfcheck(primary, "direct.addresses"));
+}
+
+void check_sentinel_bypass(const struct facts *facts, struct findings *findings)
+{
+    if (*facts->sentinel.id && !facts->sentinel.disabled)
+        findings_add(findings, FINDING_SENTINEL_BYPASSES_GATE, NULL);
+}
+
+/* Reports a layout in which the nodes that need not have a write are a quorum by themselves. */
+void check_synchronous_layout(const struct facts *facts, struct findings *findings)
+{
+    const struct report_heartbeats *quorum = &facts->report.heartbeats;
+    bool half_is_quorum = quorum->is_known && !quorum->needs_majority;
+    size_t smallest_quorum =
+        half_is_quorum ? (facts->node_count + 1) / 2 : facts->node_count / 2 + 1;
+    size_t copies = required_replicas(facts) + 1;
+
+    if (copies + smallest_quorum <= facts->node_count)
+        findings_add(findings, FINDING_SYNCHRONOUS_MINORITY, NULL, "copies",
+                     format_integer((int64_t)copies), "count",
+                     format_integer((int64_t)facts->node_count));
+}
+
+void check_gate_ports(const struct facts *facts, const struct facts_node *node,
+                      struct findings *findings)
+{
+    char peer[REPORT_NAME_SIZE];
+    int port;
+
+    if (sscanf(facts_selfcheck(node, "gate-unreachable"), "%63s %5d", peer, &port) == 2)
+        findings_add(findings, FINDING_GATE_UNREACHABLE, node->name, "peer", peer, "port",
+                     format_integer(port));
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * In CLIENT LIST, the gate's connections look like those of any local client. They are recognized
+ * by the user that owns the socket. The cluster's other connections are recognized by their last
+ * command, because they have no name and may come from any address of any node.
+ */
+#include "cli/selfcheck_gate.h"
+
+#include "cli/text/format.h"
+#include "lib/base/util.h"
+#include "lib/process/sockets.h"
+#include <arpa/inet.h>
+#include <errno.h>
+#include <linux/inet_diag.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <string.h>
+
+#define ADDRESSES_MAX 10
+
+/* ---- Clients that bypass the gate ---- */
+
+/* The local connections to the server that are not the gate's. */
+struct local_clients {
+    int server_port;
+    uid_t gate_user;
+    bool has_port[UINT16_MAX + 1];
+};
+
+static void add_local_client(void *data, const struct inet_diag_msg *entry)
+{
+    struct local_clients *local = data;
+
+    if (ntohs(entry->id.idiag_dport) == local->server_port && entry->idiag_uid != local->gate_user)
+        local->has_port[ntohs(entry->id.idiag_sport)] = true;
+}
+
+static int find_local_clients(const struct redis_server *server, struct local_clients *local)
+{
+    local->server_port = server->port;
+    local->gate_user = server->privileges.uid ? server->privileges.uid : NOBODY_ID;
+    /* This fails on a kernel without IPv6. */
+    (void)tcp_sockets_visit(AF_INET6, 1 << TCP_ESTABLISHED, 0, add_local_client, local);
+    return tcp_sockets_visit(AF_INET, 1 << TCP_ESTABLISHED, 0, add_local_client, local);
+}
+
+/* Returns a field of a line of CLIENT LIST, without a subcommand, or "" if it is missing. */
+static const char *client_field(const char *line, const char *name)
+{
+    const char *value = strstr(line, text_format(" %s=", name));
+
+    if (!value)
+        return "";
+    value = strchr(value, '=') + 1;
+    return text_format("%.*s", (int)strcspn(value, " |"), value);
+}
+
+/* Returns true if the connection may be that of a helper daemon, Sentinel or health check. */
+static bool may_be_ours(const char *line)
+{
+    static const char *const commands[] = {
+        "NULL",  "acl",  "auth",  "client", "config",   "hello",     "info", "module",
+        "multi", "ping", "psync", "quit",   "replconf", "replicaof", "role", "setrange"};
+    const char *command = client_field(line, "cmd");
+
+    for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
+        if (str_eq(command, commands[i]))
+            return true;
+    }
+    return str_starts(client_field(line, "name"), "sentinel-");
+}
+
+/* Returns true if both ends of the connection have the same IP address, as the gate's do. */
+static bool is_from_own_address(const char *line)
+{
+    const char *address = client_field(line, "addr"), *colon = strrchr(address, ':');
+
+    return colon &&
+           strncmp(address, client_field(line, "laddr"), (size_t)(colon - address) + 1) == 0;
+}
+
+/* Returns the address of the client in this line, or NULL unless it bypasses the gate. */
+static const char *direct_address(const char *line, const struct local_clients *local)
+{
+    const char *address = client_field(line, "addr");
+    char host[INET6_ADDRSTRLEN];
+    uint16_t port;
+
+    if (!*address || may_be_ours(line))
+        return NULL;
+    if (strchr(client_field(line, "flags"), 'U'))
+        return "the Unix socket";
+    if (sscanf(address, *address == '[' ? "[%45[0-9a-f:.]]:%hu" : "%45[0-9.]:%hu", host, &port) !=
+        2)
+        return "an unknown address";
+    if (is_from_own_address(line) && !local->has_port[port])
+        return NULL;
+    return text_format("%s", host);
+}
+
+void report_direct_clients(const struct redis_server *server, struct redis_client *client,
+                           struct deadline deadline)
+{
+    cleanup_free struct local_clients *local = xcalloc(1, sizeof(*local));
+    cleanup_strlist struct strlist reply = {0}, addresses = {0};
+    size_t count = 0;
+
+    if (redis_command_args(client, deadline, &reply, "CLIENT", "LIST", "TYPE", "normal") < 0)
+        return;
+    if (find_local_clients(server, local) < 0)
+        return;
+    for (char *rest = reply.item[0], *line; (line = strsep(&rest, "\n"));) {
+        const char *address = direct_address(line, local);
+
+        if (!address)
+            continue;
+        count++;
+        if (addresses.count <= ADDRESSES_MAX && !strlist_contains(&addresses, address))
+            strlist_add(&addresses, xstrdup(addresses.count < ADDRESSES_MAX ? address : "others"));
+    }
+    printf("direct.addresses=%s\ndirect.count=%zu\n",
+           text_own(strlist_join((const char *const *)addresses.item, ", ", " and ")), count);
+}
+
+/* ---- The gates of the other nodes ---- */
+
+/* Nothing is sent, because a gate may hold the reply or reset the connection. */
+static bool accepts_connection(const char *host, int port, int timeout_ms)
+{
+    cleanup_close int fd = fd_tcp_connect(host, port, true);
+    socklen_t size = sizeof(int);
+    int error;
+
+    if (fd < 0 || fd_wait(fd, POLLOUT, deadline_in(timeout_ms)) < 0)
+        return false;
+    if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) < 0)
+        return false;
+    return !error || error == ECONNRESET || error == EPIPE;
+}
+
+void report_gate_ports(const struct report *report, int timeout_ms)
+{
+    bool has_tested = false;
+
+    for_each_node (peer, report) {
+        bool is_running = peer->gate.state == GATE_STANDBY || peer->gate.state == GATE_OPEN;
+
+        if (peer->presence != REPORT_PRESENT || !is_running || str_eq(peer->name, report->node))
+            continue;
+        if (!accepts_connection(peer->host, peer->gate.port, timeout_ms)) {
+            printf("gate-unreachable=%s %d\n", peer->name, peer->gate.port);
+            return;
+        }
+        has_tested = true;
+    }
+    if (has_tested)
+        puts("gate-unreachable=");
+}

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The part of redis-selfcheck for synchronous mode. cli/rules/synchronous.c evaluates its facts.
+ */
+#ifndef RHA_CLI_SELFCHECK_GATE_H
+#define RHA_CLI_SELFCHECK_GATE_H
+
+#include "common/redis/report.h"
+#include "common/redis/server.h"
+
+/* Prints the number and the addresses of the clients that bypass the gate, unless that is unknown.
+ */
+void report_direct_clients(const struct redis_server *server, struct redis_client *client,
+                           struct deadline deadline);
+
+/* Prints the first other node whose running gate accepts no connection within the timeout. */
+void report_gate_ports(const struct report *report, int timeout_ms);
+
+#endif
