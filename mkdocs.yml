@@ -56,6 +56,7 @@ nav:
       - Deploy:
           - how-to/setup.md
           - how-to/clients.md
+          - how-to/synchronous.md
           - how-to/fencing.md
           - how-to/virtual-ip.md
           - how-to/sizing.md
@@ -116,6 +117,7 @@ nav:
       - dev/protocol.md
       - dev/holding.md
       - dev/vrrp.md
+      - dev/synchronous.md
       - dev/bench.md
       - dev/applications.md
       - dev/field.md
