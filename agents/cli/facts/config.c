@@ -4,7 +4,6 @@
  */
 #include "cli/facts/private.h"
 
-#include "lib/pacemaker/cib.h"
 #include <string.h>
 #include <sys/param.h>
 
@@ -136,14 +135,6 @@ static void read_fence_devices(const struct cluster_status *cluster, struct fact
 /* ---- Resources ---- */
 
 #define PROMOTE_OP CONFIGURATION "//primitive[@id='%s']/operations/op[@name='promote']"
-
-bool pacemaker_is_synchronous(const struct cluster_status *cluster, const char *resource)
-{
-    return cluster_status_has(cluster,
-                              CONFIGURATION "//primitive[@id='%s']/instance_attributes"
-                                            "/nvpair[@name='synchronous']" CIB_IS_TRUE,
-                              resource);
-}
 
 static void read_pinned_resources(const struct cluster_status *cluster, struct facts_config *config)
 {

@@ -50,6 +50,14 @@ const char *pacemaker_param(const struct cluster_status *cluster, const char *re
                       resource, name);
 }
 
+bool pacemaker_is_synchronous(const struct cluster_status *cluster, const char *resource)
+{
+    return cluster_status_has(cluster,
+                              CONFIGURATION "//primitive[@id='%s']/instance_attributes"
+                                            "/nvpair[@name='synchronous']" CIB_IS_TRUE,
+                              resource);
+}
+
 static int64_t clone_max(const struct cluster_status *cluster, const char *clone)
 {
     const char *value = xpath_text(

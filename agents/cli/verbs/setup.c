@@ -10,6 +10,7 @@
 #include "cli/verbs/plan.h"
 #include "cli/verbs/setup_survey.h"
 #include "common/process.h"
+#include "config.h"
 #include "lib/corosync/votes.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"
@@ -200,12 +201,15 @@ static int validate_vrrp(const struct plan *plan)
     return CLI_DONE;
 }
 
+/* A gate does not count, because it keeps running for a moment after the mode was turned off. */
 static bool is_port_in_use(int port)
 {
     struct proc_id owner;
     int rc = listener_owner(NULL, NULL, port, NULL, &owner);
 
-    return rc == 0 || rc == -ESRCH;
+    if (rc)
+        return rc == -ESRCH;
+    return !proc_runs_binary(&owner, RHA_LIBEXEC_DIR "/redis-gate");
 }
 
 static int validate_synchronous(const struct plan *plan)
