@@ -7,6 +7,7 @@ import pytest
 
 from documents import commands, sample_output
 
+from .backup_kit import assert_round_trip
 from .conftest import new_lab
 from .findings import finding_ids, remedy_commands, report, wait_finding
 from .heartbeats import others, powered_off
@@ -149,8 +150,28 @@ def test_an_occupied_gate_port_is_refused_and_reported(gated):
         assert "redis-gate" in output_of(gated, "n1", f"redis-ha switchover {primary.name} 2>&1")
 
 
+def test_replicas_that_lag_are_the_leading_cause(gated):
+    primary, replicas = gated.promoted(), gated.replicas()
+    rule = f"ip saddr {gated.host_of(primary)} tcp sport 6379 meta length gt 1000 drop;"
+    table = f"table inet lag {{\nchain input {{ type filter hook input priority 0; {rule} }}\n}}\n"
+    for name in replicas:
+        gated.node(name).run(["nft", "-f", "-"], input=table)
+    try:
+        gated.redis(primary, "SET", "large", "x" * 5000)
+        gated.wait(lambda: {"synchronous-stalled", "synchronous-replicas-missing"} & set(finding_ids(gated, primary)[:1]),
+                   30, "the status names the replicas first")
+    finally:
+        for name in replicas:
+            gated.node(name).run("nft delete table inet lag")
+
+
 def test_a_rolling_restart_keeps_the_mode(gated):
     gated.node("n1").run("redis-ha restart", timeout=300)
+    wait_mode(gated, "on")
+
+
+def test_a_restore_keeps_the_mode(gated):
+    assert_round_trip(gated)
     wait_mode(gated, "on")
 
 
