@@ -365,6 +365,7 @@ unit_tests = \
 	tests/unit/test_cli_save_fit \
 	tests/unit/test_clock \
 	tests/unit/test_dual_file \
+	tests/unit/test_gate_barrier \
 	tests/unit/test_compatibility \
 	tests/unit/test_haproxy_config \
 	tests/unit/test_haproxy_updater \
@@ -422,8 +423,9 @@ unit_headers = tests/unit/agent_call.h tests/unit/finding_scenarios.h tests/unit
 fuzz_targets = tests/fuzz/fuzz_gate_relay tests/fuzz/fuzz_data_files tests/fuzz/fuzz_haproxy_reply tests/fuzz/fuzz_haproxy_conf \
 	tests/fuzz/fuzz_log_parser tests/fuzz/fuzz_announcement tests/fuzz/fuzz_message tests/fuzz/fuzz_redis_reply \
 	tests/fuzz/fuzz_redis_conf tests/fuzz/fuzz_redis_info tests/fuzz/fuzz_selfcheck tests/fuzz/fuzz_sentinel_conf \
-	tests/fuzz/fuzz_sentinel_feed tests/fuzz/fuzz_heartbeat
+	tests/fuzz/fuzz_sentinel_feed tests/fuzz/fuzz_heartbeat tests/fuzz/fuzz_gate_barrier
 tests_fuzz_fuzz_data_files_SOURCES = tests/fuzz/fuzz_data_files.c tests/fuzz/replay.h
+tests_fuzz_fuzz_gate_barrier_SOURCES = tests/fuzz/fuzz_gate_barrier.c tests/fuzz/replay.h
 tests_fuzz_fuzz_haproxy_reply_SOURCES = tests/fuzz/fuzz_haproxy_reply.c tests/fuzz/replay.h
 tests_fuzz_fuzz_haproxy_conf_SOURCES = tests/fuzz/fuzz_haproxy_conf.c tests/fuzz/replay.h
 tests_fuzz_fuzz_log_parser_SOURCES = tests/fuzz/fuzz_log_parser.c tests/fuzz/replay.h

@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Fuzzes the gate's barrier against a model that takes each reply through the three steps on its
+ * own. Every two bytes are a call and its argument. The input is also parsed as a gate's status,
+ * which must survive a round trip.
+ */
+#include "replay.h"
+
+#include "common/redis/gate_status.h"
+#include "gate/core/barrier.h"
+#include "lib/base/util.h"
+
+#define CALLS_MAX 2048
+#define REPLICAS  4
+
+/* The low three bits select the call, so the corpus spells these as the digits 0 to 7. */
+enum call {
+    CALL_HOLD,
+    CALL_QUERY,
+    CALL_PRIMARY,
+    CALL_REPLICA,
+    CALL_OTHER_PRIMARY,
+    CALL_OTHER_REPLICA,
+    CALL_REQUIRE,
+    CALL_CLOSE,
+    CALLS
+};
+
+struct reply {
+    uint64_t ticket;
+    bool is_queried; /* A query has been sent since it was read. */
+    int64_t offset;  /* This is the result of step 1, or -1. */
+};
+
+struct model {
+    struct barrier barrier;
+    bool has_query;
+    char replid;        /* This is 0 without a session. */
+    bool has_been_full; /* The barrier has merged batches, so it may release later. */
+    int64_t offset, now_us;
+    int64_t shown[REPLICAS];
+    int64_t passed_step_2, passed_step_3;
+    size_t count;
+    struct reply reply[CALLS_MAX];
+};
+
+static void require(bool condition)
+{
+    if (!condition)
+        abort();
+}
+
+static bool is_replicated(const struct model *model, int64_t offset)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < REPLICAS; i++)
+        count += model->shown[i] >= offset;
+    return model->replid && model->barrier.required && count >= model->barrier.required;
+}
+
+/* Sends a query. If one is outstanding, it counts as answered with BUSY. */
+static void begin_query(struct model *model)
+{
+    barrier_begin_query(&model->barrier);
+    model->has_query = true;
+    model->passed_step_2 = model->offset + 1;
+    while (model->passed_step_2 >= 0 && !is_replicated(model, model->passed_step_2))
+        model->passed_step_2--;
+    for (size_t i = 0; i < model->count; i++)
+        model->reply[i].is_queried = true;
+}
+
+static void reset_session(struct model *model, char replid)
+{
+    model->replid = replid;
+    model->count = 0;
+    model->offset = 0;
+    model->has_been_full = false;
+    model->passed_step_3 = -1;
+    for (size_t i = 0; i < REPLICAS; i++)
+        model->shown[i] = -1;
+}
+
+static void on_primary(struct model *model, const struct barrier_position *position)
+{
+    bool is_primary = position && position->is_primary;
+    bool ends = model->replid && (!is_primary || position->replid[0] != model->replid);
+
+    if (position && !model->has_query)
+        begin_query(model);
+    model->has_query = false;
+    model->has_been_full |= model->barrier.count == BARRIER_BATCHES_MAX;
+    require(barrier_on_primary(&model->barrier, position, model->now_us) == ends);
+    if (ends || !is_primary) {
+        reset_session(model, 0);
+        return;
+    }
+    if (!model->replid)
+        reset_session(model, position->replid[0]);
+    model->offset = position->offset;
+    if (model->passed_step_2 > model->passed_step_3)
+        model->passed_step_3 = model->passed_step_2;
+    for (size_t i = 0; i < model->count; i++)
+        if (model->reply[i].is_queried && model->reply[i].offset < 0)
+            model->reply[i].offset = position->offset;
+}
+
+static void on_replica(struct model *model, size_t replica, const struct barrier_position *position)
+{
+    bool counts = position && position->is_linked && position->replid[0] == model->replid;
+
+    barrier_on_replica(&model->barrier, replica, position);
+    model->shown[replica] = counts ? position->offset : -1;
+}
+
+/* Makes one call. A primary's offset never decreases within a session, but a replica's may. */
+static void make_call(struct model *model, enum call call, uint8_t argument)
+{
+    struct barrier_position position = {.replid = "a"};
+    bool has_role = true;
+
+    if (call == CALL_OTHER_PRIMARY || call == CALL_OTHER_REPLICA) {
+        position.replid[0] = argument & 32 ? 'a' : 'b';
+        has_role = argument & 64;
+    }
+    if (call == CALL_HOLD && model->replid) {
+        model->reply[model->count++] = (struct reply){barrier_hold(&model->barrier), false, -1};
+    } else if (call == CALL_QUERY) {
+        begin_query(model);
+    } else if (call == CALL_PRIMARY || call == CALL_OTHER_PRIMARY) {
+        position.is_primary = has_role;
+        position.offset = model->offset + argument % 4;
+        on_primary(model, &position);
+    } else if (call == CALL_REPLICA || call == CALL_OTHER_REPLICA) {
+        position.is_linked = has_role;
+        position.offset = model->offset + 1 - argument / REPLICAS % 8;
+        on_replica(model, argument % REPLICAS, &position);
+    } else if (call == CALL_REQUIRE) {
+        model->barrier.required = argument % REPLICAS;
+    } else if (call == CALL_CLOSE && argument & REPLICAS) {
+        on_primary(model, NULL);
+    } else if (call == CALL_CLOSE) {
+        on_replica(model, argument % REPLICAS, NULL);
+    }
+}
+
+/* Checks that the barrier releases the same replies, and asks for the queries that others need. */
+static void compare(const struct model *model)
+{
+    const struct barrier *barrier = &model->barrier;
+    bool needs_primary = barrier_needs_primary(barrier), needs_replica = false;
+
+    for (size_t i = 0; i < REPLICAS; i++)
+        needs_replica |= barrier_needs_replica(barrier, i);
+    require(barrier->has_session == (model->replid != 0));
+    for (const struct reply *reply = model->reply; reply < model->reply + model->count; reply++) {
+        bool has_passed = reply->offset >= 0 && reply->offset <= model->passed_step_3;
+
+        if (reply->ticket <= barrier->released) {
+            require(has_passed);
+        } else if (!model->has_been_full) {
+            bool awaits_replicas = reply->offset >= 0 && !is_replicated(model, reply->offset);
+
+            require(!has_passed);
+            require(awaits_replicas ? needs_replica || !barrier->required : needs_primary);
+        }
+    }
+}
+
+static void check_status(const uint8_t *data, size_t size)
+{
+    cleanup_free char *line = xasprintf("%.*s", (int)size, size ? (const char *)data : "");
+    cleanup_free char *first = NULL, *second = NULL;
+    struct gate_status status;
+
+    if (!gate_status_read(line, &status))
+        return;
+    first = gate_status_write(&status);
+    for (const char *c = first; *c; c++)
+        require(*c >= ' ' && *c <= '~');
+    require(gate_status_read(first, &status));
+    second = gate_status_write(&status);
+    require(str_eq(first, second));
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static struct model model;
+
+    model = (struct model){.barrier.required = 1};
+    for (size_t i = 0; i < size / 2 && i < CALLS_MAX; i++) {
+        model.now_us += BARRIER_LIMIT_US / 16;
+        make_call(&model, (enum call)(data[2 * i] % CALLS), data[2 * i + 1]);
+        compare(&model);
+    }
+    check_status(data, size);
+    return 0;
+}

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Tests each step of the gate's barrier, its sessions and its time limit.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "gate/core/barrier.h"
+
+#define PRIMARY(id, at) (&(struct barrier_position){.is_primary = true, .replid = id, .offset = at})
+#define REPLICA(id, at) (&(struct barrier_position){.is_linked = true, .replid = id, .offset = at})
+#define SEALED(id, at)  (&(struct barrier_position){.replid = id, .offset = at})
+
+static struct barrier barrier;
+static int64_t now_us;
+static uint64_t ticket;
+
+/* Completes a query to the local server. Returns true if that ends the session. */
+static bool query(const struct barrier_position *position)
+{
+    barrier_begin_query(&barrier);
+    return barrier_on_primary(&barrier, position, now_us);
+}
+
+/* Holds a reply and performs step 1 for it. */
+static void hold_at(int64_t offset)
+{
+    ticket = barrier_hold(&barrier);
+    assert_true(barrier_needs_primary(&barrier));
+    assert_false(query(PRIMARY("a", offset)));
+}
+
+static bool is_released(void)
+{
+    return barrier.released >= ticket;
+}
+
+/* Performs steps 2 and 3. Returns true if the latest reply has been released. */
+static bool confirm(size_t replica, const struct barrier_position *position)
+{
+    barrier_on_replica(&barrier, replica, position);
+    assert_false(query(PRIMARY("a", barrier.offset)));
+    return is_released();
+}
+
+/* Each test begins with a reply that waits for one replica to show offset 10. */
+static int setup(void **state)
+{
+    barrier = (struct barrier){.required = 1};
+    now_us = 0;
+    query(PRIMARY("a", 0));
+    hold_at(10);
+    return 0;
+}
+
+static void confirmations_make_a_majority(void **state)
+{
+    static const size_t expected[] = {1, 1, 1, 1, 2, 2, 3, 3};
+
+    for (size_t servers = 0; servers < sizeof(expected) / sizeof(expected[0]); servers++)
+        assert_int_equal(barrier_confirmations(servers), expected[servers]);
+}
+
+static void release_takes_three_steps(void **state)
+{
+    assert_false(barrier_needs_primary(&barrier));
+    assert_true(barrier_needs_replica(&barrier, 0));
+    barrier_on_replica(&barrier, 0, REPLICA("a", 10));
+    assert_false(is_released());
+    assert_false(barrier_needs_replica(&barrier, 1));
+    assert_true(barrier_needs_primary(&barrier));
+    query(PRIMARY("a", 10));
+    assert_true(is_released());
+    assert_false(barrier_needs_primary(&barrier));
+}
+
+static void outstanding_query_is_not_step_1(void **state)
+{
+    assert_true(confirm(0, REPLICA("a", 10)));
+    barrier_begin_query(&barrier);
+    ticket = barrier_hold(&barrier);
+    barrier_on_primary(&barrier, PRIMARY("a", 10), now_us);
+    assert_false(is_released());
+    assert_true(barrier_needs_primary(&barrier));
+}
+
+static void outstanding_query_is_not_step_3(void **state)
+{
+    barrier_begin_query(&barrier);
+    barrier_on_replica(&barrier, 0, REPLICA("a", 10));
+    barrier_on_primary(&barrier, PRIMARY("a", 10), now_us);
+    assert_false(is_released());
+    assert_true(barrier_needs_primary(&barrier));
+}
+
+static void confirmed_offset_needs_only_step_1(void **state)
+{
+    assert_true(confirm(0, REPLICA("a", 10)));
+    barrier_on_replica(&barrier, 0, NULL);
+    hold_at(10);
+    assert_true(is_released());
+}
+
+static void replica_needs_replid_link_and_offset(void **state)
+{
+    assert_false(confirm(0, REPLICA("b", 10)));
+    assert_false(confirm(0, SEALED("a", 10)));
+    assert_int_equal(barrier_linked_replicas(&barrier), 0);
+    assert_false(confirm(0, REPLICA("a", 9)));
+    assert_int_equal(barrier_linked_replicas(&barrier), 1);
+    assert_true(confirm(0, REPLICA("a", 10)));
+}
+
+static void each_replica_counts_once(void **state)
+{
+    barrier.required = 2;
+    assert_false(confirm(0, REPLICA("a", 10)));
+    assert_false(confirm(0, REPLICA("a", 11)));
+    assert_true(confirm(BARRIER_REPLICAS_MAX - 1, REPLICA("a", 10)));
+}
+
+static void nothing_is_released_without_settings(void **state)
+{
+    barrier.required = 0;
+    assert_false(confirm(0, REPLICA("a", 10)));
+}
+
+static void session_ends_with_connection_role_or_replid(void **state)
+{
+    const struct barrier_position *replies[] = {NULL, SEALED("a", 10), PRIMARY("b", 10)};
+
+    for (size_t i = 0; i < sizeof(replies) / sizeof(replies[0]); i++) {
+        setup(state);
+        barrier_on_replica(&barrier, 0, REPLICA("a", 10));
+        assert_true(query(replies[i]));
+        assert_false(barrier.has_session);
+        assert_false(is_released());
+        assert_false(query(NULL));
+    }
+}
+
+static void new_session_forgets_confirmations(void **state)
+{
+    assert_true(confirm(0, REPLICA("a", 10)));
+    assert_true(query(NULL));
+    query(PRIMARY("b", 0));
+    ticket = barrier_hold(&barrier);
+    query(PRIMARY("b", 5));
+    assert_false(is_released());
+}
+
+static void stall_lasts_while_replicas_are_late(void **state)
+{
+    now_us = BARRIER_LIMIT_US - 1;
+    confirm(0, NULL);
+    assert_false(barrier.is_stalled);
+    now_us++;
+    confirm(0, NULL);
+    assert_true(barrier.is_stalled);
+    confirm(0, REPLICA("a", 10));
+    assert_false(barrier.is_stalled);
+}
+
+static void busy_primary_causes_no_stall(void **state)
+{
+    barrier_begin_query(&barrier);
+    barrier_on_replica(&barrier, 0, REPLICA("a", 10));
+    barrier_on_primary(&barrier, PRIMARY("a", 20), BARRIER_LIMIT_US);
+    assert_false(barrier.is_stalled);
+}
+
+static void full_ring_releases_nothing_early(void **state)
+{
+    const int64_t last = BARRIER_BATCHES_MAX + 100;
+    uint64_t first_ticket = ticket;
+
+    for (int64_t offset = 11; offset <= last; offset++)
+        hold_at(offset);
+    assert_false(confirm(0, REPLICA("a", 10)));
+    assert_int_equal(barrier.released, first_ticket);
+    assert_false(confirm(0, REPLICA("a", last - 1)));
+    assert_true(confirm(0, REPLICA("a", last)));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(confirmations_make_a_majority, setup),
+        cmocka_unit_test_setup(release_takes_three_steps, setup),
+        cmocka_unit_test_setup(outstanding_query_is_not_step_1, setup),
+        cmocka_unit_test_setup(outstanding_query_is_not_step_3, setup),
+        cmocka_unit_test_setup(confirmed_offset_needs_only_step_1, setup),
+        cmocka_unit_test_setup(replica_needs_replid_link_and_offset, setup),
+        cmocka_unit_test_setup(each_replica_counts_once, setup),
+        cmocka_unit_test_setup(nothing_is_released_without_settings, setup),
+        cmocka_unit_test_setup(session_ends_with_connection_role_or_replid, setup),
+        cmocka_unit_test_setup(new_session_forgets_confirmations, setup),
+        cmocka_unit_test_setup(stall_lasts_while_replicas_are_late, setup),
+        cmocka_unit_test_setup(busy_primary_causes_no_stall, setup),
+        cmocka_unit_test_setup(full_ring_releases_nothing_early, setup),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
