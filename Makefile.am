@@ -444,7 +444,7 @@ tests_fuzz_fuzz_sentinel_feed_SOURCES = tests/fuzz/fuzz_sentinel_feed.c tests/fu
 tests_sim_sim_CFLAGS = $(SIM_CFLAGS)
 tests_sim_sim_LDFLAGS = $(SIM_LDFLAGS)
 tests_sim_sim_LDADD =
-tests_sim_sim_SOURCES = $(protocol_sources) \
+tests_sim_sim_SOURCES = $(protocol_sources) $(barrier_sources) \
 	tests/sim/sim.h \
 	tests/sim/sim_agent.c \
 	tests/sim/sim_bus.c \
@@ -456,6 +456,7 @@ tests_sim_sim_SOURCES = $(protocol_sources) \
 	tests/sim/sim_draw.c \
 	tests/sim/sim_effect.c \
 	tests/sim/sim_fault.c tests/sim/sim_fault.h \
+	tests/sim/sim_gate.c \
 	tests/sim/sim_main.c \
 	tests/sim/sim_operator.c \
 	tests/sim/sim_pacemaker.c \

@@ -8,6 +8,7 @@
 #ifndef RHA_SIM_H
 #define RHA_SIM_H
 
+#include "gate/core/barrier.h"
 #include "protocol/protocol.h"
 #include "sim_fault.h"
 
@@ -19,7 +20,7 @@
 #define SIM_COMMANDS  64
 #define SIM_OUTBOX    256
 #define SIM_FAULTS    24
-#define SIM_COUNTERS  5
+#define SIM_COUNTERS  8
 #define SIM_JOBS      256
 #define SIM_MESSAGES  2048
 #define SIM_DATAGRAMS 512
@@ -36,6 +37,9 @@ enum sim_counter {
     COUNTER_LOST_WRITES,
     COUNTER_FORCED,
     COUNTER_INTERIM_RINGS,
+    COUNTER_GATE_SCHEDULES,
+    COUNTER_GATE_WRITES,
+    COUNTER_GATE_LOST_WRITES,
 };
 
 enum sim_event_kind {
@@ -83,6 +87,10 @@ enum sim_event_kind {
     EV_HEAL,
     EV_OPERATOR,
     EV_WATCH_RESTART,
+    EV_GATE_POLL,
+    EV_GATE_READ,
+    EV_GATE_QUERY,
+    EV_GATE_REPLY,
     EV_END,
 };
 
@@ -140,6 +148,43 @@ struct sim_write {
     uint8_t server, holders;
     bool wait, confirmed, lost;
     bool unprotected; /* Result of check_is_unprotected() at confirmation */
+};
+
+/* A write as seen by a client of the gate, for which `confirmed` means acknowledged. */
+struct sim_gated_write {
+    struct sim_write write;
+    int stream;
+    uint64_t ticket;
+    unsigned copies;  /* Mask of replicas that had it when they answered the gate */
+    bool is_too_late; /* A successor lacks it, and no failure of its holders explains that */
+};
+
+enum sim_gate_reply {
+    GATE_REPLY_POSITION,
+    GATE_REPLY_BUSY,
+    GATE_REPLY_CLOSED
+};
+
+/* A gate's own connection to the local server or to a replica. */
+struct sim_gate_connection {
+    bool is_configured, is_connected;
+    bool is_closed; /* The server has closed it, and the gate has yet to notice */
+    bool awaits_poll;
+    uint64_t query; /* Number of the outstanding query, or 0 */
+    enum sim_gate_reply reply;
+    struct barrier_position position;
+    unsigned unprotected; /* Mask of check_is_unprotected() when the reply was sent */
+};
+
+struct sim_gate {
+    bool running;
+    uint64_t frozen_until;
+    int servers; /* As last reported by its daemon */
+    struct sim_gate_connection connection[SIM_NODES];
+    struct barrier barrier;
+    /* The replies to these writes are held from `first` on, and in transit from `unread` on. */
+    size_t first, unread, end;
+    uint16_t pending[SIM_WRITES];
 };
 
 struct sim_server {
@@ -231,6 +276,7 @@ struct sim_node {
     uint64_t clock_offset, clock_stopped;
     struct sim_server server;
     struct sim_watch watch;
+    struct sim_gate gate;
     struct protocol_record disk;
     uint64_t file_fails_until;
     bool is_in_cib;
@@ -318,6 +364,7 @@ struct sim {
 
     struct sim_ring ring[SIM_NODES * 2];
     uint64_t promotion_counter, run_counter;
+    uint64_t valid_promotion; /* The latest one, unless its command predates a freeze */
     bool reform_pending;
     uint64_t reform_at;
     /* Bit b of entry a is set if packets from a to b are lost. */
@@ -350,6 +397,8 @@ struct sim {
     bool healed, ended;
     bool settled;        /* The cluster has been healthy at least once */
     uint64_t settled_at; /* When it first was */
+    uint64_t gate_random, gate_queries;
+    uint64_t gate_idle_since; /* Since when an acknowledgment has been due */
     uint64_t events;
     uint64_t action_hash;  /* Hash of all actions on servers, scores and clients */
     const char *violation; /* The violated invariant, or NULL */
@@ -362,6 +411,7 @@ struct sim {
     struct protocol_event message[SIM_MESSAGES];   /* CPG messages in transit */
     struct protocol_event datagram[SIM_DATAGRAMS]; /* Heartbeats in transit */
     struct sim_write write[SIM_WRITES];
+    struct sim_gated_write gated[SIM_WRITES]; /* Indexed like `write` */
     struct sim_stream stream[SIM_STREAMS];
 };
 
@@ -489,6 +539,14 @@ void watch_members(const struct sim *sim, int node, unsigned mask, struct protoc
 bool watch_sim_event(struct sim *sim, const struct sim_event *event);
 bool sim_has_sentinel(const struct sim *sim);
 
+/* sim_gate.c */
+void gate_enable(struct sim *sim);
+void gate_end(struct sim *sim, int node);
+void gate_observe_write(struct sim *sim, uint32_t number);
+void gate_close_connections(struct sim *sim, int server);
+void gate_on_step_down(struct sim *sim, int server);
+bool gate_event(struct sim *sim, const struct sim_event *event);
+
 /* sim_probe.c */
 struct connectivity probe_observe(struct sim *sim, int node);
 void probe_start(struct sim *sim, int node);
@@ -524,6 +582,8 @@ void check_kill(struct sim *sim, int node);
 void check_isolation(struct sim *sim, int node);
 void check_promotion(struct sim *sim, int node);
 void check_adoption(struct sim *sim, int node);
+void check_gated_write(struct sim *sim, uint32_t number);
+void check_acknowledgment(struct sim *sim, uint32_t number, unsigned unprotected);
 void check_available(struct sim *sim);
 void check_deposed(struct sim *sim);
 bool check_is_unprotected(struct sim *sim, int primary, int replica);

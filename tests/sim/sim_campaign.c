@@ -255,6 +255,11 @@ static void print_summary(const struct campaign *campaign)
            (unsigned long long)totals[COUNTER_CONFIRMED_WRITES],
            (unsigned long long)totals[COUNTER_LOST_WRITES],
            (unsigned long long)totals[COUNTER_INTERIM_RINGS]);
+    printf("%llu schedules with a gate; %llu writes acknowledged by it, %llu of them lost to "
+           "several failures\n",
+           (unsigned long long)totals[COUNTER_GATE_SCHEDULES],
+           (unsigned long long)totals[COUNTER_GATE_WRITES],
+           (unsigned long long)totals[COUNTER_GATE_LOST_WRITES]);
     if (campaign->signal)
         printf("interrupted: resume with --seeds %llu-%llu\n",
                (unsigned long long)first_unfinished(campaign), (unsigned long long)config->to);

@@ -246,6 +246,92 @@ static void check_confirmed(struct sim *sim, int node)
     }
 }
 
+/* Returns true if the primary and the replicas that have shown the write are a majority. */
+static bool is_on_majority(const struct sim *sim, const struct sim_gated_write *gated)
+{
+    return 2 * (1 + __builtin_popcount(gated->copies)) >
+           sim->node[gated->write.server].gate.servers;
+}
+
+/* Returns true if a later promotion has begun another stream. */
+static bool is_superseded(const struct sim *sim, int stream)
+{
+    return data_promotion(sim, stream, sim->stream[stream].length) < sim->valid_promotion;
+}
+
+/*
+ * Does for the gate what check_confirmed() does for WAIT. A write whose reply is still held is
+ * judged if the gate releases it.
+ */
+static void check_acknowledged(struct sim *sim, int node)
+{
+    const struct sim_server *server = &sim->node[node].server;
+
+    for (uint32_t i = 0; i < sim->write_count; i++) {
+        struct sim_gated_write *gated = &sim->gated[i];
+        struct sim_write *write = &gated->write;
+        bool is_exempt = write->unprotected || write->lost || is_passed_over(sim, write);
+        int healthy = -1;
+
+        if (is_exempt || data_has(sim, server->stream, server->length, i))
+            continue;
+        for (int holder = 0; holder < sim->nodes; holder++)
+            if (is_healthy_holder(sim, holder, write, node))
+                healthy = holder;
+        write->lost = true;
+        if (!write->confirmed) {
+            gated->is_too_late = healthy >= 0 || !is_on_majority(sim, gated);
+            continue;
+        }
+        sim->counters[COUNTER_GATE_LOST_WRITES]++;
+        if (healthy >= 0)
+            sim_violation(
+                sim, "acknowledged write survives",
+                "n%d was promoted without write %u, acknowledged at %.3f s; healthy n%d had it",
+                node + 1, i, (double)write->confirmed_at / 1e6, healthy + 1);
+    }
+}
+
+/* Records that a write has passed through the gate, whose server may already have a successor. */
+void check_gated_write(struct sim *sim, uint32_t number)
+{
+    struct sim_gated_write *gated = &sim->gated[number];
+
+    gated->write.holders = (uint8_t)(1U << gated->write.server);
+    gated->is_too_late = is_superseded(sim, gated->stream);
+}
+
+/*
+ * Checks a write whose reply the gate releases. `unprotected` is the mask of replicas whose
+ * confirmation would not have been covered for WAIT either.
+ */
+void check_acknowledgment(struct sim *sim, uint32_t number, unsigned unprotected)
+{
+    struct sim_gated_write *gated = &sim->gated[number];
+    struct sim_write *write = &gated->write;
+
+    write->confirmed = true;
+    write->confirmed_at = sim->now;
+    write->unprotected = !(gated->copies & ~unprotected);
+    write->holders &= (uint8_t)~unprotected;
+    sim->counters[COUNTER_GATE_WRITES]++;
+    if (!is_on_majority(sim, gated))
+        sim_violation(sim, "acknowledged write is on a majority",
+                      "n%d acknowledged write %u, which %d replicas had shown", write->server + 1,
+                      number, __builtin_popcount(gated->copies));
+    if (!is_superseded(sim, gated->stream)) {
+        write->lost = false; /* Its server has remained the primary after all. */
+        return;
+    }
+    if (write->unprotected || is_passed_over(sim, write))
+        return;
+    sim->counters[COUNTER_GATE_LOST_WRITES] += write->lost;
+    if (gated->is_too_late)
+        sim_violation(sim, "no late acknowledgment",
+                      "n%d acknowledged write %u of %.3f s, which its successor lacks",
+                      write->server + 1, number, (double)write->at / 1e6);
+}
+
 /* Returns true if `other` has been healthy and in the same ring as `node` for a while. */
 static bool is_visible(const struct sim *sim, int other, int node)
 {
@@ -621,9 +707,10 @@ static void accept_loss(struct sim *sim, int node)
     const struct sim_server *server = &sim->node[node].server;
 
     sim->node[node].forced_run = 0;
+    sim->valid_promotion = sim->promotion_counter + 1;
     for (uint32_t i = 0; i < sim->write_count; i++)
         if (!data_has(sim, server->stream, server->length, i))
-            sim->write[i].lost = true;
+            sim->write[i].lost = sim->gated[i].write.lost = true;
 }
 
 /* Checks that the new primary has the newest data. */
@@ -632,10 +719,13 @@ static void check_data(struct sim *sim, int node)
     const struct sim_node *n = &sim->node[node];
     bool origin_known = !is_of_unknown_origin(sim, node);
 
-    if (!origin_known)
+    sim->valid_promotion = sim->promotion_counter + 1;
+    if (!origin_known) {
         accept_loss(sim, node);
-    else if (!sim->save_interrupted)
+    } else if (!sim->save_interrupted) {
         check_confirmed(sim, node);
+        check_acknowledged(sim, node);
+    }
     /*
      * A written-off node may return where neither a peer nor the CIB can inform it, since the CIB
      * records an epoch only after half a second.

@@ -226,6 +226,7 @@ void server_end(struct sim *sim, int node, bool clean, bool power)
     keep_on_disk(sim, node, clean, power);
     if (clean && !server->loading && sim->now >= server->aof_complete_at)
         server->saved = true; /* Valid until the next stop of a loaded server. */
+    gate_close_connections(sim, node);
     server->up = false;
     server->ended_at = sim->now;
     server->link_generation++;
@@ -317,6 +318,7 @@ void server_seal(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
 
+    gate_on_step_down(sim, node);
     detach(sim, node);
     if (server->role == MEMBER_ROLE_PRIMARY)
         drop_replicas(sim, node);
@@ -328,6 +330,7 @@ static void replicate_from(struct sim *sim, int node, int primary)
 {
     struct sim_server *server = &sim->node[node].server;
 
+    gate_on_step_down(sim, node);
     if (server->role == MEMBER_ROLE_PRIMARY)
         drop_replicas(sim, node);
     detach(sim, node);
@@ -361,6 +364,8 @@ void server_command(struct sim *sim, int node, const struct protocol_effect *com
         if (!server->paused)
             server->paused_at = sim->now;
         server->paused = true;
+        if (sim->node[node].watch.protocol.pause.reasons & PROTOCOL_PAUSE_HANDOVER)
+            gate_on_step_down(sim, node);
         break;
     case PROTOCOL_EFFECT_RESUME:
         check_pause_length(sim, node);

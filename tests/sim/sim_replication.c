@@ -89,8 +89,10 @@ static void forget_holder(struct sim *sim, int node)
     const struct sim_server *replica = &sim->node[node].server;
 
     for (uint32_t i = 0; i < sim->write_count; i++)
-        if (sim->persistence == SIM_AOF || !data_has(sim, replica->stream, replica->length, i))
+        if (sim->persistence == SIM_AOF || !data_has(sim, replica->stream, replica->length, i)) {
             sim->write[i].holders = (uint8_t)(sim->write[i].holders & ~(1U << node));
+            sim->gated[i].write.holders &= (uint8_t) ~(1U << node);
+        }
 }
 
 /* Completes a full sync. A failed one is retried and may leave the replica empty. */
@@ -172,6 +174,7 @@ void server_drop_clients(struct sim *sim, int node)
     for (uint32_t i = 0; i < sim->write_count; i++)
         if (awaits(&sim->write[i], node))
             sim->write[i].wait = false;
+    gate_close_connections(sim, node);
 }
 
 /* Confirms WAIT 1 for the writes that this replica has, whatever its priority. */
@@ -262,6 +265,7 @@ static void append(struct sim *sim, int node, bool wait)
         .at = sim->now, .position = length, .server = (uint8_t)node, .wait = wait};
     sim->node[node].server.changes++;
     sim_hash_action(sim, node, EV_CLIENT, length);
+    gate_observe_write(sim, sim->write_count);
     propagate(sim, node, sim->write_count++, wait);
 }
 

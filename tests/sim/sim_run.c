@@ -193,8 +193,11 @@ void sim_run(struct sim *sim, uint64_t seed, const struct sim_options *options,
     }
     memcpy(sim->drawn, sim->fault, sizeof(sim->drawn));
     schedule_initial_events(sim);
+    gate_enable(sim);
     while (!sim->ended && !sim->violation && sim_next(sim, &event)) {
         sim->now = event.at;
+        if (gate_event(sim, &event))
+            continue;
         step(sim, &event);
         check_step(sim);
     }

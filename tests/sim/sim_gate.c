@@ -1,0 +1,421 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Models redis-gate around the real barrier, in every schedule with at least three servers.
+ *
+ * The gates only observe. Each write also counts as sent through its server's gate without WAIT,
+ * provided that the gate admits clients. Their delays and faults come from a separate random
+ * sequence, so the rest of a schedule is the same with and without them.
+ */
+#include "sim.h"
+
+#include "common/redis/gate_status.h"
+#include <string.h>
+
+#define POLL_INTERVAL  (100 * MS)
+#define FAULT_POLLS    200 /* A gate fails once in this many polls. */
+#define RECOVERY_LIMIT (3 * SECOND)
+
+static uint64_t draw(struct sim *sim, uint64_t limit)
+{
+    uint64_t random = sim->random, value;
+
+    sim->random = sim->gate_random;
+    value = sim_below(sim, limit);
+    sim->gate_random = sim->random;
+    sim->random = random;
+    return value;
+}
+
+/* Returns the arrival time of a message. A few take long enough for a failover to overtake them. */
+static uint64_t draw_arrival(struct sim *sim)
+{
+    bool is_slow = !sim->healed && draw(sim, 16) == 0;
+
+    return sim->now + 50 + draw(sim, is_slow ? 300 * MS : 2 * MS);
+}
+
+static bool gate_runs(const struct sim *sim, int node)
+{
+    const struct sim_gate *gate = &sim->node[node].gate;
+
+    return gate->running && sim->now >= gate->frozen_until && node_runs(&sim->node[node]);
+}
+
+/* Suspends a running gate, but not beyond the end of all faults. */
+static void freeze(struct sim *sim, int node)
+{
+    uint64_t length = draw(sim, 6 * SECOND);
+
+    if (!gate_runs(sim, node) || sim->now + length > sim->heal_at)
+        return;
+    sim_trace(sim, node, "gate freezes for %.3f s", (double)length / 1e6);
+    sim->node[node].gate.frozen_until = sim->now + length;
+}
+
+/* ---- Clients ---- */
+
+static void discard_replies(struct sim_gate *gate)
+{
+    gate->first = gate->unread = gate->end;
+}
+
+/* Passes a write that the server has just executed to its gate, which reads the reply later. */
+void gate_observe_write(struct sim *sim, uint32_t number)
+{
+    int node = sim->write[number].server;
+    struct sim_gate *gate = &sim->node[node].gate;
+
+    sim->gated[number] = (struct sim_gated_write){.write = sim->write[number],
+                                                  .stream = sim->node[node].server.stream};
+    if (!gate_runs(sim, node) || !gate->barrier.has_session || gate->barrier.is_stalled)
+        return;
+    check_gated_write(sim, number);
+    gate->pending[gate->end++] = (uint16_t)number;
+    sim_at(sim, draw_arrival(sim), EV_GATE_READ, node)->a = gate->end;
+}
+
+static void read_replies(struct sim *sim, struct sim_gate *gate, size_t end)
+{
+    while (gate->unread < end)
+        sim->gated[gate->pending[gate->unread++]].ticket = barrier_hold(&gate->barrier);
+}
+
+static void release_replies(struct sim *sim, struct sim_gate *gate, unsigned unprotected)
+{
+    for (; gate->first < gate->unread; gate->first++) {
+        uint32_t number = gate->pending[gate->first];
+
+        if (sim->gated[number].ticket > gate->barrier.released)
+            return;
+        check_acknowledgment(sim, number, unprotected);
+        sim->gate_idle_since = sim->now;
+    }
+}
+
+/* ---- Queries ---- */
+
+static void schedule_message(struct sim *sim, enum sim_event_kind kind, int node, int target)
+{
+    struct sim_event *event = sim_at(sim, draw_arrival(sim), kind, node);
+
+    event->a = (uint64_t)target;
+    event->b = sim->node[node].gate.connection[target].query;
+}
+
+static void send_query(struct sim *sim, int node, int target)
+{
+    struct sim_gate *gate = &sim->node[node].gate;
+
+    gate->connection[target].query = ++sim->gate_queries;
+    if (target == node)
+        barrier_begin_query(&gate->barrier);
+    schedule_message(sim, EV_GATE_QUERY, node, target);
+}
+
+/* Sends the queries that the barrier needs. A query is also how a closed connection is noticed. */
+static void send_needed_queries(struct sim *sim, int node)
+{
+    const struct sim_gate *gate = &sim->node[node].gate;
+
+    for (int i = 0; i < sim_servers(sim); i++) {
+        const struct sim_gate_connection *connection = &gate->connection[i];
+
+        if (!connection->is_configured || connection->query || connection->awaits_poll)
+            continue;
+        bool is_needed = i == node ? barrier_needs_primary(&gate->barrier)
+                                   : barrier_needs_replica(&gate->barrier, (size_t)i);
+        if (is_needed || connection->is_closed)
+            send_query(sim, node, i);
+    }
+}
+
+/* Closes the connections of all gates to a server. Replies in transit still arrive. */
+void gate_close_connections(struct sim *sim, int server)
+{
+    for (int i = 0; i < sim_servers(sim); i++) {
+        struct sim_gate_connection *connection = &sim->node[i].gate.connection[server];
+
+        connection->is_closed = connection->is_connected;
+    }
+    /* This is the worst moment for a freeze, since the gate may then hear a replica first. */
+    if (sim->node[server].gate.first < sim->node[server].gate.end && draw(sim, 2))
+        freeze(sim, server);
+}
+
+/* Executes the CLIENT KILL of a handover or demotion. It may fail, so nothing may depend on it. */
+void gate_on_step_down(struct sim *sim, int server)
+{
+    if (sim->node[server].server.role == MEMBER_ROLE_PRIMARY && draw(sim, 4))
+        gate_close_connections(sim, server);
+}
+
+static struct barrier_position position_of(const struct sim *sim, const struct sim_server *server)
+{
+    return (struct barrier_position){
+        .is_primary = server->role == MEMBER_ROLE_PRIMARY,
+        .is_linked = server->role == MEMBER_ROLE_REPLICA && server->link == MEMBER_LINK_UP,
+        .replid = {(char)(server->stream + 1)},
+        .offset = server->emptied ? 0 : server->length - sim->stream[server->stream].shift};
+}
+
+/* Records which pending writes a replica really has, whatever the barrier makes of its reply. */
+static void record_copies(struct sim *sim, const struct sim_gate *gate, int replica)
+{
+    const struct sim_server *server = &sim->node[replica].server;
+
+    for (size_t i = gate->first; i < gate->end; i++) {
+        struct sim_gated_write *gated = &sim->gated[gate->pending[i]];
+
+        if (data_has(sim, server->stream, server->length, gate->pending[i])) {
+            gated->copies |= 1U << replica;
+            gated->write.holders |= (uint8_t)(1U << replica);
+        }
+    }
+}
+
+/* Returns the mask of replicas whose confirmation of a WAIT would not be covered now. */
+static unsigned unprotected_replicas(struct sim *sim, int primary)
+{
+    unsigned mask = 0;
+
+    for (int i = 0; i < sim_servers(sim); i++)
+        if (i != primary && check_is_unprotected(sim, primary, i))
+            mask |= 1U << i;
+    return mask;
+}
+
+/* Lets a server answer INFO. Returns false if the query has to wait in its socket. */
+static bool execute_query(struct sim *sim, int node, int target)
+{
+    struct sim_gate *gate = &sim->node[node].gate;
+    struct sim_gate_connection *connection = &gate->connection[target];
+    const struct sim_server *server = &sim->node[target].server;
+    bool is_refused = !connection->is_connected && sim->now < server->refuses_until;
+
+    if (connection->is_closed || !server->up || is_refused) {
+        connection->reply = GATE_REPLY_CLOSED;
+    } else if (!server_runs(sim, target)) {
+        return false;
+    } else {
+        connection->is_connected = true;
+        connection->reply = server->script ? GATE_REPLY_BUSY : GATE_REPLY_POSITION;
+        connection->position = position_of(sim, server);
+        connection->unprotected = unprotected_replicas(sim, node);
+        if (target != node && !server->script)
+            record_copies(sim, gate, target);
+    }
+    schedule_message(sim, EV_GATE_REPLY, node, target);
+    return true;
+}
+
+static void on_primary_reply(struct sim *sim, int node, const struct barrier_position *position)
+{
+    struct sim_gate *gate = &sim->node[node].gate;
+
+    if (barrier_on_primary(&gate->barrier, position, (int64_t)(watch_clock(sim, node) * MS))) {
+        sim_trace(sim, node, "gate ends its session and discards %zu replies",
+                  gate->end - gate->first);
+        discard_replies(gate);
+    }
+}
+
+/* Passes a reply to the barrier. A query without progress is repeated only at the next poll. */
+static void receive_reply(struct sim *sim, int node, int target)
+{
+    struct sim_gate *gate = &sim->node[node].gate;
+    struct sim_gate_connection *connection = &gate->connection[target];
+    const struct barrier_position *position = &connection->position;
+
+    connection->query = 0;
+    if (connection->reply == GATE_REPLY_BUSY) {
+        connection->awaits_poll = true;
+        return;
+    }
+    if (connection->reply == GATE_REPLY_CLOSED) {
+        connection->is_connected = connection->is_closed = false;
+        position = NULL;
+    }
+    if (target == node) {
+        on_primary_reply(sim, node, position);
+    } else {
+        int64_t previous = gate->barrier.replica_offset[target];
+
+        barrier_on_replica(&gate->barrier, (size_t)target, position);
+        connection->awaits_poll = gate->barrier.replica_offset[target] <= previous;
+    }
+    release_replies(sim, gate, connection->unprotected);
+    if (gate->barrier.is_stalled)
+        discard_replies(gate);
+}
+
+/* ---- The process ---- */
+
+/* Kills the gate, which invalidates its outstanding queries. */
+void gate_end(struct sim *sim, int node)
+{
+    struct sim_gate *gate = &sim->node[node].gate;
+
+    if (!gate->running)
+        return;
+    sim_trace(sim, node, "gate exits");
+    gate->running = false;
+    gate->frozen_until = 0;
+    discard_replies(gate);
+    memset(&gate->barrier, 0, sizeof(gate->barrier));
+    memset(gate->connection, 0, sizeof(gate->connection));
+}
+
+static int count_listed_servers(const struct sim *sim)
+{
+    int count = 0;
+
+    for (int i = 0; i < sim_servers(sim); i++)
+        count += !sim->node[i].removed;
+    return count;
+}
+
+/* Returns the mask of nodes that are in the daemon's ring and last reported a running server. */
+static unsigned running_peers(const struct protocol *p)
+{
+    unsigned mask = 0;
+
+    for (const struct protocol_member *m = p->member; m < p->member + p->member_count; m++) {
+        bool has_exited =
+            m->last.server == MEMBER_SERVER_GONE || m->last.server == MEMBER_SERVER_STOPPED;
+
+        if (m->in_ring && m->has_state && !has_exited)
+            mask |= 1U << (m->id - 1);
+    }
+    return mask;
+}
+
+/* Starts the gate if necessary and sends it the settings, as redis-watch does at each poll. */
+static void configure(struct sim *sim, int node)
+{
+    struct sim_gate *gate = &sim->node[node].gate;
+    const struct protocol *p = &sim->node[node].watch.protocol;
+    unsigned targets = running_peers(p) | 1U << node;
+
+    gate->servers = count_listed_servers(sim);
+    gate->running = true;
+    gate->barrier.required = p->file.loaded ? barrier_confirmations((size_t)gate->servers) : 0;
+    for (int i = 0; i < sim_servers(sim); i++) {
+        bool is_target = targets >> i & 1;
+
+        if (gate->connection[i].is_configured == is_target)
+            continue;
+        gate->connection[i] = (struct sim_gate_connection){.is_configured = is_target};
+        barrier_on_replica(&gate->barrier, (size_t)i, NULL);
+    }
+}
+
+static void inject_fault(struct sim *sim, int node)
+{
+    if (draw(sim, 2))
+        gate_end(sim, node);
+    else
+        freeze(sim, node);
+}
+
+/* Runs a gate's periodic tasks. Queries that would only find a replica again are left out. */
+static void poll_gate(struct sim *sim, int node)
+{
+    struct sim_node *n = &sim->node[node];
+    struct sim_gate *gate = &n->gate;
+
+    if (!node_runs(n) || sim->now < gate->frozen_until)
+        return;
+    if (watch_runs(&n->watch))
+        configure(sim, node);
+    if (!gate->running || (!gate->barrier.has_session && n->server.role != MEMBER_ROLE_PRIMARY))
+        return;
+    for (int i = 0; i < sim_servers(sim); i++)
+        gate->connection[i].awaits_poll = false;
+    if (!gate->connection[node].query)
+        send_query(sim, node, node);
+    send_needed_queries(sim, node);
+    if (!sim->healed && draw(sim, FAULT_POLLS) == 0)
+        inject_fault(sim, node);
+}
+
+/* Returns true if the cluster has recovered, and the primary and a majority are usable. */
+static bool must_acknowledge(const struct sim *sim)
+{
+    int servers = count_listed_servers(sim), usable = 0;
+
+    if (!sim->healed || !check_is_healthy(sim))
+        return false;
+    for (int i = 0; i < sim_servers(sim); i++) {
+        const struct sim_server *server = &sim->node[i].server;
+        bool is_usable = sim->node[i].watch.running && sim->now >= server->refuses_until;
+        bool is_exhausted = server->length == SIM_WRITES || sim->write_count == SIM_WRITES;
+
+        if (server_accepts(sim, i) && (!is_usable || is_exhausted))
+            return false;
+        usable += server->up && is_usable;
+    }
+    return usable > 1 && usable > servers / 2;
+}
+
+static void poll_gates(struct sim *sim)
+{
+    for (int i = 0; i < sim_servers(sim); i++)
+        poll_gate(sim, i);
+    if (!must_acknowledge(sim))
+        sim->gate_idle_since = sim->now;
+    else if (sim->now > sim->gate_idle_since + RECOVERY_LIMIT)
+        sim_violation(sim, "gate liveness", "no write is acknowledged in a healthy cluster");
+    sim_at(sim, sim->now + POLL_INTERVAL, EV_GATE_POLL, 0);
+}
+
+/* Turns synchronous mode on, unless the layout has too few servers. It then stays on. */
+void gate_enable(struct sim *sim)
+{
+    if (sim_servers(sim) < SYNCHRONOUS_SERVERS_MIN)
+        return;
+    sim->gate_random = ~sim->seed * 7;
+    sim->counters[COUNTER_GATE_SCHEDULES]++;
+    sim_at(sim, draw(sim, POLL_INTERVAL), EV_GATE_POLL, 0);
+}
+
+/* Delivers a query or a reply. Returns false if a partition or a suspended process delays it. */
+static bool deliver(struct sim *sim, const struct sim_event *event)
+{
+    int node = event->node, target = (int)event->a;
+    struct sim_gate *gate = &sim->node[node].gate;
+
+    if (event->kind == EV_GATE_READ) {
+        if (!gate_runs(sim, node))
+            return !gate->running;
+        read_replies(sim, gate, event->a);
+    } else {
+        if (gate->connection[target].query != event->b)
+            return true;
+        if (!redis_connected(sim, node, target))
+            return false;
+        if (event->kind == EV_GATE_QUERY)
+            return execute_query(sim, node, target);
+        if (!gate_runs(sim, node))
+            return false;
+        receive_reply(sim, node, target);
+    }
+    send_needed_queries(sim, node);
+    return true;
+}
+
+/* Handles an event that concerns a gate. Returns false for any other kind. */
+bool gate_event(struct sim *sim, const struct sim_event *event)
+{
+    switch ((int)event->kind) {
+    case EV_GATE_POLL:
+        poll_gates(sim);
+        return true;
+    case EV_GATE_READ:
+    case EV_GATE_QUERY:
+    case EV_GATE_REPLY:
+        if (!deliver(sim, event))
+            sim_again(sim, event, sim->now + MS + draw(sim, 2 * POLL_INTERVAL));
+        return true;
+    }
+    return false;
+}
