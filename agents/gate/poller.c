@@ -58,6 +58,12 @@ static void record_result(struct server *server, const struct barrier_position *
     }
 }
 
+/* Returns false for a success, and for the results that a busy or stopped server causes. */
+static bool is_refusal(int rc)
+{
+    return rc && rc != -EBUSY && rc != -ECONNREFUSED;
+}
+
 static void on_local_result(void *data, int rc, const struct barrier_position *position)
 {
     struct server *server = data;
@@ -65,7 +71,7 @@ static void on_local_result(void *data, int rc, const struct barrier_position *p
     bool was_stalled = poller->barrier->is_stalled;
 
     record_result(server, position);
-    if (!redis_client_was_refused(rc) && rc != -ENOKEY)
+    if (!is_refusal(rc))
         poller->refused_since_us = 0;
     else if (!poller->refused_since_us)
         poller->refused_since_us = clock_us();
@@ -274,7 +280,9 @@ int gate_poller_server_port(const struct gate_poller *poller)
 
 static enum gate_state current_state(const struct gate_poller *poller)
 {
-    if (poller->refused_since_us && clock_us() - poller->refused_since_us >= REFUSED_US)
+    int64_t refused_us = poller->local.query.started_us - poller->refused_since_us;
+
+    if (poller->refused_since_us && refused_us >= REFUSED_US)
         return GATE_FAILED;
     if (!poller->barrier->has_session)
         return GATE_STANDBY;

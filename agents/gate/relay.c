@@ -14,7 +14,8 @@
 #include <sys/queue.h>
 #include <sys/socket.h>
 
-#define READ_MAX (64 << 10)
+#define READ_MAX    (64 << 10)
+#define LARGE_REPLY 1024
 /* A client that has lost its server is closed if it reads nothing for this long. */
 #define LINGER_S 10
 
@@ -23,6 +24,7 @@ struct stream {
     struct evbuffer *buffer;
     size_t sendable; /* The bytes at the start of the buffer that are not held. */
     bool has_ended;  /* Nothing more is read from the source. */
+    bool was_reset;  /* It has ended with an error. */
 };
 
 /* A run of bytes in the buffer of replies that waits for one ticket. */
@@ -67,7 +69,10 @@ static size_t stream_room(const struct gate_relay *relay, const struct stream *s
     size_t limit = relay->buffered < RELAY_BUDGET ? RELAY_BUFFER_MAX : RELAY_BUFFER_MIN;
     size_t length = evbuffer_get_length(stream->buffer);
 
-    return stream->has_ended || length >= limit ? 0 : limit - length;
+    /* Reading ahead of a destination that is not keeping up would only use up the budget. */
+    if (stream->has_ended || stream->sendable)
+        return 0;
+    return length < limit ? limit - length : 0;
 }
 
 /* Reads once from the source. Returns the number of bytes. An error ends the stream. */
@@ -81,7 +86,8 @@ static size_t stream_receive(struct gate_relay *relay, struct stream *stream)
         return 0;
     count = recv(event_get_fd(stream->readable), bytes, room, 0);
     if (count <= 0) {
-        stream->has_ended = count == 0 || errno != EAGAIN;
+        stream->was_reset = count < 0 && errno != EAGAIN;
+        stream->has_ended = count == 0 || stream->was_reset;
         return 0;
     }
     if (evbuffer_add(stream->buffer, bytes, (size_t)count))
@@ -225,6 +231,10 @@ static void client_pump(struct client *client)
     /* A server that has closed the connection may have sent a reason first. */
     if (!stream_send(relay, requests))
         stream_discard(relay, requests);
+    if (requests->was_reset && !requests->sendable) {
+        client_close(client);
+        return;
+    }
     if (requests->has_ended && !requests->sendable && !replies->has_ended)
         (void)shutdown(client->server_fd, SHUT_WR);
 
@@ -255,7 +265,7 @@ static void on_reply(evutil_socket_t fd, short what, void *data)
 
     if (length)
         add_hold(client, length);
-    if (length >= RELAY_BUFFER_MIN / 2)
+    if (length >= LARGE_REPLY)
         client->relay->activity++;
     client_pump(client);
 }
@@ -282,6 +292,7 @@ static void stream_open(struct client *client, struct stream *stream, int from, 
 
 static void client_connect(struct client *client)
 {
+    static const struct linger reset = {.l_onoff = 1};
     struct gate_relay *relay = client->relay;
 
     client->server_fd = relay->connect(relay->data, client->fd);
@@ -289,6 +300,8 @@ static void client_connect(struct client *client)
         client_close(client);
         return;
     }
+    /* An orderly close would occupy a local port for a minute, in the state TIME_WAIT. */
+    (void)setsockopt(client->server_fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
     stream_open(client, &client->requests, client->fd, client->server_fd, on_request);
     stream_open(client, &client->replies, client->server_fd, client->fd, on_reply);
     client_move(client, &relay->connected);

@@ -12,7 +12,7 @@
 
 /* These limit the bytes that are buffered for one direction of one client. */
 #define RELAY_BUFFER_MAX (256 << 10)
-#define RELAY_BUFFER_MIN (2 << 10) /* This applies while all buffers exceed RELAY_BUDGET. */
+#define RELAY_BUFFER_MIN (8 << 10) /* This applies while all buffers exceed RELAY_BUDGET. */
 #define RELAY_BUDGET     (32 << 20)
 
 struct gate_relay;

@@ -4,6 +4,8 @@
 import random
 import resource
 import socket
+import struct
+import subprocess
 from contextlib import ExitStack, suppress
 
 import pytest
@@ -113,6 +115,15 @@ def test_a_client_that_arrives_just_before_the_promotion_is_served(gated):
         gated.wait_status(clients=1)
         gated.primary.client.execute_command("REPLICAOF", "NO", "ONE")
         assert connection.recv(100).startswith(b"-NOAUTH")
+
+
+def test_a_client_that_resets_its_connection_leaves_no_port_in_use(gated):
+    """HAProxy closes its connections like this. Ports in TIME_WAIT would run out at 470 connections per second."""
+    for _ in range(100):
+        with gated.connect() as connection:
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+    gated.wait_status(clients=0)
+    assert not subprocess.check_output(["ss", "-Htn", "state", "time-wait", "dport", str(gated.primary.port)], timeout=60)
 
 
 def test_a_wrong_password_is_reported_and_can_be_replaced(gated):
