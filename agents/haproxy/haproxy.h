@@ -67,7 +67,7 @@ enum haproxy_column {
 };
 struct haproxy_row {
     const char *field[HAPROXY_COLUMNS];
-    int gate_port; /* See haproxy_redirects_resolve(). */
+    const struct haproxy_redirect *redirect; /* See haproxy_redirects_resolve(). */
 };
 struct haproxy_stat {
     char *text; /* The buffer that the fields point into. */
@@ -226,7 +226,8 @@ int haproxy_startup_prepare(const struct haproxy_server *server, char **directiv
 void haproxy_record_holding(const struct haproxy_server *server);
 /*
  * Rebuilds the list of blocked servers before the resource starts, since no haproxy-watch has kept
- * it current. Only the primary that Pacemaker reports is left out. Redirects are restored too.
+ * it current. Only the primary that Pacemaker reports is left out, unless its clients would bypass
+ * redis-gate. Redirects are restored too.
  */
 void haproxy_startup_restore(const struct ocf_context *context);
 /*
@@ -460,6 +461,7 @@ struct haproxy_redirect {
 
 struct haproxy_redirects {
     struct haproxy_redirect *first;
+    bool has_grown; /* An entry was added since the list was loaded. */
 };
 
 /* These read and write REDIRECTS_FILE in the run directory. Writing returns 0 or -errno. */
@@ -467,11 +469,13 @@ void haproxy_redirects_load(const char *run_dir, struct haproxy_redirects *redir
 int haproxy_redirects_save(const char *run_dir, const struct haproxy_redirects *redirects);
 void haproxy_redirects_clear(struct haproxy_redirects *redirects);
 #define cleanup_haproxy_redirects __attribute__((cleanup(haproxy_redirects_clear)))
+/* Returns the port to which a resource is redirected, or 0. */
+int haproxy_redirects_gate_port(const struct haproxy_redirects *redirects, const char *resource);
 /* Copies that file from one directory to the other, or removes the copy. */
 void haproxy_redirects_copy(const char *from_directory, const char *to_directory);
 
 /*
- * Gives each redirected server in *stat its configured address again, and sets its `gate_port`.
+ * Gives each redirected server in *stat its configured address again, and sets its `redirect`.
  * The rows then point into `redirects`.
  */
 void haproxy_redirects_resolve(const struct haproxy_redirects *redirects,
@@ -480,7 +484,8 @@ void haproxy_redirects_resolve(const struct haproxy_redirects *redirects,
 /*
  * Updates the resource's redirects for the servers in `writers`, and adds the commands and the
  * disconnections that HAProxy needs to *changes. Returns true if the resource is in synchronous
- * mode, and all of those servers were already redirected. This does no I/O.
+ * mode, and all of those servers were already redirected. A server that has been redirected is
+ * included even if it can no longer be identified. This does no I/O.
  */
 bool haproxy_redirects_plan(struct haproxy_redirects *redirects, const struct haproxy_stat *stat,
                             const struct haproxy_primary *primary, const struct strlist *writers,

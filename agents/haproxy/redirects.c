@@ -42,6 +42,7 @@ static void put(struct haproxy_redirects *redirects, const struct haproxy_redire
     if (!*slot) {
         *slot = xcalloc(1, sizeof(**slot));
         **slot = *redirect;
+        redirects->has_grown = true;
     }
     (*slot)->is_active = redirect->is_active;
 }
@@ -61,6 +62,7 @@ void haproxy_redirects_load(const char *run_dir, struct haproxy_redirects *redir
         if (redirect.is_active || file_age_ms(path) < INACTIVE_EXPIRY_MS)
             put(redirects, &redirect);
     }
+    redirects->has_grown = false;
 }
 
 int haproxy_redirects_save(const char *run_dir, const struct haproxy_redirects *redirects)
@@ -126,12 +128,19 @@ static const struct haproxy_redirect *find_applied(const struct haproxy_redirect
 void haproxy_redirects_resolve(const struct haproxy_redirects *redirects, struct haproxy_stat *stat)
 {
     for (struct haproxy_row *row = stat->row; row < stat->row + stat->count; row++) {
-        const struct haproxy_redirect *redirect = find_applied(redirects, row);
-
-        row->gate_port = redirect ? redirect->gate_port : 0;
-        if (redirect)
-            row->field[HAPROXY_ADDRESS] = redirect->address;
+        row->redirect = find_applied(redirects, row);
+        if (row->redirect)
+            row->field[HAPROXY_ADDRESS] = row->redirect->address;
     }
+}
+
+int haproxy_redirects_gate_port(const struct haproxy_redirects *redirects, const char *resource)
+{
+    for_each_redirect (redirect, redirects) {
+        if (redirect->is_active && str_eq(redirect->resource, resource))
+            return redirect->gate_port;
+    }
+    return 0;
 }
 
 /* Returns the gate's port, or 0 if the mode is off. Without an announcement, nothing changes. */
@@ -142,11 +151,7 @@ static int wanted_gate_port(const struct haproxy_redirects *redirects,
         return 0;
     if (primary->was_announced)
         return primary->announcement.gate_port;
-    for_each_redirect (redirect, redirects) {
-        if (redirect->is_active && str_eq(redirect->resource, primary->announcement.resource))
-            return redirect->gate_port;
-    }
-    return 0;
+    return haproxy_redirects_gate_port(redirects, primary->announcement.resource);
 }
 
 static void activate(struct haproxy_redirects *redirects, const char *resource,
@@ -190,14 +195,16 @@ bool haproxy_redirects_plan(struct haproxy_redirects *redirects, const struct ha
     }
     for (const struct haproxy_row *row = stat->row; row < stat->row + stat->count; row++) {
         cleanup_free char *name = haproxy_row_name(row);
+        bool is_redirected = row->redirect && str_eq(row->redirect->resource, resource);
+        int current_port = row->redirect ? row->redirect->gate_port : 0;
 
-        if (!strlist_contains(writers, name))
+        if (!is_redirected && !strlist_contains(writers, name))
             continue;
         if (gate_port)
             activate(redirects, resource, row, gate_port);
-        if (row->gate_port != gate_port)
+        if (current_port != gate_port)
             change_port(changes, row, name, gate_port);
-        if (!row->gate_port)
+        if (!current_port)
             has_bypass = true;
     }
     return gate_port && writers->count && !has_bypass;
@@ -211,7 +218,7 @@ static void plan_check(const struct haproxy_stat *stat, const char *backend, con
 
         if (!str_eq(field[HAPROXY_PROXY], backend) || !str_eq(field[HAPROXY_NAME], server))
             continue;
-        if (row->gate_port)
+        if (row->redirect)
             strlist_add(&changes->up, xasprintf("set server %s/%s check-port %s;", backend, server,
                                                 strrchr(field[HAPROXY_ADDRESS], ':') + 1));
     }

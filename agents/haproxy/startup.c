@@ -122,7 +122,8 @@ int haproxy_startup_prepare(const struct haproxy_server *server, char **directiv
     const char *run_dir = server->context->run_dir;
     cleanup_free char *backends = haproxy_write_backends_text(server->params);
     cleanup_free char *script = xasprintf(SCRIPT, run_dir);
-    bool needs_script = server->context->in_cluster && *backends;
+    cleanup_free char *redirects = state_file_read(run_dir, REDIRECTS_FILE);
+    bool needs_script = server->context->in_cluster && (*backends || redirects);
     cleanup_free char *block =
         needs_script ? xasprintf("    lua-load %s/" SCRIPT_FILE "\n", run_dir) : xstrdup("");
     cleanup_free char *hold = hold_directives(server->params);
@@ -132,6 +133,20 @@ int haproxy_startup_prepare(const struct haproxy_server *server, char **directiv
     if (rc)
         return rc;
     return state_file_write(run_dir, WRITE_BACKENDS_FILE, backends);
+}
+
+/* Returns true if synchronous mode may have been turned on while this HAProxy was stopped. */
+static bool lacks_redirects(const struct ocf_context *context, const char *resource,
+                            struct deadline deadline)
+{
+    cleanup_free char *path = xasprintf("//primitive[@id='%s']" CIB_IS_SYNCHRONOUS, resource);
+    cleanup_haproxy_redirects struct haproxy_redirects redirects = {0};
+    cleanup_strlist struct strlist found = {0};
+
+    haproxy_redirects_load(context->run_dir, &redirects);
+    if (haproxy_redirects_gate_port(&redirects, resource))
+        return false;
+    return cib_values(path, "primitive", "id", deadline, &found) || found.count;
 }
 
 void haproxy_startup_restore(const struct ocf_context *context)
@@ -144,6 +159,7 @@ void haproxy_startup_restore(const struct ocf_context *context)
     bool exists = true;
     char *rest = list;
 
+    haproxy_redirects_copy(context->state_dir, context->run_dir);
     while (blocked_next(&rest, &server)) {
         if (!str_eq(server.resource, resource)) {
             free(resource);
@@ -151,13 +167,14 @@ void haproxy_startup_restore(const struct ocf_context *context)
             resource = xstrdup(server.resource);
             /* If Pacemaker does not respond, all stay blocked until haproxy-watch knows more. */
             exists = cib_primary_of(resource, deadline, &primary) != -ENOENT;
+            if (primary && lacks_redirects(context, resource, deadline))
+                free(steal_pointer(&primary));
         }
         if (exists && !str_eq(server.node, primary))
             strlist_add(&lines, blocked_line(resource, server.node, server.address, server.name));
     }
     text = strlist_join((const char *const *)lines.item, "", "");
     (void)state_file_write(context->run_dir, BLOCKED_FILE, *text ? text : NULL);
-    haproxy_redirects_copy(context->state_dir, context->run_dir);
 }
 
 void haproxy_release_servers(const struct ocf_context *context)

@@ -140,6 +140,21 @@ static bool is_gated(const struct haproxy_updater *updater, const char *resource
     return !str_is_empty(strlist_lookup(&updater->gated, resource));
 }
 
+/*
+ * Since version 2.9, HAProxy changes a port in the background. Clients are therefore disconnected
+ * by a later request. Returns their number, or -errno.
+ */
+static int change_ports(const struct ocf_context *context, const struct haproxy_route *changes)
+{
+    cleanup_free char *socket = haproxy_socket(context);
+    int rc = send_commands(context, socket, &(struct haproxy_route){.up = changes->up});
+
+    if (rc < 0)
+        return rc;
+    return send_commands(context, socket,
+                         &(struct haproxy_route){.to_disconnect = changes->to_disconnect});
+}
+
 /* Completes a redirection that HAProxy has been seen to have. Returns 0 or -errno. */
 static int complete_redirection(const struct haproxy_updater *updater, const char *resource,
                                 const struct haproxy_redirects *redirects,
@@ -172,7 +187,6 @@ static int update_redirects(struct haproxy_updater *updater, const struct haprox
                             const struct haproxy_route *route)
 {
     const char *resource = primary->announcement.resource;
-    cleanup_free char *socket = haproxy_socket(updater->context);
     cleanup_haproxy_route struct haproxy_route changes = {0};
     bool is_redirected =
         haproxy_redirects_plan(redirects, stat, primary, &route->writers, &changes);
@@ -183,10 +197,11 @@ static int update_redirects(struct haproxy_updater *updater, const struct haprox
         return 0;
     if (!is_redirected || route->has_unknown_writer)
         strlist_assign(&updater->gated, xasprintf("%s=", resource));
+    /* A port that is not on record could not be changed back. */
     rc = haproxy_redirects_save(updater->context->run_dir, redirects);
-    if (rc)
+    if (rc && redirects->has_grown)
         return rc;
-    rc = send_commands(updater->context, socket, &changes);
+    rc = change_ports(updater->context, &changes);
     if (rc < 0)
         return rc;
 

@@ -41,6 +41,9 @@
     "(ancestor::*/meta_attributes/" CIB_REQUIRES value " or @template = //template["               \
     "meta_attributes/" CIB_REQUIRES value "]/@id)"
 
+/* An XPath predicate that matches the `primitive` element of a Redis in synchronous mode. */
+#define CIB_IS_SYNCHRONOUS "[instance_attributes/nvpair[@name='synchronous']" CIB_IS_TRUE "]"
+
 /* Appends to *values the given attribute of every `element` in the result of an XPath query. */
 int cib_values(const char *xpath, const char *element, const char *attribute,
                struct deadline deadline, struct strlist *values);

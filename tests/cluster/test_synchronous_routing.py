@@ -151,6 +151,18 @@ def test_no_write_bypasses_the_gate_when_haproxy_reloads_or_restarts(synchronous
         reload_and_restart_haproxy(synchronous, synchronous.names, writer.wait_for_writes, bypasses)
 
 
+def test_an_haproxy_that_was_stopped_when_the_mode_began_sends_no_write_around_the_gate(asynchronous):
+    name = asynchronous.replicas()[0]
+    asynchronous.pcs("resource", "ban", "haproxy-clone", name, "--wait")
+    asynchronous.pcs("resource", "update", "redis", "synchronous=true")
+    asynchronous.wait(lambda: [*asynchronous.attributes("haproxy-synchronous").values()].count("redis") == 2, 90,
+                      "the other two use the gate")
+    with counting_bypasses(asynchronous) as bypasses, writing(asynchronous) as writer:
+        asynchronous.pcs("resource", "clear", "haproxy-clone", "--wait")
+        writer.wait_for_writes()
+        assert bypasses() == 0
+
+
 def test_a_backend_that_tracks_the_write_backend_uses_the_gate(synchronous):
     servers = "\n".join(f"    server {node.name} {node.address}:{REDIS} track writes/{node.name}"
                         for node in synchronous.lab.nodes)

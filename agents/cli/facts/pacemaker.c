@@ -52,9 +52,7 @@ const char *pacemaker_param(const struct cluster_status *cluster, const char *re
 
 bool pacemaker_is_synchronous(const struct cluster_status *cluster, const char *resource)
 {
-    return cluster_status_has(cluster,
-                              CONFIGURATION "//primitive[@id='%s']/instance_attributes"
-                                            "/nvpair[@name='synchronous']" CIB_IS_TRUE,
+    return cluster_status_has(cluster, CONFIGURATION "//primitive[@id='%s']" CIB_IS_SYNCHRONOUS,
                               resource);
 }
 
