@@ -218,6 +218,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 	agents/watch/core/stall.c agents/watch/core/stall.h \
 	agents/watch/core/watch.h \
 	agents/watch/gate/mode.c agents/watch/gate/mode.h \
+	agents/watch/gate/port_probe.c agents/watch/gate/port_probe.h \
 	agents/watch/gate/settings.c agents/watch/gate/settings.h \
 	agents/watch/gate/supervisor.c agents/watch/gate/supervisor.h \
 	agents/watch/monitor/backlog.c agents/watch/monitor/backlog.h \

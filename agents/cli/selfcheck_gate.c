@@ -17,6 +17,7 @@
 #include <string.h>
 
 #define ADDRESSES_MAX 10
+#define BRIEF_S       2 /* Only Sentinel's connections from other nodes last longer than this. */
 
 /* ---- Clients that bypass the gate ---- */
 
@@ -55,6 +56,15 @@ static const char *client_field(const char *line, const char *name)
     return text_format("%.*s", (int)strcspn(value, " |"), value);
 }
 
+/* Returns true if both ends of the connection have the same IP address, as the gate's do. */
+static bool is_from_own_address(const char *line)
+{
+    const char *address = client_field(line, "addr"), *colon = strrchr(address, ':');
+
+    return colon &&
+           strncmp(address, client_field(line, "laddr"), (size_t)(colon - address) + 1) == 0;
+}
+
 /* Returns true if the connection may be that of a helper daemon, Sentinel or health check. */
 static bool may_be_ours(const char *line)
 {
@@ -63,20 +73,15 @@ static bool may_be_ours(const char *line)
         "multi", "ping", "psync", "quit",   "replconf", "replicaof", "role", "setrange"};
     const char *command = client_field(line, "cmd");
 
+    if (str_starts(client_field(line, "name"), "sentinel-"))
+        return true;
+    if (!is_from_own_address(line) && atoi(client_field(line, "age")) > BRIEF_S)
+        return false;
     for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
         if (str_eq(command, commands[i]))
             return true;
     }
-    return str_starts(client_field(line, "name"), "sentinel-");
-}
-
-/* Returns true if both ends of the connection have the same IP address, as the gate's do. */
-static bool is_from_own_address(const char *line)
-{
-    const char *address = client_field(line, "addr"), *colon = strrchr(address, ':');
-
-    return colon &&
-           strncmp(address, client_field(line, "laddr"), (size_t)(colon - address) + 1) == 0;
+    return false;
 }
 
 /* Returns the address of the client in this line, or NULL unless it bypasses the gate. */

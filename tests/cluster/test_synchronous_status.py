@@ -118,6 +118,7 @@ def test_a_firewall_on_the_gate_port_is_named(gated):
     try:
         gated.wait(lambda: f"TCP port {GATE_PORT}" in output_of(gated, primary.name, "redis-ha"), 30,
                    "the status names the port")
+        wait_finding(gated, primary.name, "gate-port-blocked", state="down")
         assert str(GATE_PORT) in wait_finding(gated, primary.name, "gate-unreachable", "check")["remedy"]
     finally:
         primary.run("nft delete table inet gate")

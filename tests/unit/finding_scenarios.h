@@ -482,6 +482,8 @@ static void report_reason(const char *name, char *reason)
       enable_gates(); n2->redis.gate.linked = 1; strcpy(n2->redis.gate.problem, "timeout")) \
     X(gate_port_blocked, DOWN, "endpoint-unreachable gate_port=16379", \
       enable_gates(); fail_two_probes()) \
+    X(gate_port_blocked_for_a_replica, DEGRADED, "gate-port-blocked", \
+      enable_gates(); n3->redis.gate.misses_primary = true) \
     X(synchronous_refused, DEGRADED, "synchronous-refused", \
       enable_gates(); n2->redis.gate.state = GATE_REFUSED) \
     X(gate_without_haproxy, DEGRADED, "synchronous-without-haproxy", \

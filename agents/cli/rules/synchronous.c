@@ -81,12 +81,36 @@ static void report_unqueried_replica(const struct facts *facts, struct findings 
                      gate->problem);
 }
 
+static bool has_all_endpoints(const struct facts *facts, const struct facts_node *node)
+{
+    for_each_endpoint (endpoint, facts) {
+        if (!str_eq(endpoint->node, node->name))
+            return false;
+    }
+    return facts->endpoint_count > 0;
+}
+
+static void report_blocked_ports(const struct facts *facts, struct findings *findings)
+{
+    for_each_node (node, facts) {
+        const struct gate_status *gate = facts_gate(node);
+        struct finding *finding;
+
+        if (!gate || !gate->misses_primary || !node->uses_gate)
+            continue;
+        finding = findings_add(findings, FINDING_GATE_PORT_BLOCKED, node->name);
+        if (has_all_endpoints(facts, node))
+            finding_escalate(finding, SERVICE_DOWN);
+    }
+}
+
 void rule_synchronous(const struct facts *facts, struct findings *findings)
 {
     if (!facts_active_primary(facts))
         return;
     switch (facts_synchronous(facts)) {
     case SYNCHRONOUS_ON:
+        report_blocked_ports(facts, findings);
         report_unqueried_replica(facts, findings);
         break;
     case SYNCHRONOUS_TURNING_ON:

@@ -18,10 +18,10 @@ const char *const gate_state_names[] = {
 char *gate_status_write(const struct gate_status *status)
 {
     return xasprintf("%s %d %" PRIu32 " %" PRIu32 " %" PRIu32 " %" PRIu64 " %" PRIu64 " %" PRIu64
-                     " %" PRIu64 " %" PRIu64 " :%.*s",
+                     " %" PRIu64 " %" PRIu64 " %d :%.*s",
                      gate_state_names[status->state], status->port, status->required,
                      status->linked, status->clients, status->oldest_held_us, status->holds,
-                     status->held_us, status->unanswered, status->age_ms,
+                     status->held_us, status->unanswered, status->age_ms, status->misses_primary,
                      (int)strcspn(status->problem, "\n"), status->problem);
 }
 
@@ -30,14 +30,15 @@ bool gate_status_read(const char *line, struct gate_status *status)
     const char *problem = strchr(line, ':');
     struct gate_status parsed = {0};
     char state[16];
+    int misses_primary = 0;
     int fields = sscanf(line,
                         "%15s %5d %" SCNu32 " %" SCNu32 " %" SCNu32 " %" SCNu64 " %" SCNu64
-                        " %" SCNu64 " %" SCNu64 " %" SCNu64,
+                        " %" SCNu64 " %" SCNu64 " %" SCNu64 " %1d",
                         state, &parsed.port, &parsed.required, &parsed.linked, &parsed.clients,
                         &parsed.oldest_held_us, &parsed.holds, &parsed.held_us, &parsed.unanswered,
-                        &parsed.age_ms);
+                        &parsed.age_ms, &misses_primary);
 
-    if (fields != 10 || !problem)
+    if (fields < 10 || !problem)
         return false;
     while (parsed.state < GATE_STATES && !str_eq(state, gate_state_names[parsed.state]))
         parsed.state++;
@@ -46,6 +47,7 @@ bool gate_status_read(const char *line, struct gate_status *status)
 
     /* The text reaches root's terminal, so it ends at the first unprintable character. */
     (void)sscanf(problem, ":%159[ -~]", parsed.problem);
+    parsed.misses_primary = misses_primary;
     *status = parsed;
     return true;
 }

@@ -38,6 +38,7 @@ struct gate_status {
     uint64_t unanswered; /* Clients that were closed while a reply was held. */
     /* The time since the reporting redis-watch learned all this. Nodes send it every second. */
     uint64_t age_ms;
+    bool misses_primary; /* The primary's gate is open, but this node cannot connect to it. */
     /* Why the gate has failed, or why it cannot query a replica. This may be empty. */
     char problem[GATE_PROBLEM_SIZE];
 };

@@ -14,6 +14,7 @@
 #define HANDOVER_MS        5000
 #define FORCED_MS          5000 /* An operator is waiting for an action that was run by hand. */
 #define ACL_CHECK_MS       500 /* A hung server must not delay the start of redis-watch for long. */
+#define OLD_MONITOR_MS     5000
 #define RING_PROBE_MS      1500
 #define REPLY_MARGIN_MS    500 /* The reply has to arrive before the action times out. */
 
@@ -126,6 +127,17 @@ void redis_watch_ensure_running(const struct redis_server *server,
     redis_watch_query(server, status);
 }
 
+/* A monitor with the previous parameters can still run just after reload-agent. */
+static bool may_have_outdated_params(const struct redis_server *server)
+{
+    cleanup_free char *path = helper_path(server->context, "params");
+    int64_t age_ms = file_age_ms(path);
+
+    if (!server->context->interval_ms || server->has_moved)
+        return false;
+    return age_ms >= 0 && age_ms < OLD_MONITOR_MS;
+}
+
 void redis_watch_reload(const struct redis_server *server)
 {
     const char *run_dir = server->context->run_dir;
@@ -134,7 +146,7 @@ void redis_watch_reload(const struct redis_server *server)
     cleanup_free char *reason = NULL, *altered = NULL;
     bool has_changed = server->has_moved || !str_eq(previous, text);
 
-    if (!server->context->params_valid || !has_changed)
+    if (!server->context->params_valid || !has_changed || may_have_outdated_params(server))
         return;
     if (state_file_write(run_dir, REDIS_WATCH_PARAMS, text) < 0)
         return;

@@ -9,6 +9,7 @@
 #include "common/announcement.h"
 #include "lib/base/log.h"
 #include "watch/core/node_map.h"
+#include "watch/gate/port_probe.h"
 #include "watch/gate/settings.h"
 #include "watch/gate/supervisor.h"
 #include <errno.h>
@@ -23,7 +24,7 @@
 
 struct known_status {
     struct gate_status status;
-    int64_t received_ms;
+    int64_t received_ms; /* 0 if nothing is known. */
 };
 
 struct gate_mode {
@@ -32,11 +33,11 @@ struct gate_mode {
     struct loop_timer *timer;
     char *prefix;
     struct known_status known[REDIS_NODES_MAX]; /* In the order of the node list. */
-    bool is_undecided;  /* The daemon started with the mode on, and has no result yet. */
-    bool needs_stop;    /* A gate may be running. */
-    int64_t stop_ms;    /* When it is stopped if the mode is off. */
-    bool needs_sending; /* Other nodes may have an outdated state. */
+    bool needs_stop;                            /* A gate may be running. */
+    int64_t stop_ms;                            /* When it is stopped if the mode is off. */
+    bool needs_sending;                         /* Other nodes may have an outdated state. */
     int64_t sent_ms, reloaded_ms;
+    struct port_probe port_probe;
 
     struct redis_async *flush;
     loop_fn on_flushed;
@@ -84,20 +85,32 @@ static int client_port(const struct gate_status *status)
 
 int gate_mode_client_port(const struct gate_mode *mode, uint32_t node)
 {
-    struct gate_status status = gate_mode_status(mode, node);
+    ptrdiff_t index = index_of(mode, node);
 
-    if (mode->is_undecided && node == mode->watch->protocol.config.self)
-        return -EAGAIN;
-    return client_port(&status);
+    if (index >= 0 && mode->known[index].received_ms)
+        return client_port(&mode->known[index].status);
+    return mode->watch->params.synchronous ? -EAGAIN : 0;
+}
+
+static bool is_in_use(const struct gate_mode *mode)
+{
+    for (size_t i = 0; i < mode->watch->nodes.count; i++) {
+        bool is_recent = clock_ms() < mode->known[i].received_ms + 2 * REPEAT_MS;
+
+        if (is_recent && client_port(&mode->known[i].status))
+            return true;
+    }
+    return false;
 }
 
 static void send_status_if_due(struct gate_mode *mode)
 {
     const struct gate_status *status = &local_status(mode)->status;
+    bool is_undecided = mode->watch->params.synchronous && !local_status(mode)->received_ms;
     bool is_repetition_due = status->state != GATE_OFF && clock_ms() >= mode->sent_ms + REPEAT_MS;
     cleanup_free char *line = NULL, *text = NULL;
 
-    if (mode->is_undecided || (!mode->needs_sending && !is_repetition_due))
+    if (is_undecided || (!mode->needs_sending && !is_repetition_due))
         return;
     line = gate_status_write(status);
     text = xasprintf("%s%s", mode->prefix, line);
@@ -108,7 +121,7 @@ static void send_status_if_due(struct gate_mode *mode)
 static void set_local_status(struct gate_mode *mode, const struct gate_status *status)
 {
     struct known_status *local = local_status(mode);
-    bool has_new_route = mode->is_undecided || client_port(status) != client_port(&local->status);
+    bool has_new_route = !local->received_ms || client_port(status) != client_port(&local->status);
 
     if (status->state != local->status.state)
         log_notice("synchronous mode: %s%s%s", gate_state_names[status->state],
@@ -116,7 +129,6 @@ static void set_local_status(struct gate_mode *mode, const struct gate_status *s
     if (status->state != local->status.state || status->linked != local->status.linked)
         mode->needs_sending = true;
     *local = (struct known_status){.status = *status, .received_ms = clock_ms()};
-    mode->is_undecided = false;
     mode->watch->has_failed_gate = status->state == GATE_FAILED;
     send_status_if_due(mode);
     if (has_new_route) /* The announcement is repeated after the next event. */
@@ -151,10 +163,27 @@ static int run_check(void *data)
     return 0;
 }
 
+/* Returns true if another node's gate is open, but accepts no connection from this node. */
+static bool probe_primary_gate(struct gate_mode *mode)
+{
+    const struct protocol *p = &mode->watch->protocol;
+    const struct protocol_member *primary = protocol_writable_primary(p);
+    uint32_t node = primary && primary->id != p->config.self ? primary->id : 0;
+    struct gate_status gate = gate_mode_status(mode, node);
+    char host[REDIS_HOST_SIZE];
+    int port;
+
+    if (gate.state == GATE_OPEN &&
+        node_map_get_address(mode->watch->node_map, node, host, &port) == 0)
+        return port_probe_update(&mode->port_probe, host, gate.port);
+    port_probe_reset(&mode->port_probe);
+    return false;
+}
+
 static void on_checked(void *data, int rc)
 {
     struct gate_mode *mode = data;
-    const struct gate_status *status = &mode->supervisor.status;
+    struct gate_status *status = &mode->supervisor.status;
 
     strlist_clear(&mode->task.settings);
     if (rc || !mode->watch->params.synchronous)
@@ -165,6 +194,7 @@ static void on_checked(void *data, int rc)
         mode->reloaded_ms = clock_ms();
         (void)redis_server_reload(&mode->watch->server);
     }
+    status->misses_primary = probe_primary_gate(mode);
     set_local_status(mode, status);
 }
 
@@ -180,6 +210,7 @@ static void start_check(struct gate_mode *mode)
         .uid = user->uid ? user->uid : NOBODY_ID,
         .gid = user->uid ? user->gid : NOBODY_ID,
         .nodes = watch->nodes.count,
+        .is_in_use = is_in_use(mode),
     };
     gate_settings_collect(watch, &mode->task.settings);
     mode->needs_stop = true;
@@ -199,6 +230,7 @@ static void on_stopped(void *data, int rc)
 
     if (rc)
         log_warning("cannot stop redis-gate: %s", proc_terminate_error(rc));
+    port_probe_reset(&mode->port_probe);
     mode->needs_stop = rc != 0;
     mode->stop_ms = clock_ms() + STOP_DELAY_MS;
 }
@@ -260,8 +292,8 @@ struct gate_mode *gate_mode_open(struct watch *watch, struct cpg_group *group)
 
     mode->watch = watch;
     mode->group = group;
+    mode->port_probe.fd = -1;
     mode->prefix = xasprintf(STATUS_PREFIX, watch->context.instance);
-    mode->is_undecided = watch->params.synchronous;
     mode->needs_stop = true;
     mode->stop_ms = clock_ms() + STOP_DELAY_MS;
     mode->worker = worker_new(watch->loop, mode);

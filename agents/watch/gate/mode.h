@@ -23,8 +23,8 @@ void gate_mode_on_group_changed(struct gate_mode *mode);
 struct gate_status gate_mode_status(const struct gate_mode *mode, uint32_t node);
 
 /*
- * Returns `gate_port` of struct announcement for a primary on this node. Returns -EAGAIN shortly
- * after the daemon's start, while it is not known whether the local gate is usable.
+ * Returns `gate_port` of struct announcement for a primary on this node. Returns -EAGAIN if the
+ * mode is on, but the status of that node's gate is not known yet.
  */
 int gate_mode_client_port(const struct gate_mode *mode, uint32_t node);
 

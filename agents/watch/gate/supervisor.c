@@ -66,8 +66,9 @@ static bool accept_layout(const struct gate_supervisor *supervisor, const struct
 
     if (accepted)
         return true;
-    if (gate_count_possible_servers(context->instance, task->nodes, deadline_in(CIB_MS)) <
-        SYNCHRONOUS_SERVERS_MIN)
+    if (!task->is_in_use &&
+        gate_count_possible_servers(context->instance, task->nodes, deadline_in(CIB_MS)) <
+            SYNCHRONOUS_SERVERS_MIN)
         return false;
     (void)state_file_write(context->state_dir, ACCEPTED_FILE, "");
     return true;

@@ -16,7 +16,8 @@ struct gate_task {
     pid_t server_pid; /* 0 unless the server accepts connections. */
     uid_t uid;
     gid_t gid;
-    size_t nodes; /* The size of Corosync's node list. */
+    size_t nodes;   /* The size of Corosync's node list. */
+    bool is_in_use; /* Some node has reported that the mode is on. */
 };
 
 struct gate_supervisor {
