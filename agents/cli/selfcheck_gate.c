@@ -17,7 +17,7 @@
 #include <string.h>
 
 #define ADDRESSES_MAX 10
-#define BRIEF_S       2 /* Only Sentinel's connections from other nodes last longer than this. */
+#define BRIEF_S       2 /* A health check from any other address lasts no longer than this. */
 
 /* ---- Clients that bypass the gate ---- */
 
@@ -65,8 +65,17 @@ static bool is_from_own_address(const char *line)
            strncmp(address, client_field(line, "laddr"), (size_t)(colon - address) + 1) == 0;
 }
 
+static bool is_server_address(const struct report *report, const char *host)
+{
+    for_each_node (node, report) {
+        if (str_eq(node->host, host))
+            return true;
+    }
+    return false;
+}
+
 /* Returns true if the connection may be that of a helper daemon, Sentinel or health check. */
-static bool may_be_ours(const char *line)
+static bool may_be_ours(const char *line, bool is_from_node)
 {
     static const char *const commands[] = {
         "NULL",  "acl",  "auth",  "client", "config",   "hello",     "info", "module",
@@ -75,7 +84,7 @@ static bool may_be_ours(const char *line)
 
     if (str_starts(client_field(line, "name"), "sentinel-"))
         return true;
-    if (!is_from_own_address(line) && atoi(client_field(line, "age")) > BRIEF_S)
+    if (!is_from_node && atoi(client_field(line, "age")) > BRIEF_S)
         return false;
     for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
         if (str_eq(command, commands[i]))
@@ -85,20 +94,23 @@ static bool may_be_ours(const char *line)
 }
 
 /* Returns the address of the client in this line, or NULL unless it bypasses the gate. */
-static const char *direct_address(const char *line, const struct local_clients *local)
+static const char *direct_address(const char *line, const struct local_clients *local,
+                                  const struct report *report)
 {
     const char *address = client_field(line, "addr");
     char host[INET6_ADDRSTRLEN];
     uint16_t port;
 
-    if (!*address || may_be_ours(line))
+    if (!*address)
         return NULL;
     if (strchr(client_field(line, "flags"), 'U'))
-        return "the Unix socket";
+        return may_be_ours(line, true) ? NULL : "the Unix socket";
     if (sscanf(address, *address == '[' ? "[%45[0-9a-f:.]]:%hu" : "%45[0-9.]:%hu", host, &port) !=
         2)
         return "an unknown address";
     if (is_from_own_address(line) && !local->has_port[port])
+        return NULL;
+    if (may_be_ours(line, is_from_own_address(line) || is_server_address(report, host)))
         return NULL;
     return text_format("%s", host);
 }
@@ -108,14 +120,17 @@ void report_direct_clients(const struct redis_server *server, struct redis_clien
 {
     cleanup_free struct local_clients *local = xcalloc(1, sizeof(*local));
     cleanup_strlist struct strlist reply = {0}, addresses = {0};
+    struct report report;
     size_t count = 0;
 
+    if (report_query(server->context->instance, REPORT_NOW, deadline, &report) < 0)
+        return;
     if (redis_command_args(client, deadline, &reply, "CLIENT", "LIST", "TYPE", "normal") < 0)
         return;
     if (find_local_clients(server, local) < 0)
         return;
     for (char *rest = reply.item[0], *line; (line = strsep(&rest, "\n"));) {
-        const char *address = direct_address(line, local);
+        const char *address = direct_address(line, local, &report);
 
         if (!address)
             continue;

@@ -8,8 +8,7 @@
 #include "common/redis/report.h"
 #include "common/redis/server.h"
 
-/* Prints the number and the addresses of the clients that bypass the gate, unless that is unknown.
- */
+/* Prints the number and addresses of the clients that bypass the gate, if they are known. */
 void report_direct_clients(const struct redis_server *server, struct redis_client *client,
                            struct deadline deadline);
 
