@@ -29,9 +29,10 @@ struct gate {
     struct barrier barrier;
     struct gate_relay *relay;
     struct gate_poller *poller;
-    struct evconnlistener *listener[LISTENERS_MAX];
+    struct evconnlistener *listener[LISTENERS_MAX]; /* The Unix socket is the last. */
     size_t listener_count;
     int port;
+    bool refuses_clients;
 };
 
 /* ---- Clients ---- */
@@ -56,6 +57,29 @@ static void on_client(struct evconnlistener *listener, evutil_socket_t fd, struc
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &(int){1}, sizeof(int));
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &(int){KEEPALIVE_S}, sizeof(int));
     gate_relay_add(gate->relay, fd);
+}
+
+/*
+ * Refuses connections for as long as the server does. That is how HAProxy recognizes a crash, and
+ * holds new clients for the successor. Returns false if the port cannot be used again.
+ */
+static bool follow_server_port(struct gate *gate)
+{
+    if (gate->refuses_clients == gate_poller_is_server_down(gate->poller))
+        return true;
+    gate->refuses_clients = !gate->refuses_clients;
+    for (size_t i = 0; i + 1 < gate->listener_count; i++) {
+        int fd = evconnlistener_get_fd(gate->listener[i]);
+
+        if (gate->refuses_clients) {
+            (void)evconnlistener_disable(gate->listener[i]);
+            (void)shutdown(fd, SHUT_RD); /* The socket stays bound. */
+        } else if (listen(fd, SOMAXCONN) || evconnlistener_enable(gate->listener[i])) {
+            log_error("cannot listen again: %s", strerror(errno));
+            return false;
+        }
+    }
+    return true;
 }
 
 /* ---- Requests of redis-watch, as in common/redis/gate_control.h ---- */
@@ -184,6 +208,8 @@ static void serve(struct gate *gate)
     while (event_base_loop(gate->base, EVLOOP_ONCE) == 0 && !event_base_got_break(gate->base)) {
         gate_relay_update(gate->relay);
         gate_poller_update(gate->poller);
+        if (!follow_server_port(gate))
+            break;
     }
     gate_poller_close(gate->poller);
     gate_relay_close(gate->relay);

@@ -43,6 +43,7 @@ struct gate_poller {
     struct server local, replica[BARRIER_REPLICAS_MAX];
     uint64_t activity;        /* The relay's activity at the last update. */
     int64_t refused_since_us; /* Since when the local server has refused us, or 0. */
+    bool is_server_down;
 };
 
 /* ---- Results ---- */
@@ -71,6 +72,7 @@ static void on_local_result(void *data, int rc, const struct barrier_position *p
     bool was_stalled = poller->barrier->is_stalled;
 
     record_result(server, position);
+    poller->is_server_down = rc == -ECONNREFUSED;
     if (!is_refusal(rc))
         poller->refused_since_us = 0;
     else if (!poller->refused_since_us)
@@ -276,6 +278,11 @@ void gate_poller_configure(struct gate_poller *poller, struct strlist *settings)
 int gate_poller_server_port(const struct gate_poller *poller)
 {
     return poller->local.port;
+}
+
+bool gate_poller_is_server_down(const struct gate_poller *poller)
+{
+    return poller->is_server_down;
 }
 
 static enum gate_state current_state(const struct gate_poller *poller)

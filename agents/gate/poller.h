@@ -28,6 +28,9 @@ void gate_poller_update(struct gate_poller *poller);
 /* Returns the port of the local server. */
 int gate_poller_server_port(const struct gate_poller *poller);
 
+/* Returns true if the last attempt has found nothing listening on that port. */
+bool gate_poller_is_server_down(const struct gate_poller *poller);
+
 /* Sets the state, the numbers of replicas and the problem in *status. */
 void gate_poller_describe(const struct gate_poller *poller, struct gate_status *status);
 

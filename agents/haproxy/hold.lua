@@ -57,8 +57,7 @@ end
 
 -- Connects to the primary and waits. Returns true if the primary has closed the connection.
 local function await_close(monitor, link)
-    local address = core.backends[monitor.backend].servers[link.server]:get_addr()
-    local host, port = address:match('^%[?(.-)%]?:(%d+)$')
+    local host, port = link.address:match('^%[?(.-)%]?:(%d+)$')
 
     link.socket, link.is_connected = core.tcp(), false
     link.socket:settimeout(IDLE_TIMEOUT_S)
@@ -110,9 +109,12 @@ local function review_link(monitor)
 
     monitor.primary = server
     if not server then return end
-    if link and (has_changed or is_refused) then disconnect(monitor) end
+
+    -- The port changes when synchronous mode is turned on or off.
+    local address = core.backends[monitor.backend].servers[server]:get_addr()
+    if link and (has_changed or is_refused or address ~= link.address) then disconnect(monitor) end
     if monitor.link then return end
-    link = {server = server}
+    link = {server = server, address = address}
     monitor.link = link
     core.register_task(function() run_link(monitor, link) end)
 end

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """redis-gate relays every kind of traffic, releases no reply before a replica has the write, and bounds its memory."""
 
+import errno
 import random
 import resource
 import socket
@@ -124,6 +125,18 @@ def test_a_client_that_resets_its_connection_leaves_no_port_in_use(gated):
             connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
     gated.wait_status(clients=0)
     assert not subprocess.check_output(["ss", "-Htn", "state", "time-wait", "dport", str(gated.primary.port)], timeout=60)
+
+
+def test_connections_are_refused_while_the_server_is_down(gated, until):
+    def is_refused():
+        with socket.socket() as probe:
+            return probe.connect_ex((HOST, gated.port)) == errno.ECONNREFUSED
+
+    gated.primary.process.kill()
+    until(is_refused, "the gate refuses connections")
+    gated.settings["server"] = f"{HOST} {gated.start_server().port}"
+    gated.wait_status(state="open")
+    assert not is_refused()
 
 
 def test_a_wrong_password_is_reported_and_can_be_replaced(gated):
