@@ -8,6 +8,7 @@ virtual IP together with the primary.
 from cluster.example import REDIS
 from cluster.harness import Cluster
 from cluster.setup_steps import run_setup
+from cluster.synchronous_kit import turn_on
 from documents import commands
 
 from .with_pacemaker import Clustered, HeartbeatCluster
@@ -55,6 +56,15 @@ class Readme700(Readme):
         self.cluster.wait_healthy()
         self.cluster.pcs("resource", "update", "redis", "node_down_after=700")
         self.cluster.settle()
+        super().healthy()
+
+
+class ReadmeSynchronous(Readme):
+    name, title = "readme-synchronous", "README's cluster, synchronous mode"
+
+    def healthy(self):
+        self.cluster.wait_healthy()
+        turn_on(self.cluster)
         super().healthy()
 
 

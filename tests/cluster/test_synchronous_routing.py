@@ -11,6 +11,7 @@ from cluster.example import REDIS, WRITES
 from cluster.harness import HAPROXY_CFG
 from cluster.routing_kit import reload_and_restart_haproxy, rogue_server, standby, writing
 from cluster.setup_cluster import cluster_from_setup
+from cluster.synchronous_kit import gates, replace_gate, turn_off, turn_on
 
 GATE = REDIS + 10000
 GATE_PROGRAM = "/usr/libexec/redis-ha/redis-gate"
@@ -62,31 +63,10 @@ def session(cluster, port=WRITES):
         yield send
 
 
-def gates(cluster):
-    return {name: cluster.processes(name, "redis-gate") for name in cluster.names}
-
-
-def turn_on(cluster):
-    cluster.pcs("resource", "update", "redis", "synchronous=true")
-    cluster.wait_attributes("haproxy-synchronous", dict.fromkeys(cluster.names, "redis"), 90)
-
-
-def turn_off(cluster):
-    cluster.pcs("resource", "update", "redis", "synchronous=false")
-    cluster.wait(lambda: not any(gates(cluster).values()) and not any(cluster.attributes("haproxy-synchronous").values()),
-                 90, "the gates have stopped")
-
-
 def load_config(cluster, text, token):
     for node in cluster.lab.nodes:
         node.write(HAPROXY_CFG, text, 0o644)
     cluster.reload_haproxy(token)
-
-
-def replace_gate(cluster, name, signal):
-    old = cluster.processes(name, "redis-gate")
-    cluster.signal(name, "redis-gate", signal)
-    cluster.wait(lambda: set(cluster.processes(name, "redis-gate")) - set(old), 60, "another gate runs")
 
 
 @contextmanager
