@@ -37,9 +37,11 @@ class Connection:
 
     def send(self, *args):
         """Sends a command without waiting. Use read() to get the reply."""
-        parts = [str(arg).encode() for arg in args]
-        self._socket.sendall(b"*%d\r\n" % len(parts)
-                             + b"".join(b"$%d\r\n%s\r\n" % (len(p), p) for p in parts))
+        self.send_pipeline([args])
+
+    def send_pipeline(self, commands):
+        """Sends several commands at once. Use read() to get each reply."""
+        self._socket.sendall(b"".join(map(_encode, commands)))
 
     def read(self):
         """Returns the next reply as a str, int, list or None. Raises Refused for an error reply."""
@@ -70,6 +72,11 @@ class Connection:
     def call(self, *args):
         self.send(*args)
         return self.read()
+
+
+def _encode(command):
+    parts = [str(arg).encode() for arg in command]
+    return b"*%d\r\n" % len(parts) + b"".join(b"$%d\r\n%s\r\n" % (len(p), p) for p in parts)
 
 
 def fields(info):

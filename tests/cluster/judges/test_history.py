@@ -13,9 +13,9 @@ import random
 import re
 import subprocess
 import time
+from contextlib import contextmanager
 
 from ..clients import PROGRAMS
-from ..example import WRITES
 
 EVENTS, SEED = 12, 18
 OPERATION = re.compile(r":time (\d+), :process (\d+), :type :(\w+), :f :(\w+), "
@@ -40,6 +40,19 @@ def partition(cluster, old):
 
 def switchover(cluster, old):
     cluster.lab.nodes[0].run(["redis-ha", "switchover"])
+
+
+@contextmanager
+def recording(cluster, path, *options):
+    """Runs the clients for the duration of the context, and writes their history to a file."""
+    with open(path, "w") as out:
+        program = cluster.lab.client.popen([PROGRAMS / "set_history", f"{cluster.example.vip}:{cluster.writes_port}",
+                                            cluster.example.password_file, *options], stdin=subprocess.PIPE, stdout=out)
+    try:
+        yield
+    finally:
+        program.communicate(timeout=300)
+    assert program.returncode == 0
 
 
 def operations_by_set(history):
@@ -99,9 +112,7 @@ def test_history_is_linearizable(unfenced, tmp_path, report_figure):
     events = [(crash, hang, partition, switchover)[number % 4] for number in range(EVENTS)]
     random.shuffle(events)
     cluster.wait_healthy()
-    with open(path, "w") as out:
-        program = cluster.lab.client.popen([PROGRAMS / "set_history", f"{cluster.example.vip}:{WRITES}",
-                                            cluster.example.password_file], stdin=subprocess.PIPE, stdout=out)
+    with recording(cluster, path):
         for event in events:
             time.sleep(random.uniform(0, 2))
             old = cluster.wait_healthy()
@@ -110,8 +121,6 @@ def test_history_is_linearizable(unfenced, tmp_path, report_figure):
             event(cluster, old)
             cluster.wait_promoted_elsewhere(old)
         cluster.wait_healthy()
-        program.communicate(timeout=120)
-    assert program.returncode == 0
 
     by_set = operations_by_set(path.read_text())
     confirmed = next(value for action, _, _, kind, value in by_set["0"] if (action, kind) == ("add", "ok"))
