@@ -2,6 +2,7 @@
 """Switches synchronous mode on and off, and injects the faults that concern it."""
 
 import re
+import time
 
 LAG_RULE = "table ip lag {{ chain output {{ type filter hook output priority 0; ip daddr {} tcp dport {} drop; }}; }}"
 
@@ -28,7 +29,7 @@ def replace_gate(cluster, name, signal):
 
 
 def block_replication(cluster, primary):
-    """Makes one replica lag, and then the next, until unblock_replication() or a reboot of the primary's node.
+    """Makes one replica lag, and then the next, until the table of LAG_RULE is deleted or the primary's node reboots.
 
     Only the replication stream is dropped. The replicas still respond to the gate, and report their links as up.
     """
@@ -40,5 +41,14 @@ def block_replication(cluster, primary):
         cluster.wait(lambda: cluster.offset(primary) > cluster.offset(names[host]), 30, f"{names[host]} lags")
 
 
-def unblock_replication(cluster, primary):
-    cluster.node(primary).run("nft delete table ip lag")
+def crash_with_lagging_replicas(cluster):
+    """Kills the primary under writers while it has data that no replica has. Returns the observer's Verdict."""
+    primary = cluster.wait_healthy()
+    with cluster.observer() as observer:
+        observer.wait_writes_after(0, 30)
+        block_replication(cluster, primary)
+        cluster.kill_redis(primary)
+        cluster.wait_promoted_elsewhere(primary)
+        cluster.node(primary).run("nft delete table ip lag")
+        observer.wait_writes_after(time.monotonic(), 60)
+        return observer.finish()

@@ -12,21 +12,25 @@ from cluster.setup_cluster import cluster_from_setup, output_of
 from cluster.test_tls import FILES, TLS_DIR, MAKE, NODES, TlsCluster
 
 
+def convert_to_tls(plain):
+    cluster = TlsCluster(plain.lab, plain.example)
+    cluster.writes_port, cluster.clones = plain.writes_port, plain.clones
+    cluster.run_section(["n1"], "1. Create the certificates", which=MAKE)
+    cluster.share_certificates()
+    cluster.pcs("resource", "disable", "redis-clone", "--wait")
+    cluster.run_section(NODES, "3. Update the configuration files")
+    cluster.pcs("resource", "enable", "redis-clone")
+    cluster.reload_haproxy("tls")
+    cluster.wait_healthy()
+    cluster.cleanup()
+    return cluster
+
+
 @pytest.fixture(scope="module")
 def encrypted(pytestconfig):
     """This is the cluster of `redis-ha setup --address`, converted as docs/how-to/tls.md says."""
     with cluster_from_setup(pytestconfig, "renewal") as plain:
-        cluster = TlsCluster(plain.lab, plain.example)
-        cluster.writes_port, cluster.clones = plain.writes_port, plain.clones
-        cluster.run_section(["n1"], "1. Create the certificates", which=MAKE)
-        cluster.share_certificates()
-        cluster.pcs("resource", "disable", "redis-clone", "--wait")
-        cluster.run_section(NODES, "3. Update the configuration files")
-        cluster.pcs("resource", "enable", "redis-clone")
-        cluster.reload_haproxy("tls")
-        cluster.wait_healthy()
-        cluster.cleanup()
-        yield cluster
+        yield convert_to_tls(plain)
 
 
 @pytest.fixture

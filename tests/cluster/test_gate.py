@@ -19,6 +19,7 @@ import pytest
 
 from cluster.harness import HAPROXY_CFG
 from cluster.role_change_clients import Clients
+from cluster.synchronous_kit import crash_with_lagging_replicas, gates, turn_off, turn_on
 from cluster.test_full_outage import power_off_in_turn
 from cluster.test_partitions import heal_partition
 from demo.play import Demo
@@ -193,3 +194,14 @@ def test_processes_run_with_least_privilege(cluster):
             assert int(re.search(r"CapBnd:\t(.*)", status)[1], 16) & ~capabilities == 0, name
             assert "NoNewPrivs:\t1" in status, name
             assert re.search(r"Max core file size +[01] ", status), name
+
+
+def test_synchronous_mode_loses_no_acknowledged_write(cluster):
+    """This comes last, because it leaves a parameter behind, so another test would need a new lab."""
+    cluster.clear_probe_history()
+    turn_on(cluster)
+    verdict = crash_with_lagging_replicas(cluster)
+    assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
+    turn_off(cluster)
+    cluster.wait_healthy()
+    assert gates(cluster) == {name: [] for name in NODES}
