@@ -9,7 +9,7 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from apps.systems import OurSentinel, VirtualIp, deployed  # noqa: E402 - the path must be known first
+from apps.systems import OurSentinel, Synchronous, VirtualIp, deployed  # noqa: E402 - the path must be known first
 from bench.infrastructure import Infrastructure  # noqa: E402
 from cluster.conftest import pytest_terminal_summary, report_figure  # noqa: E402
 from documents import TOP  # noqa: E402
@@ -42,4 +42,12 @@ def readme_system():
     with deployed(VirtualIp, INSTALL_DIR, None, Infrastructure(token=3)) as result:
         result.lab.patience = PATIENCE
         result.lab.set_fencing(delay=15)
+        yield result
+
+
+@pytest.fixture
+def synchronous_system():
+    """The README's cluster in synchronous mode."""
+    with deployed(Synchronous, INSTALL_DIR, None) as result:
+        result.lab.patience = PATIENCE
         yield result

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The three systems under comparison.
+"""The systems under comparison.
 
 Each event method returns once the system has a primary again. recover() then makes it healthy.
 """
@@ -8,7 +8,7 @@ from contextlib import contextmanager
 
 from bench.infrastructure import Infrastructure
 from bench.standalone import Standalone
-from bench.with_address import Readme, ReadmeCluster
+from bench.with_address import Readme, ReadmeCluster, ReadmeSynchronous
 from cluster.harness import CLONES
 from cluster.setup_steps import run_setup
 from documents import commands
@@ -54,6 +54,10 @@ class VirtualIp(Readme):
             self.lab.node("n1").run(["crm_resource", "--cleanup"])
         self.cluster.settle()
         self.cluster.wait_healthy()
+
+
+class Synchronous(VirtualIp, ReadmeSynchronous):
+    name, title = "synchronous", "Virtual IP in synchronous mode"
 
 
 class SentinelCluster(ReadmeCluster):
@@ -118,7 +122,7 @@ class PlainSentinel(Standalone):
         self._wait_healthy()
 
 
-SYSTEMS = {kind.name: kind for kind in (VirtualIp, OurSentinel, PlainSentinel)}
+SYSTEMS = {kind.name: kind for kind in (VirtualIp, Synchronous, OurSentinel, PlainSentinel)}
 
 
 @contextmanager

@@ -32,17 +32,28 @@ def test_default_settings_resume_after_the_loss_of_the_primary_and_the_virtual_i
     assert names_with(rows, "hangs") == set()
 
 
-def test_default_settings_survive_through_the_virtual_ip(system, tmp_path):
+def assert_default_settings_survive(system, directory):
     """Nothing hangs, and no client sees a role change as an error reply. Unless a library gives up on
     closed connections, its worker keeps running and a planned change loses no job.
     """
-    rows = run(system, endpoint_of(system, heading=VIRTUAL_IP), tmp_path, ["switchover", "switchover", "crash", "restart"])
+    rows = run(system, endpoint_of(system, heading=VIRTUAL_IP), directory, ["switchover", "switchover", "crash", "restart"])
     assert names_with(rows, "hangs") == set()
     assert names_with(rows, "exits") <= {SUBSCRIBER, RQ}
     for event in PLANNED:
         assert names_with(rows, "lost", event=event) <= {RQ}
     assert all(row["lost"] <= 1 for row in rows if row["application"] == RQ), "only the current job is at risk"
     assert not {name for row in rows for name in row["exceptions"]} & {"UNBLOCKED", "READONLY"}
+    return rows
+
+
+def test_default_settings_survive_in_synchronous_mode(synchronous_system, tmp_path, report_figure):
+    """A crash can still lose a job that a worker has popped, because the reply is discarded."""
+    rows = assert_default_settings_survive(synchronous_system, tmp_path)
+    report_figure(f"synchronous mode: {total(rows, 'lost')} of {total(rows, 'accepted')} jobs lost")
+
+
+def test_default_settings_survive_through_the_virtual_ip(system, tmp_path):
+    assert_default_settings_survive(system, tmp_path)
 
 
 def test_default_settings_survive_through_sentinel(system, tmp_path):
