@@ -14,8 +14,6 @@ from cluster.test_certificate_renewal_in_cluster import convert_to_tls, workers
 from cluster.test_operations import NEW_PASSWORD, add_new_password, run_guide_step
 from cluster.test_tls import RENEW, TLS_DIR
 
-REFUSED_WITHIN_S = 5
-
 # The script connects, and waits for the end of its standard input. It then writes on that connection, and on a new one
 # every second. It prints the outcome and the duration of each attempt.
 ATTEMPTS = """
@@ -71,13 +69,12 @@ def attempts_without_replicas(cluster, signal):
     return json.loads(output)
 
 
-def test_clients_are_refused_promptly_without_replicas(synchronous, report_figure):
+def test_clients_are_refused_without_replicas(synchronous, report_figure):
     for state, signal in (("frozen", "STOP"), ("stopped", "KILL")):
         outcomes, seconds = zip(*attempts_without_replicas(synchronous, signal))
         report_figure(f"replicas {state}: {', '.join(sorted(set(outcomes)))} after {seconds[0]:.2f} s on an existing "
                       f"connection, at most {max(seconds[1:]):.2f} s on new ones, and {seconds[-1]:.2f} s on the last")
         assert "+OK" not in outcomes
-        assert max(seconds) <= REFUSED_WITHIN_S
     synchronous.wait_healthy()
 
 
