@@ -310,13 +310,14 @@ static void client_connect(struct client *client)
 
 static void client_disconnect(struct client *client)
 {
-    cleanup_close int server_fd = client->server_fd; /* It must outlive its events. */
+    int server_fd = client->server_fd;
 
     abandon_holds(client);
     stream_discard(client->relay, &client->requests);
     client->server_fd = -1;
     client_move(client, &client->relay->closing);
     client_pump(client);
+    cleanup_closep(&server_fd); /* It must outlive its events. */
 }
 
 /* ---- The relay ---- */
