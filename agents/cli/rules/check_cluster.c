@@ -265,7 +265,7 @@ const struct cluster_check cluster_checks[] = {
     {"at least two servers can be promoted", check_priorities, has_several_replies},
     {"versions and settings are the same on all nodes", check_consistency, NULL},
     {"the replicas run with the primary's users and settings", check_running_servers, NULL},
-    {"no connected client bypasses redis-gate", check_direct_clients, has_synchronous_primary},
+    {"no client was seen to bypass redis-gate", check_direct_clients, has_synchronous_primary},
     {"no Sentinel leads clients around redis-gate", check_sentinel_bypass, has_synchronous_primary},
     {"every quorum has all acknowledged writes", check_synchronous_layout, has_synchronous_primary},
     {0},

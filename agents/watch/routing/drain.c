@@ -282,7 +282,7 @@ static void on_flushed_after_pause(void *data)
 
     if (!awaits_seal(drain))
         return;
-    log_info("closing all clients but subscribers; HAProxy holds their new connections");
+    log_info("sending CLIENT KILL TYPE normal; HAProxy holds the new connections");
     commands_close_clients(drain->watch->commands, PROTOCOL_EFFECT_SEAL, false);
 }
 
