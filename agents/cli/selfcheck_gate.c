@@ -7,6 +7,7 @@
 #include "cli/selfcheck_gate.h"
 
 #include "cli/text/format.h"
+#include "common/redis/gate_control.h"
 #include "lib/base/util.h"
 #include "lib/process/sockets.h"
 #include <arpa/inet.h>
@@ -39,7 +40,7 @@ static void add_local_client(void *data, const struct inet_diag_msg *entry)
 static int find_local_clients(const struct redis_server *server, struct local_clients *local)
 {
     local->server_port = server->port;
-    local->gate_user = server->privileges.uid ? server->privileges.uid : NOBODY_ID;
+    local->gate_user = gate_user_of(&server->privileges);
     /* This fails on a kernel without IPv6. */
     (void)tcp_sockets_visit(AF_INET6, 1 << TCP_ESTABLISHED, 0, add_local_client, local);
     return tcp_sockets_visit(AF_INET, 1 << TCP_ESTABLISHED, 0, add_local_client, local);

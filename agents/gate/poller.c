@@ -11,7 +11,6 @@
 #include "gate/query.h"
 #include "lib/base/log.h"
 #include <errno.h>
-#include <inttypes.h>
 #include <netinet/in.h>
 #include <string.h>
 #include <sys/mman.h>

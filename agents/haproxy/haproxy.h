@@ -127,6 +127,8 @@ void haproxy_server_close(struct haproxy_server *server);
 
 /* Returns the path of our stats socket, which the caller frees. */
 char *haproxy_socket(const struct ocf_context *context);
+/* Returns the path of HAProxy's log in the run directory, which the caller frees. */
+char *haproxy_log_path(const struct ocf_context *context);
 
 /*
  * Queries HAProxy's state. `last` is the previous status or NULL; "degraded" persists until a new
@@ -471,7 +473,7 @@ void haproxy_redirects_clear(struct haproxy_redirects *redirects);
 #define cleanup_haproxy_redirects __attribute__((cleanup(haproxy_redirects_clear)))
 /* Returns the port to which a resource is redirected, or 0. */
 int haproxy_redirects_gate_port(const struct haproxy_redirects *redirects, const char *resource);
-/* Copies that file from one directory to the other, or removes the copy. */
+/* Copies REDIRECTS_FILE from one directory to the other, or removes the copy. */
 void haproxy_redirects_copy(const char *from_directory, const char *to_directory);
 
 /*

@@ -68,14 +68,12 @@ void haproxy_redirects_load(const char *run_dir, struct haproxy_redirects *redir
 int haproxy_redirects_save(const char *run_dir, const struct haproxy_redirects *redirects)
 {
     cleanup_strlist struct strlist lines = {0};
-    cleanup_free char *text = NULL;
 
     for_each_redirect (redirect, redirects)
         strlist_add(&lines, xasprintf("%s %s %s %s %d\n", redirect->is_active ? "on" : "off",
                                       redirect->resource, redirect->backend, redirect->address,
                                       redirect->gate_port));
-    text = strlist_join((const char *const *)lines.item, "", "");
-    return state_file_write(run_dir, REDIRECTS_FILE, *text ? text : NULL);
+    return state_file_write_lines(run_dir, REDIRECTS_FILE, &lines);
 }
 
 void haproxy_redirects_clear(struct haproxy_redirects *redirects)

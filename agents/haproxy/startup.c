@@ -153,7 +153,7 @@ void haproxy_startup_restore(const struct ocf_context *context)
 {
     struct deadline deadline = deadline_min(context->deadline, deadline_in(CIB_MS));
     cleanup_free char *list = state_file_read(context->state_dir, SERVERS_FILE);
-    cleanup_free char *resource = NULL, *primary = NULL, *text = NULL;
+    cleanup_free char *resource = NULL, *primary = NULL;
     cleanup_strlist struct strlist lines = {0};
     struct blocked_server server;
     bool exists = true;
@@ -173,8 +173,7 @@ void haproxy_startup_restore(const struct ocf_context *context)
         if (exists && !str_eq(server.node, primary))
             strlist_add(&lines, blocked_line(resource, server.node, server.address, server.name));
     }
-    text = strlist_join((const char *const *)lines.item, "", "");
-    (void)state_file_write(context->run_dir, BLOCKED_FILE, *text ? text : NULL);
+    (void)state_file_write_lines(context->run_dir, BLOCKED_FILE, &lines);
 }
 
 void haproxy_release_servers(const struct ocf_context *context)

@@ -94,7 +94,7 @@ static int shutdown_sessions(const char *socket, const struct strlist *servers)
 static int disconnect_clients(const struct ocf_context *context, const char *socket,
                               const struct strlist *servers, char *sessions)
 {
-    cleanup_free char *log = xasprintf("%s/haproxy.log", context->run_dir);
+    cleanup_free char *log = haproxy_log_path(context);
     const struct haproxy_server server = {.log_path = log};
     pid_t worker = haproxy_worker_pid(sessions);
     struct haproxy_client client;
@@ -162,7 +162,7 @@ static int complete_redirection(const struct haproxy_updater *updater, const cha
 {
     const struct ocf_context *context = updater->context;
     cleanup_free char *socket = haproxy_socket(context), *reply = NULL;
-    cleanup_free char *log = xasprintf("%s/haproxy.log", context->run_dir);
+    cleanup_free char *log = haproxy_log_path(context);
     cleanup_haproxy_route struct haproxy_route changes = {0};
     int rc =
         haproxy_request(socket, "show info;show servers state", deadline_in(REQUEST_MS), &reply);
@@ -291,13 +291,6 @@ static void collect(struct update_result *result, const char *resource, struct h
     strlist_add(&result->blocked, strlist_join((const char *const *)route->blocked.item, "", ""));
 }
 
-static void write_list(const char *directory, const char *name, const struct strlist *lines)
-{
-    cleanup_free char *text = strlist_join((const char *const *)lines->item, "", "");
-
-    (void)state_file_write(directory, name, *text ? text : NULL);
-}
-
 /*
  * Saves the results of a periodic run. After a reload every server is up for a moment, so a backend
  * is mixed if two runs find it so.
@@ -319,7 +312,7 @@ static void write_periodic_state(struct haproxy_updater *updater,
     /* These lists do not change with the primary, so a failover never waits for the disk. */
     if (dir_make(context->state_dir, 0700))
         return;
-    write_list(context->state_dir, SERVERS_FILE, &result->servers);
+    (void)state_file_write_lines(context->state_dir, SERVERS_FILE, &result->servers);
     haproxy_redirects_copy(context->run_dir, context->state_dir);
 }
 
@@ -343,7 +336,7 @@ static int update_run(void *data)
             result.is_incomplete = true;
     }
     if (!result.is_incomplete)
-        write_list(updater->context->run_dir, BLOCKED_FILE, &result.blocked);
+        (void)state_file_write_lines(updater->context->run_dir, BLOCKED_FILE, &result.blocked);
     if (update->trigger == ROUTE_PERIODIC)
         write_periodic_state(updater, &result);
     strlist_clear(&result.served);
@@ -366,7 +359,7 @@ static void record_drained(const struct ocf_context *context, const struct hapro
             strlist_add(&lines, xstrdup(route->blocked.item[i]));
     }
     if (lines.count > 1)
-        write_list(context->run_dir, BLOCKED_FILE, &lines);
+        (void)state_file_write_lines(context->run_dir, BLOCKED_FILE, &lines);
 }
 
 static int drain_run(void *data)

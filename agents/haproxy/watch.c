@@ -36,14 +36,13 @@ struct haproxy_watch {
 
     /* The worker thread owns the following fields. */
     struct haproxy_params params;
-    const char *status;                 /* NULL until the first successful poll. */
-    unsigned dampening_ms;              /* The dampening with which `status` is written. */
-    int64_t release_ms;                 /* When to make sure that the CIB has `status`, or 0. */
-    struct proc_id last_worker;         /* The HAProxy worker that responded last. */
-    uint64_t cpu_time_ns;               /* Its CPU time at the last failed poll. */
-    int failed_polls;                   /* Consecutive failures. */
-    int64_t restarted_ms[RESTARTS_MAX]; /* A ring buffer of restart times; 0 if unused. */
-    size_t restarts;
+    const char *status;         /* NULL until the first successful poll. */
+    unsigned dampening_ms;      /* The dampening with which `status` is written. */
+    int64_t release_ms;         /* When to make sure that the CIB has `status`, or 0. */
+    struct proc_id last_worker; /* The HAProxy worker that responded last. */
+    uint64_t cpu_time_ns;       /* Its CPU time at the last failed poll. */
+    int failed_polls;           /* Consecutive failures. */
+    struct rate_limit restarts;
 };
 
 /* ---- worker thread ---- */
@@ -67,7 +66,6 @@ static int report_failure(struct haproxy_watch *watch)
 /* Returns 0 if HAProxy was restarted, or -errno if Pacemaker or the operator must recover it. */
 static int restart_haproxy(struct haproxy_watch *watch, struct haproxy_server *server)
 {
-    int64_t *restarted_ms = &watch->restarted_ms[watch->restarts % RESTARTS_MAX];
     bool managed = false;
     int rc;
 
@@ -79,13 +77,12 @@ static int restart_haproxy(struct haproxy_watch *watch, struct haproxy_server *s
                    rc ? strerror(-rc) : "maintenance mode");
         return -EPERM;
     }
-    if (*restarted_ms && clock_ms() < *restarted_ms + RESTART_WINDOW_MS) {
+    if (rate_limit_reached(&watch->restarts, RESTARTS_MAX, RESTART_WINDOW_MS)) {
         log_error("HAProxy was already restarted %d times within a minute", RESTARTS_MAX);
         return report_failure(watch);
     }
     (void)proc_terminate(&server->process, 0, 0, watch->context.deadline); /* It may be hung. */
-    *restarted_ms = clock_ms();
-    watch->restarts++;
+    rate_limit_record(&watch->restarts);
     watch->failed_polls = 0;
     if (haproxy_launch(server))
         return report_failure(watch);

@@ -59,7 +59,6 @@ static const char *diagnose(struct supervisor *supervisor, bool is_eligible, boo
 
 int supervisor_check(struct supervisor *supervisor, bool is_eligible, bool holds)
 {
-    int64_t *oldest_ms = &supervisor->restarted_ms[supervisor->restarts % SUPERVISOR_RESTARTS_MAX];
     const char *failure = diagnose(supervisor, is_eligible, holds);
     struct deadline deadline = deadline_in(RESTART_MS);
     int rc;
@@ -73,13 +72,12 @@ int supervisor_check(struct supervisor *supervisor, bool is_eligible, bool holds
         (void)router_remove_address(&supervisor->keepalived->router);
         return rc;
     }
-    if (*oldest_ms && clock_ms() < *oldest_ms + RESTART_WINDOW_MS) {
+    if (rate_limit_reached(&supervisor->restarts, SUPERVISOR_RESTARTS_MAX, RESTART_WINDOW_MS)) {
         log_error("keepalived was already restarted %d times within a minute",
                   SUPERVISOR_RESTARTS_MAX);
         return -ECHILD;
     }
-    *oldest_ms = clock_ms();
-    supervisor->restarts++;
+    rate_limit_record(&supervisor->restarts);
     rc = keepalived_start(supervisor->keepalived, deadline);
     if (rc) {
         log_error("cannot restart keepalived: %s", strerror(-rc));

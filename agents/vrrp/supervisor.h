@@ -15,9 +15,8 @@ struct supervisor {
     const struct keepalived *keepalived;
     struct proc_id parent, child;
     uint64_t cpu_time_ns;
-    int idle_checks, stray_checks;                 /* These count consecutive checks. */
-    int64_t restarted_ms[SUPERVISOR_RESTARTS_MAX]; /* A ring buffer; 0 if unused. */
-    size_t restarts;
+    int idle_checks, stray_checks; /* These count consecutive checks. */
+    struct rate_limit restarts;
 };
 
 /* Adopts the running keepalived. There is nothing to close. */

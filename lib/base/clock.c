@@ -63,3 +63,15 @@ bool deadline_sleep(struct deadline deadline, int64_t ms)
             ;
     return !deadline_passed(deadline);
 }
+
+void rate_limit_record(struct rate_limit *limit)
+{
+    limit->event_ms[limit->events++ % RATE_LIMIT_MAX] = clock_ms();
+}
+
+bool rate_limit_reached(const struct rate_limit *limit, size_t count, int64_t window_ms)
+{
+    if (limit->events < count)
+        return false;
+    return clock_ms() < limit->event_ms[(limit->events - count) % RATE_LIMIT_MAX] + window_ms;
+}

@@ -7,6 +7,7 @@
 #define RHA_LIB_BASE_CLOCK_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /*
@@ -33,5 +34,21 @@ bool deadline_passed(struct deadline deadline);
  * passed.
  */
 bool deadline_sleep(struct deadline deadline, int64_t ms);
+
+#define RATE_LIMIT_MAX 8
+
+/* The times of the most recent events, such as restarts. A zeroed structure has no events. */
+struct rate_limit {
+    int64_t event_ms[RATE_LIMIT_MAX]; /* A ring buffer. */
+    size_t events;
+};
+
+/* Records an event at the current time. */
+void rate_limit_record(struct rate_limit *limit);
+/*
+ * Returns true if at least `count` events were recorded in the last `window_ms` milliseconds.
+ * `count` must be between 1 and RATE_LIMIT_MAX.
+ */
+bool rate_limit_reached(const struct rate_limit *limit, size_t count, int64_t window_ms);
 
 #endif

@@ -81,6 +81,23 @@ static void sleep_resumes_after_a_signal(void **state)
     assert_true(clock_ms() - before >= 30);
 }
 
+static void rate_limit_counts_only_the_events_in_its_window(void **state)
+{
+    const int64_t hour_ms = 3600000;
+    struct rate_limit limit = {0};
+
+    /* The rounds go around the ring buffer several times. */
+    for (int round = 0; round < RATE_LIMIT_MAX; round++) {
+        for (int event = 0; event < 3; event++) {
+            assert_false(rate_limit_reached(&limit, 3, hour_ms));
+            rate_limit_record(&limit);
+        }
+        assert_true(rate_limit_reached(&limit, 3, hour_ms));
+        for (size_t i = 0; i < RATE_LIMIT_MAX; i++)
+            limit.event_ms[i] -= hour_ms;
+    }
+}
+
 /* Fails the test if a sleep never returns. */
 static int limit_time(void **state)
 {
@@ -99,6 +116,7 @@ int main(void)
         cmocka_unit_test_setup(sleep_stops_at_the_deadline, limit_time),
         cmocka_unit_test_setup(sleep_returns_before_the_deadline, limit_time),
         cmocka_unit_test(sleep_resumes_after_a_signal),
+        cmocka_unit_test(rate_limit_counts_only_the_events_in_its_window),
     };
 
     return cmocka_run_group_tests_name("clock", tests, NULL, NULL);

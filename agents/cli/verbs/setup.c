@@ -10,6 +10,7 @@
 #include "cli/verbs/plan.h"
 #include "cli/verbs/setup_survey.h"
 #include "common/process.h"
+#include "common/redis/gate_control.h"
 #include "config.h"
 #include "lib/corosync/votes.h"
 #include "lib/pacemaker/cib.h"
@@ -209,7 +210,7 @@ static bool is_port_in_use(int port)
 
     if (rc)
         return rc == -ESRCH;
-    return !proc_runs_binary(&owner, RHA_LIBEXEC_DIR "/redis-gate");
+    return !proc_runs_binary(&owner, GATE_PROGRAM);
 }
 
 static int validate_synchronous(const struct plan *plan)

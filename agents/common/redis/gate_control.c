@@ -24,6 +24,11 @@ char *gate_path(const struct ocf_context *context, const char *suffix)
     return xasprintf("%s/gate.%s", context->run_dir, suffix);
 }
 
+uid_t gate_user_of(const struct privileges *server_user)
+{
+    return server_user->uid ? server_user->uid : NOBODY_ID;
+}
+
 int gate_port_of(const struct redis_server *server)
 {
     int configured = (int)server->params->gate_port;

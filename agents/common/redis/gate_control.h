@@ -11,6 +11,9 @@
 
 #include "common/redis/gate_status.h"
 #include "common/redis/server.h"
+#include "config.h"
+
+#define GATE_PROGRAM RHA_LIBEXEC_DIR "/redis-gate"
 
 #define GATE_SETTING_SERVER   "server"   /* "HOST PORT" of the local server. */
 #define GATE_SETTING_REPLICA  "replica"  /* Likewise for another server, with an index appended. */
@@ -29,6 +32,9 @@ char *gate_path(const struct ocf_context *context, const char *suffix);
 
 /* Returns the parameter gate_port or its default, which can exceed the highest port number. */
 int gate_port_of(const struct redis_server *server);
+
+/* Returns the user ID of the gate: that of the server, or of "nobody" in place of root. */
+uid_t gate_user_of(const struct privileges *server_user);
 
 /* Returns OCF_SUCCESS unless the mode is on and cannot work. In that case, sets the exit reason. */
 enum ocf_exit gate_validate(const struct redis_server *server);

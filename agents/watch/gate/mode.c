@@ -207,7 +207,7 @@ static void start_check(struct gate_mode *mode)
         .port = gate_port_of(&watch->server),
         .server_port = watch->server.port,
         .server_pid = watch->local.is_connected ? watch->local.process.pid : 0,
-        .uid = user->uid ? user->uid : NOBODY_ID,
+        .uid = gate_user_of(user),
         .gid = user->uid ? user->gid : NOBODY_ID,
         .nodes = watch->nodes.count,
         .is_in_use = is_in_use(mode),

@@ -102,7 +102,7 @@ static bool make_command_line(const struct gate_supervisor *supervisor,
     if (!task->server_pid || listeners_read(&listeners))
         return false;
     listeners_keep(&listeners, task->server_pid);
-    strlist_add(argv, xstrdup(RHA_LIBEXEC_DIR "/redis-gate"));
+    strlist_add(argv, xstrdup(GATE_PROGRAM));
     strlist_add(argv, gate_path(supervisor->context, "sock"));
     strlist_add(argv, xasprintf("%u", task->uid));
     strlist_add(argv, xasprintf("%u", task->gid));
@@ -144,7 +144,6 @@ static int launch(struct gate_supervisor *supervisor, const struct gate_task *ta
 
 static void start(struct gate_supervisor *supervisor, const struct gate_task *task, const char *log)
 {
-    int64_t *oldest_ms = &supervisor->started_ms[supervisor->starts % GATE_STARTS_MAX];
     cleanup_strlist struct strlist argv = {0};
     int rc;
 
@@ -160,7 +159,7 @@ static void start(struct gate_supervisor *supervisor, const struct gate_task *ta
         give_up(supervisor, GATE_FAILED, "cannot use gate_port %d: %s", task->port, strerror(-rc));
         return;
     }
-    if (*oldest_ms && clock_ms() < *oldest_ms + STARTS_WINDOW_MS) {
+    if (rate_limit_reached(&supervisor->starts, GATE_STARTS_MAX, STARTS_WINDOW_MS)) {
         give_up(supervisor, GATE_FAILED, "it failed %d times within %d s; see %s", GATE_STARTS_MAX,
                 STARTS_WINDOW_MS / 1000, log);
         return;
@@ -169,8 +168,7 @@ static void start(struct gate_supervisor *supervisor, const struct gate_task *ta
         supervisor->status = (struct gate_status){.state = GATE_STARTING, .port = task->port};
         return;
     }
-    *oldest_ms = clock_ms();
-    supervisor->starts++;
+    rate_limit_record(&supervisor->starts);
     supervisor->failed_polls = 0;
     rc = launch(supervisor, task, &argv, log);
     if (rc == -ESRCH)

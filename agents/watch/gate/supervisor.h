@@ -27,8 +27,7 @@ struct gate_supervisor {
     int64_t retry_ms;          /* No gate is started before this time. */
     int failed_polls;          /* Consecutive failures. */
     uint64_t cpu_time_ns;      /* The gate's CPU time at the last of them. */
-    int64_t started_ms[GATE_STARTS_MAX]; /* A ring buffer; 0 if unused. */
-    size_t starts;
+    struct rate_limit starts;
 };
 
 void gate_supervisor_open(struct gate_supervisor *supervisor, const struct ocf_context *context);
