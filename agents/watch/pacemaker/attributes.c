@@ -5,11 +5,17 @@
  */
 #include "watch/pacemaker/attributes.h"
 
+#include "config.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
+#include <glob.h>
 #include <sys/param.h>
 
 #define STATUS_DELAY_MS 500 /* A status must last this long to be written. */
+
+/* A transition needs about this long for each Redis resource and its virtual IP on a busy node. */
+#define TRANSITION_PER_RESOURCE_MS 500
+#define TRANSITION_MAX_MS          3000
 
 /* In a role change, the scores of two nodes change within 4 ms. One scheduler run handles both. */
 #define SCORE_DAMPENING_MS 8
@@ -26,7 +32,8 @@ struct attributes {
     struct attr_manager *manager;
     char *score_name, *status_name, *warning_name;
     struct loop_timer *status_timer;
-    const char *status; /* The status that was written or is scheduled, or NULL. */
+    const char *status;  /* The status that was written or is scheduled, or NULL. */
+    int64_t changing_ms; /* When a role change was last in progress. */
     char *warnings[WARNING_SOURCE_COUNT];
     struct loop_timer *refresh_timer;
     size_t refreshes_left;
@@ -96,12 +103,35 @@ static void on_controller_reconnected(void *data)
     attributes_start_refresh(attributes);
 }
 
+static bool is_role_changing(const struct protocol *p)
+{
+    return protocol_role_is_moving(p) || !protocol_is_idle(p);
+}
+
+static int64_t count_local_resources(void)
+{
+    glob_t daemons = {0};
+    int64_t count;
+
+    (void)glob(RHA_RUN_DIR "/redis/*/watch.process", 0, NULL, &daemons);
+    count = (int64_t)daemons.gl_pathc;
+    globfree(&daemons);
+    return count;
+}
+
+bool attributes_must_wait(const struct attributes *attributes)
+{
+    int64_t resources = count_local_resources();
+    int64_t wait_ms = MIN(resources * TRANSITION_PER_RESOURCE_MS, TRANSITION_MAX_MS);
+
+    return resources > 1 && clock_ms() < attributes->changing_ms + wait_ms;
+}
+
 static void on_status_timer(void *data)
 {
     struct attributes *attributes = data;
-    const struct protocol *p = &attributes->watch->protocol;
 
-    if (protocol_role_is_moving(p) || !protocol_is_idle(p)) {
+    if (is_role_changing(&attributes->watch->protocol) || attributes_must_wait(attributes)) {
         loop_timer_start(attributes->status_timer, STATUS_DELAY_MS);
         return;
     }
@@ -128,6 +158,8 @@ void attributes_update_status(struct attributes *attributes)
 {
     const char *status = report_status_names[attributes->watch->history.current.status];
 
+    if (is_role_changing(&attributes->watch->protocol))
+        attributes->changing_ms = clock_ms();
     if (status == attributes->status || awaits_first_status(attributes))
         return;
     loop_timer_start(attributes->status_timer, attributes->status ? STATUS_DELAY_MS : 0);

@@ -23,6 +23,12 @@ void attributes_set_score(struct attributes *attributes, int score);
 /* Schedules a write of the status if it has changed. It must be called after each event. */
 void attributes_update_status(struct attributes *attributes);
 
+/*
+ * Returns true if writes other than scores must wait, because Pacemaker may still be moving other
+ * Redis resources in the transition that has moved this one. That lasts three seconds at most.
+ */
+bool attributes_must_wait(const struct attributes *attributes);
+
 /* Replaces the warning of one source, or removes it if `text` is NULL. The text is copied. */
 void attributes_set_warning(struct attributes *attributes, enum warning_source source,
                             const char *text);

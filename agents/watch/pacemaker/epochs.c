@@ -9,6 +9,7 @@
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
 #include "watch/core/stall.h"
+#include "watch/pacemaker/attributes.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -221,12 +222,24 @@ static void on_attribute_written(void *data, int rc)
     loop_timer_start(store->write_timer, REPLICA_CIB_DELAY_MS);
 }
 
+/* Nodes that force-promote has passed over depend on the attribute, so it does not wait then. */
+static bool must_wait(const struct watch *watch)
+{
+    if (protocol_newest_timeline(&watch->protocol)->cause == REDIS_CAUSE_FORCED)
+        return false;
+    return attributes_must_wait(watch->attributes);
+}
+
 static void on_write_timer(void *data)
 {
     struct epoch_store *store = data;
 
     if (!needs_attribute_write(store) || worker_busy(store->cib_worker))
         return;
+    if (must_wait(store->watch)) {
+        loop_timer_start(store->write_timer, CIB_RETRY_MS);
+        return;
+    }
     store->published_epoch = (int64_t)store->watch->protocol.outgoing.epoch;
     (void)worker_start(store->cib_worker, write_attribute, on_attribute_written);
 }
