@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Draws an SVG chart of the write rate around a crash of the primary, with one lane per system."""
+"""Draws SVG charts of the write rate around a crash of the primary, and of the write downtime of several faults."""
 
+from itertools import cycle
 from statistics import median
 from xml.sax.saxutils import escape
 
@@ -11,6 +12,9 @@ WIDTH, LEFT, RIGHT, TOP, LANE, GAP, BOTTOM = 900, 20, 20, 46, 56, 40, 40
 BEFORE, AFTER = 2.0, 10.0        # Seconds shown before and after the crash
 GRID_STEP = 1                        # Seconds between grid lines
 COLOURS = ("#0b7a4b", "#b3541e", "#8a6d00", "#2f5d9b", "#6b4a9b")
+BAR, BAR_LEFT = 17, 300
+BAR_FAULTS = {"crash": "The primary crashes", "hang": "The primary hangs", "power-off": "The primary's node is lost",
+              "switchover": "Planned switchover"}
 AXIS, GRID, TEXT = "#444444", "#dddddd", "#222222"
 
 
@@ -31,6 +35,32 @@ def svg(results):
     for number, (system, run) in enumerate(shown.items()):
         parts += lane(scale, TOP + number * (LANE + GAP) + GAP, results["systems"][system], run,
                       COLOURS[number % len(COLOURS)])
+    return document(parts, height)
+
+
+def downtime_svg(results):
+    """Returns a bar for the median downtime of each fault and system, or None if none of these faults was measured."""
+    condition = next(iter(results["conditions"]))
+    seconds = {(fault, system): median(run["outage_s"]["plain"] for run in runs)
+               for fault in BAR_FAULTS for system in results["systems"] if (runs := runs_of(results, fault, condition, system))}
+    if not seconds:
+        return None
+    unit = (WIDTH - BAR_LEFT - 4 * RIGHT) / max(seconds.values())
+    parts, y = [text(LEFT, 24, "Seconds without a successful write (median)", 16)], TOP - BAR
+    for fault in dict.fromkeys(fault for fault, _ in seconds):
+        y += 2 * BAR
+        parts.append(text(LEFT, y, BAR_FAULTS[fault], 14))
+        for colour, (system, title) in zip(cycle(COLOURS), results["systems"].items()):
+            if (value := seconds.get((fault, system))) is None:
+                continue
+            y += BAR
+            parts += [text(BAR_LEFT - 8, y, title, 12, "end"),
+                      f'<rect x="{BAR_LEFT}" y="{y - 11}" width="{value * unit:.1f}" height="{BAR - 4}" fill="{colour}"/>',
+                      text(BAR_LEFT + value * unit + 6, y, f"{value:.2f}", 12)]
+    return document(parts, y + BAR)
+
+
+def document(parts, height):
     body = "\n".join(parts)
     return (f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" width="{WIDTH}"'
             f' height="{height}" font-family="sans-serif">\n'

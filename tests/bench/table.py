@@ -11,7 +11,7 @@ def markdown(results):
     """Returns all tables, followed by a description of the machine."""
     parts = ["Each figure is the median (minimum to maximum) of the runs."]
     parts += [_table(results, fault, text) for fault, text in results["faults"].items()]
-    parts += [_monitors(results), _origin(results)]
+    parts += [_throughput(results), _monitors(results), _origin(results)]
     return "\n\n".join(part for part in parts if part) + "\n"
 
 
@@ -70,6 +70,12 @@ def _errors(runs):
     """Formats the median count of each error that the writer without WAIT saw, most frequent first."""
     seen = {error: median(run["errors"].get(error, 0) for run in runs) for run in runs for error in run["errors"]}
     return ", ".join(f"{seen[error]:g} {error}" for error in sorted(seen, key=seen.get, reverse=True)) or "0"
+
+
+def _throughput(results):
+    rows = [[results["systems"][name], spread(ratios, "{:.2f}")] for name, ratios in results.get("throughput", {}).items()]
+    title = "**SET from 50 clients through the virtual IP**"
+    return f"{title}\n\n{_grid(['system', 'rate, relative to a direct connection'], rows)}" if rows else None
 
 
 def _monitors(results):
