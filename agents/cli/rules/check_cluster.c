@@ -266,7 +266,7 @@ const struct cluster_check cluster_checks[] = {
     {"versions and settings are the same on all nodes", check_consistency, NULL},
     {"the replicas run with the primary's users and settings", check_running_servers, NULL},
     {"no client was seen to bypass redis-gate", check_direct_clients, has_synchronous_primary},
-    {"no Sentinel leads clients around redis-gate", check_sentinel_bypass, has_synchronous_primary},
+    {"no Sentinel lets clients bypass redis-gate", check_sentinel_bypass, has_synchronous_primary},
     {"every quorum has all acknowledged writes", check_synchronous_layout, has_synchronous_primary},
     {0},
 };

@@ -109,7 +109,7 @@ static int require_no_unwatched_server(const struct facts *facts)
 
         if (is_unwatched && node->redis.awaited)
             return cli_refuse("Redis is running on %s, but its redis-watch does not respond.\n"
-                              "Pacemaker restarts the watch at its next monitor. If that fails, "
+                              "Pacemaker restarts redis-watch at its next monitor. If that fails, "
                               "see\n" RHA_RUN_DIR "/redis/%s/watch.log there, or stop that node.",
                               node->name, facts->resource);
     }
@@ -177,7 +177,7 @@ static void show_losses(const struct promotion *promotion)
     if (!has_losses)
         printf("No other node has data that %s lacks.\n", target->name);
     else if (best && report_has_more_data(best, target) && best->keys)
-        printf("\n%s has more data (%s). To keep those instead, run:\n  %s\n", best->name,
+        printf("\n%s has more data (%s). To keep that instead, run:\n  %s\n", best->name,
                format_keys(best->keys), force_promote_command(facts, best->name));
     if (target->priority == 0)
         printf("Note: %s has replica-priority 0, and will accept writes nevertheless. Move the "
@@ -258,7 +258,7 @@ static int require_unchanged(const struct promotion *promotion, const struct rep
     for_each_node (node, now) {
         if (node != target && report_may_lose_data(node, target) &&
             !is_loss_confirmed(promotion, node))
-            return cli_refuse("the data on %s have changed since they were shown above.\n"
+            return cli_refuse("the data on %s has changed since it was shown above.\n"
                               "Nothing was changed. See redis-ha status.",
                               node->name);
     }

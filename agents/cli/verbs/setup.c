@@ -514,7 +514,11 @@ static void print_vrrp_note(const struct plan *plan)
     fputs("With --vrrp, every node needs keepalived, and firewalls must pass IP protocol 112 "
           "between them.\n",
           stderr);
-    if (plan_count_servers(plan) < 3)
+    if (plan->nodes.count == 2 && can_split(&plan->nodes))
+        fputs("With two nodes, both sides of a network partition hold the virtual IP until one is "
+              "fenced.\n",
+              stderr);
+    else if (plan_count_servers(plan) < 3)
         fputs("With two servers, both sides of a network partition hold the virtual IP until "
               "Corosync's timeout.\n",
               stderr);

@@ -184,7 +184,7 @@ static void log_unheard_node(const struct watch *watch, uint32_t node)
         log_warning("no heartbeats with %s although corosync works; check that UDP port %d is open",
                     node_map_name(watch->node_map, node), watch->server.port);
     else
-        log_notice("heartbeats are no longer missing from any running watch");
+        log_notice("heartbeats work again with every running redis-watch");
 }
 
 static void log_interim_ring(const struct watch *watch, uint32_t lost_node)

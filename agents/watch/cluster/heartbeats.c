@@ -181,7 +181,7 @@ struct heartbeats *heartbeats_open(struct watch *watch)
     heartbeats->fd = -1;
     if (getentropy(&heartbeats->key, sizeof(heartbeats->key)) < 0 ||
         getentropy(&session, sizeof(session)) < 0)
-        log_warning("heartbeats are disabled: could not draw a key: %s", strerror(errno));
+        log_warning("heartbeats are disabled: could not generate a key: %s", strerror(errno));
     else
         watch->protocol.config.session = session;
     return heartbeats;
