@@ -94,7 +94,7 @@ static bool may_be_ours(const char *line, bool is_from_node)
     return false;
 }
 
-/* Returns the address of the client in this line, or NULL unless it bypasses the gate. */
+/* Returns the address of the client in this line if it bypasses the gate, and otherwise NULL. */
 static const char *direct_address(const char *line, const struct local_clients *local,
                                   const struct report *report)
 {

@@ -173,7 +173,7 @@ static int64_t due_time(const struct server *server, bool is_needed)
     }
 }
 
-/* Takes the server's next step if it is due. Returns the time at which to look again. */
+/* Takes the server's next step if it is due. Returns the time of the next check. */
 static int64_t advance(struct server *server, bool is_needed, int64_t now_us)
 {
     if (now_us < due_time(server, is_needed))

@@ -270,9 +270,8 @@ char *haproxy_alert(const char *output, pid_t pid);
 /*
  * Tests the running HAProxy's certificates if one has changed on disk since it was loaded. This
  * uses half of the action's remaining time at most. `is_requested` means that an operator asked for
- * the reload: then files are tested at once, including those that the configuration on disk
- * adds, and only a failed handshake refuses them. With
- * TLS_REFUSED, *problem is set; the caller frees it.
+ * the reload: then files are tested at once, including those that the configuration on disk adds,
+ * and only a failed handshake refuses them. With TLS_REFUSED, *problem is set; the caller frees it.
  */
 enum tls_renewal_state haproxy_certificates_check(const struct haproxy_server *server,
                                                   bool is_requested, char **problem);
@@ -373,8 +372,7 @@ bool haproxy_primary_is_settled(const struct haproxy_primary *primary);
  */
 bool haproxy_primary_polled(struct haproxy_primary *primary, bool exists, const char *node);
 
-/* ---- route.c: which of HAProxy's servers go up or down, and which clients are disconnected.
- * This module does no I/O. ---- */
+/* ---- route.c: which servers go up or down, and which clients are disconnected (no I/O) ---- */
 
 /*
  * In a write backend, every server except the elected primary is blocked: it is DOWN and its health

@@ -242,8 +242,8 @@ static void block(struct haproxy_route *route, const struct server *server, bool
 }
 
 /*
- * Returns true if a former primary's last replies may still be on their way to its clients. Marking
- * it down would shut down their sessions.
+ * Returns true if the previous primary's last replies may still be on their way to its clients.
+ * Marking it down would shut down their sessions.
  */
 static bool is_delivering(const struct server *server, const struct haproxy_route_request *request)
 {

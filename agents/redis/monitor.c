@@ -110,7 +110,8 @@ static const char *test_write(const struct redis_server *server, struct redis_vi
         if (rc != -EREMOTEIO)
             return "no response; CLIENT PAUSE may be in effect";
         error = redis_client_error_text(view->client);
-        /* A client has created the key. Redis checks its type only after it has accepted a write.
+        /*
+         * A client has created the key. Redis checks its type only after it has accepted a write.
          */
         if (str_starts(error, "WRONGTYPE "))
             return NULL;

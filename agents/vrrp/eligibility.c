@@ -94,7 +94,10 @@ static bool is_outranked_by(const struct vrrp_view *view, const struct vrrp_memb
     return view->peer_count > 1 && peer->node < view->self.node;
 }
 
-/* Updates `is_deferring`. Returns true if this node and another have held the address for long. */
+/*
+ * Updates `is_deferring`. Returns true if this node and another have both held the address for
+ * CONFIRM_MS.
+ */
 static bool arbitrate(struct eligibility *state, const struct vrrp_view *view, int64_t now_ms)
 {
     bool is_duplicate = false, is_outranked = false;

@@ -150,7 +150,8 @@ int fitness_monitor_open(struct loop *loop, const struct keepalived *keepalived,
     monitor->haproxy_id = haproxy;
     monitor->on_change = on_change;
     monitor->data = data;
-    /* The previous daemon's verdict stands until the sources respond, so a restart moves nothing.
+    /*
+     * The previous daemon's verdict stands until the sources respond, so a restart moves nothing.
      */
     if (keepalived_is_eligible(keepalived->context)) {
         monitor->is_quorate = true;

@@ -136,7 +136,7 @@ static void on_state(struct vrrp_group *group, struct vrrp_member *peer, const c
     if (sscanf(text, "%63s %45s %1u %1u %10" SCNu32, state.name, state.source, &fitness, &holds,
                &state.hears) != 5)
         return;
-    /* The address goes into keepalived's configuration, so it must be nothing else. */
+    /* The address goes into keepalived's configuration, so it must be a valid address. */
     if (inet_pton(group->keepalived->router.family, state.source, &address) != 1)
         return;
     state.fitness = fitness <= FITNESS_FULL ? (enum fitness)fitness : FITNESS_NONE;

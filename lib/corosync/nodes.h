@@ -51,8 +51,8 @@ void nodes_resolve(struct nodes *nodes);
 bool nodes_lack_names(const struct nodes *nodes);
 /*
  * Determines which nodes the knet transport currently reaches on at least one link. A network
- * partition shows here after 0.2 to 0.6 s, long before the ring changes. Returns 0, -ENOTSUP with
- * any other transport, or another negative errno value.
+ * partition shows here after about half of the token timeout, before the ring changes. Returns 0,
+ * -ENOTSUP with any other transport, or another negative errno value.
  */
 int nodes_connected(const struct nodes *nodes, bool reachable[NODES_MAX]);
 /*

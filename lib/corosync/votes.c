@@ -94,8 +94,10 @@ uint32_t votes_smallest_quorum(const struct votes *votes)
         return 1;
     if (votes->auto_tie_breaker)
         needed = MIN(needed, votes->expected / 2);
-    /* A partition that we cannot see may have lowered its quorum step by step. That ends at two
-     * votes, or at one if ties are broken. */
+    /*
+     * A partition that we cannot see may have lowered its quorum step by step. That ends at two
+     * votes, or at one if ties are broken.
+     */
     if (votes->last_man_standing || votes->allow_downscale)
         needed = MIN(needed, votes->auto_tie_breaker ? 1U : 2U);
     return nodes_needed(votes, needed);

@@ -73,7 +73,7 @@ typedef int (*worker_run_fn)(void *data);
 /* Runs on the loop and receives the result of the call. */
 typedef void (*worker_done_fn)(void *data, int rc);
 
-/* Creates a worker. The worker lives until the process exits. */
+/* Creates a worker, which lives until the process exits. */
 struct worker *worker_new(struct loop *loop, void *data);
 /*
  * Starts a call. Returns -EBUSY if another call is still running. Otherwise returns 0 and calls

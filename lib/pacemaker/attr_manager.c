@@ -209,8 +209,10 @@ static bool is_refusal(xmlNode *reply)
     return !is_ok;
 }
 
-/* Sends an update, or a refresh if `update` is NULL. Returns 0, -EIO if it was refused, or another
- * negative errno value. */
+/*
+ * Sends an update, or a refresh if `update` is NULL. Returns 0, -EIO if it was refused, or another
+ * negative errno value.
+ */
 static int send_request(const struct attr_manager *manager, const struct update *update)
 {
     xmlDoc *request = build_request(update ? "update-both" : "refresh", update);

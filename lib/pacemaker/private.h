@@ -17,8 +17,10 @@
  */
 int run_tool(const char *const *argv, struct deadline deadline, char **output);
 
-/* Calls `visit`, which may be NULL, with each node that an XPath expression finds, and returns how
- * many there are. */
+/*
+ * Calls `visit`, which may be NULL, with each node that an XPath expression finds, and returns how
+ * many there are.
+ */
 int xml_find(xmlDoc *document, const char *path, void (*visit)(xmlNode *node, void *data),
              void *data);
 /* Sets the value of an nvpair. This is a visitor for xml_find(). */
@@ -40,8 +42,8 @@ char *simulate_text(xmlDoc *cib);
 
 #define PACEMAKER_CLIENT "redis-ha" /* Our client name in Pacemaker's logs. */
 /*
- * Prepares Pacemaker's libraries for use. The main thread must call this before using Pacemaker's
- * libraries. Repeated calls are harmless.
+ * Prepares Pacemaker's libraries for use. The main thread must call this first. Repeated calls are
+ * harmless.
  */
 void pacemaker_prepare(void);
 

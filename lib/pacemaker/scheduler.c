@@ -219,8 +219,10 @@ static char *find_obstacle(struct scheduler *scheduler, xmlDoc *cib,
     obstacle = transition_promotion_obstacle(graph, id, node);
     if (obstacle)
         return obstacle;
-    /* A graph that has the promotion also starts all Promoted monitors. Keeping them saves a
-     * simulation once the local instance is the primary. */
+    /*
+     * A graph that has the promotion also starts all Promoted monitors. Keeping them saves a
+     * simulation once the local instance is the primary.
+     */
     cache_monitors(scheduler, &monitors, settings);
     if (monitors.any_other)
         return xstrdup("on-fail of a Promoted monitor is neither demote nor restart");

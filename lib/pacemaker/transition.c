@@ -106,8 +106,10 @@ char *transition_promotion_obstacle(xmlDoc *graph, const char *resource, const c
 
     if (!xml_find(graph, promotion, add_action, &walk))
         return xstrdup("Pacemaker would not promote this server");
-    /* The list grows while it is read, which makes this a breadth-first search. Pseudo actions only
-     * pass an ordering on, so they are followed but are no obstacle themselves. */
+    /*
+     * The list grows while it is read, which makes this a breadth-first search. Pseudo actions only
+     * pass an ordering on, so they are followed but are no obstacle themselves.
+     */
     for (size_t i = 0; i < walk.ids.count && !walk.obstacle; i++) {
         const char *id = walk.ids.item[i];
         cleanup_free char *foreign =

@@ -21,8 +21,10 @@ struct promoted_monitors transition_promoted_monitors(xmlDoc *graph, const char 
  */
 char *transition_promotion_obstacle(xmlDoc *graph, const char *resource, const char *node);
 
-/* Returns true if the graph promotes the resource on some node, fences no node, and does nothing to
- * other resources except monitor them. */
+/*
+ * Returns true if the graph promotes the resource on some node, fences no node, and does nothing to
+ * other resources except monitor them.
+ */
 bool transition_only_moves_role(xmlDoc *graph, const char *resource);
 
 #endif

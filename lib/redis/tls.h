@@ -48,8 +48,8 @@ const char *redis_tls_problem(const struct redis_tls *tls);
 enum redis_tls_side {
     REDIS_TLS_SERVER,
     REDIS_TLS_VERIFYING_SERVER,
-    REDIS_TLS_CLIENT, /* It completes the handshake with any server; see redis_tls_verify_error().
-                       */
+    /* It completes the handshake with any server; see redis_tls_verify_error(). */
+    REDIS_TLS_CLIENT,
     REDIS_TLS_VERIFYING_CLIENT,
     REDIS_TLS_ANY_CA_CLIENT, /* It verifies everything except that it knows the server's CA. */
 };

@@ -41,8 +41,10 @@ short redis_wire_events(const struct redis_wire *wire);
  * failed.
  */
 int redis_wire_pump(struct redis_wire *wire);
-/* Works like redis_wire_pump(), but returns the received bytes instead of parsing them. Returns
- * their number, 0 if none have arrived, or -errno. */
+/*
+ * Works like redis_wire_pump(), but returns the received bytes instead of parsing them. Returns
+ * their number, 0 if none have arrived, or -errno.
+ */
 ssize_t redis_wire_transfer(struct redis_wire *wire, char *bytes, size_t size);
 /*
  * Appends the next complete reply, if there is one, to *elements. Arrays are flattened depth first,

@@ -396,7 +396,7 @@ struct sim {
     uint64_t heal_at;
     bool healed, ended;
     bool settled;        /* The cluster has been healthy at least once */
-    uint64_t settled_at; /* When it first was */
+    uint64_t settled_at; /* When it first became healthy */
     uint64_t gate_random, gate_queries;
     uint64_t gate_idle_since; /* Since when an acknowledgment has been due */
     uint64_t events;

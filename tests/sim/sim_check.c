@@ -61,7 +61,8 @@ static bool is_excused(const struct sim *sim, int node)
     return watchless && !must_reject_writes;
 }
 
-/* Returns true if nothing but min-replicas-to-write, the last resort, keeps a primary from writing.
+/*
+ * Returns true if nothing but min-replicas-to-write, the last resort, keeps a primary from writing.
  */
 static bool relies_on_min_replicas(const struct sim *sim, int node)
 {
@@ -860,7 +861,8 @@ static void check_clients_served(struct sim *sim, const struct sim_fault *fault)
                   fault->node + 1);
 }
 
-/* Checks that the loss of a node costs little more than the ring change, however slow fencing is.
+/*
+ * Checks that the loss of a node costs little more than the ring change, however slow fencing is.
  */
 static void check_no_wait_for_fencing(struct sim *sim, const struct sim_fault *fault)
 {

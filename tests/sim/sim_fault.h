@@ -67,7 +67,8 @@ enum sim_fault_kind {
     FAULT_KINDS
 };
 
-/* The mask bits of FAULT_ISOLATION and FAULT_UNREACHABLE. A firewall has no effect on the carrier.
+/*
+ * The mask bits of FAULT_ISOLATION and FAULT_UNREACHABLE. A firewall has no effect on the carrier.
  */
 #define FAULT_MASK_NO_CARRIER 1
 #define FAULT_MASK_FIREWALL   2

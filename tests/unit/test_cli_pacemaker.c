@@ -37,7 +37,8 @@
         HISTORY("n2", MONITOR("9", "190", "13") MONITOR("9", "0", "16"))                           \
             HISTORY("n4", MONITOR("3", "190", "13")) "</node_history>"
 
-/* Redis runs on n1 and is promoted on n2. It is banned from n3 and excluded from n4. n5 is offline.
+/*
+ * Redis runs on n1 and is promoted on n2. It is banned from n3 and excluded from n4. n5 is offline.
  */
 static const char status[] =
     "<pacemaker-result><summary><current_dc present='true' with_quorum='true'/>"

@@ -52,7 +52,8 @@ static const struct sample samples[] = {
     {REDIS_ACCESS_DENIED, .code = OCF_DEGRADED, .reason = "port 6379: why"},
     {REDIS_ACCESS_DENIED, true, .code = OCF_DEGRADED_PROMOTED, .reason = "why"},
     {REDIS_FULL, true, PROBE, .code = OCF_RUNNING_PROMOTED},
-    /* The server does not respond. A failure needs two witnesses, unless there is no redis-watch.
+    /*
+     * The server does not respond. A failure needs two witnesses, unless there is no redis-watch.
      */
     {REDIS_UNRESPONSIVE, .code = OCF_ERR_GENERIC, .reason = "(pid 77) is unreachable: why"},
     {REDIS_UNRESPONSIVE, .view.timed_out = true, .code = OCF_SUCCESS},
@@ -171,7 +172,8 @@ static void connection_error_maps_to_server_state(void **state)
     }
 }
 
-/* Redis 7.0 replicates from a newer version. Its last warning only says that the full sync failed.
+/*
+ * Redis 7.0 replicates from a newer version. Its last warning only says that the full sync failed.
  */
 static void failed_full_sync_reports_its_cause(void **unused)
 {

@@ -79,8 +79,9 @@ struct facts_endpoint {
     /* These are for ocf:redis-ha:vrrp, which runs on several nodes. `node` is then the holder. */
     struct {
         bool is_running;
-        char blocked_nodes[FACTS_TEXT_SIZE], duplicate_nodes[FACTS_TEXT_SIZE]; /* As prose. */
-        char unready_node[REPORT_NAME_SIZE]; /* One that should be a backup, and is not. */
+        /* These are lists for display, such as "n1 and n2". */
+        char blocked_nodes[FACTS_TEXT_SIZE], duplicate_nodes[FACTS_TEXT_SIZE];
+        char unready_node[REPORT_NAME_SIZE]; /* This node should be a backup, but is not. */
     } vrrp;
 };
 

@@ -93,7 +93,7 @@ static void report_corosync_lease(const struct facts *facts, const char *obstacl
 
 /* ---- node_down_after ---- */
 
-/* Returns why the scheduler rules out an early promotion, unless any replica is free of that. */
+/* Returns why the scheduler rules out an early promotion, or NULL if any replica may have one. */
 static const char *scheduler_obstacle(const struct facts *facts)
 {
     const char *obstacle = NULL;

@@ -40,7 +40,8 @@ rule_fn rule_writes, rule_primary_reachable;
 rule_fn rule_endpoints, rule_read_only_ip, rule_foreign_addresses, rule_vrrp;
 rule_fn rule_recent_promotion;
 
-/* Adds and returns the finding if the primary refused us or its monitor. There must be a primary.
+/*
+ * Adds and returns the finding if the primary refused us or its monitor. There must be a primary.
  */
 struct finding *report_primary_at_maxclients(const struct facts *facts, struct findings *findings);
 
@@ -48,8 +49,10 @@ struct finding *report_primary_at_maxclients(const struct facts *facts, struct f
 
 rule_fn rule_management, rule_stalled_ring, rule_fencing, rule_constraints, rule_voters;
 
-/* Returns the finding that explains why Pacemaker does not act on that resource, and adds it if
- * needed. */
+/*
+ * Returns the finding that explains why Pacemaker does not act on that resource, and adds it if
+ * needed.
+ */
 struct finding *report_unmanaged(const struct facts *facts, const char *id,
                                  struct findings *findings);
 /* Returns the finding about the outstanding fencing of a node, or of any node if it is NULL. */

@@ -146,7 +146,8 @@ void rule_haproxy_available(const struct facts *facts, struct findings *findings
                      finding_flag(has_just_changed(facts)));
 }
 
-/* A replica responds to an endpoint probe like the primary, so only HAProxy's agent notices this.
+/*
+ * A replica responds to an endpoint probe like the primary, so only HAProxy's agent notices this.
  */
 void rule_haproxy_routing(const struct facts *facts, struct findings *findings)
 {
@@ -247,7 +248,7 @@ void rule_sentinel(const struct facts *facts, const struct facts_node *node,
     /* A Sentinel's state reaches this node a moment after the promotion. */
     if (has_just_changed(facts))
         return;
-    /* That needs Corosync, and a Pacemaker that has caught up with the promotion. */
+    /* It stays stale while Corosync is stalled, or until Pacemaker has recorded the promotion. */
     if (facts_ring_is_stalled(facts) || facts->report.awaits_promote)
         return;
     if (announces && !str_eq(node->sentinel_primary, facts_primary(facts)->name))

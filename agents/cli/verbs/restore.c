@@ -36,8 +36,10 @@ static const char *join_names(const struct strlist *names)
 
 /* ---- The cluster ---- */
 
-/* Returns the ID of a constraint that bans Redis from the node, or NULL. `role` is an XPath
- * condition on the constraint. */
+/*
+ * Returns the ID of a constraint that bans Redis from the node, or NULL. `role` is an XPath
+ * condition on the constraint.
+ */
 static const char *find_ban(const struct restore *run, const char *node, const char *role)
 {
     return text_own(

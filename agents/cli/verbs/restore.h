@@ -61,11 +61,15 @@ void restore_remove_temporary_files(const struct restore *run);
 const char *restore_save_volatile_servers(struct restore *run);
 /* Stops Redis on all nodes. */
 const char *restore_stop_servers(struct restore *run);
-/* Starts the local server from the installed dataset, promotes it, and starts the replicas. It
- * succeeds once all of them are confirmed to have that dataset. */
+/*
+ * Starts the local server from the installed dataset, promotes it, and starts the replicas. It
+ * succeeds once all of them are confirmed to have that dataset.
+ */
 const char *restore_start_servers(struct restore *run, const struct dataset *dataset);
-/* Prints where each replica moved its files, if it was asked to. This waits for their replies, so
- * that the request is not withdrawn before they have seen it. */
+/*
+ * Prints where each replica moved its files, if it was asked to. This waits for their replies, so
+ * that the request is not withdrawn before they have seen it.
+ */
 void restore_report_replica_files(struct restore *run, FILE *out);
 
 #endif

@@ -26,8 +26,10 @@
 #define GATE_SETTING_IDENTITY     "identity"    /* The client certificate and its key. */
 #define GATE_SETTING_KEY_PASSWORD "key-password"
 
-/* Returns the path of gate.sock, gate.log or gate.process in the run directory. The caller frees
- * it. */
+/*
+ * Returns the path of gate.sock, gate.log or gate.process in the run directory. The caller frees
+ * it.
+ */
 char *gate_path(const struct ocf_context *context, const char *suffix);
 
 /* Returns the parameter gate_port or its default, which can exceed the highest port number. */

@@ -36,7 +36,7 @@ struct gate_status {
     uint64_t holds;      /* Holds that were released. */
     uint64_t held_us;    /* The sum of their durations, which is the added latency. */
     uint64_t unanswered; /* Clients that were closed while a reply was held. */
-    /* The time since the reporting redis-watch learned all this. Nodes send it every second. */
+    /* The age of this status on the reporting node. Nodes send it every second. */
     uint64_t age_ms;
     bool misses_primary; /* The primary's gate is open, but this node cannot connect to it. */
     /* Why the gate has failed, or why it cannot query a replica. This may be empty. */

@@ -4,7 +4,7 @@
  *
  * INFO reports the duration but not the size, and forgets the duration when the server restarts.
  * Both are therefore kept in the state file `last-save` in the run directory. `redis-ha` uses them
- * to predict whether a save fits in the stop timeout (cli/save_fit.h).
+ * to predict whether a save fits in the stop timeout (cli/facts/save_fit.h).
  */
 #ifndef RHA_COMMON_REDIS_LAST_SAVE_H
 #define RHA_COMMON_REDIS_LAST_SAVE_H

@@ -81,9 +81,10 @@ struct report_comparison {
 struct report_peer {
     bool sends_heartbeats;
     bool stalls_ring; /* It is listed as offline, but Corosync is still waiting for it. */
-    uint32_t longest_silence_ms;    /* Of any other node that it has heard again; 0 if unknown. */
-    char unheard[REPORT_NAME_SIZE]; /* Its heartbeats with that node fail, although Corosync works.
-                                     */
+    /* The longest gap in a peer's heartbeats that has ended, or 0 if unknown. */
+    uint32_t longest_silence_ms;
+    /* A peer with which heartbeats fail although Corosync works. */
+    char unheard[REPORT_NAME_SIZE];
 };
 
 /* What the reporting node's configuration allows heartbeats to do. */

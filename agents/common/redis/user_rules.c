@@ -84,7 +84,8 @@ static bool covers_patterns(const struct user *user, const struct user *other)
     return true;
 }
 
-/* Returns true if `other` has the rules of `user`, in the same order, and otherwise only denials.
+/*
+ * Returns true if `other` has the rules of `user`, in the same order, and otherwise only denials.
  */
 static bool only_adds_denials(const struct strlist *other, const struct strlist *user)
 {

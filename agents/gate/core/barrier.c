@@ -99,7 +99,7 @@ static struct barrier_batch *newest_batch(struct barrier *barrier)
     return &barrier->batch[(barrier->first + barrier->count - 1) % BARRIER_BATCHES_MAX];
 }
 
-/* Performs step 1. If the ring is full, the newest batch grows, which can only delay it. */
+/* Performs step 1. If the buffer is full, the newest batch grows, which can only delay it. */
 static void stamp(struct barrier *barrier, int64_t offset, int64_t now_us)
 {
     bool has_same_offset = barrier->count > 0 && offset == barrier->offset;

@@ -54,8 +54,8 @@ struct protocol_position {
 };
 
 /*
- * The contents of the epoch file, which must survive a restart. redis-watch writes it to a
- * temporary file, syncs and renames that, and then reports PROTOCOL_EVENT_FILE.
+ * The contents of the epoch file, which must survive a restart. redis-watch writes it crash-safely
+ * (lib/base/dual_file.h), and then reports PROTOCOL_EVENT_FILE.
  */
 struct protocol_record {
     uint64_t generation; /* Incremented with every change */
@@ -127,12 +127,13 @@ struct info_snapshot {
     /* The previous replication ID, and the offset up to which the data belongs to it. */
     struct redis_replid replid2;
     uint64_t replid2_offset;
-    uint32_t priority;        /* The configured replica-priority */
-    uint32_t replicas;        /* Replicas that count for min-replicas-to-write */
-    bool replicas_late;       /* Replicas are connected, but soon none will count */
-    bool lacks_replicas;      /* The user's own min-replicas-to-write is not met */
-    uint64_t stored_s;        /* Unix time at which the loaded data was saved, or 0 */
-    bool full;                /* Disk or memory is full, or clients cannot reach the node */
+    uint32_t priority;   /* The configured replica-priority */
+    uint32_t replicas;   /* Replicas that count for min-replicas-to-write */
+    bool replicas_late;  /* Replicas are connected, but soon none will count */
+    bool lacks_replicas; /* The user's own min-replicas-to-write is not met */
+    uint64_t stored_s;   /* Unix time at which the loaded data was saved, or 0 */
+    /* Disk or memory is full, the gate has failed, or clients cannot reach it */
+    bool full;
     uint64_t memory_capacity; /* Memory limit in bytes; 0 if something else prevents writes */
     /*
      * How long the node had been unreachable for clients when detected; 0 if reachable. This is set
@@ -279,8 +280,8 @@ enum protocol_effect_kind {
      */
     PROTOCOL_EFFECT_ISOLATE,
     PROTOCOL_EFFECT_SEND_HEARTBEATS, /* Send each member what protocol_make_heartbeat() returns */
-    PROTOCOL_EFFECT_PROBE_RING, /* Send a tick now, even if another daemon supplies the usual ones
-                                 */
+    /* Send a tick now, even if another daemon supplies the usual ones */
+    PROTOCOL_EFFECT_PROBE_RING,
 };
 
 struct protocol_effect {

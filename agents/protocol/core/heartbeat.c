@@ -5,7 +5,7 @@
  *
  * A replica echoes the primary's timestamp as a grant, on which lease.c bases the lease. Once that
  * works, the replica reports through CPG that it is armed, and the primary then depends on grants.
- * If heartbeats stop although the ring still turns, the cause is a firewall or a daemon and not a
+ * If heartbeats stop although the ring still works, the cause is a firewall or a daemon and not a
  * lost node. The replica then disarms, and the lease depends on corosync alone again.
  */
 #include "protocol/core/core.h"
@@ -76,7 +76,7 @@ bool protocol_is_in_minority(const struct protocol *p)
     return silent && p->ring.count - silent < p->ring.quorum;
 }
 
-/* Starts afresh with a node whose daemon has been replaced. This precedes its state message. */
+/* Resets a peer whose daemon has been replaced. This runs before its state message is applied. */
 void protocol_on_session(struct protocol *p, uint32_t node, uint64_t session)
 {
     for_each_member (p, m)

@@ -116,9 +116,9 @@ static bool was_last_quorate(const struct protocol *p)
 /*
  * Rule 5: extends the lease based on the knet link status, read at `at_ms`. Ticks stall on all
  * nodes for seconds while another node is being declared dead. If we have links to so many members
- * of this ring that the rest is no quorum, no ring can be quorate without us. Links to just any
- * node are not enough, since two nodes can be partitioned together. Links can extend a lease but
- * never grant one.
+ * of this ring that the rest cannot form a quorum, no ring can be quorate without us. Links to just
+ * any node are not enough, since two nodes can be partitioned together. Links can extend a lease
+ * but never grant one.
  *
  * The status lags by half of the token, so the silence of armed replicas overrules it. Links do not
  * count in an interim ring, which corosync may end at any moment.
@@ -158,8 +158,8 @@ static void release_exited_daemons(struct protocol *p)
 
 /*
  * Rule 5: combines the sources of the lease. Grants renew it without corosync if they come from so
- * many nodes that the rest is no quorum. Whatever corosync reports, it ends before an interim ring
- * can form.
+ * many nodes that the rest cannot form a quorum. Whatever corosync reports, it ends before an
+ * interim ring can form.
  */
 static void update_expiry(struct protocol *p)
 {

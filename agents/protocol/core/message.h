@@ -80,7 +80,7 @@ enum redis_cause {
     REDIS_CAUSE_LOST,        /* The primary's node left the ring */
     REDIS_CAUSE_FORCED,      /* The operator ran force-promote */
     REDIS_CAUSE_STAYED,      /* The same primary continues in a new epoch */
-    REDIS_CAUSE_FULL,        /* The primary's disk or memory was full */
+    REDIS_CAUSE_FULL,        /* The primary's disk or memory was full, or its gate had failed */
     REDIS_CAUSE_DETACHED,    /* The primary was partitioned, or demoted without a successor */
     REDIS_CAUSE_UNREACHABLE, /* Clients could not reach the primary's node */
     REDIS_CAUSE_KILLED,      /* redis-watch killed a primary that did not pause */
@@ -145,7 +145,7 @@ struct redis_heartbeat_state {
     uint64_t armed_epoch;     /* The primary of this epoch depends on our grants; 0 if disarmed */
     bool allows_interim_ring; /* The sender may enter one while it is armed */
     uint32_t unheard_node;    /* A peer with which heartbeats fail although corosync works, or 0 */
-    uint32_t longest_silence_ms; /* Of any peer that was heard again; 0 if none was ever heard */
+    uint32_t longest_silence_ms; /* Longest past gap in a peer's heartbeats; 0 if unknown */
 };
 
 /*
@@ -166,7 +166,7 @@ struct redis_state_message {
     bool exact;                         /* The offset is known, which it is not after an AOF load */
     bool empty;                         /* The server has no keys */
     bool eligible;                      /* Nothing on its node prevents a promotion */
-    bool full;              /* Disk or memory is full, or clients cannot reach the node */
+    bool full;              /* The server should not be the primary; see struct info_snapshot */
     bool yields;            /* Has just handed over, so it loses a tie */
     bool forced;            /* The operator has run force-promote for it */
     bool early;             /* A primary that Pacemaker has not promoted yet */
@@ -195,8 +195,10 @@ struct redis_state_message {
     uint32_t unreachable_ms;
     uint64_t primary_epoch; /* Last ended epoch of which this server was the primary, or 0 */
     struct redis_last_offset last_offset; /* The last write of that epoch */
-    /* The position of what the server did load if `files_missing` is set, otherwise 0. It is shown
-     * to the operator; no protocol rule depends on it. An epoch of 0 means that it is unknown. */
+    /*
+     * The position of what the server did load if `files_missing` is set, otherwise 0. It is shown
+     * to the operator; no protocol rule depends on it. An epoch of 0 means that it is unknown.
+     */
     uint64_t loaded_epoch, loaded_offset;
     struct redis_heartbeat_state heartbeat;
     uint8_t holder_count;
@@ -249,9 +251,9 @@ int redis_message_decode(const uint8_t *bytes, size_t length, struct redis_messa
 /* A datagram from one daemon to another. It may be lost, delayed, duplicated or overtaken. */
 struct redis_heartbeat {
     uint32_t from;                /* Node ID of the sender */
-    uint64_t session, to_session; /* Of the sender and of the receiver */
+    uint64_t session, to_session; /* Sessions of the sender and of the receiver */
     uint64_t number;              /* Counts the heartbeats of the sender's session */
-    uint64_t sent_ms;             /* On the sender's monotonic clock */
+    uint64_t sent_ms;             /* Send time on the sender's monotonic clock */
     uint64_t echo_ms;             /* The last `sent_ms` of the receiver, or 0 */
     uint64_t granted_epoch;       /* The echo renews the receiver's lease for this epoch, or 0 */
     uint64_t acknowledged;        /* Sequence number of the receiver's last state message */

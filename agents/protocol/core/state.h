@@ -37,7 +37,7 @@ struct protocol_member {
     bool has_reported;  /* Has sent its state since it joined the group */
     bool fresh;         /* Has sent its state in the present ring */
     bool has_state;     /* `last` is valid */
-    uint64_t fresh_ms;  /* When it first did so */
+    uint64_t fresh_ms;  /* When it first sent its state in the present ring */
     uint64_t joined_ms; /* When it joined the group */
     uint64_t left_s;    /* When it left the ring */
     struct protocol_peer peer;
@@ -204,7 +204,7 @@ struct protocol {
 
     /* Heartbeats (heartbeat.c). */
     struct {
-        uint64_t number, sent_ms; /* Of the last heartbeats sent */
+        uint64_t number, sent_ms; /* Number and time of the last heartbeats sent */
         bool wants_reply;
         bool is_awaited;         /* The next ones must be sent at once */
         uint64_t event_ms;       /* Time of the previous event */
@@ -222,7 +222,7 @@ struct protocol {
 
     /* The interim ring (interim_ring.c). While it lasts, `ring` and `member` describe it. */
     struct {
-        uint64_t id;              /* Of the ring that this node proposes or has entered, or 0 */
+        uint64_t id;              /* ID of the ring that this node proposes or has entered, or 0 */
         uint32_t lost;            /* The silent primary's node; 0 unless this node has entered */
         uint64_t epoch;           /* The epoch that the last interim ring has ended */
         uint64_t silent_since_ms; /* When the primary of that epoch was last heard */

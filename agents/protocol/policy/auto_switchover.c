@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Automatic switchover: a primary whose disk or memory is full, or that clients cannot reach, is
- * replaced by a replica that can accept writes. redis-watch detects these conditions and reports
- * them in the `full` field of the INFO snapshot.
+ * Automatic switchover: a primary whose disk or memory is full, whose redis-gate has failed, or
+ * that clients cannot reach, is replaced by a replica that can accept writes. redis-watch detects
+ * these conditions and reports them in the `full` field of the INFO snapshot.
  */
 #include "protocol/policy/policy.h"
 

@@ -12,9 +12,8 @@
 #include <time.h>
 
 #define TEXT_SIZE 256
-#define TRANSIENT_MS                                                                               \
-    5000 /* The intermediate states of a normal failover are shorter than this.                    \
-          */
+/* The intermediate states of a normal failover are shorter than this. */
+#define TRANSIENT_MS 5000
 
 struct decisions {
     bool is_electing;

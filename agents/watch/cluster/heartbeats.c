@@ -12,7 +12,7 @@
 #include <netinet/in.h>
 #include <sys/random.h>
 
-/* No more datagrams are read at a time, so that a flood cannot delay the loop's timers. */
+/* This limits the datagrams read at a time, so that a flood cannot delay the loop's timers. */
 #define READ_BATCH 32
 
 struct udp_address {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Carries the protocol's heartbeats over UDP, between the addresses and port numbers of the Redis
- * servers. Each watch draws a key at its start and sends it through Corosync with its state, so the
- * heartbeats are as trustworthy as Corosync's own traffic and need no configured secret.
+ * servers. Each watch generates a key at its start and sends it through Corosync with its state, so
+ * the heartbeats are as trustworthy as Corosync's own traffic and need no configured secret.
  */
 #ifndef RHA_WATCH_CLUSTER_HEARTBEATS_H
 #define RHA_WATCH_CLUSTER_HEARTBEATS_H
@@ -10,8 +10,8 @@
 #include "watch/core/watch.h"
 
 /*
- * Draws the key and the protocol's session. The socket is opened with the first heartbeat. Failures
- * are logged and not returned, because the protocol also works without heartbeats.
+ * Generates the key and the protocol's session. The socket is opened with the first heartbeat.
+ * Failures are logged and not returned, because the protocol also works without heartbeats.
  */
 struct heartbeats *heartbeats_open(struct watch *watch);
 

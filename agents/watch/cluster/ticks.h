@@ -13,7 +13,7 @@ struct ticks *ticks_open(struct watch *watch);
 /* Sends a tick, unless another watch on this node does. It returns as PROTOCOL_EVENT_MESSAGE. */
 void ticks_send(struct ticks *ticks);
 
-/* Sends a tick in any case. */
+/* Sends a tick even if another watch on this node supplies the usual ones. */
 void ticks_send_own(struct ticks *ticks);
 
 #endif

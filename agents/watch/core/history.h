@@ -32,9 +32,9 @@ struct history {
     uint64_t last_writable_epoch;
     uint64_t promoted_epoch; /* The last epoch whose local promotion ended an outage. */
     bool writes_unavailable;
-    uint64_t silent_since_ms;   /* When the last writable node was last heard, if it was silent. */
-    uint64_t outage_start_ms;   /* When writes became unavailable; 0 if they are available, or if
-                                   unknown. */
+    uint64_t silent_since_ms; /* When the last writable node was last heard, if it was silent. */
+    /* When writes became unavailable; 0 if they are available, or if unknown. */
+    uint64_t outage_start_ms;
     uint64_t pending_outage_ms; /* The start of an outage whose duration is not recorded yet. */
     uint64_t counted_until_ms;  /* The end of the last outage that this watch has counted, or 0. */
     bool awaits_vip;            /* Set by the caller while the VIP has yet to move to this node. */

@@ -29,8 +29,9 @@ void lag_log_update(struct lag_log *log, const struct protocol *protocol);
 
 /*
  * Returns the lag of a member in seconds, or -1 if it is unknown or the member is the primary. Lag
- * below two seconds cannot be told from the age of the member's report, and is returned as 0. The
- * result is a lower bound if the lag began before the primary's promotion or this daemon's start.
+ * below two seconds cannot be distinguished from the age of the member's report, and is returned as
+ * 0. The result is a lower bound if the lag began before the primary's promotion or this daemon's
+ * start.
  */
 int64_t lag_log_seconds(const struct lag_log *log, const struct protocol *protocol,
                         const struct protocol_member *member);

@@ -269,7 +269,7 @@ static void on_flushed(void *data, int rc, const char *error)
     mode->on_flushed(mode->flush_data);
 }
 
-/* The gate releases replies in the order in which it has read them, so one more shows the end. */
+/* The gate releases replies in order, so the reply to one more command follows all held ones. */
 void gate_mode_flush(struct gate_mode *mode, loop_fn done, void *data)
 {
     static const struct redis_async_events events = {.down = on_flushed};

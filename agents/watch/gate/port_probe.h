@@ -13,7 +13,7 @@
 struct port_probe {
     int fd; /* The connection attempt, or -1. */
     int64_t started_ms;
-    int attempts; /* Since the last success, including the current one. */
+    int attempts; /* The attempts since the last success, including the current one. */
 };
 
 /*

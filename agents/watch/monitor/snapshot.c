@@ -185,7 +185,7 @@ static void on_save_reply(void *data, const struct redis_reply *reply)
 }
 
 /*
- * Adopts a lowered min-replicas-to-write. An operator may lower min-replicas-to-write at run time.
+ * Adopts a lowered min-replicas-to-write. An operator may lower it at run time.
  * The daemon never sets it below the value in redis.conf, so a lower value must be the operator's,
  * and becomes the new minimum.
  */

@@ -11,10 +11,9 @@
 
 #define RULES_TIMEOUT_MS     5000 /* The wait for the scheduler's result. */
 #define SUCCESSOR_TIMEOUT_MS 1000 /* The wait for another server's early promotion. */
-#define MONITOR_TIMEOUT_MS                                                                         \
-    2000 /* The wait for the monitor; less than PROTOCOL_PROMOTE_WAIT_MS.                          \
-          */
-#define SCORE_INFINITY 1000000
+/* The wait for the monitor; less than PROTOCOL_PROMOTE_WAIT_MS. */
+#define MONITOR_TIMEOUT_MS 2000
+#define SCORE_INFINITY     1000000
 
 enum failure_state {
     FAILURE_NONE,
@@ -161,7 +160,8 @@ enum redis_failure_advice failure_reporter_advise(struct failure_reporter *repor
     process_monitor_check(reporter->watch->process_monitor);
     if (process_monitor_is_draining(reporter->watch->process_monitor))
         return REDIS_FAILURE_WAIT;
-    /* A probe runs after a cleanup, when Pacemaker has forgotten that this instance was promoted.
+    /*
+     * A probe runs after a cleanup, when Pacemaker has forgotten that this instance was promoted.
      */
     if (!interval_ms && delays_score(reporter))
         release_score(reporter);

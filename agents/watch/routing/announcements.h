@@ -11,7 +11,7 @@
 
 #include "watch/core/watch.h"
 
-/* Creates the announcer. Also opens `endpoint_probes` and `drain`, which use the same group. */
+/* Creates the announcer. Also opens the other modules that use the same group. */
 struct announcer *announcer_open(struct watch *watch);
 
 /* Sends whatever announcement or resignation is due. It must be called after each event. */

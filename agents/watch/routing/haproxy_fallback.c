@@ -16,9 +16,8 @@
 #include <string.h>
 
 #define DELAY_MS 200 /* A healthy haproxy-watch needs a few milliseconds. */
-#define DRAIN_DELAY_MS                                                                             \
-    1000 /* A handover resigns or repeats its drain request within this time.                      \
-          */
+/* A handover resigns or repeats its drain request within this time. */
+#define DRAIN_DELAY_MS     1000
 #define HAPROXY_TIMEOUT_MS 1000
 
 struct haproxy_fallback {
