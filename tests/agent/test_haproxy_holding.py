@@ -102,7 +102,7 @@ def site(spawn, directory, port):
 @pytest.mark.parametrize("frontend, change", [("writes", "health down"), ("writes", "health stopping"),
                                               ("writes", "state drain"), ("reads", "health down")])
 def test_a_held_connection_reaches_the_next_primary(site, frontend, change):
-    """A2: this also applies during a handover, and to a frontend that falls back to the write backend."""
+    """This also applies during a handover, and to a frontend that falls back to the write backend."""
     site.demote(change)
     client = site.send(b"SET held 1", frontend)
     site.wait_held(1, frontend)

@@ -114,7 +114,7 @@ def every_visitor_is_served(cluster, report_figure, tolerated=()):
 
 
 def test_a_new_connection_waits_for_the_next_primary(holding):
-    """A2: the replicas' daemons are suspended, so that no failover can complete while the clients connect."""
+    """The replicas' daemons are suspended, so that no failover can complete while the clients connect."""
     old, replicas = holding.promoted(), holding.replicas()
     with running(holding, CLIENT, holding.node(replicas[0]).address) as client:
         for name in replicas:
@@ -132,7 +132,7 @@ def test_a_new_connection_waits_for_the_next_primary(holding):
 
 
 def test_a_script_of_three_seconds_causes_no_busy_reply_and_closes_no_connection(holding, report_figure):
-    """A4: other clients wait, as they do with plain Redis.
+    """Other clients wait, as they do with plain Redis.
 
     The exception is a known limit (docs/dev/protocol.md, "Availability"): one such script in ten is followed by NOREPLICAS.
     """
@@ -145,7 +145,7 @@ def test_a_script_of_three_seconds_causes_no_busy_reply_and_closes_no_connection
 
 
 def test_reloads_close_no_connection_with_a_users_own_configuration(holding, report_figure):
-    """A12: a new worker must not send clients to a replica, whose first check would disconnect them."""
+    """A new worker must not send clients to a replica, whose first check would disconnect them."""
     servers = "\n".join(f"    server {node.name} {node.address}:6379 check" for node in holding.lab.nodes)
     config = EAGER_CONFIG.format(vip=holding.example.vip, password=holding.example.password, servers=servers)
     for node in holding.lab.nodes:

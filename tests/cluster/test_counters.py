@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The counters of `redis-ha metrics` see events that are over before the next sample (A11)."""
+"""The counters of `redis-ha metrics` see events that are over before the next sample."""
 
 import re
 

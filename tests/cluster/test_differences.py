@@ -76,7 +76,7 @@ def crash(cluster, name, before=":"):
 
 
 def test_a_user_that_only_the_primary_has_is_reported_and_copied(tutorial):
-    """A7: a user made with ACL SETUSER bars a switchover until `sync` has copied it, and no secret is shown."""
+    """A user made with ACL SETUSER bars a switchover until `sync` has copied it, and no secret is shown."""
     tutorial.redis("n1", "ACL", "SETUSER", "vault", "on", f">{SECRET}", "~app:*", "+@read", "+ping", "(~job:* +set)")
     tutorial.redis("n3", "ACL", "SETUSER", "revoked", "on", ">old")
     refusal = tutorial.shell("n2", "redis-ha switchover n2", check=False)
@@ -101,7 +101,7 @@ def test_a_user_that_only_the_primary_has_is_reported_and_copied(tutorial):
 
 
 def test_a_lower_maxmemory_bars_a_switchover(tutorial):
-    """A8: a replica with a lower maxmemory is avoided, and is a target only with --force."""
+    """A replica with a lower maxmemory is avoided, and is a target only with --force."""
     tutorial.redis("n2", "CONFIG", "SET", "maxmemory", "500mb")
     assert "maxmemory is 524288000" in wait_degraded(tutorial, "replica-settings-differ", "n2")["text"]
     assert tutorial.shell("n1", "redis-ha switchover n2", check=False).returncode == 1
@@ -139,7 +139,7 @@ def test_thousands_of_users_are_compared_and_copied(tutorial):
 
 
 def test_a_replica_that_rejects_writes_is_not_promoted(tutorial):
-    """A9: n2 lacks a module. It loses the election although it is ahead of n3, and the remedy restores its data."""
+    """n2 lacks a module. It loses the election although it is ahead of n3, and the remedy restores its data."""
     for name in tutorial.names:
         tutorial.node(name).write("/root/module.c", MODULE_SOURCE)
         tutorial.shell(name, f"cc -shared -fPIC -o {MODULE} /root/module.c")

@@ -157,7 +157,7 @@ def test_it_is_turned_off_and_added_to_a_running_cluster(fast, uses_crmsh):
 
 
 def test_ignoring_quorum_is_refused_and_reported(fast):
-    """N8: requires=quorum with no-quorum-policy=ignore."""
+    """requires=quorum is unsafe with no-quorum-policy=ignore."""
     assert UNSAFE not in finding_ids(fast, "n1", "check")
     fast.pcs("property", "set", "no-quorum-policy=ignore")
     try:

@@ -49,7 +49,7 @@ def test_two_servers_and_a_voter_fail_over_although_fencing_fails(pytestconfig, 
 
 
 def test_two_nodes_are_refused_and_reported(pytestconfig):
-    """N8: two_node with requires=quorum lets both sides be promoted."""
+    """two_node with requires=quorum lets both sides be promoted."""
     with new_lab(pytestconfig, "fast-two", nodes=2) as lab:
         first = lab.node("n1")
         refusal = first.run("cd /root && redis-ha setup --fast-failover", check=False)

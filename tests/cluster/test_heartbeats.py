@@ -52,7 +52,7 @@ def connected_links(node):
 
 
 def test_a_partitioned_primary_stops_although_heartbeats_are_forged_and_replayed(slow, report_figure):
-    """N2: it stops while knet still reports its links as up."""
+    """It stops while knet still reports its links as up."""
     primary = wait_ready(slow)
     node = slow.node(primary)
     with direct_observer(slow, primary) as observer, \
@@ -72,7 +72,7 @@ def test_a_partitioned_primary_stops_although_heartbeats_are_forged_and_replayed
 
 @pytest.mark.parametrize("fault", [frozen, powered_off])
 def test_a_lost_replica_does_not_pause_the_primary(slow, report_figure, fault):
-    """N4: writes continue while the ring is stalled, and the new ring changes nothing."""
+    """Writes continue while the ring is stalled, and the new ring changes nothing."""
     with stays_primary(slow, report_figure, f"a replica is {fault.__name__.replace('_', ' ')}") as (primary, observer):
         rings = ring_changes(slow, primary)
         replica = others(slow, primary)[0]
@@ -84,7 +84,6 @@ def test_a_lost_replica_does_not_pause_the_primary(slow, report_figure, fault):
 
 
 def test_packet_loss_does_not_pause_the_primary(slow, report_figure):
-    """N4."""
     with stays_primary(slow, report_figure, "1 % packet loss for 30 s") as (_, observer):
         slow.lab.lose_packets(1)
         try:

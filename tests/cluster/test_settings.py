@@ -35,7 +35,7 @@ def apply_remedy(cluster, finding_id):
 
 
 def test_setup_sizes_the_backlog_for_the_users_maxmemory(cluster):
-    """With `maxmemory 64mb`, more than 64 MB of writes leave room for keys (A10)."""
+    """With `maxmemory 64mb`, more than 64 MB of writes leave room for keys."""
     assert cluster.redis("n2", "CONFIG", "GET", "maxmemory").split() == ["maxmemory", str(64 << 20)]
     cluster.write("small:", 100)
     cluster.shell("n1", f"redis-benchmark -h {cluster.address} -a $REDISCLI_AUTH -q -t set -c 1 -d 100000 -n 800")
@@ -52,7 +52,7 @@ def test_setup_sizes_the_backlog_for_the_users_maxmemory(cluster):
     ("replica-ignore-maxmemory", "no", "replica-evicts"),
     ("maxclients", "1000", "maxclients-too-low")])
 def test_a_clash_is_found_and_remedied(cluster, setting, value, finding_id):
-    """`check` finds a running value that clashes with ours, and its remedy works (A10)."""
+    """`check` finds a running value that clashes with ours, and its remedy works."""
     cluster.redis("n2", "CONFIG", "SET", setting, value)
     apply_remedy(cluster, finding_id)
 
@@ -63,7 +63,7 @@ def test_disabled_port_reuse_is_found_and_remedied(cluster):
 
 
 def test_a_connection_per_request_does_not_exhaust_ports(cluster):
-    """HAProxy serves several times as many connections as it has ports, within the TIME_WAIT period (A5)."""
+    """HAProxy serves several times as many connections as it has ports, within the TIME_WAIT period."""
     holder = cluster.vip_node()
     cluster.make_primary(next(name for name in cluster.names if name != holder))
     cluster.shell(holder, f"sysctl net.ipv4.ip_local_port_range='40000 {40000 + PORTS - 1}'")

@@ -56,7 +56,7 @@ def assert_restart_refuses(tutorial, reason):
 
 
 def test_a_save_that_outlasts_the_default_timeout(tutorial):
-    """Case S8. No save has run at this speed yet."""
+    """No save has run at this speed yet."""
     assert warned_nodes(tutorial) == []
     tutorial.set_everywhere("rdb-key-save-delay", "200000")
     assert warned_nodes(tutorial) == tutorial.names
@@ -127,7 +127,7 @@ def test_force_restarts_a_server_that_cannot_save_in_time_and_the_stop_does_not_
 
 
 def test_the_documented_restart_keeps_a_dataset_that_is_only_in_memory(tutorial):
-    """Case S8 with `save ""`: the procedure of 1.0.0 stopped all servers at once."""
+    """The servers have `save ""`. The procedure of 1.0.0 stopped all servers at once."""
     tutorial.configure('save ""')
     tutorial.set_everywhere("save", "")
     tutorial.write("unsaved", KEYS)

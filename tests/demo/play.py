@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The demo, which kills the primary of the example cluster while two clients write.
 
-The cluster tests use deploy() for their shared cluster, and the gate runs the demo on it.
+The cluster tests use deploy() for their shared cluster, and the CI gate runs the demo on it.
 """
 
 from cluster.example import WRITES, Example
