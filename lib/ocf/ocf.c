@@ -131,8 +131,7 @@ static enum ocf_exit print_document(const struct ocf_agent *agent,
 }
 
 /*
- * Validates the instance name. It becomes a directory name, so it must be a single
- * path component.
+ * Validates the instance name. It becomes a directory name, so it must be a single path component.
  */
 static enum ocf_exit validate_instance(const char *instance)
 {

@@ -132,7 +132,7 @@ struct info_snapshot {
     bool replicas_late;  /* Replicas are connected, but soon none will count */
     bool lacks_replicas; /* The user's own min-replicas-to-write is not met */
     uint64_t stored_s;   /* Unix time at which the loaded data was saved, or 0 */
-    /* Disk or memory is full, the gate has failed, or clients cannot reach it */
+    /* Disk or memory is full, the gate has failed, or clients cannot reach the node */
     bool full;
     uint64_t memory_capacity; /* Memory limit in bytes; 0 if something else prevents writes */
     /*

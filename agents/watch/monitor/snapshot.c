@@ -185,9 +185,9 @@ static void on_save_reply(void *data, const struct redis_reply *reply)
 }
 
 /*
- * Adopts a lowered min-replicas-to-write. An operator may lower it at run time.
- * The daemon never sets it below the value in redis.conf, so a lower value must be the operator's,
- * and becomes the new minimum.
+ * Adopts a lowered min-replicas-to-write. An operator may lower it at run time. The daemon never
+ * sets it below the value in redis.conf, so a lower value must be the operator's, and becomes the
+ * new minimum.
  */
 static void on_min_replicas_reply(void *data, const struct redis_reply *reply)
 {
