@@ -233,6 +233,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 	agents/watch/pacemaker/epochs.c agents/watch/pacemaker/epochs.h \
 	agents/watch/pacemaker/failure.c agents/watch/pacemaker/failure.h \
 	agents/watch/pacemaker/fencing.c agents/watch/pacemaker/fencing.h \
+	agents/watch/pacemaker/markers.c agents/watch/pacemaker/markers.h \
 	agents/watch/routing/announcements.c agents/watch/routing/announcements.h \
 	agents/watch/routing/drain.c agents/watch/routing/drain.h \
 	agents/watch/routing/haproxy_fallback.c agents/watch/routing/haproxy_fallback.h \

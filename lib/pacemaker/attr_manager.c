@@ -375,10 +375,8 @@ static void write_pending(struct attr_manager *manager)
  * Writes all attributes again. attrd ignores a value that it already has, so this does not change
  * the CIB.
  */
-static void rewrite_all(void *owner)
+void attr_manager_rewrite(struct attr_manager *manager)
 {
-    struct attr_manager *manager = owner;
-
     for (struct attribute *attribute = manager->attributes; attribute; attribute = attribute->next)
         attribute->is_pending = true;
     write_pending(manager);
@@ -395,7 +393,7 @@ static void on_rewrite_timer(void *owner)
 
     if (manager->is_unreachable)
         manager->needs_refresh = true;
-    rewrite_all(manager);
+    attr_manager_rewrite(manager);
 }
 
 static void manager_up(void *owner)
@@ -405,7 +403,7 @@ static void manager_up(void *owner)
     manager->is_unreachable = manager->tool_has_failed = false;
     for (struct attribute *attribute = manager->attributes; attribute; attribute = attribute->next)
         attribute->reported = false;
-    rewrite_all(manager);
+    attr_manager_rewrite(manager);
 }
 
 static void manager_down(void *owner, int rc)
@@ -414,7 +412,7 @@ static void manager_down(void *owner, int rc)
 
     manager->is_unreachable = true;
     manager->events.down(manager->data, rc);
-    rewrite_all(manager);
+    attr_manager_rewrite(manager);
 }
 
 struct attr_manager *attr_manager_open(struct loop *loop, const struct attr_manager_events *events,
@@ -460,5 +458,5 @@ void attr_manager_set(struct attr_manager *manager, const char *name, const char
 void attr_manager_refresh(struct attr_manager *manager)
 {
     manager->needs_refresh = true;
-    rewrite_all(manager);
+    attr_manager_rewrite(manager);
 }

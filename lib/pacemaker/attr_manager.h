@@ -46,6 +46,8 @@ struct attr_manager *attr_manager_open(struct loop *loop, const struct attr_mana
  */
 void attr_manager_set(struct attr_manager *manager, const char *name, const char *value,
                       unsigned dampening_ms);
+/* Sends all desired values to attrd again, which ignores those that it already has. */
+void attr_manager_rewrite(struct attr_manager *manager);
 /*
  * Rewrites all desired values and makes attrd write all of its attributes to the CIB.
  *

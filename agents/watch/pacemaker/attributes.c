@@ -5,23 +5,24 @@
  */
 #include "watch/pacemaker/attributes.h"
 
-#include "config.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
-#include <glob.h>
+#include "watch/pacemaker/markers.h"
 #include <sys/param.h>
 
 #define STATUS_DELAY_MS 500 /* A status must last this long to be written. */
 
-/* A transition needs about this long for each Redis resource and its virtual IP on a busy node. */
-#define TRANSITION_PER_RESOURCE_MS 500
-#define TRANSITION_MAX_MS          3000
+/* Other resources wait for a failover this long at most, and then for its virtual IP to start. */
+#define FAILOVER_WAIT_MS  15000
+#define AFTER_FAILOVER_MS 1500
+#define MARK_INTERVAL_MS  300
 
 /* In a role change, the scores of two nodes change within 4 ms. One scheduler run handles both. */
 #define SCORE_DAMPENING_MS 8
 
 /* Pacemaker deletes attributes for up to 2 s after a membership change. */
 #define REFRESH_INTERVAL_MS   500
+#define SHARED_REFRESH_MS     400
 #define REFRESH_COUNT         20
 #define REFRESHES_AFTER_SCORE 2
 /* A refresh covers all nodes, so only the coordinator does every one. Others do every fifth. */
@@ -32,8 +33,8 @@ struct attributes {
     struct attr_manager *manager;
     char *score_name, *status_name, *warning_name;
     struct loop_timer *status_timer;
-    const char *status;  /* The status that was written or is scheduled, or NULL. */
-    int64_t changing_ms; /* When a role change was last in progress. */
+    const char *status; /* The status that was written or is scheduled, or NULL. */
+    int64_t marked_ms;  /* When MARKER_FAILOVER was last set. */
     char *warnings[WARNING_SOURCE_COUNT];
     struct loop_timer *refresh_timer;
     size_t refreshes_left;
@@ -66,6 +67,19 @@ void attributes_set_score(struct attributes *attributes, int score)
     outlast_running_refreshes(attributes);
 }
 
+/* A refresh writes every attribute of the cluster, so one serves all resources of this node. */
+static void refresh(const struct attributes *attributes)
+{
+    const struct ocf_context *context = &attributes->watch->context;
+
+    if (marker_is_set_by_another(context, MARKER_REFRESH, SHARED_REFRESH_MS)) {
+        attr_manager_rewrite(attributes->manager);
+        return;
+    }
+    marker_set(context, MARKER_REFRESH);
+    attr_manager_refresh(attributes->manager);
+}
+
 /*
  * Rewrites the attributes in the CIB. The CIB can lose attributes that the attribute manager
  * considers written (seen with Pacemaker 2.1.5). When a partition heals, the controller of the
@@ -81,7 +95,7 @@ static void on_refresh_timer(void *data)
 
     attributes->refreshes_left--;
     if (is_responsible || attributes->refreshes_left % BACKUP_REFRESH_RATIO == 0)
-        attr_manager_refresh(attributes->manager);
+        refresh(attributes);
     if (attributes->refreshes_left > 0)
         loop_timer_start(attributes->refresh_timer, REFRESH_INTERVAL_MS);
     else
@@ -103,35 +117,40 @@ static void on_controller_reconnected(void *data)
     attributes_start_refresh(attributes);
 }
 
-static bool is_role_changing(const struct protocol *p)
+/* Returns true if the election has a winner, which Pacemaker has not promoted yet. */
+static bool awaits_promote_action(const struct protocol *p)
 {
-    return protocol_role_is_moving(p) || !protocol_is_idle(p);
+    const struct protocol_member *primary = protocol_writable_primary(p);
+
+    if (p->now_ms >= p->election.since_ms + FAILOVER_WAIT_MS)
+        return false;
+    if (p->election.in_progress)
+        return p->election.rank.verdict == RANK_DECIDED;
+    return primary && primary->last.early;
 }
 
-static int64_t count_local_resources(void)
+static void mark_failover(struct attributes *attributes)
 {
-    glob_t daemons = {0};
-    int64_t count;
-
-    (void)glob(RHA_RUN_DIR "/redis/*/watch.process", 0, NULL, &daemons);
-    count = (int64_t)daemons.gl_pathc;
-    globfree(&daemons);
-    return count;
+    if (!awaits_promote_action(&attributes->watch->protocol))
+        return;
+    if (clock_ms() < attributes->marked_ms + MARK_INTERVAL_MS)
+        return;
+    attributes->marked_ms = clock_ms();
+    marker_set(&attributes->watch->context, MARKER_FAILOVER);
 }
 
 bool attributes_must_wait(const struct attributes *attributes)
 {
-    int64_t resources = count_local_resources();
-    int64_t wait_ms = MIN(resources * TRANSITION_PER_RESOURCE_MS, TRANSITION_MAX_MS);
-
-    return resources > 1 && clock_ms() < attributes->changing_ms + wait_ms;
+    return marker_is_set_by_another(&attributes->watch->context, MARKER_FAILOVER,
+                                    AFTER_FAILOVER_MS);
 }
 
 static void on_status_timer(void *data)
 {
     struct attributes *attributes = data;
+    const struct protocol *p = &attributes->watch->protocol;
 
-    if (is_role_changing(&attributes->watch->protocol) || attributes_must_wait(attributes)) {
+    if (protocol_role_is_moving(p) || !protocol_is_idle(p) || attributes_must_wait(attributes)) {
         loop_timer_start(attributes->status_timer, STATUS_DELAY_MS);
         return;
     }
@@ -158,8 +177,7 @@ void attributes_update_status(struct attributes *attributes)
 {
     const char *status = report_status_names[attributes->watch->history.current.status];
 
-    if (is_role_changing(&attributes->watch->protocol))
-        attributes->changing_ms = clock_ms();
+    mark_failover(attributes);
     if (status == attributes->status || awaits_first_status(attributes))
         return;
     loop_timer_start(attributes->status_timer, attributes->status ? STATUS_DELAY_MS : 0);

@@ -24,8 +24,8 @@ void attributes_set_score(struct attributes *attributes, int score);
 void attributes_update_status(struct attributes *attributes);
 
 /*
- * Returns true if writes other than scores must wait, because Pacemaker may still be moving other
- * Redis resources in the transition that has moved this one. That lasts three seconds at most.
+ * Returns true if writes other than scores must wait, because they would abort the transition in
+ * which another Redis resource fails over.
  */
 bool attributes_must_wait(const struct attributes *attributes);
 
