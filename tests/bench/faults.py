@@ -190,15 +190,26 @@ def reboot(system):
     return leave(system, go, lambda node: node.power_on())
 
 
-def cut(system):
-    """Network partition: the primary's node is isolated from its peers for 12 s, but not from clients"""
-    with haproxy_at_the_client(system) as address, recorded(system, address) as record:
+def partition_primary(system, address=None):
+    with recorded(system, address) as record:
         old = system.lab.node(system.primary())
         record.fault(old.cut)
         record.until(PARTITION_SECONDS)
         system.lab.heal()
         record.until(PARTITION_SECONDS + AFTER_HEAL)
     return record.result
+
+
+def cut(system):
+    """Network partition: the primary's node is isolated from its peers for 12 s, but not from clients"""
+    with haproxy_at_the_client(system) as address:
+        return partition_primary(system, address)
+
+
+def cut_both(system):
+    """Network partition: the node with the primary and the virtual IP is isolated from its peers for 12 s"""
+    system.move_vip(system.primary())
+    return partition_primary(system)
 
 
 def haproxy_crash(system):
@@ -214,7 +225,7 @@ def haproxy_crash(system):
 FAULTS = {fault.__name__.replace("_", "-"): fault
           for fault in (crash, segfault, hang, power_off, switchover, second_crash, switchover_after_crash,
                         cluster_stop, standby, reboot, cut, haproxy_crash, power_off_both, power_off_vip, power_off_dc,
-                        power_off_replica, freeze, freeze_replica, packet_loss)}
+                        power_off_replica, freeze, freeze_replica, packet_loss, cut_both)}
 
 
 @contextmanager
