@@ -34,6 +34,8 @@
 #define NODES_MS          5000 /* The minimum interval between reads of Corosync's node list. */
 #define PEER_READY_MS     500  /* The time for a new peer to learn our key and authorize it. */
 #define DISCONNECT_ROUNDS 2    /* Once immediately, and once when all Sentinels have switched. */
+#define PROBE_MS          5000 /* The interval between probes of whether Sentinel follows the cluster. */
+#define PROBE_FAILURES    3 /* Sentinel is out of sync after this many consecutive failed probes. */
 
 /*
  * The attribute manager collects changes for this long before it writes them to the CIB. Most
@@ -74,6 +76,9 @@ struct feed {
     size_t peer_count;
     struct peer peers[NODES_MAX]; /* One for each other node in the CPG group. */
     bool is_introduced;           /* Our introduction has been sent. */
+
+    int64_t probe_ms; /* When the last probe began. */
+    int failed_probes;
 
     struct worker *worker; /* Queries Corosync, which may block. */
     struct nodes nodes;    /* Owned by the worker while it runs. */
@@ -157,6 +162,15 @@ static bool is_peer_ready(const struct peer *peer)
     return clock_ms() >= peer->since_ms + PEER_READY_MS;
 }
 
+/* Returns a peer in whose name a hello can be sent, or NULL if there is none. */
+static const struct peer *find_sender(const struct feed *feed)
+{
+    for (size_t i = feed->peer_count; i > 0; i--)
+        if (is_peer_ready(&feed->peers[i - 1]))
+            return &feed->peers[i - 1];
+    return NULL;
+}
+
 /*
  * Sends a hello in the name of `sender`. Sentinel also connects to a sender that it does not know.
  */
@@ -190,13 +204,12 @@ static void announce_primary(struct feed *feed, const struct sentinel_entry *bef
 {
     static const struct peer placeholder = {
         .host = "127.0.0.1", .port = 1, .id = "ffffffffffffffffffffffffffffffffffffffff"};
-    const struct peer *sender = &placeholder;
+    const struct peer *sender = find_sender(feed);
     const struct announced_server *promoted = &announcement->server[0];
     struct sentinel_entry primary = *before;
 
-    for (size_t i = 0; i < feed->peer_count; i++)
-        if (is_peer_ready(&feed->peers[i]))
-            sender = &feed->peers[i];
+    if (!sender)
+        sender = &placeholder;
     primary.epoch = announcement->epoch;
     primary.port = promoted->port;
     snprintf(primary.host, sizeof(primary.host), "%s",
@@ -440,6 +453,63 @@ static void check_for_removed_nodes(struct feed *feed)
     (void)worker_start(feed->worker, count_nodes, on_nodes_counted);
 }
 
+/* ---- whether Sentinel follows the cluster ---- */
+
+/* Records the result of a probe. `problem` is NULL if it succeeded. */
+static void finish_probe(struct feed *feed, const char *problem)
+{
+    feed->failed_probes = problem ? feed->failed_probes + 1 : 0;
+    feed->view.is_out_of_sync = feed->failed_probes >= PROBE_FAILURES;
+    if (problem && feed->failed_probes == PROBE_FAILURES)
+        log_warning("Sentinel does not follow the cluster: %s", problem);
+}
+
+/* Sentinel replies to a hello even if it discards it, but then does not record its time. */
+static void on_probe_reply(void *data, const struct redis_reply *reply)
+{
+    struct feed *feed = data;
+    struct sentinel_entry peers[SENTINEL_ENTRIES_MAX];
+    int64_t probe_age_ms = clock_ms() - feed->probe_ms + 1; /* Both clocks are rounded. */
+    bool was_accepted = false;
+    size_t count;
+
+    if (reply->rc)
+        return;
+    count = sentinel_entries_read(reply->elements, peers, ARRAY_SIZE(peers));
+    for (size_t i = 0; i < count; i++)
+        was_accepted |= peers[i].hello_age_ms <= probe_age_ms;
+    finish_probe(feed, was_accepted ? NULL : "it ignores our hello messages");
+}
+
+/*
+ * Tests whether Sentinel would accept the next promotion. If its epoch is lower than the cluster's,
+ * it has ignored the last one, and if it is higher, it may take the next one for outdated. The
+ * right epoch may also have come from a peer, so a hello that changes nothing is sent as well.
+ */
+static void probe_sentinel(struct feed *feed)
+{
+    const struct sentinel_entry *primary = &feed->view.primary;
+    const struct announcement *announcement = find_announcement(feed, primary);
+    const struct peer *sender = find_sender(feed);
+
+    if (!announcement || clock_ms() < feed->probe_ms + PROBE_MS)
+        return;
+    feed->probe_ms = clock_ms();
+    if (primary->epoch != announcement->epoch) {
+        finish_probe(feed, primary->epoch < announcement->epoch
+                               ? "it has not accepted the last promotion"
+                               : "its epoch is higher than that of the last promotion");
+        return;
+    }
+    if (!sender) {
+        finish_probe(feed, NULL);
+        return;
+    }
+    publish_hello(feed, sender, 0, primary);
+    (void)redis_async_command_args(feed->sentinel, RESPONSE_MS, on_probe_reply, feed, "SENTINEL",
+                                   "SENTINELS", primary->name);
+}
+
 /* ---- polling Sentinel ---- */
 
 static void on_masters_reply(void *data, const struct redis_reply *reply)
@@ -505,6 +575,7 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
     feed->view.is_tilt = reply->text && strstr(reply->text, "sentinel_tilt:1");
     publish_view(feed);
     check_for_removed_nodes(feed);
+    probe_sentinel(feed);
 }
 
 static void on_connected(void *data)

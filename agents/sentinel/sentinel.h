@@ -168,14 +168,15 @@ int sentinel_configure(const struct sentinel_server *server, const struct sentin
 
 /* ---- view.c: parsing Sentinel's replies, without I/O ---- */
 
-/* One entry in the reply to SENTINEL MASTERS or SENTINEL REPLICAS. */
+/* One entry in the reply to SENTINEL MASTERS, SENTINEL REPLICAS or SENTINEL SENTINELS. */
 struct sentinel_entry {
     char name[128]; /* The name by which clients look up the primary. */
     char host[256]; /* Empty if missing or invalid. */
     int port;       /* 0 if missing or invalid. */
     bool is_sdown, is_odown;
-    uint64_t epoch;      /* The field config-epoch. */
-    int other_sentinels; /* The field num-other-sentinels. */
+    uint64_t epoch;       /* The field config-epoch. */
+    int other_sentinels;  /* The field num-other-sentinels. */
+    int64_t hello_age_ms; /* The field last-hello-message, which only a Sentinel has. */
     char run_id[41];
 };
 /*
@@ -187,8 +188,9 @@ size_t sentinel_entries_read(const struct strlist *reply, struct sentinel_entry 
 struct sentinel_view {
     struct sentinel_entry primary; /* The entry for master_name; all zero if there is none. */
     bool is_tilt;
-    bool has_quorum; /* Enough Sentinels are reachable for quorum and majority. */
-    int usable;      /* The usable Sentinels including this one, or 0 if unknown. */
+    bool is_out_of_sync; /* It would not learn of a promotion from sentinel-feed. */
+    bool has_quorum;     /* Enough Sentinels are reachable for quorum and majority. */
+    int usable;          /* The usable Sentinels including this one, or 0 if unknown. */
 };
 /* Parses the reply to SENTINEL CKQUORUM: "OK 3 usable Sentinels..." or "NOQUORUM 1 usable...". */
 void sentinel_quorum_read(const char *reply, struct sentinel_view *view);

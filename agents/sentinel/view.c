@@ -32,6 +32,8 @@ static void read_field(struct sentinel_entry *entry, const char *field, const ch
         entry->epoch = (uint64_t)number;
     else if (str_eq(field, "num-other-sentinels") && number < INT_MAX)
         entry->other_sentinels = (int)number;
+    else if (str_eq(field, "last-hello-message"))
+        entry->hello_age_ms = number;
     else if (str_eq(field, "runid"))
         snprintf(entry->run_id, sizeof(entry->run_id), "%s", value);
     else if (str_eq(field, "flags")) {
@@ -72,6 +74,8 @@ const char *sentinel_status(const struct sentinel_view *view)
 {
     if (view->is_tilt)
         return "tilt";
+    if (view->is_out_of_sync)
+        return "out-of-sync";
     if (!view->has_quorum)
         return "no-quorum";
     if (view->primary.is_odown)

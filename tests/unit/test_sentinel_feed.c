@@ -134,6 +134,38 @@ static void a_peer_that_leaves_the_group_is_removed(void **state)
     assert_int_equal(feed.peer_count, 0);
 }
 
+/* Runs a probe. If it sends a hello, Sentinel reports that age for the last one it accepted. */
+static void probe(const char *epoch, const char *hello_age_ms)
+{
+    char *items[] = {"name", KEY, "last-hello-message", (char *)hello_age_ms};
+    const struct strlist elements = {.item = items, .count = ARRAY_SIZE(items)};
+
+    sentinel_reports("192.0.2.12", epoch);
+    *sent = '\0';
+    feed.probe_ms -= PROBE_MS;
+    probe_sentinel(&feed);
+    if (*sent)
+        on_probe_reply(&feed, &(struct redis_reply){.elements = &elements});
+}
+
+static void another_epoch_or_a_discarded_hello_means_out_of_sync(void **state)
+{
+    static const char *const failures[][2] = {{"3", "0"}, {"9", "0"}, {"7", "600000"}};
+
+    deliver("redis-ha-sentinel 1 sentinel 192.0.2.12 26379 " KEY " " KEY);
+    feed.peers[0].since_ms -= PEER_READY_MS;
+    deliver(PROMOTION);
+    for (size_t i = 0; i < ARRAY_SIZE(failures); i++) {
+        for (int count = 0; count < PROBE_FAILURES; count++) {
+            assert_false(feed.view.is_out_of_sync);
+            probe(failures[i][0], failures[i][1]);
+        }
+        assert_string_equal(sentinel_status(&feed.view), "out-of-sync");
+        probe("7", "0");
+        assert_false(feed.view.is_out_of_sync);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -141,6 +173,7 @@ int main(void)
         cmocka_unit_test_setup(a_placeholder_is_used_without_peers, setup),
         cmocka_unit_test_setup(clients_are_disconnected_twice, setup),
         cmocka_unit_test_setup(a_peer_that_leaves_the_group_is_removed, setup),
+        cmocka_unit_test_setup(another_epoch_or_a_discarded_hello_means_out_of_sync, setup),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

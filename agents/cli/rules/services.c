@@ -231,10 +231,20 @@ static void check_sentinel_status(const struct facts *facts, const struct facts_
     finding_set(finding, "is_unresponsive", finding_flag(has_status(sentinel, "unreachable")));
 }
 
+/* Returns what the node's Sentinel announces instead of the primary, or NULL. */
+static const char *wrong_primary(const struct facts *facts, const struct facts_node *node)
+{
+    bool announces = node->in_report && *node->sentinel.status && *node->sentinel_primary;
+
+    if (!announces || str_eq(node->sentinel_primary, facts_primary(facts)->name))
+        return NULL;
+    return node->sentinel_primary;
+}
+
 void rule_sentinel(const struct facts *facts, const struct facts_node *node,
                    struct findings *findings)
 {
-    bool announces = node->in_report && *node->sentinel.status && *node->sentinel_primary;
+    const char *announced;
 
     if (!facts_are_current(facts))
         return;
@@ -251,9 +261,13 @@ void rule_sentinel(const struct facts *facts, const struct facts_node *node,
     /* It stays stale while Corosync is stalled, or until Pacemaker has recorded the promotion. */
     if (facts_ring_is_stalled(facts) || facts->report.awaits_promote)
         return;
-    if (announces && !str_eq(node->sentinel_primary, facts_primary(facts)->name))
-        findings_add(findings, FINDING_SENTINEL_WRONG_PRIMARY, node->name, "announced",
-                     node->sentinel_primary);
+    announced = wrong_primary(facts, node);
+    if (has_status(&node->sentinel, "out-of-sync")) {
+        findings_add(findings, FINDING_SENTINEL_OUT_OF_SYNC, node->name, "announced", announced);
+        return;
+    }
+    if (announced)
+        findings_add(findings, FINDING_SENTINEL_WRONG_PRIMARY, node->name, "announced", announced);
     if (is_settled(facts, node))
         check_sentinel_status(facts, node, findings);
 }
