@@ -308,6 +308,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/support/scratch.c agents/cli/support/scratch.h \
 	agents/cli/support/startable.c agents/cli/support/startable.h \
 	agents/cli/verbs/setup.c \
+	agents/cli/verbs/setup_programs.c agents/cli/verbs/setup_programs.h \
 	agents/cli/verbs/setup_survey.c agents/cli/verbs/setup_survey.h \
 	agents/cli/verbs/sync.c \
 	agents/cli/verbs/target_check.c agents/cli/verbs/target_check.h \

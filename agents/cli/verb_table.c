@@ -334,6 +334,11 @@ const struct verb verb_table[] = {
                  .help = "Hold each reply until a majority of the servers have the write, so that "
                          "a failover loses no acknowledged write: set `synchronous=true`. This "
                          "needs three or more servers and HAProxy. Clients of Sentinel bypass it."},
+                {.name = "binary",
+                 .value = "PATH",
+                 .help = "Run this `redis-server` or `valkey-server` instead of the "
+                         "distribution's, and the Sentinel in the same directory. The path must be "
+                         "the same on every node. Later runs of `setup` keep using it."},
                 {.name = "crmsh",
                  .help = "Print input for `crm configure load update` instead of pcs commands."},
             },

@@ -15,6 +15,11 @@
 #define SENTINEL_PORT_OFFSET 20000 /* By convention, 6379 pairs with 26379. */
 #define ASSUMED_MAXMEMORY    (INT64_C(1) << 30)
 
+const char *plan_server_name(const struct plan *plan)
+{
+    return plan->uses_valkey ? "valkey" : "redis";
+}
+
 /* ---- What is missing ---- */
 
 bool plan_adds_haproxy(const struct plan *plan)
@@ -168,6 +173,7 @@ static void add_sections(const struct plan *plan, struct strlist *variables)
     template_add_flag(variables, "shares_port", shares_port(plan));
     template_add_flag(variables, "is_opt_in", plan->has.opt_in);
     template_add_flag(variables, "is_second", plan->second);
+    template_add_flag(variables, "creates_user", plan->binary && !plan->has.redis);
     template_add_flag(variables, "installs_auth", !plan->second && !plan->has.redis);
     template_add_flag(variables, "installs_redis_conf", plan->second || !plan->has.redis);
 }
@@ -220,8 +226,7 @@ static void add_virtual_ip(struct strlist *variables, const char *name, const ch
  */
 static void add_instance(const struct plan *plan, struct strlist *variables)
 {
-    const char *server = plan->uses_valkey ? "valkey" : "redis", *second = plan->second;
-    int sentinel_port = SENTINEL_PORT_OFFSET + plan->second_port % SENTINEL_PORT_OFFSET;
+    const char *server = plan_server_name(plan), *second = plan->second;
 
     template_add(variables, "server", server);
     if (!second) {
@@ -229,18 +234,40 @@ static void add_instance(const struct plan *plan, struct strlist *variables)
         template_add(variables, "config_name", server);
         template_add(variables, "data_name", server);
         template_add(variables, "log_name", text_format("%s-server", server));
-        template_add(variables, "redis_parameters", "");
-        template_add(variables, "sentinel_parameters", "");
         return;
     }
     template_add(variables, "port", text_format("%d", plan->second_port));
     template_add(variables, "config_name", second);
     template_add(variables, "data_name", text_format("%s-%s", server, second));
     template_add(variables, "log_name", second);
-    template_add(variables, "redis_parameters",
-                 text_format(" config=/etc/%s/%s.conf", server, second));
-    template_add(variables, "sentinel_parameters",
-                 text_format(" redis=%s port=%d", second, sentinel_port));
+}
+
+/* The user is given along with a program, because the agents would derive it from the path. */
+static const char *program_parameters(const struct plan *plan, const char *binary)
+{
+    const char *user = plan->has.redis ? plan->existing_user : plan_server_name(plan);
+
+    if (!binary)
+        return "";
+    if (!user)
+        return text_format(" binary=%s", shell_quoted(binary));
+    return text_format(" binary=%s user=%s", shell_quoted(binary), shell_quoted(user));
+}
+
+/* Adds the parameters of Redis and Sentinel for which the agents' defaults do not apply. */
+static void add_parameters(const struct plan *plan, struct strlist *variables)
+{
+    const char *server = plan_server_name(plan), *second = plan->second;
+    const char *redis = program_parameters(plan, plan->binary);
+    const char *sentinel = program_parameters(plan, plan->sentinel_binary);
+    int sentinel_port = SENTINEL_PORT_OFFSET + plan->second_port % SENTINEL_PORT_OFFSET;
+
+    if (second || plan->binary)
+        redis = text_format("%s config=/etc/%s/%s.conf", redis, server, second ? second : server);
+    if (second)
+        sentinel = text_format("%s redis=%s port=%d", sentinel, second, sentinel_port);
+    template_add(variables, "redis_parameters", redis);
+    template_add(variables, "sentinel_parameters", sentinel);
 }
 
 /*
@@ -310,6 +337,7 @@ const char *plan_render(const struct plan *plan, const char *template, const cha
     add_virtual_ip(&variables, "vip", plan->vip_id, &plan->vip);
     add_virtual_ip(&variables, "readers", plan->readers_id, &plan->readers);
     add_instance(plan, &variables);
+    add_parameters(plan, &variables);
     add_memory(plan, &variables);
     add_coexistence(plan, &variables);
     add_fast_failover(plan, &variables);

@@ -41,10 +41,15 @@ struct plan {
     bool wants_vrrp;          /* The virtual IP is a clone of ocf:redis-ha:vrrp. */
     bool wants_synchronous;   /* Redis gets synchronous=true. */
     bool uses_crmsh;          /* The output is for crmsh instead of pcs. */
-    bool uses_valkey;         /* The nodes have Valkey instead of Redis. */
+    bool uses_valkey;         /* The user and directories are named after Valkey. */
     const char *second; /* The name of an additional Redis resource, or NULL for the first one. */
     int second_port;
     int gate_port; /* The port that redis-gate would use. It may exceed 65535. */
+
+    /* The programs of new resources. NULL leaves the choice to the agent. */
+    const char *binary, *sentinel_binary;
+    /* The parameters of this Redis if it exists, or else of the first one. NULL if not set. */
+    const char *existing_binary, *existing_user;
 
     /* The memory of this node, and the limit in the redis.conf that will be replaced. */
     int64_t memory, maxmemory;    /* In bytes; 0 if unknown or not set. */
@@ -76,6 +81,8 @@ struct plan {
     } has;
 };
 
+/* Returns "redis" or "valkey", which is the name of a new server's user and directories. */
+const char *plan_server_name(const struct plan *plan);
 /* Returns true if HAProxy was requested and does not exist yet. */
 bool plan_adds_haproxy(const struct plan *plan);
 /* Returns true if a read-only virtual IP was requested and does not exist yet. */

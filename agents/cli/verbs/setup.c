@@ -8,6 +8,7 @@
 #include "cli/support/cli.h"
 
 #include "cli/verbs/plan.h"
+#include "cli/verbs/setup_programs.h"
 #include "cli/verbs/setup_survey.h"
 #include "common/process.h"
 #include "common/redis/gate_control.h"
@@ -246,8 +247,6 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
     if (setup_survey_cluster(plan))
         return CLI_NOT_DONE;
 
-    plan->uses_valkey =
-        !file_is_program("/usr/bin/redis-server") && file_is_program("/usr/bin/valkey-server");
     plan->uses_crmsh = strlist_lookup(&args->options, "crmsh");
     plan->wants_sentinel = strlist_lookup(&args->options, "sentinel");
     plan->wants_vrrp = strlist_lookup(&args->options, "vrrp");
@@ -255,6 +254,8 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
     plan->declines_haproxy = strlist_lookup(&args->options, "no-haproxy");
     plan->wants_fast_failover = strlist_lookup(&args->options, "fast-failover");
     plan->wants_synchronous = strlist_lookup(&args->options, "synchronous");
+    if (setup_choose_programs(plan, strlist_lookup(&args->options, "binary")))
+        return CLI_NOT_DONE;
     setup_survey_memory(plan);
     if (validate_fast_failover(plan) || validate_vrrp(plan) || validate_synchronous(plan))
         return CLI_NOT_DONE;

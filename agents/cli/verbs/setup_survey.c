@@ -220,6 +220,16 @@ static void survey_synchronous(struct plan *plan, const struct cluster_status *c
     plan->gate_port = port_param(cib, redis, "gate_port", port + GATE_PORT_OFFSET);
 }
 
+static void survey_program(struct plan *plan, const struct cluster_status *cib)
+{
+    struct plan_ids redis = plan->redis;
+
+    if (!plan->has.redis && !find_resource(cib, "redis", "", &redis))
+        return;
+    plan->existing_binary = pacemaker_param(cib, redis.primitive, "binary");
+    plan->existing_user = pacemaker_param(cib, redis.primitive, "user");
+}
+
 int setup_survey_cluster(struct plan *plan)
 {
     cleanup_cluster_status struct cluster_status *cib = NULL;
@@ -241,6 +251,7 @@ int setup_survey_cluster(struct plan *plan)
         survey_second_redis(plan, cib);
     else
         survey_first_redis(plan, cib);
+    survey_program(plan, cib);
     survey_requires(plan, cib);
     survey_node_down_after(plan, cib);
     survey_synchronous(plan, cib);
@@ -275,7 +286,7 @@ void setup_survey_memory(struct plan *plan)
     static const char *const policies[] = {"noeviction",      "allkeys-lru",  "allkeys-lfu",
                                            "allkeys-random",  "volatile-lru", "volatile-lfu",
                                            "volatile-random", "volatile-ttl"};
-    const char *server = plan->uses_valkey ? "valkey" : "redis";
+    const char *server = plan_server_name(plan);
     const char *path = plan->second ? text_format("/etc/%s/%s.conf", server, plan->second)
                                     : redis_config_default();
     /* Redis's user may control the file, so nothing is copied from it as text. */

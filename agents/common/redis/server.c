@@ -227,11 +227,7 @@ bool redis_server_find_listener(struct redis_server *server, const struct proc_i
     return server->has_moved;
 }
 
-/*
- * Returns true if the file begins with "#!". A wrapper script executes another program, whose
- * process could not be matched to `binary`.
- */
-static bool is_script(const char *path)
+bool redis_binary_is_script(const char *path)
 {
     cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC);
     char start[2];
@@ -247,7 +243,7 @@ static enum ocf_exit validate_binary(const struct redis_server *server)
 
     if (rc)
         return rc;
-    if (is_script(server->binary))
+    if (redis_binary_is_script(server->binary))
         return ocf_fail(OCF_ERR_ARGS,
                         "binary: \"%s\" is a script; expected redis-server or valkey-server itself",
                         server->binary);

@@ -80,6 +80,12 @@ bool redis_config_is_default_path(const char *path);
 const char *redis_config_default(void);
 
 /*
+ * Returns true if the file begins with "#!". A wrapper script executes another program, whose
+ * process could not be matched to `binary`.
+ */
+bool redis_binary_is_script(const char *path);
+
+/*
  * Reads the configuration again. The previous one is kept if a file cannot be read. Returns true if
  * the user name, the password or the paths of the certificates have changed.
  */

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The option --binary changes only the programs. The user and the directories stay those that the
+ * node would have without it, so that `append-config` and the distribution's log rotation apply.
+ */
+#include "cli/verbs/setup_programs.h"
+
+#include "cli/support/cli.h"
+#include "common/process.h"
+#include "common/redis/server.h"
+#include "lib/process/run.h"
+#include <string.h>
+
+#define VERSION_MS 10000
+/* These characters need no quoting in a shell script or in input for crmsh. */
+#define PATH_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789/._+-@"
+
+/* Returns the path of a server's Sentinel, or NULL if `binary` does not have a server's name. */
+static const char *sentinel_path(const char *binary)
+{
+    const char *name = binary ? strrchr(binary, '/') : NULL;
+
+    if (!str_eq(name, "/redis-server") && !str_eq(name, "/valkey-server"))
+        return NULL;
+    return text_format("%.*ssentinel", (int)(strlen(binary) - strlen("server")), binary);
+}
+
+/* Runs the program as the server's user, or as nobody if that user does not exist yet. */
+static int validate_version(const char *binary, const char *user)
+{
+    const struct privileges privileges = privileges_of_user(user);
+    const struct run_options options = {.deadline = deadline_in(VERSION_MS), .user = &privileges};
+    const char *const argv[] = {binary, "--version", NULL};
+    cleanup_run struct run_result result = {0};
+    int rc = run_program_as(&options, argv, &result);
+
+    if (rc || result.exit_code)
+        return cli_refuse("--binary: the user %s cannot run `%s --version`: %s", user, binary,
+                          rc ? strerror(-rc) : run_last_line(&result));
+    if (!strstr(result.output, " v=") || !strstr(result.output, " malloc="))
+        return cli_refuse("--binary: %s does not report the version of a Redis or Valkey server.",
+                          binary);
+    return CLI_DONE;
+}
+
+static int validate_binary(const struct plan *plan, const char *binary)
+{
+    const char *sentinel = sentinel_path(binary);
+
+    if (binary[strspn(binary, PATH_CHARACTERS)])
+        return cli_refuse("--binary: expected a path with only letters, digits and /._+-@ in it.");
+    if (*binary != '/' || !sentinel)
+        return cli_refuse("--binary: \"%s\"; expected the absolute path of redis-server or "
+                          "valkey-server.",
+                          binary);
+    if (!file_is_program(binary))
+        return cli_refuse("--binary: %s is not an executable on this node.", binary);
+    if (redis_binary_is_script(binary))
+        return cli_refuse("--binary: %s is a script; expected the server itself.", binary);
+    if (plan->has.redis && !str_eq(binary, plan->existing_binary))
+        return cli_refuse("--binary: the resource %s already runs %s, and setup does not change "
+                          "that. Omit this option.",
+                          plan->redis.primitive,
+                          plan->existing_binary ? plan->existing_binary : "the default server");
+    if (plan->wants_sentinel && !plan->has.sentinel && !file_is_program(sentinel))
+        return cli_refuse("--sentinel: %s is missing. Create it on every node: ln -s %s %s",
+                          sentinel, binary, sentinel);
+    return validate_version(binary, plan_server_name(plan));
+}
+
+int setup_choose_programs(struct plan *plan, const char *requested)
+{
+    const char *sentinel;
+
+    plan->uses_valkey = server_is_valkey(server_find_program("redis-server", "valkey-server"));
+    if (requested && validate_binary(plan, requested))
+        return CLI_NOT_DONE;
+    plan->binary = requested ? requested : plan->existing_binary;
+    sentinel = sentinel_path(plan->binary);
+    plan->sentinel_binary = file_is_program(sentinel) ? sentinel : NULL;
+    return CLI_DONE;
+}

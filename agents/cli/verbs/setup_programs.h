@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Selects the server and the Sentinel that `redis-ha setup` configures.
+ */
+#ifndef RHA_CLI_VERBS_SETUP_PROGRAMS_H
+#define RHA_CLI_VERBS_SETUP_PROGRAMS_H
+
+#include "cli/verbs/plan.h"
+
+/*
+ * Sets plan->binary, plan->sentinel_binary and plan->uses_valkey. `requested` is the value of
+ * --binary, or NULL. The cluster must have been surveyed, and plan->wants_sentinel must be set.
+ * Returns an exit code and prints the reason if it is not CLI_DONE.
+ */
+int setup_choose_programs(struct plan *plan, const char *requested);
+
+#endif
