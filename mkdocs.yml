@@ -105,6 +105,7 @@ nav:
       - reference/metrics.md
       - reference/exit-codes.md
       - reference/files.md
+      - reference/versions.md
       - Examples:
           - crm-examples/README.md
           - crm-examples/three-nodes/README.md

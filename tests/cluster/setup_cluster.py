@@ -25,8 +25,10 @@ class SetupCluster(Cluster):
 
     writes_port = REDIS
 
-    def __init__(self, lab, document, heading):
+    def __init__(self, lab, document, heading, replacements=None):
         (command,) = commands(document, heading)
+        for documented, actual in (replacements or {}).items():
+            command = command.replace(documented, actual)
         result = run_setup(lab, command)
         super().__init__(lab, SimpleNamespace(vip=result.address, password=result.password))
         self.address, self.password = result.address, result.password
