@@ -26,6 +26,7 @@ from .errors import LabError
 NOTIFY, CONTROL = "/run/lab-notify", "/run/lab-services"
 CREDENTIALS = struct.Struct("3i")
 TYPES = ("simple", "exec", "notify")
+DIRECTORIES = {"RuntimeDirectory": "/run", "StateDirectory": "/var/lib", "LogsDirectory": "/var/log"}
 START_LIMIT, START_WINDOW = "5", "10"  # systemd's defaults
 
 
@@ -53,7 +54,7 @@ class Service:
         environment = {**environment, **unit.environment()}
         if unit.notifies:
             environment["NOTIFY_SOCKET"] = NOTIFY
-        _make_runtime_directory(unit)
+        _make_directories(unit)
         with open(f"/var/log/{unit.name}.out", "ab") as out:
             child = subprocess.Popen(
                 unit.command(environment), env=environment, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
@@ -72,13 +73,14 @@ class Service:
         self.pid = self.due = None
 
 
-def _make_runtime_directory(unit):
+def _make_directories(unit):
     owner = pwd.getpwnam(unit.last("User", "root"))
-    for name in unit.words("RuntimeDirectory"):
-        path = Path("/run", name)
-        path.mkdir(exist_ok=True)
-        os.chown(path, owner.pw_uid, owner.pw_gid)
-        path.chmod(int(unit.last("RuntimeDirectoryMode", "755"), 8))
+    for setting, parent in DIRECTORIES.items():
+        for name in unit.words(setting):
+            path = Path(parent, name)
+            path.mkdir(parents=True, exist_ok=True)
+            os.chown(path, owner.pw_uid, owner.pw_gid)
+            path.chmod(int(unit.last(f"{setting}Mode", "755"), 8))
 
 
 class Services:
