@@ -30,12 +30,17 @@ def pytest_generate_tests(metafunc):
                          ids=lambda path: path.parents[1].name if path else "installed")
 
 
+def copy_server(node, server):
+    for part in ("bin", "lib"):
+        shutil.copytree(server.parents[1] / part, Path(f"/proc/{node.pid}/root{PREFIX}/{part}"), symlinks=True)
+
+
 def deploy(undeployed, server):
     conf = re.sub(r"^(requirepass|masterauth) .*\n", "", undeployed.example.text("redis.conf"), flags=re.M)
     for node in undeployed.lab.nodes:
         node.write("/etc/redis/redis.conf", f"{conf}protected-mode no\n", 0o640, "root:redis")
-        for part in ("bin", "lib") if server else ():
-            shutil.copytree(server.parents[1] / part, Path(f"/proc/{node.pid}/root{PREFIX}/{part}"), symlinks=True)
+        if server:
+            copy_server(node, server)
     binary = [f"binary={PREFIX}/bin/{server.name}"] if server else []
     undeployed.pcs("property", "set", "stonith-enabled=false")
     undeployed.pcs("resource", "create", "redis", "ocf:redis-ha:redis", *binary, f"user={SERVER}",

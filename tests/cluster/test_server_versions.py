@@ -12,16 +12,16 @@ import pytest
 
 from cluster.conftest import new_lab
 from cluster.findings import report
-from cluster.test_sentinel_sync import verify_ignored_hellos_are_reported
 from cluster.setup_cluster import SetupCluster
 from cluster.setup_steps import extend_setup
 from cluster.synchronous_kit import crash_with_lagging_replicas
+from cluster.test_backup_servers import PREFIX, copy_server
+from cluster.test_sentinel_sync import verify_ignored_hellos_are_reported
 
 DOCUMENT, HEADING = "docs/how-to/setup.md", "With another Redis or Valkey version"
 DOCUMENTED_BINARY = "/opt/valkey/bin/valkey-server"
-PREFIX = "/var/server"  # The nodes do not have their own /opt.
 NODES = ("n1", "n2", "n3")
-REMOVE_REDIS = "rm -rf /usr/bin/redis-* /usr/bin/valkey-* /etc/redis /var/lib/redis /var/log/redis && userdel --force redis"
+REMOVE_REDIS = "rm -rf /usr/bin/redis-* /usr/bin/valkey-* /etc/redis /var/lib/redis /var/log/redis; userdel -f redis"
 
 
 def pytest_generate_tests(metafunc):
@@ -31,7 +31,7 @@ def pytest_generate_tests(metafunc):
 
 def install(lab, server):
     for node in lab.nodes:
-        node.run(["cp", "-r", server.parents[1], PREFIX])
+        copy_server(node, server)
         if node.name != "n1":
             node.run(REMOVE_REDIS)
 
