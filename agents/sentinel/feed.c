@@ -34,8 +34,8 @@
 #define NODES_MS          5000 /* The minimum interval between reads of Corosync's node list. */
 #define PEER_READY_MS     500  /* The time for a new peer to learn our key and authorize it. */
 #define DISCONNECT_ROUNDS 2    /* Once immediately, and once when all Sentinels have switched. */
-#define PROBE_MS          5000 /* The interval between probes of whether Sentinel follows the cluster. */
-#define PROBE_FAILURES    3 /* Sentinel is out of sync after this many consecutive failed probes. */
+#define PROBE_MS          5000 /* The interval between runs of probe_sentinel(). */
+#define PROBE_FAILURES    3    /* Sentinel is out of sync after this many failures in a row. */
 
 /*
  * The attribute manager collects changes for this long before it writes them to the CIB. Most
