@@ -141,6 +141,7 @@ static void publish_view(struct feed *feed)
     publish(feed, "status", sentinel_status(view));
     publish(feed, "master", primary);
     publish(feed, "sentinels", usable);
+    publish(feed, "out-of-sync", view->is_out_of_sync ? "true" : NULL);
     if (is_known && view->primary.is_sdown && !view->is_tilt) {
         cleanup_free char *text = xasprintf(WITNESS_MESSAGE, host, view->primary.port);
 

@@ -37,7 +37,7 @@ static void ensure_feed(const struct sentinel_server *server)
 
 static void stop_feed(const struct sentinel_server *server)
 {
-    static const char *const attributes[] = {"status", "master", "sentinels"};
+    static const char *const attributes[] = {"status", "master", "sentinels", "out-of-sync"};
 
     (void)helper_terminate(server->context);
     /* The record of published values is out of date, because sentinel-feed does not update it. */

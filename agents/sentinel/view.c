@@ -74,8 +74,6 @@ const char *sentinel_status(const struct sentinel_view *view)
 {
     if (view->is_tilt)
         return "tilt";
-    if (view->is_out_of_sync)
-        return "out-of-sync";
     if (!view->has_quorum)
         return "no-quorum";
     if (view->primary.is_odown)

@@ -21,6 +21,7 @@ def as_agent(cluster, name, *args):
 def wait_in_sync(cluster):
     cluster.wait_sentinels_report(cluster.wait_healthy())
     cluster.wait_attributes("sentinel-status", dict.fromkeys(NODES, "ok"), 90)
+    cluster.wait_attributes("sentinel-out-of-sync", {}, 90)
 
 
 def apply_remedy(cluster, finding, tool):
@@ -36,7 +37,7 @@ def verify_ignored_hellos_are_reported(cluster):
     as_agent(cluster, "n3", "ACL", "SETUSER", "redis-ha", "-publish")
     finding = wait_finding(cluster, "n1", FINDING, "check", on="n3")
     assert "which is not the primary" not in finding["text"]
-    assert [cluster.attributes("sentinel-status")[name] for name in ("n1", "n2")] == ["ok", "ok"]
+    assert cluster.attributes("sentinel-out-of-sync") == {"n3": "true"}
     apply_remedy(cluster, finding, "pcs")
 
 

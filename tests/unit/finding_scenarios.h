@@ -535,9 +535,9 @@ static void report_reason(const char *name, char *reason)
     X(sentinels_disabled, DEGRADED, "sentinel-disabled", facts.sentinel.disabled = true; \
       n1->sentinel = n3->sentinel = (struct facts_service){.is_missing = true}) \
     X(sentinel_ignores_hellos, DEGRADED, "sentinel-out-of-sync node=n3 announced=", \
-      strcpy(n3->sentinel.status, "out-of-sync")) \
+      n3->is_sentinel_out_of_sync = true) \
     X(sentinel_missed_promotion, DEGRADED, "sentinel-out-of-sync announced=n1", \
-      strcpy(n3->sentinel.status, "out-of-sync"); strcpy(n3->sentinel_primary, "n1")) \
+      n3->is_sentinel_out_of_sync = true; strcpy(n3->sentinel_primary, "n1")) \
     X(sentinel_sdown, DEGRADED, "sentinel-degraded primary_down=yes", \
       strcpy(n3->sentinel.status, "sdown")) \
     X(haproxy_without_server, DEGRADED, "haproxy-no-server node=n3 is_local=", \

@@ -160,7 +160,7 @@ static void another_epoch_or_a_discarded_hello_means_out_of_sync(void **state)
             assert_false(feed.view.is_out_of_sync);
             probe(failures[i][0], failures[i][1]);
         }
-        assert_string_equal(sentinel_status(&feed.view), "out-of-sync");
+        assert_true(feed.view.is_out_of_sync);
         probe("7", "0");
         assert_false(feed.view.is_out_of_sync);
     }

@@ -56,6 +56,7 @@ struct facts_node {
     char score[16];                          /* Its promotion score. */
     char sentinel_primary[REPORT_NAME_SIZE]; /* The node that its Sentinel announces. */
     struct facts_failure redis_failure;
+    bool is_sentinel_out_of_sync;
     struct facts_service sentinel, haproxy;
     bool uses_gate;     /* An HAProxy on this node sends all writes through redis-gate. */
     bool bypasses_gate; /* An HAProxy of this Redis runs here, and does not report that. */

@@ -209,6 +209,8 @@ static void read_node(const struct reader *reader, const char *name)
     read_service(reader, facts->sentinel.id, name, &node->sentinel);
     read_service(reader, facts->haproxy.id, name, &node->haproxy);
     read_sentinel_primary(reader, node);
+    node->is_sentinel_out_of_sync = str_eq(
+        xpath_text(reader->cluster, ATTRIBUTE, name, facts->sentinel.id, "-out-of-sync"), "true");
     if (!node->in_report)
         read_status_attribute(reader, node);
 }

@@ -262,7 +262,7 @@ void rule_sentinel(const struct facts *facts, const struct facts_node *node,
     if (facts_ring_is_stalled(facts) || facts->report.awaits_promote)
         return;
     announced = wrong_primary(facts, node);
-    if (has_status(&node->sentinel, "out-of-sync")) {
+    if (node->is_sentinel_out_of_sync) {
         findings_add(findings, FINDING_SENTINEL_OUT_OF_SYNC, node->name, "announced", announced);
         return;
     }
