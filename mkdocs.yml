@@ -55,6 +55,7 @@ nav:
   - How-to guides:
       - Deploy:
           - how-to/setup.md
+          - how-to/ansible.md
           - how-to/clients.md
           - how-to/synchronous.md
           - how-to/fencing.md

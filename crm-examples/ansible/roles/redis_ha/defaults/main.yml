@@ -1,0 +1,19 @@
+# See meta/argument_specs.yml for descriptions. redis_ha_vip is required.
+redis_ha_group: redis
+redis_ha_cluster_name: redis
+redis_ha_node_name: "{{ inventory_hostname }}"
+redis_ha_node_address: "{{ ansible_facts.default_ipv4.address | default('') }}"
+redis_ha_package_file: ""
+redis_ha_server: redis
+redis_ha_binary: ""
+redis_ha_password: ""
+redis_ha_settings: []
+redis_ha_haproxy: true
+redis_ha_sentinel: false
+redis_ha_fast_failover: false
+redis_ha_vrrp: false
+redis_ha_synchronous: false
+redis_ha_voters: []
+redis_ha_fence_packages: []
+redis_ha_fence_devices: {}
+redis_ha_allow_no_fencing: false

@@ -1,0 +1,67 @@
+argument_specs:
+  main:
+    short_description: Deploy highly available Redis or Valkey with Pacemaker on Debian
+    options:
+      redis_ha_vip:
+        description: The virtual IP with its prefix length, such as 192.0.2.10/24.
+        type: str
+        required: true
+      redis_ha_group:
+        description: The inventory group that contains all nodes of the cluster.
+        type: str
+      redis_ha_cluster_name:
+        description: The name of a new cluster.
+        type: str
+      redis_ha_node_name:
+        description: The name of this node in the cluster.
+        type: str
+      redis_ha_node_address:
+        description: The IP address of this node in a new cluster.
+        type: str
+      redis_ha_package_file:
+        description: The .deb file on the control node. If empty, apt installs from your repositories.
+        type: str
+      redis_ha_server:
+        description: The server to install, redis or valkey. Debian 12 has no Valkey.
+        type: str
+        choices: [redis, valkey]
+      redis_ha_binary:
+        description: The path of a server that you installed yourself, to run instead of Debian's.
+        type: str
+      redis_ha_password:
+        description: The Redis password. If empty, one is generated.
+        type: str
+        no_log: true
+      redis_ha_settings:
+        description: Lines that override the generated redis.conf.
+        type: list
+        elements: str
+      redis_ha_haproxy:
+        description: Whether HAProxy runs behind the virtual IP.
+        type: bool
+      redis_ha_sentinel:
+        description: Whether clients can discover the primary through Sentinel.
+        type: bool
+      redis_ha_fast_failover:
+        description: Whether to fail over without waiting for fencing.
+        type: bool
+      redis_ha_vrrp:
+        description: Whether keepalived moves the virtual IP.
+        type: bool
+      redis_ha_synchronous:
+        description: Whether replies wait until a majority of the servers have the write.
+        type: bool
+      redis_ha_voters:
+        description: The names of the nodes that do not run Redis.
+        type: list
+        elements: str
+      redis_ha_fence_packages:
+        description: The packages that contain your fence agents.
+        type: list
+        elements: str
+      redis_ha_fence_devices:
+        description: For each device ID, the fence agent and its parameters, as pcs takes them.
+        type: dict
+      redis_ha_allow_no_fencing:
+        description: Whether to disable fencing if the cluster has no fence device.
+        type: bool

@@ -1,0 +1,61 @@
+# Registers the Pacemaker commands as redis_ha_setup, and an archive of the files as redis_ha_files.
+# `redis-ha setup` prints only what the cluster lacks and applies nothing, so check mode runs it too.
+- name: Generate the configuration
+  run_once: true
+  check_mode: false
+  block:
+    # Setup reuses the password that it finds in files/auth.
+    - name: Prepare a temporary directory
+      ansible.builtin.shell:
+        cmd: |
+          set -e
+          umask 077
+          rm -rf {{ redis_ha_work_dir }}
+          mkdir -p {{ redis_ha_work_dir }}/files
+          cat >{{ redis_ha_work_dir ~ '/files/auth' if redis_ha_password else '/dev/null' }}
+        stdin: password {{ redis_ha_password }}
+      no_log: true
+      changed_when: false
+
+    - name: Run redis-ha setup
+      ansible.builtin.command:
+        cmd: redis-ha setup {{ redis_ha_setup_options }}
+        chdir: "{{ redis_ha_work_dir }}"
+      register: redis_ha_setup
+      changed_when: false
+      failed_when: false
+
+    - name: Find out whether haproxy.cfg would be replaced
+      ansible.builtin.command: grep -qs /etc/haproxy/haproxy.cfg {{ redis_ha_work_dir }}/files/install.sh
+      register: redis_ha_haproxy_cfg
+      changed_when: false
+      failed_when: false
+
+    - name: Collect the files, and delete the temporary directory
+      ansible.builtin.shell:
+        cmd: |
+          [ ! -e files/install.sh ] || tar -c files | base64
+          rm -r {{ redis_ha_work_dir }}
+        chdir: "{{ redis_ha_work_dir }}"
+      register: redis_ha_files
+      no_log: true
+      changed_when: false
+
+- name: Report why setup refused
+  ansible.builtin.fail:
+    msg: "{{ redis_ha_setup.stderr or redis_ha_setup.msg }}"
+  when: redis_ha_setup.rc != 0 and 'nothing to add' not in redis_ha_setup.stdout ~ redis_ha_setup.stderr
+
+- name: Require fencing
+  ansible.builtin.fail:
+    msg: >-
+      The cluster has no fence device. Set redis_ha_fence_devices, or redis_ha_allow_no_fencing for
+      a test cluster.
+  when: redis_ha_lacks_fencing and not redis_ha_allow_no_fencing | bool
+
+- name: Protect an existing HAProxy
+  ansible.builtin.fail:
+    msg: >-
+      haproxy.service is running, and its haproxy.cfg would be replaced. Stop it if it is unused,
+      or set redis_ha_haproxy to false.
+  when: redis_ha_haproxy_cfg.rc == 0 and redis_ha_node.haproxy_unit == 'active'

@@ -1,0 +1,31 @@
+# Each step derives its work from the state of the nodes, so an interrupted run can be repeated.
+- name: Deploy the cluster, and stop on all nodes if one fails
+  any_errors_fatal: true
+  vars:
+    # In check mode, a step cannot be evaluated if it depends on one that was only predicted.
+    redis_ha_is_installed: >-
+      {{ not ansible_check_mode
+         or not (redis_ha_nodes | selectattr('missing_packages') | list or redis_ha_deb is changed) }}
+    redis_ha_has_cluster: "{{ not ansible_check_mode or redis_ha_states == ['running'] }}"
+  block:
+    - ansible.builtin.import_tasks: survey.yml
+    - ansible.builtin.import_tasks: preflight.yml
+    - ansible.builtin.import_tasks: packages.yml
+
+    - name: Create the cluster
+      ansible.builtin.include_tasks: cluster.yml
+      when: redis_ha_states != ['running']
+
+    - name: Predict the configuration of Redis
+      ansible.builtin.debug:
+        msg: The remaining changes can be shown only once the packages and the cluster are in place.
+      changed_when: true
+      when: not (redis_ha_is_installed and redis_ha_has_cluster)
+
+    - name: Configure Redis
+      ansible.builtin.include_tasks: redis.yml
+      when: redis_ha_is_installed and redis_ha_has_cluster
+
+    - name: Verify the cluster
+      ansible.builtin.include_tasks: verify.yml
+      when: not ansible_check_mode

@@ -1,0 +1,42 @@
+- name: Copy the package of the agents
+  ansible.builtin.copy:
+    src: "{{ redis_ha_package_file }}"
+    dest: "{{ redis_ha_package_copy }}"
+    mode: "0644"
+  register: redis_ha_deb
+  when: redis_ha_package_file != ''
+
+# The apt module fails in check mode on a machine that lacks python3-apt.
+- name: Predict the installation of packages
+  ansible.builtin.debug:
+    msg: Would install {{ redis_ha_node.missing_packages }}
+  changed_when: true
+  when: ansible_check_mode and redis_ha_node.missing_packages != ''
+
+- name: Install the packages without starting their services
+  ansible.builtin.apt:
+    name: "{{ redis_ha_node.missing_packages.split() }}"
+    update_cache: true
+    install_recommends: false
+    policy_rc_d: 101
+  when: not ansible_check_mode and redis_ha_node.missing_packages != ''
+
+# A running unit is left alone, because it serves something else.
+- name: Disable the systemd units of the services that Pacemaker starts
+  ansible.builtin.shell: |
+    set -e
+    for unit in {{ redis_ha_services | join(' ') }}; do
+        if [ "$(systemctl is-enabled $unit)" = enabled ] && ! systemctl is-active $unit >&2; then
+            echo $unit
+            {{ '' if ansible_check_mode else 'systemctl disable $unit' }}
+        fi
+    done
+  register: redis_ha_units
+  check_mode: false
+  changed_when: redis_ha_units.stdout != ''
+
+- name: Install the agents from the file
+  ansible.builtin.apt:
+    deb: "{{ redis_ha_package_copy }}"
+    install_recommends: false
+  when: redis_ha_package_file != '' and redis_ha_is_installed

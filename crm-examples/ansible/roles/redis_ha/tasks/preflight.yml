@@ -1,0 +1,78 @@
+# These checks run before anything is changed.
+- name: Require all nodes
+  ansible.builtin.fail:
+    msg: >-
+      The play must reach exactly the hosts of the group {{ redis_ha_group }} (redis_ha_group).
+      Do not use --limit or serial.
+  when: ansible_play_batch | sort != groups.get(redis_ha_group, []) | sort
+
+- name: Leave a stopped node alone
+  ansible.builtin.fail:
+    msg: This node belongs to a cluster, but Pacemaker is not running. Start it, and try again.
+  when: redis_ha_node.cluster == 'stopped'
+
+- name: Require the inventory to match an existing cluster
+  ansible.builtin.fail:
+    msg: >-
+      This node belongs to a cluster of {{ redis_ha_node.members }}. The inventory must list exactly
+      these nodes, and each must be a member already. The role does not add or remove nodes.
+  when:
+    - redis_ha_node.cluster == 'running' and 'prepared' not in redis_ha_states
+    - >-
+      'none' in redis_ha_states
+      or redis_ha_node.members.split() | sort != redis_ha_nodes | map(attribute='name') | sort
+
+- name: Protect an existing Redis
+  ansible.builtin.fail:
+    msg: >-
+      Redis cannot be set up on this node, because {{ redis_ha_node.conflict }}. Nothing was changed.
+      See "Existing data" in docs/how-to/ansible.md.
+  when: redis_ha_node.conflict != ''
+
+- name: Require an address for a new node
+  ansible.builtin.fail:
+    msg: "redis_ha_node_address is '{{ redis_ha_node.address }}'; expected an IP address of this node."
+  when:
+    - redis_ha_node.cluster == 'none'
+    - redis_ha_node.address not in ansible_facts.all_ipv4_addresses + ansible_facts.all_ipv6_addresses
+
+- name: Refuse to take over or change a virtual IP
+  ansible.builtin.fail:
+    msg: >-
+      redis_ha_vip is {{ redis_ha_vip }}, and the cluster has {{ redis_ha_node.vips }}; expected
+      {{ 'the existing address of Redis' if redis_ha_resource else 'an unused address' }}.
+  when:
+    - redis_ha_node.vips != ''
+    - (redis_ha_vip.split('/')[0] in redis_ha_node.vips.split()) != (redis_ha_resource != '')
+
+- name: Keep fence passwords out of command lines and the CIB
+  ansible.builtin.fail:
+    msg: redis_ha_fence_devices contains a password. Use the parameter password_script instead.
+  when: redis_ha_fence_devices.values() | select('search', 'passw(or)?d=') | list != []
+
+- name: Refuse settings that other components depend on
+  ansible.builtin.fail:
+    msg: >-
+      redis_ha_settings must not contain port, requirepass, masterauth or primaryauth, because
+      HAProxy would no longer reach Redis.
+  when: redis_ha_settings | select('match', '(?i) *(port|requirepass|masterauth|primaryauth) ') | list != []
+
+- name: Compare the password with the installed one
+  when: redis_ha_resource != '' and redis_ha_password != ''
+  block:
+    - name: Look for the password in /etc/redis-ha/auth
+      ansible.builtin.command:
+        cmd: grep -qxFf - /etc/redis-ha/auth
+        stdin: password {{ redis_ha_password }}
+      register: redis_ha_password_match
+      no_log: true
+      check_mode: false
+      changed_when: false
+      failed_when: false
+
+    - name: Refuse to change the password
+      ansible.builtin.fail:
+        msg: >-
+          redis_ha_password differs from /etc/redis-ha/auth. To change the password without
+          downtime, follow docs/how-to/passwords.md first.
+      when: redis_ha_password_match.rc != 0

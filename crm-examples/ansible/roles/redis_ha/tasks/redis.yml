@@ -1,0 +1,72 @@
+# A server without a port exits after it has parsed its configuration, and before it opens any data.
+- name: Test the settings in a scratch server
+  ansible.builtin.command:
+    cmd: timeout 30 runuser -u {{ redis_ha_server }} -- {{ redis_ha_program | quote }} - --port 0
+    stdin: "{{ redis_ha_settings | reject('match', ignored) | join(newline) }}"
+    chdir: /
+  vars:
+    ignored: "(?i) *(tls-|unixsocket|logfile|loglevel|pidfile|daemonize)"
+    newline: "\n"
+  register: redis_ha_scratch
+  no_log: "{{ redis_ha_settings_are_secret }}"
+  check_mode: false
+  changed_when: false
+  failed_when: "'not listen anywhere' not in redis_ha_scratch.stdout"
+  when: redis_ha_settings != []
+
+- name: Create the fence devices
+  ansible.builtin.command: >-
+    {{ 'echo' if ansible_check_mode else '' }}
+    pcs stonith create {{ item | quote }} {{ redis_ha_fence_devices[item] }}
+  loop: "{{ redis_ha_fence_devices | reject('in', redis_ha_node.fence_devices.split()) | list }}"
+  run_once: true
+  check_mode: false
+  changed_when: true
+
+- ansible.builtin.import_tasks: generate.yml
+
+- name: Install the generated files
+  ansible.builtin.shell:
+    cmd: |
+      set -e
+      directory=$(mktemp -d -p /run)
+      trap 'rm -r "$directory"' EXIT
+      base64 -d | tar -xm -C "$directory"
+      sh "$directory/files/install.sh"
+    stdin: "{{ redis_ha_files.stdout }}"
+  register: redis_ha_install
+  no_log: true
+  changed_when: true
+  failed_when: false
+  when: redis_ha_files.stdout != ''
+
+- name: Report why the files could not be installed
+  ansible.builtin.fail:
+    msg: "{{ redis_ha_install.stderr }}"
+  when: redis_ha_install.rc | default(0) != 0
+
+- name: Apply the settings
+  ansible.builtin.include_tasks: settings.yml
+  when: redis_ha_resource != '' or not ansible_check_mode
+
+- name: Change the Pacemaker configuration
+  run_once: true
+  when: redis_ha_setup.rc == 0
+  vars:
+    # Setup may print a step that keeps Pacemaker 2.1 from restarting Redis for a new parameter.
+    preparation: "{{ redis_ha_setup.stderr | regex_findall('on one node: (cibadmin .*)') }}"
+    script: "{{ redis_ha_setup.stdout_lines | select | reject('match', '#|.* DEVICE ') | list }}"
+    fencing: "{{ ['pcs property set stonith-enabled=false'] if redis_ha_lacks_fencing else [] }}"
+    commands: "{{ preparation + fencing + script }}"
+    newline: "\n"
+  block:
+    - name: Show the commands
+      ansible.builtin.debug:
+        msg: "{{ commands }}"
+      changed_when: ansible_check_mode
+      when: ansible_check_mode or ansible_diff_mode
+
+    - name: Run the commands
+      ansible.builtin.shell:
+        cmd: "{{ commands | join(newline) }}"
+      changed_when: true

@@ -1,0 +1,67 @@
+# The settings have a file of their own, so that --diff can show them without the password.
+- name: Let Redis open its files in /etc/redis-ha
+  ansible.builtin.file:
+    path: "{{ redis_ha_settings_file | dirname }}"
+    state: directory
+    mode: a+x
+
+- name: Write the settings
+  ansible.builtin.template:
+    src: ansible.conf.j2
+    dest: "{{ redis_ha_settings_file }}"
+    owner: root
+    group: "{{ redis_ha_server }}"
+    mode: "0640"
+  register: redis_ha_written
+  no_log: "{{ redis_ha_settings_are_secret }}"
+
+# The Redis user owns the directory of redis.conf. append-config does not follow its links as root.
+- name: Include the settings in redis.conf
+  ansible.builtin.shell: |
+    grep -qxF {{ line }} {{ config }} && exit
+    echo missing
+    {% if not ansible_check_mode %}
+    echo {{ line }} | redis-ha append-config --file {{ config }}
+    {% endif %}
+  vars:
+    line: "{{ ('include ' ~ redis_ha_settings_file) | quote }}"
+    config: "{{ redis_ha_node.config | quote }}"
+  register: redis_ha_include
+  check_mode: false
+  changed_when: redis_ha_include.stdout != ''
+
+# Unlike a handler, the checksums still call for the restart after an interrupted run.
+- name: Compare the configuration with the one that was last applied
+  ansible.builtin.command: sha256sum --check --status {{ redis_ha_checksum_file }}
+  register: redis_ha_pending
+  check_mode: false
+  changed_when: redis_ha_pending.rc != 0 or redis_ha_written is changed
+  failed_when: false
+
+- name: Apply the changed configuration
+  when: ansible_play_hosts | map('extract', hostvars, 'redis_ha_pending') | select('changed') | list != []
+  block:
+    # If this restart is interrupted, even a return to the previous settings needs another one. That
+    # must include all servers, so `redis-ha restart` is kept from resuming.
+    - name: Discard the records of earlier restarts
+      ansible.builtin.file:
+        path: "{{ item }}"
+        state: absent
+      loop:
+        - "{{ redis_ha_checksum_file }}"
+        - /var/lib/redis-ha/redis/{{ redis_ha_resource }}/restart
+      when: redis_ha_resource != ''
+
+    - name: Restart the servers one at a time
+      ansible.builtin.command: >-
+        {{ 'echo' if ansible_check_mode else '' }} redis-ha restart --resource {{ redis_ha_resource }}
+      run_once: true
+      check_mode: false
+      changed_when: true
+      when: redis_ha_resource != ''
+
+    - name: Record the configuration as applied
+      ansible.builtin.shell: |
+        umask 077
+        sha256sum {{ redis_ha_node.config | quote }} {{ redis_ha_settings_file }} >{{ redis_ha_checksum_file }}
+      changed_when: true

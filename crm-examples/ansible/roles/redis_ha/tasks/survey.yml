@@ -1,0 +1,15 @@
+- name: Survey the node
+  ansible.builtin.shell:
+    cmd: "{{ lookup('ansible.builtin.file', 'survey.sh') }}"
+  environment:
+    SERVER: "{{ redis_ha_server }}"
+    PACKAGES: "{{ redis_ha_packages | join(' ') }}"
+  register: redis_ha_survey
+  check_mode: false
+  changed_when: false
+
+- name: Share the result with the other nodes
+  ansible.builtin.set_fact:
+    redis_ha_node: >-
+      {{ redis_ha_survey.stdout | from_json
+         | combine({'name': redis_ha_node_name, 'address': redis_ha_node_address}) }}

@@ -1,0 +1,35 @@
+- name: Find the ID of the new resource
+  ansible.builtin.include_tasks: survey.yml
+  when: redis_ha_resource == ''
+
+- name: Verify the cluster from one node
+  run_once: true
+  block:
+    - name: Wait until Pacemaker has started the resources
+      ansible.builtin.command: crm_resource --wait --timeout=120
+      changed_when: false
+      when: redis_ha_setup.rc == 0
+
+    - name: Wait until the state is OK
+      ansible.builtin.command: redis-ha status --resource {{ redis_ha_resource }}
+      register: redis_ha_status
+      until: redis_ha_status.rc == 0
+      retries: 40
+      delay: 3
+      changed_when: false
+
+    - name: Run redis-ha check
+      ansible.builtin.command: redis-ha check --json --resource {{ redis_ha_resource }}
+      register: redis_ha_check
+      changed_when: false
+      failed_when: redis_ha_check.stdout is not match('{')
+
+    - name: Report the state, and fail if there are errors
+      ansible.builtin.debug:
+        msg:
+          state: "{{ redis_ha_status.stdout_lines[0] }}"
+          errors: "{{ findings | selectattr('severity', '==', 'error') | list }}"
+          warnings: "{{ findings | selectattr('severity', '==', 'warning') | map(attribute='text') | unique | list }}"
+      vars:
+        findings: "{{ (redis_ha_check.stdout | from_json).findings }}"
+      failed_when: "'error' in findings | map(attribute='severity')"

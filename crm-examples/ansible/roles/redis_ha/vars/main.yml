@@ -1,0 +1,38 @@
+# These variables are internal to the role.
+redis_ha_work_dir: /run/redis-ha-ansible
+redis_ha_settings_file: /etc/redis-ha/ansible.conf
+redis_ha_checksum_file: /var/lib/redis-ha-ansible.sha256
+redis_ha_package_copy: /var/cache/redis-ha-agents.deb
+redis_ha_program: "{{ redis_ha_binary or '/usr/bin/' ~ redis_ha_server ~ '-server' }}"
+
+# redis_ha_node is the result of files/survey.sh, with the node's name and address.
+redis_ha_nodes: "{{ ansible_play_hosts | map('extract', hostvars, 'redis_ha_node') | list }}"
+redis_ha_states: "{{ redis_ha_nodes | map(attribute='cluster') | unique | list }}"
+redis_ha_resource: "{{ redis_ha_node.resource }}"
+
+# Pacemaker starts these services. Each has a package and a systemd unit of the same name.
+redis_ha_services: >-
+  {{ [redis_ha_server ~ '-server']
+     + ([redis_ha_server ~ '-sentinel'] if redis_ha_sentinel | bool else [])
+     + (['haproxy'] if redis_ha_haproxy | bool else []) }}
+redis_ha_packages: >-
+  {{ ['corosync', 'pacemaker', 'pacemaker-cli-utils', 'pcs', 'resource-agents']
+     + redis_ha_services + redis_ha_fence_packages
+     + (['keepalived'] if redis_ha_vrrp | bool else [])
+     + ([] if redis_ha_package_file else ['redis-ha-agents']) }}
+
+# --haproxy is never passed, because converting a running cluster changes the ports of its clients.
+redis_ha_setup_options: >-
+  --address {{ redis_ha_vip | quote }}
+  {{ '' if redis_ha_haproxy | bool else '--no-haproxy' }}
+  {{ '--sentinel' if redis_ha_sentinel | bool else '' }}
+  {{ '--fast-failover' if redis_ha_fast_failover | bool else '' }}
+  {{ '--vrrp' if redis_ha_vrrp | bool else '' }}
+  {{ '--synchronous' if redis_ha_synchronous | bool else '' }}
+  {{ '--binary ' ~ redis_ha_binary | quote if redis_ha_binary and not redis_ha_resource else '' }}
+  {% for name in redis_ha_voters %} --voter {{ name | quote }}{% endfor %}
+
+redis_ha_settings_are_secret: "{{ redis_ha_settings | select('search', '(?i)user|pass|auth') | list != [] }}"
+
+# Setup prints a placeholder if the cluster neither has fencing nor has disabled it.
+redis_ha_lacks_fencing: "{{ ' DEVICE ' in redis_ha_setup.stdout and not redis_ha_fence_devices }}"

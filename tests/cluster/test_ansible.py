@@ -1,0 +1,164 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Runs the example playbook against three nodes. Each test continues with the cluster of the last.
+
+The nodes have no sshd, so Ansible's `ssh` is a script that enters their namespaces. They share
+Debian's packages with the host, so only the package of the agents is installed.
+"""
+
+import json
+import os
+import re
+import shlex
+import subprocess
+
+import pytest
+
+from documents import TOP, commands
+
+GUIDE = "docs/how-to/ansible.md"
+SECRET = "not-for-any-log"
+PASSWORD = f'{SECRET} "$HOME\\'
+RUN_TIMEOUT = 900
+FILES = "/etc/redis /etc/redis-ha /etc/haproxy /etc/corosync /var/lib/dpkg/status /var/lib/redis-ha-ansible.sha256"
+
+
+class Playbook:
+    """A copy of the example. `variables` override those of its inventory."""
+
+    def __init__(self, lab, home, package):
+        self.lab, self.first = lab, lab.node("n1")
+        self.vip = re.sub(r"\d+$", "100", self.first.address)
+        self.env = {**os.environ, "HOME": str(home), "LC_ALL": "C.UTF-8", "ANSIBLE_SSH_EXECUTABLE": str(home / "ssh"),
+                    "ANSIBLE_SSH_TRANSFER_METHOD": "piped", "ANSIBLE_REMOTE_TMP": "/tmp/ansible"}
+        self.variables = {
+            "ansible_python_interpreter": "/usr/bin/python3", "redis_ha_vip": f"{self.vip}/24",
+            "redis_ha_password": PASSWORD, "redis_ha_fence_packages": [],
+            "redis_ha_fence_devices": {"fence-lab": "fence_lab pcmk_host_list='n1 n2 n3'"}}
+        (home / "crm-examples").symlink_to(TOP / "crm-examples")
+        (home / "build").mkdir()
+        (home / "build" / package.name).symlink_to(package)
+        subprocess.run(" && ".join(commands(GUIDE, "Copy the example")), shell=True, cwd=home, env=self.env,
+                       check=True, timeout=60)
+        self.directory = home / "redis-ansible"
+        inventory = self.directory / "inventory.yml"
+        inventory.write_text(re.sub(r"192\.0\.2\.1([123])", lambda match: lab.node(f"n{match[1]}").address,
+                                    inventory.read_text()))
+        cases = "".join(f'{node.address}) exec env HOME=/tmp {shlex.join(node.command(["sh", "-c"]))} "$2" ;;\n'
+                        for node in lab.nodes)
+        (home / "ssh").write_text(f"#!/bin/sh\nshift $(($# - 2))\ncase $1 in\n{cases}esac\nexit 255\n")
+        (home / "ssh").chmod(0o755)
+
+    def run(self, heading="Run the playbook", options="", failure=None, **variables):
+        """Runs a command of the guide, and returns the number of changes.
+
+        With -vvv, the output includes every command line and whatever a module sends to syslog.
+        """
+        (self.directory / "test.json").write_text(json.dumps({**self.variables, **variables}))
+        (command,) = commands(GUIDE, heading)
+        result = subprocess.run(f"exec {command} -vvv --diff -e @test.json {options} >log 2>&1", shell=True,
+                                cwd=self.directory, env=self.env, stdin=subprocess.DEVNULL, timeout=RUN_TIMEOUT)
+        self.output = (self.directory / "log").read_text()
+        _, _, errors = self.output.partition("\nfatal: ")
+        assert (result.returncode != 0) == bool(failure), errors[:3000] or self.output[-3000:]
+        assert not failure or failure in errors
+        assert self.output.count(SECRET) == 0
+        return sum(map(int, re.findall(r" changed=(\d+) ", self.output)))
+
+    def preview(self):
+        """Runs in check mode, which must change nothing. Returns the number of predicted changes."""
+        before = self.snapshot()
+        changes = self.run("Preview changes")
+        assert self.snapshot() == before
+        return changes
+
+    def on_all(self, command):
+        return [node.run(command, check=False, env={"REDISCLI_AUTH": PASSWORD}).stdout for node in self.lab.nodes]
+
+    def snapshot(self):
+        return self.servers(), self.on_all(f"find {FILES} -type f -exec md5sum {{}} +; cibadmin -Q -o resources")
+
+    def servers(self):
+        return self.on_all("redis-cli INFO server | grep run_id")
+
+    def redis(self, command):
+        return self.first.run(f"redis-cli -h {self.vip} {command}", env={"REDISCLI_AUTH": PASSWORD}).stdout.strip()
+
+
+@pytest.fixture(scope="module")
+def playbook(machines, package, tmp_path_factory):
+    return Playbook(machines.lab, tmp_path_factory.mktemp("ansible"), package)
+
+
+def test_check_mode_on_bare_machines(playbook):
+    assert playbook.preview() > 0
+
+
+def test_existing_data_stops_the_run_on_all_nodes(playbook):
+    node = playbook.lab.node("n2")
+    node.run("systemctl start redis-server && redis-cli SET old data && systemctl stop redis-server")
+    assert playbook.run(failure="contains data") == 0
+    # The empty dataset that remains must not stop the next run.
+    node.run("systemctl start redis-server && redis-cli FLUSHALL && systemctl stop redis-server")
+
+
+def test_one_run_creates_the_cluster_and_a_second_changes_nothing(playbook):
+    assert playbook.run() > 0
+    assert playbook.redis("SET greeting hello") == "OK"
+    assert playbook.on_all("redis-cli CONFIG GET appendonly") == ["appendonly\nyes\n"] * 3
+    before = playbook.snapshot()
+    assert playbook.run() == 0
+    assert playbook.preview() == 0
+    assert playbook.snapshot() == before
+    assert playbook.on_all(f"grep -rls {SECRET} /var/log /var/lib/pacemaker /tmp /run/redis-ha-ansible") == [""] * 3
+
+
+@pytest.mark.parametrize("failure, arguments", [
+    ("--limit", {"options": "--limit n1"}),
+    ("differs from", {"redis_ha_password": SECRET}),
+    ("existing address", {"redis_ha_vip": "192.0.2.99/24"}),
+    ("does not add or remove", {"redis_ha_node_name": "other-{{ inventory_hostname }}"}),
+    ("must be a memory value", {"redis_ha_settings": ["maxmemory plenty"]}),
+])
+def test_bad_input_changes_nothing(playbook, failure, arguments):
+    assert playbook.run(failure=failure, **arguments) == 0
+
+
+def test_an_option_is_added_without_a_restart(playbook):
+    before = playbook.servers()
+    playbook.variables.update(redis_ha_synchronous=True, redis_ha_sentinel=True)
+    assert playbook.preview() > 0
+    playbook.run()
+    assert json.loads(playbook.first.output("redis-ha --json"))["synchronous"]
+    assert playbook.servers() == before
+
+
+def test_changed_settings_are_applied_even_after_a_failed_run(playbook):
+    playbook.variables["redis_ha_settings"] = ["appendonly yes", "databases 20"]
+    assert playbook.preview() > 0
+    assert "+databases 20" in playbook.output
+    playbook.first.run("pcs property set maintenance-mode=true")
+    playbook.run(failure='"restart"')
+    playbook.first.run("pcs property set maintenance-mode=false")
+    playbook.run()
+    assert playbook.on_all("redis-cli CONFIG GET databases") == ["databases\n20\n"] * 3
+    assert playbook.redis("GET greeting") == "hello"
+
+
+def test_other_resources_of_an_existing_cluster_are_untouched(playbook):
+    """Replaces Redis with another service, and then lets the role add Redis again."""
+    playbook.first.run("pcs resource disable floating-ip-clone haproxy-clone sentinel-clone redis-clone --wait=120"
+                       " && for id in floating-ip haproxy sentinel redis; do pcs resource delete $id-clone; done"
+                       " && pcs resource create other ocf:heartbeat:Dummy meta resource-stickiness=100 --wait=60",
+                       timeout=RUN_TIMEOUT)
+    playbook.on_all("rm -rf /var/lib/redis/* /var/lib/redis-ha/* /run/redis-ha/* /etc/redis-ha;"
+                    "crm_attribute --node $(hostname) --name redis-epoch --delete")
+    others = ("cibadmin -Q --xpath \"//primitive[@id='other']\"; cibadmin -Q -o crm_config; pidof corosync;"
+              "stat -c '%n %y' /etc/corosync/* /etc/haproxy/haproxy.cfg /run/resource-agents/Dummy-*")
+    before = playbook.on_all(others)
+    assert "Dummy-other" in "".join(before)
+    playbook.variables.update(redis_ha_synchronous=False, redis_ha_vrrp=False, redis_ha_voters=["n1"])
+    assert playbook.preview() > 0
+    playbook.run()
+    assert playbook.redis("SET greeting again") == "OK"
+    playbook.run(redis_ha_settings=[])  # The restart must also work if the first node is a voter.
+    assert playbook.on_all(others) == before
