@@ -9,22 +9,24 @@
 #include <sys/param.h>
 
 #define DAY_S 86400
-#define ROW   "%-12s  %-*s  %12s  %13s  %s\n"
+#define ROW   "%-12s  %-*s  %*s  %13s  %s\n"
 
 static void print_table(const struct report *report)
 {
-    int width = (int)strlen("PRIMARY");
+    int width = (int)strlen("PRIMARY"), downtime_width = (int)strlen("DOWNTIME");
 
-    for (size_t i = 0; i < report->promotion_count; i++)
+    for (size_t i = 0; i < report->promotion_count; i++) {
         width = MAX(width, (int)strlen(format_role_change(&report->promotions[i])));
-    printf(ROW, "TIME", width, "PRIMARY", "DOWNTIME", "LOST AT LEAST", "CAUSE");
+        downtime_width = MAX(downtime_width, (int)strlen(format_downtime(&report->promotions[i])));
+    }
+    printf(ROW, "TIME", width, "PRIMARY", downtime_width, "DOWNTIME", "LOST AT LEAST", "CAUSE");
     for (size_t i = report->promotion_count; i-- > 0;) {
         const struct report_promotion *promotion = &report->promotions[i];
 
         /* Formatting the time relative to the next day puts a date in every row. */
         printf(ROW, format_time(promotion->when_s, promotion->when_s + DAY_S), width,
-               format_role_change(promotion), format_downtime(promotion), format_loss(promotion),
-               format_cause(promotion));
+               format_role_change(promotion), downtime_width, format_downtime(promotion),
+               format_loss(promotion), format_cause(promotion));
     }
 }
 
