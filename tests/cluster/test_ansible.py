@@ -13,6 +13,7 @@ import subprocess
 
 import pytest
 
+from cluster.conftest import undeployed_cluster
 from documents import TOP, commands
 
 GUIDE = "docs/how-to/ansible.md"
@@ -85,8 +86,9 @@ class Playbook:
 
 
 @pytest.fixture(scope="module")
-def playbook(machines, package, tmp_path_factory):
-    return Playbook(machines.lab, tmp_path_factory.mktemp("ansible"), package)
+def playbook(pytestconfig, package, tmp_path_factory):
+    with undeployed_cluster(pytestconfig, "ansible", bare=True, install_dir=None) as machines:
+        yield Playbook(machines.lab, tmp_path_factory.mktemp("ansible"), package)
 
 
 def test_check_mode_on_bare_machines(playbook):
