@@ -10,6 +10,7 @@ import os
 import re
 import shlex
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -17,6 +18,7 @@ from cluster.conftest import undeployed_cluster
 from documents import TOP, commands
 
 GUIDE = "docs/how-to/ansible.md"
+COROSYNC_CONF = "/etc/corosync/corosync.conf"
 SECRET = "not-for-any-log"
 PASSWORD = f'{SECRET} "$HOME\\'
 RUN_TIMEOUT = 900
@@ -91,7 +93,16 @@ def playbook(pytestconfig, package, tmp_path_factory):
         yield Playbook(machines.lab, tmp_path_factory.mktemp("ansible"), package)
 
 
+def test_a_stopped_cluster_is_left_alone(playbook):
+    """The lab has written a corosync.conf of its own."""
+    assert playbook.run(failure="Pacemaker is not running") == 0
+
+
 def test_check_mode_on_bare_machines(playbook):
+    """Only n1 runs the empty cluster of Debian's packages."""
+    playbook.on_all(f"rm -f {COROSYNC_CONF} /var/lib/pacemaker/cib/*")
+    playbook.first.write(COROSYNC_CONF, Path(COROSYNC_CONF).read_text())
+    playbook.first.run("systemctl start corosync pacemaker")
     assert playbook.preview() > 0
 
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Prints the state of this node as JSON, and changes nothing. It also works on a bare machine.
-# SERVER is redis or valkey, and PACKAGES lists the packages that the node needs.
+# SERVER is redis or valkey, BINARY is redis_ha_binary, and PACKAGES lists the required packages.
 set -u
 
 cib_file=/var/lib/pacemaker/cib/cib.xml
@@ -54,7 +54,7 @@ conflict() {
         echo "/var/lib/$SERVER contains data"
     elif is_customized "$default_config" && ! grep -q /etc/redis-ha/auth "$default_config"; then
         echo "$default_config has been edited"
-    elif [ "$SERVER" = valkey ] && [ -x /usr/bin/redis-server ]; then
+    elif [ "$SERVER" = valkey ] && [ -z "$BINARY" ] && [ -x /usr/bin/redis-server ]; then
         echo "Redis is installed, and would be used instead of Valkey"
     fi
 }

@@ -45,6 +45,13 @@
     - redis_ha_node.vips != ''
     - (redis_ha_vip.split('/')[0] in redis_ha_node.vips.split()) != (redis_ha_resource != '')
 
+- name: Require the binary to match the server
+  ansible.builtin.fail:
+    msg: redis_ha_server is {{ redis_ha_server }}, which does not match {{ redis_ha_binary }}.
+  when:
+    - redis_ha_binary != ''
+    - ('valkey' in redis_ha_binary | basename) != (redis_ha_server == 'valkey')
+
 - name: Keep fence passwords out of command lines and the CIB
   ansible.builtin.fail:
     msg: redis_ha_fence_devices contains a password. Use the parameter password_script instead.

@@ -1,7 +1,10 @@
 # A server without a port exits after it has parsed its configuration, and before it opens any data.
+# With redis_ha_binary, the user may not exist yet.
 - name: Test the settings in a scratch server
-  ansible.builtin.command:
-    cmd: timeout 30 runuser -u {{ redis_ha_server }} -- {{ redis_ha_program | quote }} - --port 0
+  ansible.builtin.shell:
+    cmd: |
+      user=$(id -un {{ redis_ha_server }} || echo nobody)
+      timeout 30 runuser -u "$user" -- {{ redis_ha_program | quote }} - --port 0
     stdin: "{{ redis_ha_settings | reject('match', ignored) | join(newline) }}"
     chdir: /
   vars:

@@ -3,6 +3,7 @@
     cmd: "{{ lookup('ansible.builtin.file', 'survey.sh') }}"
   environment:
     SERVER: "{{ redis_ha_server }}"
+    BINARY: "{{ redis_ha_binary }}"
     PACKAGES: "{{ redis_ha_packages | join(' ') }}"
   register: redis_ha_survey
   check_mode: false

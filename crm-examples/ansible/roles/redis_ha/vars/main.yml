@@ -10,14 +10,13 @@ redis_ha_nodes: "{{ ansible_play_hosts | map('extract', hostvars, 'redis_ha_node
 redis_ha_states: "{{ redis_ha_nodes | map(attribute='cluster') | unique | list }}"
 redis_ha_resource: "{{ redis_ha_node.resource }}"
 
-# Pacemaker starts these services. Each has a package and a systemd unit of the same name.
-redis_ha_services: >-
-  {{ [redis_ha_server ~ '-server']
-     + ([redis_ha_server ~ '-sentinel'] if redis_ha_sentinel | bool else [])
+redis_ha_service_packages: >-
+  {{ ([] if redis_ha_binary else [redis_ha_server ~ '-server'])
+     + ([redis_ha_server ~ '-sentinel'] if redis_ha_sentinel | bool and not redis_ha_binary else [])
      + (['haproxy'] if redis_ha_haproxy | bool else []) }}
 redis_ha_packages: >-
   {{ ['corosync', 'pacemaker', 'pacemaker-cli-utils', 'pcs', 'resource-agents']
-     + redis_ha_services + redis_ha_fence_packages
+     + redis_ha_service_packages + redis_ha_fence_packages
      + (['keepalived'] if redis_ha_vrrp | bool else [])
      + ([] if redis_ha_package_file else ['redis-ha-agents']) }}
 
