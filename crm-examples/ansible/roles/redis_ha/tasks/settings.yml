@@ -56,6 +56,7 @@
       ansible.builtin.command: >-
         {{ 'echo' if ansible_check_mode else '' }} redis-ha restart --resource {{ redis_ha_resource }}
       run_once: true
+      delegate_to: "{{ redis_ha_server_host }}"
       check_mode: false
       changed_when: true
       when: redis_ha_resource != ''

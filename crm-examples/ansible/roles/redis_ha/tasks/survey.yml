@@ -13,4 +13,4 @@
   ansible.builtin.set_fact:
     redis_ha_node: >-
       {{ redis_ha_survey.stdout | from_json
-         | combine({'name': redis_ha_node_name, 'address': redis_ha_node_address}) }}
+         | combine({'host': inventory_hostname, 'name': redis_ha_node_name, 'address': redis_ha_node_address}) }}

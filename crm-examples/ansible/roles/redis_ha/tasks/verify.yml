@@ -4,6 +4,7 @@
 
 - name: Verify the cluster from one node
   run_once: true
+  delegate_to: "{{ redis_ha_server_host }}"
   block:
     - name: Wait until Pacemaker has started the resources
       ansible.builtin.command: crm_resource --wait --timeout=120

@@ -5,10 +5,13 @@ redis_ha_checksum_file: /var/lib/redis-ha-ansible.sha256
 redis_ha_package_copy: /var/cache/redis-ha-agents.deb
 redis_ha_program: "{{ redis_ha_binary or '/usr/bin/' ~ redis_ha_server ~ '-server' }}"
 
-# redis_ha_node is the result of files/survey.sh, with the node's name and address.
+# redis_ha_node is the result of files/survey.sh, with the node's host, name and address.
 redis_ha_nodes: "{{ ansible_play_hosts | map('extract', hostvars, 'redis_ha_node') | list }}"
 redis_ha_states: "{{ redis_ha_nodes | map(attribute='cluster') | unique | list }}"
 redis_ha_resource: "{{ redis_ha_node.resource }}"
+
+# A voter knows too little about the servers to check or restart them.
+redis_ha_server_host: "{{ (redis_ha_nodes | rejectattr('name', 'in', redis_ha_voters) | first).host }}"
 
 redis_ha_service_packages: >-
   {{ ([] if redis_ha_binary else [redis_ha_server ~ '-server'])
