@@ -34,6 +34,7 @@ struct attributes {
     char *score_name, *status_name, *warning_name;
     struct loop_timer *status_timer;
     const char *status; /* The status that was written or is scheduled, or NULL. */
+    int64_t status_ms;  /* When it was scheduled. */
     int64_t marked_ms;  /* When MARKER_FAILOVER was last set. */
     char *warnings[WARNING_SOURCE_COUNT];
     struct loop_timer *refresh_timer;
@@ -139,8 +140,10 @@ static void mark_failover(struct attributes *attributes)
     marker_set(&attributes->watch->context, MARKER_FAILOVER);
 }
 
-bool attributes_must_wait(const struct attributes *attributes)
+bool attributes_must_wait(const struct attributes *attributes, int64_t scheduled_ms)
 {
+    if (clock_ms() >= scheduled_ms + FAILOVER_WAIT_MS)
+        return false;
     return marker_is_set_by_another(&attributes->watch->context, MARKER_FAILOVER,
                                     AFTER_FAILOVER_MS);
 }
@@ -149,8 +152,9 @@ static void on_status_timer(void *data)
 {
     struct attributes *attributes = data;
     const struct protocol *p = &attributes->watch->protocol;
+    bool is_changing = protocol_role_is_moving(p) || !protocol_is_idle(p);
 
-    if (protocol_role_is_moving(p) || !protocol_is_idle(p) || attributes_must_wait(attributes)) {
+    if (is_changing || attributes_must_wait(attributes, attributes->status_ms)) {
         loop_timer_start(attributes->status_timer, STATUS_DELAY_MS);
         return;
     }
@@ -182,6 +186,7 @@ void attributes_update_status(struct attributes *attributes)
         return;
     loop_timer_start(attributes->status_timer, attributes->status ? STATUS_DELAY_MS : 0);
     attributes->status = status;
+    attributes->status_ms = clock_ms();
 }
 
 void attributes_set_warning(struct attributes *attributes, enum warning_source source,

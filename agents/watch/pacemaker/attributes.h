@@ -24,10 +24,11 @@ void attributes_set_score(struct attributes *attributes, int score);
 void attributes_update_status(struct attributes *attributes);
 
 /*
- * Returns true if writes other than scores must wait, because they would abort the transition in
- * which another Redis resource fails over.
+ * Returns true if a write that is not urgent must wait, because it would abort the transition in
+ * which another Redis resource fails over. `scheduled_ms` is the clock_ms() at which the value
+ * changed. No write waits for more than 15 s from then.
  */
-bool attributes_must_wait(const struct attributes *attributes);
+bool attributes_must_wait(const struct attributes *attributes, int64_t scheduled_ms);
 
 /* Replaces the warning of one source, or removes it if `text` is NULL. The text is copied. */
 void attributes_set_warning(struct attributes *attributes, enum warning_source source,

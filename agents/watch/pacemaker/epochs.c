@@ -40,6 +40,7 @@ struct epoch_store {
     bool has_read_cib;
     int64_t node_epochs[NODES_MAX]; /* The values at startup, in the order of watch->nodes. */
     int64_t published_epoch;        /* The local value that was written or is being written. */
+    int64_t scheduled_ms;           /* When the next write became necessary. */
 };
 
 /* ---- The epoch file ---- */
@@ -222,12 +223,12 @@ static void on_attribute_written(void *data, int rc)
     loop_timer_start(store->write_timer, REPLICA_CIB_DELAY_MS);
 }
 
-/* Nodes that force-promote has passed over depend on the attribute, so it does not wait then. */
-static bool must_wait(const struct watch *watch)
+/* A primary's attribute keeps older data from being promoted, so only a replica's may wait. */
+static bool must_wait(const struct epoch_store *store)
 {
-    if (protocol_newest_timeline(&watch->protocol)->cause == REDIS_CAUSE_FORCED)
+    if (protocol_is_primary(&store->watch->protocol))
         return false;
-    return attributes_must_wait(watch->attributes);
+    return attributes_must_wait(store->watch->attributes, store->scheduled_ms);
 }
 
 static void on_write_timer(void *data)
@@ -236,7 +237,7 @@ static void on_write_timer(void *data)
 
     if (!needs_attribute_write(store) || worker_busy(store->cib_worker))
         return;
-    if (must_wait(store->watch)) {
+    if (must_wait(store)) {
         loop_timer_start(store->write_timer, CIB_RETRY_MS);
         return;
     }
@@ -253,11 +254,14 @@ void epoch_store_update(struct epoch_store *store)
 {
     bool is_primary = protocol_is_primary(&store->watch->protocol);
 
-    if (!needs_attribute_write(store))
+    if (!needs_attribute_write(store)) {
         loop_timer_stop(store->write_timer);
-    else if (!loop_timer_is_running(store->write_timer))
-        loop_timer_start(store->write_timer,
-                         is_primary ? PRIMARY_CIB_DELAY_MS : REPLICA_CIB_DELAY_MS);
+        return;
+    }
+    if (loop_timer_is_running(store->write_timer))
+        return;
+    store->scheduled_ms = clock_ms();
+    loop_timer_start(store->write_timer, is_primary ? PRIMARY_CIB_DELAY_MS : REPLICA_CIB_DELAY_MS);
 }
 
 int epoch_store_open(struct watch *watch, struct epoch_store **result)
