@@ -192,11 +192,11 @@ static int update_redirects(struct haproxy_updater *updater, const struct haprox
         haproxy_redirects_plan(redirects, stat, primary, &route->writers, &changes);
     int rc;
 
+    if (!is_redirected || route->has_unknown_writer)
+        strlist_assign(&updater->gated, xasprintf("%s=", resource));
     updater->had_redirects |= redirects->first != NULL;
     if (!updater->had_redirects)
         return 0;
-    if (!is_redirected || route->has_unknown_writer)
-        strlist_assign(&updater->gated, xasprintf("%s=", resource));
     /* A port that is not on record could not be changed back. */
     rc = haproxy_redirects_save(updater->context->run_dir, redirects);
     if (rc && redirects->has_grown)

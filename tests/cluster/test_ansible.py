@@ -164,7 +164,6 @@ def test_other_resources_of_an_existing_cluster_are_untouched(playbook):
                        " && pcs resource create other ocf:heartbeat:Dummy meta resource-stickiness=100 --wait=60",
                        timeout=RUN_TIMEOUT)
     playbook.on_all("rm -rf /var/lib/redis/* /var/lib/redis-ha/* /run/redis-ha/* /etc/redis-ha;"
-                    "attrd_updater --name haproxy-synchronous --delete;"
                     "crm_attribute --node $(hostname) --name redis-epoch --delete")
     others = ("cibadmin -Q --xpath \"//primitive[@id='other']\"; cibadmin -Q -o crm_config; pidof corosync;"
               "stat -c '%n %y' /etc/corosync/* /etc/haproxy/haproxy.cfg /run/resource-agents/Dummy-*")
