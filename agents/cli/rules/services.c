@@ -262,7 +262,8 @@ void rule_sentinel(const struct facts *facts, const struct facts_node *node,
     if (facts_ring_is_stalled(facts) || facts->report.awaits_promote)
         return;
     announced = wrong_primary(facts, node);
-    if (node->is_sentinel_out_of_sync) {
+    /* A Sentinel that does not respond cannot be probed, so the last result is out of date. */
+    if (node->is_sentinel_out_of_sync && !has_status(&node->sentinel, "unreachable")) {
         findings_add(findings, FINDING_SENTINEL_OUT_OF_SYNC, node->name, "announced", announced);
         return;
     }
