@@ -82,6 +82,14 @@ def test_later_runs_of_setup_keep_the_programs(cluster, server):
     assert f" binary={PREFIX}/bin/{server.name.replace('server', 'sentinel')} user=redis redis=cache" in output
 
 
+def test_a_later_run_of_setup_requires_the_sentinel_of_that_server(cluster, server):
+    node, sentinel = cluster.node("n2"), f"{PREFIX}/bin/{server.name.replace('server', 'sentinel')}"
+    node.run(f"mv {sentinel} {sentinel}.hidden")
+    result = node.run("cd $(mktemp -d) && redis-ha setup --second cache:6390 --sentinel", check=False)
+    node.run(f"mv {sentinel}.hidden {sentinel}")
+    assert result.returncode == 1 and f"{sentinel} is missing" in result.stderr
+
+
 def test_setup_refuses_an_unusable_binary(cluster, server):
     node, path = cluster.node("n1"), "/var/other/redis-server"
     node.run("mkdir /var/other")

@@ -45,11 +45,9 @@ static int validate_version(const char *binary, const char *user)
 
 static int validate_binary(const struct plan *plan, const char *binary)
 {
-    const char *sentinel = sentinel_path(binary);
-
     if (binary[strspn(binary, PATH_CHARACTERS)])
         return cli_refuse("--binary: expected a path with only letters, digits and /._+-@ in it.");
-    if (*binary != '/' || !sentinel)
+    if (*binary != '/' || !sentinel_path(binary))
         return cli_refuse("--binary: \"%s\"; expected the absolute path of redis-server or "
                           "valkey-server.",
                           binary);
@@ -62,21 +60,21 @@ static int validate_binary(const struct plan *plan, const char *binary)
                           "that. Omit this option.",
                           plan->redis.primitive,
                           plan->existing_binary ? plan->existing_binary : "the default server");
-    if (plan->wants_sentinel && !plan->has.sentinel && !file_is_program(sentinel))
-        return cli_refuse("--sentinel: %s is missing. Create it on every node: ln -s %s %s",
-                          sentinel, binary, sentinel);
     return validate_version(binary, plan_server_name(plan));
 }
 
 int setup_choose_programs(struct plan *plan, const char *requested)
 {
-    const char *sentinel;
+    bool adds_sentinel = plan->wants_sentinel && !plan->has.sentinel;
 
     plan->uses_valkey = server_is_valkey(server_find_program("redis-server", "valkey-server"));
     if (requested && validate_binary(plan, requested))
         return CLI_NOT_DONE;
     plan->binary = requested ? requested : plan->existing_binary;
-    sentinel = sentinel_path(plan->binary);
-    plan->sentinel_binary = file_is_program(sentinel) ? sentinel : NULL;
+    plan->sentinel_binary = adds_sentinel ? sentinel_path(plan->binary) : NULL;
+    if (plan->sentinel_binary && !file_is_program(plan->sentinel_binary))
+        return cli_refuse(
+            "--sentinel: %s is missing. On every node, install it or run: ln -s %s %s",
+            plan->sentinel_binary, plan->binary, plan->sentinel_binary);
     return CLI_DONE;
 }
