@@ -131,9 +131,29 @@ def test_one_run_creates_the_cluster_and_a_second_changes_nothing(playbook):
     ("existing address", {"redis_ha_vip": "192.0.2.99/24"}),
     ("does not add or remove", {"redis_ha_node_name": "other-{{ inventory_hostname }}"}),
     ("must be a memory value", {"redis_ha_settings": ["maxmemory plenty"]}),
+    ("must not contain dir,", {"redis_ha_settings": ["hz 10\n DIR\t/tmp"]}),
+    ("must not contain user default,", {"redis_ha_settings": [f"user  default on >{SECRET}"]}),
 ])
 def test_bad_input_changes_nothing(playbook, failure, arguments):
     assert playbook.run(failure=failure, **arguments) == 0
+
+
+def test_a_setting_that_redis_conf_overrides_is_refused(playbook):
+    playbook.first.run("echo 'appendonly no' >>/etc/redis/redis.conf")
+    changes = playbook.run(failure="overrides appendonly")
+    playbook.first.run("sed -i '$d' /etc/redis/redis.conf")
+    assert changes == 0
+
+
+def test_an_existing_resource_keeps_its_server(playbook):
+    assert playbook.run(redis_ha_server="valkey") == 0
+
+
+def test_a_password_that_is_removed_from_the_settings_is_not_shown(playbook):
+    playbook.first.run("cat >>/etc/redis-ha/ansible.conf", input=f"user old on >{SECRET}\n")
+    changes = playbook.preview()
+    playbook.first.run("sed -i '$d' /etc/redis-ha/ansible.conf")
+    assert changes > 0
 
 
 def test_an_option_is_added_without_a_restart(playbook):

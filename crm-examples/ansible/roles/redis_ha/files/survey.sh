@@ -1,12 +1,14 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Prints the state of this node as JSON, and changes nothing. It also works on a bare machine.
-# SERVER is redis or valkey, BINARY is redis_ha_binary, and PACKAGES lists the required packages.
+# SERVER, BINARY and SENTINEL are the role's variables of those names. PACKAGES lists the required
+# packages apart from those of the server, and SETTINGS_FILE is the file for redis_ha_settings.
+# SECRET_PATTERN matches the settings that must not be shown.
 set -u
+: "${SERVER?}" "${BINARY?}"
 
 cib_file=/var/lib/pacemaker/cib/cib.xml
 corosync_conf=/etc/corosync/corosync.conf
-default_config=/etc/$SERVER/$SERVER.conf
 redis="(//primitive[@provider='redis-ha' and @type='redis'])[1]"
 
 # Succeeds if the file exists and differs from what a package installed.
@@ -18,6 +20,27 @@ is_customized() {
 cib_values() { # XPATH ATTRIBUTE
     timeout 30 cibadmin --query --no-children --xpath "$1" 2>/dev/null |
         sed -n "s/.* $2=\"\([^\"]*\)\".*/\1/p" | paste -sd ' '
+}
+
+redis_parameter() { # NAME
+    cib_values "$redis/instance_attributes/nvpair[@name='$1']" value
+}
+
+# Prints the server that the agent runs by default, if one is installed.
+default_program() (
+    PATH=/usr/bin:/usr/sbin:/usr/local/bin:/usr/local/sbin
+    command -v redis-server || command -v valkey-server
+)
+
+# Prints redis or valkey, after which `redis-ha setup` names the user and the directories.
+server_name() {
+    if [ -n "$installed" ]; then
+        basename "$installed" -server
+    elif [ -n "$binary" ]; then
+        echo redis
+    else
+        echo "$SERVER"
+    fi
 }
 
 # The empty cluster of Debian's packages counts as "none". A node is "prepared" if an interrupted
@@ -36,9 +59,9 @@ cluster_state() {
 
 # Debian's server saves an empty dataset when it is stopped, which does not count.
 has_data() {
-    for file in /var/lib/"$SERVER"/*.rdb /var/lib/"$SERVER"/appendonly*; do
+    for file in /var/lib/"$server"/*.rdb /var/lib/"$server"/appendonly*; do
         [ -e "$file" ] || continue
-        runuser -u "$SERVER" -- "$SERVER-check-rdb" "$file" 2>&1 |
+        runuser -u "$server" -- "${program%server}check-rdb" "$file" 2>&1 |
             grep -A 9 'RDB looks OK' | grep -q ' 0 keys read' || return 0
     done
     return 1
@@ -46,28 +69,48 @@ has_data() {
 
 # Prints why a new Redis resource could harm an existing installation, if it could.
 conflict() {
-    if systemctl is-active "$SERVER-server" >/dev/null 2>&1; then
-        echo "$SERVER-server.service is running"
+    if systemctl is-active "$server-server" >/dev/null 2>&1; then
+        echo "$server-server.service is running"
     elif [ -n "$(ss -Hltn 'sport = :6379 or sport = :26379')" ]; then
         echo "port 6379 or 26379 is in use"
     elif has_data; then
-        echo "/var/lib/$SERVER contains data"
-    elif is_customized "$default_config" && ! grep -q /etc/redis-ha/auth "$default_config"; then
-        echo "$default_config has been edited"
-    elif [ "$SERVER" = valkey ] && [ -z "$BINARY" ] && [ -x /usr/bin/redis-server ]; then
-        echo "Redis is installed, and would be used instead of Valkey"
+        echo "/var/lib/$server contains data"
+    elif is_customized "$config" && ! grep -q /etc/redis-ha/auth "$config"; then
+        echo "$config has been edited"
+    elif [ -z "$binary" ] && [ "$server" != "$SERVER" ]; then
+        echo "$installed is installed, but redis_ha_server is $SERVER"
     fi
 }
 
+# Another server's package could change which program an existing resource runs.
+server_packages() {
+    [ -z "$binary" ] || return 0
+    [ -n "$resource" ] || echo "$server-server"
+    [ "$SENTINEL" != true ] || [ -x "${program%server}sentinel" ] || echo "$server-sentinel"
+}
+
 missing_packages() {
-    for package in $PACKAGES; do
+    for package in $PACKAGES $(server_packages); do
         dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null | grep -qx installed ||
             printf '%s ' "$package"
     done
 }
 
+# Prints the names of the directives in the input, in lower case. Their values may be secret.
+directives() {
+    sed -n 's/^[[:space:]]*\([[:alnum:]._-]\+\).*/\L\1/p' | sort -u | paste -sd ' '
+}
+
 resource=$(cib_values "$redis" id)
-config=$(cib_values "$redis/instance_attributes/nvpair[@name='config']" value)
+binary=$BINARY
+[ -z "$resource" ] || binary=$(redis_parameter binary)
+installed=$(default_program)
+server=$(server_name)
+program=${binary:-${installed:-/usr/bin/$server-server}}
+config=$(redis_parameter config)
+config=${config:-/etc/$server/$server.conf}
+user=$(redis_parameter user)
+user=${user:-$server}
 cat <<END
 {
   "cluster": "$(cluster_state)",
@@ -75,7 +118,13 @@ cat <<END
   "fence_devices": "$(cib_values "//primitive[@class='stonith']" id)",
   "vips": "$(cib_values "//primitive[@class='ocf']//nvpair[@name='ip']" value)",
   "resource": "$resource",
-  "config": "${config:-$default_config}",
+  "server": "$server",
+  "program": "$program",
+  "user": "$user",
+  "group": "$(id -gn "$user" 2>/dev/null || echo "$user")",
+  "config": "$config",
+  "has_secret_settings": $(grep -qsiE "$SECRET_PATTERN" "$SETTINGS_FILE" && echo true || echo false),
+  "later_directives": "$(sed "0,\\|^include $SETTINGS_FILE\$|d" "$config" 2>/dev/null | directives)",
   "conflict": "$([ -n "$resource" ] || conflict)",
   "haproxy_unit": "$(systemctl is-active haproxy 2>/dev/null)",
   "missing_packages": "$(missing_packages)"

@@ -22,7 +22,7 @@ argument_specs:
         description: The .deb file on the control node. If empty, apt installs from your repositories.
         type: str
       redis_ha_server:
-        description: Either redis or valkey. On Debian 12, Valkey needs a binary of your own.
+        description: Which of Debian's servers to install, redis or valkey. Debian 12 has no Valkey.
         type: str
         choices: [redis, valkey]
       redis_ha_binary:

@@ -25,7 +25,7 @@
 - name: Disable the systemd units of the services that Pacemaker starts
   ansible.builtin.shell: |
     set -e
-    for unit in {{ redis_ha_server }}-server {{ redis_ha_server }}-sentinel {{ 'haproxy' if redis_ha_haproxy | bool else '' }}; do
+    for unit in {{ redis_ha_node.server }}-server {{ redis_ha_node.server }}-sentinel {{ 'haproxy' if redis_ha_haproxy | bool else '' }}; do
         if [ "$(systemctl is-enabled $unit)" = enabled ] && ! systemctl is-active $unit >&2; then
             echo $unit
             {{ '' if ansible_check_mode else 'systemctl disable $unit' }}

@@ -45,24 +45,33 @@
     - redis_ha_node.vips != ''
     - (redis_ha_vip.split('/')[0] in redis_ha_node.vips.split()) != (redis_ha_resource != '')
 
-- name: Require the binary to match the server
-  ansible.builtin.fail:
-    msg: redis_ha_server is {{ redis_ha_server }}, which does not match {{ redis_ha_binary }}.
-  when:
-    - redis_ha_binary != ''
-    - ('valkey' in redis_ha_binary | basename) != (redis_ha_server == 'valkey')
-
 - name: Keep fence passwords out of command lines and the CIB
   ansible.builtin.fail:
     msg: redis_ha_fence_devices contains a password. Use the parameter password_script instead.
   when: redis_ha_fence_devices.values() | select('search', 'passw(or)?d=') | list != []
 
-- name: Refuse settings that other components depend on
+- name: Refuse settings that need more than a restart
   ansible.builtin.fail:
     msg: >-
-      redis_ha_settings must not contain port, requirepass, masterauth or primaryauth, because
-      HAProxy would no longer reach Redis.
-  when: redis_ha_settings | select('match', '(?i) *(port|requirepass|masterauth|primaryauth) ') | list != []
+      redis_ha_settings must not contain {{ refused | join(', ') }}, because a restart alone would
+      leave Redis unreachable or without its data files. See "Change redis.conf" in
+      docs/how-to/ansible.md.
+  vars:
+    files: [dir, dbfilename, appenddirname, appendfilename]
+    access: [port, requirepass, user default, aclfile, masterauth, masteruser, primaryauth, primaryuser]
+    refused: "{{ redis_ha_directives | intersect(files + access) }}"
+  when: refused != []
+
+- name: Refuse settings that would have no effect
+  ansible.builtin.fail:
+    msg: >-
+      {{ redis_ha_node.config }} overrides {{ overridden | join(', ') }} after it includes
+      {{ redis_ha_settings_file }}. Remove the setting there or from redis_ha_settings.
+  vars:
+    repeatable: [user, include, loadmodule, rename-command]
+    overridden: >-
+      {{ redis_ha_directives | intersect(redis_ha_node.later_directives.split()) | difference(repeatable) }}
+  when: overridden != []
 
 - name: Compare the password with the installed one
   when: redis_ha_resource != '' and redis_ha_password != ''

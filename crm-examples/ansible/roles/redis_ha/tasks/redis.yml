@@ -3,8 +3,8 @@
 - name: Test the settings in a scratch server
   ansible.builtin.shell:
     cmd: |
-      user=$(id -un {{ redis_ha_server }} || echo nobody)
-      timeout 30 runuser -u "$user" -- {{ redis_ha_program | quote }} - --port 0
+      user=$(id -un {{ redis_ha_node.user | quote }} || echo nobody)
+      timeout 30 runuser -u "$user" -- {{ redis_ha_node.program | quote }} - --port 0
     stdin: "{{ redis_ha_settings | reject('match', ignored) | join(newline) }}"
     chdir: /
   vars:

@@ -10,7 +10,7 @@
     src: ansible.conf.j2
     dest: "{{ redis_ha_settings_file }}"
     owner: root
-    group: "{{ redis_ha_server }}"
+    group: "{{ redis_ha_node.group }}"
     mode: "0640"
   register: redis_ha_written
   no_log: "{{ redis_ha_settings_are_secret }}"

@@ -4,6 +4,9 @@
   environment:
     SERVER: "{{ redis_ha_server }}"
     BINARY: "{{ redis_ha_binary }}"
+    SENTINEL: "{{ redis_ha_sentinel | bool | lower }}"
+    SETTINGS_FILE: "{{ redis_ha_settings_file }}"
+    SECRET_PATTERN: "{{ redis_ha_secret_pattern }}"
     PACKAGES: "{{ redis_ha_packages | join(' ') }}"
   register: redis_ha_survey
   check_mode: false

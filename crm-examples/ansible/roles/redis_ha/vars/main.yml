@@ -3,7 +3,6 @@ redis_ha_work_dir: /run/redis-ha-ansible
 redis_ha_settings_file: /etc/redis-ha/ansible.conf
 redis_ha_checksum_file: /var/lib/redis-ha-ansible.sha256
 redis_ha_package_copy: /var/cache/redis-ha-agents.deb
-redis_ha_program: "{{ redis_ha_binary or '/usr/bin/' ~ redis_ha_server ~ '-server' }}"
 
 # redis_ha_node is the result of files/survey.sh, with the node's host, name and address.
 redis_ha_nodes: "{{ ansible_play_hosts | map('extract', hostvars, 'redis_ha_node') | list }}"
@@ -13,13 +12,11 @@ redis_ha_resource: "{{ redis_ha_node.resource }}"
 # A voter knows too little about the servers to check or restart them.
 redis_ha_server_host: "{{ (redis_ha_nodes | rejectattr('name', 'in', redis_ha_voters) | first).host }}"
 
-redis_ha_service_packages: >-
-  {{ ([] if redis_ha_binary else [redis_ha_server ~ '-server'])
-     + ([redis_ha_server ~ '-sentinel'] if redis_ha_sentinel | bool and not redis_ha_binary else [])
-     + (['haproxy'] if redis_ha_haproxy | bool else []) }}
+# The survey adds the packages of the server and of Sentinel.
 redis_ha_packages: >-
   {{ ['corosync', 'pacemaker', 'pacemaker-cli-utils', 'pcs', 'resource-agents']
-     + redis_ha_service_packages + redis_ha_fence_packages
+     + redis_ha_fence_packages
+     + (['haproxy'] if redis_ha_haproxy | bool else [])
      + (['keepalived'] if redis_ha_vrrp | bool else [])
      + ([] if redis_ha_package_file else ['redis-ha-agents']) }}
 
@@ -34,7 +31,18 @@ redis_ha_setup_options: >-
   {{ '--binary ' ~ redis_ha_binary | quote if redis_ha_binary and not redis_ha_resource else '' }}
   {% for name in redis_ha_voters %} --voter {{ name | quote }}{% endfor %}
 
-redis_ha_settings_are_secret: "{{ redis_ha_settings | select('search', '(?i)user|pass|auth') | list != [] }}"
+# The installed settings count too, because --diff shows the lines that are removed.
+redis_ha_secret_pattern: user|pass|auth|secret
+redis_ha_settings_are_secret: >-
+  {{ redis_ha_node.has_secret_settings
+     or redis_ha_settings | select('search', '(?i)' ~ redis_ha_secret_pattern) | list != [] }}
+
+# These are the names of the directives in redis_ha_settings. "user default" counts as a name.
+redis_ha_directive_pattern: '(?m)^\W*(user\s+.?default(?![\w-])|[\w.-]+)'
+redis_ha_directives: >-
+  {{ redis_ha_settings | reject('match', ' *#') | map('lower')
+     | map('regex_findall', redis_ha_directive_pattern) | flatten
+     | map('regex_replace', '^user.*default$', 'user default') | unique | list }}
 
 # Setup prints a placeholder if the cluster neither has fencing nor has disabled it.
 redis_ha_lacks_fencing: "{{ ' DEVICE ' in redis_ha_setup.stdout and not redis_ha_fence_devices }}"
