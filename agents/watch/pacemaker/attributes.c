@@ -148,13 +148,20 @@ bool attributes_must_wait(const struct attributes *attributes, int64_t scheduled
                                     AFTER_FAILOVER_MS);
 }
 
+/* Constraints place the read-only virtual IP by the other values, so only "primary" may wait. */
+static bool status_must_wait(const struct attributes *attributes)
+{
+    if (attributes->status != report_status_names[PROTOCOL_STATUS_PRIMARY])
+        return false;
+    return attributes_must_wait(attributes, attributes->status_ms);
+}
+
 static void on_status_timer(void *data)
 {
     struct attributes *attributes = data;
     const struct protocol *p = &attributes->watch->protocol;
-    bool is_changing = protocol_role_is_moving(p) || !protocol_is_idle(p);
 
-    if (is_changing || attributes_must_wait(attributes, attributes->status_ms)) {
+    if (protocol_role_is_moving(p) || !protocol_is_idle(p) || status_must_wait(attributes)) {
         loop_timer_start(attributes->status_timer, STATUS_DELAY_MS);
         return;
     }

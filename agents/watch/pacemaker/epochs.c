@@ -223,7 +223,10 @@ static void on_attribute_written(void *data, int rc)
     loop_timer_start(store->write_timer, REPLICA_CIB_DELAY_MS);
 }
 
-/* A primary's attribute keeps older data from being promoted, so only a replica's may wait. */
+/*
+ * The attributes keep older data from being promoted. A replica's may wait, because the primary's
+ * already shows that the epoch exists.
+ */
 static bool must_wait(const struct epoch_store *store)
 {
     if (protocol_is_primary(&store->watch->protocol))
