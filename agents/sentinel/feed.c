@@ -454,7 +454,7 @@ static void check_for_removed_nodes(struct feed *feed)
     (void)worker_start(feed->worker, count_nodes, on_nodes_counted);
 }
 
-/* ---- whether Sentinel follows the cluster ---- */
+/* ---- detecting a Sentinel that is out of sync ---- */
 
 /* Records the result of a probe. `problem` is NULL if it succeeded. */
 static void finish_probe(struct feed *feed, const char *problem)
@@ -462,7 +462,7 @@ static void finish_probe(struct feed *feed, const char *problem)
     feed->failed_probes = problem ? feed->failed_probes + 1 : 0;
     feed->view.is_out_of_sync = feed->failed_probes >= PROBE_FAILURES;
     if (problem && feed->failed_probes == PROBE_FAILURES)
-        log_warning("Sentinel does not follow the cluster: %s", problem);
+        log_warning("Sentinel is out of sync: %s", problem);
 }
 
 /* Sentinel replies to a hello even if it discards it, but then does not record its time. */
@@ -484,7 +484,7 @@ static void on_probe_reply(void *data, const struct redis_reply *reply)
 
 /*
  * Tests whether Sentinel would accept the next promotion. If its epoch is lower than the cluster's,
- * it has ignored the last one, and if it is higher, it may take the next one for outdated. The
+ * it has ignored the last one, and if it is higher, it may treat the next one as outdated. The
  * right epoch may also have come from a peer, so a hello that changes nothing is sent as well.
  */
 static void probe_sentinel(struct feed *feed)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""`redis-ha check` reports a Sentinel that no longer follows the cluster, and its remedy works."""
+"""`redis-ha check` reports a Sentinel that is out of sync, and its remedy works."""
 
 from cluster.example import REDIS, SENTINEL
 from cluster.findings import finding_ids, remedy_commands, wait_finding

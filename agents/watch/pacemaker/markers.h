@@ -2,7 +2,7 @@
 /*
  * Markers let the daemons of several Redis resources on one node coordinate their writes to the
  * CIB. A marker is a file in a resource's run directory that holds the time at which it was set, so
- * that of a dead daemon expires by itself.
+ * a dead daemon's marker expires by itself.
  */
 #ifndef RHA_WATCH_PACEMAKER_MARKERS_H
 #define RHA_WATCH_PACEMAKER_MARKERS_H
