@@ -165,13 +165,19 @@ def test_an_option_is_added_without_a_restart(playbook):
     assert playbook.servers() == before
 
 
-def test_changed_settings_are_applied_even_after_a_failed_run(playbook):
+def test_settings_that_keep_a_server_from_starting_are_rolled_back(playbook):
+    settings = "cat /etc/redis-ha/ansible.conf; stat -c %U:%G:%a /etc/redis-ha/ansible.conf"
+    before = playbook.on_all(settings)
+    playbook.run(failure="has the previous settings", redis_ha_settings=["logfile /missing/redis.log"])
+    assert playbook.on_all(settings) == before
+    playbook.first.run(re.findall(r"run `(pcs resource cleanup \w+)` before", playbook.output)[-1])
+    playbook.lab.wait(lambda: playbook.first.output("redis-ha"), 120, "the cluster is OK")
+
+
+def test_changed_settings_are_applied(playbook):
     playbook.variables["redis_ha_settings"] = ["appendonly yes", "databases 20"]
     assert playbook.preview() > 0
     assert "+databases 20" in playbook.output
-    playbook.first.run("pcs property set maintenance-mode=true")
-    playbook.run(failure='"restart"')
-    playbook.first.run("pcs property set maintenance-mode=false")
     playbook.run()
     assert playbook.on_all("redis-cli CONFIG GET databases") == ["databases\n20\n"] * 3
     assert playbook.redis("GET greeting") == "hello"

@@ -16,6 +16,11 @@ is_customized() {
     [ -e "$1" ] && ! dpkg-query -W -f '${Conffiles}\n' | grep -qF " $1 $(md5sum <"$1" | cut -c-32)"
 }
 
+# Succeeds if the file is neither a package's nor one that `redis-ha setup` generated.
+is_foreign() {
+    is_customized "$1" && ! grep -q /etc/redis-ha/auth "$1"
+}
+
 # Prints an attribute of all matching elements of the CIB, separated by spaces.
 cib_values() { # XPATH ATTRIBUTE
     timeout 30 cibadmin --query --no-children --xpath "$1" 2>/dev/null |
@@ -32,15 +37,29 @@ default_program() (
     command -v redis-server || command -v valkey-server
 )
 
-# Prints redis or valkey, after which `redis-ha setup` names the user and the directories.
+# Prints redis or valkey, after which the default user and directories are named. An existing
+# resource follows the rules of the agent, and a new one those of `redis-ha setup`.
 server_name() {
-    if [ -n "$installed" ]; then
+    if [ -n "$resource" ] && [ -n "$binary" ]; then
+        case $binary in *valkey*) echo valkey ;; *) echo redis ;; esac
+    elif [ -n "$installed" ]; then
         basename "$installed" -server
     elif [ -n "$binary" ]; then
         echo redis
     else
         echo "$SERVER"
     fi
+}
+
+# The agent falls back to other names if the server's own configuration or user does not exist.
+agent_config() {
+    for file in "/etc/$server/$server.conf" "/etc/$server.conf" "/usr/local/etc/$server/$server.conf"; do
+        [ -e "$file" ] && echo "$file" && return
+    done
+}
+
+agent_user() {
+    getent passwd "$server" redis valkey | sed 's/:.*//; q'
 }
 
 # The empty cluster of Debian's packages counts as "none". A node is "prepared" if an interrupted
@@ -75,11 +94,15 @@ conflict() {
         echo "port 6379 or 26379 is in use"
     elif has_data; then
         echo "/var/lib/$server contains data"
-    elif is_customized "$config" && ! grep -q /etc/redis-ha/auth "$config"; then
+    elif is_foreign "$config"; then
         echo "$config has been edited"
     elif [ -z "$binary" ] && [ "$server" != "$SERVER" ]; then
         echo "$installed is installed, but redis_ha_server is $SERVER"
     fi
+}
+
+has_own_haproxy() {
+    systemctl is-active haproxy >/dev/null 2>&1 || is_foreign /etc/haproxy/haproxy.cfg
 }
 
 # Another server's package could change which program an existing resource runs.
@@ -96,9 +119,11 @@ missing_packages() {
     done
 }
 
-# Prints the names of the directives in the input, in lower case. Their values may be secret.
-directives() {
-    sed -n 's/^[[:space:]]*\([[:alnum:]._-]\+\).*/\L\1/p' | sort -u | paste -sd ' '
+# Prints the names of the directives that follow the role's include line. Their values may be secret.
+later_directives() {
+    timeout 30 runuser -u "$user" -- head -c 1M "$config" 2>/dev/null |
+        sed "0,\\|^include $SETTINGS_FILE\$|d" |
+        sed -n 's/^[[:space:]]*\([[:alnum:]._-]\+\).*/\L\1/p' | sort -u | paste -sd ' '
 }
 
 resource=$(cib_values "$redis" id)
@@ -108,8 +133,12 @@ installed=$(default_program)
 server=$(server_name)
 program=${binary:-${installed:-/usr/bin/$server-server}}
 config=$(redis_parameter config)
-config=${config:-/etc/$server/$server.conf}
 user=$(redis_parameter user)
+if [ -n "$resource" ]; then
+    config=${config:-$(agent_config)}
+    user=${user:-$(agent_user)}
+fi
+config=${config:-/etc/$server/$server.conf}
 user=${user:-$server}
 cat <<END
 {
@@ -124,9 +153,9 @@ cat <<END
   "group": "$(id -gn "$user" 2>/dev/null || echo "$user")",
   "config": "$config",
   "has_secret_settings": $(grep -qsiE "$SECRET_PATTERN" "$SETTINGS_FILE" && echo true || echo false),
-  "later_directives": "$(sed "0,\\|^include $SETTINGS_FILE\$|d" "$config" 2>/dev/null | directives)",
+  "later_directives": "$(later_directives)",
   "conflict": "$([ -n "$resource" ] || conflict)",
-  "haproxy_unit": "$(systemctl is-active haproxy 2>/dev/null)",
+  "has_own_haproxy": $(has_own_haproxy && echo true || echo false),
   "missing_packages": "$(missing_packages)"
 }
 END

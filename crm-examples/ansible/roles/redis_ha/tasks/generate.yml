@@ -56,6 +56,7 @@
 - name: Protect an existing HAProxy
   ansible.builtin.fail:
     msg: >-
-      haproxy.service is running, and its haproxy.cfg would be replaced. Stop it if it is unused,
-      or set redis_ha_haproxy to false.
-  when: redis_ha_haproxy_cfg.rc == 0 and redis_ha_node.haproxy_unit == 'active'
+      haproxy.cfg would be replaced, but it has been edited or haproxy.service is running. If they
+      are unused, stop the service and move the file elsewhere. Otherwise, set redis_ha_haproxy to
+      false.
+  when: redis_ha_haproxy_cfg.rc == 0 and redis_ha_node.has_own_haproxy

@@ -25,12 +25,14 @@
 - name: Disable the systemd units of the services that Pacemaker starts
   ansible.builtin.shell: |
     set -e
-    for unit in {{ redis_ha_node.server }}-server {{ redis_ha_node.server }}-sentinel {{ 'haproxy' if redis_ha_haproxy | bool else '' }}; do
+    for unit in {{ redis_ha_node.server }}-server {{ redis_ha_node.server }}-sentinel {{ haproxy }}; do
         if [ "$(systemctl is-enabled $unit)" = enabled ] && ! systemctl is-active $unit >&2; then
             echo $unit
             {{ '' if ansible_check_mode else 'systemctl disable $unit' }}
         fi
     done
+  vars:
+    haproxy: "{{ 'haproxy' if redis_ha_haproxy | bool and not redis_ha_node.has_own_haproxy else '' }}"
   register: redis_ha_units
   check_mode: false
   changed_when: redis_ha_units.stdout != ''
@@ -39,4 +41,5 @@
   ansible.builtin.apt:
     deb: "{{ redis_ha_package_copy }}"
     install_recommends: false
+  throttle: 1
   when: redis_ha_package_file != '' and redis_ha_is_installed

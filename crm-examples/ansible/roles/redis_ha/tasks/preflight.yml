@@ -47,8 +47,12 @@
 
 - name: Keep fence passwords out of command lines and the CIB
   ansible.builtin.fail:
-    msg: redis_ha_fence_devices contains a password. Use the parameter password_script instead.
-  when: redis_ha_fence_devices.values() | select('search', 'passw(or)?d=') | list != []
+    msg: >-
+      redis_ha_fence_devices contains a secret. Use a parameter such as password_script, or the
+      credentials file of the fence agent.
+  vars:
+    secret: (?i)(passw(or)?d|secret|token|community|(secret|api)[_-]?key)=
+  when: redis_ha_fence_devices.values() | select('search', secret) | list != []
 
 - name: Refuse settings that need more than a restart
   ansible.builtin.fail:
@@ -58,8 +62,9 @@
       docs/how-to/ansible.md.
   vars:
     files: [dir, dbfilename, appenddirname, appendfilename]
-    access: [port, requirepass, user default, aclfile, masterauth, masteruser, primaryauth, primaryuser]
-    refused: "{{ redis_ha_directives | intersect(files + access) }}"
+    listeners: [bind, port, tls-port, tls-replication]
+    credentials: [requirepass, user default, aclfile, masterauth, masteruser, primaryauth, primaryuser]
+    refused: "{{ redis_ha_directives | intersect(files + listeners + credentials) }}"
   when: refused != []
 
 - name: Refuse settings that would have no effect

@@ -4,11 +4,11 @@
   ansible.builtin.shell:
     cmd: |
       user=$(id -un {{ redis_ha_node.user | quote }} || echo nobody)
-      timeout 30 runuser -u "$user" -- {{ redis_ha_node.program | quote }} - --port 0
+      timeout 30 runuser -u "$user" -- {{ redis_ha_node.program | quote }} - --port 0 --loglevel notice
     stdin: "{{ redis_ha_settings | reject('match', ignored) | join(newline) }}"
     chdir: /
   vars:
-    ignored: "(?i) *(tls-|unixsocket|logfile|loglevel|pidfile|daemonize)"
+    ignored: "(?i) *(tls-|unixsocket|logfile|pidfile|daemonize)"
     newline: "\n"
   register: redis_ha_scratch
   no_log: "{{ redis_ha_settings_are_secret }}"

@@ -5,6 +5,12 @@
     state: directory
     mode: a+x
 
+- name: Read the previous settings
+  ansible.builtin.shell: "[ ! -e {{ redis_ha_settings_file }} ] || cat {{ redis_ha_settings_file }}"
+  register: redis_ha_previous
+  no_log: true
+  changed_when: false
+
 - name: Write the settings
   ansible.builtin.template:
     src: ansible.conf.j2
@@ -18,7 +24,7 @@
 # The Redis user owns the directory of redis.conf. append-config does not follow its links as root.
 - name: Include the settings in redis.conf
   ansible.builtin.shell: |
-    grep -qxF {{ line }} {{ config }} && exit
+    timeout 30 grep -qxF {{ line }} {{ config }} && exit
     echo missing
     {% if not ansible_check_mode %}
     echo {{ line }} | redis-ha append-config --file {{ config }}
@@ -32,7 +38,7 @@
 
 # Unlike a handler, the checksums still call for the restart after an interrupted run.
 - name: Compare the configuration with the one that was last applied
-  ansible.builtin.command: sha256sum --check --status {{ redis_ha_checksum_file }}
+  ansible.builtin.command: timeout 30 sha256sum --check --status {{ redis_ha_checksum_file }}
   register: redis_ha_pending
   check_mode: false
   changed_when: redis_ha_pending.rc != 0 or redis_ha_written is changed
@@ -57,12 +63,18 @@
         {{ 'echo' if ansible_check_mode else '' }} redis-ha restart --resource {{ redis_ha_resource }}
       run_once: true
       delegate_to: "{{ redis_ha_server_host }}"
+      register: redis_ha_restart
       check_mode: false
       changed_when: true
+      failed_when: false
       when: redis_ha_resource != ''
+
+    - name: Handle a failed restart
+      ansible.builtin.include_tasks: rollback.yml
+      when: redis_ha_restart.rc | default(0) != 0
 
     - name: Record the configuration as applied
       ansible.builtin.shell: |
         umask 077
-        sha256sum {{ redis_ha_node.config | quote }} {{ redis_ha_settings_file }} >{{ redis_ha_checksum_file }}
+        timeout 30 sha256sum {{ redis_ha_node.config | quote }} {{ redis_ha_settings_file }} >{{ redis_ha_checksum_file }}
       changed_when: true
