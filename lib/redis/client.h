@@ -19,6 +19,7 @@ struct redis_tls_files {
     char *cert_file, *key_file, *key_password; /* The client certificate. */
     /* The users that open these files, or NULL for the current one. */
     const struct privileges *ca_user, *cert_user;
+    bool trusts_no_ca; /* Every server is rejected, which is enough to see that it responds. */
 };
 
 struct redis_endpoint {

@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <time.h>
 
@@ -25,8 +26,10 @@
     USE(OPENSSL_sk_num)                                                                            \
     USE(OPENSSL_sk_value)                                                                          \
     USE(SSL_CTX_free)                                                                              \
+    USE(SSL_CTX_get_cert_store)                                                                    \
     USE(SSL_CTX_load_verify_locations)                                                             \
     USE(SSL_CTX_new)                                                                               \
+    USE(SSL_CTX_set1_cert_store)                                                                   \
     USE(SSL_CTX_set_default_passwd_cb)                                                             \
     USE(SSL_CTX_set_default_passwd_cb_userdata)                                                    \
     USE(SSL_CTX_set_default_verify_paths)                                                          \
@@ -52,6 +55,8 @@
     USE(TLS_method)                                                                                \
     USE(X509_NAME_oneline)                                                                         \
     USE(X509_STORE_CTX_get_error)                                                                  \
+    USE(X509_STORE_free)                                                                           \
+    USE(X509_STORE_up_ref)                                                                         \
     USE(X509_digest)                                                                               \
     USE(X509_free)                                                                                 \
     USE(X509_get0_notAfter)                                                                        \
@@ -104,12 +109,58 @@ static int password_callback(char *buffer, int size, int rwflag, void *password)
     return (int)length;
 }
 
+/*
+ * The CA certificates that were parsed last. OpenSSL 3.0 needs about 50 ms for a bundle of public
+ * CAs, and an event loop cannot afford that for each connection. A thread takes the entry out while
+ * it uses it, so no lock is needed.
+ */
+struct parsed_authorities {
+    char *pem;
+    X509_STORE *store;
+};
+static _Atomic(struct parsed_authorities *) last_authorities;
+
+static void authorities_free(struct parsed_authorities *parsed)
+{
+    if (!parsed)
+        return;
+    ssl.X509_STORE_free(parsed->store);
+    free(parsed->pem);
+    free(parsed);
+}
+
+/* Makes the context trust the certificates in a PEM file. Returns false if that is invalid. */
+static bool trust_authorities(SSL_CTX *context, const char *path)
+{
+    cleanup_free char *pem = NULL;
+    struct parsed_authorities *parsed;
+
+    if (file_read(path, INT32_MAX, &pem))
+        return false;
+    parsed = atomic_exchange(&last_authorities, NULL);
+    if (parsed && str_eq(parsed->pem, pem)) {
+        ssl.SSL_CTX_set1_cert_store(context, parsed->store);
+    } else {
+        authorities_free(parsed);
+        if (ssl.SSL_CTX_load_verify_locations(context, path, NULL) != 1)
+            return false;
+        parsed = xcalloc(1, sizeof(*parsed));
+        parsed->pem = steal_pointer(&pem);
+        parsed->store = ssl.SSL_CTX_get_cert_store(context);
+        (void)ssl.X509_STORE_up_ref(parsed->store);
+    }
+    authorities_free(atomic_exchange(&last_authorities, parsed));
+    return true;
+}
+
 static int load_authorities(struct redis_tls *tls, const struct redis_tls_files *files)
 {
     const char *file = files->ca_file, *directory = files->ca_dir;
     cleanup_free char *copy = NULL;
     cleanup_close int fd = -1;
 
+    if (files->trusts_no_ca)
+        return 0;
     if (!file && !directory) {
         if (ssl.SSL_CTX_set_default_verify_paths(tls->context) != 1)
             return tls_fail(tls, -ENOKEY, "the system's CA certificates", NULL);
@@ -118,7 +169,7 @@ static int load_authorities(struct redis_tls *tls, const struct redis_tls_files 
     fd = redis_tls_copy(files->ca_user, file, directory, &copy, &tls->problem);
     if (fd < 0)
         return -ENOKEY;
-    if (ssl.SSL_CTX_load_verify_locations(tls->context, copy, NULL) != 1)
+    if (!trust_authorities(tls->context, copy))
         return tls_fail(tls, -ENOKEY, "CA certificates", file ? file : directory);
     return 0;
 }

@@ -123,6 +123,40 @@ static void assert_rejected(const struct redis_tls_files *files, int expected,
         fail_msg("%s; expected %s", problem, expected_reason);
 }
 
+static void assert_accepted(const struct redis_tls_files *files)
+{
+    const struct redis_endpoint endpoint = endpoint_with(files);
+    cleanup_redis_client struct redis_client *client = NULL;
+    cleanup_free char *problem = NULL;
+
+    assert_int_equal(redis_client_open(&endpoint, test_deadline(), &client, &problem), 0);
+}
+
+static void probe_does_not_load_the_system_authorities(void **state)
+{
+    struct redis_tls_files files = {.cert_file = trusted.cert_file, .key_file = trusted.key_file};
+
+    assert_int_equal(setenv("SSL_CERT_FILE", trusted.ca_file, 1), 0);
+    assert_accepted(&files);
+    files.trusts_no_ca = true;
+    assert_rejected(&files, -EKEYREJECTED, "the server's certificate");
+    assert_int_equal(unsetenv("SSL_CERT_FILE"), 0);
+}
+
+static void replaced_authorities_apply_to_the_next_connection(void **state)
+{
+    cleanup_free char *path = scratch_path("authorities");
+    struct redis_tls_files files = trusted, other = certificate("replacement", NULL);
+
+    files.ca_file = path;
+    assert_int_equal(link(trusted.ca_file, path), 0);
+    assert_accepted(&files);
+    assert_accepted(&files);
+    assert_int_equal(rename(other.ca_file, path), 0);
+    assert_rejected(&files, -EKEYREJECTED, "the server's certificate");
+    redis_tls_files_clear(&other);
+}
+
 static void large_values_round_trip(void **state)
 {
     const struct redis_endpoint endpoint = endpoint_with(&trusted);
@@ -240,6 +274,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TLS_TEST(large_values_round_trip),
         TLS_TEST(untrusted_certificates_are_explained),
+        TLS_TEST(probe_does_not_load_the_system_authorities),
+        TLS_TEST(replaced_authorities_apply_to_the_next_connection),
         TLS_TEST(encrypted_key_requires_its_password),
         TLS_TEST(async_client_supports_tls),
     };

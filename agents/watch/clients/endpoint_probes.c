@@ -143,7 +143,7 @@ static void on_probe_done(void *data, int rc, const char *error)
 
 static void start_probe(struct endpoint_probes *probes, struct endpoint *endpoint)
 {
-    static const struct redis_tls_files no_certificates;
+    static const struct redis_tls_files no_certificates = {.trusts_no_ca = true};
     static const struct redis_async_events events = {.down = on_probe_done};
     const struct watch *watch = probes->watch;
     struct redis_endpoint target = {.host = endpoint->probe.host, .port = endpoint->probe.port};

@@ -81,7 +81,7 @@ static void on_ping_done(void *data, int rc, const char *error)
 void witness_ping(struct witness *witness, uint32_t node)
 {
     static const struct redis_async_events events = {.down = on_ping_done};
-    static const struct redis_tls_files no_certificates;
+    static const struct redis_tls_files no_certificates = {.trusts_no_ca = true};
     const struct watch *watch = witness->watch;
     char host[REDIS_HOST_SIZE];
     struct redis_endpoint endpoint = {.host = host,
