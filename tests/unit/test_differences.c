@@ -19,6 +19,12 @@ static void users_are_compared_by_what_they_allow(void **state)
     } cases[] = {
         {"on #a ~* +@all", "on sanitize-payload #a ~* alldbs +@all", NULL, false},
         {"on #a #b ~x ~y +get", "on #b #a ~y ~x +get", NULL, false},
+        {"on +@all -exec -client|list", "on +@all -client|list -exec", NULL, false},
+        {"on +@read +set -keys +del", "on +@read -keys +del +set", NULL, false},
+        {"on +get +acl -acl|save -acl|log", "on +acl -acl|log -acl|save +get", NULL, false},
+        {"on (~z -@all +set +get) (~y +del)", "on (~z -@all +get +set) (~y +del)", NULL, false},
+        {"on (~z +set) (~y +get)", "on (~z +get) (~y +set)", "lacks permissions", true},
+        {"on +@all +acl|log -acl", "on +@all -acl +acl|log", "lacks permissions", true},
         {"off #a ~* +@all", "on #a ~* +@all", "is disabled", true},
         {"on #a ~* +@all", "on #b ~* +@all", "has another password", true},
         {"on #a ~* +@all", "on #a #b ~* +@all", "lacks a password", true},

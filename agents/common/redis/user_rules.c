@@ -32,6 +32,57 @@ static bool is_implied(const char *token)
            str_eq(token, "sanitize-payload") || str_eq(token, "skip-sanitize-payload");
 }
 
+/* Returns true for a rule such as +get or -client|list, but not for a category. */
+static bool is_command_rule(const char *token)
+{
+    return (token[0] == '+' || token[0] == '-') && token[1] != '@';
+}
+
+/* Returns true if a rule for the command `name` also applies to `other`. */
+static bool command_includes(const char *name, const char *other)
+{
+    size_t length = strlen(name);
+
+    return str_starts(other, name) && (other[length] == '\0' || other[length] == '|');
+}
+
+/* Returns true if two adjacent rules are not sorted by name, and their order has no effect. */
+static bool should_swap(const char *first, const char *second)
+{
+    if (!is_command_rule(first) || !is_command_rule(second))
+        return false;
+    return strcmp(first + 1, second + 1) > 0 && !command_includes(second + 1, first + 1);
+}
+
+/*
+ * Sorts rules as far as that preserves their meaning. Up to version 7.0, Redis prints the rules for
+ * single commands in the order of a hash table, which differs from one process to the next.
+ */
+static void sort_rules(struct strlist *rules)
+{
+    for (size_t i = 1; i < rules->count; i++) {
+        char *rule = rules->item[i];
+        size_t position = i;
+
+        for (; position > 0 && should_swap(rules->item[position - 1], rule); position--)
+            rules->item[position] = rules->item[position - 1];
+        rules->item[position] = rule;
+    }
+}
+
+/* Adds a token of a selector. A parenthesis after the last rule becomes a token of its own. */
+static void add_selector_token(struct strlist *selectors, const char *token)
+{
+    int length = (int)strlen(token);
+
+    if (!is_command_rule(token) || token[length - 1] != ')') {
+        strlist_add(selectors, xstrdup(token));
+        return;
+    }
+    strlist_add(selectors, xasprintf("%.*s", length - 1, token));
+    strlist_add(selectors, xstrdup(")"));
+}
+
 static void user_parse(const char *rules, struct user *user)
 {
     cleanup_secret char *copy = xstrdup(rules);
@@ -41,7 +92,7 @@ static void user_parse(const char *rules, struct user *user)
         if (is_implied(token))
             continue;
         if (user->selectors.count || *token == '(')
-            strlist_add(&user->selectors, xstrdup(token));
+            add_selector_token(&user->selectors, token);
         else if (str_eq(token, "on") || str_eq(token, "off"))
             user->is_enabled = str_eq(token, "on");
         else if (*token == '#' || str_eq(token, "nopass"))
@@ -51,6 +102,8 @@ static void user_parse(const char *rules, struct user *user)
         else
             strlist_add(&user->patterns, xstrdup(token));
     }
+    sort_rules(&user->commands);
+    sort_rules(&user->selectors);
 }
 
 static bool includes(const struct strlist *list, const struct strlist *subset)
