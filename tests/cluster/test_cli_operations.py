@@ -277,9 +277,12 @@ def test_disconnected_replica_and_outdated_sentinel(cluster, operator):
     cluster.lab.clear()
     cluster.wait_healthy()
 
+    cluster.pcs("resource", "unmanage", "sentinel-clone", "--monitor")  # Pacemaker would restart the Sentinel.
     cluster.signal(blocked, "redis-sentinel", "STOP")
     assert operator.run(blocked, "switchover", connected).returncode == 0
     operator.wait_for_sample(connected, "A Sentinel reports the wrong primary")
+    cluster.signal(blocked, "redis-sentinel", "CONT")
+    cluster.pcs("resource", "manage", "sentinel-clone", "--monitor")
 
 
 def test_status_on_partitioned_and_stopped_nodes(unfenced, operator):

@@ -21,11 +21,14 @@ COROSYNC_CONF = "/etc/corosync/corosync.conf"
 
 
 def wait_offset_persisted(cluster, name, offset):
-    """Waits until either copy in the node's epoch file records that the data is on disk up to that offset."""
-    def records():
-        return cluster.node(name).output(["grep", "-a", "^stored ", EPOCHS]).splitlines()
-    cluster.wait(lambda: any(int(line.split()[2]) >= offset for line in records()), 30,
-                 f"redis-watch has recorded what is on the disk of {name}")
+    """Waits until either copy in the node's epoch file records that the data is on disk up to that offset.
+
+    The other copy may belong to an earlier epoch, whose offsets can be higher.
+    """
+    def newest_offset():
+        records = cluster.node(name).output(["grep", "-a", "^stored ", EPOCHS]).splitlines()
+        return max([int(number) for number in line.split()[1:3]] for line in records)[1]
+    cluster.wait(lambda: newest_offset() >= offset, 30, f"redis-watch has recorded what is on the disk of {name}")
 
 
 def power_off_in_turn(cluster, nodes, save=True):

@@ -74,7 +74,7 @@ def power_on(cluster, *names):
 
 def lose_power_with_newer_data_on_n1(cluster, keys_on_n1):
     """All nodes are off afterwards. The files of n2 and n3 have KEYS keys."""
-    for name in ("n2", "n3"):
+    for name in ("n3", "n2"):  # The Sentinels' messages advance the offset, and n3 must not be ahead.
         cluster.redis(name, "SAVE")
     grow_to(cluster, keys_on_n1)
     save(cluster, "n1")
@@ -106,6 +106,7 @@ UNMANAGED = {
 
 
 def crash_unmanaged_primary(cluster, finding):
+    cluster.cleanup()  # See Cluster.maintenance().
     cluster.settle()
     cluster.pcs(*UNMANAGED[finding].split())
     cluster.settle()
@@ -455,9 +456,10 @@ def test_append_only_files_have_no_position(unfenced, persistence):
     grow_to(unfenced, KEYS + 100)
     wait_offset_persisted(unfenced, "n3", unfenced.offset("n3"))
     unfenced.node("n3").power_off()
-    unfenced.node("n1").run("rm -rf /var/lib/redis-ha /var/lib/redis/*")
     unfenced.node("n1").power_off()
-    power_on(unfenced, "n1", "n2", "n3")
+    unfenced.node("n1").power_on()  # No resource starts there before the others are back.
+    unfenced.node("n1").run("rm -rf /var/lib/redis-ha /var/lib/redis/*")
+    power_on(unfenced, "n2", "n3")
     force_as_advised(unfenced, ACTION, "n3", KEYS + 100, "position-unknown")
     assert_serves(unfenced, KEYS + 100)
 
@@ -501,6 +503,7 @@ def test_every_replica_lags_by_more_than_max_lag(filled):
         limit rate over 500 kbytes/second burst 200 kbytes drop; }}; }}""")
     filled.redis("n1", "-r", 2000, "SET", "key-large", "x" * 10000)
     wait_for_screen(filled, "n2", None, " MB ")
+    filled.kill_redis("n1")  # After two seconds without data, the replicas would wait for n1 regardless of max_lag.
     n1.power_off()
     status = wait_for_screen(filled, "n2", "max-lag-exceeded", "DOWN", "max_lag")
     assert f"with {KEYS + 1} keys" in run_as_printed(filled, remedy(status, ACTION, "max-lag-exceeded"))

@@ -139,6 +139,8 @@ def test_a_rogue_server_gets_no_writes_after_the_primarys_node_is_lost(routed):
         routed.node(name).power_off()
         routed.node(others[0]).run(["pcs", "node", "standby", name])
         routed.wait(lambda: routed.was_fenced(name), 120, "the node was fenced")
+        # This takes up to 4 s, and a node of the lab boots faster than that.
+        routed.wait(lambda: not any(is_checked(routed, other, name) for other in others), 30, "its server is blocked")
         routed.node(name).power_on()
         routed.lab.wait_online()
         with rogue_server(routed, name) as rogue_keys, writing(routed) as writer:
