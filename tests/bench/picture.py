@@ -2,9 +2,11 @@
 """Draws SVG charts of the write rate around a crash of the primary, and of the write downtime of several faults."""
 
 from itertools import cycle
+from math import inf
 from statistics import median
 from xml.sax.saxutils import escape
 
+from .recording import RESUME_TIMEOUT
 from .table import runs_of
 
 FAULT = "crash"
@@ -14,7 +16,7 @@ GRID_STEP = 1                        # Seconds between grid lines
 COLOURS = ("#0b7a4b", "#b3541e", "#8a6d00", "#2f5d9b", "#6b4a9b")
 BAR, BAR_LEFT = 17, 300
 BAR_FAULTS = {"crash": "The primary crashes", "hang": "The primary hangs", "power-off": "The primary's node is lost",
-              "switchover": "Planned switchover"}
+              "power-off-both": "The node with the primary and the virtual IP is lost", "switchover": "Planned switchover"}
 AXIS, GRID, TEXT = "#444444", "#dddddd", "#222222"
 
 
@@ -41,11 +43,13 @@ def svg(results):
 def downtime_svg(results):
     """Returns a bar for the median downtime of each fault and system, or None if none of these faults was measured."""
     condition = next(iter(results["conditions"]))
-    seconds = {(fault, system): median(run["outage_s"]["plain"] for run in runs)
+    seconds = {(fault, system): median(run["outage_s"]["plain"] if run["came_back"]["plain"] else inf for run in runs)
                for fault in BAR_FAULTS for system in results["systems"] if (runs := runs_of(results, fault, condition, system))}
     if not seconds:
         return None
-    unit = (WIDTH - BAR_LEFT - 4 * RIGHT) / max(seconds.values())
+    # The bar of a system that did not recover is somewhat longer than all others.
+    longest = 1.15 * max((value for value in seconds.values() if value < inf), default=1)
+    unit = (WIDTH - BAR_LEFT - 4 * RIGHT) / longest
     parts, y = [text(LEFT, 24, "Seconds without a successful write (median)", 16)], TOP - BAR
     for fault in dict.fromkeys(fault for fault, _ in seconds):
         y += 2 * BAR
@@ -54,9 +58,10 @@ def downtime_svg(results):
             if (value := seconds.get((fault, system))) is None:
                 continue
             y += BAR
+            width, label = min(value, longest) * unit, f"{value:.2f}" if value < inf else f"over {RESUME_TIMEOUT:g}"
             parts += [text(BAR_LEFT - 8, y, title, 12, "end"),
-                      f'<rect x="{BAR_LEFT}" y="{y - 11}" width="{value * unit:.1f}" height="{BAR - 4}" fill="{colour}"/>',
-                      text(BAR_LEFT + value * unit + 6, y, f"{value:.2f}", 12)]
+                      f'<rect x="{BAR_LEFT}" y="{y - 11}" width="{width:.1f}" height="{BAR - 4}" fill="{colour}"/>',
+                      text(BAR_LEFT + width + 6, y, label, 12)]
     return document(parts, y + BAR)
 
 

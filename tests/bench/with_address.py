@@ -29,7 +29,7 @@ class ReadmeCluster(Cluster):
 
 
 class Readme(Clustered):
-    name, title = "readme", "README's cluster"
+    name, title = "readme", "redis-ha-agents"
     agent = "redis-ha:redis"
     cluster_class = ReadmeCluster
 
@@ -50,7 +50,7 @@ class Readme(Clustered):
 
 
 class Readme700(Readme):
-    name, title = "readme-700", "README's cluster, node_down_after=700"
+    name, title = "readme-700", "redis-ha-agents, node_down_after=700"
 
     def healthy(self):
         self.cluster.wait_healthy()
@@ -60,7 +60,7 @@ class Readme700(Readme):
 
 
 class ReadmeSynchronous(Readme):
-    name, title = "readme-synchronous", "README's cluster, synchronous mode"
+    name, title = "readme-synchronous", "redis-ha-agents, synchronous mode"
 
     def healthy(self):
         self.cluster.wait_healthy()
@@ -75,7 +75,7 @@ class AddressCluster(HeartbeatCluster):
 
 
 class HeartbeatAddress(Readme):
-    name, title = "heartbeat-address", "heartbeat:redis and IPaddr2"
+    name, title = "heartbeat-address", "ocf:heartbeat:redis and IPaddr2"
     agent = "heartbeat:redis"
     cluster_class = AddressCluster
 
