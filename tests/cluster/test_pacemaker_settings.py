@@ -311,14 +311,13 @@ def test_on_fail_standby_puts_the_node_in_standby(readme):
 
 
 def test_on_fail_fence_fences_the_node_before_the_promotion(readme):
-    """With fast failover, the promotion can come between the power-off and its confirmation."""
+    """Fast failover is turned off, because Pacemaker does not wait for any fencing with requires=quorum."""
+    run(readme, "pcs resource meta redis requires=")
     old = readme.wait_healthy()
     set_in_op(readme, "fence")
-    process_on_node = readme.node(old).popen(["sleep", "infinity"])
     crash(readme, old)
     readme.wait(lambda: primaries(readme, excluding=old), 90, "another server is the primary")
-    assert process_on_node.poll() is not None, "the node is still running"
-    readme.wait(lambda: readme.was_fenced(old), 60, "the fencing is recorded")
+    assert readme.was_fenced(old)
     readme.lab.wait_online()
 
 

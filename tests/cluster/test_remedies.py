@@ -492,23 +492,27 @@ def test_force_promote_is_refused_until_fencing_is_confirmed(cluster):
 
 
 def test_every_replica_lags_by_more_than_max_lag(filled):
-    """The replicas stay connected, but their links are too slow for the last 20 MB."""
+    """The replicas stay connected, but their links are too slow for the last 20 MB.
+
+    Data must keep arriving until n1 has left the cluster. Otherwise they would wait for n1 regardless of max_lag.
+    """
     filled.pcs("resource", "update", "redis", "max_lag=100000")
     filled.settle()
     filled.via_vip_retrying("SET", "key-large", "x")
     filled.wait_replicated()
     n1 = filled.node("n1")
+    n1.run("tc qdisc add dev eth0 root handle 1: htb && tc class add dev eth0 parent 1: classid 1:1 htb rate 8mbit")
     n1.run(["nft", "-f", "-"], input=f"""table inet slow {{ chain out {{ type filter hook output priority 0;
-        oifname != lo tcp sport {filled.redis_port} meta length > 500 \\
-        limit rate over 500 kbytes/second burst 200 kbytes drop; }}; }}""")
+        oifname != lo tcp sport {filled.redis_port} meta length > 500 meta priority set "1:1"; }}; }}""")
     filled.redis("n1", "-r", 2000, "SET", "key-large", "x" * 10000)
     wait_for_screen(filled, "n2", None, " MB ")
-    filled.kill_redis("n1")  # After two seconds without data, the replicas would wait for n1 regardless of max_lag.
+    filled.signal("n1", "corosync", "STOP")
+    wait_for_screen(filled, "n2", "max-lag-exceeded")
     n1.power_off()
     status = wait_for_screen(filled, "n2", "max-lag-exceeded", "DOWN", "max_lag")
     assert f"with {KEYS + 1} keys" in run_as_printed(filled, remedy(status, ACTION, "max-lag-exceeded"))
     power_on(filled, "n1")
-    n1.run("nft delete table inet slow", check=False)
+    n1.run("nft delete table inet slow; tc qdisc delete dev eth0 root", check=False)
     filled.pcs("resource", "update", "redis", "max_lag=")
     assert_serves(filled, KEYS + 1)
 
