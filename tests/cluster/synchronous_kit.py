@@ -42,7 +42,7 @@ def block_replication(cluster, primary):
 
 
 def crash_with_lagging_replicas(cluster):
-    """Kills the primary under writers while it has data that no replica has. Returns the observer's Verdict."""
+    """Kills the primary under write load while it has unreplicated data. Returns the observer's Verdict."""
     primary = cluster.wait_healthy()
     with cluster.observer() as observer:
         observer.wait_writes_after(0, 30)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Servers that run with other users, settings or modules than their primary, and `redis-ha sync`."""
+"""Replicas whose ACL users, settings or modules differ from the primary's, and `redis-ha sync`."""
 
 import hashlib
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""`status` and `check` tell the truth about the tutorial's cluster: writes that fail, fencing that fails, services that are
+"""`status` and `check` report accurately on the tutorial's cluster: writes that fail, fencing that fails, services that are
 down, a redis.conf that would not start, and resources whose names begin like that of Redis.
 """
 
@@ -81,7 +81,7 @@ def test_the_downtime_of_a_failover_is_a_lower_bound(tutorial):
     tutorial.shell("n1", "pcs resource cleanup")
 
 
-# `check` asks redis-server.
+# `check` validates redis.conf with redis-server.
 
 @pytest.mark.parametrize("line, text", [("maxmemroy 1gb", "Bad directive"), ('rename-command CONFIG ""', "CONFIG"),
                                         ("loadmodule /nonexistent.so", "module")])

@@ -52,7 +52,7 @@ def connected_links(node):
 
 
 def test_a_partitioned_primary_stops_although_heartbeats_are_forged_and_replayed(slow, report_figure):
-    """It stops while knet still reports its links as up."""
+    """The primary stops accepting writes while knet still reports its links as up."""
     primary = wait_ready(slow)
     node = slow.node(primary)
     with direct_observer(slow, primary) as observer, \

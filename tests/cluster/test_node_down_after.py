@@ -79,7 +79,7 @@ def test_a_busy_machine_causes_no_failover(fast, report_figure, pytestconfig):
     loops = [fast.lab.client.popen("while :; do :; done") for _ in range(os.cpu_count())]
     try:
         for _ in range(round(minutes * 6)):
-            time.sleep(10)  # The test is about nothing happening.
+            time.sleep(10)  # No failover may occur during this time.
             loads.append(os.getloadavg()[0])
             assert fast.via_vip("SET", "busy", "1") == "OK"
             assert promotions(fast, primary) == before

@@ -151,7 +151,7 @@ def test_no_successor_accepts_writes_before_an_action_that_is_ordered_first(read
 
 
 def wait_until_quiet(cluster):
-    """Waits until the CIB stops changing, so that Pacemaker and the watches have done what they can."""
+    """Waits until the CIB stops changing, so that Pacemaker and redis-watch have done what they can."""
     last = {"version": None, "since": 0.0}
 
     def is_quiet():

@@ -37,7 +37,7 @@ def use_lms_device(lab):
 
 
 def test_two_of_three_nodes_wait_for_the_one_that_the_device_let_continue(pytestconfig):
-    """With algorithm=lms, two nodes are no majority: the third may have accepted writes on its own."""
+    """With algorithm=lms, two nodes are not a majority: the third may have accepted writes on its own."""
     with new_lab(pytestconfig, "lms", nodes=4) as lab:
         use_lms_device(lab)
         layout = Layout(lab, 3, members=3)

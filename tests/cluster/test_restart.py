@@ -21,7 +21,7 @@ CONF = "/etc/redis/redis.conf"
 OTHER, USERS = "/var/lib/other", "/etc/redis/users.acl"
 USER = "user default on >other ~* &* +@all"
 
-# Each key moves the data files. A refused start asks for the corresponding value.
+# Maps a setting that changes the location of the data files to the line that the refused start asks for.
 LOCATIONS = {
     f"dir {OTHER}": "dir /var/lib/redis",
     "dbfilename other.rdb": "dbfilename dump.rdb",

@@ -36,7 +36,7 @@ echo "$banned" >{GATE}/banned
 if [ "$banned" = - ]; then {GATE}/pause "$before-starting"; else {GATE}/pause "$banned-stopping"; fi
 """
 
-# Each step has the node that it concerns. The switchover cannot be paused; its fault follows its message.
+# Maps each step to the affected node. The switchover cannot be paused, so its fault is injected once it is announced.
 STEPS = {"n1-stopping": "n1", "n1-stopped": "n1", "n3-starting": "n3", "switchover": "n1", "n2-stopped": "n2"}
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Our defaults fit the user's: `setup` adapts to the existing redis.conf, `check` finds settings that clash, and a
+"""Compatibility with the user's settings: `setup` adapts to the existing redis.conf, `check` finds conflicts, and a
 connection per request does not exhaust HAProxy's ports.
 """
 

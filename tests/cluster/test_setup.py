@@ -150,7 +150,7 @@ crm_resource --wait --timeout=60
 
 
 def cib_snapshot(lab):
-    """Returns the elements of each CIB section by ID, and the operation history of the resources that are no clones."""
+    """Returns the elements of each CIB section by ID, and the operation history of the resources that are not clones."""
     cib = ElementTree.fromstring(lab.node("n1").output(["cibadmin", "--query"]))
     paths = {"properties": "configuration/crm_config//nvpair", "defaults": "configuration/rsc_defaults//nvpair",
              "resources": "configuration/resources/primitive", "constraints": "configuration/constraints/*"}

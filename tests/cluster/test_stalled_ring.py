@@ -187,7 +187,7 @@ def test_lost_dc_is_replaced_and_nothing_fails_during_the_whole_stall(stalling, 
         new = wait_replaced(stalling, old, survivors[0])
         wait_routed_to(stalling, new, survivors)
         assert stalling.node(new).dc() == old
-        # Their successors must not be misled by the CIB, which still names the previous primary.
+        # The restarted daemons must not be misled by the CIB, which still names the previous primary.
         for program in ("haproxy-watch", "sentinel-feed"):
             stalling.signal(survivors[0], program)
         stalling.wait(lambda: stalling.was_fenced(old) and stalling.node(old).is_on, 180, f"{old} has been rebooted")

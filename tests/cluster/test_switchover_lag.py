@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A planned change catches up first and pauses last, and lag that lasts is a finding.
+"""A switchover lets the replicas catch up before it pauses writes, and persistent replication lag is reported.
 
 n1 is the primary at the start of each test. The longest wait of a client is printed at the end.
 """

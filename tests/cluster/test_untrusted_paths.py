@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Root follows no link of the user `redis`: in a verb, in install.sh, in a printed remedy, or in a
+"""Root never follows a symlink owned by the user `redis`: in a verb, in install.sh, in a printed remedy, or in a
 command of the documentation. The agent tests have the cases that need no cluster."""
 
 import re

@@ -118,14 +118,14 @@ def test_no_primary_moves_nothing(vrrp):
     with address_stays(vrrp):
         vrrp.pcs("resource", "disable", "redis-clone")
         vrrp.wait_attributes("haproxy-status", dict.fromkeys(vrrp.names, "degraded"), 90)
-        time.sleep(4)  # A wrong decision would take 3 s.
+        time.sleep(4)  # An unwanted move of the virtual IP would occur after 3 s.
         vrrp.pcs("resource", "enable", "redis-clone")
         vrrp.wait_attributes("haproxy-status", dict.fromkeys(vrrp.names, "up"), 90)
 
 
 def test_closed_heartbeat_port_moves_nothing(vrrp):
     with address_stays(vrrp), firewall(vrrp, vrrp.names, "udp dport 6379"):
-        time.sleep(4)  # The test is about nothing happening.
+        time.sleep(4)  # The virtual IP must not move during this time.
 
 
 @pytest.mark.parametrize("signal", ["KILL", "STOP"])

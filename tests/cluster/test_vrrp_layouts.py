@@ -46,7 +46,7 @@ def test_loss_of_a_separate_client_network(pytestconfig):
         cluster = Cluster(lab, SimpleNamespace(vip=VIP, password=setup.password))
         cluster.clones = ("redis-clone", "haproxy-clone")
         cluster.wait_healthy()
-        for fault, repair in ("down", "up"), ("nomaster", "master clients"):  # The second keeps the carrier.
+        for fault, repair in ("down", "up"), ("nomaster", "master clients"):  # "nomaster" keeps the carrier.
             cluster.move_vip_to("n1")
             network.set_link("n1", fault)
             wait_moved(cluster, "n1")

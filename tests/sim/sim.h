@@ -15,7 +15,7 @@
 #define SIM_NODES     7
 #define SIM_STREAMS   96
 #define SIM_RENEWALS  16
-#define SIM_WRITES    2048   /* Most writes in a schedule or a stream */
+#define SIM_WRITES    2048   /* Maximum writes in a schedule or a stream */
 #define SIM_PING      0xffff /* Stream entry that advances the offset without a write */
 #define SIM_COMMANDS  64
 #define SIM_OUTBOX    256
@@ -24,7 +24,7 @@
 #define SIM_JOBS      256
 #define SIM_MESSAGES  2048
 #define SIM_DATAGRAMS 512
-#define SIM_EVENTS    8192   /* Most pending events */
+#define SIM_EVENTS    8192   /* Maximum pending events */
 #define SIM_BUCKETS   131072 /* 2 ms each, which covers nearly any schedule */
 
 #define MS     1000ULL /* Simulated time is in microseconds */
@@ -329,7 +329,7 @@ struct sim_ring {
 /* How the fence device behaves until all faults have ended. */
 enum sim_fence_device {
     FENCE_QUICK,
-    FENCE_SLOW,  /* It takes up to 40 s, and strikes even if the node has returned */
+    FENCE_SLOW,  /* It takes up to 40 s, and fences even if the node has returned */
     FENCE_FAILS, /* Each attempt fails after up to 20 s */
 };
 
@@ -356,7 +356,7 @@ struct sim {
     uint64_t ring_change, token;
     uint64_t node_down_after; /* 0 if it is off */
     bool udpu;                /* Corosync's transport has no link state */
-    unsigned old_release;     /* Mask of nodes whose daemons know no heartbeats */
+    unsigned old_release;     /* Mask of nodes whose daemons lack heartbeat support */
     enum sim_persistence persistence;
     size_t fault_count;
     /* With targets resolved, and as generated */
@@ -372,7 +372,7 @@ struct sim {
     unsigned datagram_loss; /* Percentage of datagrams that are lost, and of those that are late */
     uint64_t link_changed[SIM_NODES][SIM_NODES];
     uint64_t late_group, slow_scheduler, slow_file;
-    uint32_t backlog;   /* Most writes that a partial resync can transfer */
+    uint32_t backlog;   /* Maximum writes that a partial resync can transfer */
     uint64_t data_size; /* A server with no higher maxmemory rejects writes */
     int moves;          /* Promotions after a single disk or memory fault */
     size_t message_next, datagram_next;

@@ -261,8 +261,8 @@ static bool is_superseded(const struct sim *sim, int stream)
 }
 
 /*
- * Does for the gate what check_confirmed() does for WAIT. A write whose reply is still held is
- * judged if the gate releases it.
+ * Checks the writes that the gate has acknowledged, as check_confirmed() does for WAIT. A write
+ * whose reply is still held is checked if the gate releases it.
  */
 static void check_acknowledged(struct sim *sim, int node)
 {
@@ -430,7 +430,7 @@ static void check_reported(struct sim *sim, int node)
             continue;
         if (sim->now < sim->node[other].ring_at + 1500 * MS ||
             sim->now < sim->node[other].server.responsive_since + 1500 * MS)
-            continue; /* It has only just returned and could as well have stayed away. */
+            continue; /* It returned so recently that it counts as absent. */
         if (report->server == MEMBER_SERVER_RESPONDING && sim->node[other].server.live)
             sim_violation(sim, "newest data wins",
                           "n%d was promoted at offset %llu; n%d had reported %llu", node + 1,

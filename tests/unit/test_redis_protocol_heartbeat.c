@@ -287,7 +287,7 @@ static void links_extend_no_lease_in_an_interim_ring(void **unused)
     assert_true(machine.lease.expiry_ms <= machine.now_ms);
 }
 
-/* It would call the new primary a replica. */
+/* The outdated message would report the new primary as a replica. */
 static void message_that_corosync_had_queued_is_dropped(void **unused)
 {
     enter_interim_ring();
