@@ -33,7 +33,7 @@ enum service_state {
     SERVICE_OK,
     SERVICE_DEGRADED, /* Clients can write, but something needs attention. */
     SERVICE_DOWN,     /* Clients cannot write. */
-    SERVICE_UNKNOWN,  /* This node cannot tell. */
+    SERVICE_UNKNOWN,  /* This node cannot determine the state. */
 };
 
 enum finding_label {

@@ -41,7 +41,7 @@ struct gate_poller {
     struct privileges owner; /* Only the user ID is used. */
     struct server local, replica[BARRIER_REPLICAS_MAX];
     uint64_t activity;        /* The relay's activity at the last update. */
-    int64_t refused_since_us; /* Since when the local server has refused us, or 0. */
+    int64_t refused_since_us; /* When the local server began to refuse us, or 0. */
     bool is_server_down;
 };
 
@@ -157,7 +157,7 @@ static void disconnect_from(struct server *server)
 
 /* ---- Timing ---- */
 
-/* Returns the time at which the server is next connected to, queried, or given up. */
+/* Returns the time of the server's next connection attempt, query or timeout. */
 static int64_t due_time(const struct server *server, bool is_needed)
 {
     int64_t started_us = server->query.started_us;

@@ -40,7 +40,7 @@ struct facts_service {
 
 struct facts_node {
     char name[REPORT_NAME_SIZE];
-    bool has_redis;           /* It runs Redis, did or should. Other nodes only provide a vote. */
+    bool has_redis;           /* Redis runs, ran or should run there. Other nodes only vote. */
     bool in_report;           /* redis-watch reported on it. */
     struct report_node redis; /* If not `in_report`, this has only what Pacemaker knows. */
 
@@ -146,7 +146,7 @@ struct facts {
     char here[REPORT_NAME_SIZE];
     bool has_corosync_conf, corosync_runs;
     enum facts_source watch, pacemaker;
-    bool lacks_persistence;                  /* By the local redis.conf. */
+    bool lacks_persistence;                  /* The local redis.conf disables persistence. */
     char haproxy_check[2 * FACTS_TEXT_SIZE]; /* The local HAProxy's FAILED_CHECK_FILE. */
 
     struct report report;  /* Empty unless redis-watch responded. */
@@ -176,8 +176,8 @@ struct facts {
         bool disabled, unmanaged;
     } sentinel, haproxy; /* Those that serve this Redis resource. */
     char haproxy_file[FACTS_TEXT_SIZE];
-    struct facts_simulation placement; /* For something that is missing now. */
-    struct facts_simulation failover;  /* For a promotion after the loss of the primary. */
+    struct facts_simulation placement; /* This explains a missing resource or promotion. */
+    struct facts_simulation failover;  /* This predicts a promotion after the primary's loss. */
     struct facts_config config;
 
     size_t node_count;
@@ -221,9 +221,9 @@ size_t facts_count_linked(const struct facts *facts);
 size_t facts_count_replicas(const struct facts *facts);
 /* Returns the replication lag in bytes, or -1 if it is unknown or the node is not a replica. */
 int64_t facts_lag_bytes(const struct facts *facts, const struct facts_node *node);
-/* Returns the age of the oldest write that a replica lacks, in seconds, or -1 likewise. */
+/* Returns the age of the oldest write that a replica lacks, in seconds, or -1 if it is unknown. */
 int64_t facts_lag_s(const struct facts *facts, const struct facts_node *node);
-/* Returns in how many ways a replica differs from the primary, or -1 if that is unknown. */
+/* Returns the number of differences between a replica and the primary, or -1 if it is unknown. */
 int64_t facts_count_differences(const struct facts_node *node);
 /* Returns "primary", "replica", "waits", "down" or "offline". These are values of the JSON. */
 const char *facts_role(const struct facts *facts, const struct facts_node *node);

@@ -28,7 +28,7 @@ static const char *split_last_part(char *text)
 /*
  * Parses an operation key into *failure. An operation key is RESOURCE_ACTION_INTERVAL. The
  * resource's ID may contain underscores, so the key is split from its end. Comparing a prefix would
- * take `redis_vip` for `redis`.
+ * mistake `redis_vip` for `redis`.
  */
 static void parse_operation_key(const char *text, struct failed_action *failure)
 {

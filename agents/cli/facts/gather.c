@@ -17,7 +17,7 @@
 
 /* This is the budget for all watches and primaries together, beyond the timeout of one watch. */
 #define SERVERS_MS 700
-/* After a demotion, the news of the next primary may take this long to reach the local watch. */
+/* After a demotion, the local watch may take this long to learn of the next primary. */
 #define SUCCESSOR_MS      500
 #define SUCCESSOR_POLL_MS 25
 #define COROSYNC_CONF     "/etc/corosync/corosync.conf"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Finds out whether the primary accepts writes. There are three witnesses: our own test write,
+ * Finds out whether the primary accepts writes. There are three sources: our own test write,
  * which is the most recent but needs root; redis-watch; and the agent's deep monitor, which can be
  * some 15 s old. Writes count as unavailable if either of the first two says so, or if the monitor
  * does and the test write does not contradict it.

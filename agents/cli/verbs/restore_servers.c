@@ -27,7 +27,7 @@
 struct start {
     struct restore *run;
     const char *here;
-    char run_id[REDIS_REPLID_SIZE]; /* Of the local server; "" until it has responded. */
+    char run_id[REDIS_REPLID_SIZE]; /* The local server's run ID; "" until it has responded. */
     struct redis_info local;        /* Its last INFO. */
     bool responds;                  /* That INFO is from the last poll. */
 };

@@ -256,7 +256,7 @@ static bool should_load_aof(const struct file_times *times, const struct strlist
     /* An RDB file is also loaded if there is no AOF. */
     if (!has_changed)
         return wants_aof && times->aof_ms;
-    /* After a clean shutdown, the file that was saved then has everything, if it still exists. */
+    /* After a clean shutdown, the file that was saved then has all writes, if it still exists. */
     if (redis_data_had_clean_shutdown(recorded))
         return wants_aof ? times->rdb_ms == 0 : times->aof_ms != 0;
     /*

@@ -23,7 +23,7 @@ struct exit_log {
     bool last_is_warning;
     char *previous_warning; /* The last warning before it, or NULL. */
     bool is_config_error;
-    int line_number; /* Of the rejected configuration line, or 0. */
+    int line_number; /* The number of the rejected configuration line, or 0. */
     char *line;      /* The text of that line, or NULL. */
 };
 

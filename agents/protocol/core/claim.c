@@ -214,7 +214,7 @@ static uint64_t last_renewal_ms(const struct protocol *p)
 }
 
 /*
- * Rule 5: returns true if `m` cannot be accepting writes out of our sight, and otherwise schedules
+ * Rule 5: returns true if `m` cannot be accepting writes unnoticed, and otherwise schedules
  * a wakeup.
  */
 static bool lease_has_expired(struct protocol *p, const struct protocol_member *m)

@@ -220,7 +220,7 @@ static void start_canceling(struct protocol *p)
 }
 
 /*
- * Returns true if a successor lags by at most PROTOCOL_CLOSE_MS, or has everything that the primary
+ * Returns true if a successor lags by at most PROTOCOL_CLOSE_MS, or has all writes that the primary
  * is known to have. The stream is delivered in order, so a pause would last about as long.
  */
 static bool successor_is_close(const struct protocol *p)

@@ -463,7 +463,7 @@ bool protocol_primary_is(const struct protocol *protocol, enum member_server sta
 /* Returns the number of corosync's ring, which differs from `ring.number` in an interim ring. */
 uint64_t protocol_corosync_ring(const struct protocol *protocol);
 
-/* Returns since when nothing was heard from `m`, not counting a stall of this daemon. */
+/* Returns when the silence of `m` began, not counting a stall of this daemon. */
 uint64_t protocol_unheard_since(const struct protocol *protocol, const struct protocol_member *m);
 
 /* Returns true if a probe has not come back through corosync for `duration_ms`. */

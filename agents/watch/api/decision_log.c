@@ -26,7 +26,7 @@ struct decisions {
     uint32_t lost_node;    /* The node that an interim ring excludes, or 0. */
     uint32_t unheard_node; /* A node with which heartbeats fail although Corosync works, or 0. */
 
-    /* Each of these is the time since when a condition has been true, or 0 if it is false. */
+    /* Each of these is the time at which a condition became true, or 0 if it is false. */
     uint64_t no_primary_ms;
     uint64_t early_primary_ms; /* Pacemaker has yet to promote the primary. */
     uint64_t paused_ms;
@@ -205,7 +205,7 @@ static bool is_same_ranking(const struct rank_result *a, const struct rank_resul
            a->winner == b->winner;
 }
 
-/* Returns since when a condition has been true, given the previous result, or 0 if it is false. */
+/* Returns when a condition became true, given the previous result, or 0 if it is false. */
 static uint64_t true_since(bool condition, uint64_t previous_ms, uint64_t now_ms)
 {
     if (!condition)

@@ -13,8 +13,8 @@
 #include <string.h>
 
 #define RESPONSE_MS      300
-#define HUNG_POLLS       3  /* The failed polls after which a gate that uses no CPU is hung. */
-#define SPINNING_POLLS   25 /* Likewise for a gate that does. */
+#define HUNG_POLLS       3  /* A gate that uses no CPU is hung after this many failed polls. */
+#define SPINNING_POLLS   25 /* This limit applies to a gate that uses CPU time. */
 #define START_MS         3000
 #define STOP_MS          1000
 #define CIB_MS           1000

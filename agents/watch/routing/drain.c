@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * REPLICAOF sends the error UNBLOCKED to every blocked client, and a former primary answers writes
+ * REPLICAOF sends the error UNBLOCKED to every blocked client, and a demoted primary answers writes
  * with READONLY. Many libraries treat both as fatal, but reconnect after a closed connection. So
  * clients are closed together with the REPLICAOF, after these preparations:
  *
@@ -37,7 +37,7 @@
 #define LULL_MS         4   /* This long without a write, clients are taken to be idle. */
 #define LULL_WAIT_MS    60  /* The time limit for finding a lull. It delays only new connections. */
 #define PAUSE_DELAY_MS  150 /* The pause is sent by this time, before the protocol repeats it. */
-#define RENEW_MS        200 /* Renewing HAProxy's drain once, at this time, covers the longest pause. */
+#define RENEW_MS        200 /* One renewal of the drain at this time covers the longest pause. */
 #define DRAINED_MS      250 /* A confirmation is good for this long, half of HAProxy's own limit. */
 
 enum step {
@@ -56,7 +56,7 @@ struct drain {
     struct strlist routers; /* Each haproxy-watch that replies to requests, as NODE/PID. */
     int64_t paused_ms;      /* When the latest pause was sent. */
     bool is_pause_ordered;  /* The latest order about the pause was not to end it. */
-    int64_t drained_ms;     /* When all routers last confirmed a request. */
+    int64_t drained_ms;     /* When every haproxy-watch last confirmed a request. */
     /* The latest role change was a seal that closed clients. They may be coming back. */
     bool was_closed_at_seal;
 
@@ -68,7 +68,7 @@ struct drain {
     bool has_blocked_clients;
     int64_t sampled_offset;      /* The offset at the previous sample, or -1. */
     uint64_t request;            /* Identifies the latest request to HAProxy or query. */
-    struct strlist replied;      /* The routers that have replied to that request. */
+    struct strlist replied;      /* Each haproxy-watch that has replied to that request. */
     bool is_behind_haproxy;      /* One of them has a backend with the local server. */
     struct strlist slow_readers; /* The IDs of the clients with pending replies. */
 };
