@@ -18,8 +18,11 @@
 /* Returns the path of a server's Sentinel, or NULL if `binary` does not have a server's name. */
 static const char *sentinel_path(const char *binary)
 {
-    const char *name = binary ? strrchr(binary, '/') : NULL;
+    const char *name;
 
+    if (!binary)
+        return NULL;
+    name = strrchr(binary, '/');
     if (!str_eq(name, "/redis-server") && !str_eq(name, "/valkey-server"))
         return NULL;
     return text_format("%.*ssentinel", (int)(strlen(binary) - strlen("server")), binary);
