@@ -23,6 +23,7 @@ static void users_are_compared_by_what_they_allow(void **state)
         {"on +@read +set -keys +del", "on +@read -keys +del +set", NULL, false},
         {"on +get +acl -acl|save -acl|log", "on +acl -acl|log -acl|save +get", NULL, false},
         {"on (~z -@all +set +get) (~y +del)", "on (~z -@all +get +set) (~y +del)", NULL, false},
+        {"on +set +get -keys", "on +set -@admin +get -keys", "has additional permissions", false},
         {"on (~z +set) (~y +get)", "on (~z +get) (~y +set)", "lacks permissions", true},
         {"on +@all +acl|log -acl", "on +@all -acl +acl|log", "lacks permissions", true},
         {"off #a ~* +@all", "on #a ~* +@all", "is disabled", true},

@@ -102,7 +102,6 @@ static void user_parse(const char *rules, struct user *user)
         else
             strlist_add(&user->patterns, xstrdup(token));
     }
-    sort_rules(&user->commands);
     sort_rules(&user->selectors);
 }
 
@@ -153,9 +152,23 @@ static bool only_adds_denials(const struct strlist *other, const struct strlist 
     return matched == user->count;
 }
 
+static struct strlist sorted_copy(const struct strlist *rules)
+{
+    struct strlist copy = {0};
+
+    for (size_t i = 0; i < rules->count; i++)
+        strlist_add(&copy, xstrdup(rules->item[i]));
+    sort_rules(&copy);
+    return copy;
+}
+
 static bool covers_commands(const struct strlist *user, const struct strlist *other)
 {
-    if (only_adds_denials(other, user))
+    cleanup_strlist struct strlist sorted_user = sorted_copy(user);
+    cleanup_strlist struct strlist sorted_other = sorted_copy(other);
+
+    /* A category that only one list has makes the two sort differently, so both orders count. */
+    if (only_adds_denials(other, user) || only_adds_denials(&sorted_other, &sorted_user))
         return true;
     for (size_t i = 0; i < user->count; i++) {
         if (*user->item[i] == '-')
