@@ -10,6 +10,7 @@
 #include "config.h"
 #include "lib/base/log.h"
 #include "lib/process/sockets.h"
+#include "lib/redis/tls.h"
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -147,19 +148,20 @@ void sentinel_find_primary(const struct sentinel_server *server, const char *add
 bool sentinel_is_password_rejected(const struct sentinel_server *server,
                                    const struct sentinel_redis *redis, const char *host, int port)
 {
-    static const struct redis_tls_files no_files;
+    cleanup_tls_files struct redis_tls_files files = {0};
     const struct privileges privileges = redis_privileges(server);
     const struct redis_endpoint endpoint = {
         .host = host,
         .port = port,
         .username = redis->credentials.username,
         .password = redis->credentials.password,
-        .tls = redis->uses_tls ? &no_files : NULL,
+        .tls = redis->uses_tls ? &files : NULL,
         .user = address_is_local(host) ? &privileges : NULL,
     };
     struct deadline deadline = deadline_min(server->context->deadline, deadline_in(CONNECT_MS));
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
 
+    redis_tls_files_find(redis->conf, &privileges, NULL, NULL, NULL, false, &files);
     return redis_client_open(&endpoint, deadline, &client, &problem) == -EACCES;
 }

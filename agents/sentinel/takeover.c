@@ -9,6 +9,7 @@
 #include "lib/base/log.h"
 #include "lib/process/run.h"
 #include "lib/process/sockets.h"
+#include "lib/redis/tls.h"
 #include <errno.h>
 #include <string.h>
 
@@ -33,14 +34,15 @@ static int find_extra_primaries(const struct sentinel_server *server,
                                 const struct sentinel_redis *redis, const struct redis_conf *config,
                                 char **names, char **problem)
 {
-    static const struct redis_tls_files no_files;
+    bool has_own_tls = redis_conf_number(config, "tls-port", 0, 65535, 0) == server->params->port;
+    cleanup_tls_files struct redis_tls_files files = {0};
     char host[256] = "";
     const struct redis_endpoint endpoint = {
         .host = host,
         .port = (int)server->params->port,
         .username = redis->credentials.sentinel_username,
         .password = redis->credentials.sentinel_password,
-        .tls = redis->uses_tls ? &no_files : NULL,
+        .tls = has_own_tls || redis->uses_tls ? &files : NULL,
         .user = &server->privileges,
     };
     struct sentinel_entry entries[SENTINEL_ENTRIES_MAX];
@@ -49,6 +51,8 @@ static int find_extra_primaries(const struct sentinel_server *server,
     size_t count;
     int rc;
 
+    redis_tls_files_find(has_own_tls ? config : redis->conf, &server->privileges, NULL, NULL, NULL,
+                         false, &files);
     find_address(endpoint.port, host);
     rc = redis_client_open(&endpoint, sentinel_deadline(server), &client, problem);
     if (rc)

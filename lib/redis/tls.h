@@ -87,6 +87,7 @@ void redis_tls_files_find(const struct redis_conf *conf, const struct privileges
                           const char *ca_file, const char *cert_file, const char *key_file,
                           bool use_server_certificate, struct redis_tls_files *files);
 void redis_tls_files_clear(struct redis_tls_files *files);
+#define cleanup_tls_files __attribute__((cleanup(redis_tls_files_clear)))
 
 /*
  * Copies a file, and the CA certificates in a directory, into an in-memory file. Either may be

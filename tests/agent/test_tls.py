@@ -11,7 +11,7 @@ import ocf
 from certificates import Authority, context
 from haproxy_kit import echoes
 from observer.resp import Connection
-from sentinel_kit import simulate_redis
+from sentinel_kit import responds, simulate_redis
 
 
 @pytest.fixture
@@ -222,6 +222,36 @@ def test_tls_settings_of_sentinel_override_those_of_redis(encrypted, sentinel, r
     assert certificate_at(sentinel.port) == "sentinel"
     config.unlink()
     sentinel.agent.must("monitor", config=config, interval=5000)
+
+
+@pytest.mark.parametrize("has_config", [False, True])
+def test_running_sentinel_is_replaced(encrypted, sentinel, redis_id, authority, directory, spawn, until, has_config):
+    """The agent queries it with the certificates of redis.conf, or with those of the parameter `config`."""
+    config = directory / "by-hand.conf"
+    config.write_text("\n".join([*lines(authority, sentinel.port, "sentinel"), "sentinel monitor mymaster 127.0.0.1 7 2\n"]))
+    process = spawn("redis-sentinel", config)
+    until(lambda: responds(sentinel.port), "Sentinel responds")
+    if has_config:
+        sentinel.agent.params["config"] = config
+    else:
+        encrypted.must("start")
+        copy_state_files(encrypted, redis_id)
+    sentinel.agent.must("start")
+    assert process.wait(60) == 0
+
+
+def test_sentinel_reports_a_rejected_password(encrypted, sentinel, redis_id, directory, until):
+    auth = directory / "sentinel-auth"
+    auth.touch(mode=0o600)
+    auth.write_text("password old\n")
+    encrypted.must("start")
+    encrypted.must("promote")
+    copy_state_files(encrypted, redis_id)
+    encrypted.call("CONFIG", "SET", "requirepass", "new")
+    sentinel.agent.params.update(auth_file=auth, down_after=500)
+    sentinel.agent.must("start")
+    until(lambda: "s_down" in sentinel.master()["flags"], "Redis rejects Sentinel")
+    assert f"Check that {auth} is the same" in sentinel.agent.must("monitor", ocf.DEGRADED, interval=5000).reason
 
 
 def replace(directory, suffix, source):
