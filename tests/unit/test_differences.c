@@ -27,9 +27,9 @@ static void users_are_compared_by_what_they_allow(void **state)
         {"on (~z +set) (~y +get)", "on (~z +get) (~y +set)", "lacks permissions", true},
         {"on +@all +acl|log -acl", "on +@all -acl +acl|log", "lacks permissions", true},
         {"off #a ~* +@all", "on #a ~* +@all", "is disabled", true},
-        {"on #a ~* +@all", "on #b ~* +@all", "has another password", true},
+        {"on #a ~* +@all", "on #b ~* +@all", "has a different password", true},
         {"on #a ~* +@all", "on #a #b ~* +@all", "lacks a password", true},
-        {"on nopass ~* +@all", "on #a ~* +@all", "has another password", true},
+        {"on nopass ~* +@all", "on #a ~* +@all", "has a different password", true},
         {"on #a ~x +@all", "on #a ~* +@all", "lacks permissions", true},
         {"on #a ~* resetchannels +@all", "on #a ~* &* +@all", "lacks permissions", true},
         {"on #a ~* +@all -keys", "on #a ~* +@all", "lacks permissions", true},
@@ -64,7 +64,7 @@ static void command_rules_that_a_version_rewrites_are_not_harmful(void **state)
         user_rules_compare(old, "on #a ~* +@all -@dangerous +info", false, &is_harmful));
     assert_false(is_harmful);
     assert_string_equal(user_rules_compare(old, "on #b ~* +@all -@dangerous", false, &is_harmful),
-                        "has another password");
+                        "has a different password");
     assert_true(is_harmful);
 }
 
@@ -97,9 +97,9 @@ static void settings_are_harmful_if_the_replica_offers_less(void **state)
          "maxmemory-policy is allkeys-lru instead of noeviction", ""},
         {"maxmemory=5 maxmemory-policy=allkeys-lru", "maxmemory-policy=allkeys-lfu", "",
          "maxmemory-policy is allkeys-lru instead of allkeys-lfu"},
-        {"requirepass=123", "requirepass=456", "requirepass has another value", ""},
+        {"requirepass=123", "requirepass=456", "requirepass has a different value", ""},
         {"vault.pin=123 future=a", "vault.pin=456 future=b", "",
-         "vault.pin has another value; future has another value"},
+         "vault.pin has a different value; future has a different value"},
         {"bind=a dir=/a masterauth=a lua-time-limit=1 min-slaves-to-write=0",
          "bind=b dir=/b masterauth=b lua-time-limit=2 min-slaves-to-write=1 only-here=1", "", ""},
     };

@@ -62,7 +62,8 @@ static const char *judge_progress(struct catch_up *run)
         return NULL;
     if (run->period_ms) {
         if (gained <= 0)
-            return text_format("has come no closer in %s", format_age((uint64_t)elapsed_ms / 1000));
+            return text_format("has not reduced its lag in %s",
+                               format_age((uint64_t)elapsed_ms / 1000));
         needed_ms = (double)run->lag.bytes / (double)gained * (double)elapsed_ms;
         if (needed_ms > (double)deadline_left_ms(run->deadline))
             return text_format("would need another %s", format_age((uint64_t)(needed_ms / 1000)));

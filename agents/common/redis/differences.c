@@ -223,7 +223,7 @@ static void compare_users(const struct running_config *replica,
 static char *describe_setting(const char *name, const char *actual, const char *wanted)
 {
     if (!setting_is_printable(name, actual) || !setting_is_printable(name, wanted))
-        return xasprintf("%s has another value", name);
+        return xasprintf("%s has a different value", name);
     return xasprintf("%s is %s instead of %s", name, *actual ? actual : "\"\"",
                      *wanted ? wanted : "\"\"");
 }
@@ -256,7 +256,7 @@ void differences_find(const struct running_config *replica, const struct running
 
     list->unknown = replica->unknown | primary->unknown;
     if (replica->has_refused_login != primary->has_refused_login)
-        add(list, DIFFERENCE_USER, true, user, xasprintf("user %s has another password", user));
+        add(list, DIFFERENCE_USER, true, user, xasprintf("user %s has a different password", user));
     if (!(list->unknown & REPORT_UNKNOWN_MODULES)) {
         if (!str_eq(replica->version, primary->version))
             add(list, DIFFERENCE_VERSION, false, "version",

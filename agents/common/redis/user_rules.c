@@ -226,7 +226,7 @@ const char *user_rules_compare(const char *replica, const char *primary, bool pr
         return "is disabled";
     if (!includes(&actual.passwords, &wanted.passwords))
         return includes(&wanted.passwords, &actual.passwords) ? "lacks a password"
-                                                              : "has another password";
+                                                              : "has a different password";
     if (!covers(&actual, &wanted))
         return "lacks permissions";
 
