@@ -25,8 +25,8 @@ REMOVE_REDIS = "rm -rf /usr/bin/redis-* /usr/bin/valkey-* /etc/redis /var/lib/re
 
 
 def pytest_generate_tests(metafunc):
-    metafunc.parametrize("server", metafunc.config.getoption("--server"), ids=lambda path: path.parents[1].name,
-                         scope="module")
+    servers = metafunc.config.getoption("--server")
+    metafunc.parametrize("server", [pytest.param(path, id=path.parents[1].name) for path in servers], scope="module")
 
 
 def install(lab, server):
