@@ -4,20 +4,15 @@
  */
 #include "cli/verb_table.h"
 
-#define RESOURCE_OPTION                                                                            \
-    {                                                                                              \
-        .name = "resource", .value = "ID",                                                         \
-        .help = "Select the Redis resource, if the cluster has several."                           \
-    }
-
-#define PCS_OPTION                                                                                 \
-    {                                                                                              \
-        .name = "pcs", .help = "Print remedies for pcs. This is the default if pcs is installed."  \
-    }
-#define CRMSH_OPTION                                                                               \
-    {                                                                                              \
-        .name = "crmsh", .help = "Print remedies for crmsh."                                       \
-    }
+/* Versions of clang-format disagree about these macros. */
+/* clang-format off */
+#define RESOURCE_OPTION \
+    {.name = "resource", .value = "ID", \
+     .help = "Select the Redis resource, if the cluster has several."}
+#define PCS_OPTION \
+    {.name = "pcs", .help = "Print remedies for pcs. This is the default if pcs is installed."}
+#define CRMSH_OPTION {.name = "crmsh", .help = "Print remedies for crmsh."}
+/* clang-format on */
 
 const struct verb verb_table[] = {
     {

@@ -28,10 +28,13 @@
  * value comes first, then that of its template, group or clone, and then the resource defaults.
  * Rules are not evaluated, so a value under a rule counts as set.
  */
-#define CIB_REQUIRES_QUORUM                                                                                                                           \
-    "[" CIB_OWN_REQUIRES(CIB_NO_FENCING) " or (not" CIB_OWN_REQUIRES(                                                                                 \
-        "") " and (" CIB_INHERITED_REQUIRES(CIB_NO_FENCING) " or (not" CIB_INHERITED_REQUIRES("") " and //rsc_defaults/meta_attributes/" CIB_REQUIRES \
-        CIB_NO_FENCING ")))]"
+/* clang-format off */
+#define CIB_REQUIRES_QUORUM \
+    "[" CIB_OWN_REQUIRES(CIB_NO_FENCING) \
+    " or (not" CIB_OWN_REQUIRES("") " and (" CIB_INHERITED_REQUIRES(CIB_NO_FENCING) \
+    " or (not" CIB_INHERITED_REQUIRES("") \
+    " and //rsc_defaults/meta_attributes/" CIB_REQUIRES CIB_NO_FENCING ")))]"
+/* clang-format on */
 #define CIB_REQUIRES   "nvpair[@name='requires']"
 #define CIB_NO_FENCING "[@value='quorum' or @value='nothing']"
 #define CIB_OWN_REQUIRES(value)                                                                    \

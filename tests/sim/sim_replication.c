@@ -91,7 +91,7 @@ static void forget_holder(struct sim *sim, int node)
     for (uint32_t i = 0; i < sim->write_count; i++)
         if (sim->persistence == SIM_AOF || !data_has(sim, replica->stream, replica->length, i)) {
             sim->write[i].holders = (uint8_t)(sim->write[i].holders & ~(1U << node));
-            sim->gated[i].write.holders &= (uint8_t) ~(1U << node);
+            sim->gated[i].write.holders = (uint8_t)(sim->gated[i].write.holders & ~(1U << node));
         }
 }
 
