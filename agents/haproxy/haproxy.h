@@ -283,7 +283,7 @@ enum tls_renewal_state haproxy_certificates_check(const struct haproxy_server *s
  * the kernel splits the connections between the processes. Returns an exit reason if HAProxy now
  * shares a port with one of the listeners in `before`, or else NULL. The caller frees it.
  */
-char *haproxy_shared_port(const struct listeners *before);
+char *haproxy_shared_port(const struct haproxy_server *server, const struct listeners *before);
 /*
  * Returns an exit reason if an HAProxy that we did not start is running with our configuration, or
  * else NULL. The caller frees it.

@@ -132,20 +132,18 @@ static bool contains_listener(const struct listeners *listeners, const struct li
     return false;
 }
 
-char *haproxy_shared_port(const struct listeners *before)
+char *haproxy_shared_port(const struct haproxy_server *server, const struct listeners *before)
 {
-    cleanup_listeners struct listeners now = {0};
+    cleanup_listeners struct listeners now = {0}, ours = {0};
 
-    (void)listeners_read(&now); /* A failure here must not prevent the start. */
-    for (size_t i = 0; i < now.count; i++) {
-        const struct listener *added = &now.listener[i];
-
-        if (contains_listener(before, added))
-            continue;
+    if (listeners_read(&now) || listeners_read(&ours))
+        return NULL; /* A failure here must not prevent the start. */
+    listeners_keep(&ours, server->worker);
+    for (size_t i = 0; i < ours.count; i++) {
         for (size_t j = 0; j < before->count; j++) {
             struct listener *other = &before->listener[j];
 
-            if (contains_listener(&now, other) && listeners_overlap(added, other))
+            if (contains_listener(&now, other) && listeners_overlap(&ours.listener[i], other))
                 return describe_conflict(other);
         }
     }

@@ -288,7 +288,7 @@ static enum ocf_exit start_master(struct haproxy_server *server, const struct li
     rc = await_worker(server, 0, deadline_in(deadline_left_ms(server->context->deadline) * 2 / 3));
     if (rc)
         return report_failed_start(server, log_offset, rc);
-    shared = haproxy_shared_port(others);
+    shared = haproxy_shared_port(server, others);
     if (shared)
         return ocf_fail(OCF_ERR_GENERIC, "%s", shared);
     (void)state_file_write(server->context->run_dir, CHECKSUM_FILE, checksum);

@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Invalid parameters and configurations of ocf:redis-ha:haproxy fail with the right code and change nothing."""
 
+import socket
+from concurrent.futures import ThreadPoolExecutor, wait
+from contextlib import ExitStack
+
 import pytest
 
 import ocf
@@ -67,6 +71,18 @@ def test_port_conflict_with_another_haproxy(proxy, spawn, directory, until, bind
     assert f"port {proxy.port} " in reason and f"(/usr/sbin/haproxy); stop it with: kill {process.pid}" in reason
     assert proxy.agent.recorded_pid() is None and process.poll() is None
     proxy.agent.must("monitor", ocf.NOT_RUNNING)
+
+
+def test_listeners_that_another_process_opens_during_the_start_are_not_a_conflict(proxy):
+    """Redis may start at the same time, and it binds its port once for IPv4 and once for IPv6."""
+    with ExitStack() as listeners, ThreadPoolExecutor() as executor:
+        def listen(port):
+            return listeners.enter_context(socket.create_server(("127.0.0.1", port), reuse_port=True))
+        other_port = listen(0).getsockname()[1]
+        start = executor.submit(proxy.agent.must, "start")
+        while wait([start], timeout=0.01).not_done:
+            listen(other_port)
+        start.result()
 
 
 def test_sharded_listener_is_not_a_conflict(proxy):
