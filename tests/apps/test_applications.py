@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Unchanged applications keep working through changes of the primary."""
 
+import re
+
 from apps.applications import APPLICATIONS, SENTINEL, VIRTUAL_IP
 from apps.campaign import PLANNED, Campaign, table, total
 from apps.systems import endpoint_of
@@ -8,6 +10,8 @@ from apps.systems import endpoint_of
 # These give up when a connection is closed, also under plain Sentinel (see docs/dev/applications.md).
 # redis-py's listen() always does. RQ does if it is in the middle of a command, and may drop its job.
 SUBSCRIBER, RQ = "redis-py subscriber", "RQ"
+# A traceback with this frame means that Celery dropped a task that it had received (see docs/frameworks/celery.md).
+DROPPED_TASK = re.compile(r'kombu/transport/redis.py", line \d+, in append')
 
 
 def run(system, endpoint, directory, events):
@@ -40,7 +44,9 @@ def assert_default_settings_survive(system, directory):
     assert names_with(rows, "hangs") == set()
     assert names_with(rows, "exits") <= {SUBSCRIBER, RQ}
     for event in PLANNED:
-        assert names_with(rows, "lost", event=event) <= {RQ}
+        assert names_with(rows, "lost", event=event) <= {RQ, "Celery"}
+    dropped_tasks = len(DROPPED_TASK.findall((directory / "celery/worker.log").read_text()))
+    assert sum(total(rows, "lost", application="Celery", event=event) for event in PLANNED) <= dropped_tasks
     assert all(row["lost"] <= 1 for row in rows if row["application"] == RQ), "only the current job is at risk"
     assert not {name for row in rows for name in row["exceptions"]} & {"UNBLOCKED", "READONLY"}
     return rows

@@ -182,7 +182,7 @@ def test_the_cluster_is_stopped(filled):
         filled.node(name).cluster_stop(120)
     for name in ("n1", "n2", "n3"):
         status = wait_for_screen(filled, name, "cluster-stopped", "systemctl start corosync pacemaker")
-        run_as_printed(filled, remedy(status, ACTION), name)
+        run_as_printed(filled, remedy(status, ACTION, "cluster-stopped"), name)
     assert_serves(filled, KEYS)
     run_with_fake_ssh(filled.lab, "n3", *remedy(status, ALTERNATIVE))
 
@@ -205,7 +205,7 @@ def test_pacemaker_does_not_respond(filled):
     filled.signal("n2", "pacemaker-based", "STOP")
     try:
         status = wait_for_screen(filled, "n2", "pacemaker-unresponsive", "systemctl status pacemaker")
-        assert "active" in run_as_printed(filled, remedy(status, ACTION))
+        assert "active" in run_as_printed(filled, remedy(status, ACTION, "pacemaker-unresponsive"))
     finally:
         filled.signal("n2", "pacemaker-based", "CONT")
     follow_advice(filled, ACTION, "redis-disabled")
@@ -344,7 +344,7 @@ def test_pacemaker_does_not_run_on_the_awaited_node(filled):
     wait_for_n1(filled)
     filled.node("n1").power_on()
     status = wait_for_screen(filled, "n2", "node-without-pacemaker", "Pacemaker is not running on n1")
-    run_as_printed(filled, remedy(status, ACTION), "n1")
+    run_as_printed(filled, remedy(status, ACTION, "node-without-pacemaker"), "n1")
     filled.node("n1").run("systemctl enable pacemaker")
     assert_serves(filled, KEYS + 100)
 
@@ -361,7 +361,7 @@ def test_the_awaited_node_is_shutting_down(filled):
     with filled.node("n1").popen(["systemctl", "stop", "pacemaker"]):
         status = wait_for_screen(filled, "n2", "node-stopping", "shutting down on n1")
     filled.node("n2").run("pcs resource clear redis-clone")
-    run_as_printed(filled, remedy(status, ACTION), "n1")
+    run_as_printed(filled, remedy(status, ACTION, "node-stopping"), "n1")
     assert_serves(filled, KEYS + 100)
     filled.pcs("resource", "delete", "slow", "--force")
 
@@ -382,7 +382,7 @@ def test_redis_fails_to_start_on_the_awaited_node(filled):
     filled.pcs("resource", "enable", "redis-clone")
     status = wait_for_screen(filled, "n2", "redis-failed", "DOWN", "Redis is not running on n1:", "move the files")
     filled.node("n1").run(MOVE_AWAY)
-    run_as_printed(filled, remedy(status, ACTION))
+    run_as_printed(filled, remedy(status, ACTION, "redis-failed"))
     assert_serves(filled, KEYS)
 
 
@@ -418,7 +418,7 @@ def test_a_volume_is_mounted_again(filled):
     hide_data_dir(filled, ["n1"])  # Redis does not start there before the others are back.
     power_on(filled, "n2", "n3")
     status = wait_for_screen(filled, "n2", "data-files-missing", "The data files on n1 held newer data")
-    stop, start = remedy(status, ACTION)
+    stop, start = remedy(status, ACTION, "data-files-missing")
     run_as_printed(filled, [stop])
     restore_data_dir(filled, ["n1"])
     run_as_printed(filled, [start])

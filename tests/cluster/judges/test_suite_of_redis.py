@@ -22,7 +22,10 @@ SKIPPED = (
     "/(Blocking |.*blocked client|.*should unblock).*",
     "/.*key type changed with.*",  # Counts all commands that the server has run.
     "/UNSUBSCRIBE.*without arguments.*",
-    "/MONITOR.*",  # Also sees the commands of the health checks.
+    "/(MONITOR|SLOWLOG).*",  # Also sees the commands of the health checks and of Sentinel.
+    # These count the error replies to all clients, including the health checks.
+    "Consistent eval error reporting",
+    "LUA redis.error_reply API with empty string",
     "/CLIENT KILL SKIPME.*",  # Disconnects the replicas and redis-watch.
     "/.*not enough good replicas.*",  # Sets min-replicas-to-write, which the cluster manages.
     "/NUMPATs returns.*",  # Counts clients whose disconnection HAProxy has not forwarded yet.

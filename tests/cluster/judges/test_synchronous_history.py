@@ -19,11 +19,18 @@ from waits import PATIENCE
 
 from ..synchronous_kit import block_replication, gates, replace_gate, turn_on
 from ..test_fast_failover import is_being_fenced
-from ..test_soak import crash, hang, partition
+from ..test_soak import hang, partition
 from .test_history import operations_by_set, recording, solve, switchover, with_lost_element
 
 FAULTS, SEED = 60, 58
 FENCE_DELAY_S = 2  # A deposed primary keeps running for this long.
+
+
+def crash(cluster, primary):
+    """Shortly after a node has joined, Pacemaker may promote the same node again (see docs/dev/protocol.md)."""
+    cluster.kill_redis(primary)
+    cluster.wait(lambda: cluster.failures() or cluster.promoted() not in (None, primary), 60,
+                 "Pacemaker has noticed the crash")
 
 
 def lag_and_power_off(cluster, primary):
