@@ -47,7 +47,9 @@ def lab(pytestconfig):
 def deploy_old_agent(lab, script, config="/etc/redis/redis.conf", links=2):
     """Creates the resources of the old agent, and waits for `links` connected replicas."""
     resources = script.format(address=lab.address, config=config)
-    lab.node("n1").run(f"set -e\npcs property set stonith-enabled=false\n{resources}")
+    # pcs replaces the whole configuration, which could erase the property in which the old agent records the primary.
+    lab.node("n1").run(f"set -e\npcs property set stonith-enabled=false stop-all-resources=true\n{resources}")
+    lab.node("n1").run("crm_attribute --name stop-all-resources --delete")
     lab.wait(lambda: crm_mon_shows(lab, "* Promoted: [", "IPaddr2):\t Started") and count_connected(lab) == links,
              90, f"{links} replicas are connected")
 
@@ -127,9 +129,18 @@ def roll_back(lab, overrides=""):
     for node in lab.nodes:
         run_section(node, "7. Stop redis-watch", overrides)
     run_section(n1, "8. Restore the old configuration", overrides)
-    lab.wait(lambda: crm_mon_shows(lab, "heartbeat:redis", f"Promoted {new} (unmanaged)"), 60,
-             "the old agent has found the servers")
-    run_section(n1, "9. Resume with the old agent", overrides)
+    query, resume = commands(GUIDE, "9. Resume with the old agent")
+    find_history = "\n".join([*commands(GUIDE, "Set the variables"), overrides, query])
+
+    def is_ready():
+        if not crm_mon_shows(lab, "heartbeat:redis", f"Promoted {new} (unmanaged)"):
+            return False
+        history = n1.run(find_history, check=False).stdout
+        if history:
+            run_section(n1, "8. Restore the old configuration", overrides, slice(-1, None))
+        return not history
+    lab.wait(is_ready, 60, "the old agent has found the servers")
+    n1.run(resume)
     lab.wait(lambda: crm_mon_shows(lab, f"Promoted: [ {new} ]") and count_connected(lab) == 2, 60,
              "the old agent manages the servers")
 
