@@ -70,10 +70,10 @@ def server_pids(lab):
     return [node.output("pidof redis-server") for node in lab.nodes]
 
 
-def run_section(node, title, overrides, part=slice(None)):
+def run_section(node, title, overrides, part=slice(None), check=True):
     """Runs the commands under a heading. `overrides` assigns the user's own values to the guide's variables."""
     lines = ["set -e", *commands(GUIDE, "Set the variables"), overrides, *commands(GUIDE, title)[part]]
-    return node.run("\n".join(lines), timeout=120, env=ENV).stdout
+    return node.run("\n".join(lines), timeout=120, env=ENV, check=check).stdout
 
 
 def status_of(node):
@@ -129,18 +129,16 @@ def roll_back(lab, overrides=""):
     for node in lab.nodes:
         run_section(node, "7. Stop redis-watch", overrides)
     run_section(n1, "8. Restore the old configuration", overrides)
-    query, resume = commands(GUIDE, "9. Resume with the old agent")
-    find_history = "\n".join([*commands(GUIDE, "Set the variables"), overrides, query])
 
     def is_ready():
         if not crm_mon_shows(lab, "heartbeat:redis", f"Promoted {new} (unmanaged)"):
             return False
-        history = n1.run(find_history, check=False).stdout
+        history = run_section(n1, "9. Resume with the old agent", overrides, slice(1), check=False)
         if history:
             run_section(n1, "8. Restore the old configuration", overrides, slice(-1, None))
         return not history
     lab.wait(is_ready, 60, "the old agent has found the servers")
-    n1.run(resume)
+    run_section(n1, "9. Resume with the old agent", overrides, slice(1, None))
     lab.wait(lambda: crm_mon_shows(lab, f"Promoted: [ {new} ]") and count_connected(lab) == 2, 60,
              "the old agent manages the servers")
 
