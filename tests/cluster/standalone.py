@@ -82,7 +82,7 @@ class Standalone(Cluster):
     """The standalone installation on the nodes of a lab."""
 
     master_name = MASTER
-    is_clusters = False  # Whether Pacemaker has taken it over
+    is_managed = False  # Whether Pacemaker has taken it over
 
     def deploy_standalone(self, primary="n1"):
         for node in self.lab.nodes:
