@@ -230,12 +230,15 @@ class Cluster:
         """Returns the PIDs of a program on a node.
 
         Running agents are excluded, because the haproxy agent has the same name as the program. So
-        are configuration checks (`haproxy -c`).
+        are configuration checks (`haproxy -c`), and the tools that redis-watch and haproxy-watch run,
+        which have the name of their parent between fork and exec.
         """
-        lines = self.node(node).output(["ps", "-eo", "pid=,args="]).splitlines()
+        lines = self.node(node).output(["ps", "-eo", "pid=,ppid=,args="]).splitlines()
         rows = (line.split() for line in lines)
-        return sorted(int(pid) for pid, path, *rest in rows
-                      if Path(path).name == named(program) and "resource.d" not in path and "-c" not in rest)
+        parents = {int(pid): int(parent) for pid, parent, path, *rest in rows
+                   if Path(path).name == named(program) and "resource.d" not in path and "-c" not in rest}
+        runs_tools = program in ("redis-watch", "haproxy-watch")
+        return sorted(pid for pid, parent in parents.items() if not (runs_tools and parent in parents))
 
     def server_processes(self):
         return {(node.name, program): self.processes(node.name, program)
