@@ -38,7 +38,8 @@ def server_pid(lab, name):
 
 
 def watch_pids(lab, name):
-    return set(lab.node(name).run(["pgrep", "redis-watch"], check=False).stdout.split())
+    """Returns the PIDs of the daemon, without its children, which have the same name between fork and exec."""
+    return set(lab.node(name).run(["pgrep", "--parent", "1", "redis-watch"], check=False).stdout.split())
 
 
 def exhaust_clients(lab, layout, name):
