@@ -124,7 +124,7 @@ def with_users(node, lines):
 
 
 def test_documented_acl_permissions_are_sufficient_to_start(node):
-    """tests/cluster/test_acl_users.py covers the operations after the start."""
+    """tests/cluster/security/test_acl_users.py covers the operations after the start."""
     text = ElementTree.fromstring(node().must("meta-data").output).findtext("parameters/parameter[@name='auth_file']/longdesc")
     assert [line.strip() for line in text.splitlines() if line.startswith("    user ")] == USERS[:4]
     one = with_users(node, USERS[:2])

@@ -9,8 +9,8 @@ from contextlib import contextmanager
 from bench.infrastructure import Infrastructure
 from bench.standalone import Standalone
 from bench.with_address import Readme, ReadmeCluster, ReadmeSynchronous
-from cluster.harness import CLONES
-from cluster.setup_steps import run_setup
+from cluster.helpers.harness import CLONES
+from cluster.helpers.setup_steps import run_setup
 from documents import commands
 
 from .applications import SENTINEL, VIRTUAL_IP, Endpoint

@@ -12,7 +12,7 @@ import re
 import time
 from contextlib import contextmanager
 
-from cluster.example import WRITES
+from cluster.helpers.example import WRITES
 
 from .picture import AFTER
 from .recording import recorded

@@ -12,7 +12,7 @@ primary would be back within 0.1 s with its last RDB file, before Sentinel notic
 would resynchronize from it, and all writes since that save would be lost.
 """
 
-from cluster.example import REDIS
+from cluster.helpers.example import REDIS
 
 from .system import DOWN_AFTER, System
 

@@ -7,8 +7,8 @@ in what performs the failover.
 
 import os
 
-from cluster.example import Example
-from cluster.harness import Cluster
+from cluster.helpers.example import Example
+from cluster.helpers.harness import Cluster
 from lab import Lab
 from lab.corosync import seconds_to_notice_loss
 

@@ -12,7 +12,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from bench import table  # noqa: E402 - the path must be known first
 from bench.conditions import PlainChecks  # noqa: E402
 from bench.with_pacemaker import Heartbeat, HeartbeatMoving, Suite, SystemdHaproxy  # noqa: E402
-from cluster.example import EXAMPLE_DIR  # noqa: E402
+from cluster.helpers.example import EXAMPLE_DIR  # noqa: E402
 
 
 @pytest.mark.parametrize("kind, has, has_not", [

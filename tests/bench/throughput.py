@@ -3,7 +3,7 @@
 
 import csv
 
-from cluster.example import REDIS
+from cluster.helpers.example import REDIS
 
 RUN_S = 1.5
 

@@ -5,10 +5,10 @@ In the README's cluster, HAProxy listens there. With `ocf:heartbeat:redis`, Pace
 virtual IP together with the primary.
 """
 
-from cluster.example import REDIS
-from cluster.harness import Cluster
-from cluster.setup_steps import run_setup
-from cluster.synchronous_kit import turn_on
+from cluster.helpers.example import REDIS
+from cluster.helpers.harness import Cluster
+from cluster.helpers.setup_steps import run_setup
+from cluster.helpers.synchronous_kit import turn_on
 from documents import commands
 
 from .with_pacemaker import Clustered, HeartbeatCluster

@@ -7,7 +7,7 @@ in the same way to all of them.
 
 import re
 
-from cluster.harness import Cluster
+from cluster.helpers.harness import Cluster
 
 from . import monitor
 from .system import DOWN_AFTER, System

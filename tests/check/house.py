@@ -5,7 +5,7 @@ import re
 from pathlib import Path
 
 import source
-from cluster import package
+from cluster.helpers import package
 
 FUNCTION_LINES = 60
 

@@ -23,10 +23,10 @@ TESTS = Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS), str(TESTS / "check")]
 
 import builds  # noqa: E402 - the path must be known first
-from cluster.backup_kit import deploy_backup_cluster  # noqa: E402
-from cluster.example import REDIS, Example  # noqa: E402
-from cluster.package import add_future_fields, build  # noqa: E402
-from cluster.harness import Cluster  # noqa: E402
+from cluster.helpers.backup_kit import deploy_backup_cluster  # noqa: E402
+from cluster.helpers.example import REDIS, Example  # noqa: E402
+from cluster.helpers.package import add_future_fields, build  # noqa: E402
+from cluster.helpers.harness import Cluster  # noqa: E402
 from demo.play import deploy  # noqa: E402
 from demo.screen import Screen  # noqa: E402
 from documents import commands  # noqa: E402
@@ -35,7 +35,7 @@ from waits import PATIENCE  # noqa: E402
 
 
 # The distribution upgrade test must start on Debian 12.
-collect_ignore = [] if 'VERSION_ID="12"' in Path("/etc/os-release").read_text() else ["test_upgrade.py"]
+collect_ignore = [] if 'VERSION_ID="12"' in Path("/etc/os-release").read_text() else ["deployment/test_upgrade.py"]
 
 PREVIOUS_RELEASE = "30158a6c"  # Commit or tag of the previous release, 1.0.0
 

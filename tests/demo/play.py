@@ -4,8 +4,8 @@
 The cluster tests use deploy() for their shared cluster, and the CI gate runs the demo on it.
 """
 
-from cluster.example import WRITES, Example
-from cluster.harness import Cluster
+from cluster.helpers.example import WRITES, Example
+from cluster.helpers.harness import Cluster
 
 from .timeline import Timeline
 

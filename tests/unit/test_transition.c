@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Reads small transition graphs in the format of crm_simulate. Graphs of a real cluster are covered
- * by tests/cluster/test_pacemaker_settings.py.
+ * by tests/cluster/pacemaker/test_pacemaker_settings.py.
  */
 #include "lib/base/util.h"
 #include "lib/pacemaker/transition.h"

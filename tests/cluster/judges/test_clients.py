@@ -18,8 +18,8 @@ from pathlib import Path
 
 import pytest
 
-from ..clients import PROGRAMS, SentinelClient
-from ..example import REDIS
+from cluster.helpers.clients import PROGRAMS, SentinelClient
+from cluster.helpers.example import REDIS
 
 MOVES, SEED = 50, 18
 RECONNECT_TIMEOUT_S = 60

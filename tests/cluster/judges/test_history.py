@@ -15,7 +15,7 @@ import subprocess
 import time
 from contextlib import contextmanager
 
-from ..clients import PROGRAMS
+from cluster.helpers.clients import PROGRAMS
 
 EVENTS, SEED = 12, 18
 OPERATION = re.compile(r":time (\d+), :process (\d+), :type :(\w+), :f :(\w+), "

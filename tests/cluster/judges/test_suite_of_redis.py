@@ -11,7 +11,7 @@ import subprocess
 import pytest
 from valkey import SERVER
 
-from ..example import WRITES
+from cluster.helpers.example import WRITES
 
 SUITE_TIMEOUT_S = 1500
 TAGS = "-slow -needs:debug -needs:repl -needs:pfdebug -needs:latency"

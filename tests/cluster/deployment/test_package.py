@@ -1,0 +1,265 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The Debian package: its quality checks, and upgrades and removal on a running cluster.
+
+test_tutorial.py covers the first installation.
+"""
+
+import filecmp
+import hashlib
+import json
+import os
+import re
+import shutil
+import subprocess
+
+import pytest
+
+import builds
+from cluster.conftest import new_lab, undeployed_cluster
+from cluster.helpers.example import EPOCHS
+from cluster.helpers.heartbeats import count_in_logs, keep_writing, others, powered_off
+from cluster.helpers.package import install, with_higher_version
+from documents import commands
+
+HELPER_DAEMONS = ("redis-watch", "sentinel-feed", "haproxy-watch")
+REMOVE, PURGE = "apt-get remove --yes redis-ha-agents", "apt-get purge --yes redis-ha-agents"
+# A purge keeps the operator's files, and the state that belongs to the dataset.
+KEPT = ("/etc/redis-ha", "/var/lib/redis-ha/redis")
+# apt, dpkg and man-db keep records of removed packages here.
+PACKAGE_RECORDS = ("/var/cache/", "/var/lib/apt/", "/var/lib/dpkg/", "/var/log/")
+
+
+@pytest.fixture(scope="module")
+def packaged(pytestconfig, package):
+    """The three-node example, with the agents installed from the package."""
+    with undeployed_cluster(pytestconfig, "package", install_dir=None) as cluster:
+        for node in cluster.lab.nodes:
+            install(node, package)
+        cluster.example.deploy("pcs")
+        cluster.wait_healthy()
+        yield cluster
+
+
+def process_ids(cluster):
+    """Returns the PIDs of all servers and helper daemons, by node and program."""
+    return cluster.server_processes() | {(node.name, program): cluster.processes(node.name, program)
+                                         for node in cluster.lab.nodes for program in HELPER_DAEMONS}
+
+
+def files(node):
+    """Lists the files of a node, except in /var/tmp, which it shares with the host."""
+    paths = node.output("find /etc /run /usr /var -path /var/tmp -prune -o -print").splitlines()
+    return {path for path in paths if not path.startswith(PACKAGE_RECORDS)}
+
+
+def test_lintian_reports_nothing(package):
+    result = subprocess.run(["lintian", "--allow-root", "--pedantic", package], stdout=subprocess.PIPE, text=True)
+    assert (result.returncode, result.stdout) == (0, "")
+
+
+def test_build_is_reproducible(package):
+    """The second build uses a different time, directory, umask, locale and time zone."""
+    with builds.copy() as top:
+        subprocess.run("umask 077 && ./autogen.sh && ./configure && make deb", shell=True, cwd=top, check=True,
+                       timeout=1800, env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck", "LC_ALL": "C", "TZ": "JST-9"})
+        (rebuilt,) = top.glob("*.deb")
+        assert rebuilt.name == package.name
+        assert filecmp.cmp(rebuilt, package, shallow=False)
+
+
+def test_purge_leaves_no_files(pytestconfig, package):
+    with new_lab(pytestconfig, "purge", nodes=1, bare=True, install_dir=None) as lab:
+        node = lab.node("n1")
+        node.write("/etc/apt/apt.conf.d/99lab", 'APT::Get::Upgrade "false";\n')  # The lab has no Internet access.
+        node.run("\n".join(commands("docs/dev/building.md", "Dependencies")))
+        before = files(node)
+        install(node, package)
+        assert len(files(node)) > len(before)
+        node.run(PURGE)
+        assert files(node) - before == set()
+
+
+def test_autopkgtest_passes(pytestconfig, package):
+    """Runs debian/tests inside a lab node, so that nothing is installed on the host. They start a nested lab."""
+    with new_lab(pytestconfig, "autopkgtest", nodes=1, bare=True, install_dir=None) as lab, builds.copy() as source:
+        node = lab.node("n1")
+        shutil.copytree(source, f"/proc/{node.pid}/root/tmp/source", symlinks=True)
+        shutil.copy(package, f"/proc/{node.pid}/root/tmp")
+        # autopkgtest expects debian/changelog, which our build generates.
+        node.run(f"dpkg-deb --fsys-tarfile /tmp/{package.name} | tar -xO ./usr/share/doc/redis-ha-agents/changelog.gz"
+                 " | gunzip >/tmp/source/debian/changelog")
+        result = node.run(f"autopkgtest /tmp/{package.name} /tmp/source -- null", check=False, timeout=900)
+        assert result.returncode == 0, result.stdout[-4000:]
+
+
+def test_upgrade_restarts_no_process(packaged, package, tmp_path):
+    cluster, newer = packaged, with_higher_version(package, tmp_path)
+    cluster.settle()
+    before = process_ids(cluster)
+    assert all(before.values())
+    with cluster.observer() as observer:
+        observer.wait_writes_after(0, 30)
+        for node in cluster.lab.nodes:
+            install(node, newer)
+        cluster.settle()
+        assert process_ids(cluster) == before
+        old = cluster.promoted()
+        cluster.kill_redis(old)
+        cluster.wait_promoted_elsewhere(old)
+        cluster.wait_healthy()
+        verdict = observer.finish()
+    assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
+
+
+def verify_failover(cluster):
+    """Kills the primary, and verifies that `redis-ha` can query every redis-watch, whatever its version."""
+    old = cluster.wait_healthy()
+    cluster.kill_redis(old)
+    cluster.wait_promoted_elsewhere(old)
+    new = cluster.wait_healthy()
+
+    def reports_all_servers(node):
+        status = json.loads(node.run(["redis-ha", "--json"], check=False).stdout)
+        return (status["primary"], status["replicas_linked"]) == (new, 2)
+
+    # A redis-watch notices a new replication link at its next poll.
+    for node in cluster.lab.nodes:
+        cluster.wait(lambda node=node: reports_all_servers(node), 10, f"redis-ha on {node.name} reports all servers")
+    output = " ".join(cluster.node(new).run(["redis-ha", "check"], check=False, timeout=60).stdout.split())
+    # The previous release has no finding IDs, and words this differently.
+    assert not re.search("no answer|(did|does) not respond", output), output
+    # A server that crashes three times within ten minutes would stay stopped. The monitor that records
+    # the latest crash may run after this cleanup.
+    cluster.node(new).run(["crm_resource", "--cleanup"])
+    cluster.settle()
+
+
+def helper_executables(cluster, name):
+    """Returns the executable of each helper daemon on a node. The kernel marks a replaced file as deleted."""
+    node = cluster.node(name)
+    return {program: node.output(["readlink", f"/proc/{pid}/exe"])
+            for program in HELPER_DAEMONS for pid in cluster.processes(name, program)}
+
+
+def replace_package(cluster, name, package, command=None):
+    """Installs a package on one node, and tests a failover before and after restarting the cluster there.
+
+    The agents are replaced immediately, but the helper daemons only by the restart.
+    """
+    before = process_ids(cluster)
+    install(cluster.node(name), package, command)
+    cluster.settle()
+    assert process_ids(cluster) == before
+    assert all(path.endswith(" (deleted)") for path in helper_executables(cluster, name).values())
+    verify_failover(cluster)
+    for action in ("stop", "start"):
+        cluster.node(name).run(["pcs", "cluster", action], timeout=240)
+    cluster.lab.wait_online()
+    verify_failover(cluster)
+    paths = helper_executables(cluster, name)
+    assert set(paths) == set(HELPER_DAEMONS), paths
+    assert not any(path.endswith(" (deleted)") for path in paths.values()), paths
+
+
+def test_rolling_upgrade_and_downgrade(pytestconfig, previous_package, next_package):
+    """Goes from the previous release to a build with additional message fields and back, while clients write."""
+    [downgrade] = commands("docs/how-to/upgrade.md", "Upgrade or downgrade the agents")
+    with undeployed_cluster(pytestconfig, "previous", install_dir=None) as cluster:
+        for node in cluster.lab.nodes:
+            install(node, previous_package)
+        cluster.example.deploy("pcs")
+        cluster.wait_healthy()
+        cluster.via_vip_retrying("EVAL", "for i = 1, 2000 do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
+        with cluster.observer() as observer:
+            observer.wait_writes_after(0, 30)
+            for package, command in ((next_package, None), (previous_package, downgrade)):
+                for node in cluster.lab.nodes:
+                    replace_package(cluster, node.name, package, command)
+            verdict = observer.finish()
+        assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
+        assert int(cluster.via_vip_retrying("DBSIZE")) >= 2000
+
+
+def test_power_failures_during_an_upgrade(pytestconfig, previous_package, package, report_figure):
+    """The primary's node loses power after each node's upgrade, with node_down_after set throughout.
+
+    The previous release sends no heartbeats, so only the last failover may come before corosync's timeout.
+    """
+    with undeployed_cluster(pytestconfig, "halfway", install_dir=None, token=3) as cluster:
+        for node in cluster.lab.nodes:
+            install(node, previous_package)
+        cluster.example.deploy("pcs")
+        cluster.wait_healthy()
+        cluster.pcs("resource", "meta", "redis", "requires=quorum")
+        cluster.pcs("resource", "update", "redis", "node_down_after=1000", "--force")
+        cluster.settle()
+        for upgraded, node in enumerate(cluster.lab.nodes, 1):
+            with cluster.observer() as observer:
+                keep_writing(observer, 0)
+                node.run("pcs cluster stop", timeout=240)
+                install(node, package)
+                node.run("pcs cluster start")
+                cluster.lab.wait_online()
+                primary = cluster.wait_healthy()
+                cluster.move_vip_to(others(cluster, primary)[0])
+                cluster.settle()
+                keep_writing(observer, 1)
+                with powered_off(cluster, primary):
+                    keep_writing(observer, 0.5)
+                    was_fast = count_in_logs(cluster, others(cluster, primary), "interim ring") > 0
+                    cluster.wait(lambda primary=primary: cluster.node(primary).is_on, 90, f"{primary} was fenced")
+                cluster.wait_healthy()
+                verdict = observer.finish()
+            report_figure(f"power-off of {primary} with {upgraded} of 3 nodes upgraded: {verdict.longest_gap('plain'):.1f} s")
+            assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
+            assert was_fast == (upgraded == 3)
+
+
+def test_sos_report_is_complete_and_has_no_password(packaged):
+    """This includes passwords in configuration files, and those that Redis quotes in an error message."""
+    node = packaged.node("n1")
+    conf = node.read("/etc/redis/redis.conf")
+    log = "/run/redis-ha/redis/redis/start.log"
+    digest = hashlib.sha256(b"of-app").hexdigest()
+    secrets = f"user app on >of-app ~* +@read\nuser again on #{digest}\nMasterAuth of-replicas\n"
+    node.write("/etc/redis/redis.conf", f"{conf}\n{secrets}", 0o640, "root:redis")
+    node.write("/etc/haproxy/redis.cfg", 'backend collected\n    tcp-check send "auth of-checks\\r\\n"\n')
+    node.run(f"echo 'requirepass of-log too-many' | redis-server - 2>>{log}", check=False)
+    node.write("/etc/only-for-root", "of-root\n", 0o600)
+    node.run("runuser -u redis -- ln -s /etc/only-for-root /etc/redis/link.conf")
+    node.run("runuser -u redis -- ln -s /etc/only-for-root /var/log/redis/link.log")
+    node.run("sos report --batch --tmp-dir /tmp", timeout=1200)
+    node.write("/etc/redis/redis.conf", conf, 0o640, "root:redis")
+    node.run("rm /etc/haproxy/redis.cfg /etc/only-for-root /etc/redis/link.conf /var/log/redis/link.log")
+    node.run("mkdir /tmp/sos && tar --extract --strip-components=1 --directory /tmp/sos --file /tmp/sosreport-*.tar.xz")
+
+    def lines(text):
+        return node.run(["grep", "-rhF", "--", text, "/tmp/sos"], check=False).stdout
+
+    identity = node.read("/var/lib/redis-ha/sentinel/sentinel/identity").split()
+    assert "Clients can write" in lines("Clients can write")
+    assert "backend collected" in lines("backend collected")
+    assert "wrong number of arguments" in node.read(f"/tmp/sos{log}")
+    assert "user app on" in lines("user app on")
+    leaked = node.run(["grep", "-rx", "of-root", "/tmp/sos"], check=False).stdout
+    assert leaked == "", "a symbolic link owned by the redis user was followed"
+    for secret in (packaged.example.password, "of-app", digest, "of-replicas", "of-checks", "of-log", *identity[1:3]):
+        assert lines(secret) == ""
+
+
+def test_removal_is_refused_while_servers_run_and_keeps_the_epochs(packaged, package):
+    cluster, before = packaged, process_ids(packaged)
+    node = cluster.node(cluster.replicas()[0])
+    refused = node.run(REMOVE, check=False)
+    assert refused.returncode != 0 and "pcs cluster stop" in refused.stdout
+    assert process_ids(cluster) == before
+
+    node.run("pcs cluster stop")
+    epochs = node.read(EPOCHS)
+    node.run(PURGE)
+    leftovers = {path for path in files(node) if "redis-ha" in path and not path.startswith(KEPT)}
+    assert leftovers == {"/var/lib/redis-ha"}
+    install(node, package)
+    assert node.read(EPOCHS) == epochs
+    node.run("pcs cluster start")
+    cluster.wait_healthy()

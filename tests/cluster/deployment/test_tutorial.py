@@ -1,0 +1,166 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Runs every command of the tutorial on three nodes.
+
+The nodes start as Debian's packages leave them: each is a single-node cluster, with all services running.
+
+     n1                      n2                      n3
+     pcsd --- host auth ---- pcsd ------------------ pcsd
+     cluster setup --start --enable --wait on all of them, redis-ha setup, a switchover
+"""
+
+import json
+import re
+from concurrent.futures import ThreadPoolExecutor
+
+from cluster.helpers.package import install
+from cluster.helpers.setup_steps import run_setup
+from documents import commands, inline_command, sample_output
+from lab.corosync import first_cib
+from lab.units import load
+
+PASSWORD = "of-hacluster"
+PROMPT_INPUT = {"passwd hacluster": 2 * f"{PASSWORD}\n", "pcs host auth -u hacluster n1 n2 n3": f"{PASSWORD}\n"}
+SERVICES = ("corosync", "pacemaker", "redis-server", "redis-sentinel", "haproxy")
+CIB = "/var/lib/pacemaker/cib/cib.xml"
+COMMAND_TIMEOUT = 120.0
+
+# The default corosync.conf of Debian's package.
+SINGLE_NODE_CONF = """totem {
+    version: 2
+    cluster_name: debian
+    crypto_cipher: none
+    crypto_hash: none
+}
+quorum {
+    provider: corosync_votequorum
+}
+nodelist {
+    node {
+        name: node1
+        nodeid: 1
+        ring0_addr: 127.0.0.1
+    }
+}
+"""
+
+
+def on_all_nodes(lab, function):
+    """Calls a function for all nodes in parallel."""
+    with ThreadPoolExecutor(3) as pool:
+        list(pool.map(function, lab.nodes))
+
+
+def apply_debian_defaults(node):
+    """Enables and starts all services, and keeps apt from downloading upgrades.
+
+    As in every lab, the initial CIB has a short dc-deadtime. Here pacemaker.service installs that CIB, because
+    `pcs cluster destroy` and `pcs cluster setup` delete it.
+    """
+    node.write("/etc/corosync/corosync.conf", SINGLE_NODE_CONF)
+    node.write("/etc/apt/apt.conf.d/99lab", 'APT::Get::Upgrade "false";\n')
+    node.run("echo PCSD_WORKER_COUNT=2 >>/etc/default/pcsd")  # The default is ten.
+    node.write("/etc/first-cib.xml", first_cib())
+    install_cib = f"install -m 600 -o hacluster -g haclient /etc/first-cib.xml {CIB}"
+    node.write("/etc/systemd/system/pacemaker.service",
+               re.sub(r"^ExecStart=(.*)$", rf"ExecStart=/bin/sh -c '[ -e {CIB} ] || {install_cib}; exec \1'",
+                      load("pacemaker").path.read_text(), flags=re.M))
+    node.run(["systemctl", "enable", "--now", *SERVICES])
+    assert node.run(["systemctl", "is-active", *SERVICES]).stdout.split() == ["active"] * len(SERVICES)
+
+
+def run_documented(node, command):
+    """Runs a documented command, answers its prompts, and requires it to succeed."""
+    return node.run(command, input=PROMPT_INPUT.get(command), timeout=COMMAND_TIMEOUT)
+
+
+def service_states(node, verb):
+    return set(node.run(["systemctl", verb, *SERVICES], check=False).stdout.split())
+
+
+def install_cluster_stack(node):
+    for command in commands("docs/tutorial.md", "1. Install the cluster stack and Redis"):
+        run_documented(node, command)
+    assert service_states(node, "is-enabled") == {"disabled"}
+    assert service_states(node, "is-active") == {"inactive"}
+    assert node.run(["test", "-e", "/etc/corosync/corosync.conf"], check=False).returncode == 1
+    assert node.output(["systemctl", "is-active", "pcsd"]) == "active"
+
+
+def install_agents(node, package):
+    """Installs the package, which the fixture has built with the first command of this step."""
+    install(node, package)
+    assert "switchover" in run_documented(node, inline_command("README.md", "man redis-ha")).stdout
+    result = node.run("redis-ha", check=False)
+    [sample] = sample_output("docs/troubleshooting.md", "This machine is not a cluster member")
+    assert (result.returncode, result.stdout) == (3, sample.replace("n4", node.name))
+
+
+def create_cluster(lab):
+    for command in commands("docs/tutorial.md", "3. Create the cluster"):
+        run_documented(lab.node("n1"), command)
+    lab.wait_online()
+    for node in lab.nodes:
+        assert node.output(["systemctl", "is-enabled", "corosync", "pacemaker"]) == "enabled\nenabled"
+
+
+def configure_redis(lab):
+    """Runs `redis-ha setup`, and then the steps that it prints."""
+    (command,) = commands("docs/tutorial.md", "4. Configure Redis")
+    return run_setup(lab, command)
+
+
+def wait_ok(lab):
+    """Waits until `redis-ha` exits with 0, and returns the primary."""
+    status, *_ = commands("docs/tutorial.md", "6. Check the cluster and switch over")
+    return lab.wait(lambda: re.search(r"Primary: (n\d)", lab.node("n3").output(status))[1], 90, "redis-ha reports OK")
+
+
+def check_and_switch_over(lab):
+    old = wait_ok(lab)
+    _, check, switchover = commands("docs/tutorial.md", "6. Check the cluster and switch over")
+    assert "0 errors" in lab.node("n3").run(check, check=False).stdout
+    run_documented(lab.node("n3"), switchover)
+    assert wait_ok(lab) != old
+
+
+def exercise_standby_and_fencing(lab):
+    standby, unstandby, fence = commands("docs/how-to/fencing.md", "Test standby and fencing")
+    # Pacemaker rejects `pcs node` if it races with the creation of a node's first permanent attribute.
+    lab.wait(lambda: lab.node("n1").output(["crm_mon", "-1A"]).count("redis-epoch") == 3, 60,
+             "every node has its epoch attribute")
+    run_documented(lab.node("n3"), standby)
+    lab.wait(lambda: not lab.node("n1").run("pidof redis-server", check=False).stdout, 60, "Redis on n1 is stopped")
+    run_documented(lab.node("n3"), unstandby)
+    wait_ok(lab)
+    fenced = lab.node(fence.split()[-1])
+    old_pid = fenced.pid
+    run_documented(lab.node("n3"), fence)
+    lab.wait(lambda: fenced.is_on and fenced.pid != old_pid, 60, f"{fenced.name} has rebooted")
+    wait_ok(lab)  # The node rejoins automatically, because the cluster services are enabled.
+
+
+def node_and_replica_count(lab):
+    """Raises LabError unless the state is OK."""
+    status = json.loads(lab.node("n1").output("redis-ha --json"))
+    return len(status["nodes"]), status["replicas_linked"]
+
+
+def replace_node(lab):
+    """Removes n3, and adds it again as if it were a new node."""
+    run_documented(lab.node("n1"), commands("docs/how-to/nodes.md", "Remove or replace a node")[0])
+    lab.wait(lambda: node_and_replica_count(lab) == (2, 1), 90, "two nodes remain")
+    *_, auth, add = (command.replace("n4", "n3") for command in commands("docs/how-to/nodes.md", "Add a node"))
+    lab.node("n1").run(auth, input=f"{PASSWORD}\n", timeout=COMMAND_TIMEOUT)
+    run_documented(lab.node("n1"), add)
+    lab.wait(lambda: node_and_replica_count(lab) == (3, 2), 90, "the third node is back")
+
+
+def test_tutorial_from_start_to_finish(machines, package):
+    on_all_nodes(machines.lab, apply_debian_defaults)
+    on_all_nodes(machines.lab, install_cluster_stack)
+    on_all_nodes(machines.lab, lambda node: install_agents(node, package))
+    create_cluster(machines.lab)
+    configure_redis(machines.lab)
+    check_and_switch_over(machines.lab)
+    exercise_standby_and_fencing(machines.lab)
+    replace_node(machines.lab)

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A rolling upgrade from Debian 12 (Pacemaker 2.1, Redis 7) to Debian 13 (Pacemaker 3.0, Redis 8).
+
+Clients write throughout, and the primary is killed after each node. The upgraded nodes use the system image of
+`tests/on-debian trixie`, which takes several minutes to create the first time.
+"""
+
+import subprocess
+import time
+from pathlib import Path
+
+import pytest
+
+from cluster.conftest import new_lab
+from demo.play import deploy
+from demo.screen import Screen
+from documents import commands
+
+TOP = Path(__file__).resolve().parents[3]
+TRIXIE_DIR = TOP / "build/debian/trixie"
+
+
+@pytest.fixture
+def next_debian():
+    """The directory trees of Debian 13 and of our build for it, topmost first."""
+    subprocess.run(["tests/on-debian", "trixie", "./quickstart", "demo"], cwd=TOP, check=True, timeout=1800)
+    return TRIXIE_DIR / "build/root", TRIXIE_DIR / "system"
+
+
+@pytest.fixture
+def old_cluster(pytestconfig):
+    lab = new_lab(pytestconfig, "upgrade")
+    try:
+        yield deploy(Screen(), lab)
+    finally:
+        lab.down()
+
+
+def upgrade(cluster, name, systems):
+    """Upgrades one node as described in docs/how-to/upgrade.md."""
+    node = cluster.node(name)
+    node.run("\n".join(commands("docs/how-to/upgrade.md", "Upgrade from Debian 12 to 13")), timeout=240)
+    node.power_off()
+    node.upgrade(*systems)
+    node.power_on()
+    cluster.lab.wait_online()
+    cluster.wait(lambda: name in cluster.roles(), 90, f"Redis runs on {name} again")
+
+
+def test_rolling_upgrade_from_debian_12_to_13(next_debian, old_cluster):
+    cluster = old_cluster
+    primary = cluster.wait_healthy()
+    with cluster.observer() as observer:
+        for name in [*cluster.replicas(), primary]:
+            if name == cluster.promoted():
+                cluster.node(name).run(["redis-ha", "switchover"])
+            upgrade(cluster, name, next_debian)
+            cluster.wait(cluster.promoted, 90, "there is a primary")
+            cluster.kill_redis(cluster.promoted())
+            observer.wait_writes_after(time.monotonic(), 120)
+        cluster.wait_healthy()
+        verdict = observer.finish()
+    assert {cluster.info(node.name, "server")["redis_version"][0] for node in cluster.lab.nodes} == {"8"}
+    assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])

@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Deploys crm-examples/three-nodes in a lab by following its README.
+
+The files are adapted as a user would adapt them: addresses in site.sed, the password in auth, each
+node's replica-priority in redis.conf, and a real fence device for the placeholders.
+"""
+
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+import documents  # noqa: E402 - the path must be known first
+from valkey import SERVER  # noqa: E402
+
+EXAMPLE_DIR = documents.TOP / "crm-examples" / "three-nodes"
+GUIDE = "crm-examples/three-nodes/README.md"
+NODE_COPY = "/tmp/three-nodes"  # Copy of the example on the node that configures the cluster
+PRIORITIES = {"n1": 100, "n2": 150, "n3": 200}
+WRITES, READS, REDIS, SENTINEL = 6380, 6381, 6379, 26379
+WATCH_LOG = "/run/redis-ha/redis/redis/watch.log"
+EPOCHS = "/var/lib/redis-ha/redis/redis/epochs"
+HAPROXY_LOG = "/run/redis-ha/haproxy/haproxy/watch.log"
+FEED_LOG = "/run/redis-ha/sentinel/sentinel/feed.log"
+SENTINEL_LOG = "/var/lib/redis-ha/sentinel/sentinel/sentinel.log"
+
+DEVICES = re.compile(r"^(?:[^#\n].*\bDEVICE\b.*\n)+", re.M)  # Placeholder lines for the site's fence devices
+FENCING = {
+    "cluster.pcs.sh": 'pcs -f "$cib" stonith create fence-lab fence_lab'
+                      ' pcmk_host_list="n1 n2 n3" op monitor interval=60s\n',
+    "cluster.crm": 'primitive fence-lab stonith:fence_lab params pcmk_host_list="n1 n2 n3"'
+                   ' op monitor interval=60s\n',
+}
+
+
+def with_fencing(text, name):
+    """Returns the text of the named cluster configuration file with the lab's fence device in it."""
+    text, count = DEVICES.subn(FENCING[name], text)
+    if count != 1:
+        raise ValueError(f"{name}: expected DEVICE in one block of consecutive lines")
+    return text
+
+
+class Example:
+    """A copy of the example with the addresses of a lab. The caller must remove `directory`."""
+
+    def __init__(self, lab, directory):
+        self.lab, self.directory = lab, Path(directory)
+        self.vip = lab.node("n1").address.removesuffix("1") + "100"
+        self.password = "change-me"
+        self.password_file = self.directory / "password"
+        self._edit()
+
+    def _edit(self):
+        """Copies the example, and adapts it as the README describes."""
+        shutil.copytree(EXAMPLE_DIR, self.directory, dirs_exist_ok=True)
+        values = {"192.0.2.10": self.vip, **{f"192.0.2.1{i}": self.lab.node(f"n{i}").address for i in (1, 2, 3)}}
+        if ":" in self.vip:
+            values["cidr_netmask=24"] = "cidr_netmask=64"
+        table = self.directory / "site.sed"
+        table.write_text(re.sub(r"^s/(.*)/(.*)/g$",
+                                lambda line: f"s/{line[1]}/{values.get(line[2], line[2])}/g",
+                                table.read_text(), flags=re.M))
+        self.change_password(subprocess.check_output(documents.inline_command(GUIDE, "openssl rand -base64 24").split(),
+                                                     text=True).strip())
+        if SERVER == "valkey":
+            self._run("Use Valkey instead of Redis")
+        for name in FENCING:
+            (self.directory / name).write_text(with_fencing(self.text(name), name))
+
+    def _run(self, title):
+        for command in documents.commands(GUIDE, title):
+            subprocess.run(command, shell=True, cwd=self.directory, check=True)
+
+    def change_password(self, new):
+        """Sets the password for files that are installed later, and for all test clients."""
+        auth = self.text("auth").replace(f"password {self.password}\n", f"password {new}\n")
+        for path, text in ((self.directory / "auth", auth), (self.password_file, f"{new}\n")):
+            path.touch(mode=0o600)
+            path.write_text(text)
+        self.password = new
+        self._run("Adapt the files")
+
+    def redis_conf(self, node):
+        """Returns the redis.conf for a node."""
+        text, count = re.subn(r"^replica-priority .*$", f"replica-priority {PRIORITIES[node]}",
+                              self.text("redis.conf"), flags=re.M)
+        if count != 1:
+            raise ValueError("redis.conf: expected exactly one replica-priority line")
+        return text
+
+    def text(self, name):
+        return (self.directory / name).read_text()
+
+    def install(self, node):
+        """Installs the configuration files on a node, with the owners and modes from the README."""
+        node.write("/etc/redis/redis.conf", self.redis_conf(node.name), 0o640, "root:redis")
+        node.write("/etc/haproxy/haproxy.cfg", self.text("haproxy.cfg"), 0o644)
+        node.write("/etc/redis-ha/auth", self.text("auth"), 0o600)
+
+    def deploy(self, tool):
+        """Installs the files on every node, and configures the cluster from n1 with `pcs` or `crmsh`."""
+        for node in self.lab.nodes:
+            self.install(node)
+        commands = {"pcs": documents.commands(GUIDE, "Deploy"),
+                    "crmsh": [documents.inline_command(GUIDE, "crm configure load update cluster.crm")]}
+        first = self.lab.node("n1")
+        for name in FENCING:
+            first.write(f"{NODE_COPY}/{name}", self.text(name))
+        for command in commands[tool]:
+            first.run(f"cd {NODE_COPY} && {command}", timeout=300)

@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Clusters that are configured by running a documented `redis-ha setup` command."""
+
+import json
+import re
+import tempfile
+from contextlib import contextmanager
+from pathlib import Path
+from types import SimpleNamespace
+
+from cluster.conftest import new_lab
+from cluster.helpers.example import REDIS
+from cluster.helpers.harness import HEALTHY_WITHIN, Cluster
+from cluster.helpers.setup_steps import run_setup
+from documents import commands
+
+WITH_HAPROXY, WITHOUT_HAPROXY = "With HAProxy", "Without HAProxy"
+CONF = "/etc/redis/redis.conf"
+DATA = "/var/lib/redis"
+STOP_TIMEOUT = "pcs resource update redis op stop timeout={}"
+
+
+class SetupCluster(Cluster):
+    """Runs the `setup` command under a heading of a document, and then the steps that it prints."""
+
+    writes_port = REDIS
+
+    def __init__(self, lab, document, heading, replacements=None):
+        (command,) = commands(document, heading)
+        for documented, actual in (replacements or {}).items():
+            command = command.replace(documented, actual)
+        result = run_setup(lab, command)
+        super().__init__(lab, SimpleNamespace(vip=result.address, password=result.password))
+        self.address, self.password = result.address, result.password
+        self.names = [node.name for node in lab.nodes]
+        self.clones = ("redis-clone",) if heading == WITHOUT_HAPROXY else ("redis-clone", "haproxy-clone")
+
+
+class TutorialCluster(SetupCluster):
+    """The cluster of the tutorial, for tests of `redis-ha` itself.
+
+    Its health check relies on `redis-ha --json` and writes no key, so tests can count keys.
+    """
+
+    def __init__(self, lab, fast=True):
+        """Unless `fast`, the cluster has the defaults of `setup`: it uses IPaddr2 and waits for fencing."""
+        if fast:
+            super().__init__(lab, "docs/tutorial.md", "4. Configure Redis")
+        else:
+            super().__init__(lab, "docs/how-to/setup.md", WITH_HAPROXY)
+        self.conf = self.node("n1").read(CONF)
+        self.wait_healthy()
+
+    def shell(self, name, command, check=True):
+        """Runs a command as root on a node, with the password that redis-cli needs."""
+        result = self.node(name).run(command, env={"REDISCLI_AUTH": self.password}, check=check, timeout=300)
+        print(f"root@{name}:~# {command}\n{result.stdout}{result.stderr}exit code {result.returncode}")
+        return result
+
+    def redis(self, name, *args):
+        """Sends a command to the server of a node, or to the virtual IP if `name` is None."""
+        host = self.node(name).address if name else self.address
+        return self.lab.client.output(["timeout", "20", "redis-cli", "-e", "-h", host, *args],
+                                      env={"REDISCLI_AUTH": self.password})
+
+    def info(self, name, section="default"):
+        return super().info(name, section)
+
+    def run_ids(self):
+        return {name: self.info(name)["run_id"] for name in self.names}
+
+    def status(self, name="n1"):
+        return json.loads(self.node(name).run("redis-ha --json", check=False).stdout)
+
+    def wait_healthy(self, deadline=HEALTHY_WITHIN):
+        """Returns the primary once every other server replicates from it."""
+        def primary():
+            status = self.status()
+            is_healthy = status["replicas_linked"] == len(self.names) - 1 and status["state"] != "down"
+            return is_healthy and self.redis(None, "PING") == "PONG" and status["primary"]
+        return self.wait(primary, deadline, "a primary with all replicas", every=0.5)
+
+    def make_primary(self, name):
+        def is_primary():
+            if self.wait_healthy() != name:
+                self.shell("n1", f"redis-ha switchover {name}", check=False)
+            return self.wait_healthy() == name
+        self.wait(is_primary, 120, f"{name} is the primary")
+
+    def write(self, prefix, count):
+        """Writes keys through the virtual IP, and waits until every server has them."""
+        script = f"for i = 1, {count} do redis.call('SET', '{prefix}' .. i, i) end return 'OK'"
+        self.wait(lambda: self.redis(None, "EVAL", script, "0") == "OK", 60, "the keys are written")
+        self.wait(lambda: all(self.count(name, prefix) == count for name in self.names), 60, "the keys are replicated")
+
+    def count(self, name, prefix):
+        return int(self.redis(name, "EVAL", f"return #redis.call('KEYS', '{prefix}*')", "0"))
+
+    def set_everywhere(self, setting, value):
+        for name in self.names:
+            self.redis(name, "CONFIG", "SET", setting, value)
+
+    def configure(self, *lines):
+        """Writes redis.conf on every node as `setup` generated it, followed by these lines."""
+        for node in self.lab.nodes:
+            node.write(CONF, "\n".join([self.conf, *lines, ""]), 0o640, "root:redis")
+
+    def check(self, name="n1"):
+        """Returns what `redis-ha check` prints, with its wrapped lines joined."""
+        return re.sub(r"\n {15}(?! )", " ", self.shell(name, "redis-ha check", check=False).stdout)
+
+
+@contextmanager
+def tutorial_cluster(config, name, fast=True, **options):
+    """Yields a healthy TutorialCluster in a new lab. The options are those of Lab."""
+    with new_lab(config, name, **options) as lab:
+        yield TutorialCluster(lab, fast)
+
+
+@contextmanager
+def cluster_from_setup(config, name, title=WITH_HAPROXY, **options):
+    """Yields a healthy cluster in a new lab, set up as under that title of docs/how-to/setup.md."""
+    with new_lab(config, name, **options) as lab, tempfile.TemporaryDirectory(prefix=f"redis-ha-{name}-") as directory:
+        cluster = SetupCluster(lab, "docs/how-to/setup.md", title)
+        cluster.example.directory = Path(directory)
+        cluster.example.password_file = Path(directory) / "password"
+        cluster.example.password_file.write_text(f"{cluster.password}\n")
+        cluster.wait_healthy()
+        yield cluster
+
+
+def output_of(cluster, node, command):
+    """Returns the output of a command on one line, whatever its exit code."""
+    return " ".join(cluster.node(node).run(command, check=False, timeout=60).stdout.split())

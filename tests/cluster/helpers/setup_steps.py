@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Runs `redis-ha setup`, and then the numbered steps that it prints."""
+
+import re
+from dataclasses import dataclass
+
+from cluster.helpers.example import with_fencing
+
+DOCUMENTED_VIP, DOCUMENTED_READ_ONLY_VIP = "192.0.2.10/24", "192.0.2.20/24"  # As in the documentation
+SETUP_DIR, SSH = "/tmp/setup", "/tmp/by-ssh"
+STEP_COMMAND = re.compile(r"^\d\. .*: ((?:sh|crm|crm_resource|cibadmin|rm) .*)$", re.M)  # The command at the end of a step.
+TIMEOUT = 300.0
+
+
+@dataclass
+class SetupResult:
+    address: str
+    password: str
+    output: str  # Standard error of `setup`
+
+
+def run_setup(lab, command):
+    """Runs a setup command on n1 with a free address of the lab, and carries out the printed steps."""
+    first = lab.node("n1")
+    first.run(["mkdir", SETUP_DIR])
+    address, output = _run_with_lab_addresses(first, command)
+    install, load, remove = STEP_COMMAND.findall(output)
+    _install(lab, first, install)
+    name = load.split()[-1]
+    if "DEVICE" in output:
+        assert first.run(f"cd {SETUP_DIR} && {load}", check=False, timeout=TIMEOUT).returncode != 0, "loading must fail until a fence device is configured"
+        text = with_fencing(first.read(f"{SETUP_DIR}/{name}"), "cluster.crm" if load.startswith("crm") else "cluster.pcs.sh")
+        first.write(f"{SETUP_DIR}/{name}", text)
+    first.run(f"cd {SETUP_DIR} && {load}", timeout=TIMEOUT)
+    password = re.search(r"^password (.*)$", first.read("/etc/redis-ha/auth"), re.M)[1]
+    for node in lab.nodes:
+        node.run(f"cd {SETUP_DIR} && {remove} && ! grep -r {password} .")
+    return SetupResult(address, password, output)
+
+
+def extend_setup(lab, command):
+    """Runs another setup command in a cluster made by run_setup(), and carries out any printed steps."""
+    first = lab.node("n1")
+    first.run(["mkdir", "-p", SETUP_DIR])  # It is lost when the node reboots.
+    first.run(["rm", "-rf", f"{SETUP_DIR}/files"])
+    _, output = _run_with_lab_addresses(first, command)
+    for command in STEP_COMMAND.findall(output):
+        if "install.sh" in command:
+            _install(lab, first, command)
+        else:
+            first.run(f"cd {SETUP_DIR} && {command}", timeout=TIMEOUT)
+
+
+def run_with_fake_ssh(lab, name, command):
+    """Runs a command that calls `ssh`.
+
+    The nodes have no sshd, so a stub records each remote command, which is then run on its node.
+    """
+    node = lab.node(name)
+    node.write(f"{SSH}/ssh", f'#!/bin/sh\nto={SSH}/to-$1; shift\necho "$*" >$to; base64 >>$to\n', 0o755)
+    node.run(f"PATH={SSH}:$PATH; {command}")
+    for to in node.output(f"cd {SSH} && ls to-*").split():
+        remote_command, stdin = node.read(f"{SSH}/{to}").split("\n", 1)
+        lab.node(to.removeprefix("to-")).run(f"base64 -d | {remote_command}", input=stdin)
+    node.run(f"rm -r {SSH}")
+
+
+def read_only_vip(node):
+    return re.sub(r"\d+$", "101", node.address)
+
+
+def _run_with_lab_addresses(first, command):
+    """Runs a command with the documented addresses replaced. Returns the virtual IP and standard
+    error.
+    """
+    address = re.sub(r"\d+$", "100", first.address)
+    command = command.replace(DOCUMENTED_READ_ONLY_VIP, f"{read_only_vip(first)}/24")
+    return address, first.run(f"cd {SETUP_DIR} && {command.replace(DOCUMENTED_VIP, f'{address}/24')}").stderr
+
+
+def _install(lab, first, command):
+    files = {name: first.read(f"{SETUP_DIR}/files/{name}") for name in first.output(["ls", f"{SETUP_DIR}/files"]).split()}
+    for node in lab.nodes:
+        for name, text in files.items():
+            node.write(f"{SETUP_DIR}/files/{name}", text, 0o600)
+        node.run(f"cd {SETUP_DIR} && {command}")

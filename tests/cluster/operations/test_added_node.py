@@ -1,0 +1,132 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Replicas find a primary that was added to the cluster later, or whose port or address has changed.
+
+        n1 --- n2 --- n3 - - - n4, added as described in docs/how-to/nodes.md
+"""
+
+import json
+import re
+
+import pytest
+
+from cluster.conftest import undeployed_cluster
+from cluster.helpers.setup_steps import run_setup, run_with_fake_ssh
+from cluster.deployment.test_tutorial import (COMMAND_TIMEOUT, PROMPT_INPUT, apply_debian_defaults, install_cluster_stack,
+                                   on_all_nodes, run_documented)
+from documents import commands
+
+CONF = "/etc/redis/redis.conf"
+
+
+class ExtendedCluster:
+    """The cluster of the tutorial, extended by a fourth node."""
+
+    def __init__(self, lab):
+        self.lab, self.n1 = lab, lab.node("n1")
+        on_all_nodes(lab, apply_debian_defaults)
+        on_all_nodes(lab, install_cluster_stack)
+        for command in commands("docs/tutorial.md", "3. Create the cluster"):
+            run_documented(self.n1, command)
+        lab.wait_online(["n1", "n2", "n3"])
+        self.password = run_setup(lab, commands("docs/tutorial.md", "4. Configure Redis")[0]).password
+        self.wait_replicas(2)
+        self._add_node(lab.node("n4"))
+        self.wait_replicas(3)
+
+    def _add_node(self, node):
+        *copy_files, bind, add_server, reload, auth, add = (
+            command.replace("192.0.2.14", node.address) for command in commands("docs/how-to/nodes.md", "Add a node"))
+        # run_setup() installed these on every machine of the lab, but a new node would not have them.
+        node.run(f"rm -r /etc/redis-ha {CONF} /etc/haproxy/haproxy.cfg")
+        for command in copy_files:
+            run_with_fake_ssh(self.lab, "n1", command)
+        node.run(bind)
+        for each in self.lab.nodes:
+            each.run(add_server)
+        self.n1.run(reload)
+        self.n1.run(auth, input=PROMPT_INPUT["passwd hacluster"], timeout=COMMAND_TIMEOUT)
+        run_documented(self.n1, add)
+        self.n1.run(["pcs", "stonith", "update", "fence-lab", "pcmk_host_list=n1 n2 n3 n4"])
+
+    def wait_replicas(self, count):
+        """Ignores the overall state, because haproxy.cfg is not updated when the port of a server changes."""
+        def connected():
+            return json.loads(self.n1.run("redis-ha --json", check=False).stdout)["replicas_linked"]
+        self.lab.wait(lambda: connected() == count, 90, f"{count} replicas are connected")
+
+    def redis(self, host, *args, port=6379):
+        return self.lab.client.output(["timeout", "10", "redis-cli", "-h", host, "-p", str(port), *args],
+                                      env={"REDISCLI_AUTH": self.password}, timeout=30)
+
+    def switch_over(self, name, host, port=6379):
+        """The command succeeds once one replica is connected. This then waits for the others."""
+        result = self.n1.run(["redis-ha", "switchover", name], timeout=COMMAND_TIMEOUT)
+        assert "Done." in result.stdout, result
+        assert int(re.search(r"connected_slaves:(\d)", self.redis(host, "INFO", "replication", port=port))[1]) >= 1
+        self.wait_replicas(3)
+
+    def edit_config(self, name, sed_script):
+        """Edits redis.conf on a node while its server is stopped."""
+        self.n1.run(["pcs", "node", "standby", name, "--wait=60"], timeout=COMMAND_TIMEOUT)
+        self.lab.node(name).run(["sed", "-i", sed_script, CONF])
+        self.n1.run(["pcs", "node", "unstandby", name, "--wait=60"], timeout=COMMAND_TIMEOUT)
+        self.wait_replicas(3)
+
+
+@pytest.fixture(scope="module")
+def extended(pytestconfig):
+    with undeployed_cluster(pytestconfig, "extended", nodes=4, bare=True) as cluster:
+        yield ExtendedCluster(cluster.lab)
+
+
+def test_added_node_becomes_primary_and_its_loss_keeps_confirmed_writes(extended):
+    def new_primary():
+        match = re.search(r"Clients can write.* Primary: (n[123])", extended.n1.run("redis-ha", check=False).stdout)
+        return match and match[1]
+
+    n4 = extended.lab.node("n4")
+    extended.switch_over("n4", n4.address)
+    for number in range(50):
+        assert extended.redis(n4.address, "SET", f"key{number}", "kept") == "OK"
+    assert int(extended.redis(n4.address, "WAIT", "1", "5000")) >= 1
+    n4.power_off()
+    successor = extended.lab.wait(new_primary, 90, "another node is the primary")
+    assert extended.redis(extended.lab.node(successor).address, "DBSIZE") == "50"
+    if not n4.is_on:  # Fencing may have powered it on already.
+        n4.power_on()
+    extended.wait_replicas(3)
+
+
+def test_switchover_fails_if_no_replica_can_connect(extended):
+    """The replicas keep their links to the old primary, but cannot authenticate to the new one."""
+    target, others = "n4", ["n1", "n2", "n3"]
+    if "Primary: n4" in extended.n1.output("redis-ha"):
+        target, others = "n1", ["n2", "n3", "n4"]
+
+    def set_masterauth(password):
+        for name in others:
+            extended.redis(extended.lab.node(name).address, "CONFIG", "SET", "masterauth", password)
+
+    set_masterauth("wrong")
+    result = extended.n1.run(["redis-ha", "switchover", target], check=False, timeout=COMMAND_TIMEOUT)
+    assert result.returncode == 2 and "no replica is connected to it" in " ".join(result.stderr.split()), result
+    assert "Done." not in result.stdout, result
+    set_masterauth(extended.password)
+    extended.wait_replicas(3)
+
+
+def test_replicas_connect_to_a_primary_on_another_port(extended):
+    extended.edit_config("n2", "s/^port .*/port 6390/")
+    extended.switch_over("n2", extended.lab.node("n2").address, port=6390)
+
+
+def test_replicas_reconnect_when_the_address_attribute_changes(extended):
+    """The primary already listens on the new address, so it is not restarted."""
+    n3, address = extended.lab.node("n3"), re.sub(r"\d+$", "33", extended.n1.address)
+    n3.run(["ip", "address", "add", f"{address}/24", "dev", "eth0"])
+    extended.edit_config("n3", f"s/^bind .*/& -{address}/")
+    extended.switch_over("n3", n3.address)
+    extended.n1.run(["crm_attribute", "--node", "n3", "--name", "redis-address", "--update", address])
+    extended.lab.wait(lambda: f"master_host:{address}" in extended.redis(extended.n1.address, "INFO", "replication"),
+                      120, "n1 replicates from the new address")
+    extended.wait_replicas(3)

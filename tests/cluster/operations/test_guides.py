@@ -1,0 +1,145 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Runs the commands of the README, the end of the tutorial and several how-to guides.
+
+All tests share the cluster that the tutorial creates, and leave it healthy.
+"""
+
+import re
+
+import pytest
+
+from cluster.helpers.setup_cluster import tutorial_cluster
+from documents import commands
+
+TUTORIAL = "docs/tutorial.md"
+FLUSHALL = "docs/how-to/flushall.md"
+MAINTENANCE = "docs/how-to/maintenance-mode.md"
+SIZING = "docs/how-to/sizing.md"
+DOCUMENTED_ADDRESS = "192.0.2.10"
+BACKUPS = "/var/backups/redis"
+KEYS = 200
+
+
+@pytest.fixture(scope="module")
+def tutorial(pytestconfig):
+    with tutorial_cluster(pytestconfig, "guides") as cluster:
+        yield cluster
+
+
+def run(tutorial, *lines, node="n1"):
+    """Runs documented commands in one shell with the lab's virtual IP, and returns their output."""
+    script = "\n".join(["set -e", *lines]).replace(DOCUMENTED_ADDRESS, tutorial.address)
+    return tutorial.shell(node, script).stdout
+
+
+def confirmed(restore_command):
+    """Adds the confirmation that `redis-ha restore` asks for."""
+    return f"echo restore | {restore_command}"
+
+
+def wait_until_ok(tutorial):
+    tutorial.wait(lambda: tutorial.status()["state"] == "ok", 180, "redis-ha reports OK", every=0.5)
+
+
+def accepts_writes(tutorial, node):
+    """Returns true if the server acknowledges a write. A paused primary does not reply at all."""
+    command = f"timeout 2 redis-cli -h {tutorial.node(node).address} SET probe 1"
+    return tutorial.shell(node, command, check=False).stdout == "OK\n"
+
+
+def test_readme_setup_and_first_write(tutorial):
+    setup, *first_write = commands("README.md", "Set up a cluster")
+    assert [setup] == commands(TUTORIAL, "4. Configure Redis")
+    wait_until_ok(tutorial)
+    reply, status, *_ = run(tutorial, "unset REDISCLI_AUTH", *first_write).splitlines()
+    assert reply == "OK"
+    assert status.startswith("OK ")
+
+
+def test_tutorial_key_survives_a_failover(tutorial):
+    tutorial.redis(None, "DEL", "greeting")
+    output = run(tutorial, "unset REDISCLI_AUTH", *commands(TUTORIAL, "5. Write a key"))
+    assert output.split() == ["OK", "hello"]
+    tutorial.wait(lambda: all(tutorial.redis(name, "GET", "greeting") == "hello" for name in tutorial.names),
+                  60, "the key is replicated")
+
+    previous = tutorial.wait_healthy()
+    run(tutorial, *commands(TUTORIAL, "7. Trigger a failover"), node=previous)
+    tutorial.wait(lambda: tutorial.status()["primary"] not in (None, previous), 60, "a replica is promoted")
+    primary = tutorial.wait_healthy()
+
+    value, *history = run(tutorial, *commands(TUTORIAL, "8. Verify the result")).splitlines()
+    assert value == "hello"
+    assert any(previous in line and primary in line for line in history)
+
+
+def test_sizing_commands(tutorial):
+    tutorial.wait_healthy()
+    memory = run(tutorial, *commands(SIZING, "Memory"))
+    assert re.findall(r"^(\w+)_human:", memory, re.M) == ["used_memory", "used_memory_peak", "maxmemory"]
+
+    offsets = run(tutorial, *commands(SIZING, "Replication backlog"))
+    first, second = map(int, re.findall(r"^master_repl_offset:(\d+)", offsets, re.M))
+    assert second >= first
+
+    run(tutorial, *commands(SIZING, "Stop timeout"))
+    assert 'timeout="300s"' in run(tutorial, """cibadmin -Q --xpath '//primitive[@id="redis"]//op[@name="stop"]'""")
+
+
+def test_flushall_recovery_from_a_backup(tutorial):
+    tutorial.wait_healthy()
+    tutorial.write("backed-up", KEYS)
+    run(tutorial, f"redis-ha backup {BACKUPS} --keep 1")
+    tutorial.redis(None, "FLUSHALL")
+    tutorial.wait(lambda: all(tutorial.count(name, "") == 0 for name in tutorial.names), 60, "all servers are empty")
+    run(tutorial, f"redis-ha backup {BACKUPS} --keep 1")
+
+    list_backups, restore = commands(FLUSHALL, "Recover from a backup")
+    [good] = [name for name in run(tutorial, list_backups).split() if "-0keys-" not in name]
+    run(tutorial, confirmed(restore.replace("FILE", good)))
+
+    tutorial.wait_healthy()
+    assert [tutorial.count(name, "backed-up") for name in tutorial.names] == [KEYS] * 3
+
+
+def test_flushall_recovery_from_the_append_only_file(tutorial):
+    tutorial.wait_healthy()
+    tutorial.configure("appendonly yes")
+    tutorial.set_everywhere("appendonly", "yes")
+
+    def is_logging(name):
+        info = tutorial.info(name)
+        return info["aof_rewrite_in_progress"] == info["aof_rewrite_scheduled"] == "0"
+
+    tutorial.wait(lambda: all(map(is_logging, tutorial.names)), 60, "the first AOF is written")
+    tutorial.write("logged", KEYS)
+    tutorial.redis(None, "FLUSHALL")
+    tutorial.write("later", 1)
+
+    create, enter, copy, find, truncate, start, count, save, restore = commands(
+        FLUSHALL, "Recover from the append-only file")
+    file, offset, _ = run(tutorial, create, enter, copy, find).splitlines()[-1].split(":")
+    run(tutorial, enter, truncate.replace("OFFSET", offset).replace("FILE", file), start)
+    tutorial.wait(lambda: run(tutorial, enter, count), 60, "the temporary server has loaded the file")
+    run(tutorial, enter, save, confirmed(restore))
+
+    tutorial.wait_healthy()
+    assert [tutorial.count(name, "logged") for name in tutorial.names] == [KEYS] * 3
+    assert tutorial.count(None, "later") == 0
+
+
+def test_maintenance_mode_allows_writes_until_the_cluster_is_stopped(tutorial):
+    primary = tutorial.wait_healthy()
+    servers = tutorial.run_ids()
+    run(tutorial, *commands(MAINTENANCE, "Enter maintenance mode"))
+    tutorial.wait(lambda: "maintenance" in tutorial.shell("n1", "redis-ha", check=False).stdout.lower(),
+                  60, "redis-ha reports maintenance mode", every=0.5)
+    assert accepts_writes(tutorial, primary)
+
+    run(tutorial, "pcs cluster stop --force", node=primary)
+    tutorial.wait(lambda: not accepts_writes(tutorial, primary), 60, "the primary pauses writes")
+
+    run(tutorial, "pcs cluster start --wait", node=primary)
+    run(tutorial, *commands(MAINTENANCE, "Leave maintenance mode"))
+    tutorial.wait(lambda: accepts_writes(tutorial, tutorial.wait_healthy()), 120, "writes resume")
+    assert tutorial.run_ids()[tutorial.wait_healthy()] in servers.values()

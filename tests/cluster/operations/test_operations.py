@@ -1,0 +1,148 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Routine operations on the three-node example, and what crm_mon shows about them.
+
+     client: writers and pollers, in the tests that must not lose writes
+        |
+     virtual IP -> HAProxy -> primary
+        |                 |                 |
+        n1 Redis 100      n2 Redis 150      n3 Redis 200     (replica-priority)
+        +-- corosync, Pacemaker, Sentinel, HAProxy on each --+-- fence_lab
+"""
+
+import hashlib
+import re
+import time
+
+from documents import commands
+
+from cluster.helpers.example import WATCH_LOG
+from cluster.helpers.setup_steps import run_with_fake_ssh
+
+NODES = ("n1", "n2", "n3")
+PASSWORD_GUIDE = "docs/how-to/passwords.md"
+NEW_AUTH_FILE = "/etc/redis-ha/auth.new"
+# Contains the characters that are special to the shell, redis.conf and haproxy.cfg.
+NEW_PASSWORD = r"Ab/cd+ef==  &$HOME 'it' `id` \x41 %[x] #" + ' "so'
+
+
+def test_data_survives_disable_and_enable(cluster):
+    cluster.wait_healthy()
+    cluster.via_vip("SET", "kept", "across a full stop")
+
+    cluster.pcs("resource", "disable", "redis-clone")
+    cluster.wait(lambda: cluster.roles() == {}, 60, "Redis is stopped on all nodes")
+    assert [name for name in NODES if cluster.processes(name, "redis-server")] == []
+
+    cluster.pcs("resource", "enable", "redis-clone")
+    cluster.wait_healthy()
+    assert cluster.via_vip("GET", "kept") == "across a full stop"
+
+
+def test_down_after_is_reloaded_without_a_restart(cluster):
+    def processes():
+        return cluster.server_processes(), [cluster.processes(name, "redis-watch") for name in NODES]
+
+    def reload_counts(milliseconds):
+        return [cluster.node(name).read(WATCH_LOG).count(f"down_after is {milliseconds} ms") for name in NODES]
+
+    cluster.wait_healthy()
+    before = processes()
+    for parameter, milliseconds in (("1234", 1234), ("", 2000)):
+        counts = reload_counts(milliseconds)
+        cluster.pcs("resource", "update", "redis", f"down_after={parameter}")
+        cluster.wait(lambda: all(new > old for new, old in zip(reload_counts(milliseconds), counts)), 30,
+                     f"every redis-watch uses {milliseconds} ms")
+
+    cluster.settle()
+    assert processes() == before
+    assert cluster.persistent_failures() == []
+
+
+def test_crm_mon_shows_a_disconnected_replica(cluster):
+    primary = cluster.wait_healthy()
+    blocked, connected = [name for name in NODES if name != primary]
+    cluster.node(blocked).drop(cluster.redis_port)
+
+    cluster.wait_attributes("redis-status", {blocked: "disconnected", connected: "replica", primary: "primary"})
+    reason = cluster.wait(lambda: cluster.exit_reason(blocked, "monitor"), 30, f"crm_mon lists {blocked}")
+    assert f"{cluster.node(primary).address}:6379" in reason
+    assert cluster.example.password not in reason
+
+    cluster.lab.clear()
+    cluster.wait_attributes("redis-status", {blocked: "replica", connected: "replica", primary: "primary"})
+    cluster.cleanup()  # Pacemaker keeps the degraded result until it is cleaned up.
+    cluster.settle()
+    assert cluster.persistent_failures() == []
+
+
+def test_switchover_does_not_wait_for_a_stalled_pacemaker(cluster):
+    """A busy node reports the result of a demotion late.
+
+    Pacemaker also delays the promotion when it first restarts a previous primary whose monitor failed recently.
+    """
+    primary = cluster.wait_healthy()
+    designated_controller = cluster.node(primary).output(["crmadmin", "-D"]).split()[-1]
+    if primary == designated_controller:
+        primary = cluster.move_primary_to(cluster.replicas()[0])
+    target = cluster.replicas()[0]
+
+    [controld] = cluster.processes(primary, "pacemaker-controld")
+    # BLPOP returns at the demotion, which disconnects all clients.
+    script = f"redis-cli -h {cluster.node(primary).address} BLPOP nothing 0; kill -STOP {controld}"
+    trigger = cluster.node(primary).popen(["sh", "-c", script], env={"REDISCLI_AUTH": cluster.example.password})
+    cluster.wait(lambda: int(cluster.info(primary, "clients")["blocked_clients"]) > 0, 10, "the client is blocked")
+    try:
+        cluster.node(target).run(["redis-ha", "switchover", target])
+        assert cluster.info(target)["role"] == "master"
+        assert cluster.via_vip_retrying("SET", "written", "while Pacemaker is stalled") == "OK"
+        assert trigger.wait(10) == 0
+        assert cluster.promoted() != target
+    finally:
+        cluster.node(primary).run(["kill", "-CONT", str(controld)])
+    assert cluster.wait_healthy() == target
+
+
+def run_guide_step(cluster, names, heading, which=slice(None)):
+    """Runs the commands under a heading of the password guide on some nodes, and returns their output."""
+    prologue = commands(PASSWORD_GUIDE, "Prepare the shell")
+    script = "\n".join(["set -eu", *prologue, *commands(PASSWORD_GUIDE, heading)[which]])
+    return "".join(cluster.node(name).run(script, timeout=300).stdout for name in names)
+
+
+def add_new_password(cluster):
+    """Follows the password guide up to the point where both passwords are valid."""
+    run_guide_step(cluster, ["n1"], "1. Generate a new password", which=slice(2))
+    auth = re.sub("(?m)^password .*", lambda _: f"password {NEW_PASSWORD}", cluster.node("n1").read(NEW_AUTH_FILE))
+    cluster.node("n1").write(NEW_AUTH_FILE, auth, 0o600)
+    run_with_fake_ssh(cluster.lab, "n1", commands(PASSWORD_GUIDE, "1. Generate a new password")[-1])
+    assert run_guide_step(cluster, ["n1"], "2. Add it to every server").split() == ["OK"] * 6
+
+    # CONFIG REWRITE leaves such a line, which overrides `requirepass`.
+    user_line = f"user default on #{hashlib.sha256(cluster.example.password.encode()).hexdigest()} ~* &* +@all"
+    for name in NODES:
+        cluster.node(name).run(f"echo '{user_line}' >>/etc/redis/redis.conf")
+    run_guide_step(cluster, NODES, "3. Update the files")
+    run_guide_step(cluster, ["n1"], "4. Reload HAProxy")
+
+
+def test_password_rotation_loses_no_write_and_survives_restarts(cluster, observed):
+    primary = cluster.wait_healthy()
+    before = cluster.server_processes()
+    add_new_password(cluster)
+    observed.wait_writes_after(time.monotonic(), 30)
+    verdict = observed.finish()  # The observer reads its keys back with the old password.
+    assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
+
+    cluster.example.change_password(NEW_PASSWORD)
+    assert run_guide_step(cluster, ["n1"], "6. Remove the old password").split() == ["OK"] * 3
+    assert cluster.wait_healthy() == primary
+    servers = {(node, program): pids for (node, program), pids in before.items() if program != "haproxy"}
+    assert servers.items() <= cluster.server_processes().items(), "a server was restarted"
+
+    cluster.kill_redis(cluster.replicas()[0])
+    cluster.wait_healthy()
+    cluster.kill_redis(primary)
+    new = cluster.wait_promoted_elsewhere(primary)
+    cluster.wait_healthy()
+    cluster.wait_sentinels_report(new)
+    cluster.wait_attributes("sentinel-status", dict.fromkeys(NODES, "ok"), 60)

@@ -1,0 +1,41 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The helper daemons set node attributes with attrd_updater if their own connection to attrd fails."""
+
+import base64
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from cluster.conftest import new_lab
+from cluster.pacemaker.test_layouts import Layout, write_confirmed
+
+LIBRARY = "/usr/lib/broken_attrd_ipc.so"
+
+
+def break_ipc(lab, function, directory):
+    built = directory / "library.so"
+    subprocess.run(["cc", "-shared", "-fPIC", "-D_GNU_SOURCE", f'-DBROKEN="{function}"', "-o", built,
+                    Path(__file__).with_name("broken_attrd_ipc.c"), "-ldl"], check=True, timeout=120)
+    for node in lab.nodes:
+        node.run(f"base64 -d >{LIBRARY}", input=base64.encodebytes(built.read_bytes()).decode())
+        node.write("/etc/ld.so.preload", f"{LIBRARY}\n", 0o644)
+
+
+def status_of(lab, name):
+    return lab.node(name).run(["attrd_updater", "--query", "--name", "redis-status"], check=False).stdout
+
+
+@pytest.mark.parametrize("function", ["crm_ipc_connect", "crm_ipc_send"])
+def test_scores_and_statuses_reach_pacemaker_without_the_private_ipc(pytestconfig, tmp_path, function):
+    with new_lab(pytestconfig, "attrd") as lab:
+        break_ipc(lab, function, tmp_path)
+        layout = Layout(lab, 3)
+        old = write_confirmed(lab, layout, "kept")
+        lab.node(old).run("kill -KILL $(pidof redis-server)")
+        new = lab.wait(lambda: (name := layout.writable()) != old and name, 60, "another server accepts writes")
+        lab.wait(lambda: 'value="primary"' in status_of(lab, new), 30, "its status is published")
+        assert "using attrd_updater" in lab.node(new).read("/run/redis-ha/redis/redis/watch.log")
+
+        lab.node(new).run("attrd_updater --name redis-status --delete")
+        lab.wait(lambda: 'value="primary"' in status_of(lab, new), 30, "a lost attribute is written again")

@@ -1,0 +1,129 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The rules in crm-examples/rules are added to the example with pcs and with crmsh, and must react to the attributes.
+
+        n1 Sentinel                n2 Sentinel            n3 Sentinel
+           no-quorum                  ok                     ok
+        primary ---- the role moves to one of these, the read-only virtual IP to the other
+"""
+
+import re
+import time
+
+import pytest
+
+from cluster.helpers.example import REDIS, SENTINEL
+from documents import TOP, commands, inline_command
+
+DIRECTORY = TOP / "crm-examples" / "rules"
+GUIDE = "crm-examples/rules/README.md"
+FILES = ("rules.pcs.sh", "rules.crm")
+COPY = "/tmp/rules"
+TIMEOUT_S = 300.0
+EXAMPLE_IP = "192.0.2.20"
+CONSTRAINT_IDS = {"pcs": "location-redis-clone", "crmsh": "promoted-where-sentinel-is-well"}
+
+
+def deploy(cluster, tool, address):
+    first = cluster.node("n1")
+    for name in FILES:
+        text = (DIRECTORY / name).read_text()
+        assert text.count(EXAMPLE_IP) == 1
+        first.write(f"{COPY}/{name}", text.replace(EXAMPLE_IP, address))
+    steps = {"pcs": commands(GUIDE, "Deploy"),
+             "crmsh": [inline_command(GUIDE, "crm configure load update rules.crm")]}
+    for command in steps[tool]:
+        first.run(f"cd {COPY} && {command}", timeout=TIMEOUT_S)
+
+
+@pytest.fixture(params=["pcs", "crmsh"])
+def with_rules(cluster, request):
+    """Provides the cluster with the rules and the read-only virtual IP, deployed with each tool in turn."""
+    cluster.wait_healthy()
+    cluster.cleanup()
+    cluster.settle()
+    cluster.read_ip = re.sub(r"\d+$", "101", cluster.example.vip)
+    try:
+        deploy(cluster, request.param, cluster.read_ip)
+        wait_read_ip_on_replica(cluster)
+        # A Sentinel that has stalled stays in TILT mode for 30 s, and its node gets no score until then.
+        cluster.wait_attributes("sentinel-status", dict.fromkeys(cluster.roles(), "ok"), 60)
+        yield cluster
+    finally:
+        cluster.lab.clear()
+        for arguments in (["resource", "clear", "redis-clone"], ["resource", "delete", "read-ip", "--force"],
+                          ["constraint", "delete", CONSTRAINT_IDS[request.param]]):
+            cluster.node("n1").run(["pcs", *arguments], check=False, timeout=TIMEOUT_S)
+        cluster.wait_healthy()
+
+
+def read_ip_node(cluster):
+    node = cluster.crm_mon().find("resources/resource[@id='read-ip'][@active='true']/node")
+    return None if node is None else node.get("name")
+
+
+def wait_read_ip_on_replica(cluster):
+    """Returns the node of the read-only virtual IP, once a client reaches that node's replica through it."""
+    def serving_replica():
+        name = read_ip_node(cluster)
+        if name is None or not cluster.is_linked(name, cluster.promoted()):
+            return None
+        info = cluster._cli(cluster.read_ip, REDIS, ("INFO", "server"))
+        return name if cluster.run_id(name) in info else None
+    return cluster.wait(serving_replica, 60, "the read-only virtual IP runs on a connected replica")
+
+
+def failed_role_changes(cluster):
+    """Returns failed promotions and demotions. They occur if Pacemaker and redis-watch choose different nodes."""
+    return [failure for failure in cluster.failures() if "mote_" in failure[1]]
+
+
+def isolate_sentinels(cluster, *names):
+    """Blocks all traffic to and from the Sentinels of these nodes."""
+    for name in names:
+        cluster.node(name).drop(SENTINEL)
+
+
+def test_the_role_leaves_a_sentinel_without_quorum_and_stays_where_none_has_one(with_rules):
+    old = with_rules.wait_healthy()
+    with with_rules.observer() as observer:
+        observer.wait_writes_after(0, 30)
+        isolate_sentinels(with_rules, old)
+        with_rules.wait_promoted_elsewhere(old, 60)
+        with_rules.wait_attributes("sentinel-status", dict.fromkeys(with_rules.roles(), "ok") | {old: "no-quorum"}, 60)
+        with_rules.settle()
+        new = with_rules.wait_healthy()
+        assert new != old
+        with_rules.lab.clear()
+        with_rules.wait_attributes("sentinel-status", dict.fromkeys(with_rules.roles(), "ok"), 60)
+        with_rules.settle()
+        assert with_rules.wait_healthy() == new, "the role must not move back"
+
+        isolate_sentinels(with_rules, *with_rules.roles())
+        with_rules.wait_attributes("sentinel-status", dict.fromkeys(with_rules.roles(), "no-quorum"), 60)
+        with_rules.settle()
+        with_rules.wait_healthy()
+        observer.wait_writes_after(time.monotonic(), 30)
+        verdict = observer.finish()
+    assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
+    assert failed_role_changes(with_rules) == []
+
+
+def test_the_read_only_virtual_ip_runs_only_on_replicas(with_rules):
+    primary = with_rules.wait_healthy()
+    first = wait_read_ip_on_replica(with_rules)
+    (second,) = {*with_rules.roles()} - {primary, first}
+
+    with_rules.pcs("resource", "ban", "redis-clone", first)
+    with_rules.wait(lambda: read_ip_node(with_rules) == second, 60, f"the address has moved to {second}")
+    wait_read_ip_on_replica(with_rules)
+
+    with_rules.pcs("resource", "ban", "redis-clone", second)
+    with_rules.wait(lambda: read_ip_node(with_rules) is None, 60, "the address is stopped for lack of a replica")
+    with_rules.wait(lambda: with_rules.via_vip("SET", "probe:no-replicas", "1") == "OK", 30,
+                    "the primary accepts writes")
+
+    with_rules.pcs("resource", "clear", "redis-clone")
+    with_rules.wait_healthy()
+    holder = wait_read_ip_on_replica(with_rules)
+    with_rules.move_primary_to(holder)
+    assert wait_read_ip_on_replica(with_rules) != holder

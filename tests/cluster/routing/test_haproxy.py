@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""HAProxy and the virtual IP from the point of view of many clients.
+
+The load generator has three kinds of clients. Visitors open a new connection for each write,
+guests keep one connection open, and a reader uses the port for replicas.
+"""
+
+import pytest
+
+from cluster.helpers.example import HAPROXY_LOG, WRITES
+from cluster.routing.test_client_disconnect import PassiveClients
+from cluster.routing.test_endpoint_probe import wait_all_probes_succeeded
+
+NODES = ("n1", "n2", "n3")
+PERSISTENT_CLIENTS = 20
+
+
+@pytest.fixture
+def relaxed_checks(cluster):
+    with cluster.relaxed_haproxy_checks():
+        yield
+
+
+def test_pending_replies_arrive_when_the_virtual_ip_moves(cluster, relaxed_checks, report_figure):
+    """The virtual IP is moved manually, and then by a standby of its node. The primary does not change."""
+    primary = cluster.wait_healthy()
+    first, second = [name for name in NODES if name != primary]
+    cluster.move_vip_to(first)
+    with cluster.visits(guests=PERSISTENT_CLIENTS) as clients:
+        clients.wait_served()
+        cluster.move_vip_to(second)
+        clients.wait_served()
+        cluster.pcs("node", "standby", second)
+        cluster.wait(lambda: cluster.vip_node() not in (None, second), 60, f"the virtual IP has left {second}")
+        clients.wait_served()
+        report = clients.finish()
+    cluster.pcs("node", "unstandby", second)
+    report_figure(f"two planned moves of the virtual IP, {PERSISTENT_CLIENTS} persistent connections:"
+                  f" {report['guests']}; new connections: {report['visitors']}")
+    # Without `transparent` in haproxy.cfg, one connection in twenty loses a reply at each move.
+    assert report["guests"].get("lost", 0) <= 1
+    assert cluster.wait_healthy() == primary
+
+
+def test_idle_clients_are_disconnected_when_the_virtual_ip_moves(cluster):
+    """Neither the primary nor the HAProxy that the clients are connected to stops."""
+    cluster.wait_healthy()
+    old = cluster.vip_node()
+    wait_all_probes_succeeded(cluster)
+    clients = PassiveClients(cluster.lab, cluster.example.vip, cluster.example.password, WRITES)
+    cluster.move_vip_to(next(name for name in NODES if name != old))
+    cluster.wait(lambda: not clients.still_connected(), 10, "all clients are disconnected")
+
+
+def test_client_gets_the_reply_of_a_long_script(cluster):
+    primary = cluster.wait_healthy()
+    # The script takes 5 to 6 s on any machine. It writes first, because Sentinel kills a script that has not.
+    script = ("redis.call('SET', 'written', 1) local last = redis.call('TIME')[1] + 5"
+              " repeat for i = 1, 1e6 do end until tonumber(redis.call('TIME')[1]) > last return 'done'")
+    vip_node, before = cluster.vip_node(), cluster.log_lines_by_node(HAPROXY_LOG, "haproxy-status=degraded")
+    assert cluster.via_vip("EVAL", script, 0) == "done"
+    assert (cluster.wait_healthy(), cluster.vip_node()) == (primary, vip_node)
+    assert cluster.log_lines_by_node(HAPROXY_LOG, "haproxy-status=degraded") == before, "the virtual IP could move"
+
+
+def test_replica_without_a_link_gets_no_more_reads(cluster, report_figure):
+    """The reader uses the HAProxy on the replica's node, which still reaches it. Writers use another HAProxy."""
+    primary = cluster.wait_healthy()
+    replica = next(name for name in NODES if name != primary)
+    with cluster.visits(writes=cluster.node(primary).address, reads=cluster.node(replica).address) as clients:
+        clients.wait_served()
+        cluster.node(replica).drop(cluster.redis_port)
+        cluster.wait(lambda: clients.report()["reader"].get("cut", 0) > 0, 60, "the reader is disconnected")
+        cluster.lab.clear()
+        clients.wait_served()
+        report = clients.finish()
+    report_figure(f"stalest read from a replica without a link: {report['oldest_read_s']:.1f} s (documented: 6 s)")
+    cluster.wait_healthy()
+
+
+def test_reads_go_to_replicas(cluster):
+    primary = cluster.wait_healthy()
+    cluster.via_vip("SET", "read-me", "here")
+
+    replicas = {cluster.run_id(name) for name in NODES if name != primary}
+    # Each query opens a new connection, so that HAProxy selects every usable server in turn.
+    cluster.wait(lambda: {cluster.run_id_behind(cluster.reads_port) for _ in range(12)} == replicas, 60,
+                 "HAProxy sends reads to both replicas and to no other server")

@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""haproxy-watch routes writes to the primary even if the health checks in haproxy.cfg are inadequate.
+
+It learns of each promotion through the CPG group. In one configuration the checks would find a new
+primary only after an hour. In the other, they accept any Redis server as the primary.
+"""
+
+import time
+
+import pytest
+
+from cluster.helpers.example import READS, REDIS, WRITES
+from cluster.routing.test_endpoint_probe import wait_status_contains
+
+NODES = ("n1", "n2", "n3")
+
+SLOW_CHECKS = """global
+    stats socket /run/haproxy/admin.sock mode 600 level admin
+    user haproxy
+    group haproxy
+    set-var proc.password str(password),map(/etc/redis-ha/auth)
+    # Without this, the first checks would be spread over an hour too.
+    max-spread-checks 1
+defaults
+    mode tcp
+    timeout connect 5s
+    timeout client 1h
+    timeout server 1h
+    option tcp-check
+    tcp-check connect
+    tcp-check send-lf "*2\\r\\n\\$4\\r\\nAUTH\\r\\n\\$%[var(proc.password),length]\\r\\n%[var(proc.password)]\\r\\n"
+    tcp-check send INFO\\ replication\\r\\n
+    # Without this, HAProxy would wait for more data until `inter` has passed.
+    tcp-check send QUIT\\r\\n
+    tcp-check expect string role:master
+listen writes
+    bind :{writes}
+{servers}
+listen reads
+    bind :{reads}
+    tcp-check connect
+    tcp-check send-lf "*2\\r\\n\\$4\\r\\nAUTH\\r\\n\\$%[var(proc.password),length]\\r\\n%[var(proc.password)]\\r\\n"
+    tcp-check send INFO\\ replication\\r\\n
+    tcp-check send QUIT\\r\\n
+    tcp-check expect string role:slave
+{servers}
+backend primary-in-sight
+{servers}
+"""
+
+
+@pytest.fixture
+def slow_checks(cluster):
+    """Loads SLOW_CHECKS, and waits for the only checks that will run. n3 is listed by its host name."""
+    hosts = {name: cluster.node(name).address for name in NODES} | {"n3": "n3"}
+    servers = "\n".join(f"    server {name} {host}:{REDIS} check inter 1h" for name, host in hosts.items())
+    primary = cluster.wait_healthy()
+    with cluster.haproxy_config(SLOW_CHECKS.format(writes=WRITES, reads=READS, servers=servers), "slow-checks"):
+        wait_usable(cluster, "writes", {primary})
+        wait_usable(cluster, "reads", {*NODES} - {primary})
+        yield
+
+
+def wait_usable(cluster, backend, names):
+    cluster.wait(lambda: all(cluster.usable_servers(node, backend) == names for node in NODES), 30,
+                 f"the backend {backend} of every HAProxy uses {names}")
+
+
+def test_writes_move_to_the_new_primary_before_the_next_health_check(cluster, slow_checks, observed):
+    """A failover and a switchover each promote a server that HAProxy last saw as a replica. Reads do not move."""
+    old = cluster.wait_healthy()
+    readers = {*NODES} - {old}
+    cluster.kill_redis(old)
+    new = cluster.wait_promoted_elsewhere(old)
+    wait_usable(cluster, "writes", {new})
+    rerouted = time.monotonic()
+    observed.wait_writes_after(rerouted, 60)
+    assert [event for event in observed.events if event["t"] > rerouted and "READONLY" in event.get("why", "")] == []
+
+    cluster.move_primary_to(old)
+    wait_usable(cluster, "writes", {old})
+    wait_usable(cluster, "reads", readers)
+
+
+# These checks only connect. `option redis-check`, which expects a PONG, has the same flaw.
+TCP_CHECKS = """global
+    stats socket /run/haproxy/admin.sock mode 600 level admin
+defaults
+    mode tcp
+    timeout connect 1s
+    timeout client 1h
+    timeout server 1h
+listen writes
+    bind :{writes}
+{servers}
+backend primary-in-sight
+{servers}
+"""
+
+
+def test_health_check_that_accepts_replicas_is_reported(cluster):
+    """`status` and `check` print the command that lets the cluster route the backend to the primary."""
+    servers = "\n".join(f"    server {name} {cluster.node(name).address}:{REDIS} check" for name in NODES)
+    remedy = "pcs resource update haproxy backend=writes"
+    old, node = cluster.wait_healthy(), cluster.node("n1")
+
+    def new_target():
+        usable = cluster.usable_servers("n1", "writes")
+        return usable if len(usable) == 1 and old not in usable else None
+    with cluster.haproxy_config(TCP_CHECKS.format(writes=WRITES, servers=servers), "tcp-checks"):
+        cluster.wait(lambda: node.run("redis-ha check", check=False).stdout.count(remedy) == 3, 60,
+                     "the check of each node prints the remedy")
+        wait_status_contains(cluster, "n1", f"DEGRADED {old} accepts writes, but HAProxy may send them to a replica.",
+                             "Finding haproxy-routes-to-replicas", remedy)
+        node.run(remedy)
+        wait_usable(cluster, "writes", {old})
+        node.run("redis-ha switchover")
+        wait_usable(cluster, "writes", cluster.wait(new_target, 60, "HAProxy uses another server"))
+        assert cluster.via_vip("SET", "written", "here") == "OK"
+        assert remedy not in node.run("redis-ha check", check=False).stdout
+        node.run("pcs resource update haproxy backend=primary-in-sight")

@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Converts a running cluster to TLS with the commands of docs/how-to/tls.md, and then operates it.
+
+Redis and Sentinel accept only TLS, and every client presents a certificate. HAProxy forwards the
+encrypted connections unchanged.
+"""
+
+import time
+
+import pytest
+
+from cluster.helpers.backup_kit import assert_round_trip
+from cluster.conftest import undeployed_cluster
+from cluster.helpers.example import REDIS, SENTINEL
+from cluster.helpers.setup_cluster import output_of
+from cluster.helpers.setup_steps import run_with_fake_ssh
+from cluster.helpers.harness import Cluster
+from documents import commands
+
+from cluster.routing.test_endpoint_probe import DROP_ADDRESS, wait_status_contains, wait_all_probes_succeeded
+
+GUIDE = "docs/how-to/tls.md"
+TLS_DIR = "/etc/redis-tls"
+FILES = ("ca.crt", "redis.crt", "redis.crt.key")
+# These commands of step 1 create all certificates, or renew the server's. The last one copies the files.
+MAKE, RENEW = slice(7), slice(3, 7)
+NODES = ("n1", "n2", "n3")
+
+
+class TlsCluster(Cluster):
+    """The example cluster, with TLS for all connections of the tests."""
+
+    def __init__(self, lab, example):
+        super().__init__(lab, example)
+        self.certificates = example.directory / "tls"
+        self.certificates.mkdir()
+
+    def run_section(self, names, title, which=slice(None)):
+        """Runs the commands under a heading of the guide on each of the nodes."""
+        lines = "\n".join(["set -eu", *commands(GUIDE, title)[which]]).replace("192.0.2.10", self.example.vip)
+        for name in names:
+            self.node(name).run(lines, timeout=300, env={"REDISCLI_AUTH": self.example.password})
+
+    def share_certificates(self):
+        """Copies the certificates from n1 to the other nodes and to the client."""
+        run_with_fake_ssh(self.lab, "n1", commands(GUIDE, "1. Create the certificates")[-1])
+        for name in FILES:
+            (self.certificates / name).write_text(self.node("n1").read(f"{TLS_DIR}/{name}"))
+
+    def served_serials(self, name):
+        """Returns the serial numbers of the certificates that Redis and Sentinel on a node present."""
+        node = self.node(name)
+        return [node.run(f"openssl s_client -connect {node.address}:{port} </dev/null 2>&1"
+                         " | openssl x509 -noout -serial", check=False).stdout for port in (REDIS, SENTINEL)]
+
+    def all_serve_serial(self, serial):
+        """Returns whether every Redis and every Sentinel presents that certificate."""
+        return all(self.served_serials(name) == [serial] * 2 for name in NODES)
+
+    def _cli(self, host, port, args, password=True):
+        files = [part for option, name in zip(("--cacert", "--cert", "--key"), FILES)
+                 for part in (option, self.certificates / name)]
+        return super()._cli(host, port, ("--tls", *files, *args), password)
+
+    def observer(self, write_to=None, **options):
+        observer = super().observer(write_to, **options)
+        observer.argv += ["--tls", str(self.certificates)]
+        return observer
+
+
+@pytest.fixture(scope="module")
+def encrypted(pytestconfig):
+    with undeployed_cluster(pytestconfig, "tls") as plain:
+        plain.example.deploy("pcs")
+        plain.wait_healthy()
+        plain.via_vip_retrying("SET", "kept", "from before")
+        cluster = TlsCluster(plain.lab, plain.example)
+        cluster.run_section(["n1"], "1. Create the certificates", which=MAKE)
+        cluster.share_certificates()
+        cluster.run_section(["n1"], "2. Stop Redis and Sentinel")
+        cluster.run_section(NODES, "3. Update the configuration files")
+        cluster.run_section(["n1"], "4. Start the servers")
+        cluster.wait_healthy()
+        yield cluster
+
+
+def wait_converged(cluster, primary):
+    """Waits until all services are healthy, and no Sentinel still lists a peer with its non-TLS port."""
+    cluster.wait_sentinels_report(primary)
+    cluster.wait(lambda: set(cluster.sentinel_master_field("num-other-sentinels").values()) == {"2"}, 60,
+                 "every Sentinel has two peers")
+    cluster.wait_attributes("redis-status", {**dict.fromkeys(NODES, "replica"), primary: "primary"})
+    cluster.wait_attributes("sentinel-status", dict.fromkeys(NODES, "ok"), 60)
+    cluster.wait_attributes("haproxy-status", dict.fromkeys(NODES, "up"), 60)
+
+
+def test_endpoint_probes_use_tls(encrypted):
+    primary, address = encrypted.wait_healthy(), encrypted.example.vip
+    vip_node = encrypted.vip_node()
+    wait_all_probes_succeeded(encrypted)
+    encrypted.node(vip_node).run("nft -f -", input=DROP_ADDRESS.format(address))
+    try:
+        wait_status_contains(encrypted, primary, "DOWN Clients cannot write", f"{address} is unreachable",
+                             "Finding endpoint-unreachable")
+    finally:
+        encrypted.node(vip_node).run("nft delete table ip shut")
+
+
+def test_servers_are_compared_over_tls(encrypted):
+    encrypted.wait(lambda: output_of(encrypted, "n1", "redis-ha --json").count('"differences": 0') == 2, 30,
+                   "both replicas match the primary")
+    assert "Done." in encrypted.node("n1").run("redis-ha sync", timeout=60).stdout
+
+
+def test_failover_switchover_and_certificate_renewal(encrypted):
+    first = encrypted.wait_healthy()
+    assert encrypted.via_vip_retrying("GET", "kept") == "from before"
+    wait_converged(encrypted, first)
+    with encrypted.observer() as observer:
+        observer.wait_writes_after(0, 30)
+        encrypted.kill_redis(first)
+        second = encrypted.wait_promoted_elsewhere(first)
+        encrypted.wait_healthy()
+        wait_converged(encrypted, second)
+
+        third = next(name for name in NODES if name not in (first, second))
+        encrypted.move_primary_to(third)
+        wait_converged(encrypted, third)
+
+        before = encrypted.server_processes()
+        old_serials = encrypted.served_serials("n2")
+        encrypted.run_section(["n1"], "1. Create the certificates", which=RENEW)
+        encrypted.node("n2").write(f"{TLS_DIR}/redis.crt", encrypted.node("n1").read(f"{TLS_DIR}/redis.crt"))
+        encrypted.wait(lambda: "redis.crt.key: key values mismatch" in output_of(encrypted, "n3", "redis-ha check"), 60,
+                       "the certificate without its key is reported")
+        assert encrypted.served_serials("n2") == old_serials
+        encrypted.share_certificates()
+        serial = encrypted.node("n1").run(f"openssl x509 -noout -serial -in {TLS_DIR}/redis.crt").stdout
+        encrypted.wait(lambda: encrypted.all_serve_serial(serial), 60, "all servers present the new certificate")
+        encrypted.wait(lambda: all(set(encrypted.processes(*key)) - set(pids) for key, pids in before.items()
+                                   if key[1] == "haproxy"), 60, "every HAProxy has a new worker")
+        encrypted.cleanup()
+        assert encrypted.wait_healthy() == third
+        wait_converged(encrypted, third)
+        after = encrypted.server_processes()
+        assert all(after[key] == pids for key, pids in before.items() if key[1] == "redis-server")
+        observer.wait_writes_after(time.monotonic(), 60)
+        verdict = observer.finish()
+    assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
+
+
+def test_backup_and_restore_work_over_tls(encrypted):
+    assert_round_trip(encrypted)

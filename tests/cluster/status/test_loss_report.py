@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""What redis-ha reports as lost after a change of the primary, compared with what a client really lost.
+
+     client: writes to the primary without WAIT
+        |
+        n1 - - n2 - - n3      replication is blocked, then the primary fails; fencing is off
+"""
+
+import json
+import re
+import time
+
+import pytest
+
+from cluster.helpers.status_screen import unwrapped, wait_for_screen
+from cluster.recovery.test_missing_data_files import is_within
+
+CRASH, POWER_FAILURE = "crash", "power failure"
+
+
+def fail(cluster, name, fault):
+    if fault == CRASH:
+        cluster.kill_redis(name)
+    else:
+        cluster.node(name).power_off()
+
+
+def report(cluster, name):
+    """Returns the status on one line, and the last entry of the history."""
+    node = cluster.node(name)
+    status = wait_for_screen(cluster, name, None, "Clients can write")
+    return unwrapped(status), json.loads(node.output("redis-ha history --json"))["promotions"][0]
+
+
+@pytest.mark.parametrize("fault, lag_s", [(POWER_FAILURE, 0), (CRASH, 0), (CRASH, 5)])
+def test_lost_writes_are_within_the_reported_period(unfenced, fault, lag_s):
+    old = unfenced.wait_healthy()
+    unfenced.via_vip_retrying("DEL", "unreplicated")
+    unfenced.wait_replicated()
+    unfenced.node(old).drop(unfenced.redis_port)
+    unfenced.redis(old, "INCR", "unreplicated")
+    first_lost = time.time()
+    unfenced.wait(lambda: time.time() >= first_lost + lag_s or not unfenced.redis(old, "INCR", "unreplicated"), 30,
+                  "the replicas have lagged long enough")
+    fail(unfenced, old, fault)
+    new = unfenced.wait_promoted_elsewhere(old, 60)
+    unfenced.lab.clear()
+    assert unfenced.redis(new, "GET", "unreplicated") == ""
+
+    status, change = report(unfenced, new)
+    assert "Lost Nothing" not in status and change["lost_bytes"] != 0
+    if start := re.search(r"(?:The writes from|Writes after) (\S+)", status):
+        assert is_within(start[1], first_lost - 600, first_lost)
+    assert start or "Lost Unknown." in status
+    if fault == POWER_FAILURE:
+        unfenced.node(old).power_on()
+        unfenced.lab.wait_online()
+
+
+def test_only_a_switchover_is_known_to_lose_nothing(cluster):
+    """The cluster is idle, so the crash loses nothing either, but the surviving nodes cannot know that."""
+    old = cluster.wait_healthy()
+    cluster.kill_redis(old)
+    new = cluster.wait_promoted_elsewhere(old)
+    status, change = report(cluster, new)
+    assert "Lost Unknown." in status and change["lost_bytes"] is None
+    assert not re.search(r"^redis_ha_lost_bytes\S* 0$", cluster.node(new).output("redis-ha metrics"), re.M)
+
+    cluster.wait_healthy()
+    assert "nothing was lost" in cluster.node(new).output("redis-ha switchover")
+    assert report(cluster, new)[1]["lost_bytes"] == 0
