@@ -49,17 +49,24 @@ def tests():
             if path.parts[0] in ("tests", ".ci", "quickstart") and path.suffix != ".md" and str(path) != HERE]
 
 
+def with_helpers(text):
+    """Returns the text of a test file, followed by that of the helper modules that it imports."""
+    names = re.findall(r"^from cluster\.helpers\.(\w+) import", text, re.M)
+    return text + "".join(source.text(source.TOP / f"tests/cluster/helpers/{name}.py") for name in names)
+
+
 def unknown_commands():
     """Yields the documented commands that no test runs.
 
-    A code block counts as tested if a test file names both its document and its heading.
+    A code block counts as tested if a test file names its heading, and that file or one of its
+    helpers names the document.
     """
     runners, known = tests(), set()
     for document in documents.paths():
         for heading, commands in documents.blocks(document):
             known.update(part for command in commands for part in (command, *command.split(" && ")))
             if (str(document), heading) not in BLOCKS_NOT_RUN and not any(
-                    f'"{document}"' in text and f'"{heading}"' in text for text in runners):
+                    f'"{heading}"' in text and f'"{document}"' in with_helpers(text) for text in runners):
                 yield f"{document}: no test runs the commands under '{heading}': {'; '.join(commands)}"
     for document in documents.paths():
         for command in documents.inline(document):

@@ -115,5 +115,13 @@ def upgrade():
             yield str(error)
 
 
+def independence():
+    """Rejects imports from test modules, so that each can be moved, selected or deleted on its own."""
+    for path in source.files():
+        if path.parts[0] == "tests" and path.suffix == ".py":
+            for number, match in source.lines(path, r"^\s*(?:from|import) (?:[\w.]+ import )?[\w.]*\b(test_\w+)"):
+                yield f"{path}:{number}: imports {match[1]}; move what both need to a helper module"
+
+
 CHECKS = {check.__name__: (lambda check=check: list(check()))
-          for check in (sizes, cleanups, conditions, heads, words, lists, links, roles, upgrade)}
+          for check in (sizes, cleanups, conditions, heads, words, lists, links, roles, upgrade, independence)}

@@ -9,29 +9,28 @@ cluster state are saved to a directory that the report names.
 import os
 import random
 import re
-import shutil
 import subprocess
 import sys
 import tempfile
 import time
-from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
 TESTS = Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS), str(TESTS / "check")]
+pytest.register_assert_rewrite("cluster.helpers")
 
 import builds  # noqa: E402 - the path must be known first
 from cluster.helpers.backup_kit import deploy_backup_cluster  # noqa: E402
-from cluster.helpers.example import REDIS, Example  # noqa: E402
+from cluster.helpers.data_files import set_persistence  # noqa: E402
+from cluster.helpers.example import REDIS  # noqa: E402
 from cluster.helpers.package import add_future_fields, build  # noqa: E402
-from cluster.helpers.harness import Cluster  # noqa: E402
+from cluster.helpers.labs import new_lab, undeployed_cluster  # noqa: E402
 from demo.play import deploy  # noqa: E402
 from demo.screen import Screen  # noqa: E402
 from documents import commands  # noqa: E402
-from lab import Lab, LabError  # noqa: E402
-from waits import PATIENCE  # noqa: E402
+from lab import LabError  # noqa: E402
 
 
 # The distribution upgrade test must start on Debian 12.
@@ -65,22 +64,6 @@ def pytest_addoption(parser):
 def pytest_collection_modifyitems(items):
     """Runs tests with their own lab first, because the shared lab takes a quarter of the machine."""
     items.sort(key=lambda item: "cluster" in item.fixturenames)
-
-
-def new_lab(config, name, nodes=3, **options):
-    options = {"install_dir": config.getoption("--install-dir"), **options}
-    return Lab(nodes=nodes, name=f"{name}-{os.getpid()}", patience=PATIENCE, dump_dir=config.getoption("--evidence"), **options)
-
-
-@contextmanager
-def undeployed_cluster(config, name, **options):
-    """Yields a Cluster in a new lab. The example has the lab's addresses, but is not deployed yet."""
-    directory = tempfile.mkdtemp(prefix=f"redis-ha-{name}-")
-    try:
-        with new_lab(config, name, **options) as lab:
-            yield Cluster(lab, Example(lab, directory))
-    finally:
-        shutil.rmtree(directory)
 
 
 @pytest.fixture(scope="module")
@@ -211,29 +194,6 @@ def unfenced(cluster):
     cluster.pcs("property", "set", "stonith-enabled=false")
     yield cluster
     cluster.pcs("property", "set", "stonith-enabled=true")
-
-
-PERSISTENCE = {"RDB": ("no", "3600 1"), "AOF": ("yes", ""), "neither": ("no", "")}
-
-
-def aof_rewrite_flags(cluster, name):
-    info = cluster.info(name, "persistence")
-    return {info["aof_rewrite_in_progress"], info["aof_rewrite_scheduled"]}
-
-
-def set_persistence(cluster, kind):
-    """Sets the persistence mode of every server, both at run time and in redis.conf."""
-    appendonly, save = PERSISTENCE[kind]
-    for node in cluster.lab.nodes:
-        cluster.redis(node.name, "CONFIG", "SET", "appendonly", appendonly)
-        cluster.redis(node.name, "CONFIG", "SET", "save", save)
-        node.run(["rm", "-f", "/var/lib/redis/dump.rdb"])
-        text = cluster.example.redis_conf(node.name)
-        node.write("/etc/redis/redis.conf", f'{text}\nappendonly {appendonly}\nsave "{save}"\n', 0o640,
-                   "root:redis")
-        if kind != "AOF":
-            node.run(["rm", "-rf", "/var/lib/redis/appendonlydir"])
-        cluster.wait(lambda name=node.name: aof_rewrite_flags(cluster, name) == {"0"}, 60, f"{node.name} has no AOF rewrite pending")
 
 
 @pytest.fixture

@@ -8,11 +8,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from cluster.conftest import undeployed_cluster
+from cluster.helpers.labs import undeployed_cluster
+from cluster.helpers.operator_session import normalized_tokens
 from cluster.helpers.setup_cluster import output_of
 from documents import commands, sample_output
-
-from cluster.operations.test_cli_operations import normalized_tokens
 
 GUIDE, BACKUP = "docs/how-to/backup.md", "Create a backup"
 BACKUPS = "/var/backups/redis"

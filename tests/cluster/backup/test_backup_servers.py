@@ -2,14 +2,11 @@
 """`backup` and `restore` without a password, with the installed server and with each `--server`."""
 
 import re
-import shutil
-from pathlib import Path
 
 from cluster.helpers.backup_kit import BACKUPS, NODES, BackupCluster
-from cluster.conftest import undeployed_cluster
+from cluster.helpers.labs import undeployed_cluster
+from cluster.helpers.other_servers import PREFIX, copy_server
 from valkey import SERVER, named
-
-PREFIX = "/var/server"
 
 
 class PasswordlessCluster(BackupCluster):
@@ -28,11 +25,6 @@ class PasswordlessCluster(BackupCluster):
 def pytest_generate_tests(metafunc):
     metafunc.parametrize("server", [None, *metafunc.config.getoption("--server")],
                          ids=lambda path: path.parents[1].name if path else "installed")
-
-
-def copy_server(node, server):
-    for part in ("bin", "lib"):
-        shutil.copytree(server.parents[1] / part, Path(f"/proc/{node.pid}/root{PREFIX}/{part}"), symlinks=True)
 
 
 def deploy(undeployed, server):

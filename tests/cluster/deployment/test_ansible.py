@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from cluster.conftest import undeployed_cluster
+from cluster.helpers.labs import undeployed_cluster
 from documents import TOP, commands
 
 GUIDE = "docs/how-to/ansible.md"

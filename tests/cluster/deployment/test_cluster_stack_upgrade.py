@@ -10,9 +10,9 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from cluster.helpers.findings import report, wait_finding
+from cluster.helpers.operator_session import matches_sample
 from cluster.helpers.setup_cluster import cluster_from_setup
 from cluster.helpers.status_screen import unwrapped, wait_for_screen
-from cluster.operations.test_cli_operations import matches_sample
 from documents import commands, sample_output
 
 GUIDE = "docs/how-to/upgrade.md"

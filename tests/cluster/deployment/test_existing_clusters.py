@@ -11,10 +11,10 @@ from xml.etree import ElementTree
 
 import pytest
 
-from cluster.conftest import new_lab
 from cluster.helpers.example import REDIS
+from cluster.helpers.labs import new_lab
+from cluster.helpers.setup_cluster import role_at_read_only_vip
 from cluster.helpers.setup_steps import DOCUMENTED_READ_ONLY_VIP, extend_setup, run_setup
-from cluster.deployment.test_setup import role_at_read_only_vip
 from documents import commands
 from observer import Observer
 

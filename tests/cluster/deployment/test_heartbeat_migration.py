@@ -9,8 +9,8 @@ from contextlib import contextmanager
 
 import pytest
 
-from cluster.conftest import new_lab
 from cluster.helpers.example import REDIS, WRITES
+from cluster.helpers.labs import new_lab
 from cluster.helpers.standalone import HAPROXY_CFG, HAPROXY_REDIS
 from documents import TOP, commands, inline_command
 from observer import Observer

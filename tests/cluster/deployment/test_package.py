@@ -15,9 +15,9 @@ import subprocess
 import pytest
 
 import builds
-from cluster.conftest import new_lab, undeployed_cluster
 from cluster.helpers.example import EPOCHS
 from cluster.helpers.heartbeats import count_in_logs, keep_writing, others, powered_off
+from cluster.helpers.labs import new_lab, undeployed_cluster
 from cluster.helpers.package import install, with_higher_version
 from documents import commands
 

@@ -10,13 +10,13 @@ import time
 
 import pytest
 
-from cluster.conftest import new_lab
 from cluster.helpers.findings import report
+from cluster.helpers.labs import new_lab
+from cluster.helpers.other_servers import PREFIX, copy_server
+from cluster.helpers.sentinels import verify_ignored_hellos_are_reported
 from cluster.helpers.setup_cluster import SetupCluster
 from cluster.helpers.setup_steps import extend_setup
 from cluster.helpers.synchronous_kit import crash_with_lagging_replicas
-from cluster.backup.test_backup_servers import PREFIX, copy_server
-from cluster.sentinel.test_sentinel_sync import verify_ignored_hellos_are_reported
 
 DOCUMENT, HEADING = "docs/how-to/setup.md", "With another Redis or Valkey version"
 DOCUMENTED_BINARY = "/opt/valkey/bin/valkey-server"

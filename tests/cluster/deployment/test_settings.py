@@ -5,8 +5,8 @@ connection per request does not exhaust HAProxy's ports.
 
 import pytest
 
-from cluster.conftest import new_lab
 from cluster.helpers.findings import remedy_commands, report
+from cluster.helpers.labs import new_lab
 from cluster.helpers.setup_cluster import CONF, TutorialCluster
 
 PORTS = 500

@@ -7,7 +7,6 @@
         n1 Redis    n2 Redis    n3 Redis, or only a quorum vote
 """
 
-import json
 import re
 import subprocess
 import time
@@ -15,19 +14,12 @@ from xml.etree import ElementTree
 
 import pytest
 
-from cluster.conftest import new_lab
 from cluster.helpers.example import REDIS, WRITES
+from cluster.helpers.labs import new_lab
+from cluster.helpers.setup_cluster import GUIDE, WITHOUT_HAPROXY, WITH_HAPROXY, role_at_read_only_vip, status
 from cluster.helpers.setup_steps import SETUP_DIR, extend_setup, read_only_vip, run_setup
 from documents import TOP, commands
 from observer import Observer
-
-GUIDE = "docs/how-to/setup.md"
-WITH_HAPROXY, WITHOUT_HAPROXY = "With HAProxy", "Without HAProxy"
-
-
-def status(lab):
-    """Returns the output of `redis-ha --json`. Raises LabError unless the state is OK."""
-    return json.loads(lab.node("n1").output("redis-ha --json"))
 
 
 def wait_haproxies_up(lab):
@@ -97,12 +89,6 @@ def test_haproxy_and_sentinel_are_added_while_clients_write(pytestconfig, tmp_pa
         assert lab.node("n1").output("pidof redis-server") == before
         repeated = lab.node("n1").run(f"cd {SETUP_DIR} && redis-ha setup --haproxy --sentinel", check=False)
         assert repeated.returncode == 1 and "nothing to add" in repeated.stderr
-
-
-def role_at_read_only_vip(lab, password, port=REDIS):
-    """Returns the role of the server behind the read-only virtual IP. Raises LabError if none responds."""
-    return lab.client.output(["timeout", "2", "redis-cli", "--no-auth-warning", "-a", password,
-                              "-h", read_only_vip(lab.node("n1")), "-p", str(port), "ROLE"]).split()[0]
 
 
 @pytest.mark.parametrize("crmsh", [False, True], ids=["new-by-pcs", "added-by-crmsh"])

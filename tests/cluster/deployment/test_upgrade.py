@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from cluster.conftest import new_lab
+from cluster.helpers.labs import new_lab
 from demo.play import deploy
 from demo.screen import Screen
 from documents import commands

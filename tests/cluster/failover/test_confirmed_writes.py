@@ -9,10 +9,10 @@ delay an election.
 import re
 from subprocess import PIPE
 
-from cluster.conftest import new_lab
+from cluster.helpers.labs import new_lab
+from cluster.helpers.layouts import PORT, Layout, write_confirmed
 from cluster.helpers.status_screen import unwrapped, wait_for_screen
 from cluster.helpers.terminal import confirm_all
-from cluster.pacemaker.test_layouts import PORT, Layout, write_confirmed
 
 EXHAUST_CLIENTS = """
 import socket, sys, time

@@ -4,7 +4,7 @@
 import time
 
 from cluster.helpers.example import REDIS
-from cluster.routing.test_client_disconnect import PassiveClients
+from cluster.helpers.passive_clients import PassiveClients
 
 MAINTENANCE = "crm_attribute --name maintenance-mode --update {}"
 

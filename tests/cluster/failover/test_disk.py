@@ -8,10 +8,9 @@ import time
 
 import pytest
 
+from cluster.helpers.data_files import DATA, MOUNT_SMALL_DISK
 from lab.frost import frozen
 
-DATA = "/var/lib/redis"
-MOUNT_SMALL_DISK = f"mount -t tmpfs -o size=4m,uid=$(id -u redis),gid=$(id -g redis) tmpfs {DATA}"
 MOUNT_LOOP_DEVICE = f"""set -e
 for number in 0 1 2 3 4 5 6 7; do mknod /dev/loop$number b 7 $number; done
 mknod /dev/loop-control c 10 237

@@ -10,53 +10,20 @@ Pacemaker's scheduler has chosen it in advance.
 """
 
 import random
-import re
 import shlex
 import time
 from contextlib import contextmanager
 
+from cluster.helpers.early_promotion import scheduler_frozen, wait_early_promotion, wait_successor_scheduled
 from cluster.helpers.example import WATCH_LOG
 
 PREFERS = "pcs constraint location redis-clone rule id=prefers role=Promoted score=INFINITY '#uname' eq {}"
 PROMOTED_EARLY = "promoting it early"
 SIMULATE = "/usr/sbin/crm_simulate"
-QUIET_S = 6.0  # redis-watch runs the scheduler once two polls of the CIB agree, and then waits for a change.
 
 
 def change(cluster, command):
     cluster.lab.nodes_on()[0].run(shlex.split(command), timeout=90)
-
-
-def wait_successor_scheduled(cluster):
-    """Waits until each replica's redis-watch has a prediction for the current CIB. Returns the primary's name."""
-    primary, seen = cluster.wait_healthy(), [None, 0.0]
-
-    def quiet():
-        head = cluster.node(primary).output(["cibadmin", "--query", "--no-children"])
-        version = re.findall(r'(?:epoch|num_updates)="\d+"', head)
-        if version != seen[0]:
-            seen[:] = version, time.monotonic()
-        return time.monotonic() > seen[1] + QUIET_S
-    cluster.wait(quiet, 120, "the CIB does not change", every=0.5)
-    return primary
-
-
-@contextmanager
-def scheduler_frozen(cluster):
-    """Suspends the scheduler on every node, because any of them may be the DC."""
-    for node in cluster.lab.nodes_on():
-        cluster.signal(node.name, "pacemaker-schedulerd", "STOP")
-    yield
-    for node in cluster.lab.nodes_on():
-        cluster.signal(node.name, "pacemaker-schedulerd", "CONT")
-
-
-def wait_early_promotion(cluster, old):
-    """Returns the node that has become the primary while Pacemaker still has the role on `old`."""
-    def new_primary():
-        candidates = (name for name in cluster.replicas() if name != old)
-        return next((name for name in candidates if cluster.info(name)["role"] == "master"), None)
-    return cluster.wait(new_primary, 30, "a replica is promoted early")
 
 
 def test_writes_resume_while_the_scheduler_is_frozen(cluster, observed):

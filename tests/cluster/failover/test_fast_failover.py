@@ -2,16 +2,15 @@
 """With `redis-ha setup --fast-failover`, a lost primary is replaced although fencing is slow or fails."""
 
 import time
-from contextlib import contextmanager
 
 import pytest
 
-from documents import commands
-
+from cluster.helpers.faults import is_being_fenced, is_unclean, node_lost
 from cluster.helpers.findings import finding_ids, report, wait_finding
 from cluster.helpers.heartbeats import count_in_logs, others
 from cluster.helpers.setup_cluster import cluster_from_setup, output_of
 from cluster.helpers.setup_steps import extend_setup
+from documents import commands
 
 HEADING = "With fast failover"
 (SETUP,) = commands("docs/how-to/setup.md", HEADING)
@@ -33,30 +32,6 @@ def fast(_fast):
     _fast.wait_healthy()
     _fast.settle()
     return _fast
-
-
-@contextmanager
-def node_lost(cluster, name, **fencing):
-    """Powers a node off while the fence device behaves as given. Afterwards the device works, and reboots it."""
-    cluster.lab.set_fencing(**fencing)
-    cluster.node(name).power_off()
-    try:
-        yield
-    finally:
-        cluster.lab.set_fencing()
-        cluster.wait(lambda: not is_being_fenced(cluster), 120, "no fencing is pending")
-        if is_unclean(cluster, name):  # Pacemaker has given up.
-            cluster.pcs("stonith", "fence", name)
-        cluster.wait(lambda: cluster.node(name) in cluster.lab.nodes_on(), 60, f"{name} has been rebooted")
-        cluster.lab.wait_online()
-
-
-def is_unclean(cluster, name):
-    return cluster.crm_mon().find(f"nodes/node[@name='{name}']").get("unclean") == "true"
-
-
-def is_being_fenced(cluster):
-    return cluster.crm_mon().find("fence_history/fence_event[@status='pending']") is not None
 
 
 def requires(cluster):

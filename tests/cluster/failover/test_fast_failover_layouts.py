@@ -3,11 +3,10 @@
 
 import time
 
-from documents import commands
-
-from cluster.conftest import new_lab
 from cluster.helpers.findings import finding_ids, remedy_commands, report, wait_finding
+from cluster.helpers.labs import new_lab
 from cluster.helpers.setup_steps import run_setup
+from documents import commands
 
 (SETUP,) = commands("docs/how-to/setup.md", "With fast failover")
 UNSAFE = "fast-failover-unsafe"

@@ -8,8 +8,8 @@ import time
 import pytest
 
 from cluster.helpers.findings import report
-from cluster.helpers.heartbeats import (frozen, keep_writing, others, partitioned, port_closed, powered_off, promotions, stays_primary,
-                         wait_ready)
+from cluster.helpers.heartbeats import (frozen, keep_writing, others, partitioned, port_closed, powered_off, promotions,
+                                        stays_primary, wait_ready)
 from cluster.helpers.setup_cluster import cluster_from_setup
 
 NODE_DOWN_AFTER = 1.0  # Seconds, as `setup` writes it

@@ -6,7 +6,7 @@ change, no confirmed write is lost, and resource usage does not grow after the f
 import time
 
 from cluster.helpers.example import WRITES
-from cluster.routing.test_client_disconnect import PassiveClients
+from cluster.helpers.passive_clients import PassiveClients
 
 WARM_UP = 10  # After this many changes, every file and buffer has been created.
 DISCONNECT_WITHIN_S = 2.0

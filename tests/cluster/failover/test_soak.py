@@ -21,7 +21,8 @@ import pytest
 
 from cluster.helpers.clients import PROGRAMS, SentinelClient
 from cluster.helpers.example import REDIS, SENTINEL_LOG, WATCH_LOG
-from cluster.sentinel.test_sentinel_attributes import sentinel_killed, sentinel_stopped, wait_attributes_match_sentinels
+from cluster.helpers.faults import KINDS, logged_at, parse_time
+from cluster.helpers.sentinels import wait_attributes_match_sentinels
 
 LOG_DELAY_S = 1.0  # On a busy machine, an event may be logged this long after it happened.
 RECONNECT_TIMEOUT_S = 60  # The actual times are reported as figures.
@@ -33,63 +34,11 @@ INTERFERENCE_EVENTS = ("+convert-to-slave", "+fix-slave-config", "+selected-slav
 Term = namedtuple("Term", "server start end")  # The period during which a server was the primary.
 
 
-def crash(cluster, primary):
-    cluster.kill_redis(primary)
-    cluster.wait_promoted_elsewhere(primary)
-
-
-def hang(cluster, primary):
-    cluster.kill_redis(primary, "STOP")
-    cluster.wait_promoted_elsewhere(primary)
-
-
-def partition(cluster, primary):
-    node = cluster.node(primary)
-    old_pid = node.pid
-    node.cut()
-    cluster.wait_promoted_elsewhere(primary)
-    cluster.wait(lambda: node.pid not in (None, old_pid), 60, f"{primary} was fenced and is booting")
-    cluster.lab.heal()
-    cluster.lab.wait_online()
-
-
-def power_loss(cluster, primary):
-    cluster.node(primary).power_off()
-    cluster.wait_promoted_elsewhere(primary, deadline=60)
-    cluster.lab.wait_online(["n1", "n2", "n3"])  # The fence device powers the node on again.
-
-
-def switchover(cluster, primary):
-    cluster.move_primary_to(random.choice([node.name for node in cluster.lab.nodes if node.name != primary]))
-
-
-def on_random_node(event):
-    """Returns a variant of an event that affects a random node instead of the primary."""
-    def variant(cluster, _):
-        event(cluster, random.choice(cluster.lab.nodes).name)
-    variant.__name__ = event.__name__
-    return variant
-
-
-KINDS = (crash, hang, switchover, partition, power_loss, on_random_node(sentinel_killed),
-         on_random_node(sentinel_stopped))
-
-
 def summarize(durations):
     """Formats the count, median and maximum of durations given in seconds."""
     if not durations:
         return "none"
     return f"{len(durations)}, median {statistics.median(durations) * 1000:.0f} ms, max {max(durations) * 1000:.0f} ms"
-
-
-def parse_time(text, time_format):
-    seconds, _, milliseconds = text.partition(".")
-    return time.mktime(time.strptime(seconds, time_format)) + int(milliseconds) / 1000
-
-
-def logged_at(line):
-    """Returns the time of a line in the log of a helper daemon. That log omits the year."""
-    return parse_time(f"{time.strftime('%Y')} {line[:19]}", "%Y %b %d %H:%M:%S")
 
 
 class LogHistory:

@@ -10,8 +10,8 @@ from contextlib import contextmanager
 from types import SimpleNamespace
 
 from cluster.helpers.example import REDIS
-from cluster.helpers.setup_steps import run_setup
 from cluster.helpers.harness import Cluster
+from cluster.helpers.setup_steps import run_setup
 from documents import commands
 from valkey import SERVER
 

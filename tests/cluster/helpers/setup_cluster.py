@@ -8,12 +8,13 @@ from contextlib import contextmanager
 from pathlib import Path
 from types import SimpleNamespace
 
-from cluster.conftest import new_lab
 from cluster.helpers.example import REDIS
 from cluster.helpers.harness import HEALTHY_WITHIN, Cluster
-from cluster.helpers.setup_steps import run_setup
+from cluster.helpers.labs import new_lab
+from cluster.helpers.setup_steps import read_only_vip, run_setup
 from documents import commands
 
+GUIDE = "docs/how-to/setup.md"
 WITH_HAPROXY, WITHOUT_HAPROXY = "With HAProxy", "Without HAProxy"
 CONF = "/etc/redis/redis.conf"
 DATA = "/var/lib/redis"
@@ -132,3 +133,14 @@ def cluster_from_setup(config, name, title=WITH_HAPROXY, **options):
 def output_of(cluster, node, command):
     """Returns the output of a command on one line, whatever its exit code."""
     return " ".join(cluster.node(node).run(command, check=False, timeout=60).stdout.split())
+
+
+def status(lab):
+    """Returns the output of `redis-ha --json`. Raises LabError unless the state is OK."""
+    return json.loads(lab.node("n1").output("redis-ha --json"))
+
+
+def role_at_read_only_vip(lab, password, port=REDIS):
+    """Returns the role of the server behind the read-only virtual IP. Raises LabError if none responds."""
+    return lab.client.output(["timeout", "2", "redis-cli", "--no-auth-warning", "-a", password,
+                              "-h", read_only_vip(lab.node("n1")), "-p", str(port), "ROLE"]).split()[0]

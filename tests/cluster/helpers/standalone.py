@@ -12,10 +12,9 @@ role:master. Debian's units start all of them, and the virtual IP is assigned ma
      primary   slaveof n1 slaveof n1
 """
 
-from observer.resp import fields
-
 from cluster.helpers.example import PRIORITIES, REDIS, WRITES
 from cluster.helpers.harness import Cluster
+from observer.resp import fields
 
 SENTINEL, MASTER = 16379, "cache"
 SERVICES = ("redis-server", "redis-sentinel", "haproxy")

@@ -10,6 +10,7 @@ Each finding is a block of labelled rows. Commands are indented further than the
 """
 
 import re
+import time
 
 ACTION, ALTERNATIVE = "Action", "Alternative"
 TEXT_COLUMN = 15
@@ -62,3 +63,8 @@ def remedy(screen, label, finding=None):
             commands.append(command[1])
     assert commands, f"no command under '{label}' of {finding or 'any finding'}:\n{screen}"
     return commands
+
+
+def is_within(text, earliest, latest):
+    """Returns whether a time of day that redis-ha has printed is between two Unix times."""
+    return text in [time.strftime("%T", time.localtime(second)) for second in range(int(earliest), int(latest) + 1)]

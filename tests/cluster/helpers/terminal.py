@@ -11,6 +11,7 @@ from contextlib import suppress
 from lab import LabError
 from waits import PATIENCE
 
+QUESTION = re.compile(r"Type (\S+) to give up its data: $|\[y/N\] *$|\(y/n\)\? *$|anything else to cancel: *$")
 # The prompt of `redis-ha force-promote`. The group is the expected reply.
 GIVE_UP = re.compile(r"Type (\S+) to give up its data: $")
 
@@ -66,3 +67,16 @@ def confirm_all(node, command):
             names.append(question[1])
             terminal.type(question[1])
         return terminal.wait(), terminal.text, names
+
+
+def run_as_printed(cluster, commands, name="n2"):
+    """Runs the commands on a terminal, and confirms every prompt. Returns their output."""
+    output = ""
+    for command in commands:
+        print(f"root@{name}:~# {command}")
+        with Terminal(cluster.node(name), command) as terminal:
+            while question := terminal.expect(QUESTION):
+                terminal.type(question[1] or "y")
+            assert terminal.wait() == 0, terminal.text
+        output += terminal.text
+    return output

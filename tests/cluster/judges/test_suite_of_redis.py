@@ -9,9 +9,9 @@ import re
 import subprocess
 
 import pytest
-from valkey import SERVER
 
 from cluster.helpers.example import WRITES
+from valkey import SERVER
 
 SUITE_TIMEOUT_S = 1500
 TAGS = "-slow -needs:debug -needs:repl -needs:pfdebug -needs:latency"

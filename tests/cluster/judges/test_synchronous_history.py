@@ -15,12 +15,10 @@ from collections import Counter
 import pytest
 
 from apps.systems import CRASH_HISTORY, VirtualIp, deployed
-from waits import PATIENCE
-
+from cluster.helpers.faults import hang, is_being_fenced, partition
+from cluster.helpers.set_history import operations_by_set, recording, solve, switchover, with_lost_element
 from cluster.helpers.synchronous_kit import block_replication, gates, replace_gate, turn_on
-from cluster.failover.test_fast_failover import is_being_fenced
-from cluster.failover.test_soak import hang, partition
-from cluster.judges.test_history import operations_by_set, recording, solve, switchover, with_lost_element
+from waits import PATIENCE
 
 FAULTS, SEED = 60, 58
 FENCE_DELAY_S = 2  # A deposed primary keeps running for this long.

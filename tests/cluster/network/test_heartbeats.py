@@ -12,8 +12,8 @@ from subprocess import PIPE
 import pytest
 
 from cluster.helpers.example import REDIS
-from cluster.helpers.heartbeats import (direct_observer, frozen, keep_writing, others, partitioned, port_closed, powered_off,
-                         ring_changes, stays_primary, transport, wait_ready)
+from cluster.helpers.heartbeats import (direct_observer, frozen, keep_writing, others, partitioned, port_closed,
+                                        powered_off, ring_changes, stays_primary, transport, wait_ready)
 from cluster.helpers.setup_cluster import cluster_from_setup
 
 TOKEN = 10

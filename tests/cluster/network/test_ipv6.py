@@ -8,9 +8,9 @@ Corosync's node list has addresses but no names, so Pacemaker uses the host name
 
 import pytest
 
-from cluster.conftest import undeployed_cluster
 from cluster.helpers.example import WATCH_LOG
 from cluster.helpers.harness import HAPROXY_CFG, RELOAD
+from cluster.helpers.labs import undeployed_cluster
 
 
 @pytest.fixture(scope="module")

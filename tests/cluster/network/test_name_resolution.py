@@ -13,8 +13,8 @@ from contextlib import contextmanager
 
 import pytest
 
-from cluster.conftest import undeployed_cluster
-from cluster.routing.test_endpoint_probe import wait_status_contains
+from cluster.helpers.endpoint_probes import wait_status_contains
+from cluster.helpers.labs import undeployed_cluster
 
 UNRESPONSIVE_DNS_SERVER = """import signal, socket, sys
 port = socket.socket(type=socket.SOCK_DGRAM)

@@ -10,16 +10,9 @@ prevents split-brain, and the seal protects confirmed writes.
 import time
 
 from cluster.helpers.example import WATCH_LOG
+from cluster.helpers.faults import heal_partition
 
 SCRIPT = "local t = redis.call('TIME')[1] while redis.call('TIME')[1] - t < 8 do end"
-
-
-def heal_partition(cluster, observed):
-    """Waits until the majority accepts writes, and reconnects the nodes. Pacemaker deletes attributes while it merges
-    the partitions, so the role may move once more."""
-    observed.wait_writes_after(time.monotonic(), 30)
-    cluster.lab.heal()
-    cluster.lab.wait_online()
 
 
 def test_a_partitioned_primary_is_fenced(cluster, observed):

@@ -5,9 +5,9 @@ each. Corosync's other settings are covered by tests/unit/test_nodes.c.
 
 import re
 
-from cluster.conftest import new_lab
 from cluster.helpers.example import WATCH_LOG
-from cluster.pacemaker.test_layouts import Layout, write_confirmed, join_quorum_device
+from cluster.helpers.labs import new_lab
+from cluster.helpers.layouts import Layout, join_quorum_device, write_confirmed
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
 LMS_DEVICE = """provider: corosync_votequorum

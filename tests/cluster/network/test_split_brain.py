@@ -11,9 +11,9 @@ import time
 
 import pytest
 
-from cluster.conftest import new_lab
 from cluster.helpers.example import WATCH_LOG
-from cluster.pacemaker.test_layouts import Layout, write_confirmed
+from cluster.helpers.labs import new_lab
+from cluster.helpers.layouts import Layout, write_confirmed
 
 RISK = "without fencing: both sides of a network partition may accept writes"
 UNTIL_COLON = re.compile(r"(?:\[.*?\] )?([^:]*)")  # This skips the finding's ID.

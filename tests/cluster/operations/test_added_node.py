@@ -9,10 +9,10 @@ import re
 
 import pytest
 
-from cluster.conftest import undeployed_cluster
+from cluster.helpers.labs import undeployed_cluster
 from cluster.helpers.setup_steps import run_setup, run_with_fake_ssh
-from cluster.deployment.test_tutorial import (COMMAND_TIMEOUT, PROMPT_INPUT, apply_debian_defaults, install_cluster_stack,
-                                   on_all_nodes, run_documented)
+from cluster.helpers.tutorial import (COMMAND_TIMEOUT, PROMPT_INPUT, apply_debian_defaults, install_cluster_stack,
+                                      on_all_nodes, run_documented)
 from documents import commands
 
 CONF = "/etc/redis/redis.conf"

@@ -12,8 +12,8 @@ import re
 import time
 
 from cluster.helpers.example import FEED_LOG, SENTINEL_LOG, WATCH_LOG
-from cluster.sentinel.test_sentinel_attributes import wait_attributes_match_sentinels
-from cluster.failover.test_soak import logged_at
+from cluster.helpers.faults import logged_at
+from cluster.helpers.sentinels import wait_attributes_match_sentinels
 
 SENTINEL_RESET = "Resetting Sentinel to drop the Sentinels of removed nodes"
 CONF = "/etc/corosync/corosync.conf"

@@ -12,7 +12,7 @@ import subprocess
 
 import pytest
 
-from cluster.conftest import new_lab
+from cluster.helpers.labs import new_lab
 from cluster.helpers.setup_cluster import DATA, TutorialCluster
 
 KEYS = 500

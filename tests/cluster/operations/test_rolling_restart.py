@@ -8,9 +8,8 @@ import re
 
 import pytest
 
+from cluster.helpers.operator_session import matches_sample
 from documents import commands, sample_output
-
-from cluster.operations.test_cli_operations import matches_sample
 
 GUIDE, HEADING = "docs/how-to/rolling-restart.md", "Restart all servers"
 CONF = "/etc/redis/redis.conf"

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from cluster.conftest import new_lab
-from cluster.pacemaker.test_layouts import Layout, write_confirmed
+from cluster.helpers.labs import new_lab
+from cluster.helpers.layouts import Layout, write_confirmed
 
 LIBRARY = "/usr/lib/broken_attrd_ipc.so"
 

@@ -9,12 +9,11 @@ import time
 import pytest
 
 from bench.with_address import Readme
-
-from cluster.conftest import new_lab
+from cluster.helpers.early_promotion import scheduler_frozen, wait_early_promotion, wait_successor_scheduled
 from cluster.helpers.example import WATCH_LOG
+from cluster.helpers.labs import new_lab
 from cluster.helpers.status_screen import ACTION, finding_ids, remedy
-from cluster.failover.test_early_promotion import wait_early_promotion, scheduler_frozen, wait_successor_scheduled
-from cluster.recovery.test_remedies import run_as_printed
+from cluster.helpers.terminal import run_as_printed
 
 OPEN, WAITING, ALERTS = "/run/gate-is-open", "/run/gate-is-waiting", "/tmp/alerts"
 

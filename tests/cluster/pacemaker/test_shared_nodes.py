@@ -10,9 +10,8 @@ from collections import Counter
 
 import pytest
 
-from documents import commands
-
 from cluster.helpers.setup_steps import SETUP_DIR, extend_setup
+from documents import commands
 
 PORT = 6390
 CONFIG = "/etc/redis/sentinel.conf"

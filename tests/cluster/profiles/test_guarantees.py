@@ -17,11 +17,11 @@ import time
 
 import pytest
 
+from cluster.helpers.faults import heal_partition
 from cluster.helpers.harness import HAPROXY_CFG
+from cluster.helpers.outages import power_off_in_turn
 from cluster.helpers.role_change_clients import Clients
 from cluster.helpers.synchronous_kit import crash_with_lagging_replicas, gates, turn_off, turn_on
-from cluster.recovery.test_full_outage import power_off_in_turn
-from cluster.network.test_partitions import heal_partition
 from demo.play import Demo
 from demo.screen import Screen
 

@@ -9,33 +9,11 @@ import re
 
 import pytest
 
+from cluster.helpers.outages import NODES, assert_serves, grow_to, power_cycle_all, save, start_empty
 from cluster.helpers.status_screen import ALTERNATIVE, remedy, wait_for_screen
 from cluster.helpers.terminal import GIVE_UP, Terminal, confirm_all
-from cluster.recovery.test_missing_data_files import power_cycle_all
-from cluster.recovery.test_full_outage import wait_offset_persisted
 
 DUMP = "/var/lib/redis/dump.rdb"
-NODES = ("n1", "n2", "n3")
-
-
-def grow_to(cluster, keys):
-    cluster.via_vip_retrying("EVAL", f"for i = 1, {keys} do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
-    cluster.wait_replicated()
-
-
-def start_empty(cluster):
-    cluster.via_vip_retrying("FLUSHALL")
-    cluster.wait_replicated()
-
-
-def save(cluster, name):
-    """Saves until the node's redis-watch has recorded that its file holds the current data."""
-    offset, saved = cluster.offset(name), cluster.redis(name, "LASTSAVE")
-    for _ in range(2):  # redis-watch detects a save by its timestamp, which has a resolution of one second.
-        cluster.wait(lambda last=saved: cluster.redis(name, "SAVE") and cluster.redis(name, "LASTSAVE") != last,
-                     30, f"{name} has saved")
-        saved = cluster.redis(name, "LASTSAVE")
-    wait_offset_persisted(cluster, name, offset)
 
 
 def lose_newest_file(cluster, replacement, keys_on_n3=200):
@@ -71,12 +49,6 @@ def wait_for_advice(cluster, name="n1"):
 
 def keys_by_node(cluster):
     return {name: int(cluster.redis(name, "DBSIZE")) for name in NODES}
-
-
-def assert_serves(cluster, keys):
-    cluster.wait_healthy()
-    cluster.wait_replicated()
-    assert [len(cluster.redis(name, "KEYS", "key*").split()) for name in NODES] == [keys] * 3
 
 
 @pytest.mark.gate

@@ -13,37 +13,12 @@ import time
 
 import pytest
 
-from cluster.helpers.example import EPOCHS, WATCH_LOG
+from cluster.helpers.example import WATCH_LOG
+from cluster.helpers.outages import force_promote, power_off_in_turn, start_with_different_origins, wait_reason
 from cluster.helpers.status_screen import read_screen
 from cluster.helpers.terminal import GIVE_UP, Terminal
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
-
-
-def wait_offset_persisted(cluster, name, offset):
-    """Waits until either copy in the node's epoch file records that the data is on disk up to that offset.
-
-    The other copy may belong to an earlier epoch, whose offsets can be higher.
-    """
-    def newest_offset():
-        records = cluster.node(name).output(["grep", "-a", "^stored ", EPOCHS]).splitlines()
-        return max([int(number) for number in line.split()[1:3]] for line in records)[1]
-    cluster.wait(lambda: newest_offset() >= offset, 30, f"redis-watch has recorded what is on the disk of {name}")
-
-
-def power_off_in_turn(cluster, nodes, save=True):
-    """Powers the nodes off in order, each with its data on disk. Returns the value that only the last two have."""
-    for number, name in enumerate(nodes):
-        if number < 2:  # The last node has no quorum.
-            cluster.wait(lambda: cluster.via_vip("SET", "newest", f"write {number}") == "OK", 60,
-                         "a write succeeds")
-            cluster.wait_replicated()
-        for node in cluster.lab.nodes_on() if save else ():
-            cluster.wait(lambda name=node.name: cluster.redis(name, "SAVE") == "OK", 30, "the data is saved")
-        if not save and cluster.info(name, "persistence")["aof_enabled"] == "1":
-            wait_offset_persisted(cluster, name, cluster.offset(name))
-        cluster.node(name).power_off()
-    return "write 1"
 
 
 @pytest.fixture
@@ -91,17 +66,6 @@ def test_recovery_with_other_persistence_modes(unfenced, persistence, order, kin
     assert boot_and_read(unfenced, order) == (newest if kept else "")
 
 
-def force_promote(cluster, node, *give_up, run_on="n2"):
-    """Runs redis-ha force-promote without a terminal, and confirms the loss of these nodes' data."""
-    options = [f"--give-up={name}" for name in give_up]
-    return cluster.node(run_on).run(["redis-ha", "force-promote", node, *options], check=False, timeout=90)
-
-
-def wait_reason(cluster, name, text):
-    """Waits until the monitor's exit reason on a node has the text within the 128 bytes that Pacemaker keeps."""
-    cluster.wait(lambda: text in (cluster.exit_reason(name, "monitor") or ""), 90, f"{name}: crm_mon shows '{text}'")
-
-
 @pytest.mark.parametrize("kind, give_up", [("RDB", ["n1"]), ("AOF", ["n1", "n2"])])
 def test_a_node_that_never_returns_is_given_up(unfenced, persistence, kind, give_up):
     """n1 was the last primary. An AOF records no position, so the operator must also choose between the others."""
@@ -138,18 +102,6 @@ def test_the_last_primary_is_replaced_by_an_empty_machine(unfenced, persistence,
         assert done.returncode == 0, done
     unfenced.wait_healthy()
     assert unfenced.via_vip_retrying("GET", "newest") == newest
-
-
-def start_with_different_origins(unfenced):
-    """Starts Redis with an unrelated dataset on each node, as if the servers had existed before the cluster."""
-    unfenced.pcs("resource", "disable", "redis-clone", "--wait=60")
-    for node in unfenced.lab.nodes:
-        node.run("rm -rf /var/lib/redis-ha/redis /var/lib/redis/*; cd /var/lib/redis\n"
-                 "redis-server --port 0 --unixsocket /tmp/own --daemonize yes\n"
-                 f"until redis-cli -s /tmp/own SET origin {node.name}; do :; done\n"
-                 "redis-cli -s /tmp/own SHUTDOWN SAVE; chown redis: *")
-    unfenced.pcs("resource", "enable", "redis-clone")
-    wait_reason(unfenced, "n1", "redis-ha force-promote NODE. No primary: the datasets have different origins")
 
 
 def test_the_operator_chooses_between_unrelated_datasets(unfenced):

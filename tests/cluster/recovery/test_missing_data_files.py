@@ -10,9 +10,10 @@ import time
 
 import pytest
 
-from cluster.helpers.status_screen import unwrapped, wait_for_screen
+from cluster.helpers.data_files import DATA, hide_data_dir, restore_data_dir
+from cluster.helpers.outages import power_cycle_all
+from cluster.helpers.status_screen import is_within, unwrapped, wait_for_screen
 
-DATA = "/var/lib/redis"
 RECORD_INTERVAL_S = 10  # How often the nodes persist the time of the last write
 
 
@@ -24,14 +25,6 @@ def fill(cluster, keys):
 def save(cluster):
     for node in cluster.lab.nodes:
         cluster.wait(lambda name=node.name: cluster.redis(name, "SAVE") == "OK", 30, "the data is saved")
-
-
-def power_cycle_all(cluster):
-    for node in cluster.lab.nodes:
-        node.power_off()
-    for node in cluster.lab.nodes:
-        node.power_on()
-    cluster.lab.wait_online()
 
 
 def write_for(cluster, seconds):
@@ -46,11 +39,6 @@ def write_for(cluster, seconds):
 def status_summary(cluster):
     """Returns the lines that redis-ha prints above its table of nodes."""
     return unwrapped(wait_for_screen(cluster, "n1", "recent-failover").split("\n\n")[0])
-
-
-def is_within(text, earliest, latest):
-    """Returns whether a time of day that redis-ha has printed is between two Unix times."""
-    return text in [time.strftime("%T", time.localtime(second)) for second in range(int(earliest), int(latest) + 1)]
 
 
 def after_a_failover(cluster):
@@ -124,16 +112,6 @@ def test_without_persistence_the_service_resumes_empty(unfenced, persistence):
     power_cycle_all(unfenced)
     unfenced.wait_healthy()
     assert re.search(r"Lost The [^.]*, 2,\d\d\d keys", status_summary(unfenced))
-
-
-def hide_data_dir(cluster, names):
-    for name in names:
-        cluster.node(name).run(f"mv {DATA} {DATA}.away && install -d -o redis -g redis -m 750 {DATA}")
-
-
-def restore_data_dir(cluster, names):
-    for name in names:
-        cluster.node(name).run(f"rm -rf {DATA} && mv {DATA}.away {DATA}")
 
 
 @pytest.mark.parametrize("kind", ["RDB", "AOF"])

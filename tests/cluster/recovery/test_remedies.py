@@ -11,33 +11,18 @@ import re
 import pytest
 
 from cluster.helpers import findings
-from cluster.conftest import new_lab
+from cluster.helpers.data_files import DAMAGE, MOVE_AWAY, hide_data_dir, restore_data_dir
+from cluster.helpers.labs import new_lab
+from cluster.helpers.layouts import PORT, Layout, write_confirmed
+from cluster.helpers.outages import (assert_serves, grow_to, save, start_empty, start_with_different_origins,
+                                     wait_offset_persisted)
 from cluster.helpers.setup_steps import run_with_fake_ssh
 from cluster.helpers.status_screen import ACTION, ALTERNATIVE, finding_ids, remedy, wait_for_screen
-from cluster.helpers.terminal import Terminal
-from cluster.status.test_diagnosis import DAMAGE, MOVE_AWAY
-from cluster.recovery.test_missing_data_files import restore_data_dir, hide_data_dir
-from cluster.recovery.test_force_promote import assert_serves, grow_to, save, start_empty
-from cluster.pacemaker.test_layouts import PORT, Layout, write_confirmed
-from cluster.recovery.test_full_outage import start_with_different_origins, wait_offset_persisted
+from cluster.helpers.terminal import run_as_printed
 
 KEYS = 200
-QUESTION = re.compile(r"Type (\S+) to give up its data: $|\[y/N\] *$|\(y/n\)\? *$|anything else to cancel: *$")
 BOTH = pytest.mark.parametrize("label", [ACTION, ALTERNATIVE])
 AWAITED = "newest-data-unavailable"
-
-
-def run_as_printed(cluster, commands, name="n2"):
-    """Runs the commands on a terminal, and confirms every prompt. Returns their output."""
-    output = ""
-    for command in commands:
-        print(f"root@{name}:~# {command}")
-        with Terminal(cluster.node(name), command) as terminal:
-            while question := terminal.expect(QUESTION):
-                terminal.type(question[1] or "y")
-            assert terminal.wait() == 0, terminal.text
-        output += terminal.text
-    return output
 
 
 def follow_advice(cluster, label, finding, *texts):

@@ -10,7 +10,7 @@ import re
 
 import pytest
 
-from cluster.conftest import set_persistence
+from cluster.helpers.data_files import set_persistence
 from cluster.helpers.status_screen import unwrapped, wait_for_screen
 from documents import commands
 from observer.resp import fields

@@ -7,9 +7,9 @@ guests keep one connection open, and a reader uses the port for replicas.
 
 import pytest
 
+from cluster.helpers.endpoint_probes import wait_all_probes_succeeded
 from cluster.helpers.example import HAPROXY_LOG, WRITES
-from cluster.routing.test_client_disconnect import PassiveClients
-from cluster.routing.test_endpoint_probe import wait_all_probes_succeeded
+from cluster.helpers.passive_clients import PassiveClients
 
 NODES = ("n1", "n2", "n3")
 PERSISTENT_CLIENTS = 20

@@ -9,8 +9,8 @@ import time
 
 import pytest
 
+from cluster.helpers.endpoint_probes import wait_status_contains
 from cluster.helpers.example import READS, REDIS, WRITES
-from cluster.routing.test_endpoint_probe import wait_status_contains
 
 NODES = ("n1", "n2", "n3")
 

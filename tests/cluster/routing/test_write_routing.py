@@ -10,9 +10,9 @@ import csv
 import pytest
 
 from cluster.helpers.example import REDIS
+from cluster.helpers.harness import HAPROXY_CFG, STATS_SOCKET
 from cluster.helpers.routing_kit import reload_and_restart_haproxy, rogue_server, standby, writing
 from cluster.helpers.setup_cluster import cluster_from_setup
-from cluster.helpers.harness import HAPROXY_CFG, STATS_SOCKET
 
 # This configuration has a separate frontend, other names, slow checks, and no rule that delays new connections.
 OWN_CONFIG = """global

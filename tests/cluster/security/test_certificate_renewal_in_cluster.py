@@ -9,21 +9,7 @@ import pytest
 from certificates import Authority, renewal
 from cluster.helpers.example import REDIS
 from cluster.helpers.setup_cluster import cluster_from_setup, output_of
-from cluster.security.test_tls import FILES, TLS_DIR, MAKE, NODES, TlsCluster
-
-
-def convert_to_tls(plain):
-    cluster = TlsCluster(plain.lab, plain.example)
-    cluster.writes_port, cluster.clones = plain.writes_port, plain.clones
-    cluster.run_section(["n1"], "1. Create the certificates", which=MAKE)
-    cluster.share_certificates()
-    cluster.pcs("resource", "disable", "redis-clone", "--wait")
-    cluster.run_section(NODES, "3. Update the configuration files")
-    cluster.pcs("resource", "enable", "redis-clone")
-    cluster.reload_haproxy("tls")
-    cluster.wait_healthy()
-    cluster.cleanup()
-    return cluster
+from cluster.helpers.tls import FILES, NODES, TLS_DIR, convert_to_tls, workers
 
 
 @pytest.fixture(scope="module")
@@ -51,10 +37,6 @@ def subjects(cluster):
     return {node.output(f"openssl s_client -connect {node.address}:{REDIS} </dev/null 2>&1"
                         " | openssl x509 -noout -subject")
             for node in cluster.lab.nodes}
-
-
-def workers(cluster):
-    return {name: set(cluster.processes(name, "haproxy")) for name in NODES}
 
 
 def warnings(cluster):

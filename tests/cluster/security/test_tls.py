@@ -10,62 +10,10 @@ import time
 import pytest
 
 from cluster.helpers.backup_kit import assert_round_trip
-from cluster.conftest import undeployed_cluster
-from cluster.helpers.example import REDIS, SENTINEL
+from cluster.helpers.endpoint_probes import DROP_ADDRESS, wait_all_probes_succeeded, wait_status_contains
+from cluster.helpers.labs import undeployed_cluster
 from cluster.helpers.setup_cluster import output_of
-from cluster.helpers.setup_steps import run_with_fake_ssh
-from cluster.helpers.harness import Cluster
-from documents import commands
-
-from cluster.routing.test_endpoint_probe import DROP_ADDRESS, wait_status_contains, wait_all_probes_succeeded
-
-GUIDE = "docs/how-to/tls.md"
-TLS_DIR = "/etc/redis-tls"
-FILES = ("ca.crt", "redis.crt", "redis.crt.key")
-# These commands of step 1 create all certificates, or renew the server's. The last one copies the files.
-MAKE, RENEW = slice(7), slice(3, 7)
-NODES = ("n1", "n2", "n3")
-
-
-class TlsCluster(Cluster):
-    """The example cluster, with TLS for all connections of the tests."""
-
-    def __init__(self, lab, example):
-        super().__init__(lab, example)
-        self.certificates = example.directory / "tls"
-        self.certificates.mkdir()
-
-    def run_section(self, names, title, which=slice(None)):
-        """Runs the commands under a heading of the guide on each of the nodes."""
-        lines = "\n".join(["set -eu", *commands(GUIDE, title)[which]]).replace("192.0.2.10", self.example.vip)
-        for name in names:
-            self.node(name).run(lines, timeout=300, env={"REDISCLI_AUTH": self.example.password})
-
-    def share_certificates(self):
-        """Copies the certificates from n1 to the other nodes and to the client."""
-        run_with_fake_ssh(self.lab, "n1", commands(GUIDE, "1. Create the certificates")[-1])
-        for name in FILES:
-            (self.certificates / name).write_text(self.node("n1").read(f"{TLS_DIR}/{name}"))
-
-    def served_serials(self, name):
-        """Returns the serial numbers of the certificates that Redis and Sentinel on a node present."""
-        node = self.node(name)
-        return [node.run(f"openssl s_client -connect {node.address}:{port} </dev/null 2>&1"
-                         " | openssl x509 -noout -serial", check=False).stdout for port in (REDIS, SENTINEL)]
-
-    def all_serve_serial(self, serial):
-        """Returns whether every Redis and every Sentinel presents that certificate."""
-        return all(self.served_serials(name) == [serial] * 2 for name in NODES)
-
-    def _cli(self, host, port, args, password=True):
-        files = [part for option, name in zip(("--cacert", "--cert", "--key"), FILES)
-                 for part in (option, self.certificates / name)]
-        return super()._cli(host, port, ("--tls", *files, *args), password)
-
-    def observer(self, write_to=None, **options):
-        observer = super().observer(write_to, **options)
-        observer.argv += ["--tls", str(self.certificates)]
-        return observer
+from cluster.helpers.tls import MAKE, NODES, RENEW, TLS_DIR, TlsCluster
 
 
 @pytest.fixture(scope="module")

@@ -6,8 +6,8 @@ import re
 
 import pytest
 
-from cluster.helpers.setup_steps import SETUP_DIR
 from cluster.helpers.setup_cluster import CONF, tutorial_cluster
+from cluster.helpers.setup_steps import SETUP_DIR
 from documents import commands
 
 ROOT_ONLY_DIR = "/etc/only-for-root"

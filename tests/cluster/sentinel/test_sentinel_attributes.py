@@ -4,59 +4,11 @@
 The attributes are sentinel-status, sentinel-master and sentinel-sentinels.
 """
 
-import re
-
 import pytest
 
-from lab import LabError
+from cluster.helpers.sentinels import sentinel_killed, sentinel_stopped, wait_attributes_match_sentinels
 
 NODES = ("n1", "n2", "n3")
-
-
-def expected_attributes(cluster, name):
-    """Queries the Sentinel of a node for the values of the attributes. Returns None if it does not respond."""
-    cli = ["redis-cli", "-p", "26379"]
-    try:
-        master = cluster.sentinel_master(name)
-        quorum = cluster.node(name).output([*cli, "SENTINEL", "CKQUORUM", "mymaster"])
-        info = cluster.node(name).output([*cli, "INFO", "sentinel"])
-    except LabError:
-        return None
-    if not master or not info.startswith("# Sentinel"):
-        return None
-    flags, usable = master["flags"].split(","), re.search(r"(\d+) usable", quorum)
-    status = next(status for status, applies in (
-        ("tilt", "sentinel_tilt:1" in info), ("no-quorum", not quorum.startswith("OK")),
-        ("odown", "o_down" in flags), ("sdown", "s_down" in flags), ("ok", True)) if applies)
-    return {"status": status, "master": f"{master['ip']}:{master['port']}", "sentinels": usable and usable[1]}
-
-
-def compare_attributes(cluster):
-    """Raises LabError unless the attributes match Sentinel's replies both before and after they were read."""
-    for node in cluster.lab.nodes_on():
-        before = expected_attributes(cluster, node.name)
-        actual = {suffix: cluster.attributes(f"sentinel-{suffix}").get(node.name)
-                  for suffix in ("status", "master", "sentinels")}
-        after = expected_attributes(cluster, node.name)
-        if after is None or after != before or after != actual:
-            raise LabError(f"{node.name}: Sentinel reports {after}, but the attributes are {actual}")
-    return True
-
-
-def wait_attributes_match_sentinels(cluster):
-    cluster.wait(lambda: compare_attributes(cluster), 60, "the attributes match the Sentinels")
-
-
-def sentinel_killed(cluster, name):
-    cluster.signal(name, "redis-sentinel")
-
-
-def sentinel_stopped(cluster, name):
-    """Suspends Sentinel until it is reported as unreachable. It enters TILT mode when it resumes."""
-    cluster.signal(name, "redis-sentinel", "STOP")
-    cluster.wait(lambda: cluster.attributes("sentinel-status").get(name) == "unreachable", 30,
-                 f"the Sentinel of {name} is reported as unreachable")
-    cluster.signal(name, "redis-sentinel", "CONT")
 
 
 def replace_feed(cluster, name, signal):

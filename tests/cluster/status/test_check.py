@@ -10,9 +10,8 @@ from dataclasses import dataclass, field
 
 import pytest
 
+from cluster.helpers.labs import new_lab
 from documents import commands
-
-from cluster.conftest import new_lab
 
 CONF = "/etc/redis/redis.conf"
 REDIS_CONF = "bind * -::*\ndir /var/lib/redis\nrequirepass secret\nmasterauth secret\n"

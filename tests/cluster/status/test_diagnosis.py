@@ -10,26 +10,17 @@ import time
 
 import pytest
 
+from cluster.helpers.data_files import DAMAGE, MOUNT_SMALL_DISK, MOVE_AWAY
 from cluster.helpers.example import REDIS
-from cluster.operations.test_cli_operations import Operator
-from cluster.failover.test_disk import MOUNT_SMALL_DISK
-from cluster.recovery.test_full_outage import force_promote, power_off_in_turn, wait_offset_persisted
+from cluster.helpers.operator_session import Operator, wait_for_status
+from cluster.helpers.outages import force_promote, power_off_in_turn, wait_offset_persisted
 
 CONF = "/etc/redis/redis.conf"
-DAMAGE = {
-    "RDB": "printf XXXXXXXXXXXX | dd of=/var/lib/redis/dump.rdb conv=notrunc bs=1 seek=150",
-    "AOF": "echo damaged >>$(ls /var/lib/redis/appendonlydir/*.incr.aof)"}
-MOVE_AWAY = "mv /var/lib/redis/* $(mktemp -d /root/damaged.XXXXXX)"
 MOVE_AWAY_ADVICE = "move the files in /var/lib/redis elsewhere and keep them"
 # Writes 60 MB, and repeats that forever if FOREVER is set.
 WRITE_LARGE_KEYS = """awk 'BEGIN { value = sprintf("%10000s", "x")
 do for (i = 0; i < 6000; i++) printf "SET big%d \\"%s\\"\\r\\n", i, value; while (ENVIRON["FOREVER"]) }' |
 redis-cli --pipe >/dev/null"""
-
-
-def wait_for_status(cluster, name, *texts):
-    """Waits until `redis-ha` on a node prints all of the texts, regardless of line breaks. Returns its output."""
-    return Operator(cluster).wait_for(name, *texts)
 
 
 def run_suggested(cluster, output, pattern):

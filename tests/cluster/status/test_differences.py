@@ -4,10 +4,10 @@
 import hashlib
 
 import pytest
-from documents import commands
 
 from cluster.helpers.findings import finding_ids, remedy_commands, wait_finding
 from cluster.helpers.setup_cluster import CONF, tutorial_cluster
+from documents import commands
 
 SECRET = "c0rrect-h0rse"
 MODULE = "/usr/local/lib/example-module.so"

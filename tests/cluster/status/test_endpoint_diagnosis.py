@@ -7,11 +7,11 @@ The tests use the three-node example, in which the virtual IP leads to HAProxy.
 import re
 from contextlib import contextmanager
 
+from cluster.helpers.endpoint_probes import wait_all_probes_succeeded
 from cluster.helpers.example import REDIS, WRITES
 from cluster.helpers.harness import HAPROXY_CFG
+from cluster.helpers.operator_session import wait_for_status
 from cluster.helpers.setup_cluster import output_of
-from cluster.status.test_diagnosis import wait_for_status
-from cluster.routing.test_endpoint_probe import wait_all_probes_succeeded
 
 OUTAGE = "DOWN Clients cannot write to"
 HEALTHY = "OK Clients can write"

@@ -12,8 +12,7 @@ import time
 
 import pytest
 
-from cluster.helpers.status_screen import unwrapped, wait_for_screen
-from cluster.recovery.test_missing_data_files import is_within
+from cluster.helpers.status_screen import is_within, unwrapped, wait_for_screen
 
 CRASH, POWER_FAILURE = "crash", "power failure"
 

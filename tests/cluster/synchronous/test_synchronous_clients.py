@@ -8,11 +8,10 @@ import time
 
 import pytest
 
+from cluster.helpers.passwords import NEW_PASSWORD, add_new_password, run_guide_step
 from cluster.helpers.setup_cluster import cluster_from_setup
 from cluster.helpers.synchronous_kit import crash_with_lagging_replicas, gates, turn_on
-from cluster.security.test_certificate_renewal_in_cluster import convert_to_tls, workers
-from cluster.operations.test_operations import NEW_PASSWORD, add_new_password, run_guide_step
-from cluster.security.test_tls import RENEW, TLS_DIR
+from cluster.helpers.tls import RENEW, TLS_DIR, convert_to_tls, workers
 
 # The script connects, and waits for the end of its standard input. It then writes on that connection, and on a new one
 # every second. It prints the outcome and the duration of each attempt.

@@ -5,14 +5,13 @@ from contextlib import contextmanager
 
 import pytest
 
-from documents import commands, sample_output
-
 from cluster.helpers.backup_kit import assert_round_trip
-from cluster.conftest import new_lab
 from cluster.helpers.findings import finding_ids, remedy_commands, report, wait_finding
 from cluster.helpers.heartbeats import others, powered_off
+from cluster.helpers.labs import new_lab
 from cluster.helpers.setup_cluster import SetupCluster, output_of
 from cluster.helpers.setup_steps import extend_setup
+from documents import commands, sample_output
 
 GUIDE = "docs/how-to/synchronous.md"
 (TURN_ON,) = commands(GUIDE, "Turn it on in a running cluster")

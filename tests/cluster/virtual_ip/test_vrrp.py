@@ -1,22 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """With `redis-ha setup --vrrp`, exactly one suitable node holds the virtual IP, whatever fails."""
 
-import subprocess
 import time
 from contextlib import contextmanager
 
 import pytest
 
-from documents import commands
-
+from cluster.helpers.faults import node_lost
 from cluster.helpers.findings import wait_finding
+from cluster.helpers.heartbeats import others
 from cluster.helpers.setup_cluster import cluster_from_setup, output_of
 from cluster.helpers.setup_steps import DOCUMENTED_VIP
-from cluster.failover.test_fast_failover import node_lost, others
+from cluster.helpers.vrrp import RUN_DIR, address_stays, idle_subscriber, log_count, wait_moved
+from documents import commands
 
 GUIDE, HEADING = "docs/how-to/virtual-ip.md", "With VRRP"
 (SETUP,) = commands("docs/how-to/setup.md", HEADING)
-RUN_DIR = "/run/redis-ha/vrrp/floating-ip"
 PARENT, CHILD, HELPER = "keepalived.pid", "keepalived.vrrp.pid", "watch.process"
 TOKEN = 5  # In seconds. The ring stalls for long enough to observe what works without it.
 VRRP = "meta l4proto 112"
@@ -40,25 +39,6 @@ def pid_in(cluster, name, file):
     return cluster.node(name).read(f"{RUN_DIR}/{file}").split()[0]
 
 
-def log_count(cluster, name, text):
-    return len(cluster.log_lines(name, f"{RUN_DIR}/watch.log", text))
-
-
-def wait_moved(cluster, old):
-    return cluster.wait(lambda: (name := cluster.vip_node()) != old and name, 30,
-                        f"one node other than {old} has the virtual IP", every=0.01)
-
-
-@contextmanager
-def address_stays(cluster):
-    """Asserts that no keepalived takes the address in the meantime, not even briefly."""
-    def takeovers():
-        return cluster.vip_node(), cluster.log_lines_by_node(f"{RUN_DIR}/keepalived.log", "Entering MASTER")
-    before = takeovers()
-    yield before[0]
-    assert takeovers() == before
-
-
 @contextmanager
 def firewall(cluster, names, match):
     """Drops the matching packets that arrive at these nodes."""
@@ -70,23 +50,6 @@ def firewall(cluster, names, match):
     finally:
         for name in names:
             cluster.node(name).run("nft delete table inet test", check=False)  # The node may have rebooted.
-
-
-@contextmanager
-def idle_subscriber(cluster):
-    """Asserts that a subscriber is reset. It sends nothing, not even TCP keepalives."""
-    script = ("import socket\n"
-              f"s = socket.create_connection(('{cluster.example.vip}', 6379), 120)\n"
-              f"s.sendall(b'AUTH {cluster.example.password}\\r\\nSUBSCRIBE idle\\r\\n')\n"
-              "while s.recv(99): pass")
-    client = cluster.lab.client.popen(["python3", "-c", script], stderr=subprocess.PIPE, text=True)
-    try:
-        cluster.wait(lambda: cluster.via_vip("PUBLISH", "idle", "hello") != "0", 30, "the client has subscribed")
-        time.sleep(1)  # Nothing shows when the other nodes have learned of the connection.
-        yield lambda: cluster.wait(lambda: client.poll() is not None, 10, "the subscriber is disconnected", every=0.01)
-    finally:
-        client.kill()
-    assert "ConnectionResetError" in client.communicate()[1]
 
 
 def test_status_and_operations(vrrp):

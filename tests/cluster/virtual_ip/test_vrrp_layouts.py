@@ -5,12 +5,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from cluster.conftest import new_lab
+from cluster.helpers.client_network import VIP, ClientNetwork
 from cluster.helpers.example import REDIS
 from cluster.helpers.harness import Cluster
+from cluster.helpers.labs import new_lab
 from cluster.helpers.setup_steps import DOCUMENTED_VIP, run_setup
-from cluster.virtual_ip.test_client_network_loss import VIP, ClientNetwork
-from cluster.virtual_ip.test_vrrp import address_stays, idle_subscriber, log_count, wait_moved
+from cluster.helpers.vrrp import address_stays, idle_subscriber, log_count, wait_moved
 
 
 @pytest.mark.parametrize("options, servers, lab_options", [

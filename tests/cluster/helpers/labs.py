@@ -1,0 +1,28 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Creates labs with the options of the test run."""
+
+import os
+import shutil
+import tempfile
+from contextlib import contextmanager
+
+from cluster.helpers.example import Example
+from cluster.helpers.harness import Cluster
+from lab import Lab
+from waits import PATIENCE
+
+
+def new_lab(config, name, nodes=3, **options):
+    options = {"install_dir": config.getoption("--install-dir"), **options}
+    return Lab(nodes=nodes, name=f"{name}-{os.getpid()}", patience=PATIENCE, dump_dir=config.getoption("--evidence"), **options)
+
+
+@contextmanager
+def undeployed_cluster(config, name, **options):
+    """Yields a Cluster in a new lab. The example has the lab's addresses, but is not deployed yet."""
+    directory = tempfile.mkdtemp(prefix=f"redis-ha-{name}-")
+    try:
+        with new_lab(config, name, **options) as lab:
+            yield Cluster(lab, Example(lab, directory))
+    finally:
+        shutil.rmtree(directory)
