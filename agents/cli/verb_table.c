@@ -291,6 +291,15 @@ const struct verb verb_table[] = {
                      "HAProxy runs behind it on every node: ports 6379 and 6380 are for writes, "
                      "and "
                      "port 6381 is for reads."},
+                {.name = "profile",
+                 .value = "PROFILE",
+                 .help =
+                     "Use a recommended set of options, to which you can add others. `standard` is "
+                     "`--haproxy --sentinel`. `fast` adds `--fast-failover --vrrp`. `durable` is "
+                     "`fast` without Sentinel, with "
+                     "`--synchronous`, `appendonly yes` and `appendfsync always`; it is "
+                     "incomplete, because two overlapping failures can still lose acknowledged "
+                     "writes."},
                 {.name = "no-haproxy",
                  .help = "Omit HAProxy. The virtual IP then runs on the primary."},
                 {.name = "haproxy",
@@ -339,7 +348,7 @@ const struct verb verb_table[] = {
             },
         .exit_codes = {"The configuration was printed.",
                        "It could not be generated, or there is nothing to add."},
-        .example = "redis-ha setup --address 192.0.2.10/24 >redis.sh",
+        .example = "redis-ha setup --address 192.0.2.10/24 --profile fast >redis.sh",
     },
     {
         .name = "append-config",

@@ -11,8 +11,7 @@ redis:
     redis_ha_node_address: "{{ ansible_host }}"
     redis_ha_package_file: redis-ha-agents.deb
     redis_ha_vip: 192.0.2.10/24
-    redis_ha_fast_failover: true
-    redis_ha_vrrp: true
+    redis_ha_profile: fast
     redis_ha_settings:
       - appendonly yes
 

@@ -152,6 +152,60 @@ static void test_node_files_match_the_examples(void **state)
     assert_matches_example("haproxy.cfg", "three-nodes/haproxy.cfg");
 }
 
+/* ---- Profiles ---- */
+
+static void test_standard_profile_is_the_full_example(void **state)
+{
+    assert_true(plan_apply_profile(&plan, "standard"));
+    assert_matches_example("cluster.pcs", "three-nodes/cluster.pcs.sh");
+    assert_contains(render("redis.conf"), "\nappendonly no\n");
+}
+
+static void test_fast_profile_equals_its_options(void **state)
+{
+    const char *expected;
+
+    plan.wants_haproxy = plan.wants_sentinel = plan.wants_fast_failover = plan.wants_vrrp = true;
+    expected = render_cluster();
+    set_up(state);
+    assert_true(plan_apply_profile(&plan, "fast"));
+    assert_string_equal(render_cluster(), expected);
+}
+
+static void test_durable_profile_syncs_every_write(void **state)
+{
+    assert_true(plan_apply_profile(&plan, "durable"));
+    assert_contains(render_cluster(), " node_down_after=1000 synchronous=true ");
+    assert_contains(render_cluster(), "ocf:redis-ha:vrrp");
+    assert_lacks(render_cluster(), "sentinel");
+    assert_contains(render("redis.conf"), "\nappendonly yes\nappendfsync always\n");
+    assert_lacks(render("redis.conf"), "appendonly no");
+}
+
+static void test_profile_keeps_other_options(void **state)
+{
+    plan.wants_sentinel = true;
+    assert_false(plan_apply_profile(&plan, "Durable"));
+    assert_true(plan_apply_profile(&plan, "durable"));
+    assert_contains(render_cluster(), "ocf:redis-ha:sentinel");
+}
+
+static void test_partial_profile_is_refused(void **state)
+{
+    assert_true(plan_apply_profile(&plan, "durable"));
+    assert_null(plan_profile_obstacle(&plan));
+    plan.has.redis = true;
+    assert_contains(plan_profile_obstacle(&plan), "appendfsync always");
+    plan.fsyncs_always = true;
+    assert_null(plan_profile_obstacle(&plan));
+    plan.vip.ip = NULL;
+    assert_contains(plan_profile_obstacle(&plan), "--address");
+    plan.second = "cache";
+    assert_contains(plan_profile_obstacle(&plan), "--second");
+    plan.declines_haproxy = true;
+    assert_contains(plan_profile_obstacle(&plan), "--no-haproxy");
+}
+
 /* ---- Other plans ---- */
 
 static void test_haproxy_omits_voters(void **state)
@@ -443,6 +497,11 @@ int main(void)
         TEST(test_full_example_for_crmsh),
         TEST(test_read_only_vip_is_added),
         TEST(test_node_files_match_the_examples),
+        TEST(test_standard_profile_is_the_full_example),
+        TEST(test_fast_profile_equals_its_options),
+        TEST(test_durable_profile_syncs_every_write),
+        TEST(test_profile_keeps_other_options),
+        TEST(test_partial_profile_is_refused),
         TEST(test_haproxy_omits_voters),
         TEST(test_haproxy_takes_port_6379_of_the_vip_in_a_new_cluster),
         TEST(test_password_may_contain_any_characters),

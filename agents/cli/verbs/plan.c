@@ -20,6 +20,48 @@ const char *plan_server_name(const struct plan *plan)
     return plan->uses_valkey ? "valkey" : "redis";
 }
 
+/* ---- Profiles ---- */
+
+/* The defaults of the Ansible role repeat this table. */
+static const struct plan_profile profiles[] = {
+    {"standard", .sentinel = true},
+    {"fast", .sentinel = true, .fast_failover = true, .vrrp = true},
+    {"durable", .fast_failover = true, .vrrp = true, .synchronous = true, .fsync_always = true},
+};
+
+bool plan_apply_profile(struct plan *plan, const char *name)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(profiles); i++) {
+        if (!str_eq(profiles[i].name, name))
+            continue;
+        plan->profile = profiles[i];
+        plan->wants_haproxy = true;
+        plan->wants_sentinel |= profiles[i].sentinel;
+        plan->wants_fast_failover |= profiles[i].fast_failover;
+        plan->wants_vrrp |= profiles[i].vrrp;
+        plan->wants_synchronous |= profiles[i].synchronous;
+        return true;
+    }
+    return false;
+}
+
+const char *plan_profile_obstacle(const struct plan *plan)
+{
+    if (!plan->profile.name)
+        return NULL;
+    if (plan->declines_haproxy)
+        return "includes HAProxy, so it cannot be combined with --no-haproxy";
+    if (plan->second)
+        return "includes HAProxy, which setup does not configure for a --second Redis";
+    if (!plan->vip.ip && !plan->has.vip)
+        return "needs a virtual IP, such as --address 192.0.2.10/24";
+    if (plan->profile.fsync_always && plan->has.redis && !plan->fsyncs_always)
+        return "needs `appendonly yes` and `appendfsync always`, and setup does not change the "
+               "redis.conf of an existing cluster. Set both on every node, and run `redis-ha "
+               "restart` first";
+    return NULL;
+}
+
 /* ---- What is missing ---- */
 
 bool plan_adds_haproxy(const struct plan *plan)
@@ -171,6 +213,7 @@ static void add_sections(const struct plan *plan, struct strlist *variables)
     template_add_flag(variables, "moves_vip_to_haproxy", moves_vip);
     template_add_flag(variables, "uses_haproxy", plan->wants_haproxy);
     template_add_flag(variables, "shares_port", shares_port(plan));
+    template_add_flag(variables, "fsync_always", plan->profile.fsync_always);
     template_add_flag(variables, "is_opt_in", plan->has.opt_in);
     template_add_flag(variables, "is_second", plan->second);
     template_add_flag(variables, "creates_user", plan->binary && !plan->has.redis);

@@ -28,11 +28,19 @@ struct plan_ids {
     const char *primitive, *clone;
 };
 
+/* A profile is shorthand for options. Every profile also includes HAProxy and a virtual IP. */
+struct plan_profile {
+    const char *name;
+    bool sentinel, fast_failover, vrrp, synchronous;
+    bool fsync_always; /* redis.conf has `appendonly yes` and `appendfsync always`. */
+};
+
 /* The plan does not own its strings. */
 struct plan {
     struct nodes nodes;       /* Their addresses are numeric. */
     bool is_voter[NODES_MAX]; /* The node provides a quorum vote, but does not run Redis. */
 
+    struct plan_profile profile; /* All zero if none was requested. */
     struct plan_address vip;     /* The virtual IP for clients. */
     struct plan_address readers; /* The read-only virtual IP. */
     bool wants_haproxy, wants_sentinel;
@@ -51,9 +59,10 @@ struct plan {
     /* The parameters of this Redis if it exists, or else of the first one. NULL if not set. */
     const char *existing_binary, *existing_user;
 
-    /* The memory of this node, and the limit in the redis.conf that will be replaced. */
+    /* The memory of this node, and the settings in its current redis.conf. */
     int64_t memory, maxmemory;    /* In bytes; 0 if unknown or not set. */
     const char *maxmemory_policy; /* NULL if it is not set. */
+    bool fsyncs_always;           /* That file has `appendonly yes` and `appendfsync always`. */
 
     struct plan_ids redis, sentinel, haproxy;
     const char *vip_id, *readers_id;
@@ -80,6 +89,11 @@ struct plan {
         bool blocking_defaults;   /* Resource defaults keep new resources stopped or unmanaged. */
     } has;
 };
+
+/* Adds the options of a profile to the plan. Returns false if no profile has that name. */
+bool plan_apply_profile(struct plan *plan, const char *name);
+/* Returns why the result would not be the requested profile, or NULL. */
+const char *plan_profile_obstacle(const struct plan *plan);
 
 /* Returns "redis" or "valkey", which is the name of a new server's user and directories. */
 const char *plan_server_name(const struct plan *plan);

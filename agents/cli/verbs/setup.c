@@ -152,9 +152,18 @@ static int validate_readers(const struct plan *plan)
     return CLI_DONE;
 }
 
+/* Names an option in an error, with the profile if the operator may not have typed the option. */
+static const char *option_label(const struct plan *plan, const char *option, bool is_in_profile)
+{
+    if (!is_in_profile)
+        return option;
+    return text_format("%s (part of --profile %s)", option, plan->profile.name);
+}
+
 /* Refuses --fast-failover unless at most one side of a network partition can run resources. */
 static int validate_fast_failover(const struct plan *plan)
 {
+    const char *option = option_label(plan, "--fast-failover", plan->profile.fast_failover);
     const char *split;
     struct votes votes;
     int rc;
@@ -162,44 +171,49 @@ static int validate_fast_failover(const struct plan *plan)
     if (!plan->wants_fast_failover)
         return CLI_DONE;
     if (plan->nodes.count < 3)
-        return cli_refuse("--fast-failover needs at least three nodes, one of which may be a "
-                          "--voter. With two nodes, only fencing prevents split-brain.");
+        return cli_refuse("%s needs at least three nodes, one of which may be a "
+                          "--voter. With two nodes, only fencing prevents split-brain.",
+                          option);
     if (plan->has.quorum_ignored)
-        return cli_refuse("--fast-failover cannot be combined with no-quorum-policy=ignore, "
+        return cli_refuse("%s cannot be combined with no-quorum-policy=ignore, "
                           "because a partitioned node would keep its resources. Set "
-                          "no-quorum-policy=demote first.");
+                          "no-quorum-policy=demote first.",
+                          option);
     rc = votes_read(&plan->nodes, &votes);
     if (rc)
         return cli_refuse("Corosync's quorum settings cannot be read: %s", strerror(-rc));
     split = votes_split_brain_setting(&votes);
     if (split)
-        return cli_refuse("--fast-failover cannot be combined with %s, because both sides of a "
+        return cli_refuse("%s cannot be combined with %s, because both sides of a "
                           "network partition could have quorum.",
-                          split);
+                          option, split);
     if (2 * (size_t)votes_smallest_quorum(&votes) <= plan->nodes.count)
-        return cli_refuse("--fast-failover needs every quorum to include more than half of the "
+        return cli_refuse("%s needs every quorum to include more than half of the "
                           "nodes. A quorum device, auto_tie_breaker or quorum_votes allows fewer "
-                          "in this cluster.");
+                          "in this cluster.",
+                          option);
     return CLI_DONE;
 }
 
 static int validate_vrrp(const struct plan *plan)
 {
+    const char *option = option_label(plan, "--vrrp", plan->profile.vrrp);
+
     if (!plan->wants_vrrp)
         return CLI_DONE;
     if (plan->second || !plan->wants_haproxy)
-        return cli_refuse("--vrrp cannot be combined with %s, because only HAProxy lets any node "
+        return cli_refuse("%s cannot be combined with %s, because only HAProxy lets any node "
                           "hold the virtual IP.",
-                          plan->second ? "--second" : "--no-haproxy");
+                          option, plan->second ? "--second" : "--no-haproxy");
     if (!server_find_program("keepalived", NULL))
-        return cli_refuse("--vrrp needs keepalived. Install that package on every node.");
+        return cli_refuse("%s needs keepalived. Install that package on every node.", option);
     if (plan->has.vip && !plan->has.vrrp)
         return cli_refuse(
-            "--vrrp: the cluster already has the virtual IP %s, which uses IPaddr2. To replace it, "
+            "%s: the cluster already has the virtual IP %s, which uses IPaddr2. To replace it, "
             "see \"Change from IPaddr2 to VRRP\" in the documentation.",
-            plan->vip_id);
+            option, plan->vip_id);
     if (!plan->vip.ip && !plan->has.vrrp)
-        return cli_refuse("--vrrp needs a virtual IP, such as --address 192.0.2.10/24.");
+        return cli_refuse("%s needs a virtual IP, such as --address 192.0.2.10/24.", option);
     return CLI_DONE;
 }
 
@@ -216,27 +230,30 @@ static bool is_port_in_use(int port)
 
 static int validate_synchronous(const struct plan *plan)
 {
+    const char *option = option_label(plan, "--synchronous", plan->profile.synchronous);
     const char *obstacle = plan_synchronous_obstacle(plan);
 
     if (!plan->wants_synchronous)
         return CLI_DONE;
     if (obstacle)
-        return cli_refuse("--synchronous %s.", obstacle);
+        return cli_refuse("%s %s.", option, obstacle);
     if (plan->gate_port > UINT16_MAX)
-        return cli_refuse("--synchronous: the default port of redis-gate would be %d. Set the "
+        return cli_refuse("%s: the default port of redis-gate would be %d. Set the "
                           "parameter gate_port of %s to an unused port first.",
-                          plan->gate_port, plan->redis.primitive);
+                          option, plan->gate_port, plan->redis.primitive);
     if (plan_sets_synchronous(plan) && is_port_in_use(plan->gate_port))
-        return cli_refuse("--synchronous: redis-gate needs port %d, which is in use on this node. "
+        return cli_refuse("%s: redis-gate needs port %d, which is in use on this node. "
                           "Free it, or set the parameter gate_port of the Redis resource before "
                           "you use this option.",
-                          plan->gate_port);
+                          option, plan->gate_port);
     return CLI_DONE;
 }
 
 /* Builds the plan from the options and the state of the cluster. Returns an exit code. */
 static int make_plan(struct plan *plan, const struct cli_args *args)
 {
+    const char *profile = strlist_lookup(&args->options, "profile");
+
     if (read_nodes(&plan->nodes))
         return CLI_NOT_DONE;
     if (parse_second(plan, args) || parse_voters(plan, args))
@@ -254,9 +271,13 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
     plan->declines_haproxy = strlist_lookup(&args->options, "no-haproxy");
     plan->wants_fast_failover = strlist_lookup(&args->options, "fast-failover");
     plan->wants_synchronous = strlist_lookup(&args->options, "synchronous");
+    if (profile && !plan_apply_profile(plan, profile))
+        return cli_refuse("--profile: \"%s\"; expected standard, fast or durable.", profile);
     if (setup_choose_programs(plan, strlist_lookup(&args->options, "binary")))
         return CLI_NOT_DONE;
-    setup_survey_memory(plan);
+    setup_survey_node(plan);
+    if (plan_profile_obstacle(plan))
+        return cli_refuse("--profile %s %s.", profile, plan_profile_obstacle(plan));
     if (validate_fast_failover(plan) || validate_vrrp(plan) || validate_synchronous(plan))
         return CLI_NOT_DONE;
     return validate_readers(plan);
@@ -537,6 +558,18 @@ static void print_synchronous_note(const struct plan *plan)
             plan->gate_port);
 }
 
+static void print_profile_note(const struct plan_profile *profile)
+{
+    fprintf(stderr, "--profile %s includes --haproxy%s%s%s%s.\n", profile->name,
+            profile->sentinel ? " --sentinel" : "",
+            profile->fast_failover ? " --fast-failover" : "", profile->vrrp ? " --vrrp" : "",
+            profile->synchronous ? " --synchronous" : "");
+    if (profile->fsync_always)
+        fputs("It also syncs every write to disk. This profile is incomplete: two overlapping "
+              "failures can\nstill lose acknowledged writes, even if they are on disk.\n",
+              stderr);
+}
+
 static void print_instructions(const struct plan *plan)
 {
     const char *file = output_file_name(plan);
@@ -566,6 +599,8 @@ static void print_instructions(const struct plan *plan)
                           "the virtual IP run on other nodes than the primary.");
     if (!plan->has.redis)
         print_step(&step, "On every node, delete the copies of the password: rm -r " OUTPUT_DIR);
+    if (plan->profile.name)
+        print_profile_note(&plan->profile);
     if (plan->wants_fast_failover)
         print_fast_failover_note(plan);
     if (plan->wants_vrrp)

@@ -281,7 +281,7 @@ static int64_t parse_size(const char *text)
     return 0;
 }
 
-void setup_survey_memory(struct plan *plan)
+void setup_survey_node(struct plan *plan)
 {
     static const char *const policies[] = {"noeviction",      "allkeys-lru",  "allkeys-lfu",
                                            "allkeys-random",  "volatile-lru", "volatile-lfu",
@@ -297,6 +297,8 @@ void setup_survey_memory(struct plan *plan)
     plan->memory = (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
     if (!path || redis_conf_read(path, &user, &conf, &problem) < 0)
         return;
+    plan->fsyncs_always = redis_conf_equals(conf, "appendonly", "yes") &&
+                          redis_conf_equals(conf, "appendfsync", "always");
     plan->maxmemory = parse_size(redis_conf_value(conf, "maxmemory"));
     for (size_t i = 0; i < ARRAY_SIZE(policies); i++) {
         if (redis_conf_equals(conf, "maxmemory-policy", policies[i]))

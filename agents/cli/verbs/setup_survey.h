@@ -14,7 +14,7 @@
  */
 int setup_survey_cluster(struct plan *plan);
 
-/* Sets the fields about memory from this node and its redis.conf, if it has a readable one. */
-void setup_survey_memory(struct plan *plan);
+/* Sets the fields about memory and persistence from this node and its redis.conf, if readable. */
+void setup_survey_node(struct plan *plan);
 
 #endif

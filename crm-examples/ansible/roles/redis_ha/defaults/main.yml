@@ -8,11 +8,12 @@ redis_ha_server: redis
 redis_ha_binary: ""
 redis_ha_password: ""
 redis_ha_settings: []
+redis_ha_profile: ""
 redis_ha_haproxy: true
-redis_ha_sentinel: false
-redis_ha_fast_failover: false
-redis_ha_vrrp: false
-redis_ha_synchronous: false
+redis_ha_sentinel: "{{ redis_ha_profile in ['standard', 'fast'] }}"
+redis_ha_fast_failover: "{{ redis_ha_profile in ['fast', 'durable'] }}"
+redis_ha_vrrp: "{{ redis_ha_profile in ['fast', 'durable'] }}"
+redis_ha_synchronous: "{{ redis_ha_profile == 'durable' }}"
 redis_ha_voters: []
 redis_ha_fence_packages: []
 redis_ha_fence_devices: {}

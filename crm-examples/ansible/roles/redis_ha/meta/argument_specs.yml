@@ -36,6 +36,10 @@ argument_specs:
         description: Lines that override the generated redis.conf.
         type: list
         elements: str
+      redis_ha_profile:
+        description: A recommended set of options, standard, fast or durable. Other variables override it.
+        type: str
+        choices: ["", standard, fast, durable]
       redis_ha_haproxy:
         description: Whether HAProxy runs behind the virtual IP.
         type: bool

@@ -31,16 +31,20 @@ redis_ha_setup_options: >-
   {{ '--binary ' ~ redis_ha_binary | quote if redis_ha_binary and not redis_ha_resource else '' }}
   {% for name in redis_ha_voters %} --voter {{ name | quote }}{% endfor %}
 
+# The profile's persistence goes with the settings, so that it also reaches a running cluster.
+redis_ha_all_settings: >-
+  {{ (['appendonly yes', 'appendfsync always'] if redis_ha_profile == 'durable' else []) + redis_ha_settings }}
+
 # The installed settings count too, because --diff shows the lines that are removed.
 redis_ha_secret_pattern: user|pass|auth|secret
 redis_ha_settings_are_secret: >-
   {{ redis_ha_node.has_secret_settings
      or redis_ha_settings | select('search', '(?i)' ~ redis_ha_secret_pattern) | list != [] }}
 
-# These are the names of the directives in redis_ha_settings. "user default" counts as a name.
+# These are the names of the directives in the settings. "user default" counts as a name.
 redis_ha_directive_pattern: '(?m)^\W*(user\s+.?default(?![\w-])|[\w.-]+)'
 redis_ha_directives: >-
-  {{ redis_ha_settings | reject('match', ' *#') | map('lower')
+  {{ redis_ha_all_settings | reject('match', ' *#') | map('lower')
      | map('regex_findall', redis_ha_directive_pattern) | flatten
      | map('regex_replace', '^user.*default$', 'user default') | unique | list }}
 
