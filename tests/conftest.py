@@ -7,7 +7,15 @@ with the next test.
 
 import signal
 
+MARKS = (
+    "gate: run by `quickstart test`, with its first profile, and by `quickstart test --release`",
+    "release: run by `quickstart test --release`; tests without either mark need `quickstart test --all`",
+    "profiles(NAME, ...): the profiles of the shared cluster on which a test runs (default: fast)",
+    "other_profile: set automatically where a test runs on any but the first of its profiles",
+)
+
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "gate: run by `quickstart test`; the other tests need `quickstart test --all`")
+    for mark in MARKS:
+        config.addinivalue_line("markers", mark)
     signal.signal(signal.SIGTERM, signal.default_int_handler)

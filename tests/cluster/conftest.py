@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Fixtures and options of the cluster tests.
 
-Most tests share one lab that runs the pcs example. It is healthy at the start of each test, and is
-replaced if the previous test failed or changed its configuration. When a test fails, logs and
-cluster state are saved to a directory that the report names.
+Most tests share a cluster made by `redis-ha setup --profile`. It has the `fast` profile, unless the
+mark `profiles` names others. It is healthy at the start of each test, and is replaced if the previous
+test failed or changed its configuration. When a test fails, logs and cluster state are saved to a
+directory that the report names.
 """
 
 import os
@@ -27,6 +28,7 @@ from cluster.helpers.data_files import set_persistence  # noqa: E402
 from cluster.helpers.example import REDIS  # noqa: E402
 from cluster.helpers.package import add_future_fields, build  # noqa: E402
 from cluster.helpers.labs import new_lab, undeployed_cluster  # noqa: E402
+from cluster.helpers.setup_cluster import PROFILES, TOKEN  # noqa: E402
 from demo.play import deploy  # noqa: E402
 from demo.screen import Screen  # noqa: E402
 from documents import commands  # noqa: E402
@@ -61,9 +63,26 @@ def pytest_addoption(parser):
                      help="directory for the logs and state of failed tests (default: under /tmp)")
 
 
+def marked_profiles(item):
+    mark = item.get_closest_marker("profiles")
+    return mark.args if mark else ("fast",)
+
+
+def profile_of(item):
+    parameters = item.callspec.params if hasattr(item, "callspec") else {}
+    return parameters.get("profile", marked_profiles(item)[0])
+
+
+def pytest_generate_tests(metafunc):
+    first, *others = marked_profiles(metafunc.definition)
+    if others:
+        metafunc.parametrize("profile", [first, *(pytest.param(name, marks=pytest.mark.other_profile) for name in others)])
+
+
+@pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items):
-    """Runs tests with their own lab first, because the shared lab takes a quarter of the machine."""
-    items.sort(key=lambda item: "cluster" in item.fixturenames)
+    """Runs the tests with their own lab first, and the others by profile, so that one lab runs at a time."""
+    items.sort(key=lambda item: PROFILES.index(profile_of(item)) if "_stage" in item.fixturenames else -1)
 
 
 @pytest.fixture(scope="module")
@@ -134,11 +153,12 @@ class SharedCluster:
     def __init__(self, config):
         self.config, self.lab, self.cluster = config, None, None
 
-    def ready(self):
-        if not (self.cluster and self.config.stash.get(PASSED, False) and self.cluster.recovers()):
+    def ready(self, profile):
+        is_reusable = self.cluster and self.cluster.profile == profile and self.config.stash.get(PASSED, False)
+        if not (is_reusable and self.cluster.recovers()):
             self.close()
-            self.lab = new_lab(self.config, "pcs")
-            self.cluster = deploy(Screen(), self.lab)
+            self.lab = new_lab(self.config, profile, token=TOKEN)
+            self.cluster = deploy(Screen(), self.lab, profile)
             self.cluster.record_baseline()
         self.config.stash[PASSED] = False
         return self.cluster
@@ -157,20 +177,27 @@ def _stage(pytestconfig):
 
 
 @pytest.fixture
-def cluster(_stage, pytestconfig):
-    """The pcs example, healthy and unmodified. It must be healthy again after the test."""
-    ready = _stage.ready()
+def profile(request):
+    """The name of the shared cluster's profile."""
+    return profile_of(request.node)
+
+
+@pytest.fixture
+def cluster(_stage, profile, pytestconfig):
+    """The shared cluster, healthy and unmodified. It must be healthy again after the test."""
+    ready = _stage.ready(profile)
     yield ready
     if pytestconfig.stash[PASSED]:
         ready.wait_healthy()
 
 
 @pytest.fixture
-def observed(cluster, pytestconfig):
+def observed(cluster, profile, pytestconfig):
     """Runs two writers, one of them with WAIT 1, and a reader during the test.
 
     Afterwards the cluster must recover without help and accept writes. No confirmed write may be
-    lost, and two servers must never have accepted writes at the same time.
+    lost, and two servers must never have accepted writes at the same time. With `durable`, every
+    acknowledged write counts as confirmed.
     """
     with cluster.observer() as observer:
         observer.wait_writes_after(0, 30)
@@ -186,6 +213,7 @@ def observed(cluster, pytestconfig):
     if verdict.reads:
         pytestconfig.stash.setdefault(READ_AGES, []).append(verdict.oldest_read_s)
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
+    assert profile != "durable" or verdict.lost_acknowledged == []
 
 
 @pytest.fixture

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Deploys crm-examples/three-nodes on three lab nodes, and kills the primary.
+"""Deploys the `fast` profile on three lab nodes, and kills the primary.
 
 The exit code is 0 only if writes resume, no write confirmed by WAIT 1 is lost, and there was no
 split-brain.
@@ -12,7 +12,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from demo.play import Demo, deploy  # noqa: E402 - the path must be known first
+from cluster.helpers.setup_cluster import TOKEN  # noqa: E402 - the path must be known first
+from demo.play import Demo, deploy  # noqa: E402
 from demo.screen import Screen  # noqa: E402
 from lab import Lab, LabError  # noqa: E402
 from observer import ObserverError  # noqa: E402
@@ -43,7 +44,7 @@ def main():
     screen = Screen()
     screen.line()
     try:
-        lab = Lab(nodes=3, name=NAME, install_dir=options.install_dir)
+        lab = Lab(nodes=3, name=NAME, install_dir=options.install_dir, token=TOKEN)
         try:
             passed = run(screen, lab, options.keep)
         finally:

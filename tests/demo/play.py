@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The demo, which kills the primary of the example cluster while two clients write.
+"""The demo, which kills the primary of README's cluster while two clients write.
 
-The cluster tests use deploy() for their shared cluster, and the CI gate runs the demo on it.
+The cluster tests use deploy() for their shared clusters, and the CI gate runs the demo on one.
 """
 
-from cluster.helpers.example import WRITES, Example
-from cluster.helpers.harness import Cluster
+from cluster.helpers.setup_cluster import ProfileCluster
 
 from .timeline import Timeline
 
@@ -14,15 +13,12 @@ RECOVERY_TIMEOUT = 90.0
 QUIET = 3.0              # Seconds without an event after which a progress line is printed
 
 
-def deploy(screen, lab):
-    """Starts the lab and deploys the example. Returns the healthy cluster."""
+def deploy(screen, lab, profile="fast"):
+    """Starts the lab and deploys a profile. Returns the healthy cluster."""
     with screen.step("nodes", "start corosync and Pacemaker on three nodes"):
         lab.up()
-    directory = lab.state_dir.path / "example"
-    directory.mkdir()
-    cluster = Cluster(lab, Example(lab, directory))
-    with screen.step("deploy", "run the pcs script of crm-examples/three-nodes"):
-        cluster.example.deploy("pcs")
+    with screen.step("deploy", f"apply redis-ha setup --profile {profile}"):
+        cluster = ProfileCluster(lab, profile)
     with screen.step("start", "wait for one primary and two replicas"):
         cluster.wait_healthy()
         cluster.settle()
@@ -53,7 +49,7 @@ class Demo:
 
     def _fail_over(self, observer, old):
         """Kills the primary, and prints the events until the cluster has recovered."""
-        with self.screen.step("write", f"start two clients on {self.cluster.example.vip}:{WRITES}"):
+        with self.screen.step("write", f"start two clients on {self.cluster.example.vip}:{self.cluster.writes_port}"):
             self.cluster.wait(lambda: observer.report()["writers"]["confirmed"]["confirmed"] >= WARM_UP, 30,
                            f"{WARM_UP} writes are confirmed by a replica")
         self.screen.line()
@@ -101,6 +97,6 @@ class Demo:
                 f"  {lab} power --name {name} off n1               power a node off",
                 f"  {lab} client --name {name} tests/observer/observe --help",
                 f"  {password} \\",
-                f"    {lab} client --name {name} redis-cli -h {vip} -p {WRITES} INFO replication",
+                f"    {lab} client --name {name} redis-cli -h {vip} INFO replication",
                 f"  {lab} down --name {name}                       remove the lab", ""):
             self.screen.line(f"  {text}" if text else "")

@@ -41,12 +41,10 @@ def tool_option(server):
 
 
 @pytest.fixture(scope="module")
-def deployed(pytestconfig, tmp_path_factory, server):
+def deployed(pytestconfig, server):
     with new_lab(pytestconfig, "versions") as lab:
         install(lab, server)
         result = SetupCluster(lab, DOCUMENT, HEADING, {DOCUMENTED_BINARY: f"{PREFIX}/bin/{server.name} {tool_option(server)}"})
-        result.example.password_file = tmp_path_factory.mktemp("versions") / "password"
-        result.example.password_file.write_text(f"{result.password}\n")
         yield result
 
 

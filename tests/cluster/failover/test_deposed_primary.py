@@ -3,8 +3,12 @@
 
 import time
 
+import pytest
+
 from cluster.helpers.example import REDIS
 from cluster.helpers.passive_clients import PassiveClients
+
+pytestmark = pytest.mark.profiles("standard")
 
 MAINTENANCE = "crm_attribute --name maintenance-mode --update {}"
 

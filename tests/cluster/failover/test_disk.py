@@ -11,6 +11,8 @@ import pytest
 from cluster.helpers.data_files import DATA, MOUNT_SMALL_DISK
 from lab.frost import frozen
 
+pytestmark = pytest.mark.profiles("standard")
+
 MOUNT_LOOP_DEVICE = f"""set -e
 for number in 0 1 2 3 4 5 6 7; do mknod /dev/loop$number b 7 $number; done
 mknod /dev/loop-control c 10 237

@@ -14,8 +14,12 @@ import shlex
 import time
 from contextlib import contextmanager
 
+import pytest
+
 from cluster.helpers.early_promotion import scheduler_frozen, wait_early_promotion, wait_successor_scheduled
 from cluster.helpers.example import WATCH_LOG
+
+pytestmark = pytest.mark.profiles("standard")
 
 PREFERS = "pcs constraint location redis-clone rule id=prefers role=Promoted score=INFINITY '#uname' eq {}"
 PROMOTED_EARLY = "promoting it early"

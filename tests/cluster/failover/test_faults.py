@@ -15,6 +15,8 @@ import time
 
 import pytest
 
+pytestmark = pytest.mark.profiles("standard")
+
 
 def test_a_short_hang_causes_no_failover(cluster, observed):
     """down_after is 2 s. The hang of one second is repeated if a busy machine has stretched it."""

@@ -11,6 +11,8 @@ import pytest
 
 from cluster.helpers.example import WATCH_LOG
 
+pytestmark = pytest.mark.profiles("standard")
+
 LARGE_KEYS, LARGE_SIZE = 120, 10_000_000  # On a busy machine, writing a larger value would count as a hang.
 SMALL_KEYS, BATCH_SIZE = 2_000_000, 1000
 DEFAULT_BACKLOG = str(64 << 20)  # This is the example's repl-backlog-size.

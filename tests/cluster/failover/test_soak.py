@@ -24,6 +24,8 @@ from cluster.helpers.example import REDIS, SENTINEL_LOG, WATCH_LOG
 from cluster.helpers.faults import KINDS, logged_at, parse_time
 from cluster.helpers.sentinels import wait_attributes_match_sentinels
 
+pytestmark = pytest.mark.profiles("standard")
+
 LOG_DELAY_S = 1.0  # On a busy machine, an event may be logged this long after it happened.
 RECONNECT_TIMEOUT_S = 60  # The actual times are reported as figures.
 CLIENTS = ("redis_py", "redis_perl")

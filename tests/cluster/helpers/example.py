@@ -5,6 +5,7 @@ The files are adapted as a user would adapt them: addresses in site.sed, the pas
 node's replica-priority in redis.conf, and a real fence device for the placeholders.
 """
 
+import json
 import re
 import shutil
 import subprocess
@@ -44,14 +45,41 @@ def with_fencing(text, name):
     return text
 
 
-class Example:
-    """A copy of the example with the addresses of a lab. The caller must remove `directory`."""
+class ConfigFiles:
+    """The virtual IP, password and configuration files of a cluster. The caller must remove `directory`."""
+
+    def __init__(self, directory, vip, password):
+        self.directory, self.vip, self.password = Path(directory), vip, password
+        self.password_file = self.directory / "password"
+        self.password_file.touch(mode=0o600)
+        self.password_file.write_text(f"{password}\n")
+
+    def change_password(self, new):
+        """Sets the password for files that are installed later, and for all test clients."""
+        for name, spell in (("auth", str), ("password", str), ("redis.conf", json.dumps)):
+            (self.directory / name).write_text(self.text(name).replace(spell(self.password), spell(new)))
+        self.password = new
+
+    def redis_conf(self, _node):
+        """Returns the redis.conf for a node."""
+        return self.text("redis.conf")
+
+    def text(self, name):
+        return (self.directory / name).read_text()
+
+    def install(self, node):
+        """Installs the configuration files on a node, with the owners and modes from the README."""
+        node.write("/etc/redis/redis.conf", self.redis_conf(node.name), 0o640, "root:redis")
+        node.write("/etc/haproxy/haproxy.cfg", self.text("haproxy.cfg"), 0o644)
+        node.write("/etc/redis-ha/auth", self.text("auth"), 0o600)
+
+
+class Example(ConfigFiles):
+    """A copy of the example with the addresses of a lab."""
 
     def __init__(self, lab, directory):
-        self.lab, self.directory = lab, Path(directory)
-        self.vip = lab.node("n1").address.removesuffix("1") + "100"
-        self.password = "change-me"
-        self.password_file = self.directory / "password"
+        super().__init__(directory, lab.node("n1").address.removesuffix("1") + "100", "change-me")
+        self.lab = lab
         self._edit()
 
     def _edit(self):
@@ -91,15 +119,6 @@ class Example:
         if count != 1:
             raise ValueError("redis.conf: expected exactly one replica-priority line")
         return text
-
-    def text(self, name):
-        return (self.directory / name).read_text()
-
-    def install(self, node):
-        """Installs the configuration files on a node, with the owners and modes from the README."""
-        node.write("/etc/redis/redis.conf", self.redis_conf(node.name), 0o640, "root:redis")
-        node.write("/etc/haproxy/haproxy.cfg", self.text("haproxy.cfg"), 0o644)
-        node.write("/etc/redis-ha/auth", self.text("auth"), 0o600)
 
     def deploy(self, tool):
         """Installs the files on every node, and configures the cluster from n1 with `pcs` or `crmsh`."""

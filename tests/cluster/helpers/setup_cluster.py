@@ -3,19 +3,18 @@
 
 import json
 import re
-import tempfile
 from contextlib import contextmanager
-from pathlib import Path
-from types import SimpleNamespace
 
-from cluster.helpers.example import REDIS
-from cluster.helpers.harness import HEALTHY_WITHIN, Cluster
+from cluster.helpers.example import REDIS, ConfigFiles
+from cluster.helpers.harness import CLONES, HEALTHY_WITHIN, Cluster
 from cluster.helpers.labs import new_lab
 from cluster.helpers.setup_steps import read_only_vip, run_setup
 from documents import commands
 
 GUIDE = "docs/how-to/setup.md"
 WITH_HAPROXY, WITHOUT_HAPROXY = "With HAProxy", "Without HAProxy"
+PROFILES = ("fast", "standard", "durable")
+TOKEN = 3  # Corosync's token timeout in the tutorial, in seconds
 CONF = "/etc/redis/redis.conf"
 DATA = "/var/lib/redis"
 STOP_TIMEOUT = "pcs resource update redis op stop timeout={}"
@@ -31,10 +30,22 @@ class SetupCluster(Cluster):
         for documented, actual in (replacements or {}).items():
             command = command.replace(documented, actual)
         result = run_setup(lab, command)
-        super().__init__(lab, SimpleNamespace(vip=result.address, password=result.password))
+        directory = lab.state_dir.path / "files"
+        directory.mkdir(mode=0o700)
+        for name, text in result.files.items():
+            (directory / name).write_text(text)
+        super().__init__(lab, ConfigFiles(directory, result.address, result.password))
         self.address, self.password = result.address, result.password
         self.names = [node.name for node in lab.nodes]
-        self.clones = ("redis-clone",) if heading == WITHOUT_HAPROXY else ("redis-clone", "haproxy-clone")
+        self.clones = tuple(clone.get("id") for clone in self.crm_mon().iter("clone") if clone.get("id") in CLONES)
+
+
+class ProfileCluster(SetupCluster):
+    """The unmodified output of `redis-ha setup --profile`. The lab should have the tutorial's TOKEN."""
+
+    def __init__(self, lab, profile):
+        super().__init__(lab, GUIDE, "Choose a profile", {"--profile fast": f"--profile {profile}"})
+        self.profile = profile
 
 
 class TutorialCluster(SetupCluster):
@@ -121,11 +132,8 @@ def tutorial_cluster(config, name, fast=True, **options):
 @contextmanager
 def cluster_from_setup(config, name, title=WITH_HAPROXY, **options):
     """Yields a healthy cluster in a new lab, set up as under that title of docs/how-to/setup.md."""
-    with new_lab(config, name, **options) as lab, tempfile.TemporaryDirectory(prefix=f"redis-ha-{name}-") as directory:
+    with new_lab(config, name, **options) as lab:
         cluster = SetupCluster(lab, "docs/how-to/setup.md", title)
-        cluster.example.directory = Path(directory)
-        cluster.example.password_file = Path(directory) / "password"
-        cluster.example.password_file.write_text(f"{cluster.password}\n")
         cluster.wait_healthy()
         yield cluster
 

@@ -17,6 +17,7 @@ class SetupResult:
     address: str
     password: str
     output: str  # Standard error of `setup`
+    files: dict  # The text of each generated file, by name
 
 
 def run_setup(lab, command):
@@ -25,7 +26,7 @@ def run_setup(lab, command):
     first.run(["mkdir", SETUP_DIR])
     address, output = _run_with_lab_addresses(first, command)
     install, load, remove = STEP_COMMAND.findall(output)
-    _install(lab, first, install)
+    files = _install(lab, first, install)
     name = load.split()[-1]
     if "DEVICE" in output:
         assert first.run(f"cd {SETUP_DIR} && {load}", check=False, timeout=TIMEOUT).returncode != 0, "loading must fail until a fence device is configured"
@@ -35,7 +36,7 @@ def run_setup(lab, command):
     password = re.search(r"^password (.*)$", first.read("/etc/redis-ha/auth"), re.M)[1]
     for node in lab.nodes:
         node.run(f"cd {SETUP_DIR} && {remove} && ! grep -r {password} .")
-    return SetupResult(address, password, output)
+    return SetupResult(address, password, output, files)
 
 
 def extend_setup(lab, command):
@@ -84,3 +85,4 @@ def _install(lab, first, command):
         for name, text in files.items():
             node.write(f"{SETUP_DIR}/files/{name}", text, 0o600)
         node.run(f"cd {SETUP_DIR} && {command}")
+    return files

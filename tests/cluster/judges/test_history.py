@@ -13,7 +13,11 @@ import random
 import subprocess
 import time
 
+import pytest
+
 from cluster.helpers.set_history import operations_by_set, recording, solve, switchover, with_lost_element
+
+pytestmark = pytest.mark.profiles("standard")
 
 EVENTS, SEED = 12, 18
 

@@ -9,8 +9,12 @@ prevents split-brain, and the seal protects confirmed writes.
 
 import time
 
+import pytest
+
 from cluster.helpers.example import WATCH_LOG
 from cluster.helpers.faults import heal_partition
+
+pytestmark = pytest.mark.profiles("standard")
 
 SCRIPT = "local t = redis.call('TIME')[1] while redis.call('TIME')[1] - t < 8 do end"
 

@@ -22,6 +22,8 @@ from cluster.helpers.sentinels import wait_attributes_match_sentinels
 from documents import commands, inline_command
 from lab import LabError
 
+pytestmark = pytest.mark.profiles("standard")
+
 NODES = ["n1", "n2", "n3"]
 
 

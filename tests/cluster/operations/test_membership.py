@@ -11,9 +11,13 @@ servers, and the Sentinels forget a node that was removed.
 import re
 import time
 
+import pytest
+
 from cluster.helpers.example import FEED_LOG, SENTINEL_LOG, WATCH_LOG
 from cluster.helpers.faults import logged_at
 from cluster.helpers.sentinels import wait_attributes_match_sentinels
+
+pytestmark = pytest.mark.profiles("standard")
 
 SENTINEL_RESET = "Resetting Sentinel to drop the Sentinels of removed nodes"
 CONF = "/etc/corosync/corosync.conf"

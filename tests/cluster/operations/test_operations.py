@@ -11,8 +11,12 @@
 
 import time
 
+import pytest
+
 from cluster.helpers.example import WATCH_LOG
 from cluster.helpers.passwords import NEW_PASSWORD, NODES, add_new_password, run_guide_step
+
+pytestmark = pytest.mark.profiles("standard")
 
 
 def test_data_survives_disable_and_enable(cluster):

@@ -14,6 +14,8 @@ import pytest
 from cluster.helpers.example import REDIS, SENTINEL
 from documents import TOP, commands, inline_command
 
+pytestmark = pytest.mark.profiles("standard")
+
 DIRECTORY = TOP / "crm-examples" / "rules"
 GUIDE = "crm-examples/rules/README.md"
 FILES = ("rules.pcs.sh", "rules.crm")

@@ -13,6 +13,8 @@ import pytest
 from cluster.helpers.setup_steps import SETUP_DIR, extend_setup
 from documents import commands
 
+pytestmark = pytest.mark.profiles("standard")
+
 PORT = 6390
 CONFIG = "/etc/redis/sentinel.conf"
 WATCH_LOG = "/run/redis-ha/redis/{}/watch.log"

@@ -18,6 +18,8 @@ from cluster.helpers.outages import force_promote, power_off_in_turn, start_with
 from cluster.helpers.status_screen import read_screen
 from cluster.helpers.terminal import GIVE_UP, Terminal
 
+pytestmark = pytest.mark.profiles("standard")
+
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
 
 

@@ -14,6 +14,8 @@ from cluster.helpers.data_files import DATA, hide_data_dir, restore_data_dir
 from cluster.helpers.outages import power_cycle_all
 from cluster.helpers.status_screen import is_within, unwrapped, wait_for_screen
 
+pytestmark = pytest.mark.profiles("standard")
+
 RECORD_INTERVAL_S = 10  # How often the nodes persist the time of the last write
 
 

@@ -20,6 +20,8 @@ from cluster.helpers.setup_steps import run_with_fake_ssh
 from cluster.helpers.status_screen import ACTION, ALTERNATIVE, finding_ids, remedy, wait_for_screen
 from cluster.helpers.terminal import run_as_printed
 
+pytestmark = pytest.mark.profiles("standard")
+
 KEYS = 200
 BOTH = pytest.mark.parametrize("label", [ACTION, ALTERNATIVE])
 AWAITED = "newest-data-unavailable"

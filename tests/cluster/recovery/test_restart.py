@@ -16,6 +16,8 @@ from documents import commands
 from observer.resp import fields
 from valkey import named
 
+pytestmark = pytest.mark.profiles("standard")
+
 KEYS = 2000
 CONF = "/etc/redis/redis.conf"
 OTHER, USERS = "/var/lib/other", "/etc/redis/users.acl"

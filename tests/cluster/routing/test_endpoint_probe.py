@@ -15,6 +15,8 @@ from cluster.helpers.endpoint_probes import DROP_ADDRESS, wait_all_probes_succee
 from cluster.helpers.example import REDIS, WRITES
 from cluster.helpers.harness import HAPROXY_CFG
 
+pytestmark = pytest.mark.profiles("standard")
+
 
 # These rules let only Corosync's packets pass, as if Corosync had a dedicated network.
 COROSYNC_ONLY = """table inet isolated {

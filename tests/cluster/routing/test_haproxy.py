@@ -11,6 +11,8 @@ from cluster.helpers.endpoint_probes import wait_all_probes_succeeded
 from cluster.helpers.example import HAPROXY_LOG, WRITES
 from cluster.helpers.passive_clients import PassiveClients
 
+pytestmark = pytest.mark.profiles("standard")
+
 NODES = ("n1", "n2", "n3")
 PERSISTENT_CLIENTS = 20
 

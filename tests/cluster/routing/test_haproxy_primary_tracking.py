@@ -12,6 +12,8 @@ import pytest
 from cluster.helpers.endpoint_probes import wait_status_contains
 from cluster.helpers.example import READS, REDIS, WRITES
 
+pytestmark = pytest.mark.profiles("standard")
+
 NODES = ("n1", "n2", "n3")
 
 SLOW_CHECKS = """global

@@ -6,7 +6,11 @@ The daemon itself and its node attribute `haproxy-status` are restored after a c
 
 import time
 
+import pytest
+
 from cluster.helpers.example import HAPROXY_LOG
+
+pytestmark = pytest.mark.profiles("standard")
 
 ALL_UP = dict.fromkeys(("n1", "n2", "n3"), "up")
 REPORTED = "Reported the failure to Pacemaker"

@@ -11,6 +11,8 @@ import pytest
 
 from documents import TOP
 
+pytestmark = pytest.mark.profiles("standard")
+
 
 def start_recipe(cluster, key):
     """Runs the documented recipe on the client's machine. It exits with 0 once the write is confirmed."""

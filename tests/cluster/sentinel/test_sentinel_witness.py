@@ -10,6 +10,8 @@ import pytest
 from cluster.helpers.example import WATCH_LOG
 from cluster.helpers.harness import DEGRADED
 
+pytestmark = pytest.mark.profiles("standard")
+
 HANG_CONFIRMED = "a second witness reports that the local server does not respond"
 HANG_WITHDRAWN = "the second witness no longer reports the local server as unresponsive"
 WRITE_AND_LOOP = ("redis.call('SET', KEYS[1], 1) local begun = redis.call('TIME')[1] "

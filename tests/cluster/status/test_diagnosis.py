@@ -15,6 +15,8 @@ from cluster.helpers.example import REDIS
 from cluster.helpers.operator_session import Operator, wait_for_status
 from cluster.helpers.outages import force_promote, power_off_in_turn, wait_offset_persisted
 
+pytestmark = pytest.mark.profiles("standard")
+
 CONF = "/etc/redis/redis.conf"
 MOVE_AWAY_ADVICE = "move the files in /var/lib/redis elsewhere and keep them"
 # Writes 60 MB, and repeats that forever if FOREVER is set.

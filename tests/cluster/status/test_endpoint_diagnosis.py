@@ -7,11 +7,15 @@ The tests use the three-node example, in which the virtual IP leads to HAProxy.
 import re
 from contextlib import contextmanager
 
+import pytest
+
 from cluster.helpers.endpoint_probes import wait_all_probes_succeeded
 from cluster.helpers.example import REDIS, WRITES
 from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.operator_session import wait_for_status
 from cluster.helpers.setup_cluster import output_of
+
+pytestmark = pytest.mark.profiles("standard")
 
 OUTAGE = "DOWN Clients cannot write to"
 HEALTHY = "OK Clients can write"

@@ -14,6 +14,8 @@ import pytest
 
 from cluster.helpers.status_screen import is_within, unwrapped, wait_for_screen
 
+pytestmark = pytest.mark.profiles("standard")
+
 CRASH, POWER_FAILURE = "crash", "power failure"
 
 

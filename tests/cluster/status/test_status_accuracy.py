@@ -22,6 +22,8 @@ from documents import TOP
 
 from cluster.helpers.example import REDIS, SENTINEL, WRITES
 
+pytestmark = pytest.mark.profiles("standard")
+
 DETECTION_S = 3.0  # redis-ha may take this long to notice that writes fail.
 RECOVERY_S = 10.0  # Once all routes have worked for this long, redis-ha must report that clients can write.
 LOOKAHEAD_S = 2.0  # redis-ha may know of an operator's command this long before it interrupts writes.

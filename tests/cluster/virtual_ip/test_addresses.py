@@ -16,6 +16,8 @@ from cluster.helpers.example import WRITES
 from cluster.helpers.harness import HAPROXY_CFG
 from documents import TOP, commands, inline_command
 
+pytestmark = pytest.mark.profiles("standard")
+
 EXAMPLE_DIR = TOP / "crm-examples" / "addresses"
 GUIDE = "crm-examples/addresses/README.md"
 FILES = ("addresses.pcs.sh", "addresses.crm")

@@ -9,6 +9,8 @@ import pytest
 
 from cluster.helpers.harness import HAPROXY_CFG
 
+pytestmark = pytest.mark.profiles("standard")
+
 NODES = ("n1", "n2", "n3")
 CHECKS = "inter 1s fall 10 rise 1"
 
