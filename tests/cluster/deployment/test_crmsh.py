@@ -34,7 +34,7 @@ def test_crmsh_example_adopts_the_running_primary_and_fails_over(bare_cluster):
     assert cluster.wait_healthy() == "n2"
     assert (cluster.pid("n2"), cluster.pid("n3")) == pids, "a server was restarted instead of adopted"
     adopted_at = cluster.node("n2").read(WATCH_LOG)[:TIMESTAMP_LENGTH]
-    assert cluster.persistent_failures() == []
+    assert cluster.failures() == []
     assert cluster.redis("n2", "CONFIG", "GET", "replica-priority").split()[1] == "0", "Sentinel could promote it"
 
     with cluster.observer() as observer:

@@ -121,7 +121,7 @@ def wait_adopted(site, status_command, primary, stopped):
     """Repeats the status command of step 6 until Redis is adopted, and `stopped` clones are not running yet."""
     def is_adopted():
         output = site.node("n1").run(status_command).stdout
-        assert site.persistent_failures() == [], output
+        assert site.failures() == [], output
         return (f"Promoted {primary} (unmanaged)" in output and output.count("Unpromoted n") == 2
                 and output.count("Stopped: [") == stopped
                 and sorted(site.attributes("redis-status").values()) == ["primary", "replica", "replica"]
@@ -140,7 +140,7 @@ def finish_migration(site, status_command, primary):
     site.wait(lambda: n1.run(script).stdout.count("OK 3 usable Sentinels") == 3, 60,
               "the cluster's Sentinels have discovered each other")
     site.wait_healthy()
-    assert site.persistent_failures() == []
+    assert site.failures() == []
     site.is_managed = True
 
 

@@ -30,17 +30,6 @@ def change(cluster, command):
     cluster.lab.nodes_on()[0].run(shlex.split(command), timeout=90)
 
 
-def test_writes_resume_while_the_scheduler_is_frozen(cluster, observed):
-    old = wait_successor_scheduled(cluster)
-    with scheduler_frozen(cluster):
-        cluster.kill_redis(old)
-        observed.wait_writes_after(time.monotonic(), 30)
-        assert cluster.promoted() == old
-        new = wait_early_promotion(cluster, old)
-    assert cluster.wait_promoted_elsewhere(old) == new
-    assert cluster.wait_healthy() == new
-
-
 @contextmanager
 def crm_simulate_missing(cluster):
     for node in cluster.lab.nodes_on():

@@ -125,7 +125,7 @@ def test_replica_that_flushes_many_keys_for_a_full_sync_is_not_considered_hung(l
                        "a full sync has begun")
     large_cluster.wait_healthy()
     large_cluster.redis(primary, "CONFIG", "SET", "repl-backlog-size", DEFAULT_BACKLOG)
-    assert (large_cluster.pid(replica), large_cluster.persistent_failures()) == (pid, [])
+    assert (large_cluster.pid(replica), large_cluster.failures()) == (pid, [])
 
 
 def test_save_that_exceeds_the_stop_timeout_causes_no_fencing(large_cluster):
@@ -139,4 +139,4 @@ def test_save_that_exceeds_the_stop_timeout_causes_no_fencing(large_cluster):
     large_cluster.pcs("node", "unstandby", replica)
     large_cluster.pcs("resource", "update", "redis", "op", "stop", "timeout=120s")
     large_cluster.wait_healthy()
-    assert (count_fencings(large_cluster), large_cluster.persistent_failures()) == (fenced, [])
+    assert (count_fencings(large_cluster), large_cluster.failures()) == (fenced, [])

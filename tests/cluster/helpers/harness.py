@@ -37,7 +37,7 @@ ERRORS = ("(error)", "ERR", "NOAUTH", "WRONGPASS", "LOADING", "READONLY", "MASTE
 
 
 class Cluster:
-    """A lab on which the three-node example, or a similar cluster, is deployed."""
+    """A lab on which a profile, the three-node example or a similar cluster, is deployed."""
 
     redis_port, reads_port = REDIS, READS
     writes_port = WRITES  # On the virtual IP
@@ -47,7 +47,7 @@ class Cluster:
     def __init__(self, lab, example):
         self.lab, self.example = lab, example
         self.node, self.wait = lab.node, lab.wait
-        self.baseline = None  # Set by record_baseline()
+        self.baseline = self.initial_failures = None  # Set by record_baseline()
 
     # Pacemaker's state
 
@@ -115,17 +115,6 @@ class Cluster:
         failed = [(f.get("node"), f.get("op_key"), f.get("exitcode"), f.get("exitreason"))
                   for f in self.crm_mon().iterfind("failures/failure") if not (expected and expected in f.get("exitreason", ""))]
         return [f for f in failed if deep_monitors or not (f[1] in DEEP_MONITORS and f[2] in DEGRADED)]
-
-    def persistent_failures(self, expected=None):
-        """Returns failures(), except for degraded results that do not recur after a cleanup.
-
-        A busy machine can cause a single degraded result, which Pacemaker lists until a cleanup.
-        """
-        failed = self.failures(expected=expected)
-        if failed and all(code in DEGRADED for _, _, code, _ in failed):
-            self.cleanup(expected)
-            self.settle()
-        return self.failures(expected=expected)
 
     def failures_except_crashes(self):
         """Returns failures() without the reports of a failed primary, and without degraded results."""
@@ -388,22 +377,12 @@ class Cluster:
             self.pcs("property", "set", "maintenance-mode=false")
 
     def move_primary_to(self, name):
-        """Moves the primary to a node with pcs, waits until the cluster is healthy, and returns the
-        name.
-
-        pcs removes its constraint afterwards. A badly timed PING from the previous primary can
-        bring the role back (see docs/dev/protocol.md), in which case the move is repeated once.
-        """
-        move = "resource", "move", "redis-clone", name, "--promoted"
+        """Moves the primary to a node with pcs, which removes its constraint afterwards. Returns the name."""
         if self.wait_healthy() != name:
-            try:
-                self.pcs(*move)
-            except LabError:
-                self.pcs("resource", "clear", "redis-clone")
-                if self.wait_healthy() != name:
-                    self.pcs(*move)
+            self.pcs("resource", "move", "redis-clone", name, "--promoted")
         self.wait(lambda: self.promoted() == name, 30, f"{name} is promoted")
-        return self.wait_healthy()
+        assert self.wait_healthy() == name
+        return name
 
     def move_vip_to(self, name):
         """Moves the virtual IP to a node. pcs removes its constraint afterwards."""
@@ -446,23 +425,6 @@ class Cluster:
             self.example.install(node)
         self.reload_haproxy("")  # The deployed configuration has no token.
         self.cleanup()
-
-    @contextmanager
-    def relaxed_haproxy_checks(self):
-        """Lengthens HAProxy's check timeouts for the duration of the context, and yields the
-        configuration.
-
-        Otherwise a busy machine can make HAProxy close every session, or make a new worker treat
-        every server as the primary.
-        """
-        text = self.example.text("haproxy.cfg")
-        for old, new in (("timeout check 1s", "timeout check 20s"), ("timeout check 2s", "timeout check 20s"),
-                         ("inspect-delay 100ms", "inspect-delay 1s")):
-            if old not in text:
-                raise ValueError(f"haproxy.cfg: expected `{old}`")
-            text = text.replace(old, new)
-        with self.haproxy_config(text, "patient"):
-            yield text
 
     def usable_servers(self, name, backend):
         """Returns the servers of a backend to which HAProxy on a node sends new connections."""
@@ -513,8 +475,8 @@ class Cluster:
         return {name: ElementTree.tostring(found[name], encoding="unicode").strip() for name in SECTIONS if name in found}
 
     def record_baseline(self):
-        """Records the current configuration as the one that tests must leave behind."""
-        self.baseline = self.configuration()
+        """Records the current configuration as the one that tests must leave behind, and the failures so far."""
+        self.baseline, self.initial_failures = self.configuration(), self.failures(deep_monitors=True)
 
     def matches_baseline(self):
         """Returns true if the configuration is unchanged, and no fault, standby or maintenance is

@@ -43,6 +43,15 @@ def wait_ready(cluster):
     return cluster.wait_healthy()
 
 
+def set_token(cluster, seconds):
+    """Changes corosync's token timeout. With a long one from the start, knet would be slow to bring its links up."""
+    for node in cluster.lab.nodes:
+        node.run(["sed", "-i", f"s/token: .*/token: {seconds * 1000}/", "/etc/corosync/corosync.conf"])
+    cluster.node("n1").run("corosync-cfgtool -R")
+    cluster.wait(lambda: all(node.output("corosync-cmapctl -g runtime.config.totem.token").endswith(f"= {seconds * 1000}")
+                             for node in cluster.lab.nodes), 30, "the token timeout is in effect")
+
+
 def transport(cluster):
     return cluster.lab.settings["transport"]
 

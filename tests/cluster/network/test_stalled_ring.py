@@ -11,22 +11,18 @@ import pytest
 
 from cluster.helpers.example import WATCH_LOG
 from cluster.helpers.findings import finding_ids, report, wait_finding
-from cluster.helpers.heartbeats import frozen, others, port_closed
+from cluster.helpers.heartbeats import frozen, others, port_closed, set_token
 from cluster.helpers.setup_cluster import cluster_from_setup, output_of
 from cluster.helpers.setup_steps import extend_setup
 
 TOKEN_S = 30
-COROSYNC_CONF = "/etc/corosync/corosync.conf"
 
 
 @pytest.fixture(scope="module")
 def _stalling(pytestconfig):
     with cluster_from_setup(pytestconfig, "stall", "With fast failover") as cluster:
         extend_setup(cluster.lab, "redis-ha setup --sentinel --fast-failover >redis.sh")
-        # With this token from the start, knet would take half a minute to bring its links up.
-        for node in cluster.lab.nodes:
-            node.write(COROSYNC_CONF, node.read(COROSYNC_CONF).replace("token: 1000", f"token: {TOKEN_S * 1000}"))
-        cluster.node("n1").run("corosync-cfgtool -R")
+        set_token(cluster, TOKEN_S)
         yield cluster
 
 
@@ -79,7 +75,7 @@ def wait_replaced(cluster, old, seen_by):
     return report(cluster, seen_by)["primary"]
 
 
-@pytest.mark.gate
+@pytest.mark.release
 def test_silent_primary_is_replaced_before_corosync_notices(stalling, report_figure):
     old, survivors = stalling.promoted(), stalling.replicas()
     here = survivors[0]

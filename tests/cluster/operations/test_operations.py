@@ -49,7 +49,7 @@ def test_down_after_is_reloaded_without_a_restart(cluster):
 
     cluster.settle()
     assert processes() == before
-    assert cluster.persistent_failures() == []
+    assert cluster.failures() == []
 
 
 def test_crm_mon_shows_a_disconnected_replica(cluster):
@@ -66,7 +66,7 @@ def test_crm_mon_shows_a_disconnected_replica(cluster):
     cluster.wait_attributes("redis-status", {blocked: "replica", connected: "replica", primary: "primary"})
     cluster.cleanup()  # Pacemaker keeps the degraded result until it is cleaned up.
     cluster.settle()
-    assert cluster.persistent_failures() == []
+    assert cluster.failures() == []
 
 
 def test_switchover_does_not_wait_for_a_stalled_pacemaker(cluster):

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The CI gate: the scenarios that must pass on a real cluster before a change is merged.
+"""The guarantees that every profile gives. The CI gate tests `fast`, and the release tests all three.
 
      client: one writer that uses WAIT 1, one that does not, and a reader
         |
      virtual IP -> HAProxy -> primary
         |                 |                 |
-        n1 Redis 100      n2 Redis 150      n3 Redis 200     (replica-priority)
+        n1 Redis          n2 Redis          n3 Redis
         +-- corosync, Pacemaker, Sentinel, HAProxy on each --+-- fence_lab
 
 The `observed` fixture verifies the guarantees at the end of a test: writes succeed, the cluster has recovered
@@ -18,24 +18,29 @@ import time
 import pytest
 
 from cluster.helpers.faults import heal_partition
+from cluster.helpers.findings import report
 from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.outages import power_off_in_turn
 from cluster.helpers.role_change_clients import Clients
-from cluster.helpers.synchronous_kit import crash_with_lagging_replicas, gates, turn_off, turn_on
+from cluster.helpers.setup_cluster import PROFILES
+from cluster.helpers.synchronous_kit import crash_with_lagging_replicas
 from demo.play import Demo
 from demo.screen import Screen
 
-pytestmark = pytest.mark.gate
+pytestmark = [pytest.mark.gate, pytest.mark.profiles(*PROFILES)]
 NODES = ("n1", "n2", "n3")
 
 
-def test_example_is_healthy_and_survives_a_crash(cluster):
+def test_profile_is_healthy_and_survives_a_crash(cluster, profile):
     """Runs the scenario of `quickstart demo` on the cluster that it deploys."""
     primary = cluster.wait_healthy()
     cluster.wait_attributes("redis-status", {**dict.fromkeys(NODES, "replica"), primary: "primary"})
     cluster.wait_attributes("haproxy-status", dict.fromkeys(NODES, "up"))
-    cluster.wait_attributes("sentinel-status", dict.fromkeys(NODES, "ok"))
-    assert cluster.persistent_failures() == []
+    cluster.wait_attributes("sentinel-status", {} if profile == "durable" else dict.fromkeys(NODES, "ok"))
+    assert cluster.initial_failures == []
+    assert cluster.uses_vrrp() == (profile != "standard")
+    cluster.wait(lambda: report(cluster, primary)["state"] == "ok", 60, "the status is OK")
+    assert [each for each in report(cluster, primary, "check")["findings"] if each["severity"] == "error"] == []
     assert Demo(Screen(), cluster).play()
 
 
@@ -57,7 +62,7 @@ def test_hung_primary_never_resumes_as_primary(cluster, observed):
 
 
 def test_lagging_replica_is_not_promoted(cluster, observed):
-    """The lagging replica has the best priority. The virtual IP is moved away from it, so clients keep writing."""
+    """The lagging replica would win a tie. The virtual IP is moved away from it, so clients keep writing."""
     primary = cluster.move_primary_to("n3")
     lagging, current = "n1", "n2"
     cluster.move_vip_to(current)
@@ -127,6 +132,7 @@ def test_no_promotion_after_a_full_outage_until_the_newest_data_is_back(unfenced
     assert unfenced.via_vip_retrying("GET", "newest") == newest
 
 
+@pytest.mark.profiles("fast", "standard")
 def test_sentinels_report_the_new_primary_and_never_promote(cluster, observed):
     promotions = cluster.promotions_by_sentinel()
     old = cluster.wait_healthy()
@@ -145,8 +151,8 @@ def haproxy_exit_reasons(cluster, node):
 
 
 def test_haproxy_reload_keeps_connections_and_rejects_an_invalid_file(cluster):
-    vip_node = cluster.vip_node()
-    with cluster.relaxed_haproxy_checks() as config, cluster.visits() as clients:
+    vip_node, config = cluster.vip_node(), cluster.example.text("haproxy.cfg")
+    with cluster.visits() as clients:
         clients.wait_served()
         cluster.reload_haproxy("2")
         clients.wait_served()
@@ -159,8 +165,8 @@ def test_haproxy_reload_keeps_connections_and_rejects_an_invalid_file(cluster):
                      "crm_mon shows the file and the line")
         clients.wait_served()
 
-        cluster.node(vip_node).write(HAPROXY_CFG, config, 0o600)
-        cluster.reload_haproxy("4")
+        cluster.node(vip_node).write(HAPROXY_CFG, config, 0o644)
+        cluster.reload_haproxy("")  # The deployed configuration has no token.
         cluster.wait(lambda: haproxy_exit_reasons(cluster, vip_node) == [], 60, "crm_mon lists no HAProxy failure")
         outcomes = clients.finish()
     assert set(outcomes["visitors"]) == {"served"}
@@ -170,16 +176,18 @@ def test_haproxy_reload_keeps_connections_and_rejects_an_invalid_file(cluster):
 
 def test_maintenance_mode_restarts_no_server(cluster):
     primary, processes = cluster.wait_healthy(), cluster.server_processes()
+    resources = cluster.managed()
     with cluster.maintenance():
         cluster.wait(lambda: cluster.managed() == set(), 60, "no resource is managed")
         cluster.via_vip_retrying("SET", "written", "during maintenance")
-    cluster.wait(lambda: {"redis", "sentinel", "haproxy"} <= cluster.managed(), 60, "all resources are managed")
+    cluster.wait(lambda: cluster.managed() == resources, 60, "all resources are managed")
 
     assert cluster.wait_healthy() == primary
     cluster.settle()
     assert cluster.server_processes() == processes
 
 
+@pytest.mark.profiles("fast")
 def test_processes_run_with_least_privilege(cluster):
     """Helper daemons keep only the capabilities to inspect and kill servers, and to connect to Pacemaker.
 
@@ -196,12 +204,9 @@ def test_processes_run_with_least_privilege(cluster):
             assert re.search(r"Max core file size +[01] ", status), name
 
 
-def test_synchronous_mode_loses_no_acknowledged_write(cluster):
-    """This comes last, because it leaves a parameter behind, so another test would need a new lab."""
-    cluster.clear_probe_history()
-    turn_on(cluster)
+@pytest.mark.profiles("durable")
+def test_no_acknowledged_write_is_lost_while_all_replicas_lag(cluster):
+    for name in NODES:
+        assert [cluster.redis(name, "CONFIG", "GET", key).split()[1] for key in ("appendonly", "appendfsync")] == ["yes", "always"]
     verdict = crash_with_lagging_replicas(cluster)
     assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
-    turn_off(cluster)
-    cluster.wait_healthy()
-    assert gates(cluster) == {name: [] for name in NODES}

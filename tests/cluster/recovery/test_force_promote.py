@@ -13,8 +13,6 @@ from cluster.helpers.outages import NODES, assert_serves, grow_to, power_cycle_a
 from cluster.helpers.status_screen import ALTERNATIVE, remedy, wait_for_screen
 from cluster.helpers.terminal import GIVE_UP, Terminal, confirm_all
 
-pytestmark = pytest.mark.profiles("standard")
-
 DUMP = "/var/lib/redis/dump.rdb"
 
 

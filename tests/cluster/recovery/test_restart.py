@@ -16,8 +16,6 @@ from documents import commands
 from observer.resp import fields
 from valkey import named
 
-pytestmark = pytest.mark.profiles("standard")
-
 KEYS = 2000
 CONF = "/etc/redis/redis.conf"
 OTHER, USERS = "/var/lib/other", "/etc/redis/users.acl"
@@ -118,7 +116,7 @@ def test_a_setting_was_changed_on_all_nodes(cluster, initial_mode, conf, line):
     conf(line.replace("{other}", {"RDB": "yes", "AOF": "no"}[initial_mode]))
     if "password" not in connection:  # Every monitor reports a changed password.
         cluster.settle()
-        assert cluster.persistent_failures(expected="[config-drift ") == [], "the agents must still find the servers"
+        assert cluster.failures(expected="[config-drift ") == [], "the agents must still find the servers"
     restart(cluster)
     if line in LOCATIONS:
         cluster.wait(lambda: is_served(cluster) or start_asks_for(cluster, LOCATIONS[line]), 90,

@@ -43,7 +43,7 @@ def test_haproxy_at_the_virtual_ip_is_restarted_after_a_crash_or_hang(cluster, o
         observed.wait_writes_after(time.monotonic(), 60)
         cluster.wait_healthy()
         cluster.wait_attributes("haproxy-status", ALL_UP)
-        assert cluster.persistent_failures() == []
+        assert cluster.failures() == []
     name = cluster.vip_node()
     assert not count_logged(cluster, name, REPORTED)
     for _ in range(20):  # The fourth crash within a minute is reported.
@@ -64,7 +64,7 @@ def test_attribute_is_restored_after_a_crash_of_haproxy_watch_or_attrd(cluster):
         signal_and_wait_replaced(cluster, name, program)
         cluster.wait(lambda: 'value="up"' in cluster.node(name).output(query), 30, "the attribute is restored")
     assert cluster.processes(name, "haproxy") == haproxy
-    assert cluster.persistent_failures() == []
+    assert cluster.failures() == []
 
 
 def test_stopping_haproxy_in_maintenance_mode_is_not_a_failure(cluster):
@@ -75,6 +75,6 @@ def test_stopping_haproxy_in_maintenance_mode_is_not_a_failure(cluster):
         cluster.signal(name, "haproxy")
         cluster.wait(lambda: count_logged(cluster, name, NOT_REPORTED) > before, 30,
                      "haproxy-watch has noticed the exit without reporting it")
-        assert cluster.persistent_failures() == []
+        assert cluster.failures() == []
     cluster.wait_healthy()
     cluster.wait_attributes("haproxy-status", ALL_UP)
