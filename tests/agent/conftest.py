@@ -18,6 +18,7 @@ sys.path[:0] = [str(directory) for directory in Path(__file__).resolve().parents
 # These imports depend on the path above. They also register the fixtures of each agent.
 import waits  # noqa: E402
 from haproxy_kit import echo, proxy  # noqa: E402
+from lab.kernel import hide  # noqa: E402
 from ocf import RUN_DIR, STATE_DIR, Agent  # noqa: E402
 from ports import unused_port  # noqa: E402
 from redis_kit import busy, full, node, pair, redis  # noqa: E402
@@ -29,12 +30,17 @@ __all__ = ["busy", "echo", "full", "node", "pair", "proxy", "redis", "redis_id",
            "vrrp"]
 
 PROGRAMS = {"redis": "/usr/bin/redis-server", "sentinel": "/usr/bin/redis-sentinel"}
+# The agents use these absolute paths. If the host has our package, they would start its helper daemons, which are
+# not under test and which write the same node attributes.
+HOST_INSTALLATION = ("/usr/libexec/redis-ha", "/usr/share/redis-ha-agents")
 numbers = itertools.count(1)
 
 
 def pytest_configure(config):
     if os.geteuid() != 0:
         pytest.exit("these tests start servers as Pacemaker does: run them as root", returncode=2)
+    for directory in filter(os.path.isdir, HOST_INSTALLATION):
+        hide(directory)
 
 
 def pytest_unconfigure():

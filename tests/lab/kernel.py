@@ -14,6 +14,7 @@ from pathlib import Path
 
 MS_RDONLY, MS_NOSUID, MS_NODEV, MS_NOEXEC = 1, 2, 4, 8
 MS_BIND, MS_MOVE, MS_REC = 4096, 8192, 16384
+MS_SLAVE, CLONE_NEWNS = 1 << 19, 1 << 17
 
 _libc = ctypes.CDLL(None, use_errno=True)
 
@@ -30,6 +31,15 @@ def mount(source, target, fstype=None, flags=0, options=None):
 def bind(source, target):
     """Bind-mounts `source` at `target`, recursively."""
     mount(source, target, flags=MS_BIND | MS_REC)
+
+
+def hide(directory):
+    """Makes a directory appear empty to this process and its future children, and to no others."""
+    if _libc.unshare(CLONE_NEWNS) != 0:
+        code = ctypes.get_errno()
+        raise OSError(code, f"unshare: {os.strerror(code)}")
+    mount(None, "/", flags=MS_SLAVE | MS_REC)
+    mount("none", directory, "tmpfs", MS_RDONLY)
 
 
 def unmount(target):
