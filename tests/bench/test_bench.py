@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Checks that the example still has the text that the benchmarks replace. No lab is needed."""
+"""Checks the limits, and that the example still has the text that the benchmarks replace. No lab is needed."""
 
 import subprocess
 import sys
@@ -9,7 +9,7 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from bench import table  # noqa: E402 - the path must be known first
+from bench import limits, table  # noqa: E402 - the path must be known first
 from bench.conditions import PlainChecks  # noqa: E402
 from bench.with_pacemaker import Heartbeat, HeartbeatMoving, Suite, SystemdHaproxy  # noqa: E402
 from cluster.helpers.example import EXAMPLE_DIR  # noqa: E402
@@ -33,3 +33,23 @@ def test_plain_checks_remove_the_tuning_of_the_example():
 
 def test_missing_figure_is_shown_as_a_dash():
     assert table.spread([None, None], "{:.1f}") == table.NONE
+
+
+def results_with(fault, outages, system="readme", **last_run):
+    runs = [{"fault": fault, "condition": "empty", "system": system, "outage_s": {"plain": seconds},
+             "came_back": {"plain": True}, "lost": {"confirmed": 0}} for seconds in outages]
+    runs[-1].update(last_run)
+    return {"faults": [fault], "systems": [system], "conditions": ["empty"], "runs": runs}
+
+
+@pytest.mark.parametrize("fault, limit", [("crash", 0.3), ("switchover", 0.3), ("power-off-both", 1.5)])
+def test_median_beyond_the_limit_fails(fault, limit):
+    assert limits.report(results_with(fault, [0.01, limit, limit + 0.01]))
+    assert not limits.report(results_with(fault, [0.01, limit + 0.01, limit + 0.01]))
+    assert not limits.report(results_with(fault, [20], "readme build/root"))
+    assert limits.report(results_with(fault, [20], "standalone"))
+
+
+@pytest.mark.parametrize("last_run", [{"error": "timeout"}, {"came_back": {"plain": False}}, {"lost": {"confirmed": 1}}])
+def test_median_does_not_hide_a_failed_run(last_run):
+    assert not limits.report(results_with("crash", [0.1] * 3, **last_run))

@@ -6,10 +6,8 @@ virtual IP together with the primary.
 """
 
 from cluster.helpers.example import REDIS
-from cluster.helpers.harness import Cluster
-from cluster.helpers.setup_steps import run_setup
+from cluster.helpers.setup_cluster import ProfileCluster
 from cluster.helpers.synchronous_kit import turn_on
-from documents import commands
 
 from .with_pacemaker import Clustered, HeartbeatCluster
 
@@ -23,21 +21,14 @@ pcs constraint order promote redis-clone then start floating-ip
 """
 
 
-class ReadmeCluster(Cluster):
-    writes_port = REDIS
-    clones = ("redis-clone", "haproxy-clone")
-
-
 class Readme(Clustered):
     name, title = "readme", "redis-ha-agents"
     agent = "redis-ha:redis"
-    cluster_class = ReadmeCluster
+    profile = "fast"
 
     def deploy(self):
-        (command,) = commands("docs/tutorial.md", "4. Configure Redis")
-        setup = run_setup(self.lab, command)
-        self.example.password = setup.password
-        self.example.password_file.write_text(f"{setup.password}\n")
+        self.cluster = ProfileCluster(self.lab, self.profile)
+        self.example.change_password(self.cluster.password)  # An HAProxy on the client host uses the example.
         self.healthy()
 
     def healthy(self):
