@@ -9,7 +9,7 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from apps.systems import OurSentinel, Synchronous, VirtualIp, deployed  # noqa: E402 - the path must be known first
+from apps.systems import Durable, OurSentinel, VirtualIp, deployed  # noqa: E402 - the path must be known first
 from bench.infrastructure import Infrastructure  # noqa: E402
 from cluster.conftest import pytest_terminal_summary, report_figure  # noqa: E402
 from documents import TOP  # noqa: E402
@@ -18,6 +18,11 @@ from waits import PATIENCE  # noqa: E402
 __all__ = ["pytest_terminal_summary", "report_figure"]
 
 INSTALL_DIR = os.environ.get("RHA_INSTALL_DIR", TOP / "build/root")
+
+
+def pytest_collection_modifyitems(items):
+    """Runs the tests with their own lab first, so that one lab runs at a time."""
+    items.sort(key=lambda item: "_deployed" in item.fixturenames)
 
 
 @pytest.fixture(scope="session")
@@ -29,7 +34,7 @@ def _deployed():
 
 @pytest.fixture
 def system(_deployed):
-    """The default cluster with Sentinel added, healthy and without keys. All tests share it."""
+    """The `standard` profile, healthy and without keys. Most tests share it."""
     _deployed.lab.clear()
     _deployed.recover()
     _deployed.cluster.via_vip_retrying("FLUSHALL")
@@ -46,8 +51,8 @@ def readme_system():
 
 
 @pytest.fixture
-def synchronous_system():
-    """The README's cluster in synchronous mode."""
-    with deployed(Synchronous, INSTALL_DIR, None) as result:
+def durable_system():
+    """The `durable` profile."""
+    with deployed(Durable, INSTALL_DIR, None) as result:
         result.lab.patience = PATIENCE
         yield result

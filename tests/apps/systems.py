@@ -8,10 +8,7 @@ from contextlib import contextmanager
 
 from bench.infrastructure import Infrastructure
 from bench.standalone import Standalone
-from bench.with_address import Readme, ReadmeCluster, ReadmeSynchronous
-from cluster.helpers.harness import CLONES
-from cluster.helpers.setup_steps import run_setup
-from documents import commands
+from bench.with_address import Readme
 
 from .applications import SENTINEL, VIRTUAL_IP, Endpoint
 
@@ -56,23 +53,18 @@ class VirtualIp(Readme):
         self.cluster.wait_healthy()
 
 
-class Synchronous(VirtualIp, ReadmeSynchronous):
+class Durable(VirtualIp):
     name, title = "synchronous", "Virtual IP in synchronous mode"
-
-
-class SentinelCluster(ReadmeCluster):
-    clones = CLONES
+    profile = "durable"
 
 
 class OurSentinel(VirtualIp):
     name, title = "sentinel", "Sentinel resource"
     heading = SENTINEL
-    cluster_class = SentinelCluster
+    profile = "standard"
 
     def deploy(self):
-        (command,) = commands("docs/how-to/setup.md", "With Sentinel")
-        self.example.password = run_setup(self.lab, command).password
-        self.healthy()
+        super().deploy()
         self.cluster.wait_sentinels_report(self.primary())
 
 
@@ -122,7 +114,7 @@ class PlainSentinel(Standalone):
         self._wait_healthy()
 
 
-SYSTEMS = {kind.name: kind for kind in (VirtualIp, Synchronous, OurSentinel, PlainSentinel)}
+SYSTEMS = {kind.name: kind for kind in (VirtualIp, Durable, OurSentinel, PlainSentinel)}
 
 
 @contextmanager

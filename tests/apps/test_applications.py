@@ -3,6 +3,8 @@
 
 import re
 
+import pytest
+
 from apps.applications import APPLICATIONS, SENTINEL, VIRTUAL_IP
 from apps.campaign import PLANNED, Campaign, table, total
 from apps.systems import endpoint_of
@@ -12,6 +14,8 @@ from apps.systems import endpoint_of
 SUBSCRIBER, RQ = "redis-py subscriber", "RQ"
 # A traceback with this frame means that Celery dropped a task that it had received (see docs/frameworks/celery.md).
 DROPPED_TASK = re.compile(r'kombu/transport/redis.py", line \d+, in append')
+# This one means that RQ's work horse lost its connection before it ran the job.
+DROPPED_JOB = re.compile(r'rq/worker.py", line \d+, in prepare_job_execution')
 
 
 def run(system, endpoint, directory, events):
@@ -27,6 +31,7 @@ def names_with(rows, field, **wanted):
     return {each.name for each in APPLICATIONS if total(rows, field, application=each.name, **wanted)}
 
 
+@pytest.mark.release
 def test_default_settings_resume_after_the_loss_of_the_primary_and_the_virtual_ip(readme_system, tmp_path, report_figure):
     """Blocked workers and subscribers send nothing, so they depend on the reset by the address's new holder."""
     readme_system.move_vip(readme_system.primary())
@@ -42,26 +47,32 @@ def assert_default_settings_survive(system, directory):
     """
     rows = run(system, endpoint_of(system, heading=VIRTUAL_IP), directory, ["switchover", "switchover", "crash", "restart"])
     assert names_with(rows, "hangs") == set()
-    assert names_with(rows, "exits") <= {SUBSCRIBER, RQ}
+    assert names_with(rows, "exits") - {RQ} == {SUBSCRIBER}
     for event in PLANNED:
         assert names_with(rows, "lost", event=event) <= {RQ, "Celery"}
     dropped_tasks = len(DROPPED_TASK.findall((directory / "celery/worker.log").read_text()))
     assert sum(total(rows, "lost", application="Celery", event=event) for event in PLANNED) <= dropped_tasks
+    dropped_jobs = len(DROPPED_JOB.findall((directory / "rq/worker.log").read_text()))
+    assert sum(max(0, row["lost"] - row["exits"]) for row in rows
+               if row["application"] == RQ and row["event"] in PLANNED) <= dropped_jobs
     assert all(row["lost"] <= 1 for row in rows if row["application"] == RQ), "only the current job is at risk"
     assert not {name for row in rows for name in row["exceptions"]} & {"UNBLOCKED", "READONLY"}
     return rows
 
 
-def test_default_settings_survive_in_synchronous_mode(synchronous_system, tmp_path, report_figure):
+@pytest.mark.release
+def test_default_settings_survive_in_synchronous_mode(durable_system, tmp_path, report_figure):
     """A crash can still lose a job that a worker has popped, because the reply is discarded."""
-    rows = assert_default_settings_survive(synchronous_system, tmp_path)
+    rows = assert_default_settings_survive(durable_system, tmp_path)
     report_figure(f"synchronous mode: {total(rows, 'lost')} of {total(rows, 'accepted')} jobs lost")
 
 
-def test_default_settings_survive_through_the_virtual_ip(system, tmp_path):
-    assert_default_settings_survive(system, tmp_path)
+@pytest.mark.release
+def test_default_settings_survive_through_the_virtual_ip(readme_system, tmp_path):
+    assert_default_settings_survive(readme_system, tmp_path)
 
 
+@pytest.mark.release
 def test_default_settings_survive_through_sentinel(system, tmp_path):
     """Work resumes after a switchover and a crash, and no client receives UNBLOCKED."""
     rows = run(system, endpoint_of(system, heading=SENTINEL), tmp_path, ["switchover", "crash"])

@@ -15,6 +15,8 @@ from apps.campaign import exception_type
 from apps.systems import endpoint_of
 from waits import until
 
+pytestmark = pytest.mark.release
+
 CONF = "/etc/redis/redis.conf"
 BY_NAME = {application.name: application for application in APPLICATIONS}
 
