@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs the example playbook against three nodes. Each test continues with the cluster of the last.
+"""Runs the example playbook against three nodes.
 
 The nodes have no sshd, so Ansible's `ssh` is a script that enters their namespaces. They share
 Debian's packages with the host, so only the package of the agents is installed.
@@ -10,6 +10,7 @@ import os
 import re
 import shlex
 import subprocess
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
@@ -51,6 +52,16 @@ class Playbook:
         (home / "ssh").write_text(f"#!/bin/sh\nshift $(($# - 2))\ncase $1 in\n{cases}esac\nexit 255\n")
         (home / "ssh").chmod(0o755)
 
+    def use_debian_defaults(self):
+        """Removes the lab's cluster configuration. Only n1 then runs the empty cluster of Debian's packages."""
+        self.on_all(f"rm -f {COROSYNC_CONF} /var/lib/pacemaker/cib/*")
+        self.first.write(COROSYNC_CONF, Path(COROSYNC_CONF).read_text())
+        self.first.run("systemctl start corosync pacemaker")
+
+    def has_profile(self, name):
+        """Returns true if the cluster has everything that `setup` includes in the profile."""
+        return "nothing to add" in self.first.run(f"cd /tmp && redis-ha setup --profile {name} 2>&1", check=False).stdout
+
     def run(self, heading="Run the playbook", options="", failure=None, **variables):
         """Runs a command of the guide, and returns the number of changes.
 
@@ -87,36 +98,70 @@ class Playbook:
         return self.first.run(f"redis-cli -h {self.vip} {command}", env={"REDISCLI_AUTH": PASSWORD}).stdout.strip()
 
 
+class Machines:
+    """Runs one lab at a time. Tests share its cluster for as long as they leave it as the first run made it."""
+
+    def __init__(self, config, package, directories, stack):
+        self.config, self.package, self.directories, self.stack = config, package, directories, stack
+        self.playbook = self.baseline = None
+
+    def bare(self):
+        self.stack.close()
+        machines = self.stack.enter_context(undeployed_cluster(self.config, "ansible", bare=True, install_dir=None))
+        self.playbook, self.baseline = Playbook(machines.lab, self.directories.mktemp("ansible"), self.package), None
+        return self.playbook
+
+    def deployed(self):
+        if self.baseline != self._state():
+            self.bare().use_debian_defaults()
+            self.deploy()
+        return self.playbook
+
+    def deploy(self):
+        assert self.playbook.run() > 0
+        assert self.playbook.redis("SET greeting hello") == "OK"
+        self.baseline = self._state()
+
+    def _state(self):
+        return (self.playbook.snapshot(), dict(self.playbook.variables)) if self.playbook else ()
+
+
 @pytest.fixture(scope="module")
-def playbook(pytestconfig, package, tmp_path_factory):
-    with undeployed_cluster(pytestconfig, "ansible", bare=True, install_dir=None) as machines:
-        yield Playbook(machines.lab, tmp_path_factory.mktemp("ansible"), package)
+def hosts(pytestconfig, package, tmp_path_factory):
+    with ExitStack() as stack:
+        yield Machines(pytestconfig, package, tmp_path_factory, stack)
 
 
-def test_a_stopped_cluster_is_left_alone(playbook):
+@pytest.fixture
+def playbook(hosts):
+    """The playbook, after it has created the cluster of the example inventory."""
+    return hosts.deployed()
+
+
+def test_a_stopped_cluster_is_left_alone(hosts):
     """The lab has written a corosync.conf of its own."""
-    assert playbook.run(failure="Pacemaker is not running") == 0
+    assert hosts.bare().run(failure="Pacemaker is not running") == 0
 
 
-def test_check_mode_on_bare_machines(playbook):
-    """Only n1 runs the empty cluster of Debian's packages."""
-    playbook.on_all(f"rm -f {COROSYNC_CONF} /var/lib/pacemaker/cib/*")
-    playbook.first.write(COROSYNC_CONF, Path(COROSYNC_CONF).read_text())
-    playbook.first.run("systemctl start corosync pacemaker")
+def test_check_mode_on_bare_machines(hosts):
+    playbook = hosts.bare()
+    playbook.use_debian_defaults()
     assert playbook.preview() > 0
 
 
-def test_existing_data_stops_the_run_on_all_nodes(playbook):
+def test_existing_data_stops_the_run_on_all_nodes(hosts):
+    playbook = hosts.bare()
+    playbook.use_debian_defaults()
     node = playbook.lab.node("n2")
     node.run("systemctl start redis-server && redis-cli SET old data && systemctl stop redis-server")
     assert playbook.run(failure="contains data") == 0
     # The empty dataset that remains must not stop the next run.
     node.run("systemctl start redis-server && redis-cli FLUSHALL && systemctl stop redis-server")
+    hosts.deploy()
 
 
 def test_one_run_creates_the_cluster_and_a_second_changes_nothing(playbook):
-    assert playbook.run() > 0
-    assert playbook.redis("SET greeting hello") == "OK"
+    assert playbook.has_profile("fast")
     assert playbook.on_all("redis-cli CONFIG GET appendonly") == ["appendonly\nyes\n"] * 3
     before = playbook.snapshot()
     assert playbook.run() == 0
@@ -127,6 +172,7 @@ def test_one_run_creates_the_cluster_and_a_second_changes_nothing(playbook):
 
 @pytest.mark.parametrize("failure, arguments", [
     ("--limit", {"options": "--limit n1"}),
+    ("must be one of", {"redis_ha_profile": "quick"}),
     ("differs from", {"redis_ha_password": SECRET}),
     ("existing address", {"redis_ha_vip": "192.0.2.99/24"}),
     ("does not add or remove", {"redis_ha_node_name": "other-{{ inventory_hostname }}"}),
@@ -158,11 +204,19 @@ def test_a_password_that_is_removed_from_the_settings_is_not_shown(playbook):
 
 def test_an_option_is_added_without_a_restart(playbook):
     before = playbook.servers()
-    playbook.variables.update(redis_ha_synchronous=True, redis_ha_sentinel=True)
+    playbook.variables.update(redis_ha_synchronous=True)
     assert playbook.preview() > 0
     playbook.run()
     assert json.loads(playbook.first.output("redis-ha --json"))["synchronous"]
     assert playbook.servers() == before
+
+
+def test_a_running_cluster_changes_to_the_durable_profile(playbook):
+    assert not playbook.has_profile("durable")
+    playbook.run(redis_ha_profile="durable", redis_ha_settings=[])
+    assert playbook.has_profile("durable")
+    assert playbook.on_all("redis-cli CONFIG GET appendfsync") == ["appendfsync\nalways\n"] * 3
+    assert playbook.redis("GET greeting") == "hello"
 
 
 def test_settings_that_keep_a_server_from_starting_are_rolled_back(playbook):
@@ -195,7 +249,7 @@ def test_other_resources_of_an_existing_cluster_are_untouched(playbook):
               "stat -c '%n %y' /etc/corosync/* /etc/haproxy/haproxy.cfg /run/resource-agents/Dummy-*")
     before = playbook.on_all(others)
     assert "Dummy-other" in "".join(before)
-    playbook.variables.update(redis_ha_synchronous=False, redis_ha_vrrp=False, redis_ha_voters=["n1"])
+    playbook.variables.update(redis_ha_vrrp=False, redis_ha_voters=["n1"])
     assert playbook.preview() > 0
     playbook.run()
     assert playbook.redis("SET greeting again") == "OK"
