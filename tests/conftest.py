@@ -5,7 +5,10 @@ SIGTERM aborts a run like Ctrl-C does, including all teardown. By default, pytes
 with the next test.
 """
 
+import re
 import signal
+
+import pytest
 
 MARKS = (
     "gate: run by `quickstart test`, with its first profile, and by `quickstart test --release`",
@@ -19,3 +22,11 @@ def pytest_configure(config):
     for mark in MARKS:
         config.addinivalue_line("markers", mark)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
+
+
+def pytest_itemcollected(item):
+    """Rejects an expected failure that could pass unnoticed, or could hide an error in the test itself."""
+    for mark in item.iter_markers("xfail"):
+        has_case = re.match(r"[A-Z]\d+: ", mark.kwargs.get("reason", ""))
+        if not (has_case and mark.kwargs.get("strict") and mark.kwargs.get("raises")):
+            raise pytest.UsageError(f"{item.nodeid}: xfail needs strict=True, raises, and a reason such as 'G1: ...'")

@@ -1,18 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Prints "PASSED FAILED SKIPPED" for a test suite, and then a line for each test that did not pass.
+"""Prints "PASSED FAILED SKIPPED EXPECTED" for a test suite, and then a line for each test that did not pass.
 
     count.py FILE CODE
 
-FILE is pytest's JUnit XML (.xml), automake's test-suite.log, or the output of tests/check/run. CODE
-is the exit code of the run. A run that failed without reporting a failed test, or that had no
-tests, counts as one failure.
+FILE is pytest's JUnit XML (.xml), automake's test-suite.log, or the output of tests/check/run or of
+tests/bench/bench. CODE is the exit code of the run. A run that failed without reporting a failed test, or that had no
+tests, counts as one failure. EXPECTED is the number of known defects that failed as expected. One
+that passes counts as a failure.
 """
 
 import re
 import sys
 import xml.etree.ElementTree as ElementTree
 
-OUTCOMES = ("passed", "failed", "skipped")
+OUTCOMES = ("passed", "failed", "skipped", "expected failure")
 
 
 def parse_junit(path):
@@ -23,6 +24,7 @@ def parse_junit(path):
         for tag, outcome in (("skipped", "skipped"), ("failure", "failed"), ("error", "failed")):
             child = case.find(tag)
             if child is not None:
+                outcome = "expected failure" if child.get("type") == "pytest.xfail" else outcome
                 cases[name] = (outcome, (child.get("message") or "").splitlines()[:1])
         cases.setdefault(name, ("passed", []))
     outcomes = [outcome for outcome, _ in cases.values()]
@@ -33,15 +35,16 @@ def parse_junit(path):
 def parse_automake(text):
     """Parses the totals at the top of test-suite.log, and its TAP result lines."""
     number = {outcome: int(count) for outcome, count in re.findall(r"^# ([A-Z]+): +(\d+)$", text, re.M)}
+    lines = re.findall(r"^(?:FAIL|ERROR|SKIP|XFAIL|XPASS): .* (?:\d+|-) .*$", text, re.M)
     return ([number["PASS"], number["FAIL"] + number["XPASS"] + number["ERROR"],
-             number["SKIP"] + number["XFAIL"]],
-            re.findall(r"^(?:FAIL|ERROR|SKIP|XFAIL|XPASS): .* (?:\d+|-) .*$", text, re.M))
+             number["SKIP"], number["XFAIL"]],
+            [re.sub(r"^XFAIL: (\S+) \d+ (?:- )?(.*) # [A-Z]+ ", r"expected failure \1 \2: ", line) for line in lines])
 
 
 def parse_check(text):
     """Parses the totals of tests/check/run, and the output of each check that did not pass."""
     numbers = re.findall(r"^(\d+) passed, (\d+) failed, (\d+) skipped$", text, re.M)[-1]
-    return ([int(number) for number in numbers],
+    return ([*map(int, numbers), 0],
             re.findall(r"^(?:failed|skipped) .*(?:\n {8}.*)*", text, re.M))
 
 
@@ -54,11 +57,11 @@ def count(path, code):
                 text = file.read()
             numbers, details = (parse_automake if path.endswith("test-suite.log") else parse_check)(text)
     except (OSError, ElementTree.ParseError, KeyError, IndexError):
-        return [0, 1, 0], []
-    passed, failed, skipped = numbers
-    if passed + failed + skipped == 0 or (code != 0 and failed == 0 and skipped == 0):
+        return [0, 1, 0, 0], []
+    passed, failed, skipped, expected = numbers
+    if sum(numbers) == 0 or (code != 0 and failed == 0 and skipped == 0):
         failed += 1
-    return [passed, failed, skipped], details
+    return [passed, failed, skipped, expected], details
 
 
 if __name__ == "__main__":
