@@ -27,9 +27,11 @@ def scheduler_frozen(cluster):
     """Suspends the scheduler on every node, because any of them may be the DC."""
     for node in cluster.lab.nodes_on():
         cluster.signal(node.name, "pacemaker-schedulerd", "STOP")
-    yield
-    for node in cluster.lab.nodes_on():
-        cluster.signal(node.name, "pacemaker-schedulerd", "CONT")
+    try:
+        yield
+    finally:
+        for node in cluster.lab.nodes_on():
+            cluster.signal(node.name, "pacemaker-schedulerd", "CONT")
 
 
 def wait_early_promotion(cluster, old):

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Recovery does not wait for Pacemaker, Corosync or HAProxy's health checks.
 
-These tests guard the speed of a failover without measuring it. Each holds one slow part back, and
-requires that clients write again before that part has acted.
+These tests guard the speed of a failover without measuring it. Each holds the slow parts back, and
+requires that clients write again before those have acted.
 """
 
 import re
@@ -11,6 +11,7 @@ import time
 import pytest
 
 from cluster.helpers.early_promotion import scheduler_frozen, wait_early_promotion, wait_successor_scheduled
+from cluster.helpers.example import HAPROXY_LOG
 from cluster.helpers.heartbeats import frozen, others, set_token, wait_ready
 from cluster.helpers.setup_cluster import PROFILES, TOKEN
 from cluster.helpers.vrrp import idle_subscriber
@@ -24,28 +25,33 @@ def ring_id(cluster, name):
     return re.search(r"^Ring ID: +(\S+)", cluster.node(name).output("corosync-quorumtool -s"), re.M)[1]
 
 
-def test_writes_resume_after_a_crash_before_pacemaker_promotes(cluster, observed):
-    old = wait_successor_scheduled(cluster)
+def announcements(cluster, name):
+    """Returns how often the haproxy-watch of a node has switched to each primary."""
+    return {primary: len(cluster.log_lines(name, HAPROXY_LOG, f"{primary} is the primary of redis; backends switched"))
+            for primary in cluster.names}
+
+
+@pytest.fixture
+def rare_checks(cluster):
+    """The write backend checks its servers when it is loaded, and then not for an hour."""
+    config, count = re.subn("inter 1s fastinter 200ms", "inter 1h", cluster.example.text("haproxy.cfg"))
+    assert count == 1
+    with cluster.haproxy_config(config, "rare-checks"):
+        yield
+
+
+def test_writes_resume_after_a_crash_before_pacemaker_or_a_health_check(cluster, rare_checks, observed):
+    old, holder = wait_successor_scheduled(cluster), cluster.vip_node()
+    before = announcements(cluster, holder)
     with scheduler_frozen(cluster):
         cluster.kill_redis(old)
         new = wait_early_promotion(cluster, old)
         observed.wait_writes_after(time.monotonic(), 30)
+        # redis-watch would also unblock the primary in HAProxy, but only after a timeout.
+        cluster.wait(lambda: announcements(cluster, holder)[new] > before[new], 30, "haproxy-watch was notified")
         assert cluster.promoted() == old
     assert cluster.wait_promoted_elsewhere(old) == new
     assert cluster.wait_healthy() == new
-
-
-def test_writes_resume_after_a_crash_before_the_next_health_check(cluster):
-    """The write backend checks its servers when it is loaded, and then not for an hour."""
-    config, count = re.subn("inter 1s fastinter 200ms", "inter 1h", cluster.example.text("haproxy.cfg"))
-    assert count == 1
-    old = cluster.wait_healthy()
-    with cluster.haproxy_config(config, "rare-checks"):
-        cluster.wait(lambda: all(cluster.usable_servers(name, "writes") == {old} for name in cluster.names), 30,
-                     "the first checks have run")
-        cluster.kill_redis(old)
-        cluster.wait_promoted_elsewhere(old)
-        assert cluster.via_vip_retrying("SET", "written", "without a check") == "OK"
 
 
 @pytest.mark.profiles("fast", "durable")
