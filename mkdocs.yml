@@ -123,6 +123,7 @@ nav:
       - dev/bench.md
       - dev/applications.md
       - dev/field.md
+      - dev/known-defects.md
       - dev/building.md
       - tests/lab/README.md
       - CONTRIBUTING.md

@@ -22,6 +22,7 @@ SPELLED_IN_TESTS = {
 # Commands that no test runs, with the reason.
 NOT_RUN = {
     "tests/sim/sim --schedule SEED": "open-ended; make check runs a sample",
+    "sudo ./quickstart test --release": "it is what runs these tests",
     "sudo ./quickstart test --all": "takes hours; it is what runs these tests",
     "sudo ./quickstart test --all cluster": "part of `quickstart test --all`",
     "sudo ./quickstart test --all judges": "part of `quickstart test --all`",
