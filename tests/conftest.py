@@ -10,6 +10,8 @@ import signal
 
 import pytest
 
+pytest.register_assert_rewrite("cluster.helpers")
+
 MARKS = (
     "gate: run by `quickstart test`, with its first profile, and by `quickstart test --release`",
     "release: run by `quickstart test --release`; tests without either mark need `quickstart test --all`",

@@ -20,7 +20,6 @@ import pytest
 
 TESTS = Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS), str(TESTS / "check")]
-pytest.register_assert_rewrite("cluster.helpers")
 
 import builds  # noqa: E402 - the path must be known first
 from cluster.helpers.backup_kit import deploy_backup_cluster  # noqa: E402
