@@ -192,6 +192,9 @@ static void test_profile_keeps_other_options(void **state)
 
 static void test_partial_profile_is_refused(void **state)
 {
+    plan.has.node_down_after = true;
+    assert_true(plan_apply_profile(&plan, "standard"));
+    assert_contains(plan_profile_obstacle(&plan), "removes nothing");
     assert_true(plan_apply_profile(&plan, "durable"));
     assert_null(plan_profile_obstacle(&plan));
     plan.has.redis = true;

@@ -45,6 +45,14 @@ bool plan_apply_profile(struct plan *plan, const char *name)
     return false;
 }
 
+/* An operator who chooses `standard` for its guarantees must not be left with those of `fast`. */
+static bool has_unrequested_fast_failover(const struct plan *plan)
+{
+    if (plan->has.vrrp && !plan->wants_vrrp)
+        return true;
+    return plan->has.node_down_after && !plan->wants_fast_failover;
+}
+
 const char *plan_profile_obstacle(const struct plan *plan)
 {
     if (!plan->profile.name)
@@ -55,6 +63,9 @@ const char *plan_profile_obstacle(const struct plan *plan)
         return "includes HAProxy, which setup does not configure for a --second Redis";
     if (!plan->vip.ip && !plan->has.vip)
         return "needs a virtual IP, such as --address 192.0.2.10/24";
+    if (has_unrequested_fast_failover(plan))
+        return "has neither fast failover nor VRRP, but the cluster uses at least one, and setup "
+               "removes nothing";
     if (plan->profile.fsync_always && plan->has.redis && !plan->fsyncs_always)
         return "needs `appendonly yes` and `appendfsync always`, and setup does not change the "
                "redis.conf of an existing cluster. Set both on every node, and run `redis-ha "

@@ -558,16 +558,26 @@ static void print_synchronous_note(const struct plan *plan)
             plan->gate_port);
 }
 
-static void print_profile_note(const struct plan_profile *profile)
+static void print_profile_note(const struct plan *plan)
 {
+    const struct plan_profile *profile = &plan->profile;
+
     fprintf(stderr, "--profile %s includes --haproxy%s%s%s%s.\n", profile->name,
             profile->sentinel ? " --sentinel" : "",
             profile->fast_failover ? " --fast-failover" : "", profile->vrrp ? " --vrrp" : "",
             profile->synchronous ? " --synchronous" : "");
-    if (profile->fsync_always)
-        fputs("It also syncs every write to disk. This profile is incomplete: two overlapping "
-              "failures can\nstill lose acknowledged writes, even if they are on disk.\n",
+    if (!profile->fsync_always)
+        return;
+    if (plan->has.redis)
+        fputs("It also needs `appendonly yes` and `appendfsync always` on every running server. "
+              "Verify that\nwith CONFIG GET, because setup has read only this node's default "
+              "redis.conf.\n",
               stderr);
+    else
+        fputs("It also sets `appendonly yes` and `appendfsync always`.\n", stderr);
+    fputs("This profile is incomplete: two overlapping failures can still lose acknowledged "
+          "writes.\n",
+          stderr);
 }
 
 static void print_instructions(const struct plan *plan)
@@ -600,7 +610,7 @@ static void print_instructions(const struct plan *plan)
     if (!plan->has.redis)
         print_step(&step, "On every node, delete the copies of the password: rm -r " OUTPUT_DIR);
     if (plan->profile.name)
-        print_profile_note(&plan->profile);
+        print_profile_note(plan);
     if (plan->wants_fast_failover)
         print_fast_failover_note(plan);
     if (plan->wants_vrrp)
