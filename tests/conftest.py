@@ -32,3 +32,12 @@ def pytest_itemcollected(item):
         has_case = re.match(r"[A-Z]\d+: ", mark.kwargs.get("reason", ""))
         if not (has_case and mark.kwargs.get("strict") and mark.kwargs.get("raises")):
             raise pytest.UsageError(f"{item.nodeid}: xfail needs strict=True, raises, and a reason such as 'G1: ...'")
+
+
+@pytest.hookimpl(hookwrapper=True, tryfirst=True)
+def pytest_runtest_makereport(item):
+    """Only the body of a marked test may fail as expected. Its fixtures may not."""
+    report = (yield).get_result()
+    if hasattr(report, "wasxfail") and not (report.when == "call" and item.get_closest_marker("xfail")):
+        del report.wasxfail
+        report.outcome = "failed"

@@ -14,6 +14,7 @@ CONDITION = "empty"
 SYSTEMS = ("readme", "readme-700", "readme-synchronous")
 LOST_NODE = ("power-off", "power-off-both", "power-off-vip", "power-off-dc", "power-off-replica")
 SECONDS = {"crash": 0.3, "switchover": 0.3, **dict.fromkeys(LOST_NODE, 1.5)}
+WORST_RUN_FACTOR = 3  # No single run may exceed a limit by more than this factor.
 
 
 def verdicts(results):
@@ -32,10 +33,13 @@ def _verdict(results, fault, system):
         return False, "a run has no result"
     if not all(run["came_back"]["plain"] for run in runs):
         return False, "writes did not resume"
-    if any(run["lost"]["confirmed"] for run in runs):
-        return False, "confirmed writes were lost"
-    downtime = median(run["outage_s"]["plain"] for run in runs)
-    return downtime <= SECONDS[fault], f"median write downtime {downtime:.2f} s, limit {SECONDS[fault]} s"
+    protected = "plain" if system.startswith("readme-synchronous") or fault == "switchover" else "confirmed"
+    if any(run["lost"]["confirmed"] or run["lost"][protected] for run in runs):
+        return False, "writes were lost"
+    downtimes, limit = [run["outage_s"]["plain"] for run in runs], SECONDS[fault]
+    return (median(downtimes) <= limit and max(downtimes) <= WORST_RUN_FACTOR * limit,
+            f"median write downtime {median(downtimes):.2f} s (limit {limit} s),"
+            f" longest {max(downtimes):.2f} s (limit {WORST_RUN_FACTOR * limit:g} s)")
 
 
 def report(results):

@@ -37,7 +37,7 @@ def test_missing_figure_is_shown_as_a_dash():
 
 def results_with(fault, outages, system="readme", **last_run):
     runs = [{"fault": fault, "condition": "empty", "system": system, "outage_s": {"plain": seconds},
-             "came_back": {"plain": True}, "lost": {"confirmed": 0}} for seconds in outages]
+             "came_back": {"plain": True}, "lost": {"confirmed": 0, "plain": 0}} for seconds in outages]
     runs[-1].update(last_run)
     return {"faults": [fault], "systems": [system], "conditions": ["empty"], "runs": runs}
 
@@ -50,6 +50,7 @@ def test_median_beyond_the_limit_fails(fault, limit):
     assert limits.report(results_with(fault, [20], "standalone"))
 
 
-@pytest.mark.parametrize("last_run", [{"error": "timeout"}, {"came_back": {"plain": False}}, {"lost": {"confirmed": 1}}])
+@pytest.mark.parametrize("last_run", [{"error": "timeout"}, {"came_back": {"plain": False}}, {"lost": {"confirmed": 1}},
+                                      {"outage_s": {"plain": 20}}])
 def test_median_does_not_hide_a_failed_run(last_run):
     assert not limits.report(results_with("crash", [0.1] * 3, **last_run))

@@ -22,8 +22,8 @@ from cluster.helpers.findings import report
 from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.outages import power_off_in_turn
 from cluster.helpers.role_change_clients import Clients
-from cluster.helpers.setup_cluster import PROFILES
-from cluster.helpers.synchronous_kit import crash_with_lagging_replicas
+from cluster.helpers.setup_cluster import CONF, PROFILES
+from cluster.helpers.synchronous_kit import crash_with_lagging_replicas, gates, turn_off, turn_on
 from demo.play import Demo
 from demo.screen import Screen
 
@@ -61,9 +61,23 @@ def test_hung_primary_never_resumes_as_primary(cluster, observed):
     assert observed.first_answer_after_silence(old, stopped_at) != "primary"
 
 
-def test_lagging_replica_is_not_promoted(cluster, observed):
-    """The lagging replica would win a tie. The virtual IP is moved away from it, so clients keep writing."""
-    primary = cluster.move_primary_to("n3")
+@pytest.fixture
+def n1_preferred(cluster):
+    """n3 is the primary, and n1 has the best replica-priority, which the agent reads when it starts a server."""
+    node, config = cluster.node("n1"), cluster.example.redis_conf("n1")
+
+    def restart_with(text):
+        node.write(CONF, text, 0o640, "root:redis")
+        node.run("crm_resource --restart --resource redis-clone --node n1", timeout=120)
+    cluster.move_primary_to("n3")
+    restart_with(f"{config}replica-priority 10\n")
+    yield
+    restart_with(config)
+
+
+def test_lagging_replica_is_not_promoted(cluster, n1_preferred, observed):
+    """The lagging replica has the best priority. The virtual IP is moved away from it, so clients keep writing."""
+    primary = cluster.wait_healthy()
     lagging, current = "n1", "n2"
     cluster.move_vip_to(current)
     cluster.node(lagging).drop(cluster.redis_port)
@@ -202,6 +216,18 @@ def test_processes_run_with_least_privilege(cluster):
             assert int(re.search(r"CapBnd:\t(.*)", status)[1], 16) & ~capabilities == 0, name
             assert "NoNewPrivs:\t1" in status, name
             assert re.search(r"Max core file size +[01] ", status), name
+
+
+@pytest.mark.profiles("fast")
+def test_synchronous_mode_can_be_turned_on_and_off(cluster):
+    cluster.clear_probe_history()
+    turn_on(cluster)
+    verdict = crash_with_lagging_replicas(cluster)
+    assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
+    turn_off(cluster)
+    cluster.wait_healthy()
+    assert gates(cluster) == {name: [] for name in NODES}
+    cluster.pcs("resource", "update", "redis", "synchronous=")
 
 
 @pytest.mark.profiles("durable")
