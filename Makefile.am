@@ -460,6 +460,7 @@ tests_sim_sim_SOURCES = $(protocol_sources) $(barrier_sources) \
 	tests/sim/sim_effect.c \
 	tests/sim/sim_fault.c tests/sim/sim_fault.h \
 	tests/sim/sim_gate.c \
+	tests/sim/sim_loss.c tests/sim/sim_loss.h \
 	tests/sim/sim_main.c \
 	tests/sim/sim_operator.c \
 	tests/sim/sim_pacemaker.c \
@@ -470,6 +471,7 @@ tests_sim_sim_SOURCES = $(protocol_sources) $(barrier_sources) \
 	tests/sim/sim_report.c \
 	tests/sim/sim_ring.c \
 	tests/sim/sim_run.c \
+	tests/sim/sim_scenario.c \
 	tests/sim/sim_watch.c
 
 if HAVE_CMOCKA

@@ -11,36 +11,29 @@
 #include "gate/core/barrier.h"
 #include "protocol/protocol.h"
 #include "sim_fault.h"
+#include "sim_loss.h"
 
-#define SIM_NODES     7
-#define SIM_STREAMS   96
-#define SIM_RENEWALS  16
-#define SIM_WRITES    2048   /* Maximum writes in a schedule or a stream */
-#define SIM_PING      0xffff /* Stream entry that advances the offset without a write */
-#define SIM_COMMANDS  64
-#define SIM_OUTBOX    256
-#define SIM_FAULTS    24
-#define SIM_COUNTERS  8
-#define SIM_JOBS      256
-#define SIM_MESSAGES  2048
-#define SIM_DATAGRAMS 512
-#define SIM_EVENTS    8192   /* Maximum pending events */
-#define SIM_BUCKETS   131072 /* 2 ms each, which covers nearly any schedule */
+#define SIM_NODES      7
+#define SIM_STREAMS    96
+#define SIM_RENEWALS   16
+#define SIM_WRITES     2048   /* Maximum writes in a schedule or a stream */
+#define SIM_PING       0xffff /* Stream entry that advances the offset without a write */
+#define SIM_COMMANDS   64
+#define SIM_OUTBOX     256
+#define SIM_FAULTS     24
+#define SIM_PROMOTIONS 256
+#define SIM_JOBS       256
+#define SIM_MESSAGES   2048
+#define SIM_DATAGRAMS  512
+#define SIM_EVENTS     8192   /* Maximum pending events */
+#define SIM_BUCKETS    131072 /* 2 ms each, which covers nearly any schedule */
+#define SIM_LINE       256    /* Maximum length of a line in a scenario */
+#define SIM_PRIORITY   100    /* Default replica-priority */
+#define SIM_MAXMEMORY  100    /* Default maxmemory */
 
 #define MS     1000ULL /* Simulated time is in microseconds */
 #define SECOND (1000 * MS)
 #define NEVER  UINT64_MAX
-
-enum sim_counter {
-    COUNTER_PROMOTIONS,
-    COUNTER_CONFIRMED_WRITES,
-    COUNTER_LOST_WRITES,
-    COUNTER_FORCED,
-    COUNTER_INTERIM_RINGS,
-    COUNTER_GATE_SCHEDULES,
-    COUNTER_GATE_WRITES,
-    COUNTER_GATE_LOST_WRITES,
-};
 
 enum sim_event_kind {
     EV_FAULT,
@@ -143,20 +136,33 @@ struct sim_stream {
 };
 
 struct sim_write {
-    uint64_t at, confirmed_at;
+    uint64_t at;
     uint32_t position;
-    uint8_t server, holders;
-    bool wait, confirmed, lost;
-    bool unprotected; /* Result of check_is_unprotected() at confirmation */
+    int server, stream;
+    int promotion;          /* Its server's entry in sim.promotion */
+    bool on_manual_primary; /* An operator had promoted its server, which had no epoch */
+    bool wait;              /* Its client is blocked in WAIT */
+    uint64_t ticket;        /* Its place in the gate's barrier */
+    unsigned copies;        /* Mask of replicas that had it when they answered the gate */
+    uint64_t copied_at;     /* When the last of them first did so */
+    struct sim_acknowledgment acknowledgment[MODES];
 };
 
-/* A write as seen by a client of the gate, for which `confirmed` means acknowledged. */
-struct sim_gated_write {
-    struct sim_write write;
+/* A dataset, which consists of the first `length` entries of a stream. */
+struct sim_data {
     int stream;
-    uint64_t ticket;
-    unsigned copies;  /* Mask of replicas that had it when they answered the gate */
-    bool is_too_late; /* A successor lacks it, and no failure of its holders explains that */
+    uint32_t length;
+};
+
+/* The state of the servers when one of them became a primary or renewed its epoch. */
+struct sim_promotion {
+    uint64_t at;
+    int node;
+    bool by_operator;
+    unsigned skipped;   /* Mask of servers that took no part in the election */
+    unsigned restarted; /* Those that had only what they had loaded from disk */
+    unsigned given_up;  /* Those that an operator had written off, removed or promoted manually */
+    struct sim_data memory[SIM_NODES], disk[SIM_NODES];
 };
 
 enum sim_gate_reply {
@@ -173,7 +179,6 @@ struct sim_gate_connection {
     uint64_t query; /* Number of the outstanding query, or 0 */
     enum sim_gate_reply reply;
     struct barrier_position position;
-    unsigned unprotected; /* Mask of check_is_unprotected() when the reply was sent */
 };
 
 struct sim_gate {
@@ -192,6 +197,7 @@ struct sim_server {
     bool epoch_pending; /* Promoted, but the epoch has not begun yet */
     uint64_t run, up_since, live_since, ended_at;
     uint64_t paused_at; /* When the present pause began */
+    int promotion;      /* Its latest entry in sim.promotion */
     bool has_replid2;   /* It reports a replid2 */
     uint32_t replid2_length;
     bool manual;               /* It was promoted manually */
@@ -204,8 +210,7 @@ struct sim_server {
     uint64_t link_generation;
     int stream;
     uint32_t length;
-    bool emptied; /* Emptied by a failed full sync; reports no position */
-    uint64_t emptied_at;
+    bool emptied;     /* Emptied by a failed full sync; reports no position */
     int min_replicas; /* -1 until its daemon sets it */
     uint32_t priority;
     bool has_replica[SIM_NODES]; /* Connected replicas, as seen by the primary */
@@ -282,8 +287,7 @@ struct sim_node {
     bool is_in_cib;
     uint64_t epoch_in_cib, epoch_due_at; /* The <redis>-epoch attribute and its update time */
     bool written_off;
-    uint64_t forced_run;     /* Process named by force-promote, or 0 */
-    uint64_t passed_over_at; /* When force-promote bypassed this node, or 0 */
+    uint64_t forced_run; /* Process named by force-promote, or 0 */
     /* corosync */
     uint64_t ring, ring_before, ring_at;
     uint64_t current_ring;               /* As saved in its daemon's run directory */
@@ -333,10 +337,19 @@ enum sim_fence_device {
     FENCE_FAILS, /* Each attempt fails after up to 20 s */
 };
 
+/* The lines of a scenario, without comments. */
+struct sim_scenario {
+    int count;
+    char line[1 + SIM_NODES + SIM_FAULTS][SIM_LINE];
+};
+
 struct sim_options {
-    int nodes;    /* If 0, the seed determines `nodes` and `voters` */
-    int voters;   /* This many of the last nodes only vote */
-    uint64_t aim; /* Mask of preferred fault kinds; 0 for no preference */
+    const struct sim_scenario *scenario; /* If set, the seed determines only the timing */
+    int nodes;                           /* If 0, the seed determines `nodes` and `voters` */
+    int voters;                          /* This many of the last nodes only vote */
+    uint64_t aim;                        /* Mask of preferred fault kinds; 0 for no preference */
+    enum sim_mix mix;
+    unsigned expected; /* Mask of the defects that are counted as expected failures */
     bool trace;
 };
 
@@ -355,16 +368,19 @@ struct sim {
     int external_replica_of;
     uint64_t ring_change, token;
     uint64_t node_down_after; /* 0 if it is off */
+    bool sentinel;            /* Sentinel is a witness */
+    bool impatient_operator;  /* The operator intervenes before the faults have ended */
     bool udpu;                /* Corosync's transport has no link state */
     unsigned old_release;     /* Mask of nodes whose daemons lack heartbeat support */
     enum sim_persistence persistence;
+    uint64_t aof_delay, score_delay; /* A scenario adds these to the random delays */
+    bool lossless;                   /* A scenario forbids every loss, in both modes */
     size_t fault_count;
     /* With targets resolved, and as generated */
     struct sim_fault fault[SIM_FAULTS], drawn[SIM_FAULTS];
 
     struct sim_ring ring[SIM_NODES * 2];
     uint64_t promotion_counter, run_counter;
-    uint64_t valid_promotion; /* The latest one, unless its command predates a freeze */
     bool reform_pending;
     uint64_t reform_at;
     /* Bit b of entry a is set if packets from a to b are lost. */
@@ -376,7 +392,7 @@ struct sim {
     uint64_t data_size; /* A server with no higher maxmemory rejects writes */
     int moves;          /* Promotions after a single disk or memory fault */
     size_t message_next, datagram_next;
-    int stream_count;
+    int stream_count, promotion_count;
     uint32_t write_count;
     int planned_moves, powered_off, last_primary;
     int faults_begun;          /* Number of faults that have begun */
@@ -402,8 +418,8 @@ struct sim {
     uint64_t events;
     uint64_t action_hash;  /* Hash of all actions on servers, scores and clients */
     const char *violation; /* The violated invariant, or NULL */
-    char detail[200];
-    uint64_t counters[SIM_COUNTERS]; /* Indexed by enum sim_counter */
+    char detail[256];
+    struct sim_totals totals;
 
     /* The rest is not cleared between schedules; unused entries are never read. */
     struct sim_node node[SIM_NODES]; /* Entries in use are cleared */
@@ -411,7 +427,7 @@ struct sim {
     struct protocol_event message[SIM_MESSAGES];   /* CPG messages in transit */
     struct protocol_event datagram[SIM_DATAGRAMS]; /* Heartbeats in transit */
     struct sim_write write[SIM_WRITES];
-    struct sim_gated_write gated[SIM_WRITES]; /* Indexed like `write` */
+    struct sim_promotion promotion[SIM_PROMOTIONS];
     struct sim_stream stream[SIM_STREAMS];
 };
 
@@ -419,6 +435,16 @@ struct sim {
 static inline int sim_servers(const struct sim *sim)
 {
     return sim->nodes - sim->options.voters;
+}
+
+/* Returns the number of servers that have not been removed from the cluster. */
+static inline int sim_listed_servers(const struct sim *sim)
+{
+    int count = 0;
+
+    for (int i = 0; i < sim_servers(sim); i++)
+        count += !sim->node[i].removed;
+    return count;
 }
 
 /* Returns true if the node only votes. */
@@ -461,6 +487,7 @@ uint64_t sim_random(struct sim *sim);
 uint64_t sim_below(struct sim *sim, uint64_t limit);
 bool sim_chance(struct sim *sim, unsigned percent);
 uint64_t sim_delay(struct sim *sim, uint64_t low, uint64_t high);
+int sim_find_name(const char *text, size_t length, const char *const *names, int count);
 void sim_hash_action(struct sim *sim, int node, uint64_t kind, uint64_t number);
 void sim_trace(struct sim *sim, int node, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
@@ -537,7 +564,6 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event);
 uint64_t watch_clock(const struct sim *sim, int node);
 void watch_members(const struct sim *sim, int node, unsigned mask, struct protocol_members *out);
 bool watch_sim_event(struct sim *sim, const struct sim_event *event);
-bool sim_has_sentinel(const struct sim *sim);
 
 /* sim_gate.c */
 void gate_enable(struct sim *sim);
@@ -582,18 +608,19 @@ void check_kill(struct sim *sim, int node);
 void check_isolation(struct sim *sim, int node);
 void check_promotion(struct sim *sim, int node);
 void check_adoption(struct sim *sim, int node);
-void check_gated_write(struct sim *sim, uint32_t number);
-void check_acknowledgment(struct sim *sim, uint32_t number, unsigned unprotected);
 void check_available(struct sim *sim);
 void check_deposed(struct sim *sim);
-bool check_is_unprotected(struct sim *sim, int primary, int replica);
+bool check_is_visible(const struct sim *sim, int other, int node);
 bool check_is_manual_primary(const struct sim *sim, int node);
 bool check_is_of_no_epoch(const struct sim *sim, int stream);
 const struct sim_fault *check_only_fault(const struct sim *sim);
 void check_end(struct sim *sim);
+bool check_is_forced(const struct sim_node *n);
 bool check_is_healthy(const struct sim *sim);
 
 /* sim_report.c */
+void totals_add(struct sim_totals *sum, const struct sim_totals *more);
+void report_losses(const struct sim_totals *totals, unsigned expected);
 void report_violation(struct sim *sim, uint64_t seed, const struct sim_options *options);
 
 /* sim_campaign.c */
@@ -606,7 +633,13 @@ struct sim_campaign {
 };
 int campaign_run(const struct sim_campaign *config);
 
+/* sim_scenario.c */
+bool scenario_load(const char *path, struct sim_scenario *scenario);
+void scenario_apply(struct sim *sim, const struct sim_scenario *scenario);
+void scenario_print(const struct sim *sim);
+
 /* sim_run.c */
+void sim_reset_nodes(struct sim *sim);
 void sim_run(struct sim *sim, uint64_t seed, const struct sim_options *options,
              const struct sim_fault *faults, size_t fault_count);
 

@@ -28,7 +28,8 @@ static const int stop_signals[] = {SIGINT, SIGTERM, SIGHUP};
 
 struct worker {
     _Atomic uint64_t seed; /* The running seed, or the first one not run */
-    _Atomic uint64_t run, broken, events, totals[SIM_COUNTERS];
+    _Atomic uint64_t run, broken, events;
+    struct sim_totals totals; /* Read only after the worker has exited */
 };
 
 struct shared {
@@ -76,8 +77,7 @@ static void run_one(const struct sim_campaign *config, struct shared *shared, st
     own->run++;
     shared->action_hash[(seed - config->from) / SEEDS_PER_HASH] += sim.action_hash;
     own->events += sim.events;
-    for (int i = 0; i < SIM_COUNTERS; i++)
-        own->totals[i] += sim.counters[i];
+    totals_add(&own->totals, &sim.totals);
     if (!sim.violation)
         return;
     own->broken++;
@@ -232,34 +232,25 @@ static void print_summary(const struct campaign *campaign)
 {
     const struct sim_campaign *config = campaign->config;
     double elapsed = seconds_since(&campaign->begun);
-    uint64_t run = count_run(campaign->shared), broken = 0, events = 0, totals[SIM_COUNTERS] = {0};
+    uint64_t run = count_run(campaign->shared), broken = 0, events = 0;
+    struct sim_totals totals = {0};
     struct rusage used;
 
     for (int i = 0; i < config->jobs; i++) {
         const struct worker *worker = &campaign->shared->worker[i];
         broken += worker->broken;
         events += worker->events;
-        for (int j = 0; j < SIM_COUNTERS; j++)
-            totals[j] += worker->totals[j];
+        totals_add(&totals, &worker->totals);
     }
     getrusage(RUSAGE_CHILDREN, &used);
     double cpu = (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
                  (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6;
     printf("%llu schedules, %llu failed, %.0f schedules/s (%.0f a second of CPU), "
-           "%.0f events each; %llu promotions, %llu writes confirmed by WAIT, %llu of them lost to "
-           "several failures; "
-           "%llu entries into an interim ring\n",
+           "%.0f events each; %llu promotions, %llu entries into an interim ring\n",
            (unsigned long long)run, (unsigned long long)broken, (double)run / elapsed,
            (double)run / cpu, (double)events / (run ? (double)run : 1.0),
-           (unsigned long long)totals[COUNTER_PROMOTIONS],
-           (unsigned long long)totals[COUNTER_CONFIRMED_WRITES],
-           (unsigned long long)totals[COUNTER_LOST_WRITES],
-           (unsigned long long)totals[COUNTER_INTERIM_RINGS]);
-    printf("%llu schedules with a gate; %llu writes acknowledged by it, %llu of them lost to "
-           "several failures\n",
-           (unsigned long long)totals[COUNTER_GATE_SCHEDULES],
-           (unsigned long long)totals[COUNTER_GATE_WRITES],
-           (unsigned long long)totals[COUNTER_GATE_LOST_WRITES]);
+           (unsigned long long)totals.promotions, (unsigned long long)totals.interim_rings);
+    report_losses(&totals, config->options.expected);
     if (campaign->signal)
         printf("interrupted: resume with --seeds %llu-%llu\n",
                (unsigned long long)first_unfinished(campaign), (unsigned long long)config->to);

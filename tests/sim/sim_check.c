@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Checks the invariants against the true state of the simulation, which the protocol cannot see.
- * The helper predicates describe the documented limits of each guarantee.
+ * The helper predicates describe the documented limits of each guarantee. Acknowledged writes are
+ * checked in sim_loss.c.
  */
 #include "sim.h"
 
@@ -94,15 +95,6 @@ void check_step(struct sim *sim)
                       first + 1);
 }
 
-/* Returns true if the node is out of service or has had a fault since `at`. */
-static bool is_disturbed_since(const struct sim *sim, int node, uint64_t at)
-{
-    const struct sim_node *n = &sim->node[node];
-    bool had_fault = n->disturbances || n->disturbed_at >= at;
-
-    return had_fault || !n->up || n->standby;
-}
-
 /* Returns true if two witnesses may have wrongly declared the server hung. */
 static bool is_taken_for_dead(const struct sim *sim, int node)
 {
@@ -115,82 +107,10 @@ static bool is_taken_for_dead(const struct sim *sim, int node)
            (n->redis_link_down || n->redis_link_down_at + SENTINEL_DELAY > since);
 }
 
-/*
- * Returns true if the server legitimately lost unsaved data in a restart after `at`. With
- * persistence, that takes more than one failure.
- */
-static bool was_restarted(const struct sim *sim, int node, uint64_t at)
-{
-    const struct sim_server *server = &sim->node[node].server;
-    bool keeps_nothing = sim->persistence == SIM_NOTHING;
-    bool may_lose_data = sim->faults_begun > 1 || keeps_nothing;
-    bool reloaded = server->up_since > at || server->emptied_at > at;
-    bool lost_everything = keeps_nothing && !server->up;
-
-    return may_lose_data && (reloaded || lost_everything);
-}
-
-/* Returns true if the node had a recent fault and has not joined a ring since. */
-static bool is_in_no_ring(struct sim *sim, int node)
-{
-    const struct sim_node *n = &sim->node[node];
-    const struct sim_ring *ring = ring_of(sim, node);
-
-    return sim->now < n->disturbed_at + 3 * SECOND && (!ring || ring->id != n->ring);
-}
-
 /* Returns true if the stream began with a manual promotion and has no epoch yet. */
 bool check_is_of_no_epoch(const struct sim *sim, int stream)
 {
     return sim->stream[stream].manual && !sim->stream[stream].renewals;
-}
-
-/*
- * Returns true if a write confirmed now is not covered by the guarantee, because the cluster cannot
- * know about the replica's acknowledgement or about a superseded primary without a daemon.
- */
-bool check_is_unprotected(struct sim *sim, int primary, int replica)
-{
-    const struct sim_server *server = &sim->node[primary].server;
-    bool old = data_promotion(sim, server->stream, server->length) < sim->promotion_counter;
-
-    /* A daemon that is refused cannot disconnect waiting clients. */
-    bool refuses = sim->now < sim->node[primary].server.refuses_until;
-
-    if (is_in_no_ring(sim, replica) || check_is_of_no_epoch(sim, server->stream))
-        return true;
-    if (old && is_excused(sim, primary))
-        return true;
-    return refuses && sim->node[primary].disturbed_at;
-}
-
-/* Returns true if neither the holder's daemon nor the primary's could report the write. */
-static bool is_unwatched(const struct sim *sim, int holder, const struct sim_write *write)
-{
-    const struct sim_watch *primary = &sim->node[write->server].watch;
-    bool daemon_interrupted =
-        !primary->running || primary->frozen_until > write->at || primary->joined_at > write->at;
-    bool server_restarted = sim->node[write->server].server.up_since > write->at;
-
-    return !sim->node[holder].watch.running && (daemon_interrupted || server_restarted);
-}
-
-/*
- * Returns true if the write went to a server that force-promote had bypassed. With a quorum device,
- * it can be promoted again by nodes that do not know that.
- */
-static bool is_passed_over(const struct sim *sim, const struct sim_write *write)
-{
-    uint64_t since = sim->node[write->server].passed_over_at;
-
-    return sim->device && since && write->at >= since;
-}
-
-/* Returns true if the holder and the primary are together in another partition than `node`. */
-static bool is_partitioned_with(const struct sim *sim, int holder, int primary, int node)
-{
-    return sim->node[holder].ring == sim->node[primary].ring &&
-           sim->node[holder].ring != sim->node[node].ring;
 }
 
 /*
@@ -205,136 +125,8 @@ static bool is_of_unknown_origin(const struct sim *sim, int node)
            check_is_of_no_epoch(sim, server->stream);
 }
 
-/*
- * Returns true if `holder` received the write and has been healthy since, so that the promotion of
- * `promoted` had to take its data into account.
- */
-static bool is_healthy_holder(struct sim *sim, int holder, const struct sim_write *write,
-                              int promoted)
-{
-    const struct sim_node *n = &sim->node[holder];
-
-    if (!(write->holders >> holder & 1))
-        return false;
-    if (is_disturbed_since(sim, holder, write->at) || is_taken_for_dead(sim, holder))
-        return false;
-    if (was_restarted(sim, holder, write->at) || is_unwatched(sim, holder, write))
-        return false;
-    if (check_is_of_no_epoch(sim, n->server.stream) || n->written_off)
-        return false;
-    return !is_partitioned_with(sim, holder, write->server, promoted);
-}
-
-/* Checks that the new primary has every confirmed write that survived on a healthy server. */
-static void check_confirmed(struct sim *sim, int node)
-{
-    const struct sim_server *server = &sim->node[node].server;
-
-    for (uint32_t i = 0; i < sim->write_count; i++) {
-        struct sim_write *write = &sim->write[i];
-        bool must_survive = write->confirmed && !write->unprotected && !write->lost;
-        if (!must_survive || is_passed_over(sim, write) ||
-            data_has(sim, server->stream, server->length, i))
-            continue;
-        write->lost = true;
-        sim->counters[COUNTER_LOST_WRITES]++;
-        for (int holder = 0; holder < sim->nodes; holder++)
-            if (is_healthy_holder(sim, holder, write, node))
-                sim_violation(
-                    sim, "confirmed write survives",
-                    "n%d was promoted without write %u, confirmed at %.3f s; healthy n%d had it",
-                    node + 1, i, (double)write->confirmed_at / 1e6, holder + 1);
-    }
-}
-
-/* Returns true if the primary and the replicas that have shown the write are a majority. */
-static bool is_on_majority(const struct sim *sim, const struct sim_gated_write *gated)
-{
-    return 2 * (1 + __builtin_popcount(gated->copies)) >
-           sim->node[gated->write.server].gate.servers;
-}
-
-/* Returns true if a later promotion has begun another stream. */
-static bool is_superseded(const struct sim *sim, int stream)
-{
-    return data_promotion(sim, stream, sim->stream[stream].length) < sim->valid_promotion;
-}
-
-/*
- * Checks the writes that the gate has acknowledged, as check_confirmed() does for WAIT. A write
- * whose reply is still held is checked if the gate releases it.
- */
-static void check_acknowledged(struct sim *sim, int node)
-{
-    const struct sim_server *server = &sim->node[node].server;
-
-    for (uint32_t i = 0; i < sim->write_count; i++) {
-        struct sim_gated_write *gated = &sim->gated[i];
-        struct sim_write *write = &gated->write;
-        bool is_exempt = write->unprotected || write->lost || is_passed_over(sim, write);
-        int healthy = -1;
-
-        if (is_exempt || data_has(sim, server->stream, server->length, i))
-            continue;
-        for (int holder = 0; holder < sim->nodes; holder++)
-            if (is_healthy_holder(sim, holder, write, node))
-                healthy = holder;
-        write->lost = true;
-        if (!write->confirmed) {
-            gated->is_too_late = healthy >= 0 || !is_on_majority(sim, gated);
-            continue;
-        }
-        sim->counters[COUNTER_GATE_LOST_WRITES]++;
-        if (healthy >= 0)
-            sim_violation(
-                sim, "acknowledged write survives",
-                "n%d was promoted without write %u, acknowledged at %.3f s; healthy n%d had it",
-                node + 1, i, (double)write->confirmed_at / 1e6, healthy + 1);
-    }
-}
-
-/* Records that a write has passed through the gate, whose server may already have a successor. */
-void check_gated_write(struct sim *sim, uint32_t number)
-{
-    struct sim_gated_write *gated = &sim->gated[number];
-
-    gated->write.holders = (uint8_t)(1U << gated->write.server);
-    gated->is_too_late = is_superseded(sim, gated->stream);
-}
-
-/*
- * Checks a write whose reply the gate releases. `unprotected` is the mask of replicas whose
- * confirmation would not have been covered for WAIT either.
- */
-void check_acknowledgment(struct sim *sim, uint32_t number, unsigned unprotected)
-{
-    struct sim_gated_write *gated = &sim->gated[number];
-    struct sim_write *write = &gated->write;
-
-    write->confirmed = true;
-    write->confirmed_at = sim->now;
-    write->unprotected = !(gated->copies & ~unprotected);
-    write->holders &= (uint8_t)~unprotected;
-    sim->counters[COUNTER_GATE_WRITES]++;
-    if (!is_on_majority(sim, gated))
-        sim_violation(sim, "acknowledged write is on a majority",
-                      "n%d acknowledged write %u, which %d replicas had shown", write->server + 1,
-                      number, __builtin_popcount(gated->copies));
-    if (!is_superseded(sim, gated->stream)) {
-        write->lost = false; /* Its server has remained the primary after all. */
-        return;
-    }
-    if (write->unprotected || is_passed_over(sim, write))
-        return;
-    sim->counters[COUNTER_GATE_LOST_WRITES] += write->lost;
-    if (gated->is_too_late)
-        sim_violation(sim, "no late acknowledgment",
-                      "n%d acknowledged write %u of %.3f s, which its successor lacks",
-                      write->server + 1, number, (double)write->at / 1e6);
-}
-
 /* Returns true if `other` has been healthy and in the same ring as `node` for a while. */
-static bool is_visible(const struct sim *sim, int other, int node)
+bool check_is_visible(const struct sim *sim, int other, int node)
 {
     const struct sim_node *o = &sim->node[other], *n = &sim->node[node];
     uint64_t since = o->ring_at > n->ring_at ? o->ring_at : n->ring_at;
@@ -356,7 +148,7 @@ static bool is_visible(const struct sim *sim, int other, int node)
     bool is_reporting = server_runs(sim, other) && !is_busy && watch_runs(&o->watch);
     bool is_stable =
         sim->now > since + 1500 * MS && !o->disturbances && sim->now > o->disturbed_at + 1500 * MS;
-    return in_same_ring && is_reporting && is_stable;
+    return in_same_ring && is_reporting && is_stable && !is_taken_for_dead(sim, other);
 }
 
 /*
@@ -372,6 +164,12 @@ static bool has_more(const struct sim *sim, const struct sim_server *server,
     return false;
 }
 
+/* Names the violated invariant, which differs if a stalled ring kept the newer data unreported. */
+static const char *newest_data_invariant(bool was_stalled)
+{
+    return was_stalled ? defect_invariants[DEFECT_UNREPORTED_WRITES] : "newest data wins";
+}
+
 /* Checks that no visible server has newer data than the new primary. */
 static void check_newest(struct sim *sim, int node)
 {
@@ -379,9 +177,9 @@ static void check_newest(struct sim *sim, int node)
 
     for (int i = 0; i < sim->nodes; i++) {
         const struct sim_server *other = &sim->node[i].server;
-        if (i == node || !is_visible(sim, i, node))
+        if (i == node || !check_is_visible(sim, i, node))
             continue;
-        if (is_taken_for_dead(sim, i) || sim->node[i].written_off || other->files_lost)
+        if (sim->node[i].written_off || other->files_lost)
             continue;
         /* It died before its timeline was persisted, so its replication ID is unknown. */
         if (!other->live && sim->node[i].watch.protocol.outgoing.epoch == 0)
@@ -404,11 +202,12 @@ static void check_newest(struct sim *sim, int node)
             counts.length = counts.length < stream->fork ? counts.length : stream->fork;
             counts.stream = stream->parent;
         }
+        bool is_excluded = sim->node[node].watch.protocol.interim_ring.lost == (uint32_t)i + 1;
         if (data_compare(sim, counts.stream, counts.length, server->stream, server->length) > 0 &&
             has_more(sim, &counts, server))
-            sim_violation(sim, "newest data wins", "n%d was promoted at %d:%u though n%d has %d:%u",
-                          node + 1, server->stream, server->length, i + 1, other->stream,
-                          other->length);
+            sim_violation(sim, newest_data_invariant(is_excluded),
+                          "n%d was promoted at %d:%u though n%d has %d:%u", node + 1,
+                          server->stream, server->length, i + 1, other->stream, other->length);
     }
 }
 
@@ -634,7 +433,7 @@ static void check_left_behind(struct sim *sim, int node)
                 continue;
             if (data_has(sim, stream, length, w) &&
                 !data_has(sim, server->stream, server->length, w)) {
-                sim_violation(sim, "newest data wins",
+                sim_violation(sim, newest_data_invariant(write->at > sim->node[i].visible_at),
                               "n%d was promoted without write %u, which n%d took 6 s earlier",
                               node + 1, w, i + 1);
                 return;
@@ -697,21 +496,9 @@ static void check_moves_once(struct sim *sim)
 }
 
 /* Returns true if force-promote was run for the present server process. */
-static bool is_forced(const struct sim_node *n)
+bool check_is_forced(const struct sim_node *n)
 {
     return n->forced_run == n->server.run;
-}
-
-/* Marks the writes that the new primary lacks as legitimately lost. */
-static void accept_loss(struct sim *sim, int node)
-{
-    const struct sim_server *server = &sim->node[node].server;
-
-    sim->node[node].forced_run = 0;
-    sim->valid_promotion = sim->promotion_counter + 1;
-    for (uint32_t i = 0; i < sim->write_count; i++)
-        if (!data_has(sim, server->stream, server->length, i))
-            sim->write[i].lost = sim->gated[i].write.lost = true;
 }
 
 /* Checks that the new primary has the newest data. */
@@ -720,13 +507,6 @@ static void check_data(struct sim *sim, int node)
     const struct sim_node *n = &sim->node[node];
     bool origin_known = !is_of_unknown_origin(sim, node);
 
-    sim->valid_promotion = sim->promotion_counter + 1;
-    if (!origin_known) {
-        accept_loss(sim, node);
-    } else if (!sim->save_interrupted) {
-        check_confirmed(sim, node);
-        check_acknowledged(sim, node);
-    }
     /*
      * A written-off node may return where neither a peer nor the CIB can inform it, since the CIB
      * records an epoch only after half a second.
@@ -745,8 +525,8 @@ static void check_data(struct sim *sim, int node)
 /* Checks a manually promoted server when it is given an epoch. */
 void check_adoption(struct sim *sim, int node)
 {
-    if (is_forced(&sim->node[node]))
-        accept_loss(sim, node);
+    if (check_is_forced(&sim->node[node]))
+        sim->node[node].forced_run = 0;
     else
         check_data(sim, node);
 }
@@ -770,7 +550,7 @@ static void check_fencing_first(struct sim *sim, int node)
 /* Checks a server that is about to be promoted. */
 void check_promotion(struct sim *sim, int node)
 {
-    sim->counters[COUNTER_PROMOTIONS]++;
+    sim->totals.promotions++;
     const struct protocol *p = &sim->node[node].watch.protocol;
     /* The claim may be gone already if a stop arrived during the promotion. */
     bool named =
@@ -780,8 +560,8 @@ void check_promotion(struct sim *sim, int node)
     if (!sim->node[node].allowed && !p->early.interim)
         sim_violation(sim, "Pacemaker approval", "n%d was promoted without it", node + 1);
     check_fencing_first(sim, node);
-    if (is_forced(&sim->node[node])) {
-        accept_loss(sim, node);
+    if (check_is_forced(&sim->node[node])) {
+        sim->node[node].forced_run = 0;
         return;
     }
     if (sim->node[node].server.files_lost && !sim->node[node].server.live)
@@ -983,7 +763,7 @@ bool check_is_healthy(const struct sim *sim)
     return true;
 }
 
-/* Checks that the cluster has recovered at the end of the schedule. */
+/* Checks that the cluster has recovered at the end of the schedule, and what it has lost. */
 void check_end(struct sim *sim)
 {
     int primary = -1;
@@ -997,4 +777,6 @@ void check_end(struct sim *sim)
         sim_violation(sim, "liveness", "no primary although all faults have ended");
     else if (!check_is_healthy(sim))
         sim_violation(sim, "liveness", "not all servers replicate from n%d", primary + 1);
+    if (primary >= 0)
+        loss_check(sim, primary);
 }

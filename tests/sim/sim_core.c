@@ -6,6 +6,15 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
+
+const char *const defect_names[DEFECTS] = {"D1", "D2", "D3", "X1"};
+const char *const defect_invariants[DEFECTS] = {
+    [DEFECT_SKIPPED_SERVER] = "promotion waits for a majority",
+    [DEFECT_IGNORED_DISK] = "copy on disk survives",
+    [DEFECT_KILLED_COPY] = "last copy is not killed",
+    [DEFECT_UNREPORTED_WRITES] = "newest data wins in a stalled ring",
+};
 
 /* Returns the next number of the splitmix64 generator. */
 uint64_t sim_random(struct sim *sim)
@@ -29,6 +38,15 @@ bool sim_chance(struct sim *sim, unsigned percent)
 uint64_t sim_delay(struct sim *sim, uint64_t low, uint64_t high)
 {
     return low + sim_below(sim, high - low + 1);
+}
+
+/* Returns the index of the name that equals the first `length` bytes of `text`, or -1. */
+int sim_find_name(const char *text, size_t length, const char *const *names, int count)
+{
+    for (int i = 0; i < count; i++)
+        if (strlen(names[i]) == length && strncmp(names[i], text, length) == 0)
+            return i;
+    return -1;
 }
 
 /* Adds an action and its time to the hash by which two builds are compared. */
@@ -60,12 +78,23 @@ void sim_trace(struct sim *sim, int node, const char *format, ...)
     putchar('\n');
 }
 
+/* Counts the violation and returns true if it is that of a defect which --expect names. */
+static bool count_if_expected(struct sim *sim, const char *invariant)
+{
+    int defect = sim_find_name(invariant, strlen(invariant), defect_invariants, DEFECTS);
+
+    if (defect < 0 || !(sim->options.expected >> defect & 1))
+        return false;
+    sim->totals.expected[defect] = 1;
+    return true;
+}
+
 /* Records an invariant violation. Only the first counts, since others may be its consequence. */
 void sim_violation(struct sim *sim, const char *invariant, const char *format, ...)
 {
     va_list arguments;
 
-    if (sim->violation)
+    if (count_if_expected(sim, invariant) || sim->violation)
         return;
     sim->violation = invariant;
     int length = snprintf(sim->detail, sizeof(sim->detail), "at %.3f s: ", (double)sim->now / 1e6);

@@ -103,7 +103,7 @@ void check_interim_ring(struct sim *sim, int node)
     const struct sim_fault *fault = single_fault(sim);
 
     sim_trace(sim, node, "enters the interim ring");
-    sim->counters[COUNTER_INTERIM_RINGS]++;
+    sim->totals.interim_rings++;
     /* A daemon that has lost its corosync is paused, and sends no heartbeats. */
     if (!fault || fault->kind == FAULT_SPLIT || fault->kind == FAULT_COROSYNC_KILL)
         return;
@@ -132,7 +132,7 @@ static void check_silent_primary(struct sim *sim, const struct sim_fault *fault)
     if (!sim->node_down_after || sim->now > fault->at + sim->ring_change)
         return;
 
-    bool has_not_entered = sim->now > entered_at && !sim->counters[COUNTER_INTERIM_RINGS];
+    bool has_not_entered = sim->now > entered_at && !sim->totals.interim_rings;
     if (has_not_entered || (sim->now > replaced_at && sim->now > sim->served_at + 300 * MS))
         sim_violation(sim, "failover", "writes wait for corosync to miss n%d", fault->node + 1);
 }

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Generates a schedule's faults from its seed, deliberately close together, and prints them.
+ * Generates a schedule's faults from its seed, deliberately close together.
  */
 #include "sim.h"
-
-#include <stdio.h>
 
 const char *const fault_names[FAULT_KINDS] = {
     "crash",
@@ -60,6 +58,47 @@ static const uint8_t weight[FAULT_KINDS] = {
 static const uint8_t heartbeat_faults[] = {FAULT_PORT_CLOSED, FAULT_DATAGRAMS, FAULT_FREEZE,
                                            FAULT_PARTITION_NODE};
 
+/* Returns true for a partition, a pause or a delay, none of which destroys data. */
+bool fault_only_delays(enum sim_fault_kind kind)
+{
+    switch ((int)kind) {
+    case FAULT_HANG:
+    case FAULT_WATCH_FREEZE:
+    case FAULT_FREEZE:
+    case FAULT_PARTITION_NODE:
+    case FAULT_PARTITION_RING:
+    case FAULT_LINK_DOWN:
+    case FAULT_LINK_ONE_WAY:
+    case FAULT_SPLIT:
+    case FAULT_REDIS_LINK_DOWN:
+    case FAULT_COROSYNC_STOP:
+    case FAULT_LAG:
+    case FAULT_SLOW_FILE:
+    case FAULT_LATE_GROUP:
+    case FAULT_DATAGRAMS:
+        return true;
+    default:
+        return false;
+    }
+}
+
+/* Returns false if the fault takes several nodes away, or is an operator's own promotion. */
+bool fault_is_single(const struct sim *sim, const struct sim_fault *fault)
+{
+    int side = __builtin_popcount(fault->mask);
+
+    switch ((int)fault->kind) {
+    case FAULT_OUTAGE:
+    case FAULT_STOP_ALL:
+    case FAULT_MANUAL_PROMOTION:
+        return false;
+    case FAULT_SPLIT:
+        return side <= 1 || side >= sim->nodes - 1;
+    default:
+        return true;
+    }
+}
+
 /* Returns one of the fault kinds given with --aim, all with equal probability. */
 static enum sim_fault_kind draw_aimed(struct sim *sim)
 {
@@ -70,13 +109,15 @@ static enum sim_fault_kind draw_aimed(struct sim *sim)
     return (enum sim_fault_kind)__builtin_ctzll(left);
 }
 
-/* Returns a random fault kind, by weight or from those given with --aim. */
+/* Returns a random fault kind. Only the usual and the dense mix use the weights. */
 static enum sim_fault_kind draw_kind(struct sim *sim)
 {
     unsigned total = 0;
 
     if (sim->options.aim && sim_chance(sim, 85))
         return draw_aimed(sim);
+    if (sim->options.mix == MIX_SINGLE || sim->options.mix == MIX_DELAYS)
+        return (enum sim_fault_kind)sim_below(sim, FAULT_KINDS);
     if (sim_chance(sim, sim->node_down_after ? 35 : 8))
         return heartbeat_faults[sim_below(sim, sizeof(heartbeat_faults))];
 
@@ -144,15 +185,18 @@ static uint64_t draw_length(struct sim *sim, enum sim_fault_kind kind)
     return 20 * MS + draw_gap(sim);
 }
 
-/* Appends a random fault that begins at `at` to the schedule. */
-static void draw_fault(struct sim *sim, uint64_t at)
+static bool is_dense(const struct sim *sim)
 {
-    struct sim_fault *fault = &sim->fault[sim->fault_count++];
+    return sim->options.mix == MIX_DENSE || sim->options.mix == MIX_DELAYS;
+}
 
+/* Chooses a random fault that begins at `at`. */
+static void draw_fault(struct sim *sim, struct sim_fault *fault, uint64_t at)
+{
     fault->kind = draw_kind(sim);
     fault->at = at;
     fault->length = draw_length(sim, fault->kind);
-    if (sim_chance(sim, 55))
+    if (sim_chance(sim, is_dense(sim) ? 33 : 55))
         fault->node = AT_PRIMARY;
     else if (sim_chance(sim, 50))
         fault->node = AT_REPLICA;
@@ -183,48 +227,34 @@ static void draw_rare(struct sim *sim)
     sim->random = random;
 }
 
+static bool belongs_to_mix(const struct sim *sim, const struct sim_fault *fault)
+{
+    if (sim->options.mix == MIX_SINGLE)
+        return fault_is_single(sim, fault);
+    return sim->options.mix != MIX_DELAYS || fault_only_delays(fault->kind);
+}
+
+static size_t draw_count(struct sim *sim)
+{
+    if (sim->options.mix == MIX_SINGLE)
+        return 1;
+    return is_dense(sim) ? 8 + sim_below(sim, 13) : 1 + sim_below(sim, 7);
+}
+
 /* Generates the faults of a schedule. Most follow each other closely, so that they overlap. */
 void fault_generate(struct sim *sim)
 {
     uint64_t at = sim_delay(sim, 3500 * MS, 7 * SECOND);
-    size_t count = 1 + sim_below(sim, 7);
+    size_t count = draw_count(sim);
 
-    for (size_t i = 0; i < count && at < 28 * SECOND; i++) {
-        draw_fault(sim, at);
+    while (sim->fault_count < count && at < 28 * SECOND) {
+        struct sim_fault *fault = &sim->fault[sim->fault_count++];
+
+        do
+            draw_fault(sim, fault, at);
+        while (!belongs_to_mix(sim, fault));
         at += sim_chance(sim, 70) ? draw_gap(sim) : sim_delay(sim, SECOND, 8 * SECOND);
     }
-    draw_rare(sim);
-}
-
-/* Prints the cluster's configuration and the faults of the schedule. */
-void fault_print(const struct sim *sim)
-{
-    static const char *const persistence[] = {"RDB", "AOF", "nothing"};
-    static const char *const fence_device[] = {"quick", "slow", "failing"};
-
-    printf("  %d nodes%s, Redis on %d, fencing %s, persistence %s, ring change after %.2f s%s%s\n",
-           sim->nodes, sim->device ? " and a quorum device" : "", sim_servers(sim),
-           sim->fencing ? "on" : "off", persistence[sim->persistence],
-           (double)sim->ring_change / 1e6, sim->external_replica ? ", a replica outside" : "",
-           sim->demote_without_quorum ? "" : ", no demotion without quorum");
-    printf("  %s, node_down_after %llu ms, nodes without heartbeats %#x\n",
-           sim->udpu ? "udpu" : "knet", (unsigned long long)(sim->node_down_after / MS),
-           sim->old_release);
-    if (sim->requires_quorum)
-        printf("  requires=quorum, %s fence device\n", fence_device[sim->fence_device]);
-    for (int i = 0; i < sim_servers(sim); i++)
-        if (sim->node[i].server.priority != 100)
-            printf("  n%d has priority %u\n", i + 1, sim->node[i].server.priority);
-    for (size_t i = 0; i < sim->fault_count; i++) {
-        const struct sim_fault *fault = &sim->fault[i];
-        char target[16] = "the primary";
-        if (fault->node == AT_REPLICA)
-            snprintf(target, sizeof(target), "a replica");
-        else if (fault->node >= 0)
-            snprintf(target, sizeof(target), "n%d", fault->node + 1);
-        if (!fault->dropped)
-            printf("  %7.3f s  %s: %s, %.3f s, other %d, mask %#x\n", (double)fault->at / 1e6,
-                   fault_names[fault->kind], target, (double)fault->length / 1e6, fault->other,
-                   fault->mask);
-    }
+    if (sim->options.mix == MIX_USUAL || sim->options.mix == MIX_DENSE)
+        draw_rare(sim);
 }

@@ -443,7 +443,7 @@ static bool justifies_promotion(const struct sim *sim, enum sim_fault_kind kind)
     case FAULT_REDIS_LINK_DOWN: /* It can produce a second witness. */
         return true;
     case FAULT_SCRIPT:
-        return sim_has_sentinel(sim);
+        return sim->sentinel;
     default:
         return false;
     }
@@ -688,6 +688,21 @@ bool fault_event(struct sim *sim, const struct sim_event *event)
         return true;
     }
     return false;
+}
+
+/* Begins the faults that wait for the node's daemon to send REPLICAOF NO ONE. */
+void fault_on_promotion(struct sim *sim, int node)
+{
+    for (size_t i = 0; i < sim->fault_count && !sim->healed; i++) {
+        struct sim_fault *fault = &sim->fault[i];
+
+        if (!fault->awaits_promotion || fault->dropped || fault->node != node ||
+            sim->now < fault->at)
+            continue;
+        fault->awaits_promotion = false;
+        fault->at = sim->now;
+        sim_at(sim, sim->now, EV_FAULT, 0)->a = i;
+    }
 }
 
 /* Ends all faults and boots all nodes. */

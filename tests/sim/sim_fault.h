@@ -86,13 +86,25 @@ struct sim_fault {
     int node, other;
     unsigned mask;
     uint64_t phase;
-    bool dropped; /* Removed while minimizing the schedule */
+    bool awaits_promotion; /* It begins at the first promotion of its node from `at` on */
+    bool dropped;          /* Removed while minimizing the schedule */
 };
 
+/* The mixes from which the faults of a schedule are drawn. */
+enum sim_mix {
+    MIX_USUAL,  /* Up to 7 faults of any kind */
+    MIX_SINGLE, /* One fault of one node or link */
+    MIX_DENSE,  /* Up to 20 faults of any kind */
+    MIX_DELAYS, /* Up to 20 partitions, pauses and delays, without fencing */
+    MIXES
+};
+
+bool fault_is_single(const struct sim *sim, const struct sim_fault *fault);
+bool fault_only_delays(enum sim_fault_kind kind);
 void fault_generate(struct sim *sim);
 extern const char *const fault_names[FAULT_KINDS];
 bool fault_event(struct sim *sim, const struct sim_event *event);
-void fault_print(const struct sim *sim);
+void fault_on_promotion(struct sim *sim, int node);
 void fault_heal(struct sim *sim);
 
 #endif

@@ -65,11 +65,8 @@ void gate_observe_write(struct sim *sim, uint32_t number)
     int node = sim->write[number].server;
     struct sim_gate *gate = &sim->node[node].gate;
 
-    sim->gated[number] = (struct sim_gated_write){.write = sim->write[number],
-                                                  .stream = sim->node[node].server.stream};
     if (!gate_runs(sim, node) || !gate->barrier.has_session || gate->barrier.is_stalled)
         return;
-    check_gated_write(sim, number);
     gate->pending[gate->end++] = (uint16_t)number;
     sim_at(sim, draw_arrival(sim), EV_GATE_READ, node)->a = gate->end;
 }
@@ -77,17 +74,30 @@ void gate_observe_write(struct sim *sim, uint32_t number)
 static void read_replies(struct sim *sim, struct sim_gate *gate, size_t end)
 {
     while (gate->unread < end)
-        sim->gated[gate->pending[gate->unread++]].ticket = barrier_hold(&gate->barrier);
+        sim->write[gate->pending[gate->unread++]].ticket = barrier_hold(&gate->barrier);
 }
 
-static void release_replies(struct sim *sim, struct sim_gate *gate, unsigned unprotected)
+/* Records a reply that the gate releases, and checks that a majority has shown its write. */
+static void acknowledge(struct sim *sim, const struct sim_gate *gate, uint32_t number)
+{
+    const struct sim_write *write = &sim->write[number];
+    unsigned holders = write->copies | 1U << write->server;
+
+    loss_record_acknowledgment(sim, MODE_GATE, number, holders, write->copied_at);
+    if (2 * __builtin_popcount(holders) <= gate->servers)
+        sim_violation(sim, "acknowledged write is on a majority",
+                      "n%d acknowledged write %u, which %d replicas had shown", write->server + 1,
+                      number, __builtin_popcount(write->copies));
+}
+
+static void release_replies(struct sim *sim, struct sim_gate *gate)
 {
     for (; gate->first < gate->unread; gate->first++) {
         uint32_t number = gate->pending[gate->first];
 
-        if (sim->gated[number].ticket > gate->barrier.released)
+        if (sim->write[number].ticket > gate->barrier.released)
             return;
-        check_acknowledgment(sim, number, unprotected);
+        acknowledge(sim, gate, number);
         sim->gate_idle_since = sim->now;
     }
 }
@@ -164,24 +174,14 @@ static void record_copies(struct sim *sim, const struct sim_gate *gate, int repl
     const struct sim_server *server = &sim->node[replica].server;
 
     for (size_t i = gate->first; i < gate->end; i++) {
-        struct sim_gated_write *gated = &sim->gated[gate->pending[i]];
+        struct sim_write *write = &sim->write[gate->pending[i]];
 
-        if (data_has(sim, server->stream, server->length, gate->pending[i])) {
-            gated->copies |= 1U << replica;
-            gated->write.holders |= (uint8_t)(1U << replica);
+        if (data_has(sim, server->stream, server->length, gate->pending[i]) &&
+            !(write->copies >> replica & 1)) {
+            write->copies |= 1U << replica;
+            write->copied_at = sim->now;
         }
     }
-}
-
-/* Returns the mask of replicas whose confirmation of a WAIT would not be covered now. */
-static unsigned unprotected_replicas(struct sim *sim, int primary)
-{
-    unsigned mask = 0;
-
-    for (int i = 0; i < sim_servers(sim); i++)
-        if (i != primary && check_is_unprotected(sim, primary, i))
-            mask |= 1U << i;
-    return mask;
 }
 
 /* Lets a server answer INFO. Returns false if the query has to wait in its socket. */
@@ -200,7 +200,6 @@ static bool execute_query(struct sim *sim, int node, int target)
         connection->is_connected = true;
         connection->reply = server->script ? GATE_REPLY_BUSY : GATE_REPLY_POSITION;
         connection->position = position_of(sim, server);
-        connection->unprotected = unprotected_replicas(sim, node);
         if (target != node && !server->script)
             record_copies(sim, gate, target);
     }
@@ -243,7 +242,7 @@ static void receive_reply(struct sim *sim, int node, int target)
         barrier_on_replica(&gate->barrier, (size_t)target, position);
         connection->awaits_poll = gate->barrier.replica_offset[target] <= previous;
     }
-    release_replies(sim, gate, connection->unprotected);
+    release_replies(sim, gate);
     if (gate->barrier.is_stalled)
         discard_replies(gate);
 }
@@ -263,15 +262,6 @@ void gate_end(struct sim *sim, int node)
     discard_replies(gate);
     memset(&gate->barrier, 0, sizeof(gate->barrier));
     memset(gate->connection, 0, sizeof(gate->connection));
-}
-
-static int count_listed_servers(const struct sim *sim)
-{
-    int count = 0;
-
-    for (int i = 0; i < sim_servers(sim); i++)
-        count += !sim->node[i].removed;
-    return count;
 }
 
 /* Returns the mask of nodes that are in the daemon's ring and last reported a running server. */
@@ -296,7 +286,7 @@ static void configure(struct sim *sim, int node)
     const struct protocol *p = &sim->node[node].watch.protocol;
     unsigned targets = running_peers(p) | 1U << node;
 
-    gate->servers = count_listed_servers(sim);
+    gate->servers = sim_listed_servers(sim);
     gate->running = true;
     gate->barrier.required = p->file.loaded ? barrier_confirmations((size_t)gate->servers) : 0;
     for (int i = 0; i < sim_servers(sim); i++) {
@@ -341,7 +331,7 @@ static void poll_gate(struct sim *sim, int node)
 /* Returns true if the cluster has recovered, and the primary and a majority are usable. */
 static bool must_acknowledge(const struct sim *sim)
 {
-    int servers = count_listed_servers(sim), usable = 0;
+    int servers = sim_listed_servers(sim), usable = 0;
 
     if (!sim->healed || !check_is_healthy(sim))
         return false;
@@ -374,7 +364,7 @@ void gate_enable(struct sim *sim)
     if (sim_servers(sim) < SYNCHRONOUS_SERVERS_MIN)
         return;
     sim->gate_random = ~sim->seed * 7;
-    sim->counters[COUNTER_GATE_SCHEDULES]++;
+    sim->totals.mode[MODE_GATE].schedules = 1;
     sim_at(sim, draw(sim, POLL_INTERVAL), EV_GATE_POLL, 0);
 }
 

@@ -9,30 +9,29 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Returns the mask for a comma-separated list of fault names, or 0 if one is unknown. */
-static uint64_t parse_faults(const char *names)
+static const char *const mix_names[MIXES] = {"usual", "single", "dense", "delays"};
+
+/* Returns the mask for a comma-separated list of names, or 0 if one is not among `known`. */
+static uint64_t parse_names(const char *names, const char *const *known, int count)
 {
     uint64_t found = 0;
 
     for (size_t length; *names; names += length + (names[length] == ',')) {
-        uint64_t before = found;
-
         length = strcspn(names, ",");
-        for (int i = 0; i < FAULT_KINDS; i++)
-            if (strlen(fault_names[i]) == length && strncmp(fault_names[i], names, length) == 0)
-                found |= 1ULL << i;
-        if (found == before)
+        int index = sim_find_name(names, length, known, count);
+        if (index < 0)
             return 0;
+        found |= 1ULL << index;
     }
     return found;
 }
 
 static int usage(void)
 {
-    fputs("usage: sim --seeds FROM-TO [--nodes 1-7|any [--voters N]] [--jobs N] [--aim FAULT,...] "
-          "[--keep-going] "
-          "[--hashes]\n"
-          "       sim --schedule SEED [--nodes 1-7|any [--voters N]] [--aim FAULT,...]\n",
+    fputs("usage: sim --seeds FROM-TO [--jobs N] [--keep-going] [--hashes] [OPTION...]\n"
+          "       sim --schedule SEED [OPTION...]\n"
+          "options: --nodes 1-7|any [--voters N], --mix usual|single|dense|delays,\n"
+          "         --aim FAULT,..., --expect CASE,..., --scenario FILE\n",
           stderr);
     return 2;
 }
@@ -111,8 +110,24 @@ static bool parse_option(const char *name, const char *value, struct sim_campaig
     if (strcmp(name, "--jobs") == 0)
         return parse_jobs(value, campaign);
     if (strcmp(name, "--aim") == 0) {
-        options->aim = parse_faults(value);
+        options->aim = parse_names(value, fault_names, FAULT_KINDS);
         return options->aim;
+    }
+    if (strcmp(name, "--expect") == 0) {
+        options->expected = (unsigned)parse_names(value, defect_names, DEFECTS);
+        return options->expected;
+    }
+    if (strcmp(name, "--scenario") == 0) {
+        static struct sim_scenario scenario;
+
+        options->scenario = &scenario;
+        return scenario_load(value, &scenario);
+    }
+    if (strcmp(name, "--mix") == 0) {
+        int mix = sim_find_name(value, strlen(value), mix_names, MIXES);
+
+        options->mix = (enum sim_mix)mix;
+        return mix >= 0;
     }
     if (strcmp(name, "--schedule") != 0)
         return false;

@@ -130,10 +130,7 @@ void operator_visit(struct sim *sim)
     } else if (sim->healed ? needs_operator(sim, p) : sim_chance(sim, 50)) {
         sim_trace(sim, node, "operator: force, reason %d about n%d", p->election.rank.reason,
                   about + 1);
-        sim->counters[COUNTER_FORCED]++;
         sim->loss_accepted = true;
-        if (about >= 0)
-            sim->node[about].passed_over_at = sim->now;
         ring_send_request(sim, node, REDIS_MESSAGE_FORCE, node);
     }
 }

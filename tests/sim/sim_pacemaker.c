@@ -32,7 +32,8 @@ static void spread_score(struct sim *sim, int node)
     for (int i = 0; i < sim->nodes; i++) {
         if (sim->node[i].ring != n->ring || !(n->ring_members >> i & 1))
             continue;
-        struct sim_event *event = sim_at(sim, sim->now + sim_delay(sim, MS, 20 * MS), EV_ATTR, i);
+        struct sim_event *event =
+            sim_at(sim, sim->now + sim_delay(sim, MS, 20 * MS) + sim->score_delay, EV_ATTR, i);
         event->a = (uint64_t)node;
         event->c = n->ring;
     }

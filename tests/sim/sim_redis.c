@@ -23,7 +23,8 @@ uint32_t data_promotion(const struct sim *sim, int stream, uint32_t length)
 static int stream_new(struct sim *sim, int parent, uint32_t length)
 {
     if (sim->stream_count == SIM_STREAMS) {
-        sim->ended = true; /* A schedule with this many promotions has run long enough. */
+        sim_violation(sim, "capacity", "there were more than %d streams", SIM_STREAMS);
+        sim->ended = true;
         return parent;
     }
     struct sim_stream *stream = &sim->stream[sim->stream_count];
@@ -280,12 +281,14 @@ void server_promote_manually(struct sim *sim, int node)
     server->files_lost = false; /* The operator has accepted its data. */
     server->found_at = 0;
     sim->stream[server->stream].manual = true;
+    loss_record_promotion(sim, node, true);
 }
 
 /* Executes the daemon's REPLICAOF NO ONE, after checking the invariants of a promotion. */
 static void promote(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
+    bool is_forced = check_is_forced(&sim->node[node]);
 
     check_promotion(sim, node);
     become_primary(sim, node);
@@ -294,6 +297,7 @@ static void promote(struct sim *sim, int node)
     server->live = server->epoch_pending = true;
     server->files_lost = false;
     server->live_since = sim->now;
+    loss_record_promotion(sim, node, is_forced);
 }
 
 /* Records that the daemon has begun an epoch. For an existing primary, that is a renewal. */
@@ -304,6 +308,8 @@ void server_promoted(struct sim *sim, int node)
 
     if (sim->node[node].watch.protocol.server.snapshot.run != server->run)
         return; /* The epoch was for a previous process. */
+    if (!server->epoch_pending)
+        loss_record_promotion(sim, node, check_is_forced(&sim->node[node]));
     if (!server->epoch_pending && check_is_of_no_epoch(sim, server->stream))
         check_adoption(sim, node);
     if (!server->epoch_pending && stream->renewals < SIM_RENEWALS) {

@@ -80,21 +80,6 @@ static void connect_to(struct sim *sim, const struct sim_event *event)
     synced->c = sim->node[primary].server.length;
 }
 
-/*
- * Removes the replica as a holder of writes after a full sync gave it older data, or AOF data of
- * untraceable origin.
- */
-static void forget_holder(struct sim *sim, int node)
-{
-    const struct sim_server *replica = &sim->node[node].server;
-
-    for (uint32_t i = 0; i < sim->write_count; i++)
-        if (sim->persistence == SIM_AOF || !data_has(sim, replica->stream, replica->length, i)) {
-            sim->write[i].holders = (uint8_t)(sim->write[i].holders & ~(1U << node));
-            sim->gated[i].write.holders = (uint8_t)(sim->gated[i].write.holders & ~(1U << node));
-        }
-}
-
 /* Completes a full sync. A failed one is retried and may leave the replica empty. */
 static void synced(struct sim *sim, const struct sim_event *event)
 {
@@ -112,7 +97,6 @@ static void synced(struct sim *sim, const struct sim_event *event)
         if (replica->length && sim_chance(sim, 30)) {
             replica->emptied = true;
             replica->length = 0;
-            replica->emptied_at = sim->now;
             sim_trace(sim, event->node, "emptied by a failed full sync");
         }
         sim_at(sim, sim->now + SECOND, EV_CONNECT, event->node)->a = event->a;
@@ -120,14 +104,12 @@ static void synced(struct sim *sim, const struct sim_event *event)
     }
     replica->length = (uint32_t)event->c;
     link_up(sim, event->node, primary, false);
-    if (check_is_of_no_epoch(sim, replica->stream))
-        forget_holder(sim, event->node);
     if (sim->persistence == SIM_RDB) {
         replica->disk_stream = replica->stream; /* A full sync leaves its RDB file on disk. */
         replica->disk_length = replica->length;
     }
     if (sim->persistence == SIM_AOF)
-        replica->aof_complete_at = sim->now + sim_delay(sim, 10 * MS, 8 * SECOND);
+        replica->aof_complete_at = sim->now + sim_delay(sim, 10 * MS, 8 * SECOND) + sim->aof_delay;
     sim_trace(sim, event->node, "full resync to %d:%u", replica->stream, replica->length);
 }
 
@@ -165,7 +147,7 @@ static void stream_arrives(struct sim *sim, const struct sim_event *event)
 
 static bool awaits(const struct sim_write *write, int primary)
 {
-    return write->server == primary && write->wait && !write->confirmed;
+    return write->server == primary && write->wait;
 }
 
 /* Disconnects all clients, so that no pending WAIT is confirmed. */
@@ -177,8 +159,20 @@ void server_drop_clients(struct sim *sim, int node)
     gate_close_connections(sim, node);
 }
 
-/* Confirms WAIT 1 for the writes that this replica has, whatever its priority. */
-static void confirm(struct sim *sim, int primary, int replica)
+/* Returns the mask of the write's server and of the replicas that have acknowledged it. */
+static unsigned find_holders(const struct sim *sim, const struct sim_write *write)
+{
+    const struct sim_server *server = &sim->node[write->server].server;
+    unsigned holders = 1U << write->server;
+
+    for (int i = 0; i < sim_servers(sim); i++)
+        if (server->has_replica[i] && write->position < server->ack_length[i])
+            holders |= 1U << i;
+    return holders;
+}
+
+/* Answers WAIT for the writes that have reached a majority of the servers. */
+static void confirm(struct sim *sim, int primary)
 {
     struct sim_server *server = &sim->node[primary].server;
 
@@ -187,13 +181,13 @@ static void confirm(struct sim *sim, int primary, int replica)
         server->unconfirmed_from++;
     for (uint32_t i = server->unconfirmed_from; i < sim->write_count; i++) {
         struct sim_write *write = &sim->write[i];
-        if (!awaits(write, primary) || write->position >= server->ack_length[replica])
+        if (!awaits(write, primary))
             continue;
-        write->confirmed = true;
-        write->confirmed_at = sim->now;
-        write->unprotected = check_is_unprotected(sim, primary, replica);
-        write->holders = (uint8_t)(1U << primary | 1U << replica);
-        sim->counters[COUNTER_CONFIRMED_WRITES]++;
+        unsigned holders = find_holders(sim, write);
+        if (2 * __builtin_popcount(holders) <= sim_listed_servers(sim))
+            return;
+        write->wait = false;
+        loss_record_acknowledgment(sim, MODE_WAIT, i, holders, sim->now);
     }
 }
 
@@ -216,7 +210,7 @@ static void ack_arrives(struct sim *sim, const struct sim_event *event)
     server->ack_at[replica] = sim->now;
     if (event->b > server->ack_length[replica])
         server->ack_length[replica] = (uint32_t)event->b;
-    confirm(sim, event->node, replica);
+    confirm(sim, event->node);
 }
 
 /* Records that other nodes receive this node's state messages. */
@@ -257,13 +251,20 @@ static void propagate(struct sim *sim, int node, uint32_t write, bool wait)
 /* Records a client's write and replicates it. With `wait`, the client also sends WAIT. */
 static void append(struct sim *sim, int node, bool wait)
 {
-    uint32_t length = sim->node[node].server.length;
+    struct sim_server *server = &sim->node[node].server;
+    uint32_t length = server->length;
 
     if (sim->write_count == SIM_WRITES || length == SIM_WRITES)
         return;
-    sim->write[sim->write_count] = (struct sim_write){
-        .at = sim->now, .position = length, .server = (uint8_t)node, .wait = wait};
-    sim->node[node].server.changes++;
+    sim->write[sim->write_count] =
+        (struct sim_write){.at = sim->now,
+                           .position = length,
+                           .server = node,
+                           .stream = server->stream,
+                           .promotion = server->promotion,
+                           .on_manual_primary = check_is_of_no_epoch(sim, server->stream),
+                           .wait = wait};
+    server->changes++;
     sim_hash_action(sim, node, EV_CLIENT, length);
     gate_observe_write(sim, sim->write_count);
     propagate(sim, node, sim->write_count++, wait);

@@ -23,12 +23,32 @@ static void draw_shape(struct sim *sim)
         sim_chance(sim, 50) ? 0 : (int)sim_below(sim, (uint64_t)sim->options.nodes);
 }
 
+/* Puts all nodes into their state before the first boot, with the default settings. */
+void sim_reset_nodes(struct sim *sim)
+{
+    memset(sim->node, 0, sizeof(sim->node[0]) * (size_t)sim->nodes);
+    for (int i = 0; i < sim->nodes; i++) {
+        struct sim_node *n = &sim->node[i];
+
+        n->server.priority = SIM_PRIORITY;
+        n->server.maxmemory = SIM_MAXMEMORY;
+        n->server.disk_stream = -1;
+        n->server.upstream = -1;
+        n->planned = -1;
+        n->score = RANK_SCORE_NEVER;
+        for (int j = 0; j < sim->nodes; j++)
+            sim->link_changed[i][j] = 1;
+    }
+}
+
 /* Chooses the configuration of the cluster and its servers. */
 static void draw_cluster(struct sim *sim)
 {
     static const uint64_t rings[] = {1200 * MS, 2200 * MS, 3630 * MS};
 
-    sim->fencing = sim_chance(sim, 30);
+    sim->fencing = sim_chance(sim, 30) && sim->options.mix != MIX_DELAYS;
+    sim->impatient_operator = sim->options.mix != MIX_DELAYS;
+    sim->sentinel = sim->seed % 2;
     sim->device = !sim->fencing && sim->nodes % 2 == 0 && sim_chance(sim, 30);
     sim_list_nodes(sim, sim->nodes);
     sim->external_replica = sim_chance(sim, 10);
@@ -39,25 +59,16 @@ static void draw_cluster(struct sim *sim)
     unsigned dice = (unsigned)sim_below(sim, 100);
     sim->persistence = dice < 60 ? SIM_RDB : dice < 80 ? SIM_AOF : SIM_NOTHING;
     sim->backlog = sim_chance(sim, 30) ? (uint32_t)sim_delay(sim, 1, 50) : SIM_WRITES;
-    sim->moved_to = -1;
-    sim->moves_only = true;
     bool zero = false;
     for (int i = 0; i < sim->nodes; i++) {
         struct sim_node *n = &sim->node[i];
-        n->server.priority = 100;
-        n->server.maxmemory = sim_chance(sim, 80) ? 100 : 200;
+        n->server.maxmemory = sim_chance(sim, 80) ? SIM_MAXMEMORY : 2 * SIM_MAXMEMORY;
         if (sim_chance(sim, 20))
             n->server.priority = 10;
         else if (!zero && sim_chance(sim, 10) && sim_servers(sim) > 1) {
             n->server.priority = 0;
             zero = true;
         }
-        n->server.disk_stream = -1;
-        n->server.upstream = -1;
-        n->planned = -1;
-        n->score = RANK_SCORE_NEVER;
-        for (int j = 0; j < sim->nodes; j++)
-            sim->link_changed[i][j] = 1;
     }
 }
 
@@ -94,6 +105,16 @@ static void draw_timing(struct sim *sim)
         sim->node_down_after = node_down_after[sim_below(sim, 8)] * MS;
 }
 
+static void draw_schedule(struct sim *sim)
+{
+    sim->nodes = sim->options.nodes;
+    sim_reset_nodes(sim);
+    draw_cluster(sim);
+    draw_requires(sim);
+    draw_timing(sim);
+    fault_generate(sim);
+}
+
 /* Boots the nodes and schedules the faults and periodic events. */
 static void schedule_initial_events(struct sim *sim)
 {
@@ -106,16 +127,18 @@ static void schedule_initial_events(struct sim *sim)
         sim_at(sim, SECOND, EV_DEVICE, 0);
     sim_at(sim, 2500 * MS, EV_CLIENT, 0);
     for (size_t i = 0; i < sim->fault_count; i++)
-        if (!sim->fault[i].dropped)
+        if (!sim->fault[i].dropped && !sim->fault[i].awaits_promotion)
             sim_at(sim, sim->fault[i].at, EV_FAULT, 0)->a = i;
-    sim->heal_at = 6 * SECOND;
+    if (!sim->heal_at)
+        sim->heal_at = 6 * SECOND;
     for (size_t i = 0; i < sim->fault_count; i++) {
         uint64_t over = sim->fault[i].at + sim->fault[i].length + SECOND;
         if (over > sim->heal_at)
             sim->heal_at = over;
     }
     sim_at(sim, sim->heal_at, EV_HEAL, 0);
-    sim_at(sim, sim_delay(sim, 8 * SECOND, 25 * SECOND), EV_OPERATOR, 0);
+    if (sim->impatient_operator)
+        sim_at(sim, sim_delay(sim, 8 * SECOND, 25 * SECOND), EV_OPERATOR, 0);
     sim_at(sim, sim->heal_at + 18 * SECOND, EV_OPERATOR, 0);
     sim_at(sim, sim->heal_at + QUIET + 4 * sim->token, EV_END, 0);
 }
@@ -161,7 +184,6 @@ static void step(struct sim *sim, const struct sim_event *event)
         operator_visit(sim);
     } else if (event->kind == EV_END) {
         sim->ended = true;
-        check_end(sim);
     } else {
         dispatch_to_model(sim, event);
     }
@@ -178,15 +200,15 @@ void sim_run(struct sim *sim, uint64_t seed, const struct sim_options *options,
     sim->options = *options;
     sim->seed = seed;
     sim->run_counter = PROTOCOL_RUN_UNKNOWN; /* No process may get that reserved value. */
+    sim->moved_to = -1;
+    sim->moves_only = true;
     if (!options->nodes)
         draw_shape(sim);
     sim->random = seed * 0x2545f4914f6cdd1dULL + 1;
-    sim->nodes = sim->options.nodes;
-    memset(sim->node, 0, sizeof(sim->node[0]) * (size_t)sim->nodes);
-    draw_cluster(sim);
-    draw_requires(sim);
-    draw_timing(sim);
-    fault_generate(sim);
+    if (options->scenario)
+        scenario_apply(sim, options->scenario);
+    else
+        draw_schedule(sim);
     if (faults) {
         memcpy(sim->fault, faults, sizeof(*faults) * fault_count);
         sim->fault_count = fault_count;
@@ -194,11 +216,14 @@ void sim_run(struct sim *sim, uint64_t seed, const struct sim_options *options,
     memcpy(sim->drawn, sim->fault, sizeof(sim->drawn));
     schedule_initial_events(sim);
     gate_enable(sim);
-    while (!sim->ended && !sim->violation && sim_next(sim, &event)) {
+    sim->totals.mode[MODE_WAIT].schedules = sim_servers(sim) > 1;
+    /* A schedule continues after a violation, so that its losses are counted too. */
+    while (!sim->ended && sim_next(sim, &event)) {
         sim->now = event.at;
         if (gate_event(sim, &event))
             continue;
         step(sim, &event);
         check_step(sim);
     }
+    check_end(sim);
 }

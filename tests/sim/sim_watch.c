@@ -273,7 +273,7 @@ static void poll_sentinel(struct sim *sim, int node)
     struct protocol_event event = {.kind = PROTOCOL_EVENT_WITNESS};
     int reachable = 0;
 
-    if (!sim_has_sentinel(sim) || !watch->running)
+    if (!sim->sentinel || !watch->running)
         return;
     for (int i = 0; i < sim->nodes; i++)
         reachable += i == node || redis_connected(sim, i, node);
@@ -479,11 +479,6 @@ static void restart_daemon(struct sim *sim, int node)
         sim_at(sim, sim->now + 50 * MS, EV_WATCH_RESTART, node);
     else if (n->up && !n->watch.running)
         watch_start(sim, node);
-}
-
-bool sim_has_sentinel(const struct sim *sim)
-{
-    return sim->seed % 2;
 }
 
 /*

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The types of the loss check in sim_loss.c, and the totals that a campaign adds up.
+ */
+#ifndef RHA_SIM_LOSS_H
+#define RHA_SIM_LOSS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct sim;
+
+/* How a client learns that its write is safe. One write can be acknowledged in both modes. */
+enum sim_mode {
+    MODE_GATE, /* redis-gate has released the reply */
+    MODE_WAIT, /* WAIT has confirmed it on a majority of the servers */
+    MODES
+};
+
+enum sim_loss_class {
+    LOSS_COPY_EXISTED, /* A server had the write when another was promoted without it */
+    LOSS_NO_COPY,      /* It was in no server's memory or files by then */
+    LOSS_FORCED,       /* An operator promoted a server, or gave up those that had the write */
+    LOSS_CLASSES
+};
+
+/* The known defects that random schedules find. Each has a scenario that shows it. */
+enum sim_defect {
+    DEFECT_SKIPPED_SERVER,
+    DEFECT_IGNORED_DISK,
+    DEFECT_KILLED_COPY,
+    DEFECT_UNREPORTED_WRITES,
+    DEFECTS
+};
+
+extern const char *const defect_names[DEFECTS], *const defect_invariants[DEFECTS];
+
+struct sim_acknowledgment {
+    uint64_t at;        /* 0 if there was none */
+    uint64_t copied_at; /* When the last replica confirmed the write */
+    unsigned holders;   /* Mask of the primary and the replicas that confirmed the write */
+};
+
+struct sim_mode_totals {
+    uint64_t schedules, with_loss; /* Schedules with enough servers for the mode */
+    uint64_t acknowledged;         /* Writes */
+    struct {
+        uint64_t schedules, writes;
+    } lost[LOSS_CLASSES];
+};
+
+/* The results of one schedule, or the sum of many. */
+struct sim_totals {
+    uint64_t promotions, interim_rings;
+    struct sim_mode_totals mode[MODES];
+    uint64_t expected[DEFECTS]; /* Schedules with an expected failure */
+};
+
+void loss_record_acknowledgment(struct sim *sim, enum sim_mode mode, uint32_t number,
+                                unsigned holders, uint64_t copied_at);
+void loss_record_promotion(struct sim *sim, int node, bool by_operator);
+void loss_check(struct sim *sim, int primary);
+
+#endif
