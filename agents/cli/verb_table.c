@@ -336,7 +336,7 @@ const struct verb verb_table[] = {
                          "gratuitous ARP, as most clouds do not."},
                 {.name = "synchronous",
                  .help = "Hold each reply until a majority of the servers have the write, so that "
-                         "a failover loses no acknowledged write: set `synchronous=true`. This "
+                         "one failure loses no acknowledged write: set `synchronous=true`. This "
                          "needs three or more servers and HAProxy. Clients of Sentinel bypass it."},
                 {.name = "binary",
                  .value = "PATH",

@@ -162,7 +162,7 @@ const struct param redis_param_table[] = {
         .shortdesc = "Hold replies until replicas have the write",
         .longdesc =
             "If true, HAProxy sends its clients through redis-gate, which holds each reply until a "
-            "majority of the servers have all writes that preceded it. A failover then loses no "
+            "majority of the servers have all writes that preceded it. One failure then loses no "
             "acknowledged write, and applications need not send WAIT. If too few replicas confirm "
             "for four seconds, clients are disconnected; the cluster never falls back to "
             "asynchronous replication.\n\nThe mode requires at least three servers and "
