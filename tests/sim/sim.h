@@ -224,6 +224,7 @@ struct sim_server {
     bool saved, files_lost;    /* Shut down cleanly; lost data files since */
     enum protocol_files files; /* As found by the agent */
     uint64_t lag;              /* Additional replication delay */
+    uint64_t stream_due;       /* When the last entry that was sent to it arrives */
     int64_t changes;           /* Writes by clients */
     bool disk_full;
     uint64_t maxmemory;        /* maxmemory */
@@ -604,6 +605,7 @@ void agent_abandon(struct sim *sim, int node);
 void check_step(struct sim *sim);
 void check_pause(struct sim *sim, int node);
 void check_pause_length(struct sim *sim, int node);
+void check_seal(struct sim *sim, int node);
 void check_kill(struct sim *sim, int node);
 void check_isolation(struct sim *sim, int node);
 void check_promotion(struct sim *sim, int node);

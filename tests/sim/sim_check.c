@@ -331,6 +331,28 @@ void check_pause_length(struct sim *sim, int node)
                       (double)(sim->now - n->server.paused_at) / 1e6);
 }
 
+/*
+ * Checks, before the last replica is sealed after a complete handover, that some replica has the
+ * whole stream. A PING would otherwise leave the old primary as the only possible winner.
+ */
+void check_seal(struct sim *sim, int node)
+{
+    int old = sim->node[node].server.upstream;
+
+    if (!sim->moves_only || old < 0 || !sim->node[old].watch.protocol.handover.yields)
+        return;
+    if (sim->node[old].act == ACT_PROMOTE)
+        return; /* Pacemaker itself has chosen the old primary again. */
+    for (int i = 0; i < sim->nodes; i++) {
+        const struct sim_server *replica = &sim->node[i].server;
+        bool is_unsealed = i != node && replica->upstream == old;
+
+        if (i != old && (is_unsealed || replica->length >= sim->node[old].server.length))
+            return;
+    }
+    sim_violation(sim, "complete handover", "n%d has handed over, but is still ahead", old + 1);
+}
+
 /* Returns true if a frozen daemon has just resumed and still acts on outdated state. */
 static bool has_just_woken(const struct sim *sim, int node)
 {

@@ -6,6 +6,7 @@
 #include "sim.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 /* Returns the number of the promotion to which the end of this data belongs. */
 uint32_t data_promotion(const struct sim *sim, int stream, uint32_t length)
@@ -206,13 +207,19 @@ static void keep_on_disk(struct sim *sim, int node, bool clean, bool power)
     }
 }
 
-/* Closes the server's replication links. The replicas notice after a delay. */
-static void drop_replicas(struct sim *sim, int node)
+/*
+ * Closes the server's replication links. The replicas notice after a delay. If `is_orderly`,
+ * they first receive what it has sent.
+ */
+static void drop_replicas(struct sim *sim, int node, bool is_orderly)
 {
     for (int i = 0; i < sim->nodes; i++) {
-        if (sim->node[i].server.upstream == node && i != node && sim->node[i].server.up)
-            sim_at(sim, sim->now + sim_delay(sim, 300, 3 * MS), EV_LINK_DOWN, i)->a =
-                sim->node[i].server.link_generation;
+        const struct sim_server *replica = &sim->node[i].server;
+        uint64_t at = is_orderly ? MAX(sim->now, replica->stream_due) : sim->now;
+
+        if (replica->upstream == node && i != node && replica->up)
+            sim_at(sim, at + sim_delay(sim, 300, 3 * MS), EV_LINK_DOWN, i)->a =
+                replica->link_generation;
         sim->node[node].server.has_replica[i] = false;
     }
 }
@@ -232,7 +239,7 @@ void server_end(struct sim *sim, int node, bool clean, bool power)
     server->ended_at = sim->now;
     server->link_generation++;
     if (!power)
-        drop_replicas(sim, node);
+        drop_replicas(sim, node, clean);
     sim_trace(sim, node, "server ends%s at %d:%u, disk %d:%u", clean ? " clean" : "",
               server->stream, server->length, server->disk_stream, server->disk_length);
     if (sim->node[node].watch.running && !power)
@@ -327,7 +334,7 @@ void server_seal(struct sim *sim, int node)
     gate_on_step_down(sim, node);
     detach(sim, node);
     if (server->role == MEMBER_ROLE_PRIMARY)
-        drop_replicas(sim, node);
+        drop_replicas(sim, node, true);
     set_role(sim, server, MEMBER_ROLE_REPLICA);
 }
 
@@ -338,7 +345,7 @@ static void replicate_from(struct sim *sim, int node, int primary)
 
     gate_on_step_down(sim, node);
     if (server->role == MEMBER_ROLE_PRIMARY)
-        drop_replicas(sim, node);
+        drop_replicas(sim, node, true);
     detach(sim, node);
     set_role(sim, server, MEMBER_ROLE_REPLICA);
     server->upstream = primary;
@@ -357,6 +364,7 @@ void server_command(struct sim *sim, int node, const struct protocol_effect *com
     switch (command->kind) {
     case PROTOCOL_EFFECT_SEAL:
         check_pause_length(sim, node);
+        check_seal(sim, node);
         server_seal(sim, node);
         break;
     case PROTOCOL_EFFECT_REPLICATE:

@@ -245,6 +245,7 @@ static void propagate(struct sim *sim, int node, uint32_t write, bool wait)
         event->a = replica->link_generation;
         event->b = server->length;
         event->c = wait;
+        replica->stream_due = event->at;
     }
 }
 
@@ -281,9 +282,10 @@ static void cron(struct sim *sim, const struct sim_event *event)
     if (is_responsive && server->link == MEMBER_LINK_UP &&
         !sim->node[server->upstream].server.paused)
         send_ack(sim, event->node);
-    /* A primary sends PING about every 10 s, even while paused. */
+    /* A primary sends PING about every 10 s. In a handover, the worst case of 1 s is used. */
+    bool hands_over = sim->node[event->node].watch.protocol.role.state >= PROTOCOL_PAUSING;
     bool may_ping = is_responsive && server->role == MEMBER_ROLE_PRIMARY;
-    if (may_ping && server->length < SIM_WRITES && sim_chance(sim, 10))
+    if (may_ping && server->length < SIM_WRITES && sim_chance(sim, hands_over ? 100 : 10))
         propagate(sim, event->node, SIM_PING, false);
     record_visibility(sim, event->node);
     sim_at(sim, sim->now + SECOND, EV_CRON, event->node)->a = event->a;
