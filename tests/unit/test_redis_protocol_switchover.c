@@ -7,6 +7,7 @@
 #include "watch/core/lag.h"
 
 #define GATHER_MS 200 /* As in policy/state_message.c */
+#define PING_SIZE 14
 
 static void move_to(uint64_t now, uint32_t node)
 {
@@ -211,6 +212,78 @@ static void handover_waits_for_named_target(void **unused)
     peer[2].offset = 110;
     inject_state(1201, 2, &peer[2]);
     assert_int_equal(machine.role.state, PROTOCOL_DETACHING);
+}
+
+/* Node 2 pauses at this offset, sends two PINGs, and is demoted. The local replica is at 100. */
+static void hand_over_with_pings_in_flight(uint64_t last_write)
+{
+    start_as_replica();
+    seen = 0;
+    peer[2].final = true;
+    peer[2].writable = false;
+    report_offset(2, last_write);
+    report_offset(2, last_write + PING_SIZE);
+    peer[2].role = MEMBER_ROLE_REPLICA;
+    peer[2].link = MEMBER_LINK_DOWN;
+    peer[2].yields = true;
+    peer[2].ended = 1;
+    report_offset(2, peer[2].offset + PING_SIZE);
+    assert_true(machine.election.in_progress);
+}
+
+static void replica_reads_the_last_ping_before_it_is_sealed(void **unused)
+{
+    hand_over_with_pings_in_flight(100);
+    seal_node_3(1010);
+    snapshot.offset += PING_SIZE;
+    run_until(1100);
+    assert_false(was_seen(PROTOCOL_EFFECT_SEAL));
+    assert_int_equal(machine.election.rank.verdict, RANK_WAIT);
+    snapshot.offset += PING_SIZE;
+    run_until(1110);
+    assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
+    snapshot.link = MEMBER_LINK_DOWN;
+    snapshot.upstream = 0;
+    run_until(1120);
+    assert_int_equal(score, RANK_SCORE_CHOSEN);
+}
+
+/* The ranking never assumes that the missing bytes are PINGs. */
+static void old_primary_wins_if_the_end_of_the_stream_never_arrives(void **unused)
+{
+    hand_over_with_pings_in_flight(100);
+    seal_node_3(1010);
+    run_until(4000);
+    assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
+    snapshot.link = MEMBER_LINK_DOWN;
+    snapshot.upstream = 0;
+    run_until(4010);
+    assert_int_equal(machine.election.rank.verdict, RANK_DECIDED);
+    assert_int_equal(machine.member[machine.election.rank.winner].id, 2);
+}
+
+static void lagging_replica_does_not_delay_the_election(void **unused)
+{
+    hand_over_with_pings_in_flight(101);
+    assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
+}
+
+static void disconnected_replica_does_not_delay_the_election(void **unused)
+{
+    hand_over_with_pings_in_flight(100);
+    snapshot.link = MEMBER_LINK_DOWN;
+    inject_snapshot(1010);
+    assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
+}
+
+static void other_replica_does_not_delay_the_target(void **unused)
+{
+    hand_over_with_pings_in_flight(100);
+    report_offset(3, peer[2].offset);
+    assert_false(was_seen(PROTOCOL_EFFECT_SEAL)); /* Pacemaker may want the local server. */
+    peer[3].promote_requested = true;
+    inject_state(1010, 3, &peer[3]);
+    assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
 }
 
 static void switchover_waits_for_a_script(void **unused)
@@ -418,6 +491,11 @@ int main(void)
         cmocka_unit_test(target_of_a_canceled_switchover_lowers_its_score),
         cmocka_unit_test(lag_is_the_age_of_the_oldest_missing_write),
         cmocka_unit_test(handover_waits_for_named_target),
+        cmocka_unit_test(replica_reads_the_last_ping_before_it_is_sealed),
+        cmocka_unit_test(old_primary_wins_if_the_end_of_the_stream_never_arrives),
+        cmocka_unit_test(lagging_replica_does_not_delay_the_election),
+        cmocka_unit_test(disconnected_replica_does_not_delay_the_election),
+        cmocka_unit_test(other_replica_does_not_delay_the_target),
         cmocka_unit_test(switchover_waits_for_a_script),
         cmocka_unit_test(non_urgent_changes_are_batched),
         cmocka_unit_test(clients_of_old_primary_wait_for_new_one),

@@ -7,6 +7,9 @@
  * demotion tries again, and stays paused for the second half of its time. It does not fail if no
  * replica catches up: the server then has the newest data, wins the election and is promoted again.
  *
+ * The offset of a paused primary still grows, for example by PINGs. The replicas that have all
+ * writes therefore read the stream to its end before they are sealed.
+ *
  * This file also tracks the operator's switchover request and decides how long clients stay blocked
  * on the previous primary.
  */
@@ -25,6 +28,8 @@
 #define SWITCHOVER_CATCH_UP_MS 2000
 /* Pacemaker gets this long to notice the restored scores and drop the target's promotion. */
 #define CANCEL_MS 1000
+/* A replica waits this long for the end of the stream, in which TCP can retransmit three times. */
+#define END_OF_STREAM_MS 3000
 
 #define STEP_DOWN_MS      8000 /* Time limit for a handover that Pacemaker did not request */
 #define DETACH_RESERVE_MS 500  /* Time before the deadline that is reserved for detaching */
@@ -383,6 +388,56 @@ static void poll_for_waiting_primary(struct protocol *p)
     protocol_keep_polling(p, POLL_MS);
 }
 
+/* Records the first position that the primary reports in a pause. No write follows it. */
+static void track_last_write(struct protocol *p)
+{
+    if (!p->primary)
+        return;
+    if (!p->primary->last.final) {
+        p->handover.last_write_epoch = 0;
+    } else if (p->handover.last_write_epoch != p->primary->last.epoch) {
+        p->handover.last_write_epoch = p->primary->last.epoch;
+        p->handover.last_write_offset = p->primary->last.offset;
+    }
+}
+
+/* Returns true if the local replica has all writes of `old`, and can still receive the rest. */
+static bool lacks_only_end_of_stream(const struct protocol *p, const struct protocol_member *old)
+{
+    if (p->server.snapshot.upstream != old->id || p->server.snapshot.link != MEMBER_LINK_UP)
+        return false;
+    if (p->own.epoch != p->handover.last_write_epoch)
+        return false;
+    return p->own.offset >= p->handover.last_write_offset && p->own.offset < old->last.offset;
+}
+
+/* Returns true if the operator or Pacemaker has chosen `m`, and it has all that `old` sent. */
+static bool is_ready_target(const struct protocol_member *m, const struct protocol_member *old)
+{
+    bool is_target = m->last.switchover_target || m->last.promote_requested;
+
+    return is_target && m->last.epoch == old->last.epoch && m->last.offset >= old->last.offset;
+}
+
+/*
+ * Rule 6: returns true, and keeps polling, while the seal of the local replica must wait for what
+ * the old primary sent between its pause and its demotion. Without those bytes the replica would
+ * rank below the old primary. The delay is safe, because the election waits for the seal (rule 2).
+ */
+static bool awaits_end_of_stream(struct protocol *p)
+{
+    const struct protocol_member *old = protocol_last_primary(p);
+
+    if (!old || !old->last.yields || !lacks_only_end_of_stream(p, old))
+        return false;
+    if (!p->election.in_progress || has_elapsed(p, p->election.since_ms, END_OF_STREAM_MS))
+        return false;
+    if (find_member(p, m, is_ready_target(m, old)))
+        return false;
+    protocol_keep_polling(p, POLL_MS);
+    return true;
+}
+
 /* Rule 6: advances the handover through as many states as possible. */
 void protocol_reconcile_handover(struct protocol *p)
 {
@@ -392,6 +447,8 @@ void protocol_reconcile_handover(struct protocol *p)
         p->handover.yields = false;
     expire_switchover(p);
     poll_for_waiting_primary(p);
+    track_last_write(p);
+    p->handover.awaits_end_of_stream = awaits_end_of_stream(p);
     if (!handover_in_progress(p))
         return;
     if (!p->server.answered || p->event.new_process) {

@@ -207,7 +207,9 @@ static bool must_be_sealed(const struct protocol *p)
 
     if (lost_quorum || !p->ring.connected)
         return true;
-    return p->election.in_progress || protocol_full_sync_is_delayed(p);
+    if (p->election.in_progress)
+        return !p->handover.awaits_end_of_stream;
+    return protocol_full_sync_is_delayed(p);
 }
 
 bool protocol_full_sync_is_delayed(const struct protocol *p)

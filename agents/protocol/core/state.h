@@ -289,6 +289,9 @@ struct protocol {
         uint64_t polled_offset; /* On a replica, the last final offset that caused a poll */
         uint64_t ready_ms;      /* When the first successor caught up */
         uint64_t final_offset;  /* Offset of the paused primary */
+        /* The position at which the primary has paused. The epoch is 0 while it accepts writes. */
+        uint64_t last_write_epoch, last_write_offset;
+        bool awaits_end_of_stream; /* The local replica must not be sealed yet */
     } handover;
     struct {
         uint32_t to; /* The switchover target */

@@ -1,0 +1,125 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A planned move succeeds at the first attempt, although the paused primary still sends PINGs to its replicas."""
+
+import subprocess
+import sys
+import time
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+
+from cluster.helpers.example import WATCH_LOG
+from cluster.helpers.setup_cluster import PROFILES
+
+NODES = ("n1", "n2", "n3")
+PERIOD = "repl-ping-replica-period"
+IP_HEADER_SIZE, TCP_HEADER_WORDS, PING_SIZE = 20, range(5, 16), 14
+TESTS = Path(__file__).resolve().parents[2]
+
+# The script makes the primary send a PING as soon as it has paused: with `hz 1`, the next timer tick runs the tasks of
+# every second. A reply that is never read keeps redis-watch from demoting the server before that tick.
+PING_IN_PAUSE = f"""
+import sys, time
+sys.path.insert(0, "{TESTS}")
+from observer.resp import Connection
+host, port, password = sys.stdin.readline().split()
+control, writer, slow_reader = (Connection((host, int(port)), password, 30, 30) for _ in range(3))
+slow_reader.send("EVAL", "return string.rep('x', 2e7)", 0)
+writer_id = writer.call("CLIENT", "ID")
+print("ready", flush=True)
+while " flags=b " not in control.call("CLIENT", "LIST", "ID", writer_id):
+    writer.send("DEL", "no such key")
+    time.sleep(0.01)
+control.send_pipeline([("CONFIG", "SET", "{PERIOD}", 1), ("CONFIG", "SET", "hz", 1)])
+sys.stdin.read()
+"""
+
+MOVES = {
+    "move": "pcs resource move redis-clone {new} --promoted",
+    "standby": "pcs node standby {old}",
+    "switchover": "redis-ha switchover {new}",
+}
+
+
+@contextmanager
+def configured(cluster, setting, value):
+    """Changes a setting of all running servers for the duration of the context."""
+    before = cluster.redis("n1", "CONFIG", "GET", setting).split()[1]
+    for name in NODES:
+        cluster.redis(name, "CONFIG", "SET", setting, value)
+    yield
+    for name in NODES:
+        cluster.redis(name, "CONFIG", "SET", setting, before)
+
+
+@contextmanager
+def ping_in_flight(cluster, primary):
+    """Has the primary send a PING in its next pause, which the network drops until the context ends."""
+    node = cluster.node(primary)
+    replicas = ", ".join(cluster.node(name).address for name in cluster.replicas())
+    rules = "".join(f"ip daddr {{ {replicas} }} tcp sport {cluster.redis_port} tcp doff {words}"
+                    f" meta length {IP_HEADER_SIZE + 4 * words + PING_SIZE} drop; " for words in TCP_HEADER_WORDS)
+    node.run(["nft", "-f", "-"], input=f"table inet pings {{ chain out {{ type filter hook output priority 0; {rules}}}; }}")
+    script = cluster.lab.client.popen([sys.executable, "-c", PING_IN_PAUSE], text=True, stdin=subprocess.PIPE,
+                                      stdout=subprocess.PIPE)
+    try:
+        print(node.address, cluster.redis_port, cluster.example.password, file=script.stdin, flush=True)
+        assert script.stdout.readline() == "ready\n"
+        yield
+    finally:
+        node.run("nft delete table inet pings")
+        script.kill()
+        script.communicate(timeout=30)
+
+
+def count_in_log(cluster, name, text):
+    return len(cluster.log_lines(name, WATCH_LOG, text))
+
+
+def promotions(cluster):
+    return sum(count_in_log(cluster, name, "promoting the server to primary") for name in NODES)
+
+
+def assert_nothing_is_lost(observer):
+    observer.wait_writes_after(time.monotonic(), 30)
+    assert observer.finish().lost_acknowledged == []
+
+
+@pytest.mark.release
+@pytest.mark.profiles(*PROFILES)
+@pytest.mark.parametrize("kind", MOVES)
+def test_ping_that_arrives_after_the_demotion(cluster, observed, kind):
+    """The replicas have every write, but receive the last PING only when the election has begun."""
+    old, new = cluster.promoted(), cluster.replicas()[0]
+    promoted, elections = promotions(cluster), count_in_log(cluster, new, "starting an election")
+    with configured(cluster, PERIOD, 3600), configured(cluster, "hz", 100):
+        with ping_in_flight(cluster, old):
+            move = cluster.node(new).popen(MOVES[kind].format(old=old, new=new).split())
+            cluster.wait(lambda: count_in_log(cluster, new, "starting an election") > elections, 60,
+                         "the election has begun", every=0.02)
+            assert cluster.offset(new) < cluster.offset(old), "no PING is in flight"
+        assert move.wait(90) == 0
+        successor = cluster.wait_promoted_elsewhere(old)
+        if kind == "standby":
+            cluster.pcs("node", "unstandby", old)
+        else:
+            assert successor == new
+        assert cluster.wait_healthy() == successor
+    assert promotions(cluster) == promoted + 1
+    assert_nothing_is_lost(observed)
+
+
+@pytest.mark.release
+def test_consecutive_moves_by_pcs(cluster, observed, pytestconfig, report_figure):
+    """The role goes round the nodes as many times as --moves says, with one promotion for each move."""
+    moves, primary, promoted = pytestconfig.getoption("--moves"), cluster.promoted(), promotions(cluster)
+    with configured(cluster, PERIOD, 1):
+        for move in range(1, moves + 1):
+            primary = NODES[NODES.index(primary) - 1]
+            print(f"move {move}: to {primary}")
+            cluster.pcs("resource", "move", "redis-clone", primary, "--promoted")
+            assert (cluster.wait_healthy(), promotions(cluster)) == (primary, promoted + move)
+            observed.wait_writes_after(time.monotonic(), 30)
+    assert_nothing_is_lost(observed)
+    report_figure(f"{moves} moves by pcs at the first attempt: none of {observed.verdict.acknowledged} writes was lost")
