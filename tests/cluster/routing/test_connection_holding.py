@@ -25,14 +25,14 @@ for line in sys.stdin:
             print(*connection.makefile().read().split(), flush=True)
 """
 
-# The script opens a new connection for each write until its input ends, and prints the distinct outcomes.
+# The script opens a new connection for each command until its input ends, and prints the distinct outcomes.
 VISITOR = f"""
 import collections, select, socket, sys
-password, outcomes = sys.stdin.readline().strip(), collections.Counter()
+password, command, outcomes = sys.stdin.readline().strip(), sys.argv[2], collections.Counter()
 while not select.select([sys.stdin], [], [], 0.005)[0]:
     try:
         with socket.create_connection((sys.argv[1], {WRITES}), timeout=60) as connection:
-            connection.sendall(f"AUTH {{password}}\\r\\nSET visit 1\\r\\nQUIT\\r\\n".encode())
+            connection.sendall(f"AUTH {{password}}\\r\\n{{command}}\\r\\nQUIT\\r\\n".encode())
             outcomes[" ".join(connection.makefile().read().split()) or "closed"] += 1
     except OSError as error:
         outcomes[repr(error)] += 1
@@ -41,7 +41,6 @@ while not select.select([sys.stdin], [], [], 0.005)[0]:
 print(dict(outcomes))
 """
 SERVED = "+OK +OK +OK"
-NOREPLICAS = "+OK -NOREPLICAS Not enough good replicas to write. +OK"
 
 THREE_SECOND_SCRIPT = """
 local function now() local time = redis.call('TIME') return time[1] + time[2] / 1e6 end
@@ -49,6 +48,21 @@ local last = now() + 3
 repeat for i = 1, 1e5 do end until now() > last
 return 'done'
 """
+
+# The script keeps sending writes while THREE_SECOND_SCRIPT runs, and prints the distinct replies.
+WRITER_DURING_SCRIPT = f"""
+import json, select, socket, sys
+with socket.create_connection((sys.argv[1], {WRITES}), timeout=60) as connection:
+    replies = connection.makefile()
+    connection.sendall(f"AUTH {{sys.stdin.readline()}}".encode())
+    replies.readline()
+    connection.sendall(f"EVAL {{json.dumps(sys.argv[2])}} 0\\r\\n".encode())
+    while not select.select([connection], [], [], 0.1)[0]:
+        connection.sendall(b"SET visit 1\\r\\n")
+    connection.sendall(b"QUIT\\r\\n")
+    print(set(replies.read().splitlines()))
+"""
+NOREPLICAS = "-NOREPLICAS Not enough good replicas to write."
 
 # A single failed check disconnects all clients, and no rule delays new connections.
 EAGER_CONFIG = """global
@@ -87,8 +101,8 @@ def holding(shared_cluster):
 
 
 @contextmanager
-def running(cluster, script, host):
-    process = cluster.lab.client.popen([sys.executable, "-c", script, host], text=True, bufsize=1,
+def running(cluster, script, *args):
+    process = cluster.lab.client.popen([sys.executable, "-c", script, *args], text=True, bufsize=1,
                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     try:
         print(cluster.example.password, file=process.stdin)
@@ -104,13 +118,13 @@ def send(client, line):
 
 
 @contextmanager
-def every_visitor_is_served(cluster, report_figure, tolerated=()):
-    with running(cluster, VISITOR, cluster.example.vip) as visitor:
+def every_visitor_is_served(cluster, report_figure, command="SET visit 1"):
+    with running(cluster, VISITOR, cluster.example.vip, command) as visitor:
         assert visitor.stdout.readline() == "started\n"
         yield
         outcomes = visitor.communicate(timeout=90)[0].strip()
     report_figure(f"new connections: {outcomes}")
-    assert set(ast.literal_eval(outcomes)) - set(tolerated) == {SERVED}
+    assert set(ast.literal_eval(outcomes)) == {SERVED}
 
 
 def test_a_new_connection_waits_for_the_next_primary(holding):
@@ -132,16 +146,36 @@ def test_a_new_connection_waits_for_the_next_primary(holding):
 
 
 def test_a_script_of_three_seconds_causes_no_busy_reply_and_closes_no_connection(holding, report_figure):
-    """Other clients wait, as they do with plain Redis.
-
-    The exception is a known limit (docs/dev/protocol.md, "Availability"): one such script in ten is followed by NOREPLICAS.
-    """
+    """Other clients wait, as they do with plain Redis. These clients do not write, because of X5, which has its own test."""
     primary = holding.promoted()
     assert holding.redis(primary, "CONFIG", "GET", "lua-time-limit").split() == ["lua-time-limit", "5000"]
-    with every_visitor_is_served(holding, report_figure, tolerated=[NOREPLICAS]):
+    with every_visitor_is_served(holding, report_figure, "WATCH visit"):
         assert holding.via_vip("EVAL", THREE_SECOND_SCRIPT, 0) == "done"
     assert holding.wait_healthy() == primary
     assert [failure for failure in holding.failures() if "down_after" in failure[3]] == []
+
+
+@pytest.mark.release
+@pytest.mark.xfail(strict=True, raises=AssertionError, reason="X5: writes get NOREPLICAS after a script of more than 2 s")
+def test_writes_that_wait_for_a_script_of_three_seconds_succeed(holding):
+    """Redis runs its timer before it reads the acknowledgments that arrived during the script.
+
+    One tick in `hz` counts the replicas within min-replicas-max-lag, which redis-watch sets to 2 s. With `hz 1`, every
+    tick does. The script runs twice, because an acknowledgment that is read together with it hides the defect.
+    """
+    primary, replies = holding.promoted(), set()
+    before = holding.redis(primary, "CONFIG", "GET", "hz").split()
+    holding.redis(primary, "CONFIG", "SET", "hz", 1)
+    try:
+        for _ in range(2):
+            with running(holding, WRITER_DURING_SCRIPT, holding.example.vip, THREE_SECOND_SCRIPT) as writer:
+                replies |= ast.literal_eval(writer.communicate(timeout=90)[0])
+            holding.wait_healthy()
+    finally:
+        holding.redis(primary, "CONFIG", "SET", *before)
+    if replies - {NOREPLICAS} != {"$4", "done", "+OK"}:
+        pytest.fail(f"unexpected replies: {replies}")
+    assert NOREPLICAS not in replies
 
 
 def test_reloads_close_no_connection_with_a_users_own_configuration(holding, report_figure):
