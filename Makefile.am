@@ -179,6 +179,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 	agents/common/redis/probe.c agents/common/redis/probe.h \
 	agents/redis/monitor.c \
 	agents/redis/monitor_result.c \
+	agents/redis/past_failure.c \
 	agents/common/redis/state_files.c agents/common/redis/state_files.h \
 	agents/common/redis/params.c agents/common/redis/params.h \
 	agents/common/redis/port.c agents/common/redis/port.h \

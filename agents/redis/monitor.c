@@ -264,16 +264,29 @@ static enum ocf_exit check_server(const struct redis_server *server, struct redi
 }
 
 /*
- * Degrades the result `rc` of a healthy server if a restart would fail or would change its setup.
+ * Returns why a restart would fail or would change the server's setup, or NULL. The caller frees
+ * the reason.
  */
-static enum ocf_exit check_restart(const struct redis_server *server, const struct redis_view *view,
+static char *find_restart_problem(const struct redis_server *server, const struct redis_view *view)
+{
+    char *reason = redis_data_changes(server, view);
+
+    return reason ? reason : redis_data_find_conflict(server, false);
+}
+
+/*
+ * Degrades the result `rc` of a healthy server if there is something else to report. The deep
+ * monitor runs rarely, so it would show a past failure for too long.
+ */
+static enum ocf_exit check_healthy(const struct redis_server *server, const struct redis_view *view,
                                    enum ocf_exit rc, char **reason)
 {
     if (rc != OCF_SUCCESS && rc != OCF_RUNNING_PROMOTED)
         return rc;
-    *reason = redis_data_changes(server, view);
-    if (!*reason)
-        *reason = redis_data_find_conflict(server, false);
+    if (is_deep_check(server))
+        *reason = find_restart_problem(server, view);
+    else if (!server->context->is_probe)
+        *reason = redis_past_failure_reason(server);
     if (!*reason)
         return rc;
     return rc == OCF_RUNNING_PROMOTED ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED;
@@ -316,8 +329,8 @@ static enum ocf_exit report_state(const struct redis_server *server, struct redi
     cleanup_free char *reason = NULL, *crash = NULL;
     enum ocf_exit rc = check_server(server, view, watch, &reason);
 
-    if (!reason && is_deep_check(server))
-        rc = check_restart(server, view, rc, &reason);
+    if (!reason)
+        rc = check_healthy(server, view, rc, &reason);
     if (is_running_code(rc))
         crash = redis_crash_pending_reason(server, watch);
     if (crash)

@@ -136,6 +136,7 @@ static enum ocf_exit redis_start(const struct ocf_context *context, const void *
         redis_watch_ensure_running(&server, &watch);
     if (watch.state == REDIS_WATCH_NONE)
         redis_status_publish(&server, &view);
+    redis_past_failure_on_start(&server);
     return OCF_SUCCESS;
 }
 
@@ -236,9 +237,11 @@ static enum ocf_exit redis_promote(const struct ocf_context *context, const void
     redis_server_open(&server, context, params);
     probe_server(&server, server.response_timeout_ms, &view);
     rc = redis_promote_server(&server, &view);
-    if (!rc)
-        redis_flag_set(&server, REDIS_FLAG_PROMOTED, true);
-    return rc;
+    if (rc)
+        return rc;
+    redis_flag_set(&server, REDIS_FLAG_PROMOTED, true);
+    redis_past_failure_on_promote(&server);
+    return OCF_SUCCESS;
 }
 
 static enum ocf_exit redis_demote(const struct ocf_context *context, const void *params)

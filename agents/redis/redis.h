@@ -87,6 +87,18 @@ char *redis_crash_pending_reason(const struct redis_server *server,
 /* Adds that crash to the fail count. If this fails, the crash remains pending. */
 void redis_crash_count_pending(const struct redis_server *server);
 
+/* ---- past_failure.c ---- */
+
+/* These record a successful start and a successful promotion. */
+void redis_past_failure_on_start(const struct redis_server *server);
+void redis_past_failure_on_promote(const struct redis_server *server);
+
+/*
+ * Returns the exit reason of a degraded result that is to replace a recovered failure in
+ * Pacemaker's history, or NULL if none is due. The caller frees it.
+ */
+char *redis_past_failure_reason(const struct redis_server *server);
+
 /* ---- role.c ---- */
 
 /*

@@ -103,6 +103,23 @@ int cib_values(const char *xpath, const char *element, const char *attribute,
     return rc;
 }
 
+/* ---- The operation history ---- */
+
+int cib_last_failure(const char *node, const char *resource, struct deadline deadline,
+                     char **operation)
+{
+    cleanup_free char *path =
+        xasprintf("//node_state[@uname='%s']//lrm_rsc_op[@id='%s_last_failure_0']"
+                  "[@rc-code!=190 and @rc-code!=191]"
+                  "[@interval!=0 or (@rc-code!=0 and @rc-code!=8)]",
+                  node, resource);
+    cleanup_strlist struct strlist keys = {0};
+    int rc = cib_values(path, "lrm_rsc_op", "operation_key", deadline, &keys);
+
+    *operation = keys.count ? steal_pointer(&keys.item[0]) : NULL;
+    return rc;
+}
+
 /* ---- Fencing ---- */
 
 int fencing_is_pending(const char *node, struct deadline deadline, bool *is_pending)

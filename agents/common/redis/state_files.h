@@ -34,6 +34,10 @@
 
 /* The agent's last role change was a promotion. */
 #define REDIS_FLAG_PROMOTED "promoted"
+/* The server has not been promoted since the last start action. */
+#define REDIS_FLAG_STARTED "unpromoted-since-start"
+/* Pacemaker's history no longer has that start, but may still have the failure that caused it. */
+#define REDIS_FLAG_CHECK_HISTORY "check-history"
 /* A crashed server is to be restarted as soon as its port is free. */
 #define REDIS_FLAG_RESTART "restart"
 /* The `appendonly` setting of redis.conf is to be applied once the server has loaded its data. */
