@@ -55,6 +55,7 @@ lib_librha_a_SOURCES = \
 	lib/corosync/votes.c lib/corosync/votes.h \
 	lib/pacemaker/attr_manager.c lib/pacemaker/attr_manager.h \
 	lib/pacemaker/cib.c lib/pacemaker/cib.h \
+	lib/pacemaker/cib_connection.c \
 	lib/pacemaker/cluster_status.c lib/pacemaker/cluster_status.h \
 	lib/pacemaker/private.h \
 	lib/pacemaker/scheduler.c lib/pacemaker/scheduler.h \

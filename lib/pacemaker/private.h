@@ -40,6 +40,12 @@ int simulate(const char *directory, const char *cib, struct deadline deadline,
 /* Serializes a CIB for simulate(). The caller frees the result. */
 char *simulate_text(xmlDoc *cib);
 
+/*
+ * Reads the element that `xpath` selects, or the whole CIB if that is NULL. This blocks, and any
+ * thread may call it. Returns NULL on failure. The caller frees the element's document.
+ */
+xmlNode *cib_connection_read(const char *xpath, bool with_children);
+
 #define PACEMAKER_CLIENT "redis-ha" /* Our client name in Pacemaker's logs. */
 /*
  * Prepares Pacemaker's libraries for use. The main thread must call this first. Repeated calls are

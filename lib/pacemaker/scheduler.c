@@ -10,7 +10,6 @@
 #include "lib/base/util.h"
 #include "lib/pacemaker/private.h"
 #include "lib/pacemaker/transition.h"
-#include <crm/cib.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -37,7 +36,6 @@ struct scheduler {
     struct scheduler_absent_nodes absent;
 
     /* The remaining fields belong to the thread while a job runs. */
-    cib_t *cib; /* NULL while disconnected. */
     struct {
         enum scheduler_topic topic;
         bool is_query;              /* A caller is waiting for the result. */
@@ -61,39 +59,6 @@ struct scheduler {
 };
 
 /* ---- Functions that run on the worker thread ---- */
-
-static void disconnect(struct scheduler *scheduler)
-{
-    cib_t *cib = steal_pointer(&scheduler->cib);
-
-    if (!cib)
-        return;
-    cib->cmds->signoff(cib);
-    cib_delete(cib);
-}
-
-/*
- * Reads the CIB, or only its root element if `options` is cib_no_children. Returns NULL on failure.
- * The caller frees the element's document.
- */
-static xmlNode *read_cib(struct scheduler *scheduler, int options)
-{
-    xmlNode *root = NULL;
-
-    if (!scheduler->cib) {
-        scheduler->cib = cib_new();
-        if (!scheduler->cib)
-            return NULL;
-        if (scheduler->cib->cmds->signon(scheduler->cib, PACEMAKER_CLIENT, cib_query) != pcmk_ok) {
-            disconnect(scheduler);
-            return NULL;
-        }
-    }
-    (void)scheduler->cib->cmds->query(scheduler->cib, NULL, &root, cib_sync_call | options);
-    if (!root)
-        disconnect(scheduler);
-    return root;
-}
 
 /* Formats the version of a CIB, or "" if `root` is NULL. */
 static void get_version(xmlNode *root, char version[VERSION_SIZE])
@@ -343,7 +308,7 @@ static int job_run(void *data)
     char *cached_version = is_promotion ? scheduler->promotion.version : scheduler->failure.version;
     char *version = scheduler->job.version;
     cleanup_free char *previous = xstrdup(version);
-    xmlNode *root = read_cib(scheduler, cib_no_children);
+    xmlNode *root = cib_connection_read(NULL, false);
     int64_t start_ms;
 
     scheduler->job.duration_ms = 0;
@@ -353,7 +318,7 @@ static int job_run(void *data)
         return 0;
     if (!scheduler->job.is_urgent && !str_eq(version, previous))
         return 0; /* The CIB is not quiet yet. */
-    root = read_cib(scheduler, 0);
+    root = cib_connection_read(NULL, true);
     get_version(root, version);
     if (!root)
         return 0;

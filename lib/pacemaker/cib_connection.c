@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A helper daemon's persistent connection to the CIB. libcib has global state and is not
+ * thread-safe, so all threads of a process share one connection and take turns.
+ */
+#include "lib/pacemaker/private.h"
+
+#include <crm/cib.h>
+#include <pthread.h>
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static cib_t *connection; /* NULL while disconnected. */
+
+static void disconnect(void)
+{
+    connection->cmds->signoff(connection);
+    cib_delete(steal_pointer(&connection));
+}
+
+static xmlNode *query(const char *xpath, int options)
+{
+    xmlNode *root = NULL;
+
+    if (!connection) {
+        connection = cib_new();
+        if (!connection)
+            return NULL;
+        if (connection->cmds->signon(connection, PACEMAKER_CLIENT, cib_query) != pcmk_ok) {
+            disconnect();
+            return NULL;
+        }
+    }
+    (void)connection->cmds->query(connection, xpath, &root, cib_sync_call | options);
+    if (!root)
+        disconnect();
+    return root;
+}
+
+xmlNode *cib_connection_read(const char *xpath, bool with_children)
+{
+    xmlNode *root;
+
+    pthread_mutex_lock(&lock);
+    root = query(xpath, (xpath ? cib_xpath : 0) | (with_children ? 0 : cib_no_children));
+    pthread_mutex_unlock(&lock);
+    return root;
+}
