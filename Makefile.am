@@ -54,6 +54,7 @@ lib_librha_a_SOURCES = \
 	lib/corosync/quorum.c lib/corosync/quorum.h \
 	lib/corosync/votes.c lib/corosync/votes.h \
 	lib/pacemaker/attr_manager.c lib/pacemaker/attr_manager.h \
+	lib/pacemaker/attr_readback.c lib/pacemaker/attr_readback.h \
 	lib/pacemaker/cib.c lib/pacemaker/cib.h \
 	lib/pacemaker/cib_connection.c \
 	lib/pacemaker/cluster_status.c lib/pacemaker/cluster_status.h \
@@ -230,6 +231,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 	agents/watch/monitor/rejected_writes.c agents/watch/monitor/rejected_writes.h \
 	agents/watch/monitor/poller.c agents/watch/monitor/poller.h \
 	agents/watch/monitor/snapshot.c agents/watch/monitor/snapshot.h \
+	agents/watch/pacemaker/attribute_repair.c agents/watch/pacemaker/attribute_repair.h \
 	agents/watch/pacemaker/attributes.c agents/watch/pacemaker/attributes.h \
 	agents/watch/pacemaker/early_promotion.c agents/watch/pacemaker/early_promotion.h \
 	agents/watch/pacemaker/epochs.c agents/watch/pacemaker/epochs.h \

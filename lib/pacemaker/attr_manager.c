@@ -35,6 +35,8 @@
 #define TOOL_RETRY_MS 1000  /* Delay after attrd_updater has failed too. */
 #define REWRITE_MS    10000 /* Without a connection, a restart of attrd goes unnoticed. */
 #define IPC_RETRY_MS  60000 /* How long attrd_updater is used after a request has failed. */
+#define TRANSIT_MS                                                                                 \
+    250 /* A new value normally reaches the CIB within this time after its dampening. */
 
 /*
  * Successful crm_exit_t values in a reply. CRM_EX_INDETERMINATE means that the value was accepted
@@ -138,8 +140,10 @@ void controller_open(struct loop *loop, void (*on_restart)(void *data), void *da
 struct attribute {
     char *name, *value;
     unsigned dampening_ms;
-    bool is_pending; /* `value` still has to be written. */
-    bool reported;   /* The `written` event was delivered for this value. */
+    bool is_pending;            /* `value` still has to be written. */
+    bool is_forced;             /* It has to be written to the CIB even if attrd already has it. */
+    struct deadline in_transit; /* The CIB is not expected to have it before this time. */
+    bool reported;              /* The `written` event was delivered for this value. */
     struct attribute *next;
 };
 
@@ -148,6 +152,7 @@ struct update {
     struct attribute *original;
     char *name, *value;
     unsigned dampening_ms;
+    bool is_forced;
     int rc;
 };
 
@@ -247,19 +252,39 @@ static int run_updater(const struct attr_manager *manager, const struct update *
     return run_tool((const char *const *)argv.item, deadline_in(TOOL_MS), &output);
 }
 
+typedef int (*send_fn)(const struct attr_manager *manager, const struct update *update);
+
+/*
+ * attrd ignores a value that it already has, but its elected writer writes an attribute whenever
+ * the dampening changes. A forced update is therefore sent with another dampening first.
+ */
+static int write_update(const struct attr_manager *manager, const struct update *update,
+                        send_fn send)
+{
+    if (update->is_forced) {
+        struct update altered = *update;
+        int rc;
+
+        altered.dampening_ms++;
+        rc = send(manager, &altered);
+        if (rc)
+            return rc;
+    }
+    return send(manager, update);
+}
+
 /*
  * Writes the batch. A value that attrd_updater refuses is skipped. Any other error stops the batch
  * and is returned.
  */
-static int write_batch(const struct attr_manager *manager,
-                       int (*send)(const struct attr_manager *, const struct update *))
+static int write_batch(const struct attr_manager *manager, send_fn send)
 {
     int rc = 0;
 
     for (size_t i = 0; i < manager->update_count; i++) {
         struct update *update = &manager->updates[i];
 
-        update->rc = send(manager, update);
+        update->rc = write_update(manager, update, send);
         if (update->rc && update->rc != -EREMOTEIO)
             return update->rc;
     }
@@ -299,8 +324,9 @@ static bool begin_batch(struct attr_manager *manager)
                             .name = attribute->name,
                             .value = xstrdup(attribute->value),
                             .dampening_ms = attribute->dampening_ms,
+                            .is_forced = attribute->is_forced,
                             .rc = -ECANCELED};
-        attribute->is_pending = false;
+        attribute->is_pending = attribute->is_forced = false;
     }
     manager->batch_has_refresh = manager->needs_refresh;
     manager->needs_refresh = false;
@@ -375,25 +401,13 @@ static void write_pending(struct attr_manager *manager)
  * Writes all attributes again. attrd ignores a value that it already has, so this does not change
  * the CIB.
  */
-void attr_manager_rewrite(struct attr_manager *manager)
-{
-    for (struct attribute *attribute = manager->attributes; attribute; attribute = attribute->next)
-        attribute->is_pending = true;
-    write_pending(manager);
-}
-
-/*
- * Rewrites the attributes when the timer expires. If no connection can be made, the one that
- * reports a restart of the controller may be missing too. The CIB is therefore refreshed as well;
- * see controller_open().
- */
-static void on_rewrite_timer(void *owner)
+static void rewrite_all(void *owner)
 {
     struct attr_manager *manager = owner;
 
-    if (manager->is_unreachable)
-        manager->needs_refresh = true;
-    attr_manager_rewrite(manager);
+    for (struct attribute *attribute = manager->attributes; attribute; attribute = attribute->next)
+        attribute->is_pending = true;
+    write_pending(manager);
 }
 
 static void manager_up(void *owner)
@@ -403,7 +417,7 @@ static void manager_up(void *owner)
     manager->is_unreachable = manager->tool_has_failed = false;
     for (struct attribute *attribute = manager->attributes; attribute; attribute = attribute->next)
         attribute->reported = false;
-    attr_manager_rewrite(manager);
+    rewrite_all(manager);
 }
 
 static void manager_down(void *owner, int rc)
@@ -412,7 +426,7 @@ static void manager_down(void *owner, int rc)
 
     manager->is_unreachable = true;
     manager->events.down(manager->data, rc);
-    attr_manager_rewrite(manager);
+    rewrite_all(manager);
 }
 
 struct attr_manager *attr_manager_open(struct loop *loop, const struct attr_manager_events *events,
@@ -428,7 +442,7 @@ struct attr_manager *attr_manager_open(struct loop *loop, const struct attr_mana
     pacemaker_prepare();
     *manager = (struct attr_manager){.daemon.name = "attrd", .events = *events, .data = data};
     manager->tool = worker_new(loop, manager);
-    manager->rewrite = loop_timer_new(loop, on_rewrite_timer, manager);
+    manager->rewrite = loop_timer_new(loop, rewrite_all, manager);
     manager->reconnector = reconnector_new(loop, &ops, manager);
     return manager;
 }
@@ -450,13 +464,26 @@ void attr_manager_set(struct attr_manager *manager, const char *name, const char
     free(attribute->value);
     attribute->value = xstrdup(value);
     attribute->dampening_ms = dampening_ms;
+    attribute->in_transit = deadline_in(dampening_ms + TRANSIT_MS);
     attribute->is_pending = true;
     attribute->reported = false;
+    write_pending(manager);
+}
+
+void attr_manager_correct(struct attr_manager *manager, const struct strlist *in_cib)
+{
+    for (struct attribute *attribute = manager->attributes; attribute;
+         attribute = attribute->next) {
+        bool differs = !str_eq(attribute->value, strlist_lookup(in_cib, attribute->name));
+
+        if (differs && deadline_passed(attribute->in_transit))
+            attribute->is_pending = attribute->is_forced = true;
+    }
     write_pending(manager);
 }
 
 void attr_manager_refresh(struct attr_manager *manager)
 {
     manager->needs_refresh = true;
-    attr_manager_rewrite(manager);
+    write_pending(manager);
 }

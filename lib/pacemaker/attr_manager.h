@@ -10,6 +10,7 @@
 #ifndef RHA_LIB_PACEMAKER_ATTR_MANAGER_H
 #define RHA_LIB_PACEMAKER_ATTR_MANAGER_H
 
+#include "lib/base/strlist.h"
 #include "lib/loop/loop.h"
 
 struct attr_manager;
@@ -46,15 +47,16 @@ struct attr_manager *attr_manager_open(struct loop *loop, const struct attr_mana
  */
 void attr_manager_set(struct attr_manager *manager, const char *name, const char *value,
                       unsigned dampening_ms);
-/* Sends all desired values to attrd again, which ignores those that it already has. */
-void attr_manager_rewrite(struct attr_manager *manager);
 /*
- * Rewrites all desired values and makes attrd write all of its attributes to the CIB.
+ * Compares the desired values with `in_cib`, a list of NAME=VALUE, and has attrd's elected writer
+ * write those that differ. A value that was set very recently is assumed to be on its way.
+ */
+void attr_manager_correct(struct attr_manager *manager, const struct strlist *in_cib);
+/*
+ * Makes the local attrd write the attributes of all nodes and programs to the CIB.
  *
- * Call this some time after a node has joined or rejoined the ring. With Pacemaker 2.1.5, the
- * controller of a partitioned node requests the deletion of all other nodes' attributes, and the
- * CIB executes that request everywhere once the partition heals. attrd still considers the
- * attributes written, so setting the same value again has no effect.
+ * Call this only if the CIB is known to have lost some. The local attrd writes beside the elected
+ * writer, so if a value changes on any node at that moment, the older one can reach the CIB last.
  */
 void attr_manager_refresh(struct attr_manager *manager);
 

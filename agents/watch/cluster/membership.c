@@ -101,7 +101,7 @@ static void on_ring_changed(void *data, uint64_t ring, const uint32_t *nodes, si
      * ring that this watch sees, or when Corosync forms the same ring repeatedly under load.
      */
     if (previous.count && memcmp(previous.id, membership->ring.id, sizeof(previous.id)) != 0)
-        attributes_start_refresh(watch->attributes);
+        attributes_on_membership_change(watch->attributes);
 }
 
 static void on_group_changed(void *data, const uint32_t *nodes, size_t count)

@@ -5,10 +5,9 @@
  */
 #include "watch/pacemaker/attributes.h"
 
-#include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
+#include "watch/pacemaker/attribute_repair.h"
 #include "watch/pacemaker/markers.h"
-#include <sys/param.h>
 
 #define STATUS_DELAY_MS 500 /* A status must last this long to be written. */
 
@@ -20,14 +19,6 @@
 /* In a role change, the scores of two nodes change within 4 ms. One scheduler run handles both. */
 #define SCORE_DAMPENING_MS 8
 
-/* Pacemaker deletes attributes for up to 2 s after a membership change. */
-#define REFRESH_INTERVAL_MS   500
-#define SHARED_REFRESH_MS     400
-#define REFRESH_COUNT         20
-#define REFRESHES_AFTER_SCORE 2
-/* A refresh covers all nodes, so only the coordinator does every one. Others do every fifth. */
-#define BACKUP_REFRESH_RATIO 5
-
 struct attributes {
     struct watch *watch;
     struct attr_manager *manager;
@@ -37,24 +28,8 @@ struct attributes {
     int64_t status_ms;  /* When it was scheduled. */
     int64_t marked_ms;  /* When MARKER_FAILOVER was last set. */
     char *warnings[WARNING_SOURCE_COUNT];
-    struct loop_timer *refresh_timer;
-    size_t refreshes_left;
-    bool is_local_refresh; /* The cause is local, so no other watch is refreshing. */
+    struct attribute_repair *repair;
 };
-
-/*
- * A refresh makes that node's attribute manager write to the CIB beside the elected writer. If a
- * score changes meanwhile, the older value can arrive last (seen with Pacemaker 2.1.5), and a
- * failed primary is then promoted again. A further refresh from this node restores its current
- * score.
- */
-static void outlast_running_refreshes(struct attributes *attributes)
-{
-    if (!attributes->refreshes_left)
-        return;
-    attributes->is_local_refresh = true;
-    attributes->refreshes_left = MAX(attributes->refreshes_left, REFRESHES_AFTER_SCORE);
-}
 
 void attributes_set_score(struct attributes *attributes, int score)
 {
@@ -65,57 +40,11 @@ void attributes_set_score(struct attributes *attributes, int score)
     else
         snprintf(value, sizeof(value), "%d", score);
     attr_manager_set(attributes->manager, attributes->score_name, value, SCORE_DAMPENING_MS);
-    outlast_running_refreshes(attributes);
 }
 
-/* A refresh writes every attribute of the cluster, so one serves all resources of this node. */
-static void refresh(const struct attributes *attributes)
+void attributes_on_membership_change(struct attributes *attributes)
 {
-    const struct ocf_context *context = &attributes->watch->context;
-
-    if (marker_is_set_by_another(context, MARKER_REFRESH, SHARED_REFRESH_MS)) {
-        attr_manager_rewrite(attributes->manager);
-        return;
-    }
-    marker_set(context, MARKER_REFRESH);
-    attr_manager_refresh(attributes->manager);
-}
-
-/*
- * Rewrites the attributes in the CIB. The CIB can lose attributes that the attribute manager
- * considers written (seen with Pacemaker 2.1.5). When a partition heals, the controller of the
- * partitioned node deletes the attributes of all other nodes. When a controller exits, the others
- * delete those of its node. A refresh makes the manager write all its values again, which does not
- * affect values that the CIB still has.
- */
-static void on_refresh_timer(void *data)
-{
-    struct attributes *attributes = data;
-    bool is_responsible =
-        attributes->is_local_refresh || protocol_is_coordinator(&attributes->watch->protocol);
-
-    attributes->refreshes_left--;
-    if (is_responsible || attributes->refreshes_left % BACKUP_REFRESH_RATIO == 0)
-        refresh(attributes);
-    if (attributes->refreshes_left > 0)
-        loop_timer_start(attributes->refresh_timer, REFRESH_INTERVAL_MS);
-    else
-        attributes->is_local_refresh = false;
-}
-
-void attributes_start_refresh(struct attributes *attributes)
-{
-    attributes->refreshes_left = REFRESH_COUNT;
-    loop_timer_start(attributes->refresh_timer, REFRESH_INTERVAL_MS);
-}
-
-static void on_controller_reconnected(void *data)
-{
-    struct attributes *attributes = data;
-
-    log_info("reconnected to the Pacemaker controller");
-    attributes->is_local_refresh = true;
-    attributes_start_refresh(attributes);
+    attribute_repair_expect_loss(attributes->repair);
 }
 
 /* Returns true if the election has a winner, which Pacemaker has not promoted yet. */
@@ -223,8 +152,7 @@ struct attributes *attributes_open(struct watch *watch)
     attributes->status_name = xasprintf("%s-status", resource);
     attributes->warning_name = xasprintf("%s-warning", resource);
     attributes->status_timer = loop_timer_new(watch->loop, on_status_timer, attributes);
-    attributes->refresh_timer = loop_timer_new(watch->loop, on_refresh_timer, attributes);
     attributes->manager = helper_attributes_open(watch->loop, "score and status");
-    controller_open(watch->loop, on_controller_reconnected, attributes);
+    attributes->repair = attribute_repair_open(watch, attributes->manager);
     return attributes;
 }

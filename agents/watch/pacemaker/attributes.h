@@ -34,7 +34,7 @@ bool attributes_must_wait(const struct attributes *attributes, int64_t scheduled
 void attributes_set_warning(struct attributes *attributes, enum warning_source source,
                             const char *text);
 
-/* Rewrites all attributes for the next 10 s. Pacemaker may delete some after a node has joined. */
-void attributes_start_refresh(struct attributes *attributes);
+/* Starts to look for attributes that Pacemaker deletes after a node has joined or left. */
+void attributes_on_membership_change(struct attributes *attributes);
 
 #endif

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * attrd cannot list its attributes, so their names are collected from earlier reads of the CIB. No
+ * tool runs unless one of them has disappeared.
+ */
+#include "lib/pacemaker/attr_readback.h"
+
+#include "lib/pacemaker/private.h"
+#include <errno.h>
+#include <string.h>
+
+#define QUERY_MS 2000
+
+static void add_attribute(xmlNode *nvpair, void *data)
+{
+    struct attr_readback *readback = data;
+    char *name = (char *)xmlGetProp(nvpair, (const xmlChar *)"name");
+    char *value = (char *)xmlGetProp(nvpair, (const xmlChar *)"value");
+
+    /* Pacemaker 2.1 leaves the element of a deleted attribute behind, without a value. */
+    if (name && !str_is_empty(value)) {
+        strlist_add(&readback->values, xasprintf("%s=%s", name, value));
+        if (!strlist_contains(&readback->names, name))
+            strlist_add(&readback->names, xstrdup(name));
+    }
+    xmlFree(name);
+    xmlFree(value);
+}
+
+/* Returns 0 if attrd has a value, -ENODATA if it has none, or another error of run_tool(). */
+static int query_attrd(const char *node, const char *name)
+{
+    cleanup_free char *node_option = xasprintf("--node=%s", node);
+    cleanup_free char *name_option = xasprintf("--name=%s", name);
+    const char *const argv[] = {"attrd_updater", "--query", node_option, name_option, NULL};
+    cleanup_free char *output = NULL;
+    int rc = run_tool(argv, deadline_in(QUERY_MS), &output);
+
+    if (rc)
+        return rc;
+    return strstr(output, " value=\"") && !strstr(output, " value=\"\"") ? 0 : -ENODATA;
+}
+
+/* Looks for a lost attribute, and forgets the names of those that were deleted on purpose. */
+static void find_lost(struct attr_readback *readback)
+{
+    cleanup_strlist struct strlist names = readback->names;
+
+    readback->names = (struct strlist){0};
+    for (size_t i = 0; i < names.count; i++) {
+        const char *name = names.item[i];
+
+        if (!readback->lost && !strlist_lookup(&readback->values, name)) {
+            int rc = query_attrd(readback->node, name);
+
+            if (rc == -ENODATA)
+                continue;
+            if (!rc)
+                readback->lost = xstrdup(name);
+        }
+        strlist_add(&readback->names, xstrdup(name));
+    }
+}
+
+int attr_readback_update(struct attr_readback *readback)
+{
+    cleanup_free char *path = xasprintf("/cib/status/node_state[@uname='%s']", readback->node);
+    xmlNode *state = cib_connection_read(path, true);
+    bool is_offline;
+
+    strlist_clear(&readback->values);
+    free(steal_pointer(&readback->lost));
+    if (!state)
+        return -ENOTCONN;
+    /* Since Pacemaker 2.1.7, `crmd` is the time at which the controller came online, or 0. */
+    is_offline = !xml_find(state->doc, "//node_state[@crmd='online' or @crmd > 0]", NULL, NULL);
+    xml_find(state->doc, "//transient_attributes//nvpair", add_attribute, readback);
+    xmlFreeDoc(state->doc);
+    if (is_offline)
+        return -ENOTCONN;
+    find_lost(readback);
+    return 0;
+}
