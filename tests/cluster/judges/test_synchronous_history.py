@@ -15,20 +15,13 @@ from collections import Counter
 import pytest
 
 from apps.systems import CRASH_HISTORY, VirtualIp, deployed
-from cluster.helpers.faults import hang, is_being_fenced, partition
+from cluster.helpers.faults import crash, hang, is_being_fenced, partition
 from cluster.helpers.set_history import operations_by_set, recording, solve, switchover, with_lost_element
 from cluster.helpers.synchronous_kit import block_replication, gates, replace_gate, turn_on
 from waits import PATIENCE
 
 FAULTS, SEED = 60, 58
 FENCE_DELAY_S = 2  # A deposed primary keeps running for this long.
-
-
-def crash(cluster, primary):
-    """Shortly after a node has joined, Pacemaker may promote the same node again (see docs/dev/protocol.md)."""
-    cluster.kill_redis(primary)
-    cluster.wait(lambda: cluster.failures() or cluster.promoted() not in (None, primary), 60,
-                 "Pacemaker has noticed the crash")
 
 
 def lag_and_power_off(cluster, primary):
