@@ -52,6 +52,7 @@ def pytest_addoption(parser):
     parser.addoption("--next-package", type=Path, help="package of a simulated future release (default: build it)")
     parser.addoption("--events", type=int, default=3, help="number of events in tests with random faults (default: 3)")
     parser.addoption("--moves", type=int, default=3, help="number of consecutive moves by pcs (default: 3)")
+    parser.addoption("--join-crashes", type=int, default=2, help="number of crashes shortly after a node has joined (default: 2)")
     parser.addoption("--minutes", type=float, default=1, help="duration of the test on a busy machine (default: 1)")
     parser.addoption("--megabytes", type=int, default=100, help="size of the dataset to back up and restore (default: 100)")
     parser.addoption("--server", type=Path, action="append", default=[],
