@@ -286,6 +286,24 @@ static void other_replica_does_not_delay_the_target(void **unused)
     assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
 }
 
+static void bystander_delays_a_move_without_a_target_only_briefly(void **unused)
+{
+    hand_over_with_pings_in_flight(100);
+    report_offset(3, peer[2].offset);
+    run_until(1400);
+    assert_false(was_seen(PROTOCOL_EFFECT_SEAL));
+    run_until(1510);
+    assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
+}
+
+static void replica_does_not_wait_for_the_stream_of_a_crashed_server(void **unused)
+{
+    hand_over_with_pings_in_flight(100);
+    peer[2].server = MEMBER_SERVER_GONE;
+    inject_state(1010, 2, &peer[2]);
+    assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
+}
+
 static void switchover_waits_for_a_script(void **unused)
 {
     struct protocol_event event = {
@@ -496,6 +514,8 @@ int main(void)
         cmocka_unit_test(lagging_replica_does_not_delay_the_election),
         cmocka_unit_test(disconnected_replica_does_not_delay_the_election),
         cmocka_unit_test(other_replica_does_not_delay_the_target),
+        cmocka_unit_test(bystander_delays_a_move_without_a_target_only_briefly),
+        cmocka_unit_test(replica_does_not_wait_for_the_stream_of_a_crashed_server),
         cmocka_unit_test(switchover_waits_for_a_script),
         cmocka_unit_test(non_urgent_changes_are_batched),
         cmocka_unit_test(clients_of_old_primary_wait_for_new_one),

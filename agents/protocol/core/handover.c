@@ -30,6 +30,8 @@
 #define CANCEL_MS 1000
 /* A replica waits this long for the end of the stream, in which TCP can retransmit three times. */
 #define END_OF_STREAM_MS 3000
+/* If another replica can take over, it waits only this long to be chosen by Pacemaker. */
+#define BYSTANDER_MS 500
 
 #define STEP_DOWN_MS      8000 /* Time limit for a handover that Pacemaker did not request */
 #define DETACH_RESERVE_MS 500  /* Time before the deadline that is reserved for detaching */
@@ -411,12 +413,23 @@ static bool lacks_only_end_of_stream(const struct protocol *p, const struct prot
     return p->own.offset >= p->handover.last_write_offset && p->own.offset < old->last.offset;
 }
 
-/* Returns true if the operator or Pacemaker has chosen `m`, and it has all that `old` sent. */
-static bool is_ready_target(const struct protocol_member *m, const struct protocol_member *old)
+/* Returns true if the operator or Pacemaker has chosen this server. */
+static bool is_target(const struct redis_state_message *state)
 {
-    bool is_target = m->last.switchover_target || m->last.promote_requested;
+    return state->switchover_target || state->promote_requested;
+}
 
-    return is_target && m->last.epoch == old->last.epoch && m->last.offset >= old->last.offset;
+/* Returns true if `m` has all that `old` sent, and can take over in place of the local replica. */
+static bool is_ready_successor(struct protocol *p, const struct protocol_member *m,
+                               const struct protocol_member *old)
+{
+    if (m == old || m->last.epoch != old->last.epoch || m->last.offset < old->last.offset)
+        return false;
+    if (is_target(&m->last))
+        return true;
+    if (is_target(&p->member[p->self].last) || !m->last.eligible || !m->last.priority)
+        return false;
+    return has_elapsed(p, p->election.since_ms, BYSTANDER_MS);
 }
 
 /*
@@ -430,9 +443,11 @@ static bool awaits_end_of_stream(struct protocol *p)
 
     if (!old || !old->last.yields || !lacks_only_end_of_stream(p, old))
         return false;
+    if (!old->in_ring || old->last.server == MEMBER_SERVER_GONE)
+        return false;
     if (!p->election.in_progress || has_elapsed(p, p->election.since_ms, END_OF_STREAM_MS))
         return false;
-    if (find_member(p, m, is_ready_target(m, old)))
+    if (find_member(p, m, is_ready_successor(p, m, old)))
         return false;
     protocol_keep_polling(p, POLL_MS);
     return true;
