@@ -55,8 +55,7 @@ static void apply_readback(struct attribute_repair *repair)
     repair->has_loss = lost != NULL;
     if (lost)
         refresh(repair);
-    if (!deadline_passed(repair->at_risk))
-        attr_manager_correct(repair->manager, &repair->readback.values);
+    attr_manager_correct(repair->manager, &repair->readback.values);
 }
 
 static int read_run(void *data)

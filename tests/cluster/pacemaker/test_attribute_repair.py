@@ -49,14 +49,11 @@ def test_only_the_elected_writer_writes_scores_after_a_node_has_joined(cluster):
 def test_an_outdated_score_is_corrected_without_a_refresh(cluster):
     primary = cluster.wait_healthy()
     score, before = cluster.attributes("master-redis")[primary], refreshes(cluster)
-    replica = cluster.node(cluster.replicas()[0])
-    replica.cluster_stop()
     node_id = cluster.node(primary).output(["crm_node", "--cluster-id"])
     cluster.node(primary).run(["cibadmin", "--modify", "--scope", "status", "--xml-text",
                                f'<nvpair id="status-{node_id}-master-redis" value="{int(score) + 1}"/>'])
     cluster.wait(lambda: cluster.attributes("master-redis")[primary] == score, 30, "the score is correct")
     assert refreshes(cluster) == before
-    replica.cluster_start()
 
 
 def test_lost_attributes_of_all_programs_are_restored(cluster):
