@@ -16,7 +16,6 @@
 
 #include "common/redis/state_files.h"
 #include "lib/pacemaker/cib.h"
-#include <errno.h>
 
 #define QUERY_MS 2000
 
@@ -37,17 +36,17 @@ void redis_past_failure_on_promote(const struct redis_server *server)
 char *redis_past_failure_reason(const struct redis_server *server)
 {
     const struct ocf_context *context = server->context;
-    cleanup_free char *operation = NULL;
+    cleanup_free char *cause = NULL;
     int rc;
 
     if (!redis_flag_is_set(server, REDIS_FLAG_CHECK_HISTORY))
         return NULL;
     rc = cib_last_failure(context->node, context->instance,
-                          deadline_min(context->deadline, deadline_in(QUERY_MS)), &operation);
+                          deadline_min(context->deadline, deadline_in(QUERY_MS)), &cause);
     /* The flag stays until the CIB has changed, because a canceled monitor's result is dropped. */
-    if (operation)
-        return xasprintf("the server has recovered from an earlier failure of %s", operation);
-    if (rc != -ETIMEDOUT)
+    if (cause)
+        return xasprintf("recovered from: %s", cause);
+    if (!rc)
         redis_flag_set(server, REDIS_FLAG_CHECK_HISTORY, false);
     return NULL;
 }

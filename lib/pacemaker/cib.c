@@ -87,6 +87,20 @@ static char *tag_value(const char *tag, const char *name)
     return found ? strndup(found + strlen(prefix), strcspn(found + strlen(prefix), "\"")) : NULL;
 }
 
+void xml_decode_entities(char *text)
+{
+    static const char *const entities[][2] = {
+        {"&lt;", "<"}, {"&gt;", ">"}, {"&quot;", "\""}, {"&apos;", "'"}, {"&amp;", "&"}};
+
+    for (size_t i = 0; i < ARRAY_SIZE(entities); i++)
+        for (char *cursor = text; (cursor = strstr(cursor, entities[i][0])); cursor++) {
+            const char *rest = cursor + strlen(entities[i][0]);
+
+            *cursor = *entities[i][1];
+            memmove(cursor + 1, rest, strlen(rest) + 1);
+        }
+}
+
 int cib_values(const char *xpath, const char *element, const char *attribute,
                struct deadline deadline, struct strlist *values)
 {
@@ -105,19 +119,28 @@ int cib_values(const char *xpath, const char *element, const char *attribute,
 
 /* ---- The operation history ---- */
 
-int cib_last_failure(const char *node, const char *resource, struct deadline deadline,
-                     char **operation)
+int cib_last_failure(const char *node, const char *resource, struct deadline deadline, char **cause)
 {
     cleanup_free char *path =
         xasprintf("//node_state[@uname='%s']//lrm_rsc_op[@id='%s_last_failure_0']"
                   "[@rc-code!=190 and @rc-code!=191]"
                   "[@interval!=0 or (@rc-code!=0 and @rc-code!=8)]",
                   node, resource);
-    cleanup_strlist struct strlist keys = {0};
-    int rc = cib_values(path, "lrm_rsc_op", "operation_key", deadline, &keys);
+    cleanup_free char *xml = NULL, *reason = NULL;
+    int rc = query(path, deadline, &xml);
+    const char *tag = rc ? NULL : strstr(xml, "<lrm_rsc_op ");
 
-    *operation = keys.count ? steal_pointer(&keys.item[0]) : NULL;
-    return rc;
+    *cause = NULL;
+    if (!tag)
+        return rc;
+    reason = tag_value(tag, "exit-reason");
+    if (str_is_empty(reason)) {
+        *cause = tag_value(tag, "operation_key");
+        return 0;
+    }
+    xml_decode_entities(reason);
+    *cause = steal_pointer(&reason);
+    return 0;
 }
 
 /* ---- Fencing ---- */

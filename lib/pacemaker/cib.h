@@ -95,12 +95,13 @@ int cib_resources_of(const char *agent, struct deadline deadline, struct strlist
 int cib_primary_of(const char *resource, struct deadline deadline, char **node);
 
 /*
- * Finds the failure that the history of a resource on a node has on record. *operation is its key,
- * such as redis_monitor_3000, or NULL; the caller frees it. A degraded result does not count, nor
- * does a probe that has found the resource running.
+ * Finds the failure that the history of a resource on a node has on record. *cause is its exit
+ * reason, or else its key, such as redis_monitor_3000. It is NULL if there is no failure; the
+ * caller frees it. A degraded result does not count, nor does a probe that has found the resource
+ * running.
  */
 int cib_last_failure(const char *node, const char *resource, struct deadline deadline,
-                     char **operation);
+                     char **cause);
 
 /*
  * Returns a number that changes with every configuration change, and at least every ten minutes.

@@ -63,21 +63,6 @@ void cluster_status_free(struct cluster_status **cluster)
     xmlFreeDoc((xmlDoc *)*cluster);
 }
 
-/* Decodes the five predefined XML entities in place, because crm_mon escapes exit reasons twice. */
-static void decode_entities(char *text)
-{
-    static const char *const entities[][2] = {
-        {"&lt;", "<"}, {"&gt;", ">"}, {"&quot;", "\""}, {"&apos;", "'"}, {"&amp;", "&"}};
-
-    for (size_t i = 0; i < ARRAY_SIZE(entities); i++)
-        for (char *cursor = text; (cursor = strstr(cursor, entities[i][0])); cursor++) {
-            const char *rest = cursor + strlen(entities[i][0]);
-
-            *cursor = *entities[i][1];
-            memmove(cursor + 1, rest, strlen(rest) + 1);
-        }
-}
-
 int xml_find(xmlDoc *document, const char *path, void (*visit)(xmlNode *node, void *data),
              void *data)
 {
@@ -97,7 +82,7 @@ static void add_text(xmlNode *node, void *data)
     xmlChar *text = xmlNodeGetContent(node);
     char *copy = xstrdup(text ? (const char *)text : "");
 
-    decode_entities(copy);
+    xml_decode_entities(copy); /* crm_mon escapes exit reasons twice. */
     strlist_add(data, copy);
     xmlFree(text);
 }

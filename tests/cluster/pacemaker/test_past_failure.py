@@ -65,3 +65,4 @@ def test_a_canceled_monitor_does_not_bring_the_failure_back(cluster, recovered):
 
     assert cluster.run_id(name) == run_id
     assert node.output(["crm_failcount", "--query", "--quiet", "--resource", "redis", "--node", name]) == "1"
+    assert cluster.exit_reason(name, "monitor").startswith("recovered from: the server")
