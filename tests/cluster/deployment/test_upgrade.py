@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from cluster.helpers.labs import new_lab
+from cluster.helpers.setup_cluster import TOKEN
 from demo.play import deploy
 from demo.screen import Screen
 from documents import commands
@@ -29,9 +30,9 @@ def next_debian():
 
 @pytest.fixture
 def old_cluster(pytestconfig):
-    lab = new_lab(pytestconfig, "upgrade")
+    lab = new_lab(pytestconfig, "upgrade", token=TOKEN)
     try:
-        yield deploy(Screen(), lab)
+        yield deploy(Screen(), lab, "standard")
     finally:
         lab.down()
 

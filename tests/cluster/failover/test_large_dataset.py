@@ -15,7 +15,7 @@ pytestmark = pytest.mark.profiles("standard")
 
 LARGE_KEYS, LARGE_SIZE = 120, 10_000_000  # On a busy machine, writing a larger value would count as a hang.
 SMALL_KEYS, BATCH_SIZE = 2_000_000, 1000
-DEFAULT_BACKLOG = str(64 << 20)  # This is the example's repl-backlog-size.
+DEFAULT_BACKLOG = str(64 << 20)  # This is the repl-backlog-size that `setup` writes.
 
 
 def count_fencings(cluster):

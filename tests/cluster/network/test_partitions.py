@@ -13,10 +13,12 @@ import pytest
 
 from cluster.helpers.example import WATCH_LOG
 from cluster.helpers.faults import heal_partition
+from cluster.helpers.setup_cluster import TOKEN
 
 pytestmark = pytest.mark.profiles("standard")
 
-SCRIPT = "local t = redis.call('TIME')[1] while redis.call('TIME')[1] - t < 8 do end"
+NEW_RING_S = 2.2 * TOKEN  # Corosync waits for the token, and then for consensus.
+SCRIPT = f"local t = redis.call('TIME')[1] while redis.call('TIME')[1] - t < {NEW_RING_S + 6:.0f} do end"
 
 
 def test_a_partitioned_primary_is_fenced(cluster, observed):
@@ -33,7 +35,7 @@ def test_a_partition_that_heals_around_the_promotion(unfenced, observed, random_
     """Pacemaker 2.1 may stall for a minute after such a merge, because its controller waits for CIB replies that were
     lost in the partition."""
     unfenced.node(unfenced.wait_healthy()).cut()
-    heal_at = time.monotonic() + random_delay(3.0, 6.0)
+    heal_at = time.monotonic() + NEW_RING_S + random_delay(0.8, 3.8)
     unfenced.wait(lambda: time.monotonic() >= heal_at, 10, "the partition has lasted long enough", every=0.01)
     unfenced.lab.heal()
     observed.wait_writes_after(time.monotonic(), 240)
@@ -76,9 +78,9 @@ def test_an_external_replica_does_not_keep_a_partitioned_primary_writable(unfenc
         assert observer.finish().two_at_once == []
 
 
-def test_corosync_on_the_primarys_node_stalls_for_six_seconds(unfenced, observed):
+def test_corosync_on_the_primarys_node_stalls_beyond_the_new_ring(unfenced, observed):
     old = unfenced.wait_healthy()
     [corosync] = unfenced.processes(old, "corosync")
-    unfenced.node(old).run(["sh", "-c", 'kill -STOP "$1"; sleep 6; kill -CONT "$1"', "sh", str(corosync)],
-                           timeout=30)
+    unfenced.node(old).run(["sh", "-c", 'kill -STOP "$1"; sleep "$2"; kill -CONT "$1"', "sh", str(corosync),
+                            f"{NEW_RING_S + 4:.1f}"], timeout=30)
     unfenced.lab.wait_online()

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Routine operations on the three-node example, and what crm_mon shows about them.
+"""Routine operations, and what crm_mon shows about them.
 
      client: writers and pollers, in the tests that must not lose writes
         |
      virtual IP -> HAProxy -> primary
         |                 |                 |
-        n1 Redis 100      n2 Redis 150      n3 Redis 200     (replica-priority)
+        n1 Redis          n2 Redis          n3 Redis
         +-- corosync, Pacemaker, Sentinel, HAProxy on each --+-- fence_lab
 """
 

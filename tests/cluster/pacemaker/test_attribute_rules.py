@@ -14,8 +14,6 @@ import pytest
 from cluster.helpers.example import REDIS, SENTINEL
 from documents import TOP, commands, inline_command
 
-pytestmark = pytest.mark.profiles("standard")
-
 DIRECTORY = TOP / "crm-examples" / "rules"
 GUIDE = "crm-examples/rules/README.md"
 FILES = ("rules.pcs.sh", "rules.crm")
@@ -35,6 +33,13 @@ def deploy(cluster, tool, address):
              "crmsh": [inline_command(GUIDE, "crm configure load update rules.crm")]}
     for command in steps[tool]:
         first.run(f"cd {COPY} && {command}", timeout=TIMEOUT_S)
+
+
+@pytest.fixture(scope="module")
+def cluster(bare_cluster):
+    """The three-node example. Unlike in a profile, Redis listens on all addresses, as the read-only virtual IP needs."""
+    bare_cluster.example.deploy("pcs")
+    return bare_cluster
 
 
 @pytest.fixture(params=["pcs", "crmsh"])

@@ -14,6 +14,7 @@ import pytest
 from cluster.helpers.endpoint_probes import DROP_ADDRESS, wait_all_probes_succeeded, wait_status_contains
 from cluster.helpers.example import REDIS, WRITES
 from cluster.helpers.harness import HAPROXY_CFG
+from cluster.helpers.setup_cluster import CONF
 
 pytestmark = pytest.mark.profiles("standard")
 
@@ -42,21 +43,15 @@ def create_endpoint(cluster):
 
 
 @pytest.fixture
-def bind_node_address_only(cluster):
-    """Makes each server listen only on the loopback address and on the address of its node."""
-    for node in cluster.lab.nodes:
-        bind = f"127.0.0.1 {node.address}"
-        text, count = re.subn("^bind .*$", f"bind {bind}", cluster.example.redis_conf(node.name), flags=re.M)
-        assert count == 1
-        node.write("/etc/redis/redis.conf", text, 0o640, "root:redis")
-        cluster.redis(node.name, "CONFIG", "SET", "bind", bind)
+def restore_bind(cluster):
+    """Removes the addresses that redis-watch adds to the running servers during the test."""
+    before = {name: cluster.redis(name, "CONFIG", "GET", "bind").splitlines()[1] for name in cluster.names}
     yield
-    for node in cluster.lab.nodes:
-        cluster.example.install(node)
-        cluster.redis(node.name, "CONFIG", "SET", "bind", "* -::*")
+    for name, addresses in before.items():
+        cluster.redis(name, "CONFIG", "SET", "bind", addresses)
 
 
-def test_redis_binds_a_colocated_virtual_ip(cluster, bind_node_address_only, create_endpoint, report_figure):
+def test_redis_binds_a_colocated_virtual_ip(cluster, restore_bind, create_endpoint, report_figure):
     address = cluster.example.vip.removesuffix("100") + "120"
 
     def accepts_write():
@@ -184,6 +179,7 @@ def set_redis_link(cluster):
             ip(bridge_node, "link", "set", node.name, "master", "eth1", "up")
         ip(node, "address", "add", f"{address_of(node.name)}/24", "dev", "eth1")
         ip(node, "link", "set", "eth1", "up")
+        node.run(["sed", "-i", f"s/^bind .*/& -{address_of(node.name)}/", CONF])
         cluster.node("n1").run(["crm_attribute", "--node", node.name, "--name", "redis-address",
                                 "--update", address_of(node.name)])
     cluster.host_of = address_of
@@ -194,6 +190,7 @@ def set_redis_link(cluster):
     for node in cluster.lab.nodes:
         cluster.node("n1").run(["crm_attribute", "--node", node.name, "--name", "redis-address", "--delete"])
         ip(node, "link", "delete", "eth1")
+        cluster.example.install(node)
     cluster.pcs("resource", "restart", "redis-clone")
     cluster.wait_healthy()
 

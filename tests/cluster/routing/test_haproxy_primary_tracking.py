@@ -37,6 +37,7 @@ defaults
     tcp-check expect string role:master
 listen writes
     bind :{writes}
+    bind {vip}:6379 transparent
 {servers}
 listen reads
     bind :{reads}
@@ -57,7 +58,8 @@ def slow_checks(cluster):
     hosts = {name: cluster.node(name).address for name in NODES} | {"n3": "n3"}
     servers = "\n".join(f"    server {name} {host}:{REDIS} check inter 1h" for name, host in hosts.items())
     primary = cluster.wait_healthy()
-    with cluster.haproxy_config(SLOW_CHECKS.format(writes=WRITES, reads=READS, servers=servers), "slow-checks"):
+    config = SLOW_CHECKS.format(vip=cluster.address, writes=WRITES, reads=READS, servers=servers)
+    with cluster.haproxy_config(config, "slow-checks"):
         wait_usable(cluster, "writes", {primary})
         wait_usable(cluster, "reads", {*NODES} - {primary})
         yield
@@ -94,6 +96,7 @@ defaults
     timeout server 1h
 listen writes
     bind :{writes}
+    bind {vip}:6379 transparent
 {servers}
 backend primary-in-sight
 {servers}
@@ -109,7 +112,7 @@ def test_health_check_that_accepts_replicas_is_reported(cluster):
     def new_target():
         usable = cluster.usable_servers("n1", "writes")
         return usable if len(usable) == 1 and old not in usable else None
-    with cluster.haproxy_config(TCP_CHECKS.format(writes=WRITES, servers=servers), "tcp-checks"):
+    with cluster.haproxy_config(TCP_CHECKS.format(vip=cluster.address, writes=WRITES, servers=servers), "tcp-checks"):
         cluster.wait(lambda: node.run("redis-ha check", check=False).stdout.count(remedy) == 3, 60,
                      "the check of each node prints the remedy")
         wait_status_contains(cluster, "n1", f"DEGRADED {old} accepts writes, but HAProxy may send them to a replica.",

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The primary is healthy, but clients cannot reach it. `redis-ha` names the cause and prints a remedy that works.
 
-The tests use the three-node example, in which the virtual IP leads to HAProxy.
+The tests use the profile `standard`, in which an IPaddr2 address leads to HAProxy.
 """
 
 import re
@@ -64,7 +64,7 @@ def test_health_check_sends_the_wrong_password(cluster):
 
 
 def test_haproxy_has_the_wrong_redis_port(cluster):
-    with cluster.haproxy_config(edited_haproxy_config(cluster, ":6379 ", ":6399 "), "wrong-port"):
+    with cluster.haproxy_config(edited_haproxy_config(cluster, ":6379 check", ":6399 check"), "wrong-port"):
         wait_for_status(cluster, "n1", OUTAGE, "Finding haproxy-no-server", f"{HAPROXY_CFG} lists the primary")
 
 

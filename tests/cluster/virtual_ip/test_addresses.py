@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Deploys crm-examples/addresses, one virtual IP per node, on top of the three-node example.
+"""Deploys crm-examples/addresses, one virtual IP per node, on top of the profile `standard`.
 
      .111        .112        .113      Each stays on its home node while HAProxy there has a usable server.
       |           |           |
@@ -88,7 +88,7 @@ def repair_haproxy(cluster, name):
 
 @pytest.mark.parametrize("with_addresses", ["pcs"], indirect=True)
 def test_all_addresses_survive_the_loss_of_two_haproxies(with_addresses, observed):
-    """The observer writes to the virtual IP of the three-node example, which has to move as well."""
+    """The observer writes to the profile's own virtual IP, which has to move as well."""
     cluster = with_addresses
     *broken, survivor = random.sample(list(HOME_NODES.values()), 3)
     print(f"HAProxy survives only on {survivor}")
