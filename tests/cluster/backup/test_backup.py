@@ -13,8 +13,6 @@ from cluster.helpers.operator_session import normalized_tokens
 from cluster.helpers.setup_cluster import output_of
 from documents import commands, sample_output
 
-pytestmark = pytest.mark.profiles("standard")
-
 GUIDE, BACKUP = "docs/how-to/backup.md", "Create a backup"
 BACKUPS = "/var/backups/redis"
 CONF = "/etc/redis/redis.conf"

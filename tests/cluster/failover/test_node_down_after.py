@@ -10,16 +10,16 @@ import pytest
 from cluster.helpers.findings import report
 from cluster.helpers.heartbeats import (frozen, keep_writing, others, partitioned, port_closed, powered_off, promotions,
                                         stays_primary, wait_ready)
-from cluster.helpers.setup_cluster import cluster_from_setup
 
 NODE_DOWN_AFTER = 1.0  # Seconds, as `setup` writes it
 SHORT_PAUSE = NODE_DOWN_AFTER - 0.3
 
 
-@pytest.fixture(scope="module")
-def fast(pytestconfig):
-    with cluster_from_setup(pytestconfig, "down", "With VRRP", token=3) as cluster:
-        yield cluster
+@pytest.fixture
+def fast(cluster):
+    """The shared cluster. Its fence device has no delay afterwards."""
+    yield cluster
+    cluster.lab.set_fencing()
 
 
 @pytest.mark.parametrize("signal", ["KILL", "STOP"])

@@ -5,12 +5,8 @@ change, no confirmed write is lost, and resource usage does not grow after the f
 
 import time
 
-import pytest
-
 from cluster.helpers.example import WRITES
 from cluster.helpers.passive_clients import PassiveClients
-
-pytestmark = pytest.mark.profiles("standard")
 
 WARM_UP = 10  # After this many changes, every file and buffer has been created.
 DISCONNECT_WITHIN_S = 2.0

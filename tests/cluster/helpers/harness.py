@@ -27,6 +27,7 @@ HAPROXY_CFG = "/etc/haproxy/haproxy.cfg"
 STATS_SOCKET = "/run/haproxy/admin.sock"
 RELOAD = "pcs resource update haproxy reload_token=2"
 RELOADED = "/run/redis-ha/haproxy/haproxy/token"  # Token of the last successful reload
+CRASH_HISTORY = "/run/redis-ha/redis/redis/crashes"
 HEALTHY_WITHIN = 180.0
 DEEP_MONITORS = ("haproxy_monitor_19000", "sentinel_monitor_23000")  # As configured in the example
 DEGRADED = ("190", "191")  # Exit codes, because crm_mon's text differs between Pacemaker versions
@@ -478,6 +479,16 @@ class Cluster:
         """Records the current configuration as the one that tests must leave behind, and the failures so far."""
         self.baseline, self.initial_failures = self.configuration(), self.failures(deep_monitors=True)
 
+    def discard_after_test(self):
+        """Has the next test deploy a new cluster. This is for changes that matches_baseline() cannot see."""
+        self.baseline = None
+
+    def forget_faults(self):
+        """Deletes the records of crashes and fencing, which the next test would take for its own."""
+        for node in self.lab.nodes:
+            node.run(["rm", "-f", CRASH_HISTORY])
+        self.lab.nodes[0].run(["stonith_admin", "--history", "*", "--cleanup"])
+
     def matches_baseline(self):
         """Returns true if the configuration is unchanged, and no fault, standby or maintenance is
         active.
@@ -494,6 +505,7 @@ class Cluster:
         try:
             if not self.matches_baseline():
                 return False
+            self.forget_faults()
             if self.failures():
                 self.cleanup()
             return bool(self.wait_healthy())

@@ -21,8 +21,6 @@ import pytest
 from cluster.helpers.clients import PROGRAMS, SentinelClient
 from cluster.helpers.example import REDIS
 
-pytestmark = pytest.mark.profiles("standard")
-
 MOVES, SEED = 50, 18
 RECONNECT_TIMEOUT_S = 60
 PACKAGES = {"redis-py": "python3-redis", "perl-redis": "libredis-perl", "go-redis": "golang-gopkg-redis.v5-dev"}

@@ -13,8 +13,6 @@ import pytest
 from cluster.helpers.example import WRITES
 from valkey import SERVER
 
-pytestmark = pytest.mark.profiles("standard")
-
 SUITE_TIMEOUT_S = 1500
 TAGS = "-slow -needs:debug -needs:repl -needs:pfdebug -needs:latency"
 # These tests need exclusive use of a server, without replicas, health checks or a proxy.

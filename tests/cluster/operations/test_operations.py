@@ -11,12 +11,8 @@
 
 import time
 
-import pytest
-
 from cluster.helpers.example import WATCH_LOG
 from cluster.helpers.passwords import NEW_PASSWORD, NODES, add_new_password, run_guide_step
-
-pytestmark = pytest.mark.profiles("standard")
 
 
 def test_data_survives_disable_and_enable(cluster):
@@ -97,6 +93,7 @@ def test_switchover_does_not_wait_for_a_stalled_pacemaker(cluster):
 
 
 def test_password_rotation_loses_no_write_and_survives_restarts(cluster, observed):
+    cluster.discard_after_test()
     primary = cluster.wait_healthy()
     before = cluster.server_processes()
     add_new_password(cluster)

@@ -11,8 +11,6 @@ import pytest
 from cluster.helpers.operator_session import matches_sample
 from documents import commands, sample_output
 
-pytestmark = pytest.mark.profiles("standard")
-
 GUIDE, HEADING = "docs/how-to/rolling-restart.md", "Restart all servers"
 CONF = "/etc/redis/redis.conf"
 PROGRESS_FILE = "/var/lib/redis-ha/redis/redis/restart"

@@ -12,8 +12,6 @@ import pytest
 
 from cluster.helpers.status_screen import wait_for_screen
 
-pytestmark = pytest.mark.profiles("standard")
-
 MANUAL_START = ["setpriv", "--reuid=redis", "--regid=redis", "--init-groups", "redis-server", "/etc/redis/redis.conf",
                 "--replicaof", "no", "one", "--daemonize", "yes"]
 

@@ -7,8 +7,6 @@ import pytest
 
 from cluster.helpers.role_change_clients import Clients, idle, late_reader, producer, reader_during_pause
 
-pytestmark = pytest.mark.profiles("standard")
-
 NODES = ("n1", "n2", "n3")
 XREAD = ("XREAD", "BLOCK", 0, "STREAMS", "role-change:stream", "$")
 MEGABYTE = 1 << 20

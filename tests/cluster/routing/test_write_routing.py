@@ -12,7 +12,8 @@ import pytest
 from cluster.helpers.example import REDIS
 from cluster.helpers.harness import HAPROXY_CFG, STATS_SOCKET
 from cluster.helpers.routing_kit import reload_and_restart_haproxy, rogue_server, standby, writing
-from cluster.helpers.setup_cluster import cluster_from_setup
+
+pytestmark = pytest.mark.profiles("standard")
 
 # This configuration has a separate frontend, other names, slow checks, and no rule that delays new connections.
 OWN_CONFIG = """global
@@ -40,18 +41,12 @@ backend primary-in-sight
 """
 
 
-@pytest.fixture(scope="module")
-def shared_cluster(pytestconfig):
-    with cluster_from_setup(pytestconfig, "routing") as deployed:
-        deployed.pcs("resource", "update", "haproxy", "drain_timeout=1")
-        yield deployed
-
-
 @pytest.fixture
-def routed(shared_cluster):
-    shared_cluster.wait_healthy()
-    shared_cluster.cleanup()
-    return shared_cluster
+def routed(cluster):
+    """The shared cluster, without the test's reload_token afterwards."""
+    yield cluster
+    cluster.pcs("resource", "update", "haproxy", "reload_token=")
+    cluster.settle()
 
 
 def is_checked(cluster, name, server):

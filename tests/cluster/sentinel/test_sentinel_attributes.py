@@ -8,8 +8,6 @@ import pytest
 
 from cluster.helpers.sentinels import sentinel_killed, sentinel_stopped, wait_attributes_match_sentinels
 
-pytestmark = pytest.mark.profiles("standard")
-
 NODES = ("n1", "n2", "n3")
 
 

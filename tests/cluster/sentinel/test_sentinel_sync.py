@@ -1,14 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """`redis-ha check` reports a Sentinel that is out of sync, and its remedy works."""
 
-import pytest
-
 from cluster.helpers.example import REDIS, SENTINEL
 from cluster.helpers.findings import wait_finding
 from cluster.helpers.sentinels import (FINDING, NODES, apply_remedy, as_agent, identity,
                                        verify_ignored_hellos_are_reported, wait_in_sync)
-
-pytestmark = pytest.mark.profiles("standard")
 
 
 def test_a_sentinel_that_would_ignore_the_next_promotion(cluster):

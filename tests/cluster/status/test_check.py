@@ -13,8 +13,6 @@ import pytest
 from cluster.helpers.labs import new_lab
 from documents import commands
 
-pytestmark = pytest.mark.profiles("standard")
-
 CONF = "/etc/redis/redis.conf"
 REDIS_CONF = "bind * -::*\ndir /var/lib/redis\nrequirepass secret\nmasterauth secret\n"
 AUTH = "/etc/redis-ha/auth"

@@ -13,6 +13,8 @@ from cluster.helpers.setup_cluster import cluster_from_setup
 from cluster.helpers.synchronous_kit import crash_with_lagging_replicas, gates, turn_on
 from cluster.helpers.tls import RENEW, TLS_DIR, convert_to_tls, workers
 
+pytestmark = pytest.mark.profiles("durable")
+
 # The script connects, and waits for the end of its standard input. It then writes on that connection, and on a new one
 # every second. It prints the outcome and the duration of each attempt.
 ATTEMPTS = """
@@ -44,11 +46,10 @@ print(json.dumps([each.result() for each in attempts]))
 
 
 @pytest.fixture
-def synchronous(pytestconfig):
-    with cluster_from_setup(pytestconfig, "gateclients", "With fast failover") as cluster:
-        turn_on(cluster)
-        cluster.wait(lambda: all(gates(cluster).values()), 60, "all gates run")
-        yield cluster
+def synchronous(cluster):
+    cluster.wait_attributes("haproxy-synchronous", dict.fromkeys(cluster.names, "redis"), 90)
+    cluster.wait(lambda: all(gates(cluster).values()), 60, "all gates run")
+    return cluster
 
 
 def attempts_without_replicas(cluster, signal):
@@ -78,6 +79,7 @@ def test_clients_are_refused_without_replicas(synchronous, report_figure):
 
 
 def test_the_gates_use_a_changed_password(synchronous):
+    synchronous.discard_after_test()
     before = gates(synchronous)
     add_new_password(synchronous)
     synchronous.example.password = NEW_PASSWORD
@@ -100,8 +102,16 @@ def renew_certificates(cluster):
     cluster.wait(lambda: all(pids - before[name] for name, pids in workers(cluster).items()), 90, "HAProxy has reloaded")
 
 
-def test_tls_clients_lose_no_write_in_a_renewal_a_switchover_and_a_failover(synchronous):
-    cluster = convert_to_tls(synchronous)
+@pytest.fixture
+def encrypted(pytestconfig):
+    with cluster_from_setup(pytestconfig, "gateclients", "With fast failover") as plain:
+        turn_on(plain)
+        plain.wait(lambda: all(gates(plain).values()), 60, "all gates run")
+        yield convert_to_tls(plain)
+
+
+def test_tls_clients_lose_no_write_in_a_renewal_a_switchover_and_a_failover(encrypted):
+    cluster = encrypted
     with cluster.observer() as observer:
         observer.wait_writes_after(0, 30)
         renew_certificates(cluster)

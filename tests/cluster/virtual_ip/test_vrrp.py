@@ -9,7 +9,7 @@ import pytest
 from cluster.helpers.faults import node_lost
 from cluster.helpers.findings import wait_finding
 from cluster.helpers.heartbeats import others
-from cluster.helpers.setup_cluster import cluster_from_setup, output_of
+from cluster.helpers.setup_cluster import output_of
 from cluster.helpers.setup_steps import DOCUMENTED_VIP
 from cluster.helpers.vrrp import RUN_DIR, address_stays, idle_subscriber, log_count, wait_moved
 from documents import commands
@@ -17,22 +17,14 @@ from documents import commands
 GUIDE, HEADING = "docs/how-to/virtual-ip.md", "With VRRP"
 (SETUP,) = commands("docs/how-to/setup.md", HEADING)
 PARENT, CHILD, HELPER = "keepalived.pid", "keepalived.vrrp.pid", "watch.process"
-TOKEN = 5  # In seconds. The ring stalls for long enough to observe what works without it.
 VRRP = "meta l4proto 112"
 
 
-@pytest.fixture(scope="module")
-def _vrrp(pytestconfig):
-    with cluster_from_setup(pytestconfig, "vrrp", HEADING, token=TOKEN) as cluster:
-        yield cluster
-
-
 @pytest.fixture
-def vrrp(_vrrp):
-    """The documented cluster, with one holder and two backups."""
-    _vrrp.wait_healthy()
-    _vrrp.settle()
-    return _vrrp
+def vrrp(cluster):
+    """The shared cluster, idle, with one holder and two backups."""
+    cluster.settle()
+    return cluster
 
 
 def pid_in(cluster, name, file):
@@ -206,6 +198,7 @@ def test_lost_holder_with_closed_heartbeat_port(vrrp):
 
 
 def test_change_to_ipaddr2_and_back(vrrp):
+    vrrp.discard_after_test()
     for heading, uses_vrrp in (("Change from VRRP to IPaddr2", False), ("Change from IPaddr2 to VRRP", True)):
         delete, setup, load = commands(GUIDE, heading)
         if uses_vrrp:
@@ -216,18 +209,15 @@ def test_change_to_ipaddr2_and_back(vrrp):
         assert vrrp.uses_vrrp() == uses_vrrp and len(vrrp.vip_holders()) == 1
 
 
-@pytest.mark.release
 def test_lost_holder_is_replaced_and_its_idle_clients_are_reset(vrrp, report_figure):
-    """This comes last, because it does not wait for the node to return."""
     old = vrrp.replicas()[0]
     vrrp.move_vip_to(old)
-    vrrp.lab.set_fencing(fails=True)
     with idle_subscriber(vrrp) as wait_reset:
         start = time.monotonic()
-        vrrp.node(old).power_off()
-        wait_reset()
-        report_figure(f"an idle client was reset {time.monotonic() - start:.2f} s after its VRRP holder lost power")
-    new = wait_moved(vrrp, old)
-    vrrp.via_vip_retrying("SET", "key", "value")
-    for name in others(vrrp, old):
-        assert f"now on {new}." in output_of(vrrp, name, "redis-ha")
+        with node_lost(vrrp, old, fails=True):
+            wait_reset()
+            report_figure(f"an idle client was reset {time.monotonic() - start:.2f} s after its VRRP holder lost power")
+            new = wait_moved(vrrp, old)
+            vrrp.via_vip_retrying("SET", "key", "value")
+            for name in others(vrrp, old):
+                assert f"now on {new}." in output_of(vrrp, name, "redis-ha")
