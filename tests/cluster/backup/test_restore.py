@@ -228,8 +228,7 @@ def test_the_printed_remedy_works_if_redis_conf_breaks_during_the_restore(backup
         _, *remedy = printed.split()
         target = remedy[1]
         backup_cluster.wait_attributes("redis-status", {**dict.fromkeys(NODES, "waiting"), name: "down"}, 60)
-        backup_cluster.wait(lambda: backup_cluster.command(target, *remedy, "--give-up", name).returncode == 0, 60,
-                            "the remedy works")
+        assert backup_cluster.command(target, *remedy, "--give-up", name).returncode == 0
         assert [backup_cluster.redis(other, "GET", "state") for other in NODES if other != name] == ["modified"] * 2
     backup_cluster.pcs("resource", "cleanup")
     backup_cluster.wait_healthy()
@@ -382,8 +381,8 @@ def test_a_killed_restore_can_be_repeated_at_once(backup_cluster):
         backup_cluster.node("n1").run(f"kill -CONT {pid}; while pidof redis-server; do sleep 0.01; done;"
                                       f" kill -KILL {pid}")
     backup_cluster.command_with_fault("n1", ["restore", path], "Stopping Redis", kill_after_stop)
-    backup_cluster.wait(lambda: backup_cluster.command("n1", "restore", path).returncode == 0, 45,
-                        "the restore succeeds")
+    backup_cluster.wait(lambda: not backup_cluster.roles(), 60, "Pacemaker has stopped all servers")
+    assert backup_cluster.command("n1", "restore", path).returncode == 0
     assert backup_cluster.states() == GOOD and "modified" in backup_cluster.preserved_values("n1")
 
 

@@ -139,8 +139,8 @@ class BackupCluster(Cluster):
         self.node("n1").run(["crm_resource", "--cleanup"])
         self.wait_healthy()
         self.settle()
-        self.wait(lambda: self.promoted() == "n1" or self.command("n1", "switchover", "n1").returncode == 0,
-                  90, "n1 is primary")
+        if self.promoted() != "n1":
+            assert self.command("n1", "switchover", "n1").returncode == 0
         self.via_vip_retrying("FLUSHALL")
         self.fill(200)
         self.wait(lambda: self.node("n1").output("redis-ha"), 90, "the cluster is OK")

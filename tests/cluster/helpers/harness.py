@@ -117,9 +117,9 @@ class Cluster:
                   for f in self.crm_mon().iterfind("failures/failure") if not (expected and expected in f.get("exitreason", ""))]
         return [f for f in failed if deep_monitors or not (f[1] in DEEP_MONITORS and f[2] in DEGRADED)]
 
-    def failures_except_crashes(self):
-        """Returns failures() without the reports of a failed primary, and without degraded results."""
-        return [f for f in self.failures() if f[2] not in (FAILED_PROMOTED, *DEGRADED) or "_monitor_" not in f[1]]
+    def failures_except_crashes(self, expected=None):
+        """Returns failures() without the monitor's reports of a failed primary."""
+        return [f for f in self.failures(expected=expected) if f[2] != FAILED_PROMOTED or "_monitor_" not in f[1]]
 
     def exit_reason(self, node, action):
         """Returns the exit reason of a failed Redis action on a node, or None if there is none."""

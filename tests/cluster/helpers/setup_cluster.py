@@ -93,11 +93,11 @@ class TutorialCluster(SetupCluster):
         return self.wait(primary, deadline, "a primary with all replicas", every=0.5)
 
     def make_primary(self, name):
-        def is_primary():
-            if self.wait_healthy() != name:
-                self.shell("n1", f"redis-ha switchover {name}", check=False)
-            return self.wait_healthy() == name
-        self.wait(is_primary, 120, f"{name} is the primary")
+        """Switches over to a node, unless it is the primary. The first attempt must succeed."""
+        if self.wait_healthy() != name:
+            self.settle()
+            self.shell("n1", f"redis-ha switchover {name}")
+        assert self.wait_healthy() == name
 
     def write(self, prefix, count):
         """Writes keys through the virtual IP, and waits until every server has them."""

@@ -48,7 +48,6 @@ def test_history_is_linearizable(unfenced, tmp_path, report_figure):
         for event in events:
             time.sleep(random.uniform(0, 2))
             old = cluster.wait_healthy()
-            cluster.cleanup()  # An old failure could make Pacemaker restart the successor.
             print(f"{time.monotonic():.3f} {event.__name__}, primary {old}", flush=True)
             event(cluster, old)
             cluster.wait_promoted_elsewhere(old)

@@ -91,8 +91,7 @@ def lease_survives_crash(cluster, node):
 
 
 def test_one_redis_watch_per_node_renews_the_lease_for_all(cluster, primary_node):
-    """A machine that stalls for half a second also loses the lease, so the test makes three attempts."""
-    assert any(lease_survives_crash(cluster, primary_node) for _ in range(3))
+    assert lease_survives_crash(cluster, primary_node)
     wait_sole_sender(cluster, primary_node)
     assert cluster.wait_healthy() == primary_node
     assert cluster.roles("second-clone")[primary_node] == "Promoted"

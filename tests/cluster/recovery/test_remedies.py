@@ -512,8 +512,8 @@ def interim(pytestconfig):
     with new_lab(pytestconfig, "interim") as lab:
         layout = Layout(lab, 3, own={"n3": "replica-priority 0\n"})
         if write_confirmed(lab, layout, "first") != "n1":
-            lab.wait(lambda: lab.node("n1").run("redis-ha switchover n1", check=False).returncode == 0,
-                     60, "n1 is primary")
+            wait_for_screen(lab, "n1", None, "2 of 2 replicas connected")
+            lab.node("n1").run("redis-ha switchover n1", timeout=90)
             write_confirmed(lab, layout, "second")
         yield layout
 

@@ -34,7 +34,7 @@ def test_pending_replies_arrive_when_the_virtual_ip_moves(cluster, report_figure
     report_figure(f"two planned moves of the virtual IP, {PERSISTENT_CLIENTS} persistent connections:"
                   f" {report['guests']}; new connections: {report['visitors']}")
     # Without `transparent` in haproxy.cfg, one connection in twenty loses a reply at each move.
-    assert report["guests"].get("lost", 0) <= 1
+    assert report["guests"].get("lost", 0) == 0
     assert cluster.wait_healthy() == primary
 
 

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 
 import pytest
 
+from cluster.helpers.findings import report
 from cluster.helpers.labs import new_lab
 from documents import commands
 
@@ -103,7 +104,8 @@ class Checker:
         self.run("n1", CREATE_RESOURCES.format(names=" ".join(node.name for node in lab.nodes)))
         self.wait_ok()
         # Any node may have been promoted first, but the tests expect n2 and n3 to be replicas.
-        self.run("n1", "redis-ha switchover n1 || true")
+        if report(lab, "n1")["primary"] != "n1":
+            self.run("n1", "redis-ha switchover n1")
         self.wait_ok()
 
     def wait_ok(self):

@@ -169,7 +169,7 @@ def redis_disabled(cluster, primary):
 
 @contextmanager
 def switchover(cluster, primary):
-    cluster.node(primary).run(["redis-ha", "switchover"], check=False, timeout=90)
+    cluster.node(primary).run(["redis-ha", "switchover"], timeout=90)
     yield
 
 
