@@ -11,6 +11,7 @@ import pytest
 
 from cluster.helpers.example import REDIS
 from cluster.helpers.harness import HAPROXY_CFG, STATS_SOCKET
+from cluster.helpers.heartbeats import set_token
 from cluster.helpers.routing_kit import reload_and_restart_haproxy, rogue_server, standby, writing
 
 pytestmark = pytest.mark.profiles("standard")
@@ -125,7 +126,7 @@ def test_stopping_haproxy_watch_in_maintenance_mode_unblocks_all_servers(routed)
     routed.wait(lambda: not is_checked(routed, name, replica), 60, "the replica is blocked again")
 
 
-def test_a_rogue_server_gets_no_writes_after_the_primarys_node_is_lost(routed):
+def test_the_server_of_a_fenced_primary_is_blocked_and_stays_so_when_its_node_returns(routed):
     """The lost primary cannot resign, and a ban keeps the others from being promoted."""
     name, others = routed.promoted(), routed.replicas()
     for other in others:
@@ -134,7 +135,6 @@ def test_a_rogue_server_gets_no_writes_after_the_primarys_node_is_lost(routed):
         routed.node(name).power_off()
         routed.node(others[0]).run(["pcs", "node", "standby", name])
         routed.wait(lambda: routed.was_fenced(name), 120, "the node was fenced")
-        # This takes up to 4 s, and a node of the lab boots faster than that.
         routed.wait(lambda: not any(is_checked(routed, other, name) for other in others), 30, "its server is blocked")
         routed.node(name).power_on()
         routed.lab.wait_online()
@@ -146,3 +146,20 @@ def test_a_rogue_server_gets_no_writes_after_the_primarys_node_is_lost(routed):
     finally:
         routed.pcs("resource", "clear", "redis-clone")
         routed.pcs("node", "unstandby", name)
+
+
+@pytest.mark.release
+@pytest.mark.xfail(strict=True, raises=AssertionError,
+                   reason="X5: HAProxy accepts any server at the address of a lost primary until the CIB shows the loss")
+def test_a_rogue_server_gets_no_writes_as_soon_as_the_primarys_node_is_lost(cluster):
+    """The node reboots without the cluster services. A long token ensures that it is back before it is missed."""
+    cluster.discard_after_test()
+    node = cluster.node(cluster.promoted())
+    set_token(cluster, 30)
+    node.run("systemctl disable corosync pacemaker")
+    node.power_off()
+    node.power_on()
+    with rogue_server(cluster, node.name) as rogue_keys, writing(cluster) as writer:
+        writer.wait_for_attempts()
+        assert rogue_keys() == 0
+    node.run("systemctl enable --now corosync pacemaker")

@@ -18,6 +18,7 @@ GUIDE, HEADING = "docs/how-to/virtual-ip.md", "With VRRP"
 (SETUP,) = commands("docs/how-to/setup.md", HEADING)
 PARENT, CHILD, HELPER = "keepalived.pid", "keepalived.vrrp.pid", "watch.process"
 VRRP = "meta l4proto 112"
+NEW_FLOWS_EXCEPT_COROSYNC = "ct state established,related accept; udp dport 5405 accept; iif != lo"
 
 
 @pytest.fixture
@@ -221,3 +222,20 @@ def test_lost_holder_is_replaced_and_its_idle_clients_are_reset(vrrp, report_fig
             vrrp.via_vip_retrying("SET", "key", "value")
             for name in others(vrrp, old):
                 assert f"now on {new}." in output_of(vrrp, name, "redis-ha")
+
+
+@pytest.mark.release
+@pytest.mark.xfail(strict=True, raises=AssertionError,
+                   reason="G1: a backup whose firewall drops new flows takes the virtual IP, and all clients are down")
+def test_clients_do_not_notice_a_firewall_reload_on_a_backup(vrrp):
+    """n1 has the highest VRRP priority, but neither the virtual IP nor the primary."""
+    if vrrp.promoted() == "n1":
+        vrrp.node("n1").run("redis-ha switchover", timeout=90)
+    vrrp.move_vip_to("n2")
+    vrrp.wait_healthy()
+    write = ["timeout", "5", "redis-cli", "-h", vrrp.address, "SET", "key", "value"]
+    with firewall(vrrp, ["n1"], NEW_FLOWS_EXCEPT_COROSYNC):
+        end = time.monotonic() + 10  # A backup misses the advertisements after half a second.
+        while time.monotonic() < end:
+            reply = vrrp.lab.client.run(write, env={"REDISCLI_AUTH": vrrp.password}, check=False).stdout
+            assert reply == "OK\n", f"the virtual IP is on {vrrp.vip_holders()}"
