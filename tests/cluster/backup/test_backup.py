@@ -21,7 +21,10 @@ TIMEOUT = 1800  # This many seconds suffice for a large dataset on a busy machin
 
 @pytest.fixture
 def back_up(cluster):
-    """Returns a function that runs `redis-ha backup` on a node and returns the result."""
+    """Returns a function that runs `redis-ha backup` on a node and returns the result. There are no backups yet."""
+    for node in cluster.lab.nodes:
+        node.run(["rm", "-rf", BACKUPS])
+
     def run(name, *options):
         result = cluster.node(name).run(["redis-ha", "backup", BACKUPS, *options], check=False, timeout=TIMEOUT)
         print(f"root@{name}:~# redis-ha backup {' '.join(options)}")

@@ -141,7 +141,6 @@ def finish_migration(site, status_command, primary):
               "the cluster's Sentinels have discovered each other")
     site.wait_healthy()
     assert site.failures() == []
-    site.is_managed = True
 
 
 def migrate_again(site):
@@ -170,7 +169,6 @@ def roll_back(site):
                   f"the Sentinel of {node.name} announces the primary")
     site.wait(lambda: run_section(n1, "16. Verify the standalone installation").count("OK 3 usable Sentinels") == 3,
               60, "the standalone Sentinels have discovered each other")
-    site.is_managed = False
 
 
 def sentinel_log_lines(site, text):
@@ -189,7 +187,7 @@ def configured_primaries(site, name):
     return [line[1] for line in directives if line[:1] in (["replicaof"], ["slaveof"])]
 
 
-def test_migration_and_rollback_while_clients_write(site):
+def verify_migration_and_rollback(site):
     before, promotions = server_identities(site), sentinel_log_lines(site, "+promoted-slave")
     with site.observer() as observer:
         observer.wait_writes_after(0, 30)
@@ -221,10 +219,8 @@ def test_migration_and_rollback_while_clients_write(site):
     assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
 
 
-def test_adopted_services_are_managed_by_the_cluster(site):
+def verify_adopted_services_are_managed(site):
     """The resource's parameters apply to Sentinel, and the agents restart what systemd had started."""
-    if not site.is_managed:  # The previous test was not selected.
-        migrate(site)
     identity, old = site.sentinel_command("n1", "SENTINEL", "MYID"), site.wait_healthy()
     site.node("n1").run(inline_command(GUIDE, "pcs resource update sentinel down_after=1000"))
     site.wait(lambda: {site.sentinel_master(name)["down-after-milliseconds"] for name in PRIORITIES} == {"1000"}, 30,
@@ -250,3 +246,8 @@ def test_adopted_services_are_managed_by_the_cluster(site):
     for name, unit in ((old, "redis-server"), ("n1", "redis-sentinel")):
         assert site.node(name).run(["systemctl", "is-active", unit], check=False).stdout != "active\n"
         site.wait(lambda name=name, unit=unit: len(site.processes(name, unit)) == 1, 30, f"{unit} runs on {name}")
+
+
+def test_migration_rollback_and_second_migration_while_clients_write(site):
+    verify_migration_and_rollback(site)
+    verify_adopted_services_are_managed(site)

@@ -16,7 +16,7 @@ from cluster.helpers.other_servers import PREFIX, copy_server
 from cluster.helpers.sentinels import verify_ignored_hellos_are_reported
 from cluster.helpers.setup_cluster import SetupCluster
 from cluster.helpers.setup_steps import extend_setup
-from cluster.helpers.synchronous_kit import crash_with_lagging_replicas
+from cluster.helpers.synchronous_kit import crash_with_lagging_replicas, turn_off
 
 DOCUMENT, HEADING = "docs/how-to/setup.md", "With another Redis or Valkey version"
 DOCUMENTED_BINARY = "/opt/valkey/bin/valkey-server"
@@ -153,4 +153,5 @@ def test_synchronous_mode_loses_no_acknowledged_write(cluster, server):
     extend_setup(cluster.lab, f"redis-ha setup --synchronous {tool_option(server)} >more")
     cluster.wait_attributes("haproxy-synchronous", dict.fromkeys(NODES, "redis"), 90)
     verdict = crash_with_lagging_replicas(cluster)
+    turn_off(cluster)
     assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])

@@ -66,6 +66,7 @@ def test_a_connection_per_request_does_not_exhaust_ports(cluster):
     """HAProxy serves several times as many connections as it has ports, within the TIME_WAIT period."""
     holder = cluster.vip_node()
     cluster.make_primary(next(name for name in cluster.names if name != holder))
+    ports = cluster.node(holder).output("sysctl --values net.ipv4.ip_local_port_range")
     cluster.shell(holder, f"sysctl net.ipv4.ip_local_port_range='40000 {40000 + PORTS - 1}'")
     script = f"""
 import socket, time
@@ -76,3 +77,4 @@ for _ in range({4 * PORTS}):
     time.sleep(2.5 / {PORTS})  # This limits the rate, because even a reused port rests for a second.
 """
     cluster.lab.client.run(["python3", "-c", script], timeout=120)
+    cluster.shell(holder, f"sysctl net.ipv4.ip_local_port_range='{ports}'")

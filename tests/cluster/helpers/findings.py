@@ -52,3 +52,8 @@ def remedy_commands(finding, label="Action", tool="pcs"):
         if owner == label:
             commands.append(command)
     return commands
+
+
+def wait_degraded(cluster, finding_id, on):
+    """Waits until the status on n3 is degraded and has the finding, and returns it."""
+    return wait_finding(cluster, "n3", finding_id, on=on, state="degraded", deadline=30)

@@ -92,6 +92,9 @@ class TutorialCluster(SetupCluster):
             return is_healthy and self.redis(None, "PING") == "PONG" and status["primary"]
         return self.wait(primary, deadline, "a primary with all replicas", every=0.5)
 
+    def wait_ok(self):
+        self.wait(lambda: self.status()["state"] == "ok", HEALTHY_WITHIN, "the state is OK", every=0.5)
+
     def make_primary(self, name):
         """Switches over to a node, unless it is the primary. The first attempt must succeed."""
         if self.wait_healthy() != name:

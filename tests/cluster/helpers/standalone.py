@@ -81,7 +81,6 @@ class Standalone(Cluster):
     """The standalone installation on the nodes of a lab."""
 
     master_name = MASTER
-    is_managed = False  # Whether Pacemaker has taken it over
 
     def deploy_standalone(self, primary="n1"):
         for node in self.lab.nodes:

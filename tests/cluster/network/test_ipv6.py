@@ -13,7 +13,7 @@ from cluster.helpers.harness import HAPROXY_CFG, RELOAD
 from cluster.helpers.labs import undeployed_cluster
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def ipv6_cluster(pytestconfig):
     with undeployed_cluster(pytestconfig, "ipv6", ipv6=True, named=False) as cluster:
         cluster.example.deploy("crmsh")

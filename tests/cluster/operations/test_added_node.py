@@ -73,13 +73,13 @@ class ExtendedCluster:
         self.wait_replicas(3)
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def extended(pytestconfig):
     with undeployed_cluster(pytestconfig, "extended", nodes=4, bare=True) as cluster:
         yield ExtendedCluster(cluster.lab)
 
 
-def test_added_node_becomes_primary_and_its_loss_keeps_confirmed_writes(extended):
+def verify_added_node_becomes_primary_and_its_loss_keeps_confirmed_writes(extended):
     def new_primary():
         match = re.search(r"Clients can write.* Primary: (n[123])", extended.n1.run("redis-ha", check=False).stdout)
         return match and match[1]
@@ -97,7 +97,7 @@ def test_added_node_becomes_primary_and_its_loss_keeps_confirmed_writes(extended
     extended.wait_replicas(3)
 
 
-def test_switchover_fails_if_no_replica_can_connect(extended):
+def verify_switchover_fails_if_no_replica_can_connect(extended):
     """The replicas keep their links to the old primary, but cannot authenticate to the new one."""
     target, others = "n4", ["n1", "n2", "n3"]
     if "Primary: n4" in extended.n1.output("redis-ha"):
@@ -115,12 +115,12 @@ def test_switchover_fails_if_no_replica_can_connect(extended):
     extended.wait_replicas(3)
 
 
-def test_replicas_connect_to_a_primary_on_another_port(extended):
+def verify_replicas_connect_to_a_primary_on_another_port(extended):
     extended.edit_config("n2", "s/^port .*/port 6390/")
     extended.switch_over("n2", extended.lab.node("n2").address, port=6390)
 
 
-def test_replicas_reconnect_when_the_address_attribute_changes(extended):
+def verify_replicas_reconnect_when_the_address_attribute_changes(extended):
     """The primary already listens on the new address, so it is not restarted."""
     n3, address = extended.lab.node("n3"), re.sub(r"\d+$", "33", extended.n1.address)
     n3.run(["ip", "address", "add", f"{address}/24", "dev", "eth0"])
@@ -130,3 +130,10 @@ def test_replicas_reconnect_when_the_address_attribute_changes(extended):
     extended.lab.wait(lambda: f"master_host:{address}" in extended.redis(extended.n1.address, "INFO", "replication"),
                       120, "n1 replicates from the new address")
     extended.wait_replicas(3)
+
+
+def test_a_node_is_added_and_then_ports_and_addresses_change(extended):
+    verify_added_node_becomes_primary_and_its_loss_keeps_confirmed_writes(extended)
+    verify_switchover_fails_if_no_replica_can_connect(extended)
+    verify_replicas_connect_to_a_primary_on_another_port(extended)
+    verify_replicas_reconnect_when_the_address_attribute_changes(extended)

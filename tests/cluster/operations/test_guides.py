@@ -37,10 +37,6 @@ def confirmed(restore_command):
     return f"echo restore | {restore_command}"
 
 
-def wait_until_ok(tutorial):
-    tutorial.wait(lambda: tutorial.status()["state"] == "ok", 180, "redis-ha reports OK", every=0.5)
-
-
 def accepts_writes(tutorial, node):
     """Returns true if the server acknowledges a write. A paused primary does not reply at all."""
     command = f"timeout 2 redis-cli -h {tutorial.node(node).address} SET probe 1"
@@ -50,7 +46,7 @@ def accepts_writes(tutorial, node):
 def test_readme_setup_and_first_write(tutorial):
     setup, *first_write = commands("README.md", "Set up a cluster")
     assert [setup] == commands(TUTORIAL, "4. Configure Redis")
-    wait_until_ok(tutorial)
+    tutorial.wait_ok()
     reply, status, *_ = run(tutorial, "unset REDISCLI_AUTH", *first_write).splitlines()
     assert reply == "OK"
     assert status.startswith("OK ")

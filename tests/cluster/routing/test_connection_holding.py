@@ -9,7 +9,6 @@ from contextlib import contextmanager
 import pytest
 
 from cluster.helpers.example import WRITES
-from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.setup_cluster import cluster_from_setup
 
 # For each line of input, the script sends that command on a new connection and prints "sent", and then the reply.
@@ -182,10 +181,8 @@ def test_reloads_close_no_connection_with_a_users_own_configuration(holding, rep
     """A new worker must not send clients to a replica, whose first check would disconnect them."""
     servers = "\n".join(f"    server {node.name} {node.address}:6379 check" for node in holding.lab.nodes)
     config = EAGER_CONFIG.format(vip=holding.example.vip, password=holding.example.password, servers=servers)
-    for node in holding.lab.nodes:
-        node.write(HAPROXY_CFG, config, 0o600)
-    holding.reload_haproxy("own")
-    assert "lua.redis-ha-hold" in holding.node("n1").run(["redis-ha", "check"], check=False, timeout=120).stdout
-    with every_visitor_is_served(holding, report_figure):
-        for token in range(10):
-            holding.reload_haproxy(str(token))
+    with holding.haproxy_config(config, "own"):
+        assert "lua.redis-ha-hold" in holding.node("n1").run(["redis-ha", "check"], check=False, timeout=120).stdout
+        with every_visitor_is_served(holding, report_figure):
+            for token in range(10):
+                holding.reload_haproxy(str(token))

@@ -37,6 +37,9 @@ def is_monitored(cluster, name):
 
 
 def test_haproxy_at_the_virtual_ip_is_restarted_after_a_crash_or_hang(cluster, observed):
+    for name in cluster.names:  # A new daemon has not counted the crashes of other tests.
+        signal_and_wait_replaced(cluster, name, "haproxy-watch")
+    before = {name: count_logged(cluster, name, REPORTED) for name in cluster.names}
     cluster.wait_attributes("haproxy-status", ALL_UP)
     for signal in ("KILL", "STOP"):
         signal_and_wait_replaced(cluster, cluster.vip_node(), "haproxy", signal)
@@ -45,12 +48,12 @@ def test_haproxy_at_the_virtual_ip_is_restarted_after_a_crash_or_hang(cluster, o
         cluster.wait_attributes("haproxy-status", ALL_UP)
         assert cluster.failures() == []
     name = cluster.vip_node()
-    assert not count_logged(cluster, name, REPORTED)
+    assert count_logged(cluster, name, REPORTED) == before[name]
     for _ in range(20):  # The fourth crash within a minute is reported.
-        if count_logged(cluster, name, REPORTED):
+        if count_logged(cluster, name, REPORTED) > before[name]:
             break
         signal_and_wait_replaced(cluster, name, "haproxy")
-    assert count_logged(cluster, name, REPORTED)
+    assert count_logged(cluster, name, REPORTED) > before[name]
     cluster.wait_healthy()
     cluster.cleanup()
     assert cluster.failures() == []

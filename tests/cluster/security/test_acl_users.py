@@ -24,7 +24,7 @@ AUTH = "/etc/redis-ha/auth-of-redis"
 
 
 @pytest.fixture(scope="module")
-def acl_cluster(bare_cluster):
+def _acl_cluster(bare_cluster):
     """Deploys the example with the guide's changes. No component has the password of the clients."""
     example, password = bare_cluster.example, secrets.token_hex(16)
 
@@ -42,6 +42,15 @@ def acl_cluster(bare_cluster):
     example.deploy("pcs")
     bare_cluster.wait_healthy()
     return bare_cluster
+
+
+@pytest.fixture
+def acl_cluster(_acl_cluster):
+    """The denials and failures that a test provokes are cleared after it."""
+    yield _acl_cluster
+    _acl_cluster.wait_healthy()
+    on_all_servers(_acl_cluster, "ACL", "LOG", "RESET")
+    _acl_cluster.cleanup()
 
 
 def denied_requests(cluster):

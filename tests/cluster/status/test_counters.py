@@ -13,6 +13,7 @@ FAILOVERS, SWITCHOVERS, DOWNTIME = "failovers", "switchovers", "write_downtime_s
 @pytest.fixture(scope="module")
 def cluster(pytestconfig):
     with tutorial_cluster(pytestconfig, "counters") as cluster:
+        cluster.initial_counters = wait_counters(cluster)
         yield cluster
 
 
@@ -33,7 +34,7 @@ def wait_counters(cluster, condition=lambda counters: True):
 
 def test_counters_start_at_zero(cluster):
     """A counter that is absent at first would hide the first failover from the alert."""
-    counters = wait_counters(cluster)
+    counters = cluster.initial_counters
     assert (counters[FAILOVERS], counters[SWITCHOVERS]) == (0, 0)
 
 

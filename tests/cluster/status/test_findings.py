@@ -15,15 +15,11 @@ def _tutorial(pytestconfig):
         yield cluster
 
 
-def wait_ok(cluster):
-    cluster.wait(lambda: cluster.status()["state"] == "ok", 180, "the state is OK", every=0.5)
-
-
 @pytest.fixture
 def tutorial(_tutorial):
     """n1 is the primary, and the state is OK."""
     _tutorial.make_primary("n1")
-    wait_ok(_tutorial)
+    _tutorial.wait_ok()
     return _tutorial
 
 
@@ -123,7 +119,7 @@ def test_check_finds_haproxies_that_are_down(tutorial):
 def test_check_finds_a_disabled_virtual_ip(tutorial, tool):
     tutorial.shell("n1", "pcs resource disable floating-ip --wait=60")
     run_remedy(tutorial, wait_finding(tutorial, "n1", "endpoint-disabled", "check", state="down"), tool=tool)
-    wait_ok(tutorial)
+    tutorial.wait_ok()
 
 
 def test_a_stopped_read_only_virtual_ip_is_a_finding(tutorial):

@@ -186,3 +186,5 @@ def test_restart_keeps_the_last_confirming_replica(gated):
             refusal = gated.node(primary).run(["redis-ha", "restart", name], check=False, timeout=120)
             assert refusal.returncode == 1 and TURN_OFF["pcs"][0] in refusal.stderr
     assert (gated.run_id(last), gated.promoted()) == (run_id, primary)
+    gated.node(primary).run("pcs property set stonith-action=")
+    gated.lab.wait_online()
