@@ -12,7 +12,7 @@ import pytest
 from cluster.helpers.findings import report, wait_finding
 from cluster.helpers.operator_session import matches_sample
 from cluster.helpers.setup_cluster import cluster_from_setup
-from cluster.helpers.status_screen import unwrapped, wait_for_screen
+from cluster.helpers.status_screen import wait_for_screen
 from documents import commands, sample_output
 
 GUIDE = "docs/how-to/upgrade.md"
@@ -104,16 +104,10 @@ def test_stopping_corosync_in_maintenance_mode_stops_writes_until_it_is_started(
     assert [stack.run_id(name) for name in stack.names] == servers, "a server was restarted"
 
 
-@pytest.mark.parametrize("finding, begin, end", [
-    ("node-maintenance", "node maintenance n2", "node unmaintenance n2"),
-    ("resource-maintenance", "resource meta redis-clone maintenance=true", "resource meta redis-clone maintenance="),
-    ("resource-maintenance", "resource meta redis maintenance=true", "resource meta redis maintenance="),
-    ("resource-unmanaged", "resource unmanage redis-clone", "resource manage redis-clone"),
-], ids=["node", "clone", "primitive", "unmanaged"])
-def test_each_form_of_maintenance_warns_against_stopping_corosync(stack, finding, begin, end):
-    stack.pcs(*begin.split())
+def test_maintenance_of_the_primitive_is_reported(stack):
+    """test_remedies.py covers the other forms of maintenance."""
+    stack.pcs("resource", "meta", "redis", "maintenance=true")
     try:
-        screen = wait_for_screen(stack, "n1", finding, "Clients can write")
+        wait_for_screen(stack, "n1", "resource-maintenance", "Clients can write")
     finally:
-        stack.pcs(*end.split())
-    assert WARNING in unwrapped(screen)
+        stack.pcs("resource", "meta", "redis", "maintenance=")

@@ -15,19 +15,6 @@ from cluster.helpers.example import WATCH_LOG
 from cluster.helpers.passwords import NEW_PASSWORD, NODES, add_new_password, run_guide_step
 
 
-def test_data_survives_disable_and_enable(cluster):
-    cluster.wait_healthy()
-    cluster.via_vip("SET", "kept", "across a full stop")
-
-    cluster.pcs("resource", "disable", "redis-clone")
-    cluster.wait(lambda: cluster.roles() == {}, 60, "Redis is stopped on all nodes")
-    assert [name for name in NODES if cluster.processes(name, "redis-server")] == []
-
-    cluster.pcs("resource", "enable", "redis-clone")
-    cluster.wait_healthy()
-    assert cluster.via_vip("GET", "kept") == "across a full stop"
-
-
 def test_down_after_is_reloaded_without_a_restart(cluster):
     def processes():
         return cluster.server_processes(), [cluster.processes(name, "redis-watch") for name in NODES]

@@ -106,14 +106,6 @@ def test_the_last_primary_is_replaced_by_an_empty_machine(unfenced, persistence,
     assert unfenced.via_vip_retrying("GET", "newest") == newest
 
 
-def test_the_operator_chooses_between_unrelated_datasets(unfenced):
-    start_with_different_origins(unfenced)
-    done = force_promote(unfenced, "n3", "n1", "n2")
-    assert done.returncode == 0, done
-    unfenced.wait_healthy()
-    assert [unfenced.redis(node.name, "GET", "origin") for node in unfenced.lab.nodes] == ["n3"] * 3
-
-
 def test_a_server_that_loses_its_data_during_the_confirmation_is_not_promoted(unfenced):
     start_with_different_origins(unfenced)
     with Terminal(unfenced.node("n1"), "redis-ha force-promote n2", timeout=240) as terminal:

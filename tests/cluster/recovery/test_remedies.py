@@ -80,6 +80,7 @@ def wait_for_n1(cluster):
 
 def test_redis_is_disabled(filled):
     filled.pcs("resource", "disable", "redis-clone", "--wait=60")
+    assert [name for name in filled.names if filled.processes(name, "redis-server")] == []
     follow_advice(filled, ACTION, "redis-disabled")
     assert_serves(filled, KEYS)
 

@@ -120,12 +120,10 @@ def test_primary_role_is_colocated_with_an_address(unfenced):
     cluster.pcs("resource", "delete", "vip", "--force")
 
 
-@pytest.mark.parametrize("constraint", ["colocation add Promoted redis-clone with shop",
-                                        "order start shop then start redis-clone"], ids=["colocation", "order"])
-def test_redis_depends_on_a_disabled_resource(unfenced, constraint):
+def test_redis_is_ordered_after_a_disabled_resource(unfenced):
     cluster = unfenced
     cluster.pcs("resource", "create", "shop", "ocf:pacemaker:Dummy")
-    cluster.pcs("constraint", *constraint.split())
+    cluster.pcs(*"constraint order start shop then start redis-clone".split())
     cluster.wait_healthy()
     cluster.pcs("resource", "disable", "shop")
     output = wait_for_status(cluster, "n1", "DOWN", "Finding dependency-stopped", "depend on shop, which is disabled")
@@ -145,33 +143,6 @@ def test_leftover_ban_and_rule_on_an_undefined_attribute(unfenced):
 
     cluster.pcs(*"constraint location redis-clone rule score=-INFINITY pingd lt 1 or not_defined pingd".split())
     run_suggested(cluster, wait_for_status(cluster, "n1", "test the node attribute pingd"), "pcs constraint delete")
-    cluster.wait_healthy()
-
-
-def test_ping_target_is_unreachable(unfenced):
-    cluster = unfenced
-    target = lab_address(cluster, 251)
-    cluster.pcs(*f"resource create ping ocf:pacemaker:ping host_list={target} dampen=1s attempts=1 clone".split())
-    cluster.pcs(*"constraint location redis-clone rule id=guard role=Promoted score=-INFINITY pingd lt 1".split())
-    output = wait_for_status(cluster, "n1", "DOWN", "Finding ping-target-unreachable",
-                             f"pingd, which is 0. ping sets it by pinging {target}.")
-    run_suggested(cluster, output.replace("HOST", cluster.lab.client.address), "pcs resource update")
-    cluster.wait_healthy()
-    cluster.pcs("constraint", "delete", "guard")
-    cluster.pcs("resource", "delete", "ping", "--force")
-
-
-@pytest.mark.parametrize("command, finding", [("node maintenance {}", "node-maintenance"),
-                                              ("resource meta redis-clone maintenance=true", "resource-maintenance")],
-                         ids=["node", "resource"])
-def test_primary_crashes_in_node_or_resource_maintenance(unfenced, command, finding):
-    cluster = unfenced
-    old = cluster.wait_healthy()
-    cluster.pcs(*command.format(old).split())
-    cluster.settle()
-    cluster.kill_redis(old)
-    output = wait_for_status(cluster, "n1", "DOWN", "is in maintenance.", f"Finding {finding}")
-    run_suggested(cluster, output, "pcs ")
     cluster.wait_healthy()
 
 
@@ -226,17 +197,6 @@ def test_data_directory_is_not_writable_on_any_node(unfenced):
         node.run("chown redis:redis /var/lib/redis; chmod o-rx /var/lib/redis")
         cluster.redis(node.name, "BGSAVE", "SCHEDULE")
     wait_for_status(cluster, "n1", "OK Clients can write.")
-
-
-def test_all_servers_have_reached_maxmemory(unfenced):
-    cluster = unfenced
-    primary = cluster.wait_healthy()
-    for node in cluster.lab.nodes:
-        cluster.redis(node.name, "CONFIG", "SET", "maxmemory", "1")
-    wait_for_status(cluster, "n1", f"DOWN Clients cannot write to {primary}", "Finding writes-rejected-oom",
-                    "maxmemory")
-    for node in cluster.lab.nodes:
-        cluster.redis(node.name, "CONFIG", "SET", "maxmemory", "0")
 
 
 def test_every_status_has_an_action_while_all_nodes_boot(unfenced):

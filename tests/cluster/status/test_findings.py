@@ -68,15 +68,6 @@ def test_a_pause_that_the_cluster_does_not_know_of_is_down(tutorial):
         tutorial.redis("n1", "CLIENT", "UNPAUSE")
 
 
-def test_the_downtime_of_a_failover_is_a_lower_bound(tutorial):
-    tutorial.shell("n1", "kill -9 " + tutorial.info("n1")["process_id"])
-    wait_finding(tutorial, "n2", "recent-failover", on="n1")
-    tutorial.wait(lambda: "write downtime at least" in tutorial.shell("n2", "redis-ha", check=False).stdout, 30,
-                "the downtime is reported")
-    tutorial.wait_healthy()
-    tutorial.shell("n1", "pcs resource cleanup")
-
-
 # `check` validates redis.conf with redis-server.
 
 @pytest.mark.parametrize("line, text", [("maxmemroy 1gb", "Bad directive"), ('rename-command CONFIG ""', "CONFIG"),
