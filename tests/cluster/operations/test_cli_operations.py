@@ -125,7 +125,7 @@ def test_crash_and_hang_of_the_primary(cluster, operator):
     cluster.wait_promoted_elsewhere(primary)
     # The timeout of the monitor is also 10 s, which must not make it restart redis-watch.
     assert cluster.processes(primary, "redis-watch") == watch_pids
-    assert cluster.failures_except_crashes() == []
+    assert cluster.failures_except_crashes(expected="no traffic from the primary") == []
     cluster.pcs("resource", "update", "redis", "down_after=")
     cluster.settle()
 
