@@ -42,6 +42,7 @@ def files(cluster, name):
     return cluster.node(name).output(["ls", "-A", BACKUPS]).split()
 
 
+@pytest.mark.release
 def test_backup_while_clients_write(cluster, observed, back_up):
     [command] = commands(GUIDE, BACKUP)
     cluster.wait_healthy()

@@ -178,6 +178,7 @@ def without_comments(script):
     return re.sub(r"^#.*\n", "", script, flags=re.M)
 
 
+@pytest.mark.release
 def test_guide_shows_the_smallest_example():
     page = (TOP / GUIDE).read_text()
     script = (TOP / "crm-examples/smallest/redis.sh").read_text()

@@ -33,6 +33,7 @@ def test_a_failed_daemon_causes_no_failover(fast, report_figure, role, signal):
         keep_writing(observer, 2 * NODE_DOWN_AFTER)
 
 
+@pytest.mark.release
 def test_a_daemon_that_stays_frozen_causes_no_failover(fast, report_figure):
     """Pacemaker's executor is frozen too, so that no monitor replaces the daemon."""
     with stays_primary(fast, report_figure, "the primary's daemon frozen for 3 s") as (primary, observer):

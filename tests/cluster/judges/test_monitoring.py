@@ -12,6 +12,8 @@ from contextlib import ExitStack, contextmanager
 from urllib.error import URLError
 from urllib.request import urlopen
 
+import pytest
+
 from documents import TOP
 from ports import unused_port
 from waits import until
@@ -24,6 +26,7 @@ def test_alert_rules_pass_their_unit_tests():
     subprocess.run(["promtool", "test", "rules", TOP / "tests/cluster/judges/alerts.test.yml"], check=True)
 
 
+@pytest.mark.release
 def test_rules_and_dashboard_use_only_existing_metrics():
     known = set(re.findall(r"redis_ha_\w+", (TOP / "agents/cli/render/metrics.c").read_text()))
     rules = (MONITORING / "alerts.yml").read_text()

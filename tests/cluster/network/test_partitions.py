@@ -78,6 +78,7 @@ def test_an_external_replica_does_not_keep_a_partitioned_primary_writable(unfenc
         assert observer.finish().two_at_once == []
 
 
+@pytest.mark.release
 def test_corosync_on_the_primarys_node_stalls_beyond_the_new_ring(unfenced, observed):
     old = unfenced.wait_healthy()
     [corosync] = unfenced.processes(old, "corosync")

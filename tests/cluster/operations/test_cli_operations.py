@@ -105,6 +105,7 @@ def test_routine_commands(cluster, operator):
     shut_down_and_boot_all(cluster)
 
 
+@pytest.mark.release
 def test_crash_and_hang_of_the_primary(cluster, operator):
     old = cluster.wait_healthy()
     cluster.kill_redis(old)

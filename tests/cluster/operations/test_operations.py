@@ -11,6 +11,8 @@
 
 import time
 
+import pytest
+
 from cluster.helpers.example import WATCH_LOG
 from cluster.helpers.passwords import NEW_PASSWORD, NODES, add_new_password, run_guide_step
 
@@ -79,6 +81,7 @@ def test_switchover_does_not_wait_for_a_stalled_pacemaker(cluster):
     assert cluster.wait_healthy() == target
 
 
+@pytest.mark.release
 def test_password_rotation_loses_no_write_and_survives_restarts(cluster, observed):
     cluster.discard_after_test()
     primary = cluster.wait_healthy()

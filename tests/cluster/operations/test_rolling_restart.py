@@ -57,6 +57,7 @@ def test_all_servers_are_restarted_while_clients_write(cluster, observed, pytest
     report_figure(f"longest write gap during the rolling restarts: {verdict.longest_gap('plain'):.2f} s")
 
 
+@pytest.mark.release
 def test_restart_resumes_at_the_server_that_failed_to_start(cluster, observed):
     cluster.move_primary_to("n2")
     old_ids, conf = run_ids(cluster), cluster.node("n3").read(CONF)

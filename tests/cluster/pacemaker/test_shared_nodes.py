@@ -90,6 +90,7 @@ def lease_survives_crash(cluster, node):
     return count_lease_expiries(cluster, node, other) == before
 
 
+@pytest.mark.release
 def test_one_redis_watch_per_node_renews_the_lease_for_all(cluster, primary_node):
     assert lease_survives_crash(cluster, primary_node)
     wait_sole_sender(cluster, primary_node)

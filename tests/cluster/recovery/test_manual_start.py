@@ -22,6 +22,7 @@ def kill_and_wait(cluster, name, signal):
     cluster.wait(lambda: pid not in cluster.processes(name, "redis-server"), 60, f"Redis on {name} has exited")
 
 
+@pytest.mark.release
 def test_a_server_with_all_data_accepts_writes_again(cluster, observed):
     """Redis saves its data on SIGTERM, as it does on SHUTDOWN."""
     primary = cluster.wait_healthy()

@@ -78,6 +78,7 @@ def wait_for_n1(cluster):
 
 # Pacemaker does not promote a server.
 
+@pytest.mark.release
 def test_redis_is_disabled(filled):
     filled.pcs("resource", "disable", "redis-clone", "--wait=60")
     assert [name for name in filled.names if filled.processes(name, "redis-server")] == []

@@ -195,6 +195,7 @@ def set_redis_link(cluster):
     cluster.wait_healthy()
 
 
+@pytest.mark.release
 def test_primary_whose_interface_loses_carrier_is_replaced(cluster, set_redis_link, report_figure):
     cluster.move_primary_to("n1")
     set_redis_link("n1", "down")

@@ -17,6 +17,7 @@ NODES = ("n1", "n2", "n3")
 PERSISTENT_CLIENTS = 20
 
 
+@pytest.mark.release
 def test_pending_replies_arrive_when_the_virtual_ip_moves(cluster, report_figure):
     """The virtual IP is moved manually, and then by a standby of its node. The primary does not change."""
     primary = cluster.wait_healthy()

@@ -103,6 +103,7 @@ backend primary-in-sight
 """
 
 
+@pytest.mark.release
 def test_health_check_that_accepts_replicas_is_reported(cluster):
     """`status` and `check` print the command that lets the cluster route the backend to the primary."""
     servers = "\n".join(f"    server {name} {cluster.node(name).address}:{REDIS} check" for name in NODES)

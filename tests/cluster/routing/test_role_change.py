@@ -53,6 +53,7 @@ def test_crash_closes_the_clients_of_a_replica_only_if_one_is_blocked(cluster, c
     assert (blocked.outcome(), reader.outcome()) == ("closed", "PONG")
 
 
+@pytest.mark.release
 def test_switchover_closes_blocked_clients_and_producers_get_no_error(cluster, clients):
     """This covers the virtual IP, direct clients of the primary, and clients of replicas."""
     producers = [clients.start(producer, clients.vip, "INCR", "role-change:count") for _ in range(2)]

@@ -53,6 +53,7 @@ def test_unreachable_sentinel_is_not_counted(cluster):
     wait_attributes_match_sentinels(cluster)
 
 
+@pytest.mark.release
 def test_client_cannot_announce_another_primary_to_the_sentinels(cluster):
     """Anyone with Redis's password can publish a hello message on any server.
 

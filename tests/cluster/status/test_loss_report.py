@@ -58,6 +58,7 @@ def test_lost_writes_are_within_the_reported_period(unfenced, fault, lag_s):
         unfenced.lab.wait_online()
 
 
+@pytest.mark.release
 def test_only_a_switchover_is_known_to_lose_nothing(cluster):
     """The cluster is idle, so the crash loses nothing either, but the surviving nodes cannot know that."""
     old = cluster.wait_healthy()

@@ -210,6 +210,7 @@ def test_change_to_ipaddr2_and_back(vrrp):
         assert vrrp.uses_vrrp() == uses_vrrp and len(vrrp.vip_holders()) == 1
 
 
+@pytest.mark.release
 def test_lost_holder_is_replaced_and_its_idle_clients_are_reset(vrrp, report_figure):
     old = vrrp.replicas()[0]
     vrrp.move_vip_to(old)
