@@ -9,11 +9,9 @@ from contextlib import contextmanager
 from bench.infrastructure import Infrastructure
 from bench.standalone import Standalone
 from bench.with_address import Readme
+from cluster.helpers.harness import CRASH_HISTORY
 
 from .applications import SENTINEL, VIRTUAL_IP, Endpoint
-
-# A third crash within ten minutes leaves a server stopped. A campaign has no time to wait that long.
-CRASH_HISTORY = "/run/redis-ha/redis/redis/crashes"
 
 
 class VirtualIp(Readme):

@@ -27,7 +27,7 @@ HAPROXY_CFG = "/etc/haproxy/haproxy.cfg"
 STATS_SOCKET = "/run/haproxy/admin.sock"
 RELOAD = "pcs resource update haproxy reload_token=2"
 RELOADED = "/run/redis-ha/haproxy/haproxy/token"  # Token of the last successful reload
-CRASH_HISTORY = "/run/redis-ha/redis/redis/crashes"
+CRASH_HISTORY = "/run/redis-ha/redis/redis/crashes"  # A third crash within ten minutes leaves a server stopped.
 HEALTHY_WITHIN = 180.0
 DEEP_MONITORS = ("haproxy_monitor_19000", "sentinel_monitor_23000")  # As configured in the example
 DEGRADED = ("190", "191")  # Exit codes, because crm_mon's text differs between Pacemaker versions

@@ -14,8 +14,9 @@ from collections import Counter
 
 import pytest
 
-from apps.systems import CRASH_HISTORY, VirtualIp, deployed
+from apps.systems import VirtualIp, deployed
 from cluster.helpers.faults import crash, hang, is_being_fenced, partition
+from cluster.helpers.harness import CRASH_HISTORY
 from cluster.helpers.set_history import operations_by_set, recording, solve, switchover, with_lost_element
 from cluster.helpers.synchronous_kit import block_replication, gates, replace_gate, turn_on
 from waits import PATIENCE

@@ -5,9 +5,9 @@ import time
 
 import pytest
 
-from apps.systems import CRASH_HISTORY
 from cluster.helpers.example import WATCH_LOG
 from cluster.helpers.faults import logged_at
+from cluster.helpers.harness import CRASH_HISTORY
 from cluster.helpers.promotions import Promotions
 
 pytestmark = pytest.mark.release
