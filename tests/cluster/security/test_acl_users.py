@@ -69,6 +69,7 @@ def on_all_servers(cluster, *args):
         cluster.redis(node.name, *args)
 
 
+@pytest.mark.release
 def test_permissions_suffice_for_a_switchover_and_a_failover(acl_cluster):
     primary = acl_cluster.wait_healthy()
     primary = acl_cluster.move_primary_to("n2" if primary != "n2" else "n3")
@@ -85,6 +86,7 @@ def test_permissions_suffice_for_backup_and_restore(acl_cluster):
     assert_round_trip(acl_cluster)
 
 
+@pytest.mark.release
 def test_only_root_can_reconfigure_sentinel(acl_cluster):
     primary = acl_cluster.wait_healthy()
     [command] = commands("docs/how-to/acl-users.md", "Run administrative Sentinel commands")
