@@ -75,6 +75,7 @@ def wait_replaced(cluster, old, seen_by):
     return report(cluster, seen_by)["primary"]
 
 
+@pytest.mark.release
 def test_silent_primary_is_replaced_before_corosync_notices(stalling, report_figure):
     old, survivors = stalling.promoted(), stalling.replicas()
     here = survivors[0]
