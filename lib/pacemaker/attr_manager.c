@@ -35,8 +35,8 @@
 #define TOOL_RETRY_MS 1000  /* Delay after attrd_updater has failed too. */
 #define REWRITE_MS    10000 /* Without a connection, a restart of attrd goes unnoticed. */
 #define IPC_RETRY_MS  60000 /* How long attrd_updater is used after a request has failed. */
-#define TRANSIT_MS                                                                                 \
-    250 /* A new value normally reaches the CIB within this time after its dampening. */
+/* A new value normally reaches the CIB within this time after its dampening. */
+#define TRANSIT_MS 250
 
 /*
  * Successful crm_exit_t values in a reply. CRM_EX_INDETERMINATE means that the value was accepted

@@ -427,7 +427,7 @@ static bool is_ready_successor(struct protocol *p, const struct protocol_member 
         return false;
     if (is_target(&m->last))
         return true;
-    if (is_target(&p->member[p->self].last) || !m->last.eligible || !m->last.priority)
+    if (is_target(&local_member(p)->last) || !m->last.eligible || !m->last.priority)
         return false;
     return has_elapsed(p, p->election.since_ms, BYSTANDER_MS);
 }

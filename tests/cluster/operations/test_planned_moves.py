@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from cluster.helpers.example import WATCH_LOG
+from cluster.helpers.heartbeats import count_in_logs
 from cluster.helpers.setup_cluster import PROFILES
 
 NODES = ("n1", "n2", "n3")
@@ -73,12 +73,8 @@ def ping_in_flight(cluster, primary):
         script.communicate(timeout=30)
 
 
-def count_in_log(cluster, name, text):
-    return len(cluster.log_lines(name, WATCH_LOG, text))
-
-
 def promotions(cluster):
-    return sum(count_in_log(cluster, name, "promoting the server to primary") for name in NODES)
+    return count_in_logs(cluster, NODES, "promoting the server to primary")
 
 
 def assert_nothing_is_lost(observer):
@@ -92,11 +88,11 @@ def assert_nothing_is_lost(observer):
 def test_ping_that_arrives_after_the_demotion(cluster, observed, kind):
     """The replicas have every write, but receive the last PING only when the election has begun."""
     old, new = cluster.promoted(), cluster.replicas()[0]
-    promoted, elections = promotions(cluster), count_in_log(cluster, new, "starting an election")
+    promoted, elections = promotions(cluster), count_in_logs(cluster, [new], "starting an election")
     with configured(cluster, PERIOD, 3600), configured(cluster, "hz", 100):
         with ping_in_flight(cluster, old):
             move = cluster.node(new).popen(MOVES[kind].format(old=old, new=new).split())
-            cluster.wait(lambda: count_in_log(cluster, new, "starting an election") > elections, 60,
+            cluster.wait(lambda: count_in_logs(cluster, [new], "starting an election") > elections, 60,
                          "the election has begun", every=0.02)
             assert cluster.offset(new) < cluster.offset(old), "no PING is in flight"
         assert move.wait(90) == 0
