@@ -14,8 +14,11 @@
 #include <inttypes.h>
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
+#include <linux/rtnetlink.h>
 #include <linux/sock_diag.h>
+#include <linux/tcp.h>
 #include <net/if.h>
+#include <netdb.h>
 #include <string.h>
 
 #define TCP_TIME_WAIT  0x06
@@ -638,6 +641,15 @@ static int interface_flags(const char *address, bool by_subnet)
     return flags;
 }
 
+/* Closes the descriptor of a call that has just failed, and returns its negative errno value. */
+static int close_with_errno(int fd)
+{
+    int rc = -errno;
+
+    close(fd);
+    return rc;
+}
+
 bool address_is_local(const char *address)
 {
     return interface_flags(address, false) >= 0;
@@ -650,6 +662,53 @@ bool address_has_no_carrier(const char *address)
     return flags >= 0 && !(flags & IFF_RUNNING);
 }
 
+static bool is_listed(const char *const *list, const char *text)
+{
+    while (*list && !str_eq(*list, text))
+        list++;
+    return *list;
+}
+
+bool address_find_in_subnet(const char *address, const char *const *excluded,
+                            char found[INET6_ADDRSTRLEN])
+{
+    uint8_t wanted[sizeof(struct in6_addr)];
+    int family = strchr(address, ':') ? AF_INET6 : AF_INET;
+    struct ifaddrs *all = NULL;
+    bool is_found = false;
+
+    if (inet_pton(family, address, wanted) != 1 || getifaddrs(&all) < 0)
+        return false;
+    for (const struct ifaddrs *interface = all; interface; interface = interface->ifa_next) {
+        char host[INET6_ADDRSTRLEN] = "";
+
+        if (!interface_has(interface, family, wanted, true))
+            continue;
+        if (getnameinfo(interface->ifa_addr, sizeof(union address), host, sizeof(host), NULL, 0,
+                        NI_NUMERICHOST))
+            continue;
+        /* The kernel lists the oldest IPv4 address first, and the oldest IPv6 address last. */
+        if (is_listed(excluded, host) || (is_found && family == AF_INET))
+            continue;
+        memcpy(found, host, sizeof(host));
+        is_found = true;
+    }
+    freeifaddrs(all);
+    return is_found;
+}
+
+int address_events_open(void)
+{
+    const struct sockaddr_nl groups = {.nl_family = AF_NETLINK,
+                                       .nl_groups =
+                                           RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR | RTMGRP_LINK};
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
+
+    if (fd < 0)
+        return -errno;
+    return bind(fd, (const struct sockaddr *)&groups, sizeof(groups)) ? close_with_errno(fd) : fd;
+}
+
 bool port_is_open(const char *address, int port)
 {
     cleanup_close int fd = fd_tcp_connect(address, port, false);
@@ -660,36 +719,117 @@ bool port_is_open(const char *address, int port)
     return fd >= 0 && getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 && !error;
 }
 
-/* ---- Sharing a port ---- */
+/* ---- Probing a port ---- */
 
 static void set_option(int fd, int level, int name, bool value)
 {
     (void)setsockopt(fd, level, name, &(int){value}, sizeof(int));
 }
 
+/* Returns false unless `host` is a numeric address and `port` is in range. */
+static bool make_address(const char *host, int port, union address *address)
+{
+    int family = strchr(host, ':') ? AF_INET6 : AF_INET;
+    void *bytes =
+        family == AF_INET6 ? (void *)&address->v6.sin6_addr : (void *)&address->v4.sin_addr;
+
+    *address = (union address){
+        .v6 = {.sin6_family = (sa_family_t)family, .sin6_port = htons((uint16_t)port)}};
+    return port <= UINT16_MAX && inet_pton(family, host, bytes) == 1;
+}
+
+struct port_search {
+    union address address;
+    enum port_state specific, wildcard;
+};
+
+/* For a listening socket, the two queue lengths are that of the accept queue and its limit. */
+static void record_listener(void *data, const struct inet_diag_msg *entry)
+{
+    struct port_search *search = data;
+    const union address *wanted = &search->address;
+    const uint32_t *bound = entry->id.idiag_src;
+    enum port_state state =
+        entry->idiag_rqueue > entry->idiag_wqueue ? PORT_QUEUE_FULL : PORT_LISTENING;
+    bool is_specific = wanted->any.sa_family == AF_INET
+                           ? bound[0] == wanted->v4.sin_addr.s_addr
+                           : memcmp(bound, &wanted->v6.sin6_addr, sizeof(in6addr_any)) == 0;
+
+    if (is_specific && state > search->specific)
+        search->specific = state;
+    if (memcmp(bound, &in6addr_any, sizeof(in6addr_any)) == 0 && state > search->wildcard)
+        search->wildcard = state;
+}
+
+enum port_state port_state(const char *address, int port)
+{
+    struct port_search search = {0};
+
+    if (!make_address(address, port, &search.address))
+        return PORT_CLOSED;
+    if (search.address.any.sa_family == AF_INET)
+        (void)tcp_sockets_visit(AF_INET, 1U << TCP_LISTEN, port, record_listener, &search);
+    /* An IPv6 wildcard may accept IPv4 connections too. */
+    (void)tcp_sockets_visit(AF_INET6, 1U << TCP_LISTEN, port, record_listener, &search);
+    return search.specific ? search.specific : search.wildcard;
+}
+
+int port_probe_start(const char *address, int port)
+{
+    const struct linger reset_on_close = {.l_onoff = 1};
+    union address peer;
+    int fd;
+
+    if (!make_address(address, port, &peer))
+        return -EAFNOSUPPORT;
+    fd = socket(peer.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0)
+        return -errno;
+    set_option(fd, IPPROTO_TCP, TCP_QUICKACK, false); /* This delays the handshake's last ACK. */
+    if (peer.any.sa_family == AF_INET)
+        set_option(fd, SOL_IP, IP_RECVERR, true);
+    else
+        set_option(fd, SOL_IPV6, IPV6_RECVERR, true);
+    (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset_on_close, sizeof(reset_on_close));
+    if (connect(fd, &peer.any, sizeof(peer)) < 0 && errno != EINPROGRESS)
+        return close_with_errno(fd);
+    return fd;
+}
+
+int port_probe_finish(int fd)
+{
+    union address peer;
+    int error = 0;
+
+    (void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)});
+    if (!error && getpeername(fd, &peer.any, &(socklen_t){sizeof(peer)}) < 0)
+        error = EINPROGRESS;
+    /* A closed port answers with RST, so an ICMP error is from a firewall. Linux 5.8 queues it. */
+    if (error == ECONNREFUSED && recv(fd, NULL, 0, MSG_ERRQUEUE) >= 0)
+        error = EACCES;
+    close(fd);
+    return -error;
+}
+
+/* ---- Sharing a port ---- */
+
 /* The kernel lets sockets with SO_REUSEPORT share a port only if they belong to the same user. */
 static int bind_shared(const char *host, int port, bool is_dual_stack)
 {
-    int family = strchr(host, ':') ? AF_INET6 : AF_INET, fd, rc;
-    union address address = {
-        .v6 = {.sin6_family = (sa_family_t)family, .sin6_port = htons((uint16_t)port)}};
-    void *bytes = family == AF_INET6 ? (void *)&address.v6.sin6_addr : (void *)&address.v4.sin_addr;
+    union address address;
+    int fd;
 
-    if (port > UINT16_MAX || inet_pton(family, host, bytes) != 1)
+    if (!make_address(host, port, &address))
         return -EINVAL;
-    fd = socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    fd = socket(address.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
         return -errno;
     set_option(fd, SOL_SOCKET, SO_REUSEADDR, true);
     set_option(fd, SOL_SOCKET, SO_REUSEPORT, true);
     set_option(fd, SOL_IP, IP_FREEBIND, true);
-    if (family == AF_INET6)
+    if (address.any.sa_family == AF_INET6)
         set_option(fd, SOL_IPV6, IPV6_V6ONLY, !is_dual_stack);
-    if (bind(fd, &address.any, sizeof(address)) == 0)
-        return fd;
-    rc = -errno;
-    close(fd);
-    return rc;
+    return bind(fd, &address.any, sizeof(address)) ? close_with_errno(fd) : fd;
 }
 
 int port_bind_shared(const char *address, int port)

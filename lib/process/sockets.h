@@ -51,6 +51,42 @@ bool address_is_local(const char *address);
  * carrier.
  */
 bool address_has_no_carrier(const char *address);
+/*
+ * Writes a local address in the subnet of `address` that is not in the NULL-terminated list
+ * `excluded`, preferring the one that was assigned first. Returns false, and writes nothing, if
+ * there is none.
+ */
+bool address_find_in_subnet(const char *address, const char *const *excluded,
+                            char found[INET6_ADDRSTRLEN]);
+
+/*
+ * Returns a non-blocking rtnetlink(7) socket that receives a message whenever an address or a link
+ * changes, or a negative errno value. The caller closes it.
+ */
+int address_events_open(void);
+
+enum port_state {
+    PORT_CLOSED,
+    PORT_LISTENING,
+    PORT_QUEUE_FULL, /* The program is not accepting, so the kernel drops new connections. */
+};
+
+/* Returns the state of a TCP port at a local address. No packet is sent, so no firewall matters. */
+enum port_state port_state(const char *address, int port);
+
+/*
+ * Starts a TCP handshake with a numeric address. Returns a descriptor that becomes writable when
+ * there is an answer, or a negative errno value. If the probe is finished within 0.2 s of that, the
+ * handshake is never completed, and the listening program sees no connection.
+ */
+int port_probe_start(const char *address, int port);
+
+/*
+ * Closes `fd`. Returns 0 if the port accepted, -ECONNREFUSED if it is closed, -EINPROGRESS without
+ * an answer, or another negative errno value, such as -EACCES if a firewall has rejected it.
+ */
+int port_probe_finish(int fd);
+
 /* Returns true if a local address accepts connections on `port`. This does not block. */
 bool port_is_open(const char *address, int port);
 

@@ -4,6 +4,7 @@
  */
 #include "lib/process/sockets.h"
 
+#include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -203,6 +204,51 @@ static void connection_is_reset_on_both_sides(void **state)
     assert_true(recv(server, &byte, 1, 0) < 0 && errno == ECONNRESET);
 }
 
+static int bound_port(int fd)
+{
+    struct sockaddr_in address = {0};
+
+    assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &(socklen_t){sizeof(address)}),
+                     0);
+    return ntohs(address.sin_port);
+}
+
+static int probe_loopback(int port)
+{
+    int fd = port_probe_start("127.0.0.1", port);
+
+    if (fd < 0)
+        return fd;
+    assert_int_equal(poll(&(struct pollfd){.fd = fd, .events = POLLOUT}, 1, 10000), 1);
+    return port_probe_finish(fd);
+}
+
+static void probe_does_not_reach_the_program(void **state)
+{
+    int fd = tcp_listen(false, 0), port = bound_port(fd);
+
+    assert_int_equal(probe_loopback(port), 0);
+    assert_int_equal(poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, 0), 0);
+    close(fd);
+    assert_int_equal(probe_loopback(port), -ECONNREFUSED);
+}
+
+static void full_accept_queue_is_recognized(void **state)
+{
+    int fd = tcp_listen(false, 0), port = bound_port(fd);
+    cleanup_close int client = -1;
+
+    assert_int_equal(listen(fd, 0), 0);
+    assert_int_equal(port_state("127.0.0.1", port), PORT_LISTENING);
+    client = fd_tcp_connect("127.0.0.1", port, false);
+    assert_true(client >= 0);
+    assert_int_equal(poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, 10000), 1);
+    assert_int_equal(port_state("127.0.0.1", port), PORT_QUEUE_FULL);
+    assert_int_equal(port_probe_finish(port_probe_start("127.0.0.1", port)), -EINPROGRESS);
+    close(fd);
+    assert_int_equal(port_state("127.0.0.1", port), PORT_CLOSED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -213,6 +259,8 @@ int main(void)
         cmocka_unit_test(owner_of_the_matching_address_is_reported),
         cmocka_unit_test(owner_of_a_wildcard_listener_is_reported),
         cmocka_unit_test(connection_is_reset_on_both_sides),
+        cmocka_unit_test(probe_does_not_reach_the_program),
+        cmocka_unit_test(full_accept_queue_is_recognized),
     };
 
     return cmocka_run_group_tests_name("sockets", tests, scratch_make, scratch_remove);

@@ -160,9 +160,6 @@ static void on_netlink_readable(void *data)
 int address_monitor_open(struct watch *watch, loop_fn on_change, void *data,
                          struct address_monitor **result)
 {
-    struct sockaddr_nl groups = {.nl_family = AF_NETLINK,
-                                 .nl_groups =
-                                     RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR | RTMGRP_LINK};
     struct address_monitor *monitor = xcalloc(1, sizeof(*monitor));
 
     *result = monitor;
@@ -171,12 +168,9 @@ int address_monitor_open(struct watch *watch, loop_fn on_change, void *data,
     monitor->data = data;
     monitor->haproxy_timer = loop_timer_new(watch->loop, reset_haproxy_clients, monitor);
     monitor->takeover_timer = loop_timer_new(watch->loop, reset_redis_clients, monitor);
-    monitor->netlink_fd =
-        socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
+    monitor->netlink_fd = address_events_open();
     if (monitor->netlink_fd < 0)
-        return -errno;
-    if (bind(monitor->netlink_fd, (struct sockaddr *)&groups, sizeof(groups)))
-        return -errno;
+        return monitor->netlink_fd;
     return loop_watch_new(watch->loop, monitor->netlink_fd, POLLIN, on_netlink_readable, monitor,
                           &monitor->netlink_watch);
 }
