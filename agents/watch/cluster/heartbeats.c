@@ -99,17 +99,10 @@ static void close_socket(struct heartbeats *heartbeats)
 
 static int open_socket(struct heartbeats *heartbeats, const struct udp_address *address)
 {
-    /*
-     * Datagrams for a lost node wait for ARP and count against this buffer. With the default size,
-     * they could fill it and block the heartbeats to the other nodes.
-     */
-    const int send_buffer = 4 << 20;
-
     heartbeats->fd =
         socket(address->storage.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (heartbeats->fd < 0)
         return -errno;
-    (void)setsockopt(heartbeats->fd, SOL_SOCKET, SO_SNDBUFFORCE, &send_buffer, sizeof(send_buffer));
     if (bind(heartbeats->fd, (const struct sockaddr *)&address->storage, address->length) < 0)
         return -errno;
     heartbeats->bound = *address;
@@ -136,8 +129,26 @@ static int update_socket(struct heartbeats *heartbeats)
     return rc;
 }
 
-/* An error counts as a lost datagram, which the protocol detects by the missing echo. */
-static void send_to(const struct heartbeats *heartbeats, const struct protocol_member *member)
+/*
+ * Sends a datagram. An error counts as its loss, which the protocol detects by the missing echo.
+ *
+ * Datagrams for a lost node wait for ARP, and can fill the send buffer, so that no other node would
+ * get any. A new socket has an empty buffer, and unlike a larger one it needs no capability.
+ */
+static void transmit(struct heartbeats *heartbeats, const uint8_t *bytes, size_t length,
+                     const struct udp_address *to)
+{
+    const struct sockaddr *address = (const struct sockaddr *)&to->storage;
+
+    if (sendto(heartbeats->fd, bytes, length, 0, address, to->length) >= 0 || errno != EAGAIN)
+        return;
+    log_debug("the send buffer for heartbeats is full; opening another socket");
+    close_socket(heartbeats);
+    if (update_socket(heartbeats) == 0)
+        (void)sendto(heartbeats->fd, bytes, length, 0, address, to->length);
+}
+
+static void send_to(struct heartbeats *heartbeats, const struct protocol_member *member)
 {
     const struct watch *watch = heartbeats->watch;
     struct redis_heartbeat heartbeat;
@@ -153,8 +164,7 @@ static void send_to(const struct heartbeats *heartbeats, const struct protocol_m
     length = datagram_write(&heartbeat, &heartbeats->key, bytes);
     if (length < 0 || parse_address(host, port, &address) < 0)
         return;
-    (void)sendto(heartbeats->fd, bytes, (size_t)length, 0,
-                 (const struct sockaddr *)&address.storage, address.length);
+    transmit(heartbeats, bytes, (size_t)length, &address);
 }
 
 void heartbeats_send(struct heartbeats *heartbeats)
