@@ -41,6 +41,7 @@
     "vrrp_instance vip {\n"                                                                        \
     "    state BACKUP\n"                                                                           \
     "    nopreempt\n"                                                                              \
+    "    promote_secondaries\n"                                                                    \
     "    interface %s\n"                                                                           \
     "    virtual_router_id %d\n"                                                                   \
     "    priority %d\n"                                                                            \
@@ -85,10 +86,11 @@ static int write_config(const struct keepalived *keepalived, const struct strlis
         const char *separator = strchr(peers->item[i], '=');
 
         if (separator)
-            strlist_add(&addresses, xstrdup(separator + 1));
+            strlist_add(&addresses, xasprintf("%s min_ttl %d", separator + 1, VRRP_TTL));
     }
     if (!addresses.count)
-        strlist_add(&addresses, xstrdup(is_ipv6 ? NO_PEER_IPV6 : NO_PEER_IPV4));
+        strlist_add(&addresses,
+                    xasprintf("%s min_ttl %d", is_ipv6 ? NO_PEER_IPV6 : NO_PEER_IPV4, VRRP_TTL));
     list = strlist_join((const char *const *)addresses.item, "\n        ", "\n        ");
     /* A deprecated IPv6 address is not chosen as the source of the node's own connections. */
     text =

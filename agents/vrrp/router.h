@@ -12,6 +12,9 @@
 #include <net/if.h>
 #include <netinet/in.h>
 
+/* An advertisement with a lower TTL has passed a router, and is ignored (RFC 5798, 5.1.1.3). */
+#define VRRP_TTL 255
+
 struct router {
     int family;
     char ip[INET6_ADDRSTRLEN];
