@@ -90,6 +90,7 @@ protocol_sources = \
 	agents/protocol/core/interim_ring.c \
 	agents/protocol/core/lease.c \
 	agents/protocol/core/message.c agents/protocol/core/message.h \
+	agents/protocol/core/paths.h \
 	agents/protocol/core/rank.c agents/protocol/core/rank.h \
 	agents/protocol/core/server.c \
 	agents/protocol/core/state.h \
@@ -106,8 +107,11 @@ protocol_sources = \
 # The barrier is shared by redis-gate and the simulation.
 barrier_sources = agents/gate/core/barrier.c agents/gate/core/barrier.h
 
+# So are the rules of vrrp-watch.
+eligibility_sources = agents/vrrp/eligibility.c agents/vrrp/eligibility.h
+
 # Everything except the main programs.
-agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
+agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibility_sources) \
 	agents/protocol/core/record.c \
 	agents/cli/verbs/plan.c agents/cli/verbs/plan.h \
 	agents/cli/verbs/template.c agents/cli/verbs/template.h \
@@ -142,6 +146,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 	agents/cli/rules/history.c \
 	agents/cli/rules/local.c \
 	agents/cli/rules/private.h \
+	agents/cli/rules/reachability.c \
 	agents/cli/rules/rules.c \
 	agents/cli/rules/rules.h \
 	agents/cli/rules/servers.c \
@@ -165,6 +170,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 	agents/common/process.c agents/common/process.h \
 	agents/common/relay.c agents/common/relay.h \
 	agents/common/risk.c agents/common/risk.h \
+	agents/common/vip_verdict.c agents/common/vip_verdict.h \
 	agents/common/vrrp.h \
 	agents/common/redis/watch_client.c agents/common/redis/watch_client.h \
 	agents/redis/crash_report.c \
@@ -206,6 +212,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 	agents/watch/clients/endpoints.c agents/watch/clients/endpoints.h \
 	agents/watch/clients/local_vips.c agents/watch/clients/local_vips.h \
 	agents/watch/clients/minority.c agents/watch/clients/minority.h \
+	agents/watch/clients/path_prober.c agents/watch/clients/path_prober.h \
 	agents/watch/clients/reachability.c agents/watch/clients/reachability.h \
 	agents/watch/clients/vips.c agents/watch/clients/vips.h \
 	agents/watch/cluster/config.c agents/watch/cluster/config.h \
@@ -221,7 +228,6 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 	agents/watch/core/stall.c agents/watch/core/stall.h \
 	agents/watch/core/watch.h \
 	agents/watch/gate/mode.c agents/watch/gate/mode.h \
-	agents/watch/gate/port_probe.c agents/watch/gate/port_probe.h \
 	agents/watch/gate/settings.c agents/watch/gate/settings.h \
 	agents/watch/gate/supervisor.c agents/watch/gate/supervisor.h \
 	agents/watch/monitor/backlog.c agents/watch/monitor/backlog.h \
@@ -249,7 +255,6 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) \
 	agents/gate/relay.c agents/gate/relay.h \
 	agents/vrrp/adverts.c agents/vrrp/adverts.h \
 	agents/vrrp/connections.c agents/vrrp/connections.h \
-	agents/vrrp/eligibility.c agents/vrrp/eligibility.h \
 	agents/vrrp/fitness.c agents/vrrp/fitness.h \
 	agents/vrrp/group.c agents/vrrp/group.h \
 	agents/vrrp/keepalived.c agents/vrrp/keepalived.h \
@@ -451,7 +456,7 @@ tests_fuzz_fuzz_sentinel_feed_SOURCES = tests/fuzz/fuzz_sentinel_feed.c tests/fu
 tests_sim_sim_CFLAGS = $(SIM_CFLAGS)
 tests_sim_sim_LDFLAGS = $(SIM_LDFLAGS)
 tests_sim_sim_LDADD =
-tests_sim_sim_SOURCES = $(protocol_sources) $(barrier_sources) \
+tests_sim_sim_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibility_sources) \
 	tests/sim/sim.h \
 	tests/sim/sim_agent.c \
 	tests/sim/sim_bus.c \
@@ -476,6 +481,7 @@ tests_sim_sim_SOURCES = $(protocol_sources) $(barrier_sources) \
 	tests/sim/sim_ring.c \
 	tests/sim/sim_run.c \
 	tests/sim/sim_scenario.c \
+	tests/sim/sim_vip.c tests/sim/sim_vip.h \
 	tests/sim/sim_watch.c
 
 if HAVE_CMOCKA

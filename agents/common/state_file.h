@@ -80,10 +80,4 @@ char *certificate_refusals(const char *redis_run_dir);
  */
 #define FAILED_CHECK_FILE "fails"
 
-/*
- * redis-watch writes "MS REASON" here while this node is unreachable for clients. The entry expires
- * when clock_ms() reaches MS.
- */
-#define UNREACHABLE_FILE "cut-off"
-
 #endif

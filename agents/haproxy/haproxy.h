@@ -13,6 +13,7 @@
 #include "common/helper.h"
 #include "common/process.h"
 #include "common/state_file.h"
+#include "common/vip_verdict.h"
 #include "lib/loop/loop.h"
 #include "lib/ocf/ocf.h"
 #include "lib/process/proc.h"
@@ -116,7 +117,8 @@ struct haproxy_server {
     const char *status;    /* The value for <haproxy>-status, "up" or "degraded". */
     char *service_problem; /* Why clients cannot be served, or NULL. */
     bool is_unreachable;   /* HAProxy has a usable server, but clients cannot connect to it. */
-    int limit;             /* See haproxy_limit_reached(). */
+    struct vip_judgment judgment; /* redis-watch's verdict on this node. */
+    int limit;                    /* See haproxy_limit_reached(). */
 };
 
 /* Initializes *server without blocking. This cannot fail, because `stop` must always proceed. */

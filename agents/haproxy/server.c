@@ -57,24 +57,6 @@ void haproxy_server_close(struct haproxy_server *server)
 }
 
 /*
- * Returns the reason why a local redis-watch considers this node unreachable for clients, or NULL.
- * The caller frees it. The state file contains an expiry time, a space and the reason.
- */
-static char *read_unreachable_reason(const struct haproxy_server *server)
-{
-    cleanup_free char *text = state_file_read(server->context->run_dir, UNREACHABLE_FILE);
-    int64_t expires_ms;
-    char *rest;
-
-    if (!text)
-        return NULL;
-    expires_ms = strtoll(text, &rest, 10);
-    if (expires_ms <= clock_ms() || !*rest)
-        return NULL;
-    return xstrdup(rest + 1);
-}
-
-/*
  * Returns the reason why clients cannot connect to a healthy HAProxy, or NULL. The caller frees it.
  */
 static char *find_connectivity_problem(const struct haproxy_server *server)
@@ -84,7 +66,7 @@ static char *find_connectivity_problem(const struct haproxy_server *server)
     if (vip)
         return xasprintf("HAProxy does not listen on the virtual IP %s; use `bind :::PORT v4v6`",
                          vip);
-    return read_unreachable_reason(server);
+    return server->judgment.verdict >= VIP_BLOCKED ? xstrdup(server->judgment.reason) : NULL;
 }
 
 int haproxy_poll(struct haproxy_server *server, struct deadline deadline, const char *last)
@@ -105,6 +87,7 @@ int haproxy_poll(struct haproxy_server *server, struct deadline deadline, const 
     server->limit = haproxy_limit_reached(reply, &stat);
     free(server->service_problem);
     server->service_problem = haproxy_service_problem(&stat, server->params->backend, &is_pending);
+    server->judgment = vip_judgment_read(server->context->run_dir);
     server->is_unreachable = false;
     if (!server->service_problem) {
         server->service_problem = find_connectivity_problem(server);

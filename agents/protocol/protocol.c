@@ -17,6 +17,7 @@ void protocol_init(struct protocol *p, const struct protocol_config *config)
     p->lease.awaits_reports = true;
     p->early.promoted = config->was_promoted_early;
     p->early.interim = config->was_promoted_early;
+    p->reachability.verified = PATHS_BACKEND; /* The cluster requires these to work. */
     protocol_cluster_init(p);
 }
 
@@ -64,28 +65,11 @@ static void dispatch_silence(struct protocol *p, uint64_t silent_ms)
     protocol_detect_hang(p, silent_ms);
 }
 
-/* The reachability policy may amend a snapshot before the core records it. */
-static void dispatch_snapshot(struct protocol *p, const struct protocol_event *event)
-{
-    struct info_snapshot snapshot = event->snapshot;
-
-    protocol_check_reachability(p, &event->connectivity, &snapshot);
-    protocol_on_snapshot(p, &snapshot);
-}
-
-/* A pause and an isolation apply to one process, so they end with it. */
+/* A pause applies to one process, so it ends with it. */
 static void dispatch_server_exit(struct protocol *p)
 {
     protocol_on_server_exit(p);
     protocol_reset_pause(p, true);
-    protocol_end_isolation(p);
-}
-
-/* Both policies share probe rounds. Each evaluates only one that it has requested. */
-static void dispatch_probe_round(struct protocol *p, const struct protocol_event *event)
-{
-    protocol_isolation_on_probe(p, &event->connectivity);
-    protocol_reachability_on_probe(p, &event->connectivity);
 }
 
 /* Passes a resource agent's request to the claim or the handover module. */
@@ -135,10 +119,10 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
         p->commands.last_before_reconnect = p->commands.last;
         break;
     case PROTOCOL_EVENT_SNAPSHOT:
-        dispatch_snapshot(p, event);
+        protocol_on_snapshot(p, &event->snapshot);
         break;
-    case PROTOCOL_EVENT_PROBED:
-        dispatch_probe_round(p, event);
+    case PROTOCOL_EVENT_CONNECTIVITY:
+        protocol_on_connectivity(p, &event->connectivity);
         break;
     case PROTOCOL_EVENT_SERVER_REFUSES:
         protocol_on_refusal(p);
@@ -209,6 +193,14 @@ static void reconcile(struct protocol *p)
     protocol_reconcile_heartbeat(p);
 }
 
+/* Most events are ticks and heartbeats, which change nothing in that judgment. */
+static bool concerns_reachability(const struct protocol_event *event)
+{
+    if (event->kind == PROTOCOL_EVENT_MESSAGE)
+        return event->message.kind == REDIS_MESSAGE_STATE;
+    return event->kind == PROTOCOL_EVENT_SNAPSHOT || event->kind == PROTOCOL_EVENT_CONNECTIVITY;
+}
+
 void protocol_event(struct protocol *p, const struct protocol_event *event,
                     struct protocol_effects *effects)
 {
@@ -227,9 +219,11 @@ void protocol_event(struct protocol *p, const struct protocol_event *event,
         protocol_reset_pause(p, false);
     }
     protocol_update_position(p);
+    if (concerns_reachability(event)) {
+        protocol_judge_reachability(p);
+        protocol_judge_isolation(p);
+    }
     if (p->file.loaded)
         reconcile(p);
-    if (event->kind == PROTOCOL_EVENT_SNAPSHOT)
-        protocol_check_isolation(p, &event->connectivity);
     p->effects = NULL;
 }

@@ -29,7 +29,4 @@ void protocol_init(struct protocol *protocol, const struct protocol_config *conf
 void protocol_event(struct protocol *protocol, const struct protocol_event *event,
                     struct protocol_effects *effects);
 
-/* Returns true if the local server must not be polled at `now_ms`; see PROTOCOL_EFFECT_ISOLATE. */
-bool protocol_is_isolated(const struct protocol *protocol, uint64_t now_ms);
-
 #endif

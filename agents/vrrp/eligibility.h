@@ -7,10 +7,14 @@
 #define RHA_VRRP_ELIGIBILITY_H
 
 #include "lib/corosync/nodes.h"
+#include "protocol/core/paths.h"
 #include <netinet/in.h>
 
 /* While eligibility_is_contested(), every member repeats its state at this interval. */
 #define STATE_REPEAT_MS 500
+
+/* A holder is no longer heard after this time, in which two advertisements were due. */
+#define ADVERT_SILENCE_MS 90
 
 /* These values are part of the state message. */
 enum fitness {
@@ -25,6 +29,7 @@ struct vrrp_member {
     char name[64];
     char source[INET6_ADDRSTRLEN];
     enum fitness fitness;
+    enum vip_verdict verdict; /* Whether the other nodes can reach it, according to redis-watch. */
     bool holds;
     uint32_t hears;      /* The lowest node whose advertisements it receives, or 0. */
     int64_t reported_ms; /* When its last state message arrived here, or 0. */
@@ -46,7 +51,7 @@ struct eligibility {
     bool is_deferring;
     int64_t takeover_until_ms; /* Until then, the address may be moving between two peers. */
     /* Each of these is the time at which a condition became true, or 0 while it is false. */
-    int64_t less_fit_ms, duplicate_ms, outranked_ms, blocked_ms;
+    int64_t less_fit_ms, duplicate_ms, outranked_ms, blocked_ms, silence_ms;
 
     /* These are the results. */
     const char *obstacle; /* Why the node is not eligible, or NULL if it is. */
@@ -54,6 +59,12 @@ struct eligibility {
 };
 
 void eligibility_update(struct eligibility *state, const struct vrrp_view *view, int64_t now_ms);
+
+/* Sets this node's `hears` from the peers' `advert_ms`. */
+void eligibility_track_adverts(struct vrrp_view *view, int64_t now_ms);
+
+/* Returns true if the state message that `peer` has just sent must be answered with ours. */
+bool eligibility_must_answer(const struct vrrp_view *view, const struct vrrp_member *peer);
 
 /* Returns true if some member's decision depends on recent state messages of the others. */
 bool eligibility_is_contested(const struct vrrp_view *view);

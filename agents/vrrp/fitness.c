@@ -23,10 +23,13 @@ struct fitness_monitor {
     loop_fn on_change;
     void *data;
 
+    int address_events;
+    bool holds, has_source, has_carrier;
     bool is_quorate;
     int64_t minority_until_ms;
 
     enum fitness haproxy;
+    enum vip_verdict verdict;
     int failed_polls;
     struct loop_timer *poll_timer;
     struct worker *worker;
@@ -34,6 +37,7 @@ struct fitness_monitor {
     /* The worker's thread owns these while it runs. */
     const char *haproxy_id;
     bool is_degraded;
+    struct vip_judgment judgment;
 };
 
 /* ---- HAProxy ---- */
@@ -61,9 +65,11 @@ static int poll_instance(struct fitness_monitor *monitor, const char *run_dir)
 
     haproxy_server_open(&server, &context, &params);
     rc = haproxy_poll(&server, deadline_in(RESPONSE_MS), monitor->is_degraded ? "degraded" : "up");
-    if (!rc)
-        monitor->is_degraded = !str_eq(server.status, "up");
-    return rc;
+    if (rc)
+        return rc;
+    monitor->is_degraded = !str_eq(server.status, "up");
+    monitor->judgment = server.judgment;
+    return 0;
 }
 
 /* Polls the configured HAProxy. By default that is the first to respond, and there may be none. */
@@ -92,6 +98,9 @@ static void on_polled(void *data, int rc)
     if (!rc) {
         monitor->failed_polls = 0;
         monitor->haproxy = monitor->is_degraded ? FITNESS_DEGRADED : FITNESS_FULL;
+        monitor->verdict = monitor->judgment.verdict;
+        if (monitor->verdict == VIP_OBSERVED && !str_eq(monitor->judgment.vip, monitor->router->ip))
+            monitor->verdict = VIP_UNJUDGED;
     } else if (++monitor->failed_polls >= FAILED_POLLS) {
         monitor->haproxy = FITNESS_NONE;
     }
@@ -136,6 +145,37 @@ static int open_minority_socket(struct fitness_monitor *monitor, struct loop *lo
     return relay_listen_at(loop, path, on_minority, monitor);
 }
 
+/* ---- The interface ---- */
+
+static void read_interface(struct fitness_monitor *monitor)
+{
+    monitor->holds = address_is_local(monitor->router->ip);
+    monitor->has_source = address_is_local(monitor->router->source);
+    monitor->has_carrier = router_has_carrier(monitor->router);
+}
+
+/* The contents of an event do not matter, and neither does an overflow of the socket. */
+static void on_address_event(void *data)
+{
+    struct fitness_monitor *monitor = data;
+
+    (void)recv(monitor->address_events, NULL, 0, MSG_TRUNC);
+    read_interface(monitor);
+    monitor->on_change(monitor->data);
+}
+
+static int monitor_interface(struct fitness_monitor *monitor, struct loop *loop)
+{
+    struct loop_watch *reader;
+
+    monitor->address_events = address_events_open();
+    if (monitor->address_events < 0)
+        return monitor->address_events;
+    read_interface(monitor);
+    return loop_watch_new(loop, monitor->address_events, POLLIN, on_address_event, monitor,
+                          &reader);
+}
+
 /* ---- The result ---- */
 
 int fitness_monitor_open(struct loop *loop, const struct keepalived *keepalived,
@@ -144,6 +184,7 @@ int fitness_monitor_open(struct loop *loop, const struct keepalived *keepalived,
 {
     static const struct quorum_events events = {.change = on_quorum, .unknown = on_quorum_unknown};
     struct fitness_monitor *monitor = xcalloc(1, sizeof(*monitor));
+    int rc;
 
     *result = monitor;
     monitor->router = &keepalived->router;
@@ -161,20 +202,30 @@ int fitness_monitor_open(struct loop *loop, const struct keepalived *keepalived,
     monitor->poll_timer = loop_timer_new(loop, start_poll, monitor);
     start_poll(monitor);
     quorum_open(loop, &events, monitor);
+    rc = monitor_interface(monitor, loop);
+    if (rc)
+        return rc;
     return open_minority_socket(monitor, loop, keepalived->context->run_dir);
 }
 
-enum fitness fitness_monitor_read(const struct fitness_monitor *monitor, const char **reason)
+const char *fitness_monitor_read(const struct fitness_monitor *monitor, struct vrrp_member *self)
 {
+    const char *reason;
+
     if (!monitor->is_quorate)
-        *reason = "it has no quorum";
+        reason = "it has no quorum";
     else if (clock_ms() < monitor->minority_until_ms)
-        *reason = "it receives no heartbeats from a majority";
+        reason = "it receives no heartbeats from a majority";
     else if (monitor->haproxy == FITNESS_NONE)
-        *reason = "its HAProxy does not respond";
-    else if (!router_has_carrier(monitor->router))
-        *reason = "its interface has no carrier";
+        reason = "its HAProxy does not respond";
+    else if (!monitor->has_source)
+        reason = "its interface has lost its own address";
+    else if (!monitor->has_carrier)
+        reason = "its interface has no carrier";
     else
-        *reason = NULL;
-    return *reason ? FITNESS_NONE : monitor->haproxy;
+        reason = NULL;
+    self->fitness = reason ? FITNESS_NONE : monitor->haproxy;
+    self->verdict = monitor->verdict;
+    self->holds = monitor->holds;
+    return reason;
 }

@@ -17,7 +17,7 @@
 #define CHANGES_MAX    ((CPG_GROUP_MESSAGE_MAX - 1) / sizeof(struct connection))
 
 enum message_kind {
-    MESSAGE_STATE = 'S',  /* The text "NAME SOURCE FITNESS HOLDS HEARS" follows. */
+    MESSAGE_STATE = 'S',  /* The text "NAME SOURCE FITNESS HOLDS HEARS verdict=N" follows. */
     MESSAGE_OPENED = '+', /* An array of struct connection follows. */
     MESSAGE_CLOSED = '-', /* An array of struct connection follows. */
     MESSAGE_RESET = '0',  /* The set is emptied, so that the holder sends all of it again. */
@@ -27,6 +27,8 @@ struct vrrp_group {
     const struct keepalived *keepalived;
     struct vrrp_view *view;
     struct cpg_group *cpg;
+    loop_fn on_change;
+    void *data;
     size_t in_flight; /* Nothing more is queued meanwhile, so a stalled ring builds no backlog. */
 
     char sent_state[STATE_SIZE];
@@ -60,8 +62,8 @@ static void send_state(struct vrrp_group *group)
                          clock_ms() >= group->state_sent_ms + STATE_REPEAT_MS;
     char state[STATE_SIZE] = "";
 
-    snprintf(state, sizeof(state), "%s %s %d %d %" PRIu32, self->name, self->source,
-             (int)self->fitness, self->holds, self->hears);
+    snprintf(state, sizeof(state), "%s %s %d %d %" PRIu32 " verdict=%d", self->name, self->source,
+             (int)self->fitness, self->holds, self->hears, (int)self->verdict);
     if (str_eq(state, group->sent_state) && !is_repeat_due)
         return;
     if (!send_message(group, MESSAGE_STATE, state, strlen(state)))
@@ -130,19 +132,22 @@ static void on_state(struct vrrp_group *group, struct vrrp_member *peer, const c
     cleanup_free char *text = xasprintf("%.*s", (int)size, body);
     struct vrrp_member state = *peer;
     struct in6_addr address;
-    unsigned fitness, holds;
+    unsigned fitness, holds, verdict = VIP_UNJUDGED; /* Release 1.1.0 sends no verdict. */
     int rc;
 
-    if (sscanf(text, "%63s %45s %1u %1u %10" SCNu32, state.name, state.source, &fitness, &holds,
-               &state.hears) != 5)
+    if (sscanf(text, "%63s %45s %1u %1u %10" SCNu32 " verdict=%1u", state.name, state.source,
+               &fitness, &holds, &state.hears, &verdict) < 5)
         return;
     /* The address goes into keepalived's configuration, so it must be a valid address. */
     if (inet_pton(group->keepalived->router.family, state.source, &address) != 1)
         return;
     state.fitness = fitness <= FITNESS_FULL ? (enum fitness)fitness : FITNESS_NONE;
+    state.verdict = verdict < VIP_VERDICTS ? (enum vip_verdict)verdict : VIP_UNJUDGED;
     state.holds = holds;
     state.reported_ms = clock_ms();
     *peer = state;
+    if (eligibility_must_answer(group->view, peer))
+        *group->sent_state = '\0';
     rc = keepalived_set_peer(group->keepalived, peer->node, peer->source);
     if (rc)
         log_error("cannot add the VRRP peer %s: %s", peer->source, strerror(-rc));
@@ -172,6 +177,9 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
         else if (*message == MESSAGE_CLOSED)
             connections_remove(&group->replicated, connection);
     }
+    /* A state may have to be acted on or answered, and ours may have waited for this delivery. */
+    if (*message == MESSAGE_STATE || !peer)
+        group->on_change(group->data);
 }
 
 static void on_members(void *data, const uint32_t *nodes, size_t count)
@@ -210,7 +218,7 @@ static void on_down(void *data, int rc)
 }
 
 struct vrrp_group *vrrp_group_open(struct loop *loop, const struct keepalived *keepalived,
-                                   struct vrrp_view *view)
+                                   struct vrrp_view *view, loop_fn on_change, void *data)
 {
     static const struct cpg_group_events events = {
         .up = on_up, .down = on_down, .members = on_members, .message = on_message};
@@ -219,6 +227,8 @@ struct vrrp_group *vrrp_group_open(struct loop *loop, const struct keepalived *k
 
     group->keepalived = keepalived;
     group->view = view;
+    group->on_change = on_change;
+    group->data = data;
     group->cpg = cpg_group_open(loop, name, &events, group);
     return group;
 }

@@ -13,9 +13,12 @@
 
 struct vrrp_group;
 
-/* Joins the group until the process exits. It maintains the peers in *view and in keepalived. */
+/*
+ * Joins the group until the process exits. It maintains the peers in *view and in keepalived, and
+ * calls `on_change` when a message has been delivered.
+ */
 struct vrrp_group *vrrp_group_open(struct loop *loop, const struct keepalived *keepalived,
-                                   struct vrrp_view *view);
+                                   struct vrrp_view *view, loop_fn on_change, void *data);
 
 /* Sends this node's state and connections if that is due. This must be called periodically. */
 void vrrp_group_publish(struct vrrp_group *group);

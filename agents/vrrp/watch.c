@@ -10,7 +10,6 @@
 #include "common/helper.h"
 #include "common/vrrp.h"
 #include "lib/base/log.h"
-#include "lib/process/sockets.h"
 #include "vrrp/adverts.h"
 #include "vrrp/fitness.h"
 #include "vrrp/group.h"
@@ -20,6 +19,9 @@
 
 /* After a planned move, the previous holder still delivers pending replies for this long. */
 #define LAST_REPLIES_MS 1000
+/* keepalived takes a holder for lost after this time without an advertisement. */
+#define HOLDER_DOWN_MS 400
+
 /* The status of the old and the new holder then reaches the scheduler as one change. */
 #define DAMPENING_MS 200
 
@@ -29,6 +31,7 @@ struct vrrp_watch {
     struct keepalived keepalived;
     struct vrrp_view view;
     struct eligibility eligibility;
+    bool is_eligible; /* As written for keepalived. */
     const char *logged_obstacle;
     char *status_name;
 
@@ -42,14 +45,11 @@ struct vrrp_watch {
     struct attr_manager *attributes;
 };
 
-static void track_address(struct vrrp_watch *watch)
+static void on_address_moved(struct vrrp_watch *watch)
 {
     const char *ip = watch->keepalived.router.ip;
-    bool holds = address_is_local(ip);
+    bool holds = watch->view.self.holds;
 
-    if (holds == watch->view.self.holds)
-        return;
-    watch->view.self.holds = holds;
     log_notice("%s %s this node", ip, holds ? "is on" : "has left");
     if (holds)
         tickler_start(watch->tickler, vrrp_group_connections(watch->group),
@@ -69,16 +69,24 @@ static void log_verdict(struct vrrp_watch *watch, const char *obstacle)
         log_notice("this node may hold the virtual IP");
 }
 
+/* A write that fails is repeated with the next update. */
+static void set_eligible(struct vrrp_watch *watch, bool is_eligible)
+{
+    if (is_eligible != watch->is_eligible && !keepalived_set_eligible(&watch->context, is_eligible))
+        watch->is_eligible = is_eligible;
+}
+
 static void update(void *data)
 {
     struct vrrp_watch *watch = data;
-    const char *unfit_reason;
+    bool held = watch->view.self.holds;
+    const char *unfit_reason = fitness_monitor_read(watch->fitness, &watch->view.self);
 
     adverts_read(&watch->adverts, &watch->view);
-    track_address(watch);
-    watch->view.self.fitness = fitness_monitor_read(watch->fitness, &unfit_reason);
+    if (watch->view.self.holds != held)
+        on_address_moved(watch);
     eligibility_update(&watch->eligibility, &watch->view, clock_ms());
-    (void)keepalived_set_eligible(&watch->context, !watch->eligibility.obstacle);
+    set_eligible(watch, !watch->eligibility.obstacle);
     log_verdict(watch, unfit_reason ? unfit_reason : watch->eligibility.obstacle);
     attr_manager_set(watch->attributes, watch->status_name, watch->eligibility.status,
                      DAMPENING_MS);
@@ -98,13 +106,15 @@ static void on_timer(void *data)
 /* Returns the name of the node that holds the address as far as this node can observe, or NULL. */
 static const char *observed_holder(const struct vrrp_view *view)
 {
+    const struct vrrp_member *latest = NULL;
+
     if (view->self.holds)
         return view->self.name;
     for_each_peer (peer, view) {
-        if (peer->node == view->self.hears)
-            return peer->name;
+        if (!latest || peer->advert_ms > latest->advert_ms)
+            latest = peer;
     }
-    return NULL;
+    return latest && latest->advert_ms > clock_ms() - HOLDER_DOWN_MS ? latest->name : NULL;
 }
 
 static void on_request(void *data, struct request *request, const char *line)
@@ -136,7 +146,8 @@ static int open_modules(void *data)
         return rc;
     snprintf(self->name, sizeof(self->name), "%s", watch->context.node);
     memcpy(self->source, router->source, sizeof(self->source));
-    watch->eligibility.is_deferring = !keepalived_is_eligible(&watch->context);
+    watch->is_eligible = keepalived_is_eligible(&watch->context);
+    watch->eligibility.is_deferring = !watch->is_eligible;
     rc = adverts_open(&watch->adverts, router);
     if (rc)
         return rc;
@@ -145,7 +156,7 @@ static int open_modules(void *data)
     if (rc)
         return rc;
     supervisor_open(&watch->supervisor, &watch->keepalived);
-    watch->group = vrrp_group_open(watch->loop, &watch->keepalived, &watch->view);
+    watch->group = vrrp_group_open(watch->loop, &watch->keepalived, &watch->view, update, watch);
     watch->tickler = tickler_open(watch->loop, router);
     watch->status_name = xasprintf("%s-status", watch->context.instance);
     watch->attributes = helper_attributes_open(watch->loop, watch->status_name);

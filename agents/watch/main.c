@@ -12,6 +12,7 @@
 #include "watch/api/report_socket.h"
 #include "watch/clients/addresses.h"
 #include "watch/clients/minority.h"
+#include "watch/clients/path_prober.h"
 #include "watch/clients/reachability.h"
 #include "watch/cluster/config.h"
 #include "watch/cluster/heartbeats.h"
@@ -62,12 +63,6 @@ static void apply_effect(struct watch *watch, const struct protocol_effect *effe
         break;
     case PROTOCOL_EFFECT_QUERY_SCHEDULER:
         early_promotion_query(watch->early_promotion, effect->number);
-        break;
-    case PROTOCOL_EFFECT_PROBE_ENDPOINTS:
-        reachability_start_probe(watch);
-        break;
-    case PROTOCOL_EFFECT_ISOLATE:
-        reachability_isolate_server(watch, effect->number);
         break;
     case PROTOCOL_EFFECT_WRITE_FILE:
         epoch_store_write(watch->epoch_store);
@@ -128,6 +123,7 @@ static void dispatch_event(struct watch *watch, struct protocol_event *event)
     membership_update(watch->membership);
     early_promotion_update(watch->early_promotion);
     fencing_monitor_update(watch->fencing_monitor);
+    verdict_publisher_update(watch->verdict_publisher);
 }
 
 static void on_wake_timer(void *watch)
@@ -170,6 +166,8 @@ static int open_modules(void *data)
     watch->membership = membership_open(watch);
     watch->ticks = ticks_open(watch);
     watch->announcer = announcer_open(watch);
+    watch->path_prober = path_prober_open(watch);
+    watch->verdict_publisher = verdict_publisher_open(watch);
     watch->report_socket = report_socket_open(watch);
     return epoch_store_open(watch, &watch->epoch_store);
 }

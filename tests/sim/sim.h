@@ -12,6 +12,7 @@
 #include "protocol/protocol.h"
 #include "sim_fault.h"
 #include "sim_loss.h"
+#include "sim_vip.h"
 
 #define SIM_NODES      7
 #define SIM_STREAMS    96
@@ -56,7 +57,8 @@ enum sim_event_kind {
     EV_FILE,
     EV_WITNESS,
     EV_PLAN,
-    EV_PROBED,
+    EV_PROBE,
+    EV_VIP,
     EV_SIGNAL,
     EV_CONNECT,
     EV_SYNCED,
@@ -276,8 +278,8 @@ struct sim_node {
     uint64_t partitioned_at;     /* Since when it has been fully partitioned, or 0 */
     bool device_unreachable;     /* Partitioned from the quorum device */
     uint64_t visible_at;         /* When its state last reached a working quorate ring */
-    bool clients_blocked;        /* Clients cannot connect to this node */
-    bool server_has_no_carrier, vips_have_no_carrier;
+    bool clients_blocked;        /* Not even established connections of clients work */
+    struct sim_filter filter;
     int disturbances;
     uint64_t clock_offset, clock_stopped;
     struct sim_server server;
@@ -372,7 +374,10 @@ struct sim {
     bool sentinel;            /* Sentinel is a witness */
     bool impatient_operator;  /* The operator intervenes before the faults have ended */
     bool udpu;                /* Corosync's transport has no link state */
-    unsigned old_release;     /* Mask of nodes whose daemons lack heartbeat support */
+    bool has_client_network;  /* The virtual IP is in another network than Redis and corosync */
+    bool checks_vip;          /* The guarantees for half-broken nodes apply to this cluster */
+    struct sim_vip vip;
+    unsigned old_release; /* Mask of nodes whose daemons lack heartbeat support */
     enum sim_persistence persistence;
     uint64_t aof_delay, score_delay; /* A scenario adds these to the random delays */
     bool lossless;                   /* A scenario forbids every loss, in both modes */
@@ -424,6 +429,7 @@ struct sim {
 
     /* The rest is not cleared between schedules; unused entries are never read. */
     struct sim_node node[SIM_NODES]; /* Entries in use are cleared */
+    struct sim_router router[SIM_NODES];
     struct sim_queue queue;
     struct protocol_event message[SIM_MESSAGES];   /* CPG messages in transit */
     struct protocol_event datagram[SIM_DATAGRAMS]; /* Heartbeats in transit */
@@ -551,6 +557,7 @@ void group_membership(struct sim *sim, const struct sim_event *event);
 /* sim_datagram.c */
 void datagram_send(struct sim *sim, int node);
 void datagram_arrives(struct sim *sim, const struct sim_event *event);
+bool layout_binds(const struct sim *sim);
 void check_interim_ring(struct sim *sim, int node);
 void check_heartbeats(struct sim *sim);
 
@@ -575,9 +582,18 @@ void gate_on_step_down(struct sim *sim, int server);
 bool gate_event(struct sim *sim, const struct sim_event *event);
 
 /* sim_probe.c */
-struct connectivity probe_observe(struct sim *sim, int node);
-void probe_start(struct sim *sim, int node);
-void probe_finish(struct sim *sim, int node);
+bool network_delivers(const struct sim *sim, int from, int to, enum sim_service service);
+bool network_connects(const struct sim *sim, int from, int to, enum sim_service service);
+void probe_event(struct sim *sim, const struct sim_event *event);
+
+/* sim_vip.c */
+void vip_enable(struct sim *sim);
+void vip_step(struct sim *sim);
+bool vip_is_on(const struct sim *sim, int node);
+unsigned vip_holders(const struct sim *sim);
+bool vip_leads_to(const struct sim *sim, int server);
+bool vip_is_settled(const struct sim *sim);
+void check_vip(struct sim *sim);
 
 /* sim_operator.c */
 void operator_visit(struct sim *sim);
@@ -617,6 +633,7 @@ bool check_is_manual_primary(const struct sim *sim, int node);
 bool check_is_of_no_epoch(const struct sim *sim, int stream);
 const struct sim_fault *check_only_fault(const struct sim *sim);
 void check_end(struct sim *sim);
+bool check_is_single_failure(const struct sim *sim);
 bool check_is_forced(const struct sim_node *n);
 bool check_is_healthy(const struct sim *sim);
 

@@ -84,7 +84,7 @@ static void demote_without_daemon(struct sim *sim, int node)
     bool daemon_responds = n->watch.running && !n->watch.frozen;
     bool reported_hung = daemon_responds && n->watch.protocol.server.state == MEMBER_SERVER_HUNG;
 
-    /* As in redis_demote_hung(), this also kills an isolated server that would respond locally. */
+    /* As in redis_demote_hung(), this also kills a server that has just recovered. */
     if (n->server.up && (reported_hung || !server_runs(sim, node)))
         server_end(sim, node, false, false);
     else if (n->server.up && n->server.script)

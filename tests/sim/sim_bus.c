@@ -45,7 +45,7 @@ static bool takes_idle_token(struct sim *sim, int node, struct sim_ring *ring)
 }
 
 /* Broadcasts a tick or a stored message, or queues it while there is no working ring. */
-static void send(struct sim *sim, int node, bool tick, uint64_t value)
+static void send_message(struct sim *sim, int node, bool tick, uint64_t value)
 {
     struct sim_node *n = &sim->node[node];
     struct sim_ring *ring = ring_of(sim, node);
@@ -71,7 +71,7 @@ void group_flush(struct sim *sim, int node)
 
     n->outbox_count = 0;
     for (size_t i = 0; i < count; i++)
-        send(sim, node, n->outbox[i].tick, n->outbox[i].value);
+        send_message(sim, node, n->outbox[i].tick, n->outbox[i].value);
 }
 
 /* Initializes the next entry in the circular buffer of messages in transit. */
@@ -88,19 +88,19 @@ static struct redis_message *new_message(struct sim *sim, int node, enum redis_m
 void ring_send_state(struct sim *sim, int node, const struct redis_state_message *input)
 {
     new_message(sim, node, REDIS_MESSAGE_STATE)->state = *input;
-    send(sim, node, false, sim->message_next++ % SIM_MESSAGES);
+    send_message(sim, node, false, sim->message_next++ % SIM_MESSAGES);
 }
 
 /* Sends an operator's request about the node `of` from the daemon on `node`. */
 void ring_send_request(struct sim *sim, int node, enum redis_message_kind kind, int of)
 {
     new_message(sim, node, kind)->node = (uint32_t)of + 1;
-    send(sim, node, false, sim->message_next++ % SIM_MESSAGES);
+    send_message(sim, node, false, sim->message_next++ % SIM_MESSAGES);
 }
 
 void ring_tick(struct sim *sim, int node, uint64_t tick_ms)
 {
-    send(sim, node, true, tick_ms);
+    send_message(sim, node, true, tick_ms);
 }
 
 /* Returns true if the node can receive a CPG event that belongs to the given ring. */

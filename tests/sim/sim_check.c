@@ -170,6 +170,18 @@ static const char *newest_data_invariant(bool was_stalled)
     return was_stalled ? defect_invariants[DEFECT_UNREPORTED_WRITES] : "newest data wins";
 }
 
+/*
+ * Returns true if `other` has been out of reach and has given up its last writes, as far as `node`
+ * knows. check_isolation() checks the reason, and sim_loss.c that none of them was confirmed.
+ */
+static bool has_given_up_writes(const struct sim *sim, int other, int node)
+{
+    const struct protocol_member *m =
+        protocol_find_member(&sim->node[node].watch.protocol, (uint32_t)other + 1);
+
+    return m && m->last.reachability.is_isolated;
+}
+
 /* Checks that no visible server has newer data than the new primary. */
 static void check_newest(struct sim *sim, int node)
 {
@@ -179,7 +191,7 @@ static void check_newest(struct sim *sim, int node)
         const struct sim_server *other = &sim->node[i].server;
         if (i == node || !check_is_visible(sim, i, node))
             continue;
-        if (sim->node[i].written_off || other->files_lost)
+        if (sim->node[i].written_off || other->files_lost || has_given_up_writes(sim, i, node))
             continue;
         /* It died before its timeline was persisted, so its replication ID is unknown. */
         if (!other->live && sim->node[i].watch.protocol.outgoing.epoch == 0)
@@ -223,6 +235,8 @@ static void check_reported(struct sim *sim, int node)
         bool is_present_peer = i != p->self && p->member[i].has_state && p->member[i].in_ring;
         bool is_comparable = report->exact && own->epoch && report->epoch == own->epoch;
         if (!is_present_peer || !is_comparable || report->offset <= own->offset)
+            continue;
+        if (has_given_up_writes(sim, other, node))
             continue;
         if (!server_runs(sim, other) ||
             sim->node[other].watch.protocol.server.state == MEMBER_SERVER_HUNG)
@@ -282,7 +296,7 @@ static bool heartbeats_are_disturbed(const struct sim *sim)
     for (const struct sim_fault *fault = sim->fault; fault < sim->fault + sim->fault_count;
          fault++) {
         bool affects_them = fault->kind == FAULT_PORT_CLOSED || fault->kind == FAULT_DATAGRAMS ||
-                            fault->kind == FAULT_REDIS_LINK_DOWN;
+                            fault->kind == FAULT_REDIS_LINK_DOWN || fault_is_partial(fault->kind);
         uint64_t end = fault->at + fault->length + PROTOCOL_LEASE_MS * MS;
 
         if (affects_them && sim->now >= fault->at && sim->now < end)
@@ -496,7 +510,7 @@ static void dump(struct sim *sim)
 }
 
 /* Returns true if exactly one fault has struck a healthy cluster without a ban. */
-static bool is_single_failure(const struct sim *sim)
+bool check_is_single_failure(const struct sim *sim)
 {
     return sim->faults_begun == 1 && sim->was_healthy && !sim->banned;
 }
@@ -509,7 +523,7 @@ static void check_moves_once(struct sim *sim)
 {
     const struct sim_fault *fault = sim->fault;
 
-    if (!is_single_failure(sim) || sim->moved_to >= 0)
+    if (!check_is_single_failure(sim) || sim->moved_to >= 0)
         return;
     while (!fault->phase || fault->phase > FAULT_ENDED)
         fault++;
@@ -607,52 +621,38 @@ const struct sim_fault *check_only_fault(const struct sim *sim)
     return fault;
 }
 
-/* Checks that no single fault makes a primary count as isolated while clients can write to it. */
+/* Checks that no single fault makes a primary give up writes that it could have handed over. */
 void check_isolation(struct sim *sim, int node)
 {
+    sim_trace(sim, node, "ISOLATED");
+    if (sim->node[node].watch.protocol.handover.yields)
+        return; /* The move must still be lossless. */
+    sim->disturbing++;
     if (sim->faults_begun != 1 || !sim->was_healthy)
         return;
+
     const struct sim_fault *fault = check_only_fault(sim);
-    bool blocks_clients = fault->kind == FAULT_ISOLATION && !(fault->mask & FAULT_MASK_FIREWALL);
+    bool is_one_way = fault->kind == FAULT_NO_RECEIVE || fault->kind == FAULT_NO_SEND;
+    bool stops_replication =
+        fault->kind == FAULT_ISOLATION || (is_one_way && (fault->mask & SERVICE_REDIS));
 
-    if (!blocks_clients || fault->node != node)
-        sim_violation(sim, "no needless isolation", "n%d is reachable for clients", node + 1);
-}
-
-/*
- * Returns true if the node's server has a write that no other server has, in memory or on disk.
- * Rule 3 may then protect that write, which takes precedence over moving the role.
- */
-static bool has_only_copy(const struct sim *sim, int node)
-{
-    const struct sim_server *server = &sim->node[node].server;
-
-    for (int i = 0; i < sim_servers(sim); i++) {
-        const struct sim_server *other = &sim->node[i].server;
-
-        if (i != node && other->length >= server->length && other->length >= server->disk_length)
-            return false;
-    }
-    return true;
+    if (!stops_replication || fault->node != node)
+        sim_violation(sim, "no needless isolation", "n%d could still replicate", node + 1);
 }
 
 /* Checks that the role leaves a node that clients cannot reach, while that fault lasts. */
 static void check_clients_served(struct sim *sim, const struct sim_fault *fault)
 {
     const struct sim_node *n = &sim->node[fault->node];
-    /* Replicas count for 3 s. Confirmation takes 3 s, a probe 1.5 s, and the move a few more. */
-    const uint64_t time_limit = 14 * SECOND;
+    const uint64_t time_limit = 10 * SECOND;
     int successors = 0;
 
     if (!n->clients_blocked || sim->now < sim->last_fault_at + time_limit)
         return;
-    if (has_only_copy(sim, fault->node))
+    /* The probes need two other daemons, which must have seen the network work. */
+    if (sim->old_release || (!n->filter.no_carrier && sim_servers(sim) < 3))
         return;
-    /* The probes need two other daemons, and proof that the virtual IP has worked before. */
-    if (!n->vips_have_no_carrier && sim_servers(sim) < 3)
-        return;
-    if (fault->kind == FAULT_UNREACHABLE && !n->vips_have_no_carrier &&
-        !n->watch.connectivity.vip_was_reachable)
+    if (sim->last_fault_at < sim->settled_at + 2 * PROTOCOL_PROBE_INTERVAL_MS * MS)
         return;
     for (int i = 0; i < sim_servers(sim); i++)
         successors += i != fault->node && sim->node[i].server.priority > 0;
@@ -695,9 +695,9 @@ void check_available(struct sim *sim)
     uint64_t time_limit = 6 * SECOND + 2 * sim->ring_change;
 
     for (int i = 0; i < sim->nodes; i++)
-        if (server_accepts(sim, i) && !sim->node[i].clients_blocked)
+        if (server_accepts(sim, i) && (!sim->node[i].clients_blocked || vip_leads_to(sim, i)))
             sim->served_at = sim->now;
-    if (!is_single_failure(sim) || sim->healed)
+    if (!check_is_single_failure(sim) || sim->healed)
         return;
     if (sim_servers(sim) < 2)
         return;
@@ -799,6 +799,8 @@ void check_end(struct sim *sim)
         sim_violation(sim, "liveness", "no primary although all faults have ended");
     else if (!check_is_healthy(sim))
         sim_violation(sim, "liveness", "not all servers replicate from n%d", primary + 1);
+    else if (!vip_is_settled(sim))
+        sim_violation(sim, "liveness", "the virtual IP is on the nodes %#x", vip_holders(sim));
     if (primary >= 0)
         loss_check(sim, primary);
 }

@@ -11,6 +11,8 @@
 
 static bool is_dropped(const struct sim *sim, int from, int to)
 {
+    if ((sim->node[from].filter.out | sim->node[to].filter.in) & SERVICE_REDIS)
+        return true;
     return ((sim->redis_drops[from] | sim->datagram_drops[from]) >> to & 1) || !sim->node[to].up;
 }
 
@@ -66,7 +68,7 @@ void datagram_arrives(struct sim *sim, const struct sim_event *event)
 /* ---- The guarantees ---- */
 
 /* Returns true if all replicas send heartbeats, and are a majority without the primary. */
-static bool layout_binds(const struct sim *sim)
+bool layout_binds(const struct sim *sim)
 {
     return !sim->old_release && sim->quorum == sim_majority(sim) && sim_servers(sim) > sim->quorum;
 }

@@ -47,6 +47,11 @@ const char *const fault_names[FAULT_KINDS] = {
     "unreachable for clients",
     "heartbeat port closed",
     "heartbeats disturbed",
+    "cannot receive",
+    "cannot send",
+    "accepts no connections",
+    "opens no connections",
+    "address lost",
 };
 
 static const uint8_t weight[FAULT_KINDS] = {
@@ -82,6 +87,22 @@ bool fault_only_delays(enum sim_fault_kind kind)
     }
 }
 
+bool fault_is_partial(enum sim_fault_kind kind)
+{
+    return kind >= FAULT_NO_RECEIVE;
+}
+
+bool fault_is_everywhere(const struct sim_fault *fault)
+{
+    return fault->kind == FAULT_NO_NEW && (fault->mask & PARTIAL_EVERYWHERE);
+}
+
+/* Returns true for a partial fault that corosync cannot be spared. */
+bool fault_stalls_ring(const struct sim *sim, const struct sim_fault *fault)
+{
+    return fault->kind == FAULT_NO_ADDRESS && !sim->has_client_network;
+}
+
 /* Returns false if the fault takes several nodes away, or is an operator's own promotion. */
 bool fault_is_single(const struct sim *sim, const struct sim_fault *fault)
 {
@@ -95,7 +116,7 @@ bool fault_is_single(const struct sim *sim, const struct sim_fault *fault)
     case FAULT_SPLIT:
         return side <= 1 || side >= sim->nodes - 1;
     default:
-        return true;
+        return !fault_is_everywhere(fault);
     }
 }
 
@@ -117,7 +138,10 @@ static enum sim_fault_kind draw_kind(struct sim *sim)
     if (sim->options.aim && sim_chance(sim, 85))
         return draw_aimed(sim);
     if (sim->options.mix == MIX_SINGLE || sim->options.mix == MIX_DELAYS)
-        return (enum sim_fault_kind)sim_below(sim, FAULT_KINDS);
+        return (enum sim_fault_kind)sim_below(sim, FAULT_NO_RECEIVE);
+    if (sim->options.mix == MIX_PARTIAL && sim_chance(sim, sim->fault_count == 1 ? 95 : 50))
+        return FAULT_NO_RECEIVE +
+               (enum sim_fault_kind)sim_below(sim, FAULT_KINDS - FAULT_NO_RECEIVE);
     if (sim_chance(sim, sim->node_down_after ? 35 : 8))
         return heartbeat_faults[sim_below(sim, sizeof(heartbeat_faults))];
 
@@ -176,6 +200,8 @@ static uint64_t draw_length(struct sim *sim, enum sim_fault_kind kind)
         return sim_delay(sim, 10 * SECOND, 20 * SECOND);
     if ((kind == FAULT_ISOLATION || kind == FAULT_UNREACHABLE) && sim_chance(sim, 70))
         return sim_delay(sim, 8 * SECOND, 24 * SECOND);
+    if (fault_is_partial(kind) && sim_chance(sim, 70))
+        return sim_delay(sim, 11 * SECOND, 30 * SECOND);
     if (kind == FAULT_STANDBY && sim_chance(sim, 30))
         return sim_delay(sim, 10 * SECOND, 20 * SECOND);
     if (takes_node_down(kind))
@@ -188,6 +214,20 @@ static uint64_t draw_length(struct sim *sim, enum sim_fault_kind kind)
 static bool is_dense(const struct sim *sim)
 {
     return sim->options.mix == MIX_DENSE || sim->options.mix == MIX_DELAYS;
+}
+
+/* Chooses what a partial fault affects: everything, one network, or any set of ports. */
+static unsigned draw_partial_mask(struct sim *sim)
+{
+    unsigned services = 1 + (unsigned)sim_below(sim, PARTIAL_SERVICES);
+
+    if (sim_chance(sim, 40))
+        services = PARTIAL_SERVICES;
+    else if (sim_chance(sim, 40))
+        services = sim_chance(sim, 50) ? SERVICES_BACKEND : SERVICES_FRONTEND;
+    if (sim_chance(sim, 25))
+        services |= PARTIAL_REJECTS;
+    return sim_chance(sim, 25) ? services | PARTIAL_EVERYWHERE : services;
 }
 
 /* Chooses a random fault that begins at `at`. */
@@ -204,6 +244,8 @@ static void draw_fault(struct sim *sim, struct sim_fault *fault, uint64_t at)
         fault->node = (int)sim_below(sim, (uint64_t)sim->nodes);
     fault->other = (int)sim_below(sim, (uint64_t)sim->nodes - 1);
     fault->mask = (unsigned)sim_below(sim, 1U << sim->nodes);
+    if (fault_is_partial(fault->kind))
+        fault->mask = draw_partial_mask(sim);
     fault->phase = sim_random(sim);
 }
 
@@ -238,6 +280,8 @@ static size_t draw_count(struct sim *sim)
 {
     if (sim->options.mix == MIX_SINGLE)
         return 1;
+    if (sim->options.mix == MIX_PARTIAL)
+        return sim_chance(sim, 70) ? 1 : 2 + sim_below(sim, 4);
     return is_dense(sim) ? 8 + sim_below(sim, 13) : 1 + sim_below(sim, 7);
 }
 
@@ -247,6 +291,8 @@ void fault_generate(struct sim *sim)
     uint64_t at = sim_delay(sim, 3500 * MS, 7 * SECOND);
     size_t count = draw_count(sim);
 
+    if (sim->options.mix == MIX_PARTIAL) /* The virtual IP comes up after Redis. */
+        at += 5 * SECOND;
     while (sim->fault_count < count && at < 28 * SECOND) {
         struct sim_fault *fault = &sim->fault[sim->fault_count++];
 

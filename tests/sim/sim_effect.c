@@ -21,16 +21,6 @@ static void queue_command(struct sim *sim, int node, const struct protocol_effec
     sim_at(sim, at, EV_COMMAND, node)->a = watch->generation;
 }
 
-/* Disconnects the daemon from an isolated server, which then counts as unresponsive. */
-static void isolate_server(struct sim *sim, int node, uint64_t silent)
-{
-    sim_trace(sim, node, "ISOLATED");
-    sim_hash_action(sim, node, PROTOCOL_EFFECT_ISOLATE, 0);
-    check_isolation(sim, node);
-    sim->node[node].server.replied_at = sim->now > silent ? sim->now - silent : 0;
-    watch_reset(sim, node);
-}
-
 static void write_file(struct sim *sim, int node)
 {
     struct sim_watch *watch = &sim->node[node].watch;
@@ -102,12 +92,6 @@ void effect_execute(struct sim *sim, int node, const struct protocol_effect *eff
         break;
     case PROTOCOL_EFFECT_QUERY_SCHEDULER:
         pacemaker_query(sim, node, effect->number);
-        break;
-    case PROTOCOL_EFFECT_PROBE_ENDPOINTS:
-        probe_start(sim, node);
-        break;
-    case PROTOCOL_EFFECT_ISOLATE:
-        isolate_server(sim, node, effect->number * MS);
         break;
     case PROTOCOL_EFFECT_WRITE_FILE:
         write_file(sim, node);

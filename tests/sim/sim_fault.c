@@ -38,12 +38,18 @@ static void drop_link(unsigned *matrix, int a, int b, bool both)
 /* Records when each node lost a Redis link or became fully partitioned. */
 static void record_partitions(struct sim *sim)
 {
+    bool is_filtered = false; /* Every node has a link to the one with the filter. */
+
+    for (const struct sim_node *n = sim->node; n < sim->node + sim->nodes; n++)
+        is_filtered |=
+            (n->filter.in | n->filter.out | n->filter.new_in | n->filter.new_out) & SERVICE_REDIS;
     for (int i = 0; i < sim->nodes; i++) {
         unsigned others = ((1U << sim->nodes) - 1) & ~(1U << i);
         struct sim_node *n = &sim->node[i];
-        if (n->redis_link_down || sim->redis_drops[i])
+        if (n->redis_link_down || sim->redis_drops[i] || is_filtered)
             n->redis_link_down_at = sim->now;
-        n->redis_link_down = sim->redis_drops[i];
+        n->redis_link_down = sim->redis_drops[i] || is_filtered;
+        n->clients_blocked = (n->filter.in | n->filter.out) & SERVICE_CLIENTS;
         if (sim->ring_drops[i] != others || sim->redis_drops[i] != others)
             n->partitioned_at = 0;
         else if (!n->partitioned_at)
@@ -57,17 +63,38 @@ static void apply_network_fault(struct sim *sim, const struct sim_fault *fault)
     struct sim_node *n = &sim->node[fault->node];
     bool has_no_carrier = fault->mask & FAULT_MASK_NO_CARRIER;
 
-    if (fault->kind == FAULT_UNREACHABLE) {
-        n->clients_blocked = true;
-        n->vips_have_no_carrier |= has_no_carrier;
-    } else if (fault->kind == FAULT_ISOLATION) {
+    if (fault->kind != FAULT_UNREACHABLE && fault->kind != FAULT_ISOLATION)
+        return;
+    if (fault->kind == FAULT_ISOLATION) {
         for (int i = 0; i < sim->nodes; i++)
             drop_link(sim->redis_drops, fault->node, i, true);
         if (fault->mask & FAULT_MASK_FIREWALL)
             return;
-        n->clients_blocked = true;
-        n->server_has_no_carrier |= has_no_carrier;
-        n->vips_have_no_carrier |= has_no_carrier;
+        n->filter.no_carrier |= has_no_carrier ? PATH_BIT(PATH_SERVER) : 0;
+    }
+    n->filter.in |= SERVICES_FRONTEND;
+    n->filter.out |= SERVICES_FRONTEND;
+    n->filter.no_carrier |= has_no_carrier ? PATH_BIT(PATH_FRONTEND) : 0;
+}
+
+/* Adds a partial fault to the filter of one of its nodes. */
+static void apply_partial_fault(const struct sim_fault *fault, struct sim_filter *filter)
+{
+    unsigned services = fault->mask & PARTIAL_SERVICES;
+
+    if (fault->kind == FAULT_NO_RECEIVE) {
+        filter->in |= services;
+    } else if (fault->kind == FAULT_NO_SEND) {
+        filter->out |= services;
+    } else if (fault->kind == FAULT_NO_CONNECT) {
+        filter->new_out |= services;
+    } else if (fault->kind == FAULT_NO_NEW) {
+        filter->new_in |= services;
+        filter->rejects = fault->mask & PARTIAL_REJECTS;
+    } else if (fault->kind == FAULT_NO_ADDRESS) {
+        filter->in |= SERVICES_FRONTEND;
+        filter->out |= SERVICES_FRONTEND;
+        filter->has_no_address = true;
     }
 }
 
@@ -95,9 +122,7 @@ static void update_partitions(struct sim *sim)
     sim->datagram_loss = 0;
     for (int i = 0; i < sim->nodes; i++) {
         sim->node[i].device_unreachable = false;
-        sim->node[i].clients_blocked = false;
-        sim->node[i].server_has_no_carrier = false;
-        sim->node[i].vips_have_no_carrier = false;
+        sim->node[i].filter = (struct sim_filter){0};
     }
     for (size_t i = 0; i < sim->fault_count; i++) {
         const struct sim_fault *fault = &sim->fault[i];
@@ -106,10 +131,12 @@ static void update_partitions(struct sim *sim)
         int node = fault->node, other = fault->other;
         apply_network_fault(sim, fault);
         apply_datagram_fault(sim, fault);
-        if (fault->kind == FAULT_PARTITION_NODE)
+        if (fault->kind == FAULT_PARTITION_NODE || fault_stalls_ring(sim, fault))
             sim->node[node].device_unreachable = true;
         for (int j = 0; j < sim->nodes; j++) {
-            bool all = fault->kind == FAULT_PARTITION_NODE;
+            bool all = fault->kind == FAULT_PARTITION_NODE || fault_stalls_ring(sim, fault);
+            if (j == node || fault_is_everywhere(fault))
+                apply_partial_fault(fault, &sim->node[j].filter);
             if ((all || fault->kind == FAULT_PARTITION_RING) && j != node)
                 drop_link(sim->ring_drops, node, j, true);
             if (all && j != node)
@@ -155,7 +182,7 @@ static bool is_disruptive(enum sim_fault_kind kind)
     case FAULT_DATAGRAMS:
         return false;
     default:
-        return true;
+        return !fault_is_partial(kind);
     }
 }
 
@@ -165,7 +192,7 @@ static void count_disruption(struct sim *sim, const struct sim_fault *fault, int
     unsigned mask = 1U << fault->node;
     bool pair = fault->kind == FAULT_LINK_DOWN || fault->kind == FAULT_LINK_ONE_WAY;
 
-    if (!is_disruptive(fault->kind))
+    if (!is_disruptive(fault->kind) && !fault_stalls_ring(sim, fault))
         return;
     sim->disturbing += by > 0;
     if (fault->kind == FAULT_OUTAGE)
@@ -445,7 +472,7 @@ static bool justifies_promotion(const struct sim *sim, enum sim_fault_kind kind)
     case FAULT_SCRIPT:
         return sim->sentinel;
     default:
-        return false;
+        return fault_is_partial(kind);
     }
 }
 
@@ -475,6 +502,7 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
     sim->faults_begun++;
     sim->last_fault_at = sim->now;
     sim->was_healthy = check_is_healthy(sim);
+    sim->vip.holders_at_fault = vip_holders(sim);
     sim->faulted_primary = sim->last_primary;
     sim->planned_moves += justifies_promotion(sim, fault->kind);
     sim->moves_only = sim->moves_only && is_switchover_or_lag(fault->kind);
@@ -515,6 +543,11 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
     case FAULT_UNREACHABLE:
     case FAULT_PORT_CLOSED:
     case FAULT_DATAGRAMS:
+    case FAULT_NO_RECEIVE:
+    case FAULT_NO_SEND:
+    case FAULT_NO_NEW:
+    case FAULT_NO_CONNECT:
+    case FAULT_NO_ADDRESS:
         update_partitions(sim);
         break;
     case FAULT_LAG:
@@ -644,6 +677,11 @@ static void end_fault(struct sim *sim, struct sim_fault *fault)
     case FAULT_UNREACHABLE:
     case FAULT_PORT_CLOSED:
     case FAULT_DATAGRAMS:
+    case FAULT_NO_RECEIVE:
+    case FAULT_NO_SEND:
+    case FAULT_NO_NEW:
+    case FAULT_NO_CONNECT:
+    case FAULT_NO_ADDRESS:
         update_partitions(sim);
         break;
     case FAULT_FULL:

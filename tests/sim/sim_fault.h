@@ -64,8 +64,18 @@ enum sim_fault_kind {
     /* A firewall drops heartbeats. Mask bit 1 spares one direction, and 2 selects which. */
     FAULT_PORT_CLOSED,
     FAULT_DATAGRAMS, /* Heartbeats of all nodes are lost, late, duplicated and reordered */
+    /* These partial faults spare corosync where they can. Their masks consist of PARTIAL_* bits. */
+    FAULT_NO_RECEIVE,
+    FAULT_NO_SEND,
+    FAULT_NO_NEW,     /* Only established flows arrive */
+    FAULT_NO_CONNECT, /* Only established flows leave */
+    FAULT_NO_ADDRESS, /* The node's own address in the clients' network is gone */
     FAULT_KINDS
 };
+
+#define PARTIAL_SERVICES   15 /* The affected bits of enum sim_service */
+#define PARTIAL_REJECTS    16 /* FAULT_NO_NEW refuses connections. */
+#define PARTIAL_EVERYWHERE 32 /* FAULT_NO_NEW affects all nodes. */
 
 /*
  * The mask bits of FAULT_ISOLATION and FAULT_UNREACHABLE. A firewall has no effect on the carrier.
@@ -92,14 +102,18 @@ struct sim_fault {
 
 /* The mixes from which the faults of a schedule are drawn. */
 enum sim_mix {
-    MIX_USUAL,  /* Up to 7 faults of any kind */
-    MIX_SINGLE, /* One fault of one node or link */
-    MIX_DENSE,  /* Up to 20 faults of any kind */
-    MIX_DELAYS, /* Up to 20 partitions, pauses and delays, without fencing */
+    MIX_USUAL,   /* Up to 7 faults of any kind */
+    MIX_SINGLE,  /* One fault of one node or link */
+    MIX_DENSE,   /* Up to 20 faults of any kind */
+    MIX_DELAYS,  /* Up to 20 partitions, pauses and delays, without fencing */
+    MIX_PARTIAL, /* A half-broken node, sometimes with up to 4 more faults; at least 3 servers */
     MIXES
 };
 
 bool fault_is_single(const struct sim *sim, const struct sim_fault *fault);
+bool fault_is_partial(enum sim_fault_kind kind);
+bool fault_is_everywhere(const struct sim_fault *fault);
+bool fault_stalls_ring(const struct sim *sim, const struct sim_fault *fault);
 bool fault_only_delays(enum sim_fault_kind kind);
 void fault_generate(struct sim *sim);
 extern const char *const fault_names[FAULT_KINDS];

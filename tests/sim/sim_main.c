@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *const mix_names[MIXES] = {"usual", "single", "dense", "delays"};
+static const char *const mix_names[MIXES] = {"usual", "single", "dense", "delays", "partial"};
 
 /* Returns the mask for a comma-separated list of names, or 0 if one is not among `known`. */
 static uint64_t parse_names(const char *names, const char *const *known, int count)
@@ -30,7 +30,7 @@ static int usage(void)
 {
     fputs("usage: sim --seeds FROM-TO [--jobs N] [--keep-going] [--hashes] [OPTION...]\n"
           "       sim --schedule SEED [OPTION...]\n"
-          "options: --nodes 1-7|any [--voters N], --mix usual|single|dense|delays,\n"
+          "options: --nodes 1-7|any [--voters N], --mix usual|single|dense|delays|partial,\n"
           "         --aim FAULT,..., --expect CASE,..., --scenario FILE\n",
           stderr);
     return 2;

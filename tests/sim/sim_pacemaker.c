@@ -167,6 +167,12 @@ static bool is_banned(const struct sim *sim, int node)
     return false;
 }
 
+/* A constraint that appears during a failover would turn a single partial fault into two events. */
+static bool may_add_constraint(const struct sim *sim)
+{
+    return !sim->healed && !(sim->checks_vip && sim->faults_begun == 1);
+}
+
 /* Returns the node with the best score as seen by the DC, or -1. */
 static int choose(const struct sim *sim, int dc)
 {
@@ -283,11 +289,11 @@ void pacemaker_query_reply(struct sim *sim, const struct sim_event *event)
     if (event->c) {
         if (event->d > sim->node[event->node].approved_ring) /* Replies can be reordered. */
             sim->node[event->node].approved_ring = event->d;
-        if (sim->moved_to < 0 && !sim->healed && sim_chance(sim, 20)) {
+        if (sim->moved_to < 0 && may_add_constraint(sim) && sim_chance(sim, 20)) {
             sim->planned_moves++;
             sim->moved_to = (int)sim_below(sim, (uint64_t)sim_servers(sim));
             pacemaker_kick(sim, sim->moved_to);
-        } else if (!sim->banned && !sim->healed && sim_chance(sim, 20)) {
+        } else if (!sim->banned && may_add_constraint(sim) && sim_chance(sim, 20)) {
             sim_trace(sim, event->node, "is banned from the role");
             sim->planned_moves++;
             sim->banned = event->node + 1;

@@ -1,104 +1,134 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Simulates what redis-watch observes of the network: carriers, the virtual IP and probe rounds.
- * The virtual IP is colocated with the instance that Pacemaker has promoted.
+ * Models the filters of half-broken nodes, and the path probes by which redis-watch observes them.
  */
 #include "sim.h"
 
-#define FAST_ROUND    (5 * MS)
-#define PROBE_TIMEOUT (1500 * MS)
+#include <string.h>
 
-/* Returns true if this node takes part in a probe round that was requested by `origin`. */
-static bool takes_part(const struct sim *sim, int node, int origin)
+/* ---- The network ---- */
+
+/* Returns true if a packet of a new flow gets from one node to another. */
+bool network_delivers(const struct sim *sim, int from, int to, enum sim_service service)
 {
-    const struct sim_node *n = &sim->node[node];
+    const struct sim_filter *sender = &sim->node[from].filter, *receiver = &sim->node[to].filter;
+    bool shares_redis_network = !sim->has_client_network || (service & SERVICES_BACKEND);
 
-    if (!n->up || n->frozen || n->ring != sim->node[origin].ring)
+    if (!node_runs(&sim->node[from]) || !node_runs(&sim->node[to]))
         return false;
-    return n->watch.running && !n->watch.frozen && !n->watch.off_group;
+    if (from == to)
+        return true;
+    if (shares_redis_network && (sim->redis_drops[from] >> to & 1))
+        return false;
+    return !((sender->out | sender->new_out | receiver->in | receiver->new_in) & service);
 }
 
-static bool can_connect(const struct sim *sim, int from, int to)
+/* Returns true if a TCP handshake succeeds as far as the network is concerned. */
+bool network_connects(const struct sim *sim, int from, int to, enum sim_service service)
 {
-    return redis_connected(sim, from, to) && server_runs(sim, to);
+    bool loses_reply = (sim->node[to].filter.out | sim->node[from].filter.in) & service;
+
+    return network_delivers(sim, from, to, service) && (from == to || !loses_reply);
 }
 
-/* Updates the observations that the kernel provides without a probe, and returns all of them. */
-struct connectivity probe_observe(struct sim *sim, int node)
+/* ---- The probes ---- */
+
+static enum sim_service service_of(enum redis_path path)
 {
-    struct sim_node *n = &sim->node[node];
-    struct connectivity *c = &n->watch.connectivity;
-
-    c->server_has_no_carrier = n->server_has_no_carrier;
-    c->vips_have_no_carrier = n->vips_have_no_carrier;
-    c->vip_follows_primary = true;
-    if (n->promoted != (c->vip_arrived_ms != 0)) {
-        c->vip_arrived_ms = n->promoted ? watch_clock(sim, node) : 0;
-        c->vip_was_reachable = false;
-    }
-    return *c;
+    if (path == PATH_SERVER)
+        return SERVICE_REDIS;
+    return path == PATH_GATE ? SERVICE_GATE : SERVICE_CLIENTS;
 }
 
-/* Probes the virtual IP on `node` from the node `from`, and records the result. */
-static void probe_vip(struct sim *sim, int from, int node)
+/* Clients fill the accept queue of a server that does not run its event loop. */
+static bool has_full_queue(const struct sim *sim, int node)
 {
-    struct connectivity *c = &sim->node[node].watch.connectivity;
-
-    if (!c->vip_arrived_ms)
-        return;
-    if (sim->node[node].clients_blocked || !redis_connected(sim, from, node)) {
-        c->failed_nodes++;
-    } else if (server_runs(sim, node)) {
-        c->vip_is_reachable = true;
-        c->vip_was_reachable = true;
-    }
+    return sim->node[node].server.up && (!server_runs(sim, node) || sim->node[node].server.script);
 }
 
-/* Probes the other servers from the node `from`, and records the results on `node`. */
-static void probe_servers(struct sim *sim, int from, int node)
+static bool is_listening(const struct sim *sim, int node, enum redis_path path)
+{
+    const struct sim_server *server = &sim->node[node].server;
+
+    if (path == PATH_GATE)
+        return server->up && server->role == MEMBER_ROLE_PRIMARY;
+    return path == PATH_SERVER ? server->up : path == PATH_VIP;
+}
+
+static void probe(const struct sim *sim, int from, int to, enum redis_path path,
+                  struct path_probes *probes)
+{
+    const struct sim_filter *filter = &sim->node[to].filter;
+    bool connects = network_connects(sim, from, to, service_of(path));
+    bool is_rejected = filter->rejects && (filter->new_in & service_of(path));
+
+    if (connects && path == PATH_SERVER && has_full_queue(sim, to))
+        connects = false;
+    if (!connects && !is_rejected)
+        probes->unanswered |= PATH_BIT(path);
+    else if (connects && is_listening(sim, to, path))
+        probes->accepted |= PATH_BIT(path);
+    else
+        probes->refused |= PATH_BIT(path);
+}
+
+/* Probes all peers now. Returns true if every probe was answered. */
+static bool start_round(struct sim *sim, int node)
 {
     struct sim_watch *watch = &sim->node[node].watch;
-    const struct protocol_member *primary = protocol_writable_primary(&watch->protocol);
+    struct connectivity *c = &watch->connectivity;
+    unsigned unanswered = 0;
 
-    for (int to = 0; to < sim->nodes; to++) {
-        if (to == from || !takes_part(sim, to, node) || !can_connect(sim, from, to))
+    c->peer_count = 0;
+    for_each_member (&watch->protocol, m) {
+        const struct redis_probe_targets *targets = &m->last.reachability.targets;
+        struct path_probes probes = {.node = m->id};
+
+        if (!m->in_group || m->id == (uint32_t)node + 1)
             continue;
-        if (from != node && to != node) {
-            watch->connectivity.remote_link_works = true;
-            continue;
+        for (enum redis_path path = 0; path < PATHS_PROBED; path++) {
+            bool has_address = path < PATH_VIP || (*targets->vip && !vip_is_on(sim, node));
+
+            if (targets->port[path] && has_address)
+                probe(sim, node, (int)m->id - 1, path, &probes);
         }
-        watch->connectivity.local_link_works = true;
-        if (primary && primary->id == (uint32_t)to + 1)
-            watch->connectivity.primary_responds = true;
+        unanswered |= probes.unanswered;
+        c->peers[c->peer_count++] = probes;
     }
+    return !unanswered;
 }
 
-/* Runs a probe round now. Its result is delivered when the slowest probe has finished. */
-void probe_start(struct sim *sim, int node)
+/* Passes the results of the round to the protocol, together with what the kernel knows. */
+static void finish_round(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
-    struct connectivity *c = &n->watch.connectivity;
-    bool times_out = n->clients_blocked;
+    struct protocol_event event;
+    struct connectivity *c = &event.connectivity;
 
-    *c = (struct connectivity){.vip_arrived_ms = c->vip_arrived_ms,
-                               .vip_was_reachable = c->vip_was_reachable};
-    for (int from = 0; from < sim->nodes; from++) {
-        if (!takes_part(sim, from, node))
-            continue;
-        probe_servers(sim, from, node);
-        if (from != node)
-            probe_vip(sim, from, node);
-        if (sim->node[from].redis_link_down)
-            times_out = true;
-    }
-    sim_trace(sim, node, "probe round: %u nodes fail to reach the virtual IP", c->failed_nodes);
-    sim_at(sim, sim->now + (times_out ? PROBE_TIMEOUT : FAST_ROUND), EV_PROBED, node)->a =
-        n->watch.generation;
+    event.kind = PROTOCOL_EVENT_CONNECTIVITY;
+    *c = n->watch.connectivity;
+    c->local.no_carrier = n->filter.no_carrier;
+    c->local.excused = has_full_queue(sim, node) ? PATH_BIT(PATH_SERVER) : 0;
+    c->local.vip_follows_primary = sim->vip.layout == LAYOUT_DIRECT;
+    c->targets.port[PATH_SERVER] = c->targets.port[PATH_FRONTEND] = c->targets.port[PATH_VIP] =
+        6379;
+    c->targets.port[PATH_GATE] = sim->vip.uses_gate ? 16379 : 0;
+    c->targets.has_open_gate = sim->vip.uses_gate && is_listening(sim, node, PATH_GATE);
+    strcpy(c->targets.vip, vip_is_on(sim, node) ? "192.0.2.10" : "");
+    watch_event(sim, node, &event);
 }
 
-void probe_finish(struct sim *sim, int node)
+/* Starts a round, or finishes the one that has timed out if `event->b` is set. */
+void probe_event(struct sim *sim, const struct sim_event *event)
 {
-    watch_event(sim, node,
-                &(struct protocol_event){.kind = PROTOCOL_EVENT_PROBED,
-                                         .connectivity = probe_observe(sim, node)});
+    const struct protocol *p = &sim->node[event->node].watch.protocol;
+    struct sim_event next = *event;
+    uint64_t delay_ms = PROTOCOL_PROBE_TIMEOUT_MS;
+
+    next.b = !event->b && !start_round(sim, event->node);
+    if (!next.b) {
+        finish_round(sim, event->node);
+        delay_ms = protocol_probe_interval_ms(p) - (event->b ? PROTOCOL_PROBE_TIMEOUT_MS : 0);
+    }
+    sim_again(sim, &next, sim->now + delay_ms * MS + 1);
 }

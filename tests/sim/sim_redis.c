@@ -77,8 +77,10 @@ bool server_runs(const struct sim *sim, int node)
 bool redis_connected(const struct sim *sim, int a, int b)
 {
     bool drops = (sim->redis_drops[a] >> b & 1) || (sim->redis_drops[b] >> a & 1);
+    const struct sim_filter *x = &sim->node[a].filter, *y = &sim->node[b].filter;
+    bool is_filtered = a != b && ((x->in | x->out | y->in | y->out) & SERVICE_REDIS);
 
-    return !drops && sim->node[a].up && sim->node[b].up;
+    return !drops && !is_filtered && sim->node[a].up && sim->node[b].up;
 }
 
 /* Counts the replicas that satisfy min-replicas-to-write. */

@@ -64,7 +64,8 @@ static void connect_to(struct sim *sim, const struct sim_event *event)
     if (event->a != replica->link_generation || !replica->up || primary < 0)
         return;
     bool is_ready = server_runs(sim, node) && !replica->loading;
-    if (!is_ready || !redis_connected(sim, node, primary) || !accepts_replicas(sim, primary)) {
+    if (!is_ready || !network_connects(sim, node, primary, SERVICE_REDIS) ||
+        !accepts_replicas(sim, primary)) {
         sim_at(sim, sim->now + SECOND, EV_CONNECT, node)->a = event->a;
         return;
     }
@@ -295,7 +296,7 @@ static void cron(struct sim *sim, const struct sim_event *event)
 void server_client(struct sim *sim)
 {
     for (int i = 0; i < sim->nodes; i++)
-        if (server_accepts(sim, i) && !sim->node[i].clients_blocked) {
+        if (server_accepts(sim, i) && (!sim->node[i].clients_blocked || vip_leads_to(sim, i))) {
             const struct protocol *p = &sim->node[i].watch.protocol;
             if (!sim->node[i].server.priority && !check_is_manual_primary(sim, i))
                 sim_violation(sim, "priority 0", "n%d accepts writes", i + 1);

@@ -21,6 +21,10 @@ static void draw_shape(struct sim *sim)
     sim->options.nodes = sizes[sim_below(sim, sizeof(sizes))];
     sim->options.voters =
         sim_chance(sim, 50) ? 0 : (int)sim_below(sim, (uint64_t)sim->options.nodes);
+    if (sim->options.mix == MIX_PARTIAL && sim->options.nodes - sim->options.voters < 3) {
+        sim->options.nodes = 3;
+        sim->options.voters = 0;
+    }
 }
 
 /* Puts all nodes into their state before the first boot, with the default settings. */
@@ -105,6 +109,17 @@ static void draw_timing(struct sim *sim)
         sim->node_down_after = node_down_after[sim_below(sim, 8)] * MS;
 }
 
+/* Chooses how clients connect. The other mixes have the virtual IP on the primary's node. */
+static void draw_layout(struct sim *sim)
+{
+    sim->vip.layout =
+        sim_chance(sim, 60) ? LAYOUT_VRRP : (enum sim_layout)sim_below(sim, LAYOUT_VRRP);
+    sim->has_client_network = sim_chance(sim, 50);
+    sim->checks_vip = sim_servers(sim) >= 3;
+    sim->vip.uses_gate = sim->checks_vip && sim->vip.layout != LAYOUT_DIRECT && sim_chance(sim, 40);
+    sim->old_release = 0;
+}
+
 static void draw_schedule(struct sim *sim)
 {
     sim->nodes = sim->options.nodes;
@@ -112,6 +127,8 @@ static void draw_schedule(struct sim *sim)
     draw_cluster(sim);
     draw_requires(sim);
     draw_timing(sim);
+    if (sim->options.mix == MIX_PARTIAL)
+        draw_layout(sim);
     fault_generate(sim);
 }
 
@@ -150,13 +167,15 @@ static void client(struct sim *sim)
     check_available(sim);
     check_deposed(sim);
     check_heartbeats(sim);
+    check_vip(sim);
     sim_at(sim, sim->now + sim_delay(sim, 10 * MS, 130 * MS), EV_CLIENT, 0);
     /* Pacemaker may still be correcting a first promotion that it based on incomplete scores. */
     if (!sim->settled && check_is_healthy(sim) && sim->node[sim->last_primary].act == ACT_NONE) {
         sim->settled = true;
         sim->settled_at = sim->now;
     }
-    if (sim->healed && sim->now > sim->heal_at + 5 * SECOND && check_is_healthy(sim))
+    if (sim->healed && sim->now > sim->heal_at + 5 * SECOND && check_is_healthy(sim) &&
+        vip_is_settled(sim))
         sim->ended = true;
 }
 
@@ -175,6 +194,8 @@ static void step(struct sim *sim, const struct sim_event *event)
 {
     if (event->kind == EV_CLIENT) {
         client(sim);
+    } else if (event->kind == EV_VIP) {
+        vip_step(sim);
     } else if (event->kind == EV_HEAL) {
         sim->healed = true;
         fault_heal(sim);
@@ -216,6 +237,7 @@ void sim_run(struct sim *sim, uint64_t seed, const struct sim_options *options,
     memcpy(sim->drawn, sim->fault, sizeof(sim->drawn));
     schedule_initial_events(sim);
     gate_enable(sim);
+    vip_enable(sim);
     sim->totals.mode[MODE_WAIT].schedules = sim_servers(sim) > 1;
     /* A schedule continues after a violation, so that its losses are counted too. */
     while (!sim->ended && sim_next(sim, &event)) {

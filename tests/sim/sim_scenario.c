@@ -13,6 +13,7 @@
 #define SECONDS_MAX      120
 
 static const char *const persistence_names[] = {"rdb", "aof", "none"};
+static const char *const layout_names[LAYOUTS] = {"direct", "ipaddr2", "vrrp"};
 static const char *const fence_device_names[] = {"quick", "slow", "failing"};
 
 /* ---- Reading ---- */
@@ -100,6 +101,10 @@ static void read_cluster(struct sim *sim, struct fields *fields)
     sim->demote_without_quorum = take_flag(fields, "demote_without_quorum");
     sim->lossless = take_flag(fields, "lossless");
     sim->udpu = take_flag(fields, "udpu");
+    sim->vip.layout = (enum sim_layout)take_name(fields, "layout", layout_names, LAYOUTS);
+    sim->vip.uses_gate = take_flag(fields, "synchronous");
+    sim->has_client_network = take_flag(fields, "client_network");
+    sim->checks_vip = take_flag(fields, "checks_vip");
     sim->sentinel = take_flag(fields, "sentinel");
     sim->impatient_operator = take_flag(fields, "impatient_operator");
     sim_list_nodes(sim, sim->nodes);
@@ -218,6 +223,11 @@ static void print_cluster(const struct sim *sim)
     print_field("requires_quorum", sim->requires_quorum, 0);
     print_field("demote_without_quorum", sim->demote_without_quorum, 0);
     print_field("lossless", sim->lossless, 0);
+    if (sim->vip.layout != LAYOUT_DIRECT)
+        printf(" layout=%s", layout_names[sim->vip.layout]);
+    print_field("synchronous", sim->vip.uses_gate, 0);
+    print_field("client_network", sim->has_client_network, 0);
+    print_field("checks_vip", sim->checks_vip, 0);
     print_field("udpu", sim->udpu, 0);
     print_field("sentinel", sim->sentinel, 0);
     print_field("impatient_operator", sim->impatient_operator, 0);

@@ -73,7 +73,13 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
         event->message.node == (uint32_t)node + 1)
         n->forced_run = n->server.run;
     bool was_in_interim_ring = watch->protocol.interim_ring.lost;
+    unsigned was_unfit = watch->protocol.reachability.state.unfit;
+    bool was_isolated = watch->protocol.isolation.is_isolated;
     protocol_event(&watch->protocol, event, &effects);
+    if (watch->protocol.reachability.state.unfit != was_unfit)
+        sim_trace(sim, node, "unfit paths: %#x", watch->protocol.reachability.state.unfit);
+    if (watch->protocol.isolation.is_isolated && !was_isolated)
+        check_isolation(sim, node);
     if (watch->protocol.interim_ring.lost && !was_in_interim_ring)
         check_interim_ring(sim, node);
     else if (!watch->protocol.interim_ring.lost && was_in_interim_ring)
@@ -153,6 +159,8 @@ void watch_start(struct sim *sim, int node)
     struct protocol_event event;
     sim_at(sim, sim->now + sim_delay(sim, MS, 100 * MS), EV_WATCH_LOAD, node)->a = generation;
     sim_at(sim, sim->now + MS, EV_WATCH_POLL, node)->a = generation;
+    if (config.session) /* An old release does not probe. */
+        sim_at(sim, sim->now + config.session % SECOND, EV_PROBE, node)->a = generation;
     if (!n->corosync || !n->ring)
         return;
     event = (struct protocol_event){.kind = PROTOCOL_EVENT_QUORUM}; /* Quorum is reported first. */
@@ -256,7 +264,6 @@ static void deliver_snapshot(struct sim *sim, int node)
     event.kind = PROTOCOL_EVENT_SNAPSHOT;
     server_snapshot(sim, node, &event.snapshot);
     event.snapshot.order = n->watch.last_command;
-    event.connectivity = probe_observe(sim, node);
     if (n->server.manual && !n->server.found_at)
         n->server.found_at = sim->now;
     watch_event(sim, node, &event);
@@ -326,13 +333,12 @@ static void poll_server(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
     uint64_t silent = sim->now - n->server.replied_at;
-    bool is_isolated = protocol_is_isolated(&n->watch.protocol, watch_clock(sim, node));
 
     if (!n->server.up) {
         struct protocol_event event = {.kind = PROTOCOL_EVENT_SERVER_GONE};
         n->server.replied_at = sim->now;
         watch_event(sim, node, &event);
-    } else if (server_runs(sim, node) && n->false_silence_until <= sim->now && !is_isolated) {
+    } else if (server_runs(sim, node) && n->false_silence_until <= sim->now) {
         connect_server(sim, node);
         deliver_snapshot(sim, node);
     } else if (silent >= 300 * MS || n->false_silence_until > sim->now) {
@@ -385,8 +391,7 @@ static void on_probe_result(struct sim *sim, const struct sim_event *event)
 {
     int of = (int)event->b - 1;
     struct protocol_event input = {.kind = PROTOCOL_EVENT_WITNESS, .suspect = (uint32_t)event->b};
-    bool reached = !(sim->redis_drops[event->node] >> of & 1) &&
-                   !(sim->redis_drops[of] >> event->node & 1) && server_runs(sim, of);
+    bool reached = network_connects(sim, event->node, of, SERVICE_REDIS) && server_runs(sim, of);
 
     input.answer = reached ? MEMBER_ANSWER_YES : MEMBER_ANSWER_NO;
     watch_event(sim, event->node, &input);
@@ -461,8 +466,8 @@ static void own_event(struct sim *sim, const struct sim_event *event)
     case EV_LINKS:
         ring_event(sim, event);
         break;
-    case EV_PROBED:
-        probe_finish(sim, event->node);
+    case EV_PROBE:
+        probe_event(sim, event);
         break;
     case EV_PLAN:
         pacemaker_query_reply(sim, event);
@@ -527,7 +532,7 @@ bool watch_sim_event(struct sim *sim, const struct sim_event *event)
     case EV_WITNESS:
     case EV_LINKS:
     case EV_PLAN:
-    case EV_PROBED:
+    case EV_PROBE:
         if (!defer_if_frozen(sim, event))
             own_event(sim, event);
         return true;

@@ -174,6 +174,15 @@ static void fail_two_probes(void)
     add_probe("n3", 6379, EHOSTUNREACH, NOW_S - 60);
 }
 
+static void block_path(struct facts_node *node, enum redis_path path)
+{
+    node->redis.path = (struct report_path){.blocked = PATH_BIT(path),
+                                            .unfit = PATH_BIT(path),
+                                            .is_inbound = path < PATHS_PROBED,
+                                            .is_outbound = path >= PATHS_PROBED,
+                                            .port = 6379};
+}
+
 static void leave_vip_on_replica(void)
 {
     vip->with_primary = true;
@@ -607,6 +616,15 @@ static void report_reason(const char *name, char *reason)
       vip->with_primary = true; add_probe("n2", 6379, ECONNREFUSED, 0)) \
     X(vrrp_no_holder, DOWN, "vrrp-no-holder", vip->vrrp.is_running = true; *vip->node = 0) \
     X(vrrp_duplicate, DEGRADED, "vrrp-duplicate", strcpy(vip->vrrp.duplicate_nodes, "n1 and n2")) \
+    X(backup_is_unreachable, DEGRADED, "node-unreachable node=n3 port=6379", \
+      block_path(n3, PATH_SERVER)) \
+    X(holder_is_unreachable, DOWN, "node-unreachable node=n2 port=6379", block_path(n2, PATH_VIP)) \
+    X(holder_misses_the_primary, DOWN, "node-unreachable node=n3", \
+      strcpy(vip->node, "n3"); block_path(n3, PATH_TO_PRIMARY)) \
+    X(primary_is_unreachable_for_the_holder, DOWN, "node-unreachable node=n2", \
+      strcpy(vip->node, "n3"); block_path(n2, PATH_GATE)) \
+    X(node_in_cooldown, DEGRADED, "node-unverified node=n3", \
+      block_path(n3, PATH_SERVER); n3->redis.path.blocked = 0) \
     X(vrrp_blocked, DEGRADED, "vrrp-blocked nodes=n3", strcpy(vip->vrrp.blocked_nodes, "n3")) \
     X(vrrp_not_ready, DEGRADED, "vrrp-not-ready node=n3", strcpy(vip->vrrp.unready_node, "n3")) \
     X(read_only_ip_stopped, DEGRADED, "read-only-ip-stopped ip=192.0.2.20", stop_read_only_ip()) \

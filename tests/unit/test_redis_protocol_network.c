@@ -1,210 +1,250 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Tests the policies for an isolated primary and for a node that clients cannot reach.
+ * Tests the judgment of reachability, on the primary of three servers that also holds the VIP.
  */
 #include "protocol_machine.h"
 
 #define POLL_MS    100
-#define START_MS   20000 /* Later than any interval that is counted from time 0. */
-#define COOLDOWN_S 600
+#define VERDICT_MS 4000 /* This is enough for a verdict and its consequences. */
+#define SERVER     PATH_BIT(PATH_SERVER)
+#define GATE       PATH_BIT(PATH_GATE)
+#define FRONTEND   PATH_BIT(PATH_FRONTEND)
+#define VIP        PATH_BIT(PATH_VIP)
 
 static struct connectivity connectivity;
+static const struct redis_reachability *const verdict = &machine.outgoing.reachability;
+static unsigned failing[4][4]; /* The paths that fail from one node to another */
+static bool clients_write, replicates;
 static uint64_t now;
-static bool clients_write;
 
-static void send_event(enum protocol_event_kind kind)
+static struct redis_probe_result probe(uint32_t from, uint32_t to)
 {
-    snapshot.order = last_command;
-    inject(now, (struct protocol_event){
-                    .kind = kind, .snapshot = snapshot, .connectivity = connectivity});
+    unsigned paths = SERVER | GATE | FRONTEND | (to == SELF && *connectivity.targets.vip ? VIP : 0);
+
+    return (struct redis_probe_result){to, (uint16_t)(paths & ~failing[from][to]),
+                                       (uint16_t)(paths & failing[from][to])};
 }
 
-/* Polls the server for a while, with a valid lease. */
+/* Lets time pass with a valid lease, while all nodes probe and report. */
 static void run_for(uint64_t duration_ms)
 {
     for (uint64_t end = now + duration_ms; now < end;) {
         now += POLL_MS;
         snapshot.changes += clients_write;
+        snapshot.offset++;
         inject_tick(now, now);
-        send_event(PROTOCOL_EVENT_SNAPSHOT);
+        inject_snapshot(now);
+        for (uint32_t i = 2; i <= 3; i++) {
+            connectivity.peers[i - 2] = (struct path_probes){
+                .node = i, .accepted = probe(SELF, i).reached, .unanswered = probe(SELF, i).failed};
+            peer[i].reachability.results[0] = probe(i, SELF);
+            peer[i].reachability.results[1] = probe(i, 5 - i);
+            peer[i].offset += replicates;
+            inject_state(now, i, &peer[i]);
+        }
+        inject(now, (struct protocol_event){.kind = PROTOCOL_EVENT_CONNECTIVITY,
+                                            .connectivity = connectivity});
+        deliver_own_state(now);
     }
 }
 
-/* Starts with a primary to which clients have just stopped writing. */
 static int setup(void **unused)
 {
-    wall_clock_s = 0;
     start_as_primary();
-    snapshot.memory_capacity = UINT64_MAX;
-    connectivity = (struct connectivity){.vip_follows_primary = true};
+    memset(failing, 0, sizeof(failing));
+    connectivity = (struct connectivity){.targets = {.port = {6379, 16379}, .vip = "192.0.2.10"},
+                                         .peer_count = 2};
+    peer[2].reachability = (struct redis_reachability){.targets.port = {6379}, .result_count = 2};
+    peer[3].reachability = peer[2].reachability;
+    clients_write = replicates = true;
     now = 1000;
-    clients_write = true;
-    run_for(START_MS - now);
-    clients_write = false;
-    seen = 0;
+    run_for(1000);
     return 0;
 }
 
-static void lose_replicas(void)
+static void block(uint32_t node, unsigned paths)
 {
-    snapshot.replicas = 0;
-    connectivity.remote_link_works = true;
-    run_for(3000);
-    assert_false(was_seen(PROTOCOL_EFFECT_PROBE_ENDPOINTS));
+    for (uint32_t from = 1; from <= 3; from++)
+        failing[from][node] = paths;
+}
+
+static void block_everywhere(unsigned paths)
+{
+    for (uint32_t node = 1; node <= 3; node++)
+        block(node, paths);
+}
+
+/* Waits for a verdict, and returns the node to which the role is to move, or 0. */
+static uint32_t successor(void)
+{
+    run_for(VERDICT_MS);
+    return machine.outgoing.move_to;
+}
+
+static void blocked_primary_hands_over(void **unused)
+{
+    block(SELF, SERVER);
+    assert_int_equal(successor(), 2);
+    assert_false(verdict->is_isolated);
+    assert_int_equal(protocol_vip_verdict(&machine), VIP_OBSERVED);
+    block(SELF, 0);
     run_for(POLL_MS);
+    assert_int_equal(machine.outgoing.move_to, 0);
 }
 
-static void a_primary_that_no_node_reaches_is_isolated(void **unused)
+static void unfit_replica_is_not_the_successor(void **unused)
 {
-    lose_replicas();
-    assert_true(was_seen(PROTOCOL_EFFECT_PROBE_ENDPOINTS));
-    send_event(PROTOCOL_EVENT_PROBED);
-    assert_true(was_seen(PROTOCOL_EFFECT_ISOLATE));
-    assert_true(protocol_is_isolated(&machine, now + 9999));
-    assert_false(protocol_is_isolated(&machine, now + 10000));
-    send_event(PROTOCOL_EVENT_SERVER_GONE);
-    assert_false(protocol_is_isolated(&machine, now));
+    block(SELF, GATE);
+    peer[2].reachability.is_unfit_as_primary = true;
+    assert_int_equal(successor(), 3);
 }
 
-static void one_working_link_prevents_isolation(void **unused)
+static void one_observer_is_not_enough(void **unused)
 {
-    lose_replicas();
-    connectivity.local_link_works = true;
-    send_event(PROTOCOL_EVENT_PROBED);
-    assert_false(was_seen(PROTOCOL_EFFECT_ISOLATE));
+    failing[2][SELF] = SERVER | VIP;
+    assert_int_equal(successor(), 0);
+    assert_int_equal(verdict->blocked, 0);
 }
 
-static void a_failure_of_all_links_is_not_isolation(void **unused)
+static void the_same_fault_everywhere_moves_nothing(void **unused)
 {
-    lose_replicas();
-    connectivity.remote_link_works = false;
-    send_event(PROTOCOL_EVENT_PROBED);
-    assert_false(was_seen(PROTOCOL_EFFECT_ISOLATE));
+    block_everywhere(SERVER | FRONTEND | VIP);
+    assert_int_equal(successor(), 0);
+    assert_int_equal(verdict->blocked, SERVER | FRONTEND | VIP);
+    assert_int_equal(verdict->unfit, 0);
 }
 
-static void a_write_during_the_probe_prevents_isolation(void **unused)
+static void busy_port_is_not_blocked(void **unused)
 {
-    lose_replicas();
-    clients_write = true;
-    run_for(POLL_MS);
-    send_event(PROTOCOL_EVENT_PROBED);
-    assert_false(was_seen(PROTOCOL_EFFECT_ISOLATE));
+    block(SELF, SERVER | VIP);
+    connectivity.local.excused = SERVER | VIP;
+    assert_int_equal(successor(), 0);
+    assert_int_equal(verdict->blocked, 0);
 }
 
-static void a_lost_carrier_isolates_after_one_lease(void **unused)
+static void gate_needs_connections_to_the_replicas(void **unused)
 {
-    connectivity.server_has_no_carrier = true;
-    run_for(POLL_MS + PROTOCOL_LEASE_MS);
-    assert_false(was_seen(PROTOCOL_EFFECT_ISOLATE));
-    run_for(POLL_MS);
-    assert_true(was_seen(PROTOCOL_EFFECT_ISOLATE));
-    assert_false(was_seen(PROTOCOL_EFFECT_PROBE_ENDPOINTS));
+    failing[SELF][2] = SERVER;
+    assert_int_equal(successor(), 0);
+    failing[SELF][3] = SERVER;
+    assert_int_equal(successor(), 2);
 }
 
-static void isolation_waits_for_the_cooldown(void **unused)
+static void role_moves_with_a_colocated_vip(void **unused)
 {
-    machine.record.timelines[0].cause = REDIS_CAUSE_HUNG;
-    wall_clock_s = COOLDOWN_S - 1;
-    connectivity.server_has_no_carrier = true;
+    block(SELF, VIP);
+    assert_int_equal(successor(), 0);
+    assert_int_equal(protocol_vip_verdict(&machine), VIP_UNFIT);
+    connectivity.local.vip_follows_primary = true;
+    assert_int_equal(successor(), 2);
+}
+
+static void previous_holder_needs_evidence_and_a_cooldown(void **unused)
+{
+    block(SELF, FRONTEND | VIP);
+    run_for(VERDICT_MS);
+    *connectivity.targets.vip = '\0';
+    run_for(120000);
+    block(SELF, 0);
+    run_for(9000);
+    assert_int_equal(protocol_vip_verdict(&machine), VIP_UNFIT);
     run_for(2000);
-    assert_false(was_seen(PROTOCOL_EFFECT_ISOLATE));
-    wall_clock_s = COOLDOWN_S;
-    run_for(POLL_MS);
-    assert_true(was_seen(PROTOCOL_EFFECT_ISOLATE));
+    assert_int_equal(protocol_vip_verdict(&machine), VIP_UNJUDGED);
 }
 
-/* Waits for the probe round that a lack of writes triggers, and prepares results that fail it. */
-static void start_failing_probe(void)
+static void client_path_that_never_worked_proves_nothing(void **unused)
 {
-    connectivity.vip_arrived_ms = 1000;
-    connectivity.vip_was_reachable = true;
-    run_for(3000 - POLL_MS);
-    assert_false(was_seen(PROTOCOL_EFFECT_PROBE_ENDPOINTS));
-    run_for(POLL_MS);
-    assert_true(was_seen(PROTOCOL_EFFECT_PROBE_ENDPOINTS));
-    connectivity.failed_nodes = 2;
-    connectivity.primary_responds = true;
+    machine.reachability.verified = PATHS_BACKEND;
+    block_everywhere(SERVER | FRONTEND);
+    run_for(VERDICT_MS);
+    assert_int_equal(redis_probe_result_for(verdict, 2).failed, SERVER);
 }
 
-static bool is_unreachable_after_probe(void)
+static void lost_carrier_needs_no_observer(void **unused)
 {
-    send_event(PROTOCOL_EVENT_PROBED);
-    run_for(POLL_MS);
-    return machine.reachability.outage_ms != 0;
+    connectivity.local.no_carrier = SERVER;
+    run_for(PROTOCOL_WAIT_MS + POLL_MS);
+    assert_true(verdict->is_isolated);
+    assert_int_equal(machine.outgoing.move_to, 2);
 }
 
-static void an_unreachable_primary_is_full_until_a_client_writes(void **unused)
+static void isolated_primary_chooses_the_newest_replica(void **unused)
 {
-    start_failing_probe();
-    assert_true(is_unreachable_after_probe());
-    assert_true(machine.outgoing.full);
-    assert_int_equal(machine.outgoing.memory_capacity, 0);
-    assert_int_equal(machine.outgoing.unreachable_ms, now - START_MS);
-    clients_write = true;
-    run_for(POLL_MS);
-    assert_false(machine.outgoing.full);
+    block(SELF, SERVER);
+    replicates = false;
+    peer[3].offset++;
+    assert_int_equal(successor(), 3);
+    assert_true(verdict->is_isolated);
 }
 
-static void a_vip_of_haproxy_does_not_move_the_primary(void **unused)
+static void isolated_primary_keeps_the_only_copy_of_a_confirmed_write(void **unused)
 {
-    connectivity.vip_follows_primary = false;
-    start_failing_probe();
-    assert_true(is_unreachable_after_probe());
-    assert_false(machine.outgoing.full);
+    block(SELF, SERVER);
+    replicates = false;
+    peer[3].live = false;
+    assert_int_equal(successor(), 0);
 }
 
-static void one_failed_node_is_not_enough(void **unused)
+/* Closes all firewalls for a minute, and then opens those of the replicas. */
+static void repair_the_replicas_first(void)
 {
-    start_failing_probe();
-    connectivity.failed_nodes = 1;
-    assert_false(is_unreachable_after_probe());
+    block_everywhere(SERVER);
+    replicates = false;
+    run_for(60000);
+    block(2, 0);
+    block(3, 0);
 }
 
-static void a_stalled_haproxy_is_not_a_network_failure(void **unused)
+static void a_minute_of_writes_is_not_given_up(void **unused)
 {
-    start_failing_probe();
-    connectivity.haproxy_is_stalled = true;
-    assert_false(is_unreachable_after_probe());
+    repair_the_replicas_first();
+    assert_int_equal(successor(), 0);
 }
 
-static void a_vip_that_has_never_worked_stays(void **unused)
+static void a_minute_without_writes_costs_nothing(void **unused)
 {
-    start_failing_probe();
-    connectivity.vip_was_reachable = false;
-    assert_false(is_unreachable_after_probe());
+    clients_write = false;
+    repair_the_replicas_first();
+    assert_int_equal(successor(), 2);
 }
 
-static void unreachability_waits_for_the_cooldown(void **unused)
+static void verdict_survives_the_wire(void **unused)
 {
-    machine.record.timelines[0].cause = REDIS_CAUSE_UNREACHABLE;
-    start_failing_probe();
-    assert_false(is_unreachable_after_probe());
-}
+    struct redis_message sent = {.kind = REDIS_MESSAGE_STATE}, received;
+    uint8_t bytes[REDIS_MESSAGE_SIZE];
+    int length;
 
-static void a_lost_carrier_makes_the_node_unreachable_at_once(void **unused)
-{
-    connectivity.vips_have_no_carrier = true;
-    run_for(POLL_MS);
-    assert_true(machine.outgoing.full);
-    assert_int_equal(machine.outgoing.unreachable_ms, 1);
+    isolated_primary_chooses_the_newest_replica(unused);
+    sent.state = machine.outgoing;
+    sent.state.holder_count = REDIS_MEMBERS_MAX;
+    sent.state.reachability.result_count = PATH_PEERS_MAX;
+    length = redis_message_encode(&sent, bytes, sizeof(bytes));
+    assert_true(length > 0);
+    assert_int_equal(redis_message_decode(bytes, (size_t)length, &received), 0);
+    assert_memory_equal(received.state.reachability.results, verdict->results,
+                        sizeof(verdict->results));
+    assert_string_equal(received.state.reachability.targets.vip, "192.0.2.10");
+    assert_true(received.state.reachability.is_isolated);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(a_primary_that_no_node_reaches_is_isolated, setup),
-        cmocka_unit_test_setup(one_working_link_prevents_isolation, setup),
-        cmocka_unit_test_setup(a_failure_of_all_links_is_not_isolation, setup),
-        cmocka_unit_test_setup(a_write_during_the_probe_prevents_isolation, setup),
-        cmocka_unit_test_setup(a_lost_carrier_isolates_after_one_lease, setup),
-        cmocka_unit_test_setup(isolation_waits_for_the_cooldown, setup),
-        cmocka_unit_test_setup(an_unreachable_primary_is_full_until_a_client_writes, setup),
-        cmocka_unit_test_setup(a_vip_of_haproxy_does_not_move_the_primary, setup),
-        cmocka_unit_test_setup(one_failed_node_is_not_enough, setup),
-        cmocka_unit_test_setup(a_stalled_haproxy_is_not_a_network_failure, setup),
-        cmocka_unit_test_setup(a_vip_that_has_never_worked_stays, setup),
-        cmocka_unit_test_setup(unreachability_waits_for_the_cooldown, setup),
-        cmocka_unit_test_setup(a_lost_carrier_makes_the_node_unreachable_at_once, setup),
+        cmocka_unit_test_setup(blocked_primary_hands_over, setup),
+        cmocka_unit_test_setup(unfit_replica_is_not_the_successor, setup),
+        cmocka_unit_test_setup(one_observer_is_not_enough, setup),
+        cmocka_unit_test_setup(the_same_fault_everywhere_moves_nothing, setup),
+        cmocka_unit_test_setup(busy_port_is_not_blocked, setup),
+        cmocka_unit_test_setup(gate_needs_connections_to_the_replicas, setup),
+        cmocka_unit_test_setup(role_moves_with_a_colocated_vip, setup),
+        cmocka_unit_test_setup(previous_holder_needs_evidence_and_a_cooldown, setup),
+        cmocka_unit_test_setup(client_path_that_never_worked_proves_nothing, setup),
+        cmocka_unit_test_setup(lost_carrier_needs_no_observer, setup),
+        cmocka_unit_test_setup(isolated_primary_chooses_the_newest_replica, setup),
+        cmocka_unit_test_setup(isolated_primary_keeps_the_only_copy_of_a_confirmed_write, setup),
+        cmocka_unit_test_setup(a_minute_of_writes_is_not_given_up, setup),
+        cmocka_unit_test_setup(a_minute_without_writes_costs_nothing, setup),
+        cmocka_unit_test_setup(verdict_survives_the_wire, setup),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

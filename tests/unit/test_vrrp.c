@@ -102,6 +102,39 @@ static void blocked_node_stays_out_of_a_planned_move(void **state)
     assert_true(verdict.is_deferring);
 }
 
+static void backup_stays_out_only_if_the_holder_answers(void **state)
+{
+    n1->holds = true;
+    n1->verdict = VIP_OBSERVED;
+    eligibility_update(&verdict, &view, now_ms + 100);
+    assert_null(verdict.obstacle);
+    n1->reported_ms = now_ms + 101;
+    eligibility_update(&verdict, &view, now_ms + 101);
+    assert_non_null(verdict.obstacle);
+    assert_string_equal(verdict.status, "backup");
+}
+
+static void backup_replaces_a_holder_that_nobody_hears_or_judges(void **state)
+{
+    n1->holds = true;
+    n3->hears = 1;
+    eligibility_update(&verdict, &view, now_ms);
+    assert_non_null(verdict.obstacle);
+    n3->hears = 0;
+    eligibility_update(&verdict, &view, now_ms + 100);
+    assert_null(verdict.obstacle);
+}
+
+static void unreachable_node_is_the_last_resort(void **state)
+{
+    view.self.verdict = VIP_UNFIT;
+    n1->fitness = FITNESS_NONE;
+    n3->fitness = FITNESS_DEGRADED;
+    assert_false(stays_eligible(STALLED));
+    n3->verdict = VIP_UNFIT;
+    assert_true(stays_eligible(WORKING));
+}
+
 static void sets_of_connections(void **state)
 {
     static struct connections all, some;
@@ -131,6 +164,9 @@ int main(void)
         cmocka_unit_test_setup(starting_node_waits_for_advertisements, reset),
         cmocka_unit_test_setup(first_fit_node_takes_a_free_address, reset),
         cmocka_unit_test_setup(blocked_node_stays_out_of_a_planned_move, reset),
+        cmocka_unit_test_setup(backup_stays_out_only_if_the_holder_answers, reset),
+        cmocka_unit_test_setup(backup_replaces_a_holder_that_nobody_hears_or_judges, reset),
+        cmocka_unit_test_setup(unreachable_node_is_the_last_resort, reset),
         cmocka_unit_test(sets_of_connections),
     };
 

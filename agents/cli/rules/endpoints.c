@@ -118,7 +118,7 @@ static struct assessment assess(const struct facts *facts, const struct facts_en
     read_probes(facts, &result);
     if (may_reach_primary && facts_endpoint_is_reached(facts, endpoint))
         result.reachability = result.failed.count ? PARTLY_REACHABLE : REACHABLE;
-    else if (result.failed.count > 1 || result.is_unbound)
+    else if (result.failed.count > 1 || result.is_unbound || find_blocked_hop(facts, endpoint))
         result.reachability = UNREACHABLE;
     else if (result.is_placed)
         result.reachability = result.failed.count ? UNCONFIRMED : REACHABLE;
@@ -197,11 +197,14 @@ static struct finding *explain_unreachable(const struct facts *facts,
 {
     const struct facts_endpoint *endpoint = result->endpoint;
     const struct facts_node *node = facts_find(facts, endpoint->node);
+    const struct facts_node *blocked = find_blocked_hop(facts, endpoint);
     struct finding *finding =
         node ? find_fencing(findings, node->name) : explain_stopped(endpoint, findings);
 
     if (finding)
         return finding;
+    if (blocked)
+        return findings_find(findings, FINDING_NODE_UNREACHABLE, blocked->name);
     if (endpoint->vrrp.is_running && (!node || node->redis.peer.stalls_ring))
         return add_endpoint_finding(findings, FINDING_VRRP_NO_HOLDER, endpoint);
     if (node && node->redis.peer.stalls_ring) {

@@ -38,7 +38,11 @@ rule_fn rule_local_view;
 rule_fn rule_stopped_on_purpose, rule_blocked_election, rule_no_primary;
 rule_fn rule_writes, rule_primary_reachable;
 rule_fn rule_endpoints, rule_read_only_ip, rule_foreign_addresses, rule_vrrp;
-rule_fn rule_recent_promotion;
+rule_fn rule_reachability, rule_recent_promotion;
+
+/* Returns the node at which the route from an endpoint to the primary is blocked, or NULL. */
+const struct facts_node *find_blocked_hop(const struct facts *facts,
+                                          const struct facts_endpoint *endpoint);
 
 /*
  * Adds and returns the finding if the primary refused us or its monitor. There must be a primary.

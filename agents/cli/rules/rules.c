@@ -15,6 +15,7 @@ static rule_fn *const cluster_rules[] = {
     rule_fencing,
     rule_constraints,
     rule_voters,
+    rule_reachability,
     rule_writes,
     rule_primary_gate,
     rule_synchronous,

@@ -52,7 +52,9 @@ static bool is_connected_replica(const struct report_node *node)
 
 static bool is_eligible(const struct report_node *node)
 {
-    return is_connected_replica(node) && node->priority != 0 && node->gate.state != GATE_FAILED;
+    if (node->gate.state == GATE_FAILED || node->path.is_unfit_as_primary)
+        return false;
+    return is_connected_replica(node) && node->priority != 0;
 }
 
 static const struct replica_lag *lag_of(const struct switchover *run,
@@ -128,6 +130,10 @@ static int refuse_target(const struct switchover *run, const struct report_node 
         return cli_refuse(
             "redis-gate on %s has failed, so clients could not write there. See redis-ha status.",
             node->name);
+    if (is_connected_replica(node) && node->path.is_unfit_as_primary)
+        return cli_refuse("port %d is blocked on %s, or was a moment ago, so clients could not "
+                          "write there. See redis-ha status.",
+                          node->path.port, node->name);
     if (node->since_s)
         since = text_format(" (since %s)", format_time(node->since_s, (uint64_t)time(NULL)));
     if (best)

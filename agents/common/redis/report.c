@@ -9,6 +9,7 @@
  *          IS_INTERIM DATASET_EPOCH DATASET_OFFSET IS_EXACT FILES_MISSING IS_BARRED
  *     lag SECONDS (of the preceding node, if known)
  *     peer STALLS_RING LONGEST_SILENCE UNHEARD (of the preceding node, if it sends heartbeats)
+ *     path NAME=VALUE... (of the preceding node, if it is unreachable; see PATH_FORMAT)
  *     gate STATUS (of the preceding node, unless synchronous mode is off; see gate_status.c)
  *     switchover CANCELED AWAITS_PROMOTE
  *     promotion WHEN CAUSE DOWNTIME LOST FROM TO KEYS KEYS_BEFORE UNTIL LAST
@@ -43,6 +44,8 @@
 
 /* This keyword introduces an endpoint probe. It is part of the wire format of release 1.0.0. */
 #define KEYWORD_ENDPOINT "way"
+
+#define PATH_FORMAT "path blocked=%u unfit=%u as_primary=%d inbound=%d outbound=%d port=%d host="
 
 const char *const report_status_names[] = {
     [PROTOCOL_STATUS_DOWN] = "down",       [PROTOCOL_STATUS_LOADING] = "loading",
@@ -85,6 +88,10 @@ static void write_node(FILE *out, const struct report_node *node)
     if (node->peer.sends_heartbeats)
         fprintf(out, "peer %d %" PRIu32 " %s\n", node->peer.stalls_ring,
                 node->peer.longest_silence_ms, name_or_dash(node->peer.unheard));
+    if (node->path.blocked || node->path.unfit)
+        fprintf(out, PATH_FORMAT "%s\n", node->path.blocked, node->path.unfit,
+                node->path.is_unfit_as_primary, node->path.is_inbound, node->path.is_outbound,
+                node->path.port, name_or_dash(node->path.host));
     if (node->gate.state != GATE_OFF) {
         cleanup_free char *gate = gate_status_write(&node->gate);
 
@@ -245,6 +252,24 @@ static bool read_peer(const char *line, struct report *report)
     return true;
 }
 
+static bool read_path(const char *line, struct report *report)
+{
+    struct report_path path = {0};
+    int as_primary, inbound, outbound;
+
+    if (!report->node_count)
+        return false;
+    if (sscanf(line, PATH_FORMAT "%255s", &path.blocked, &path.unfit, &as_primary, &inbound,
+               &outbound, &path.port, path.host) != 7)
+        return false;
+    path.is_unfit_as_primary = as_primary;
+    path.is_inbound = inbound;
+    path.is_outbound = outbound;
+    clear_unknown(path.host);
+    report->nodes[report->node_count - 1].path = path;
+    return true;
+}
+
 static bool read_gate(const char *line, struct report *report)
 {
     return report->node_count &&
@@ -376,6 +401,8 @@ static bool read_line(const char *line, struct report *report)
         return read_lag(line, report);
     if (str_starts(line, "peer "))
         return read_peer(line, report);
+    if (str_starts(line, "path "))
+        return read_path(line, report);
     if (str_starts(line, "gate "))
         return read_gate(line, report);
     if (str_starts(line, "heartbeats "))

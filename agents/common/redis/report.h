@@ -87,6 +87,16 @@ struct report_peer {
     char unheard[REPORT_NAME_SIZE];
 };
 
+/* The verdict on a node's reachability. All zero if nothing is known to be wrong. */
+struct report_path {
+    unsigned blocked, unfit; /* See struct redis_reachability for these three. */
+    bool is_unfit_as_primary;
+    /* These describe the most important of those paths. */
+    bool is_inbound, is_outbound; /* Connections fail to the node, and from it. */
+    char host[REPORT_HOST_SIZE];  /* The node's address, or empty. */
+    int port;
+};
+
 /* What the reporting node's configuration allows heartbeats to do. */
 struct report_heartbeats {
     bool is_known;               /* False for release 1.0.0. */
@@ -117,6 +127,7 @@ struct report_node {
     struct report_dataset dataset; /* Valid if report_has_dataset(). */
     struct report_comparison comparison;
     struct report_peer peer;
+    struct report_path path;
     struct gate_status gate;
 };
 

@@ -36,6 +36,29 @@ static bool is_unwatched(const struct protocol *p, const struct protocol_member 
     return !has_elapsed(p, p->election.since_ms, UNWATCHED_MS);
 }
 
+/*
+ * Rule 3: returns true if every write of `primary` that a majority has confirmed is in the memory
+ * of another server here, and all daemons know how to rank an isolated primary.
+ */
+bool protocol_can_pass_over(const struct protocol *p, const struct protocol_member *primary)
+{
+    size_t others = 0, replicas = 0;
+
+    for_each_member (p, m) {
+        bool has_stream = m->last.live && m->last.exact && m->last.epoch == primary->last.epoch;
+        bool is_present = m->fresh && responds_as(&m->last, MEMBER_ROLE_REPLICA);
+
+        if (m == primary || (!m->in_group && !protocol_find_holder(p, m->id)->epoch))
+            continue;
+        if (m->in_group && !m->last.reachability.targets.port[PATH_SERVER])
+            return false;
+        others++;
+        if (is_present && has_stream && m->last.link != MEMBER_LINK_SYNCING)
+            replicas++;
+    }
+    return replicas && (replicas == others || 2 * replicas > others + 1);
+}
+
 /* Describes `m` for the ranking. If its server cannot be queried, the epoch file is used. */
 static void make_candidate(const struct protocol *p, const struct protocol_member *m,
                            struct rank_candidate *c)
@@ -61,6 +84,8 @@ static void make_candidate(const struct protocol *p, const struct protocol_membe
     }
     if (newest->epoch && newest->primary == m->id)
         c->last_primary = c->epoch == newest->epoch;
+    if (c->last_primary && m->fresh && m->last.reachability.is_isolated)
+        c->passed_over = m->last.role == MEMBER_ROLE_REPLICA && protocol_can_pass_over(p, m);
 }
 
 /* Rule 3: ranks all known nodes and stores the result in the election state. */

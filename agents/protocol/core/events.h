@@ -17,6 +17,8 @@
 #define PROTOCOL_FIRST_SCORE_MS     15000 /* Longest delay of the first score */
 #define PROTOCOL_SWITCHOVER_MS      10000 /* Time for Pacemaker to act on a switchover */
 #define PROTOCOL_CLOSE_MS           500   /* Highest lag at which a handover pauses writes */
+#define PROTOCOL_PROBE_INTERVAL_MS  1000  /* Interval between path probes while all succeed */
+#define PROTOCOL_PROBE_TIMEOUT_MS   500   /* Their time limit, and the interval after a failure */
 #define PROTOCOL_SYNC_ATTEMPTS      3     /* Failed full syncs before a replica backs off */
 #define PROTOCOL_PROMOTIONS_BITS    16    /* Epoch bits for promotions within one ring */
 #define PROTOCOL_TIMELINES          8
@@ -127,36 +129,35 @@ struct info_snapshot {
     /* The previous replication ID, and the offset up to which the data belongs to it. */
     struct redis_replid replid2;
     uint64_t replid2_offset;
-    uint32_t priority;   /* The configured replica-priority */
-    uint32_t replicas;   /* Replicas that count for min-replicas-to-write */
-    bool replicas_late;  /* Replicas are connected, but soon none will count */
-    bool lacks_replicas; /* The user's own min-replicas-to-write is not met */
-    uint64_t stored_s;   /* Unix time at which the loaded data was saved, or 0 */
-    /* Disk or memory is full, the gate has failed, or clients cannot reach the node */
-    bool full;
+    uint32_t priority;        /* The configured replica-priority */
+    uint32_t replicas;        /* Replicas that count for min-replicas-to-write */
+    bool replicas_late;       /* Replicas are connected, but soon none will count */
+    bool lacks_replicas;      /* The user's own min-replicas-to-write is not met */
+    uint64_t stored_s;        /* Unix time at which the loaded data was saved, or 0 */
+    bool full;                /* Disk or memory is full, or the gate has failed */
     uint64_t memory_capacity; /* Memory limit in bytes; 0 if something else prevents writes */
-    /*
-     * How long the node had been unreachable for clients when detected; 0 if reachable. This is set
-     * by policy/reachability.c, not by the caller.
-     */
-    uint32_t unreachable_ms;
 };
 
-/* What redis-watch has observed about the network and the clients' virtual IPs (VIPs). */
-struct connectivity {
-    bool server_has_no_carrier; /* The interface with the server's address has no carrier */
-    bool vips_have_no_carrier;  /* No VIP would be on a local interface that has a carrier */
-    bool vip_follows_primary;   /* At least one VIP is colocated with the primary */
-    uint64_t vip_arrived_ms;    /* When a VIP arrived on this node, or 0 if none is here */
-    bool vip_was_reachable;     /* Another node has connected to it since then */
+/* How the attempts to connect to another node have ended. These are masks of paths. */
+struct path_probes {
+    uint32_t node;
+    unsigned accepted, refused;
+    unsigned unanswered; /* The attempt timed out, or there was no route. */
+};
 
-    /* The results of the latest probe round. */
-    bool vip_is_reachable;   /* Another node has connected to the local VIP */
-    uint32_t failed_nodes;   /* Nodes that timed out or had no route to it */
-    bool primary_responds;   /* A connection from or to this node has reached the primary */
-    bool haproxy_is_stalled; /* HAProxy does not respond locally either, as at its maxconn */
-    bool local_link_works;   /* A Redis connection between this node and another works */
-    bool remote_link_works;  /* A Redis connection between two other nodes works */
+/* What the kernel and the CIB say about the local node's paths. */
+struct local_paths {
+    unsigned no_carrier;
+    unsigned excused; /* The accept queue is full, or nothing is bound to the VIP. */
+    bool vip_follows_primary;
+};
+
+/* What redis-watch has observed about the network. */
+struct connectivity {
+    struct local_paths local;
+    struct redis_probe_targets targets;
+    size_t peer_count;
+    struct path_probes peers[PATH_PEERS_MAX];
 };
 
 /* A request from the resource agent. Each is answered by PROTOCOL_EFFECT_REPLY. */
@@ -190,8 +191,8 @@ enum protocol_event_kind {
      * if the scheduler promotes no server because the local one is banned.
      */
     PROTOCOL_EVENT_SCHEDULER,
-    PROTOCOL_EVENT_PROBED,    /* A probe round has ended; `connectivity` has its results */
-    PROTOCOL_EVENT_HEARTBEAT, /* A heartbeat whose authentication code is valid */
+    PROTOCOL_EVENT_CONNECTIVITY, /* Path probes have ended, or a local interface has changed */
+    PROTOCOL_EVENT_HEARTBEAT,    /* A heartbeat whose authentication code is valid */
 };
 
 /* A list of node IDs: the members of a ring or of the CPG group, or the connected links. */
@@ -209,10 +210,8 @@ struct protocol_event {
     uint64_t unix_s; /* Wall clock, for display and for forced epochs */
     union {
         struct protocol_record record;
-        struct {
-            struct info_snapshot snapshot;
-            struct connectivity connectivity;
-        };
+        struct info_snapshot snapshot;
+        struct connectivity connectivity;
         struct protocol_members members;
         struct redis_heartbeat heartbeat;
         struct {
@@ -267,18 +266,12 @@ enum protocol_effect_kind {
      * reply must carry `number`.
      */
     PROTOCOL_EFFECT_QUERY_SCHEDULER,
-    PROTOCOL_EFFECT_PROBE_ENDPOINTS, /* Run a probe round on all nodes */
     /* Outputs. */
-    PROTOCOL_EFFECT_WRITE_FILE, /* Write protocol->file.writing to the epoch file */
-    PROTOCOL_EFFECT_SEND_STATE, /* Send protocol->outgoing to the CPG group */
-    PROTOCOL_EFFECT_TICK,       /* Send a tick with the time of this event */
-    PROTOCOL_EFFECT_SCORE,      /* Publish `score` as the promotion score */
-    PROTOCOL_EFFECT_REPLY,      /* Reply to the agent's request with `result` */
-    /*
-     * Disconnect from the server, and report it as silent for the past `number` milliseconds. It
-     * must not be polled while protocol_is_isolated() is true.
-     */
-    PROTOCOL_EFFECT_ISOLATE,
+    PROTOCOL_EFFECT_WRITE_FILE,      /* Write protocol->file.writing to the epoch file */
+    PROTOCOL_EFFECT_SEND_STATE,      /* Send protocol->outgoing to the CPG group */
+    PROTOCOL_EFFECT_TICK,            /* Send a tick with the time of this event */
+    PROTOCOL_EFFECT_SCORE,           /* Publish `score` as the promotion score */
+    PROTOCOL_EFFECT_REPLY,           /* Reply to the agent's request with `result` */
     PROTOCOL_EFFECT_SEND_HEARTBEATS, /* Send each member what protocol_make_heartbeat() returns */
     /* Send a tick now, even if another daemon supplies the usual ones */
     PROTOCOL_EFFECT_PROBE_RING,

@@ -44,6 +44,12 @@ static bool handover_in_progress(const struct protocol *p)
     return p->role.state >= PROTOCOL_CANCELING;
 }
 
+/* Returns true unless the server's configuration or its node rules it out as a successor. */
+static bool is_promotable(const struct redis_state_message *state)
+{
+    return state->priority && state->eligible && !state->reachability.is_unfit_as_primary;
+}
+
 /* Ends the handover and replies to the agent's request, if one is pending. */
 static void finish_handover(struct protocol *p, int result)
 {
@@ -122,7 +128,8 @@ void protocol_start_handover(struct protocol *p, enum protocol_request request, 
 
 /*
  * Rule 6: returns true if `m` is a connected replica of the local server that may be promoted. If
- * the handover has a named successor, no other node qualifies.
+ * the handover has a named successor, no other node qualifies. An isolated primary has no connected
+ * replicas, so its successor need not be one.
  */
 bool protocol_can_take_over(const struct protocol *p, const struct protocol_member *m)
 {
@@ -133,9 +140,11 @@ bool protocol_can_take_over(const struct protocol *p, const struct protocol_memb
         return false;
     if (p->handover.to && p->handover.to != m->id)
         return false;
-    if (!responds_as(&m->last, MEMBER_ROLE_REPLICA) || m->last.link != MEMBER_LINK_UP)
+    if (!responds_as(&m->last, MEMBER_ROLE_REPLICA))
         return false;
-    if (!m->last.priority || !m->last.eligible)
+    if (m->last.link != MEMBER_LINK_UP && !p->isolation.is_isolated)
+        return false;
+    if (!is_promotable(&m->last))
         return false;
     return m->last.epoch == p->own.epoch;
 }
@@ -179,6 +188,8 @@ static bool successor_has_reached(const struct protocol *p, uint64_t offset)
  */
 static bool has_run_out_of_successors(struct protocol *p)
 {
+    if (p->isolation.is_isolated)
+        return true;
     if (successor_has_reached(p, 0))
         return false;
     if (!p->handover.to)
@@ -427,7 +438,7 @@ static bool is_ready_successor(struct protocol *p, const struct protocol_member 
         return false;
     if (is_target(&m->last))
         return true;
-    if (is_target(&local_member(p)->last) || !m->last.eligible || !m->last.priority)
+    if (is_target(&local_member(p)->last) || !is_promotable(&m->last))
         return false;
     return has_elapsed(p, p->election.since_ms, BYSTANDER_MS);
 }
@@ -444,6 +455,8 @@ static bool awaits_end_of_stream(struct protocol *p)
     if (!old || !old->last.yields || !lacks_only_end_of_stream(p, old))
         return false;
     if (!old->in_ring || old->last.server == MEMBER_SERVER_GONE)
+        return false;
+    if (old->last.reachability.is_isolated)
         return false;
     if (!p->election.in_progress || has_elapsed(p, p->election.since_ms, END_OF_STREAM_MS))
         return false;

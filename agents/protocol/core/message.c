@@ -77,7 +77,7 @@ static const struct field state_fields[] = {{NUMBER(state.ring)},
                                             {NUMBER(state.last_offset.offset)},
                                             {NUMBER(state.last_offset.shared_s)},
                                             {NUMBER(state.last_offset.last_s)}};
-/* These fields follow the list of holders. New fields must be appended here. */
+/* These fields follow the list of holders. */
 static const struct field state_extension_fields[] = {{NUMBER(address.host)},
                                                       {NUMBER(address.port)},
                                                       {NUMBER(state.keys)},
@@ -100,6 +100,22 @@ static const struct field state_extension_fields[] = {{NUMBER(address.host)},
                                                       {NUMBER(state.heartbeat.unheard_node)},
                                                       {NUMBER(state.heartbeat.longest_silence_ms)},
                                                       {FLAG(heartbeat.allows_interim_ring)}};
+/* These fields follow the list of probe results. New fields must be appended here. */
+static const struct field reachability_fields[] = {
+    {NUMBER(state.reachability.targets.port[PATH_SERVER])},
+    {NUMBER(state.reachability.targets.port[PATH_GATE])},
+    {NUMBER(state.reachability.targets.port[PATH_FRONTEND])},
+    {NUMBER(state.reachability.targets.port[PATH_FRONTEND + 1])},
+    {NUMBER(state.reachability.targets.port[PATH_VIP])},
+    {NUMBER(state.reachability.targets.port[PATH_VIP + 1])},
+    {NUMBER(state.reachability.targets.frontend)},
+    {NUMBER(state.reachability.targets.vip)},
+    {FLAG(reachability.targets.has_open_gate)},
+    {NUMBER(state.reachability.blocked)},
+    {NUMBER(state.reachability.unfit)},
+    {FLAG(reachability.is_unfit_as_primary)},
+    {FLAG(reachability.is_isolated)}};
+
 static const struct field tick_fields[] = {{NUMBER(tick_ms)}};
 static const struct field node_fields[] = {{NUMBER(node)}};
 
@@ -176,14 +192,42 @@ static void walk_holders(struct cursor *cursor, struct redis_state_message *mess
     message->holder_count = total < REDIS_MEMBERS_MAX ? total : REDIS_MEMBERS_MAX;
 }
 
-/* Clears an address that is not numeric, because it is used unquoted in commands and logs. */
-static void sanitize_address(struct redis_address *address)
+/* Encodes or decodes the list of probe results. */
+static void walk_probe_results(struct cursor *cursor, struct redis_reachability *state)
 {
-    const char *host = address->host;
+    static const struct field count = {.size = 1, .width = 1}, id = {.size = 4, .width = 4},
+                              mask = {.size = 2, .width = 2};
+    struct redis_probe_result discarded = {0};
+    uint8_t total = state->result_count;
 
-    if (!memchr(host, '\0', sizeof(address->host)) || host[strspn(host, "0123456789abcdef.:")] ||
-        address->port > UINT16_MAX)
+    walk_field(cursor, &count, &total);
+    for (size_t i = 0; i < total; i++) {
+        struct redis_probe_result *result = i < PATH_PEERS_MAX ? &state->results[i] : &discarded;
+
+        walk_field(cursor, &id, &result->node);
+        walk_field(cursor, &mask, &result->reached);
+        walk_field(cursor, &mask, &result->failed);
+    }
+    state->result_count = total < PATH_PEERS_MAX ? total : PATH_PEERS_MAX;
+}
+
+static bool is_numeric(const char *host, size_t size)
+{
+    return memchr(host, '\0', size) && !host[strspn(host, "0123456789abcdef.:")];
+}
+
+/* Clears addresses that are not numeric, because they are used unquoted in commands and logs. */
+static void sanitize_addresses(struct redis_message *message)
+{
+    struct redis_address *address = &message->address;
+    struct redis_probe_targets *targets = &message->state.reachability.targets;
+
+    if (!is_numeric(address->host, sizeof(address->host)) || address->port > UINT16_MAX)
         *address = (struct redis_address){.port = 0};
+    if (!is_numeric(targets->frontend, sizeof(targets->frontend)))
+        memset(targets->frontend, 0, sizeof(targets->frontend));
+    if (!is_numeric(targets->vip, sizeof(targets->vip)))
+        memset(targets->vip, 0, sizeof(targets->vip));
 }
 
 /* Encodes or decodes everything after the header. */
@@ -195,7 +239,9 @@ static void walk_message(struct cursor *cursor, struct redis_message *message)
         walk_holders(cursor, &message->state);
         cursor->optional = cursor->in;
         WALK(cursor, state_extension_fields, message);
-        sanitize_address(&message->address);
+        walk_probe_results(cursor, &message->state.reachability);
+        WALK(cursor, reachability_fields, message);
+        sanitize_addresses(message);
         break;
     case REDIS_MESSAGE_TICK:
         WALK(cursor, tick_fields, message);

@@ -11,15 +11,17 @@
 #ifndef RHA_PROTOCOL_MESSAGE_H
 #define RHA_PROTOCOL_MESSAGE_H
 
+#include "protocol/core/paths.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
 #define REDIS_MESSAGE_VERSION 10
-#define REDIS_MEMBERS_MAX     16  /* Servers of one resource */
-#define REDIS_NODES_MAX       128 /* Cluster nodes, including those without a server */
-#define REDIS_MESSAGE_SIZE    768 /* Size in bytes of the longest message of this build */
+#define REDIS_MEMBERS_MAX     16   /* Servers of one resource */
+#define REDIS_NODES_MAX       128  /* Cluster nodes, including those without a server */
+#define REDIS_MESSAGE_SIZE    1024 /* Size in bytes of the longest message of this build */
 #define REDIS_HEARTBEAT_SIZE  (REDIS_MESSAGE_SIZE + 80) /* Likewise, of the longest heartbeat */
 
 /* A replication ID in binary form. All zero means none. */
@@ -166,7 +168,7 @@ struct redis_state_message {
     bool exact;                         /* The offset is known, which it is not after an AOF load */
     bool empty;                         /* The server has no keys */
     bool eligible;                      /* Nothing on its node prevents a promotion */
-    bool full;              /* The server should not be the primary; see struct info_snapshot */
+    bool full;              /* It is full (see struct info_snapshot), or unfit as a primary */
     bool yields;            /* Has just handed over, so it loses a tie */
     bool forced;            /* The operator has run force-promote for it */
     bool early;             /* A primary that Pacemaker has not promoted yet */
@@ -189,8 +191,7 @@ struct redis_state_message {
     struct redis_display_state display;
     /*
      * How long clients had not been served when a problem was detected, or 0. This is about the
-     * server if it has failed as a primary, and otherwise about the node (see struct
-     * info_snapshot).
+     * server if it has failed as a primary, and otherwise about an unfit node.
      */
     uint32_t unreachable_ms;
     uint64_t primary_epoch; /* Last ended epoch of which this server was the primary, or 0 */
@@ -201,6 +202,7 @@ struct redis_state_message {
      */
     uint64_t loaded_epoch, loaded_offset;
     struct redis_heartbeat_state heartbeat;
+    struct redis_reachability reachability;
     uint8_t holder_count;
     struct redis_holder holders[REDIS_MEMBERS_MAX];
 };

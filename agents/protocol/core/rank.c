@@ -61,7 +61,7 @@ static uint64_t top_epoch(const struct rank_input *input)
 /* Rule 3: returns true if the server can be promoted and has data of the epoch `top`. */
 static bool is_contender(const struct rank_candidate *c, uint64_t top)
 {
-    if (c->epoch != top)
+    if (c->epoch != top || c->passed_over)
         return false;
     return is_present(c) && c->last->eligible;
 }
@@ -82,6 +82,8 @@ static bool ranks_higher(const struct rank_candidate *a, const struct rank_candi
         return a->last->live;
     if ((a->last->priority == 0) != (b->last->priority == 0))
         return a->last->priority != 0;
+    if (a->last->reachability.is_unfit_as_primary != b->last->reachability.is_unfit_as_primary)
+        return b->last->reachability.is_unfit_as_primary;
     if (a->last->yields != b->last->yields)
         return b->last->yields;
     if (a->last->switchover_target != b->last->switchover_target)
@@ -220,7 +222,7 @@ static bool still_has_reported_data(const struct rank_candidate *c)
 static uint32_t find_node_ahead(const struct rank_input *input, const struct rank_candidate *best)
 {
     for_each_candidate (input, c) {
-        if (c == best || c->written_off)
+        if (c == best || c->written_off || c->passed_over)
             continue;
         if (!c->last->exact || c->epoch != best->epoch)
             continue;
@@ -268,7 +270,7 @@ static uint32_t find_advanced_primary(const struct rank_input *input,
 /* Returns true if the server could become a writable primary once it has been synchronized. */
 static bool can_be_successor(const struct rank_candidate *c)
 {
-    if (!is_responding(c) || !c->last->priority)
+    if (!is_responding(c) || !c->last->priority || c->passed_over)
         return false;
     return c->last->eligible || c->last->files_missing;
 }

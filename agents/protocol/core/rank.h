@@ -27,6 +27,7 @@ struct rank_candidate {
     bool unwatched;         /* Its server is probably running, but its redis-watch is not */
     bool has_recorded_data; /* It cannot be queried, and the epoch file says that it has data */
     bool last_primary;      /* It was the primary of the newest epoch and has data of it */
+    bool passed_over;       /* It is isolated, and has given up the writes that only it has */
     uint64_t epoch;         /* Epoch of its data */
     const struct redis_state_message *last;
 };

@@ -80,6 +80,21 @@ struct protocol_setting {
     uint64_t sent_ms;
 };
 
+/* The judgment of one path of the local node (policy/reachability.c). */
+struct protocol_path {
+    uint64_t blocked_ms;  /* Since when it has been blocked */
+    uint64_t at_fault_ms; /* Since when it has been so while that of another node works */
+    uint64_t failed_ms;   /* When probes last failed, and none succeeded */
+    bool is_unfit;
+    bool had_job; /* The node had a job that needs the path while it was unfit */
+};
+
+/* How far a replica of the local primary has come (policy/isolation.c). */
+struct protocol_progress {
+    uint64_t offset;
+    uint64_t at_ms; /* When it last advanced, or had everything */
+};
+
 /* The state machine. Each part is modified only by protocol_init() and the module named. */
 struct protocol {
     struct protocol_config config;
@@ -119,7 +134,7 @@ struct protocol {
 
     /*
      * Epochs (epochs.c) and their persistence (file.c). redis-watch sets the informational fields
-     * of `record`, `next` and `outgoing`. Only protocol_in_cooldown() depends on any of them.
+     * of `record`, `next` and `outgoing`. No decision depends on any of them.
      */
     struct protocol_record record; /* What the epoch file should contain */
     struct protocol_position own;  /* Position of the local data */
@@ -181,26 +196,27 @@ struct protocol {
         enum member_answer sentinel; /* Whether the local server responds to Sentinel */
     } witness;
 
-    /* Detection of an isolated primary (policy/isolation.c). */
+    /* Whether the local node can be reached (policy/reachability.c). */
     struct {
-        uint64_t since_ms; /* Since when no replica has acknowledged, or 0 */
-        int64_t changes;   /* The server's change counter in the previous snapshot */
-        bool has_writes;   /* A client has written since `since_ms` */
-        bool awaits_probe;
-        uint64_t probed_ms; /* When a probe round was last requested */
-        uint64_t until_ms;  /* The server is treated as unresponsive until then */
-    } isolation;
+        struct redis_reachability state; /* All but `is_isolated` */
+        struct local_paths local;
+        struct protocol_path path[PATHS];
+        unsigned verified;       /* The paths on which our probes have been seen to work */
+        unsigned unfit_anywhere; /* The paths whose verification a verdict has already ended */
+        uint64_t unfit_ms;       /* Since when the node has been unfit as a primary */
+        uint32_t outage_ms;      /* How long it had been unreachable at that time, or 0 */
+        bool must_hand_over;     /* It is time to move the role, if it is here */
+    } reachability;
 
-    /* Detection of a node that clients cannot reach (policy/reachability.c). */
+    /* The progress of the local primary's replicas (policy/isolation.c). */
     struct {
+        uint64_t epoch;      /* The epoch that the offsets belong to */
         int64_t changes;     /* The server's change counter in the previous snapshot */
         uint64_t written_ms; /* When it last increased */
-        bool awaits_probe;
-        uint64_t probed_ms;          /* When a probe round was last requested */
-        uint64_t next_idle_probe_ms; /* Earliest time to probe only for a lack of writes */
-        uint64_t until_ms;           /* The result of a failed probe round is valid until then */
-        uint32_t outage_ms; /* How long the node had been unreachable when detected, or 0 */
-    } reachability;
+        struct protocol_progress replica[REDIS_NODES_MAX]; /* In the order of `member` */
+        struct protocol_progress best;                     /* The highest of their values */
+        bool is_isolated;
+    } isolation;
 
     /* Heartbeats (heartbeat.c). */
     struct {
@@ -491,6 +507,15 @@ bool protocol_is_bound(const struct protocol *protocol);
 /* Fills in the heartbeat for the member `to`. Returns false if that node gets none. */
 bool protocol_make_heartbeat(const struct protocol *protocol, const struct protocol_member *to,
                              struct redis_heartbeat *heartbeat);
+
+/* Returns the time from the start of the last round of path probes to that of the next. */
+uint32_t protocol_probe_interval_ms(const struct protocol *protocol);
+
+/* Returns the mask of the local node's paths on which the last probe of some other node failed. */
+unsigned protocol_failing_paths(const struct protocol *protocol);
+
+/* Returns whether the local node can be reached as the holder of a virtual IP. */
+enum vip_verdict protocol_vip_verdict(const struct protocol *protocol);
 
 /* Returns true if the protocol allows clients to write to the local server. */
 bool protocol_accepts_writes(const struct protocol *protocol);

@@ -1,108 +1,96 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Replaces a primary that no other machine can reach.
+ * Decides when a primary that reachability.c has found unfit may be replaced without a handover.
  *
- * Corosync may still reach the node over a second link. No failover would then happen, and clients
- * would wait indefinitely. This policy makes the local daemon treat its server as unresponsive, so
- * that hang.c declares it hung if a second witness gets no response either.
- *
- * A primary is isolated if no replica acknowledges, no client has written since, and one of the
- * following is true:
- * - In a probe round, other nodes can connect to each other, but not to or from this node.
- * - The kernel reports that the server's interface has no carrier.
- *
- * A firewall between the nodes therefore causes no failover as long as clients can write.
+ * It is isolated if its server port is blocked and replication has stopped. No replica can then get
+ * its last writes, and none has confirmed them. It gives them up, as a partitioned primary would.
+ * Pacemaker demotes it, and the election passes it over (rule 3). The server keeps its data until
+ * it replicates again, so it is still there if no other can be promoted.
  */
 #include "protocol/policy/policy.h"
 
-#define IN_FLIGHT_MS      1500 /* Writes that were already in transit can arrive for this long. */
-#define CONFIRM_MS        3000 /* The replicas must be missing for this long before a probe. */
-#define PROBE_INTERVAL_MS 10000
-#define VERDICT_MS        10000 /* The server is treated as unresponsive for this long. */
+#include <string.h>
+#include <sys/param.h>
 
-/* `since_ms` is the time from which the server counts as unresponsive. */
-static void isolate(struct protocol *p, uint64_t since_ms)
+/* Replicas report their offsets once a second, so shorter gaps in their progress are normal. */
+#define STALL_MS (2 * PROTOCOL_STATE_INTERVAL_MS + 500)
+
+/* A primary that has served clients alone for this much longer has too much to lose. */
+#define UNREPLICATED_MS 10000
+
+/* Records when a client last wrote, and when a replica last made progress or had everything. */
+static void track_replication(struct protocol *p)
 {
-    if (!p->isolation.since_ms || !protocol_is_primary(p))
-        return;
-    if (p->isolation.has_writes || protocol_in_cooldown(p, REDIS_CAUSE_HUNG))
-        return;
-    p->isolation.until_ms = p->now_ms + VERDICT_MS;
-    protocol_add_effect(p, PROTOCOL_EFFECT_ISOLATE)->number = p->now_ms - since_ms;
+    if (p->server.snapshot.changes > p->isolation.changes)
+        p->isolation.written_ms = p->now_ms;
+    p->isolation.changes = p->server.snapshot.changes;
+
+    for_each_member (p, m) {
+        struct protocol_progress *progress = &p->isolation.replica[m - p->member];
+        bool is_linked = m->last.epoch == p->own.epoch && m->last.link == MEMBER_LINK_UP;
+        bool has_advanced = progress->offset && m->last.offset > progress->offset;
+
+        if (is_self(p, m) || !m->fresh || !is_linked)
+            continue;
+        if (has_advanced || m->last.offset >= p->own.offset)
+            p->isolation.best.at_ms = progress->at_ms = p->now_ms;
+        progress->offset = m->last.offset;
+        p->isolation.best.offset = MAX(p->isolation.best.offset, m->last.offset);
+    }
 }
 
-/* Records whether a client has written since the replicas stopped acknowledging. */
-static void track_writes(struct protocol *p, bool has_no_carrier)
+/* Returns true if the server of `m` still receives the writes of the local primary. */
+bool protocol_receives_writes(const struct protocol *p, const struct protocol_member *m)
 {
-    int64_t changes = p->server.snapshot.changes;
+    uint64_t progress_ms = p->isolation.replica[m - p->member].at_ms;
 
-    /* Without a carrier, nothing is in transit. */
-    if (!has_elapsed(p, p->isolation.since_ms, has_no_carrier ? 1 : IN_FLIGHT_MS))
-        p->isolation.has_writes = false;
-    else if (changes > p->isolation.changes)
-        p->isolation.has_writes = true;
-    p->isolation.changes = changes;
+    return progress_ms && !has_elapsed(p, progress_ms, STALL_MS);
 }
 
-/* A probe round needs two other nodes, to show that the rest of the network works. */
-static bool should_probe(const struct protocol *p)
+/* Returns the time without progress after which replication counts as stopped for good. */
+static uint64_t patience_ms(const struct protocol *p)
 {
-    size_t peers = 0;
+    return MAX(STALL_MS, p->config.down_after_ms);
+}
 
-    for_each_member (p, m)
-        if (m->in_group && !is_self(p, m))
-            peers++;
-    if (peers < 2 || p->isolation.has_writes)
+/* Returns true if the writes that no replica has are known to be few enough to give up. */
+static bool is_loss_limited(const struct protocol *p)
+{
+    uint64_t replicated_ms = p->isolation.best.at_ms;
+
+    if (p->config.max_lag && p->own.offset > p->isolation.best.offset + p->config.max_lag)
         return false;
-    return has_elapsed(p, p->isolation.since_ms, CONFIRM_MS) &&
-           has_elapsed(p, p->isolation.probed_ms, PROBE_INTERVAL_MS);
+    return replicated_ms &&
+           p->isolation.written_ms <= replicated_ms + patience_ms(p) + UNREPLICATED_MS;
 }
 
-/* Evaluates the latest snapshot. This runs after the other modules have reconciled their state. */
-void protocol_check_isolation(struct protocol *p, const struct connectivity *connectivity)
+static bool is_isolated(const struct protocol *p)
 {
-    bool has_no_carrier = connectivity->server_has_no_carrier;
-    bool is_replicating = p->server.snapshot.replicas && !has_no_carrier;
+    const struct redis_reachability *state = &p->reachability.state;
 
-    /* Without a lease the server is paused, so the lack of writes says nothing about clients. */
-    if (!protocol_is_primary(p) || is_replicating || !protocol_has_lease(p)) {
-        p->isolation.since_ms = 0;
-        return;
+    if (!p->reachability.must_hand_over || !(state->unfit & state->blocked & PATH_BIT(PATH_SERVER)))
+        return false;
+    if (p->own.epoch != newest_epoch(p) || !is_loss_limited(p))
+        return false;
+
+    /* A demotion has closed the replicas' connections, and they cannot open new ones. */
+    if (!protocol_is_primary(p))
+        return true;
+    if (!protocol_can_pass_over(p, local_member(p)))
+        return false;
+    if (p->reachability.local.no_carrier & PATH_BIT(PATH_SERVER))
+        return true;
+    return has_elapsed(p, p->isolation.best.at_ms, patience_ms(p));
+}
+
+/* Updates whether the local server is isolated. This follows protocol_judge_reachability(). */
+void protocol_judge_isolation(struct protocol *p)
+{
+    if (p->event.new_process || p->isolation.epoch != p->own.epoch) {
+        memset(&p->isolation, 0, sizeof(p->isolation));
+        p->isolation.epoch = p->own.epoch;
     }
-    if (!p->isolation.since_ms)
-        p->isolation.since_ms = p->now_ms;
-    track_writes(p, has_no_carrier);
-
-    /* If corosync used the same interface, the lease would have expired by now. */
-    bool outlived_lease = p->now_ms > p->isolation.since_ms + PROTOCOL_LEASE_MS;
-
-    if (has_no_carrier && outlived_lease && protocol_accepts_writes(p)) {
-        /* A lost carrier is certain, so the verdict is backdated to skip down_after. */
-        isolate(p, p->isolation.since_ms - p->config.down_after_ms);
-    } else if (should_probe(p)) {
-        p->isolation.probed_ms = p->now_ms;
-        p->isolation.awaits_probe = true;
-        protocol_add_effect(p, PROTOCOL_EFFECT_PROBE_ENDPOINTS);
-    }
-}
-
-/* Evaluates a probe round, if this policy has requested one. */
-void protocol_isolation_on_probe(struct protocol *p, const struct connectivity *connectivity)
-{
-    if (!p->isolation.awaits_probe)
-        return;
-    p->isolation.awaits_probe = false;
-    if (connectivity->remote_link_works && !connectivity->local_link_works)
-        isolate(p, p->isolation.since_ms);
-}
-
-/* Ends the verdict when the server has exited, so that its next process is polled at once. */
-void protocol_end_isolation(struct protocol *p)
-{
-    p->isolation.until_ms = 0;
-}
-
-bool protocol_is_isolated(const struct protocol *p, uint64_t now_ms)
-{
-    return now_ms < p->isolation.until_ms;
+    if (protocol_is_primary(p))
+        track_replication(p);
+    p->isolation.is_isolated = is_isolated(p);
 }

@@ -1,109 +1,305 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Detects a node that clients cannot reach although corosync and replication work, which usually
- * means that clients use a separate network. The virtual IP (VIP) must leave such a node.
+ * Judges whether the local node can be reached, from the connections that the other nodes try to
+ * open to it. The primary role and the virtual IP (VIP) both follow this one judgment.
  *
- * - If the VIP is colocated with the primary, the server is marked as full. auto_switchover.c then
- *   moves the role to a replica without data loss, and this server is not selected as a target.
- * - If the VIP is colocated with HAProxy, redis-watch makes HAProxy's agent report degradation.
- *
- * A lost carrier is sufficient evidence. Otherwise, all of the following must be true:
- * - Another node has connected to the VIP since it arrived here. So a VIP that has never worked on
- *   its new node does not keep moving.
- * - At least two nodes now fail to reach it, and none succeeds.
- * - The primary responds to this node, and so does the local HAProxy.
- * - No client has written for a few seconds. So a firewall between the nodes moves nothing.
+ * A path is blocked if at least two nodes fail on it and none succeeds. That makes the node unfit
+ * only if another node is free of the fault, so nothing moves when all have it. The node's own view
+ * counts in two cases: a lost carrier is certain, and a port that is merely busy is excused.
+ * docs/dev/reachability.md gives the reasons.
  */
 #include "protocol/policy/policy.h"
 
-#define IDLE_MS          3000  /* A probe requires this long without a write. */
-#define VIP_SETTLE_MS    2000  /* The delay between the VIP's arrival and the first probe. */
-#define RETRY_MS         10000 /* The probe interval while some node fails to reach the VIP. */
-#define IDLE_PROBE_MS    60000 /* The probe interval if the only symptom is a lack of writes. */
-#define VERDICT_MS       30000 /* The verdict ends earlier if a client or a node connects. */
-#define RECENT_WRITE_MS  10000 /* An older write does not indicate when the outage began. */
-#define MIN_FAILED_NODES 2
+#define OBSERVERS_MIN 2     /* A single observer cannot determine which side has failed. */
+#define CONFIRM_MS    2000  /* This exceeds the time by which two nodes' reports can differ. */
+#define COOLDOWN_MS   10000 /* A node that has lost a job must then be reached for this long. */
+#define EXPIRY_MS     60000 /* A verdict ends after this long without evidence either way. */
+#define STALL_MS      300   /* After a longer stall of the ring, reports may be out of date. */
 
-/* Requests a probe round if one is due. Probes are rare, because each appears in some logs. */
-static void probe_if_due(struct protocol *p, const struct connectivity *c)
+#define for_each_peer_report(p, m)                                                                 \
+    for_each_member (p, m)                                                                         \
+        if (m->fresh && !is_self(p, m))
+
+/* The number of probes that have had each result. */
+struct tally {
+    unsigned reached, failed;
+};
+
+/* ---- This node's probes of the others ---- */
+
+/*
+ * Returns what the probes of `m` prove. A refusal comes from the node's kernel, unless something
+ * listens on that port. Firewalls need not admit the nodes to the clients' network, so a failure
+ * counts only on a path that has been seen to work.
+ */
+static struct redis_probe_result interpret(struct protocol *p, const struct protocol_member *m,
+                                           const struct path_probes *probes)
 {
-    uint64_t settled_ms = c->vip_arrived_ms + VIP_SETTLE_MS;
-    uint64_t probed_ms = p->reachability.probed_ms;
+    unsigned listening = PATHS_VIP;
+    unsigned failed_before = redis_probe_result_for(&p->outgoing.reachability, m->id).failed;
 
-    if (!c->vip_arrived_ms)
-        return;
-    if (!c->vip_was_reachable) {
-        /* A new VIP is probed once, to establish that it works. */
-        if (p->now_ms < settled_ms || probed_ms >= settled_ms)
-            return;
-    } else {
-        /* The coordinator does the periodic probes, which prove nothing about its own VIP. */
-        bool needs_peers = p->reachability.written_ms > probed_ms || protocol_is_coordinator(p);
-        bool is_idle_probe = needs_peers && p->now_ms >= p->reachability.next_idle_probe_ms;
-        bool is_failing = c->failed_nodes && !c->vip_is_reachable;
-        bool is_retry = is_failing && has_elapsed(p, probed_ms, RETRY_MS);
+    if (m->last.server == MEMBER_SERVER_RESPONDING)
+        listening |= PATH_BIT(PATH_SERVER);
+    if (m->last.reachability.targets.has_open_gate)
+        listening |= PATH_BIT(PATH_GATE);
+    p->reachability.verified |= probes->accepted | (probes->refused & PATHS_FRONTEND);
 
-        if (!has_elapsed(p, p->reachability.written_ms, IDLE_MS))
-            return;
-        if (is_idle_probe)
-            p->reachability.next_idle_probe_ms = p->now_ms + IDLE_PROBE_MS;
-        else if (!is_retry)
-            return;
+    unsigned verified = p->reachability.verified | failed_before;
+    unsigned rejected = probes->refused & listening & verified;
+    unsigned dropped = probes->unanswered & (verified | PATHS_BACKEND);
+
+    return (struct redis_probe_result){
+        .node = m->id,
+        .reached = (uint16_t)(probes->accepted | (probes->refused & ~listening)),
+        .failed = (uint16_t)(rejected | dropped),
+    };
+}
+
+/* Records the local observations, and the results that the next state message reports. */
+void protocol_on_connectivity(struct protocol *p, const struct connectivity *connectivity)
+{
+    struct redis_reachability *state = &p->reachability.state;
+
+    p->reachability.local = connectivity->local;
+    state->targets = connectivity->targets;
+    state->result_count = 0;
+    for (size_t i = 0; i < connectivity->peer_count; i++) {
+        const struct path_probes *probes = &connectivity->peers[i];
+        const struct protocol_member *m = protocol_find_member(p, probes->node);
+
+        if (m && m->in_group)
+            state->results[state->result_count++] = interpret(p, m, probes);
     }
-    p->reachability.probed_ms = p->now_ms;
-    p->reachability.awaits_probe = true;
-    protocol_add_effect(p, PROTOCOL_EFFECT_PROBE_ENDPOINTS);
 }
 
-/* Estimates how long clients have been unable to connect. The result is at least 1. */
-static uint32_t estimate_outage_ms(const struct protocol *p, const struct connectivity *c)
+uint32_t protocol_probe_interval_ms(const struct protocol *p)
 {
-    uint64_t since_ms = p->reachability.written_ms;
-
-    if (c->vips_have_no_carrier)
-        return 1;
-    if (has_elapsed(p, since_ms, RECENT_WRITE_MS))
-        since_ms = p->reachability.probed_ms;
-    return p->now_ms > since_ms ? (uint32_t)(p->now_ms - since_ms) : 1;
+    for (size_t i = 0; i < p->reachability.state.result_count; i++)
+        if (p->reachability.state.results[i].failed)
+            return PROTOCOL_PROBE_TIMEOUT_MS;
+    return PROTOCOL_PROBE_INTERVAL_MS;
 }
 
-/* Evaluates a snapshot before it is recorded, and marks it as full if the role has to move. */
-void protocol_check_reachability(struct protocol *p, const struct connectivity *c,
-                                 struct info_snapshot *snapshot)
+/*
+ * Only the node that has a job shows whether the VIP or the gate can be reached there. After such a
+ * path has cost a node its job, it must therefore work somewhere before it can move the job again.
+ */
+static void require_new_verification(struct protocol *p)
 {
-    if (snapshot->changes > p->reachability.changes)
-        p->reachability.written_ms = p->now_ms;
-    p->reachability.changes = snapshot->changes;
-    if (p->reachability.written_ms == p->now_ms || c->vip_is_reachable)
-        p->reachability.until_ms = 0;
-    probe_if_due(p, c);
+    unsigned unfit = 0;
 
-    if (!c->vips_have_no_carrier && p->now_ms >= p->reachability.until_ms) {
+    for_each_member (p, m)
+        if (m->in_group)
+            unfit |= m->last.reachability.unfit & (PATHS_VIP | PATH_BIT(PATH_GATE));
+    p->reachability.verified &= ~(unfit & ~p->reachability.unfit_anywhere);
+    p->reachability.unfit_anywhere = unfit;
+}
+
+/* ---- The evidence ---- */
+
+static void add_result(struct tally *tally, const struct protocol_member *from,
+                       const struct protocol_member *to, unsigned paths)
+{
+    struct redis_probe_result result = redis_probe_result_for(&from->last.reachability, to->id);
+
+    if (result.failed & paths)
+        tally->failed++;
+    else if (result.reached & paths)
+        tally->reached++;
+}
+
+/* Counts the other nodes' probes of `target`. Those of the local node are never evidence. */
+static struct tally tally_probes_of(const struct protocol *p, const struct protocol_member *target,
+                                    unsigned paths)
+{
+    struct tally tally = {0};
+
+    for_each_peer_report (p, m)
+        add_result(&tally, m, target, paths);
+    return tally;
+}
+
+static bool holds_vip(const struct protocol *p)
+{
+    return *p->reachability.state.targets.vip;
+}
+
+/* Returns the path by which a node without the VIP shows whether it could serve `path`. */
+static enum redis_path without_vip(enum redis_path path)
+{
+    return PATH_BIT(path) & PATHS_VIP ? path - PATH_VIP + PATH_FRONTEND : path;
+}
+
+/* Returns true if the other nodes see no such fault on some node, and none at its server. */
+static bool has_healthy_peer(const struct protocol *p, enum redis_path path)
+{
+    unsigned paths = PATH_BIT(path) | PATH_BIT(without_vip(path)) | PATH_BIT(PATH_SERVER);
+
+    for_each_peer_report (p, m) {
+        struct tally tally = tally_probes_of(p, m, paths);
+
+        if (!(m->last.reachability.unfit & paths) && (tally.reached || !tally.failed))
+            return true;
+    }
+    return false;
+}
+
+/* What the latest reports say about one path of the local node. */
+struct evidence {
+    struct tally tally;
+    bool is_blocked;
+    bool works_elsewhere;
+};
+
+/* Weighs the other nodes' connections to the local one. */
+static struct evidence weigh_inbound(const struct protocol *p, enum redis_path path)
+{
+    bool is_frontend = PATH_BIT(path) & PATHS_FRONTEND;
+    enum redis_path probed = holds_vip(p) ? path : without_vip(path);
+    struct evidence evidence = {.tally = tally_probes_of(p, local_member(p), PATH_BIT(probed))};
+
+    /* Clients connect to the VIP, so the holder's own address does not matter while that works. */
+    if (is_frontend && holds_vip(p))
+        evidence.tally.reached +=
+            tally_probes_of(p, local_member(p), PATH_BIT(path - PATH_FRONTEND + PATH_VIP)).reached;
+    if (probed != path || (p->reachability.local.excused & PATH_BIT(path)))
+        return evidence;
+    evidence.is_blocked = !evidence.tally.reached && evidence.tally.failed >= OBSERVERS_MIN;
+    evidence.works_elsewhere = evidence.is_blocked && has_healthy_peer(p, path);
+    return evidence;
+}
+
+/*
+ * Weighs the local node's connections to the primary, which its HAProxy needs, or to all other
+ * servers, which its gate needs. A failure counts if a third node reaches the same target.
+ */
+static struct evidence weigh_outbound(const struct protocol *p, enum redis_path path)
+{
+    bool is_to_primary = path == PATH_TO_PRIMARY;
+    bool is_needed =
+        is_to_primary ? !protocol_is_primary(p) : p->reachability.state.targets.port[PATH_GATE];
+    unsigned paths = is_to_primary ? PATHS_BACKEND : PATH_BIT(PATH_SERVER);
+    struct evidence evidence = {.tally.reached = !is_needed};
+
+    for_each_peer_report (p, m) {
+        if (!is_needed || (is_to_primary && m != protocol_writable_primary(p)))
+            continue;
+        add_result(&evidence.tally, local_member(p), m, paths);
+        if (evidence.tally.failed && tally_probes_of(p, m, paths).reached)
+            evidence.works_elsewhere = true;
+    }
+    evidence.is_blocked = evidence.works_elsewhere && !evidence.tally.reached;
+    return evidence;
+}
+
+/* ---- The verdict ---- */
+
+/* Returns the paths that a primary needs. */
+static unsigned primary_paths(const struct protocol *p)
+{
+    unsigned paths = PATHS_BACKEND | PATH_BIT(PATH_TO_REPLICAS);
+
+    return p->reachability.local.vip_follows_primary ? paths | PATHS_CLIENT : paths;
+}
+
+/* Returns true if the local node has a job that needs this path. */
+static bool has_job(const struct protocol *p, enum redis_path path)
+{
+    return primary_paths(p) & PATH_BIT(path) ? protocol_is_primary(p) : holds_vip(p);
+}
+
+/* Tracks a condition in *since_ms, and returns true once it has lasted for `duration_ms`. */
+static bool has_lasted(const struct protocol *p, uint64_t *since_ms, bool condition,
+                       uint64_t duration_ms)
+{
+    if (!condition)
+        *since_ms = 0;
+    else if (!*since_ms)
+        *since_ms = p->now_ms;
+    return condition && has_elapsed(p, *since_ms, duration_ms);
+}
+
+static bool has_recovered(const struct protocol *p, enum redis_path path, bool is_reached)
+{
+    const struct protocol_path *state = &p->reachability.path[path];
+    bool has_lost_job = state->had_job && !has_job(p, path);
+
+    if (!is_reached)
+        return has_elapsed(p, state->failed_ms, EXPIRY_MS);
+    return !has_lost_job || has_elapsed(p, state->failed_ms, COOLDOWN_MS);
+}
+
+/* Updates the verdict on one path, and returns true if it is blocked. */
+static bool judge_path(struct protocol *p, enum redis_path path)
+{
+    struct protocol_path *state = &p->reachability.path[path];
+    struct evidence evidence = {0};
+
+    if (protocol_quorate(p) && !protocol_ring_is_stalled(p, STALL_MS))
+        evidence = path < PATHS_PROBED ? weigh_inbound(p, path) : weigh_outbound(p, path);
+
+    bool is_at_fault = evidence.is_blocked && evidence.works_elsewhere;
+
+    if (evidence.tally.failed && !evidence.tally.reached)
+        state->failed_ms = p->now_ms;
+    if (has_lasted(p, &state->at_fault_ms, is_at_fault, CONFIRM_MS)) {
+        state->is_unfit = true;
+        state->had_job = state->had_job || has_job(p, path);
+    } else if (state->is_unfit && has_recovered(p, path, evidence.tally.reached)) {
+        state->is_unfit = false;
+        state->had_job = false;
+    }
+    return has_lasted(p, &state->blocked_ms, evidence.is_blocked, CONFIRM_MS);
+}
+
+/* Updates the verdict. This runs after each probe round, snapshot and state message. */
+void protocol_judge_reachability(struct protocol *p)
+{
+    struct redis_reachability *state = &p->reachability.state;
+    unsigned no_carrier = p->reachability.local.no_carrier;
+    unsigned blocked = no_carrier, unfit = no_carrier;
+
+    require_new_verification(p);
+    for (enum redis_path path = 0; path < PATHS; path++) {
+        if (judge_path(p, path))
+            blocked |= PATH_BIT(path);
+        if (p->reachability.path[path].is_unfit)
+            unfit |= PATH_BIT(path);
+    }
+    state->blocked = (uint8_t)blocked;
+    state->unfit = (uint8_t)unfit;
+    state->is_unfit_as_primary = unfit & primary_paths(p);
+
+    /* The wait lets other nodes report that they have lost their carrier too. */
+    p->reachability.must_hand_over =
+        has_lasted(p, &p->reachability.unfit_ms, state->is_unfit_as_primary, PROTOCOL_WAIT_MS);
+    if (!state->is_unfit_as_primary)
         p->reachability.outage_ms = 0;
-        return;
-    }
-    if (!p->reachability.outage_ms)
-        p->reachability.outage_ms = estimate_outage_ms(p, c);
-    if (!c->vip_follows_primary)
-        return;
-    snapshot->unreachable_ms = p->reachability.outage_ms;
-    snapshot->memory_capacity = 0;
-    snapshot->full = true;
+    else if (!p->reachability.outage_ms)
+        p->reachability.outage_ms = no_carrier ? 1 : CONFIRM_MS + PROTOCOL_PROBE_TIMEOUT_MS;
 }
 
-/* Evaluates a probe round, if this policy has requested one. */
-void protocol_reachability_on_probe(struct protocol *p, const struct connectivity *c)
+unsigned protocol_failing_paths(const struct protocol *p)
 {
-    if (!p->reachability.awaits_probe)
-        return;
-    p->reachability.awaits_probe = false;
-    if (!c->vip_was_reachable || c->failed_nodes < MIN_FAILED_NODES)
-        return;
-    if (!c->primary_responds || c->haproxy_is_stalled)
-        return;
-    if (p->reachability.written_ms >= p->reachability.probed_ms)
-        return;
-    if (protocol_in_cooldown(p, REDIS_CAUSE_UNREACHABLE))
-        return;
-    p->reachability.until_ms = p->now_ms + VERDICT_MS;
+    unsigned paths = 0;
+
+    for_each_peer_report (p, m)
+        paths |= redis_probe_result_for(&m->last.reachability, p->config.self).failed;
+    return paths;
+}
+
+enum vip_verdict protocol_vip_verdict(const struct protocol *p)
+{
+    const struct redis_reachability *state = &p->reachability.state;
+    struct tally tally = tally_probes_of(p, local_member(p), PATHS_VIP);
+
+    if (state->unfit & PATHS_HOLDER)
+        return VIP_UNFIT;
+    if (holds_vip(p))
+        return tally.reached + tally.failed >= OBSERVERS_MIN ? VIP_OBSERVED : VIP_UNJUDGED;
+    /* The primary's HAProxy still has a server then, which must not attract the VIP. */
+    for_each_peer_report (p, m)
+        if ((state->blocked & PATHS_BACKEND) && (m->last.reachability.blocked & PATHS_VIP))
+            return VIP_BLOCKED;
+    return VIP_UNJUDGED;
 }

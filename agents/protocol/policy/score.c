@@ -20,6 +20,8 @@ static int replica_score(const struct protocol *p, const struct protocol_member 
         return RANK_SCORE_CHOSEN;
     if (!protocol_is_linked(p, primary) || !snapshot->eligible)
         return RANK_SCORE_NEVER;
+    if (p->reachability.state.is_unfit_as_primary)
+        return RANK_SCORE_NEVER;
     if (p->move.to == p->config.self)
         return RANK_SCORE_CHOSEN;
     if (!primary->last.move_to)

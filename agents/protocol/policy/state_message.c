@@ -42,10 +42,13 @@ static void fill_server(const struct protocol *p, struct redis_state_message *st
     state->server = reported_server_state(p);
     state->ended = p->record.ended;
     state->eligible = is_eligible(p);
-    state->full = snapshot->full;
-    state->unreachable_ms = p->server.stalled_ms ? p->server.stalled_ms : snapshot->unreachable_ms;
+    state->reachability = p->reachability.state;
+    state->reachability.is_isolated = p->isolation.is_isolated;
+    state->full = snapshot->full || state->reachability.is_unfit_as_primary;
+    state->unreachable_ms = p->server.stalled_ms ? p->server.stalled_ms : p->reachability.outage_ms;
     state->priority = p->file.failed_ms ? 0 : snapshot->priority;
-    state->memory_capacity = snapshot->memory_capacity;
+    state->memory_capacity =
+        state->reachability.is_unfit_as_primary ? 0 : snapshot->memory_capacity;
     state->replid = snapshot->replid;
     state->offset = p->own.offset;
     state->keys = snapshot->keys;
@@ -185,6 +188,8 @@ static bool has_urgent_change(const struct redis_state_message *state,
         urgent.display.status = state->display.status;
     urgent.holder_count = sent->holder_count;
     memcpy(urgent.holders, sent->holders, sizeof(urgent.holders));
+    urgent.reachability = sent->reachability;
+    urgent.reachability.is_isolated = state->reachability.is_isolated;
     urgent.memory_capacity = sent->memory_capacity;
     urgent.heartbeat.unheard_node = sent->heartbeat.unheard_node;
     urgent.heartbeat.longest_silence_ms = sent->heartbeat.longest_silence_ms;

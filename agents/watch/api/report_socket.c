@@ -10,6 +10,7 @@
 #include "watch/api/decision_log.h"
 #include "watch/api/explain.h"
 #include "watch/clients/endpoint_probes.h"
+#include "watch/clients/reachability.h"
 #include "watch/core/node_map.h"
 #include "watch/core/stall.h"
 #include "watch/gate/mode.h"
@@ -145,8 +146,10 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
     if (has_stale_offsets(&watch->protocol))
         node->lag_s = -1;
     node->comparison = current_comparison(watch, m, report);
-    if (node->presence == REPORT_PRESENT)
+    if (node->presence == REPORT_PRESENT) {
         node->gate = gate_mode_status(watch->gate_mode, m->id);
+        node->path = reachability_describe(watch, m);
+    }
     node->awaited = has_data_at_risk(report, m, awaited);
     (void)node_map_get_address(watch->node_map, m->id, node->host, &node->port);
 }

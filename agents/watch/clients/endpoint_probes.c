@@ -28,7 +28,6 @@
 #define ROUND_REQUEST_KEYWORD "redis-ha-try"
 #define ROUND_REQUEST_FORMAT  ROUND_REQUEST_KEYWORD " 1 %s"
 
-#define WAITERS_MAX           3
 #define PERIODIC_PROBE_MS     60000
 #define FIRST_DISCOVERY_MS    1000
 #define DISCOVERY_INTERVAL_MS 5000 /* It also gives the VIPs time to move after a promotion. */
@@ -57,7 +56,7 @@ struct endpoint_probes {
     struct loop_timer *request_timer; /* It runs until Corosync delivers a request. */
     bool is_local_round;
     int awaited_nodes; /* Unsolicited results make this negative. */
-    probe_round_fn *waiters[WAITERS_MAX];
+    probe_round_fn *on_done;
 };
 
 static void on_results(struct endpoint_probes *probes, const struct report *results);
@@ -98,8 +97,10 @@ static void send_results(struct endpoint_probes *probes)
 
 static void finish_probe(struct endpoint_probes *probes)
 {
-    if (--probes->running_probes == 0)
-        send_results(probes);
+    if (--probes->running_probes)
+        return;
+    local_vips_update(&probes->local_vips); /* The results show which ports lead to Redis. */
+    send_results(probes);
 }
 
 /* Returns the positive errno to report for the result of a connection, or 0 for success. */
@@ -163,42 +164,13 @@ static void start_probe(struct endpoint_probes *probes, struct endpoint *endpoin
         on_probe_done(endpoint, rc, "");
 }
 
-/* Replaces the entries after the client endpoints with the servers of the other nodes. */
-static void add_peer_servers(struct endpoint_probes *probes)
-{
-    const struct watch *watch = probes->watch;
-    struct endpoint_list *list = &probes->endpoints;
-
-    list->count = list->client_count;
-    for_each_member (&watch->protocol, m) {
-        char host[REDIS_HOST_SIZE];
-        int port;
-
-        if (!m->in_group || m->id == watch->protocol.config.self)
-            continue;
-        if (stall_is_caused_by(&watch->protocol, m))
-            continue;
-        if (list->count == ARRAY_SIZE(list->endpoint))
-            break;
-        if (node_map_get_address(watch->node_map, m->id, host, &port) == 0)
-            endpoint_list_add(list, host, port, true);
-    }
-}
-
-/* Returns true if another protocol has responded on this port. It is not probed again. */
-static bool is_other_service(const struct endpoint *endpoint)
-{
-    return endpoint->probe.error == EPROTO && !endpoint->probe.last_success_s;
-}
-
 static void probe_all(struct endpoint_probes *probes)
 {
     if (probes->running_probes)
         return;
-    add_peer_servers(probes);
     probes->running_probes = 1; /* This prevents sending the results before all have started. */
     for (size_t i = 0; i < probes->endpoints.count; i++) {
-        if (!is_other_service(&probes->endpoints.endpoint[i]))
+        if (!endpoint_is_other_service(&probes->endpoints.endpoint[i]))
             start_probe(probes, &probes->endpoints.endpoint[i]);
     }
     finish_probe(probes);
@@ -269,7 +241,7 @@ static void on_discovery_done(void *data, int rc)
 
 static bool may_endpoints_have_changed(const struct endpoint_probes *probes)
 {
-    if (!probes->endpoints.client_count)
+    if (!probes->endpoints.count)
         return true;
     /* A foreign address becomes a client endpoint when the operator adds it to redis.conf. */
     if (probes->discovery.vips.foreign.count)
@@ -308,12 +280,6 @@ static void start_round(struct endpoint_probes *probes, bool is_local)
     loop_timer_stop(probes->request_timer);
     probes->is_local_round = is_local;
     watch->diagnostics.endpoint_count = 0;
-    watch->connectivity.vip_is_reachable = false;
-    watch->connectivity.primary_responds = false;
-    watch->connectivity.haproxy_is_stalled = false;
-    watch->connectivity.failed_nodes = 0;
-    watch->connectivity.local_link_works = false;
-    watch->connectivity.remote_link_works = false;
     probes->awaited_nodes = 0;
     for_each_member (&watch->protocol, m)
         probes->awaited_nodes += m->in_group;
@@ -329,71 +295,19 @@ static void on_request_timeout(void *probes)
 static void finish_round(void *data)
 {
     struct endpoint_probes *probes = data;
+    probe_round_fn *on_done = probes->on_done;
 
     loop_timer_stop(probes->round_timer);
-    for (size_t i = 0; i < WAITERS_MAX; i++) {
-        probe_round_fn *on_done = probes->waiters[i];
-
-        probes->waiters[i] = NULL;
-        if (on_done)
-            on_done(probes->watch);
-    }
+    probes->on_done = NULL;
+    if (on_done)
+        on_done(probes->watch);
 }
 
-/* Records that a node has connected to the server on node `target`. */
-static void record_server_link(struct endpoint_probes *probes, bool is_from_self, uint32_t target)
-{
-    struct watch *watch = probes->watch;
-    const struct protocol_member *primary = protocol_writable_primary(&watch->protocol);
-
-    if (!is_from_self && target != watch->protocol.config.self) {
-        watch->connectivity.remote_link_works = true;
-        return;
-    }
-    watch->connectivity.local_link_works = true;
-    if (primary && primary->id == target)
-        watch->connectivity.primary_responds = true;
-}
-
-/* Records whether a node has connected to the VIPs that are on this node. */
-static void record_vip_results(struct endpoint_probes *probes, const struct report *results,
-                               bool is_from_self)
-{
-    struct connectivity *connectivity = &probes->watch->connectivity;
-    bool is_unsolicited = probes->awaited_nodes <= 0;
-    bool has_failed = false;
-
-    /* A result outside a round supersedes the older results of the other nodes. */
-    if (is_unsolicited && !is_from_self)
-        connectivity->vip_is_reachable = false;
-    if (!connectivity->vip_arrived_ms)
-        return;
-    for (size_t i = 0; i < results->endpoint_count; i++) {
-        const struct report_endpoint_probe *probe = &results->endpoints[i];
-        const struct endpoint *endpoint = endpoint_list_find(&probes->endpoints, probe);
-
-        if (!endpoint || !address_is_local(probe->host))
-            continue;
-        if (is_from_self) {
-            if (probe->error && !endpoint->is_direct)
-                connectivity->haproxy_is_stalled = true;
-        } else if (!probe->error) {
-            connectivity->vip_was_reachable = true;
-            connectivity->vip_is_reachable = true;
-        } else if (probe->error == ETIMEDOUT || probe->error == EHOSTUNREACH) {
-            has_failed = true; /* A refused connection does not count, since it got this far. */
-        }
-    }
-    if (has_failed)
-        connectivity->failed_nodes++;
-}
-
-/* Replaces a node's earlier results. Only those for client endpoints are kept for redis-ha. */
+/* Replaces a node's earlier results. Those of release 1.1.0 also cover the servers. */
 static void on_results(struct endpoint_probes *probes, const struct report *results)
 {
     struct watch *watch = probes->watch;
     struct report *stored = &watch->diagnostics;
-    bool is_from_self = str_eq(results->node, watch->context.node);
     size_t count = 0;
 
     for (size_t i = 0; i < stored->endpoint_count; i++) {
@@ -406,11 +320,8 @@ static void on_results(struct endpoint_probes *probes, const struct report *resu
 
         if (target == NODE_ID_FOREIGN)
             stored->endpoints[count++] = *probe;
-        else if (!probe->error)
-            record_server_link(probes, is_from_self, target);
     }
     stored->endpoint_count = count;
-    record_vip_results(probes, results, is_from_self);
     if (--probes->awaited_nodes == 0)
         finish_round(probes);
 }
@@ -424,7 +335,7 @@ static void on_announcement(struct endpoint_probes *probes)
     local_vips_check_arrival(&probes->local_vips);
     probes->is_probe_due = true;
     loop_timer_start(probes->discovery_timer,
-                     probes->endpoints.client_count ? DISCOVERY_INTERVAL_MS : FIRST_DISCOVERY_MS);
+                     probes->endpoints.count ? DISCOVERY_INTERVAL_MS : FIRST_DISCOVERY_MS);
 }
 
 void endpoint_probes_on_message(struct endpoint_probes *probes, const char *text)
@@ -446,12 +357,9 @@ void endpoint_probes_on_message(struct endpoint_probes *probes, const char *text
 void endpoint_probes_request(struct endpoint_probes *probes, probe_round_fn *on_done)
 {
     cleanup_free char *request = xasprintf(ROUND_REQUEST_FORMAT, probes->watch->context.instance);
-    size_t slot = 0;
     int rc;
 
-    while (probes->waiters[slot] && probes->waiters[slot] != on_done)
-        slot++;
-    probes->waiters[slot] = on_done;
+    probes->on_done = on_done;
     loop_timer_start(probes->round_timer, ROUND_TIMEOUT_MS);
     if (stall_is_in_progress(&probes->watch->protocol)) {
         start_round(probes, true);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Checks whether clients can connect to the primary. In a probe round, every node connects to the
- * client endpoints and to the other nodes' servers, and sends its results to all watches. The
- * results are kept in `watch->connectivity` and `watch->diagnostics`.
+ * client endpoints, and sends its results to all watches. The results are kept for redis-ha in
+ * `watch->diagnostics`, and decide nothing.
  */
 #ifndef RHA_WATCH_CLIENTS_ENDPOINT_PROBES_H
 #define RHA_WATCH_CLIENTS_ENDPOINT_PROBES_H
@@ -23,8 +23,7 @@ void endpoint_probes_on_message(struct endpoint_probes *probes, const char *text
 
 /*
  * Starts a probe round, and calls `on_done` when all nodes have reported or the round has timed
- * out. A function that is passed again before then is still called only once. At most three
- * different functions may be waiting.
+ * out. Another request before then replaces that function.
  */
 void endpoint_probes_request(struct endpoint_probes *probes, probe_round_fn *on_done);
 

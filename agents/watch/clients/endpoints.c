@@ -11,6 +11,7 @@
 #include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"
 #include "watch/clients/addresses.h"
+#include <errno.h>
 #include <glob.h>
 #include <string.h>
 
@@ -24,7 +25,13 @@ enum haproxy_match {
     HAPROXY_RUNNING_ASSIGNED,
 };
 
-void endpoint_list_add(struct endpoint_list *list, const char *host, int port, bool is_direct)
+bool endpoint_is_other_service(const struct endpoint *endpoint)
+{
+    return endpoint->probe.error == EPROTO && !endpoint->probe.last_success_s;
+}
+
+static void endpoint_list_add(struct endpoint_list *list, const char *host, int port,
+                              bool is_direct)
 {
     struct endpoint *endpoint = &list->endpoint[list->count++];
 
@@ -35,7 +42,7 @@ void endpoint_list_add(struct endpoint_list *list, const char *host, int port, b
 const struct endpoint *endpoint_list_find(const struct endpoint_list *list,
                                           const struct report_endpoint_probe *probe)
 {
-    for (size_t i = 0; i < list->client_count; i++) {
+    for (size_t i = 0; i < list->count; i++) {
         const struct endpoint *endpoint = &list->endpoint[i];
 
         if (str_eq(endpoint->probe.host, probe->host) && endpoint->probe.port == probe->port)
@@ -135,6 +142,5 @@ int endpoint_discovery_run(struct endpoint_discovery *discovery, const struct wa
     add_client_endpoints(found, &discovery->vips.covered, discovery->redis_port, true);
     if (discovery->haproxy_vips.count && master.pid)
         add_haproxy_endpoints(found, &discovery->haproxy_vips, master.pid);
-    found->client_count = found->count;
     return rc;
 }

@@ -22,11 +22,9 @@ struct endpoint {
     struct redis_async *connection;
 };
 
-/* The client endpoints come first. They may be followed by the servers of other nodes. */
 struct endpoint_list {
-    size_t client_count;
     size_t count;
-    struct endpoint endpoint[2 * CLIENT_ENDPOINTS_MAX];
+    struct endpoint endpoint[CLIENT_ENDPOINTS_MAX];
     char haproxy[REPORT_NAME_SIZE]; /* The ID of the HAProxy resource, or empty. */
     int64_t cib_stamp;              /* See cib_change_stamp(); -1 if the CIB must be read again. */
 };
@@ -40,8 +38,8 @@ struct endpoint_discovery {
     struct endpoint_list found;
 };
 
-/* Appends an endpoint. The caller must ensure that the list has room. */
-void endpoint_list_add(struct endpoint_list *list, const char *host, int port, bool is_direct);
+/* Returns true if another protocol has responded on this port. It is not probed again. */
+bool endpoint_is_other_service(const struct endpoint *endpoint);
 
 /* Returns the client endpoint with the probe's host and port, or NULL. */
 const struct endpoint *endpoint_list_find(const struct endpoint_list *list,

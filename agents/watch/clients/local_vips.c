@@ -5,7 +5,6 @@
  */
 #include "watch/clients/local_vips.h"
 
-#include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/base/strlist.h"
 #include "lib/process/sockets.h"
@@ -36,7 +35,7 @@ static void on_bind_read(void *data, const struct redis_reply *reply)
     if (!current)
         return;
     strlist_split(current, &addresses);
-    for (size_t i = 0; i < vips->endpoints->client_count; i++) {
+    for (size_t i = 0; i < vips->endpoints->count; i++) {
         const struct endpoint *endpoint = &vips->endpoints->endpoint[i];
         cleanup_free char *optional = xasprintf("-%s", endpoint->probe.host);
         bool is_listed = strlist_contains(&addresses, optional) ||
@@ -58,7 +57,7 @@ void local_vips_check_arrival(struct local_vips *vips)
     bool awaits_vip = false;
     bool needs_bind = false;
 
-    for (size_t i = 0; i < vips->endpoints->client_count; i++) {
+    for (size_t i = 0; i < vips->endpoints->count; i++) {
         const struct endpoint *endpoint = &vips->endpoints->endpoint[i];
 
         if (!endpoint->is_direct)
@@ -86,28 +85,72 @@ static bool has_server_lost_carrier(const struct watch *watch)
     return address_has_no_carrier(host) && address_is_local(host);
 }
 
+/* Returns an endpoint whose address the other nodes are to probe, preferably a local one. */
+static const struct endpoint *choose_endpoint(const struct endpoint_list *list)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        if (address_is_local(list->endpoint[i].probe.host))
+            return &list->endpoint[i];
+    }
+    return list->count ? &list->endpoint[0] : NULL;
+}
+
+/* Returns the lowest port of `vip` above `after` that may lead to Redis, or 0. */
+static int next_port(const struct endpoint_list *list, const char *vip, int after)
+{
+    bool has_responded = false;
+    int port = 0;
+
+    for (size_t i = 0; i < list->count; i++)
+        has_responded |= !list->endpoint[i].is_direct && list->endpoint[i].probe.last_success_s;
+    for (size_t i = 0; i < list->count; i++) {
+        const struct endpoint *endpoint = &list->endpoint[i];
+        bool is_proven = endpoint->is_direct || endpoint->probe.last_success_s;
+
+        if (!str_eq(endpoint->probe.host, vip) || endpoint_is_other_service(endpoint))
+            continue;
+        if (endpoint->probe.port <= after || (has_responded && !is_proven))
+            continue;
+        if (!port || endpoint->probe.port < port)
+            port = endpoint->probe.port;
+    }
+    return port;
+}
+
+/* Sets the addresses and ports at which this node is probed on behalf of the clients of `vip`. */
+static void set_client_targets(const struct endpoint_list *list, const char *vip,
+                               struct redis_probe_targets *targets)
+{
+    const char *all_vips[CLIENT_ENDPOINTS_MAX + 1] = {NULL};
+    int port = next_port(list, vip, 0);
+
+    for (size_t i = 0; i < list->count; i++)
+        all_vips[i] = list->endpoint[i].probe.host;
+    /* An address that has disappeared stays a target, so that the other nodes notice its loss. */
+    (void)address_find_in_subnet(vip, all_vips, targets->frontend);
+    memset(targets->vip, 0, sizeof(targets->vip));
+    if (address_is_local(vip))
+        snprintf(targets->vip, sizeof(targets->vip), "%.45s", vip);
+    for (int i = 0; i < PATH_CLIENT_PORTS; i++) {
+        targets->port[PATH_FRONTEND + i] = targets->port[PATH_VIP + i] = (uint16_t)port;
+        port = port ? next_port(list, vip, port) : 0;
+    }
+}
+
 void local_vips_update(struct local_vips *vips)
 {
     struct connectivity *connectivity = &vips->watch->connectivity;
-    bool had_local_vip = connectivity->vip_arrived_ms != 0;
-    bool has_local_vip = false;
+    const struct endpoint *endpoint = choose_endpoint(vips->endpoints);
+    bool has_carrier = !endpoint;
 
-    connectivity->server_has_no_carrier = has_server_lost_carrier(vips->watch);
-    connectivity->vip_follows_primary = false;
-    connectivity->vips_have_no_carrier = vips->endpoints->client_count > 0;
-    for (size_t i = 0; i < vips->endpoints->client_count; i++) {
-        const struct endpoint *endpoint = &vips->endpoints->endpoint[i];
-
-        if (endpoint->is_direct)
-            connectivity->vip_follows_primary = true;
-        if (connectivity->vips_have_no_carrier)
-            connectivity->vips_have_no_carrier = address_has_no_carrier(endpoint->probe.host);
-        if (!has_local_vip)
-            has_local_vip = address_is_local(endpoint->probe.host);
-    }
-    if (has_local_vip != had_local_vip) {
-        connectivity->vip_arrived_ms = has_local_vip ? (uint64_t)clock_ms() : 0;
-        connectivity->vip_was_reachable = false;
-    }
+    for (size_t i = 0; i < vips->endpoints->count && !has_carrier; i++)
+        has_carrier = !address_has_no_carrier(vips->endpoints->endpoint[i].probe.host);
+    connectivity->local.no_carrier = has_carrier ? 0 : PATH_BIT(PATH_FRONTEND);
+    if (has_server_lost_carrier(vips->watch))
+        connectivity->local.no_carrier |= PATH_BIT(PATH_SERVER);
+    connectivity->local.vip_follows_primary = endpoint && endpoint->is_direct;
+    set_client_targets(vips->endpoints, endpoint ? endpoint->probe.host : "",
+                       &connectivity->targets);
+    watch_signal_connectivity(vips->watch);
     local_vips_check_arrival(vips);
 }

@@ -14,7 +14,7 @@ struct local_vips {
 };
 
 /*
- * Updates the carrier and VIP fields of `watch->connectivity`, and then calls
+ * Updates the carriers and targets in `watch->connectivity`, reports them, and then calls
  * local_vips_check_arrival(). It must be called when the kernel or the CIB reports a change.
  */
 void local_vips_update(struct local_vips *vips);

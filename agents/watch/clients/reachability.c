@@ -1,52 +1,142 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Connects the protocol's network policies to the endpoint probes, the poller and HAProxy's agent.
+ * A verdict is described from the state messages, so all nodes describe it alike.
  */
 #include "watch/clients/reachability.h"
 
-#include "common/state_file.h"
-#include "lib/base/clock.h"
+#include "common/vip_verdict.h"
 #include "lib/base/log.h"
-#include "watch/clients/endpoint_probes.h"
-#include "watch/server/commands.h"
-#include <inttypes.h>
+#include "watch/clients/path_prober.h"
+#include <string.h>
 
-#define STATE_FILE_EXPIRY_MS 2000
+struct verdict_publisher {
+    struct watch *watch;
+    unsigned unfit; /* The paths and the flag that were logged last. */
+    bool is_isolated;
+    enum vip_verdict verdict;
+    int64_t written_ms;
+};
 
-static void on_probe_round_done(struct watch *watch)
+/* Returns the path in a non-empty mask that affects clients most directly. */
+static enum redis_path most_important(unsigned paths)
 {
-    watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_PROBED,
-                                                .connectivity = watch->connectivity});
+    if (paths & PATHS_VIP)
+        paths &= PATHS_VIP;
+    return (enum redis_path)__builtin_ctz(paths);
 }
 
-void reachability_start_probe(struct watch *watch)
+/* Returns the port at which the connections of `m` to other servers fail, or have failed. */
+static int outbound_port(const struct protocol *p, const struct protocol_member *m)
 {
-    endpoint_probes_request(watch->endpoint_probes, on_probe_round_done);
+    const struct redis_reachability *state = &m->last.reachability;
+    const struct protocol_member *primary = protocol_writable_primary(p);
+    unsigned failed = primary ? redis_probe_result_for(state, primary->id).failed : 0;
+    bool is_gate = (failed & PATHS_BACKEND) == PATH_BIT(PATH_GATE);
+
+    return state->targets.port[is_gate ? PATH_GATE : PATH_SERVER];
 }
 
-void reachability_isolate_server(struct watch *watch, uint64_t silent_ms)
+/* Returns true if the probes of `m` fail in the network of `path`, and none succeeds there. */
+static bool fails_outbound(const struct protocol_member *m, enum redis_path path)
 {
-    log_error("the local primary is isolated: no other node can connect to it and no client is "
-              "writing; starting a failover");
-    watch->local.last_response_ms = clock_ms() - (int64_t)silent_ms;
-    commands_disconnect(watch->commands);
+    const struct redis_reachability *state = &m->last.reachability;
+    unsigned network = PATH_BIT(path) & PATHS_CLIENT ? PATHS_CLIENT : PATHS_BACKEND;
+    unsigned reached = 0, failed = 0;
+
+    for (size_t i = 0; i < state->result_count; i++) {
+        reached |= state->results[i].reached;
+        failed |= state->results[i].failed;
+    }
+    return (failed & network) && !(reached & network);
 }
 
-void reachability_publish(const struct watch *watch, bool was_unreachable)
+struct report_path reachability_describe(const struct watch *watch, const struct protocol_member *m)
 {
-    cleanup_free char *contents = NULL;
-    const char *reason;
+    const struct redis_reachability *state = &m->last.reachability;
+    /* No client uses a node's own address, so a firewall may well close that on all nodes. */
+    unsigned blocked = state->blocked & (state->unfit | ~PATHS_FRONTEND);
+    struct report_path result = {.blocked = blocked, .unfit = state->unfit};
+    enum redis_path path;
 
-    if (!watch->protocol.reachability.outage_ms)
-        return;
-    if (watch->connectivity.vips_have_no_carrier)
-        reason = "this node's interface for clients has no carrier; check the cable";
+    if (!m->fresh || !(blocked | state->unfit))
+        return (struct report_path){0};
+    result.is_unfit_as_primary = state->is_unfit_as_primary;
+    path = most_important(blocked ? blocked : state->unfit);
+    result.is_inbound = path < PATHS_PROBED;
+    result.is_outbound = !result.is_inbound || fails_outbound(m, path);
+    if (result.is_inbound) {
+        (void)path_address(watch, m, path, result.host);
+        result.port = state->targets.port[path];
+    } else {
+        result.port = outbound_port(&watch->protocol, m);
+    }
+    return result;
+}
+
+/* Explains a verdict on the local node, whose latest state message may not have been delivered. */
+static void explain(const struct protocol *p, unsigned paths, char *text, size_t size)
+{
+    enum redis_path path = most_important(paths);
+
+    if (p->reachability.local.no_carrier & paths)
+        snprintf(text, size, "this node's interface has no carrier; check the cable");
+    else if (path < PATHS_PROBED)
+        snprintf(text, size,
+                 "no other node can connect to port %d here; check the network and firewall",
+                 p->reachability.state.targets.port[path]);
     else
-        reason = "no node can reach the virtual IP on this node; check the network and firewall";
-    if (!was_unreachable)
+        snprintf(text, size,
+                 "this node cannot connect to port %d of %s; check the network and firewall",
+                 outbound_port(p, &p->member[p->self]),
+                 path == PATH_TO_PRIMARY ? "the primary" : "the other servers");
+}
+
+static void log_changes(struct verdict_publisher *publisher)
+{
+    const struct protocol *p = &publisher->watch->protocol;
+    const struct redis_reachability *state = &p->reachability.state;
+    unsigned added = state->unfit & ~publisher->unfit;
+    char reason[128];
+
+    if (added) {
+        explain(p, added, reason, sizeof(reason));
         log_error("%s", reason);
-    if (!watch->haproxy_run_dir)
+    } else if (publisher->unfit && !state->unfit) {
+        log_notice("this node no longer counts as unreachable");
+    }
+    if (p->isolation.is_isolated && !publisher->is_isolated && protocol_is_primary(p))
+        log_error("the local primary is isolated: replication has stopped too, so a failover will "
+                  "discard the writes that no replica has");
+    publisher->unfit = state->unfit;
+    publisher->is_isolated = p->isolation.is_isolated;
+}
+
+void verdict_publisher_update(struct verdict_publisher *publisher)
+{
+    const struct watch *watch = publisher->watch;
+    const struct protocol *p = &watch->protocol;
+    const struct redis_reachability *state = &p->reachability.state;
+    struct vip_judgment judgment = {.verdict = protocol_vip_verdict(p)};
+    bool is_refresh_due = (int64_t)p->now_ms >= publisher->written_ms + VIP_VERDICT_REFRESH_MS;
+
+    log_changes(publisher);
+    if (!watch->haproxy_run_dir || (judgment.verdict == publisher->verdict && !is_refresh_due))
         return;
-    contents = xasprintf("%" PRId64 " %s", clock_ms() + STATE_FILE_EXPIRY_MS, reason);
-    (void)state_file_write(watch->haproxy_run_dir, UNREACHABLE_FILE, contents);
+    publisher->verdict = judgment.verdict;
+    publisher->written_ms = (int64_t)p->now_ms;
+    memcpy(judgment.vip, state->targets.vip, sizeof(judgment.vip));
+    if (judgment.verdict >= VIP_BLOCKED)
+        explain(p, judgment.verdict == VIP_UNFIT ? state->unfit & PATHS_HOLDER : state->blocked,
+                judgment.reason, sizeof(judgment.reason));
+    vip_judgment_write(watch->haproxy_run_dir, &judgment);
+}
+
+struct verdict_publisher *verdict_publisher_open(struct watch *watch)
+{
+    struct verdict_publisher *publisher = xcalloc(1, sizeof(*publisher));
+
+    publisher->watch = watch;
+    /* The previous daemon's verdict stands until this one has had time to reach its own. */
+    publisher->written_ms = clock_ms();
+    return publisher;
 }

@@ -266,10 +266,8 @@ static void record_unavailable(struct history *h, struct protocol *p)
 static enum protocol_status primary_status(const struct protocol *p)
 {
     const struct info_snapshot *snapshot = &p->server.snapshot;
-    /* A server that is unreachable for clients is marked as full, but would accept writes. */
-    bool is_out_of_space = snapshot->full && !snapshot->unreachable_ms;
 
-    if (snapshot->lacks_replicas || is_out_of_space)
+    if (snapshot->lacks_replicas || snapshot->full)
         return PROTOCOL_STATUS_PAUSED;
     return protocol_accepts_writes(p) ? PROTOCOL_STATUS_PRIMARY : PROTOCOL_STATUS_PAUSED;
 }

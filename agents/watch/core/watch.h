@@ -72,6 +72,8 @@ struct watch {
     struct ticks *ticks;
     struct address_monitor *address_monitor;
     struct endpoint_probes *endpoint_probes;
+    struct path_prober *path_prober;
+    struct verdict_publisher *verdict_publisher;
     struct snapshots *snapshots;
     struct comparison *comparison;
     struct poller *poller;
@@ -99,6 +101,13 @@ static inline void watch_event(struct watch *watch, struct protocol_event *event
 static inline void watch_signal_event(struct watch *watch, enum protocol_event_kind kind)
 {
     watch_event(watch, &(struct protocol_event){.kind = kind});
+}
+
+/* Passes the present contents of `watch->connectivity` to the protocol. */
+static inline void watch_signal_connectivity(struct watch *watch)
+{
+    watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_CONNECTIVITY,
+                                                .connectivity = watch->connectivity});
 }
 
 #endif

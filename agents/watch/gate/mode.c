@@ -9,7 +9,6 @@
 #include "common/announcement.h"
 #include "lib/base/log.h"
 #include "watch/core/node_map.h"
-#include "watch/gate/port_probe.h"
 #include "watch/gate/settings.h"
 #include "watch/gate/supervisor.h"
 #include <errno.h>
@@ -18,6 +17,7 @@
 #define POLL_MS       100
 #define REPEAT_MS     1000 /* The interval for sending an unchanged state, and for new credentials. */
 #define STOP_DELAY_MS 1500
+#define MISSED_MS     1200 /* At least two path probes fail in this time. */
 #define FLUSH_MS      100
 
 #define STATUS_PREFIX "redis-ha-gate 1 %s " /* The resource's ID is followed by the status. */
@@ -37,7 +37,7 @@ struct gate_mode {
     int64_t stop_ms;                            /* When it is stopped if the mode is off. */
     bool needs_sending;                         /* Other nodes may have an outdated state. */
     int64_t sent_ms, reloaded_ms;
-    struct port_probe port_probe;
+    int64_t missed_ms; /* Since when the probes of the primary's gate have failed, or 0. */
 
     struct redis_async *flush;
     loop_fn on_flushed;
@@ -121,6 +121,7 @@ static void send_status_if_due(struct gate_mode *mode)
 static void set_local_status(struct gate_mode *mode, const struct gate_status *status)
 {
     struct known_status *local = local_status(mode);
+    struct redis_probe_targets *targets = &mode->watch->connectivity.targets;
     bool has_new_route = !local->received_ms || client_port(status) != client_port(&local->status);
 
     if (status->state != local->status.state)
@@ -130,6 +131,8 @@ static void set_local_status(struct gate_mode *mode, const struct gate_status *s
         mode->needs_sending = true;
     *local = (struct known_status){.status = *status, .received_ms = clock_ms()};
     mode->watch->has_failed_gate = status->state == GATE_FAILED;
+    targets->port[PATH_GATE] = client_port(status) ? (uint16_t)status->port : 0;
+    targets->has_open_gate = status->state == GATE_OPEN;
     send_status_if_due(mode);
     if (has_new_route) /* The announcement is repeated after the next event. */
         watch_signal_event(mode->watch, PROTOCOL_EVENT_WAKE);
@@ -164,20 +167,23 @@ static int run_check(void *data)
 }
 
 /* Returns true if another node's gate is open, but accepts no connection from this node. */
-static bool probe_primary_gate(struct gate_mode *mode)
+static bool misses_primary_gate(struct gate_mode *mode)
 {
-    const struct protocol *p = &mode->watch->protocol;
-    const struct protocol_member *primary = protocol_writable_primary(p);
-    uint32_t node = primary && primary->id != p->config.self ? primary->id : 0;
-    struct gate_status gate = gate_mode_status(mode, node);
-    char host[REDIS_HOST_SIZE];
-    int port;
+    const struct connectivity *connectivity = &mode->watch->connectivity;
+    const struct protocol_member *primary = protocol_writable_primary(&mode->watch->protocol);
+    unsigned missed = 0;
 
-    if (gate.state == GATE_OPEN &&
-        node_map_get_address(mode->watch->node_map, node, host, &port) == 0)
-        return port_probe_update(&mode->port_probe, host, gate.port);
-    port_probe_reset(&mode->port_probe);
-    return false;
+    for (size_t i = 0; primary && i < connectivity->peer_count; i++) {
+        const struct path_probes *probes = &connectivity->peers[i];
+
+        if (probes->node == primary->id && gate_mode_status(mode, primary->id).state == GATE_OPEN)
+            missed = probes->refused | probes->unanswered;
+    }
+    if (!(missed & PATH_BIT(PATH_GATE)))
+        mode->missed_ms = 0;
+    else if (!mode->missed_ms)
+        mode->missed_ms = clock_ms();
+    return mode->missed_ms && clock_ms() >= mode->missed_ms + MISSED_MS;
 }
 
 static void on_checked(void *data, int rc)
@@ -194,7 +200,7 @@ static void on_checked(void *data, int rc)
         mode->reloaded_ms = clock_ms();
         (void)redis_server_reload(&mode->watch->server);
     }
-    status->misses_primary = probe_primary_gate(mode);
+    status->misses_primary = misses_primary_gate(mode);
     set_local_status(mode, status);
 }
 
@@ -230,7 +236,6 @@ static void on_stopped(void *data, int rc)
 
     if (rc)
         log_warning("cannot stop redis-gate: %s", proc_terminate_error(rc));
-    port_probe_reset(&mode->port_probe);
     mode->needs_stop = rc != 0;
     mode->stop_ms = clock_ms() + STOP_DELAY_MS;
 }
@@ -292,7 +297,6 @@ struct gate_mode *gate_mode_open(struct watch *watch, struct cpg_group *group)
 
     mode->watch = watch;
     mode->group = group;
-    mode->port_probe.fd = -1;
     mode->prefix = xasprintf(STATUS_PREFIX, watch->context.instance);
     mode->needs_stop = true;
     mode->stop_ms = clock_ms() + STOP_DELAY_MS;

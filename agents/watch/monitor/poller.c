@@ -179,8 +179,6 @@ static bool send_poll(struct poller *poller)
 {
     struct watch *watch = poller->watch;
 
-    if (protocol_is_isolated(&watch->protocol, (uint64_t)clock_ms()))
-        return false;
     if (!watch->local.connection)
         connect_to_server(poller);
     return snapshots_request(watch->snapshots);

@@ -8,7 +8,6 @@
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/redis/info.h"
-#include "watch/clients/reachability.h"
 #include "watch/core/node_map.h"
 #include "watch/monitor/backlog.h"
 #include "watch/monitor/rejected_writes.h"
@@ -222,7 +221,6 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
     struct watch *watch = snapshots->watch;
     struct protocol_event event = {.kind = PROTOCOL_EVENT_SNAPSHOT};
     bool is_error_reply = reply->rc == -EREMOTEIO;
-    bool was_unreachable;
     struct redis_info info;
 
     snapshots->is_pending = false;
@@ -238,12 +236,9 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
         loop_timer_start(snapshots->backlog_timer, BACKLOG_POLL_MS);
         return;
     }
-    was_unreachable = watch->protocol.reachability.outage_ms != 0;
-    event.connectivity = watch->connectivity;
     event.snapshot = make_snapshot(snapshots, &info);
     rejected_writes_update(snapshots->rejected_writes, &info, &event.snapshot);
     watch_event(watch, &event);
-    reachability_publish(watch, was_unreachable);
     process_monitor_set_memory(watch->process_monitor, info.memory);
 }
 

@@ -13,7 +13,7 @@ from documents import commands
 # extra fields and lines in state files and replies. The format is {file: [(pattern, replacement)]}.
 FUTURE_EDITS = {
     "configure.ac": [(r"(AC_INIT\(\[redis-ha-agents\], \[)", r"\g<1>9.")],
-    "agents/protocol/core/message.c": [(r"(struct field state_extension_fields\[\] = [^;]*\})(\};)",
+    "agents/protocol/core/message.c": [(r"(struct field reachability_fields\[\] = [^;]*\})(\};)",
                                         r"\1, {NUMBER(state.ring)}\2")],
     "agents/watch/cluster/membership.c": [(r"(    int length = redis_message_encode\(message, .*\n)",
                                            r'\1\n    if (message->kind == REDIS_MESSAGE_STATE)\n'

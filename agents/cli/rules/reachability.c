@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Reports the nodes that are alive, but that the others cannot connect to, or the reverse.
+ */
+#include "cli/rules/private.h"
+
+void rule_reachability(const struct facts *facts, struct findings *findings)
+{
+    if (!facts_are_current(facts))
+        return;
+    for_each_node (node, facts) {
+        const struct report_path *path = &node->redis.path;
+        struct finding *finding;
+
+        if (!path->blocked && !path->unfit)
+            continue;
+        finding = findings_add(findings,
+                               path->blocked ? FINDING_NODE_UNREACHABLE : FINDING_NODE_UNVERIFIED,
+                               node->name, "host", path->host, "port", format_integer(path->port));
+        finding_set(finding, "is_inbound", finding_flag(path->is_inbound), "is_outbound",
+                    finding_flag(path->is_outbound));
+        finding_set(finding, "is_unfit", finding_flag(path->unfit));
+    }
+}
+
+const struct facts_node *find_blocked_hop(const struct facts *facts,
+                                          const struct facts_endpoint *endpoint)
+{
+    const struct facts_node *holder = facts_find(facts, endpoint->node);
+    const struct facts_node *primary = facts_primary(facts);
+
+    if (!holder || !primary)
+        return NULL;
+    if (holder->redis.path.blocked & PATHS_HOLDER)
+        return holder;
+    return holder != primary && (primary->redis.path.blocked & PATHS_BACKEND) ? primary : NULL;
+}
