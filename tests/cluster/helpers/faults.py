@@ -24,6 +24,12 @@ def node_lost(cluster, name, **fencing):
         cluster.lab.wait_online()
 
 
+def block_replication(cluster):
+    """Blocks Redis's port between all nodes, until lab.clear(). Blocking only the primary would get it replaced."""
+    for node in cluster.lab.nodes:
+        node.drop(cluster.redis_port)
+
+
 def is_unclean(cluster, name):
     return cluster.crm_mon().find(f"nodes/node[@name='{name}']").get("unclean") == "true"
 

@@ -12,6 +12,7 @@ import pytest
 
 from cluster.helpers import findings
 from cluster.helpers.data_files import DAMAGE, MOVE_AWAY, hide_data_dir, restore_data_dir
+from cluster.helpers.faults import block_replication
 from cluster.helpers.labs import new_lab
 from cluster.helpers.layouts import PORT, Layout, write_confirmed
 from cluster.helpers.outages import (assert_serves, grow_to, save, start_empty, start_with_different_origins,
@@ -455,7 +456,7 @@ def test_append_only_files_have_no_position(unfenced, persistence):
 
 def test_the_replicas_lag_and_the_primary_cannot_be_fenced(cluster):
     fill(cluster).pcs("stonith", "disable", "fence-lab")
-    cluster.node("n1").drop(cluster.redis_port)
+    block_replication(cluster)
     cluster.redis("n1", "SET", "unreplicated", "x" * 100000)
     wait_for_screen(cluster, "n2", None, " kB ")
     cluster.node("n1").power_off()

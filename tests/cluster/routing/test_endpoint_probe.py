@@ -13,6 +13,7 @@ import pytest
 
 from cluster.helpers.endpoint_probes import DROP_ADDRESS, wait_all_probes_succeeded, wait_status_contains
 from cluster.helpers.example import REDIS, WRITES
+from cluster.helpers.faults import block_replication
 from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.setup_cluster import CONF
 
@@ -68,8 +69,8 @@ def test_redis_binds_a_colocated_virtual_ip(cluster, restore_bind, create_endpoi
     wait_status_contains(cluster, old, f"Clients connect to {address}, now on {primary}.")
 
     cluster.node(primary).run("nft -f -", input=DROP_ADDRESS.format(address))
-    wait_status_contains(cluster, old, f"{address} is unreachable", "Finding endpoint-unreachable",
-                         f"The probe of {address}:{REDIS} from", "Connection timed out (last success at")
+    cluster.wait_promoted_elsewhere(primary)
+    cluster.wait(accepts_write, 30, f"clients can write to {address} again")
     cluster.node(primary).run("nft delete table ip shut")
 
 
@@ -101,10 +102,13 @@ def test_failed_load_balancer_agent_is_reported(cluster, create_endpoint):
 def test_firewall_that_blocks_one_port_is_reported(cluster):
     primary, vip_node, address = cluster.wait_healthy(), cluster.vip_node(), cluster.example.vip
     wait_all_probes_succeeded(cluster)
+    cluster.pcs("resource", "unmanage", "floating-ip")
     cluster.node(vip_node).run("nft -f -", input=DROP_ADDRESS.format(f"{address} tcp dport {WRITES}"))
     try:
         wait_status_contains(cluster, vip_node, "Finding endpoint-port-closed",
                              f"Some clients cannot write to {primary}: {address}:{WRITES} is unreachable.")
+        cluster.pcs("resource", "manage", "floating-ip")
+        cluster.wait(lambda: cluster.vip_node() not in (vip_node, None), 30, f"the virtual IP has left {vip_node}")
     finally:
         cluster.node(vip_node).run("nft delete table ip shut")
 
@@ -208,9 +212,9 @@ def test_primary_whose_interface_loses_carrier_is_replaced(cluster, set_redis_li
     cluster.wait_healthy()
 
 
-def test_firewall_between_nodes_causes_no_failover_while_clients_write(cluster):
+def test_firewall_between_all_nodes_causes_no_failover_while_clients_write(cluster):
     old = cluster.wait_healthy()
-    cluster.node(old).drop(REDIS)
+    block_replication(cluster)
     deadline = time.monotonic() + 20
     while time.monotonic() < deadline:
         assert cluster._cli(cluster.node(old).address, REDIS, ("SET", "probe:direct", "1")) == "OK"

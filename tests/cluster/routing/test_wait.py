@@ -9,6 +9,7 @@ import re
 
 import pytest
 
+from cluster.helpers.faults import block_replication
 from documents import TOP
 
 pytestmark = pytest.mark.profiles("standard")
@@ -29,7 +30,7 @@ def test_the_documented_recipe_is_safe_where_a_repeated_wait_is_not(cluster, rec
     cluster.move_vip_to(old)  # The HAProxy there still reaches the primary when the other nodes do not.
     cluster.via_vip_retrying("DEL", "naive", "recipe")
     cluster.wait_replicated()
-    cluster.node(old).drop(cluster.redis_port)
+    block_replication(cluster)
     assert cluster.via_vip_retrying("SET", "naive", "acknowledged") == "OK"
     with start_recipe(cluster, "recipe") as client:
         cluster.wait(lambda: cluster.redis(old, "GET", "recipe"), 30, "the recipe has written")

@@ -46,7 +46,8 @@ def test_endpoint_probes_use_tls(encrypted):
     primary, address = encrypted.wait_healthy(), encrypted.example.vip
     vip_node = encrypted.vip_node()
     wait_all_probes_succeeded(encrypted)
-    encrypted.node(vip_node).run("nft -f -", input=DROP_ADDRESS.format(address))
+    # TCP's handshake passes and that of TLS does not, so the address stays here.
+    encrypted.node(vip_node).run("nft -f -", input=DROP_ADDRESS.format(f"{address} tcp flags psh"))
     try:
         wait_status_contains(encrypted, primary, "DOWN Clients cannot write", f"{address} is unreachable",
                              "Finding endpoint-unreachable")

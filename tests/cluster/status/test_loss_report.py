@@ -12,6 +12,7 @@ import time
 
 import pytest
 
+from cluster.helpers.faults import block_replication
 from cluster.helpers.status_screen import is_within, unwrapped, wait_for_screen
 
 pytestmark = pytest.mark.profiles("standard")
@@ -38,7 +39,7 @@ def test_lost_writes_are_within_the_reported_period(unfenced, fault, lag_s):
     old = unfenced.wait_healthy()
     unfenced.via_vip_retrying("DEL", "unreplicated")
     unfenced.wait_replicated()
-    unfenced.node(old).drop(unfenced.redis_port)
+    block_replication(unfenced)
     unfenced.redis(old, "INCR", "unreplicated")
     first_lost = time.time()
     unfenced.wait(lambda: time.time() >= first_lost + lag_s or not unfenced.redis(old, "INCR", "unreplicated"), 30,

@@ -113,14 +113,16 @@ def test_a_firewall_on_the_gate_port_is_named(gated):
     wait_mode(gated, "on")
     primary = gated.node(gated.promoted())
     rule = f"chain input {{ type filter hook input priority 0; iif != lo tcp dport {GATE_PORT} drop; }}"
-    primary.run(["nft", "-f", "-"], input=f"table inet gate {{\n{rule}\n}}\n")
+    for node in gated.lab.nodes:  # A firewall on the primary alone would get it replaced.
+        node.run(["nft", "-f", "-"], input=f"table inet gate {{\n{rule}\n}}\n")
     try:
         gated.wait(lambda: f"TCP port {GATE_PORT}" in output_of(gated, primary.name, "redis-ha"), 30,
                    "the status names the port")
         wait_finding(gated, primary.name, "gate-port-blocked", state="down")
         assert str(GATE_PORT) in wait_finding(gated, primary.name, "gate-unreachable", "check")["remedy"]
     finally:
-        primary.run("nft delete table inet gate")
+        for node in gated.lab.nodes:
+            node.run("nft delete table inet gate")
 
 
 def test_without_replicas_the_status_is_down_and_its_command_resumes_writes(gated):

@@ -56,13 +56,15 @@ def test_virtual_ip_leaves_a_node_that_clients_cannot_reach(writing_clients, rep
         report_figure(f"{request.node.callspec.id}: {fault}; write downtime {time.monotonic() - began:.1f} s")
         return new
 
-    # A firewall that blocks only the other nodes must not move the virtual IP, however many probes fail.
+    # Firewalls that admit only the clients must not move the virtual IP, however many probes fail.
     old = network.wait_probed()
-    network.block(old, f"ip saddr != {SUBNET}.250")
+    for node in lab.nodes:
+        network.block(node.name, f"ip saddr != {SUBNET}.250")
     for _ in range(6):
         lab.node(old).run("redis-ha", check=False)
     assert network.vip_node() == old
-    network.unblock(old)
+    for node in lab.nodes:
+        network.unblock(node.name)
 
     # One of the other nodes has no carrier either, so the virtual IP must move to the third.
     unplugged, connected = [node.name for node in lab.nodes if node.name != old]
@@ -73,8 +75,6 @@ def test_virtual_ip_leaves_a_node_that_clients_cannot_reach(writing_clients, rep
     network.set_link(old, "up")
     if request.node.callspec.params["network"] == WITHOUT_HAPROXY:
         assert json.loads(lab.node("n1").output("redis-ha history --json"))["promotions"][0]["why"] == "unreached"
-        # A planned switchover resets the limit of one such failover in ten minutes.
-        lab.node("n1").run("redis-ha switchover")
 
     old = network.wait_probed()
     network.block(old)
