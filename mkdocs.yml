@@ -118,6 +118,7 @@ nav:
       - dev/architecture.md
       - dev/protocol.md
       - dev/holding.md
+      - dev/reachability.md
       - dev/vrrp.md
       - dev/synchronous.md
       - dev/bench.md
