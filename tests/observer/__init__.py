@@ -8,6 +8,6 @@
         assert verdict.lost_confirmed == [] and verdict.two_at_once == []
 """
 
-from .handle import Observer, ObserverError, Verdict, Visits
+from .handle import Observer, ObserverError, OldAndNew, Verdict, Visits
 
-__all__ = ["Observer", "ObserverError", "Verdict", "Visits"]
+__all__ = ["Observer", "ObserverError", "OldAndNew", "Verdict", "Visits"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Starts the programs `observe` and `visit`, collects their events, and requests their reports."""
+"""Starts the programs `observe`, `visit` and `old_and_new`, collects their events, and requests their reports."""
 
 import json
 import queue
@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from itertools import dropwhile
 from pathlib import Path
 
-OBSERVE, VISIT = (Path(__file__).with_name(name) for name in ("observe", "visit"))
+OBSERVE, VISIT, OLD_AND_NEW = (Path(__file__).with_name(name) for name in ("observe", "visit", "old_and_new"))
 REPORT_TIMEOUT = 120.0    # `finish` reads all writes back, which takes a while.
 
 
@@ -226,6 +226,20 @@ class Visits(Program):
             if time.monotonic() >= deadline:
                 raise ObserverError(f"clients were not served within {within:g} s: {now}")
             time.sleep(0.05)
+
+
+class OldAndNew(Program):
+    """Runs a client that never gives up its connection, and one that connects for each write."""
+
+    def __init__(self, client, write_to, password_file):
+        super().__init__(client, OLD_AND_NEW, *write_to, password_file)
+
+    def times(self):
+        """Returns {"old" or "new": the times at which its writes succeeded}."""
+        return self._request("report")["times"]
+
+    def have_written_after(self, moment):
+        return all(times and times[-1] > moment for times in self.times().values())
 
 
 def _text(address):

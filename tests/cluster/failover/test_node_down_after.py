@@ -10,6 +10,7 @@ import pytest
 from cluster.helpers.findings import report
 from cluster.helpers.heartbeats import (frozen, keep_writing, others, partitioned, port_closed, powered_off, promotions,
                                         stays_primary, wait_ready)
+from cluster.helpers.vrrp import address_stays
 
 NODE_DOWN_AFTER = 1.0  # Seconds, as `setup` writes it
 SHORT_PAUSE = NODE_DOWN_AFTER - 0.3
@@ -79,11 +80,12 @@ def test_a_busy_machine_causes_no_failover(fast, report_figure, pytestconfig):
     before, loads = promotions(fast, primary), []
     loops = [fast.lab.client.popen("while :; do :; done") for _ in range(os.cpu_count())]
     try:
-        for _ in range(round(minutes * 6)):
-            time.sleep(10)  # No failover may occur during this time.
-            loads.append(os.getloadavg()[0])
-            assert fast.via_vip("SET", "busy", "1") == "OK"
-            assert promotions(fast, primary) == before
+        with address_stays(fast):
+            for _ in range(round(minutes * 6)):
+                time.sleep(10)  # Nothing may move during this time.
+                loads.append(os.getloadavg()[0])
+                assert fast.via_vip("SET", "busy", "1") == "OK"
+                assert promotions(fast, primary) == before
     finally:
         for loop in loops:
             loop.kill()

@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from cluster.helpers.example import REDIS, ConfigFiles
 from cluster.helpers.harness import CLONES, HEALTHY_WITHIN, Cluster
 from cluster.helpers.labs import new_lab
-from cluster.helpers.setup_steps import read_only_vip, run_setup
+from cluster.helpers.setup_steps import DOCUMENTED_VIP, read_only_vip, run_setup
 from documents import commands
 
 GUIDE = "docs/how-to/setup.md"
@@ -43,8 +43,9 @@ class SetupCluster(Cluster):
 class ProfileCluster(SetupCluster):
     """The unmodified output of `redis-ha setup --profile`. The lab should have the tutorial's TOKEN."""
 
-    def __init__(self, lab, profile):
-        super().__init__(lab, GUIDE, "Choose a profile", {"--profile fast": f"--profile {profile}"})
+    def __init__(self, lab, profile, vip=DOCUMENTED_VIP):
+        """`vip` has a prefix length. The default stands for a free address in the lab's network."""
+        super().__init__(lab, GUIDE, "Choose a profile", {"--profile fast": f"--profile {profile}", DOCUMENTED_VIP: vip})
         self.profile = profile
 
 

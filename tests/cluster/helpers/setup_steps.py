@@ -76,7 +76,9 @@ def _run_with_lab_addresses(first, command):
     """
     address = re.sub(r"\d+$", "100", first.address)
     command = command.replace(DOCUMENTED_READ_ONLY_VIP, f"{read_only_vip(first)}/24")
-    return address, first.run(f"cd {SETUP_DIR} && {command.replace(DOCUMENTED_VIP, f'{address}/24')}").stderr
+    command = command.replace(DOCUMENTED_VIP, f"{address}/24")
+    given = re.search(r"--address ([^ /]+)", command)
+    return given[1] if given else address, first.run(f"cd {SETUP_DIR} && {command}").stderr
 
 
 def _install(lab, first, command):

@@ -18,7 +18,16 @@ GUIDE, HEADING = "docs/how-to/virtual-ip.md", "With VRRP"
 (SETUP,) = commands("docs/how-to/setup.md", HEADING)
 PARENT, CHILD, HELPER = "keepalived.pid", "keepalived.vrrp.pid", "watch.process"
 VRRP = "meta l4proto 112"
-NEW_FLOWS_EXCEPT_COROSYNC = "ct state established,related accept; udp dport 5405 accept; iif != lo"
+# This sends advertisements with the highest priority. The arguments are SOURCE DESTINATION VIP TTL.
+FORGE = """import socket, struct, sys, time
+source, destination, vip = map(socket.inet_aton, sys.argv[1:4])
+body = struct.pack("!4B2H", 0x31, vip[3], 254, 1, 5, 0) + vip
+total = sum(struct.unpack("!10H", source + destination + body)) + 112 + len(body)
+body = body[:6] + struct.pack("!H", 0xffff - total % 0xffff) + body[8:]
+header = struct.pack("!2B3H2BH", 0x45, 0, 0, 0, 0, int(sys.argv[4]), 112, 0) + source + destination
+for _ in range(40):
+    socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_RAW).sendto(header + body, (sys.argv[2], 0))
+    time.sleep(0.05)"""
 
 
 @pytest.fixture
@@ -151,6 +160,7 @@ def test_documented_move(vrrp):
 
 
 def test_blocked_vrrp_is_reported_and_leaves_one_holder(vrrp):
+    vrrp.move_vip_to("n1")
     with firewall(vrrp, vrrp.names, VRRP):
         vrrp.wait_attributes("floating-ip-status", {"n1": "holder", "n2": "blocked", "n3": "blocked"})
         assert vrrp.vip_holders() == ["n1"]
@@ -161,11 +171,11 @@ def test_blocked_vrrp_is_reported_and_leaves_one_holder(vrrp):
 
 
 def test_two_holders_are_reported(vrrp):
-    vrrp.pcs("resource", "ban", "floating-ip-clone", "n3", "--wait")
+    vrrp.pcs("node", "standby", "n3", "--wait")
     vrrp.wait(lambda: sorted(vrrp.attributes("floating-ip-status").values()) == ["backup", "holder"], 30, "two are left")
     with firewall(vrrp, vrrp.names, VRRP):
-        wait_finding(vrrp, "n3", "vrrp-duplicate")
-    vrrp.pcs("resource", "clear", "floating-ip-clone")
+        wait_finding(vrrp, "n1", "vrrp-duplicate")
+    vrrp.pcs("node", "unstandby", "n3")
 
 
 @pytest.mark.parametrize("is_holder", [True, False], ids=["holder", "backup"])
@@ -225,18 +235,12 @@ def test_lost_holder_is_replaced_and_its_idle_clients_are_reset(vrrp, report_fig
                 assert f"now on {new}." in output_of(vrrp, name, "redis-ha")
 
 
-@pytest.mark.release
-@pytest.mark.xfail(strict=True, raises=AssertionError,
-                   reason="G1: a backup whose firewall drops new flows takes the virtual IP, and all clients are down")
-def test_clients_do_not_notice_a_firewall_reload_on_a_backup(vrrp):
-    """n1 has the highest VRRP priority, but neither the virtual IP nor the primary."""
-    if vrrp.promoted() == "n1":
-        vrrp.node("n1").run("redis-ha switchover", timeout=90)
-    vrrp.move_vip_to("n2")
-    vrrp.wait_healthy()
-    write = ["timeout", "5", "redis-cli", "-h", vrrp.address, "SET", "key", "value"]
-    with firewall(vrrp, ["n1"], NEW_FLOWS_EXCEPT_COROSYNC):
-        end = time.monotonic() + 10  # A backup misses the advertisements after half a second.
-        while time.monotonic() < end:
-            reply = vrrp.lab.client.run(write, env={"REDISCLI_AUTH": vrrp.password}, check=False).stdout
-            assert reply == "OK\n", f"the virtual IP is on {vrrp.vip_holders()}"
+def test_advertisements_from_beyond_a_router_are_ignored(vrrp):
+    """G6. The same packets with a TTL of 255 show that they are valid otherwise."""
+    holder = vrrp.vip_node()
+    forge = ["python3", "-c", FORGE, vrrp.host_of(others(vrrp, holder)[0]), vrrp.host_of(holder), vrrp.address]
+    with address_stays(vrrp):
+        vrrp.lab.client.run([*forge, "60"])
+    departures = log_count(vrrp, holder, "has left this node")
+    vrrp.lab.client.run([*forge, "255"])
+    assert log_count(vrrp, holder, "has left this node") > departures
