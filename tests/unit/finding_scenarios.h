@@ -616,9 +616,10 @@ static void report_reason(const char *name, char *reason)
       vip->with_primary = true; add_probe("n2", 6379, ECONNREFUSED, 0)) \
     X(vrrp_no_holder, DOWN, "vrrp-no-holder", vip->vrrp.is_running = true; *vip->node = 0) \
     X(vrrp_duplicate, DEGRADED, "vrrp-duplicate", strcpy(vip->vrrp.duplicate_nodes, "n1 and n2")) \
-    X(backup_is_unreachable, DEGRADED, "node-unreachable node=n3 port=6379", \
+    X(backup_is_unreachable, DEGRADED, "node-unreachable node=n3 blocked_port=6379", \
       block_path(n3, PATH_SERVER)) \
-    X(holder_is_unreachable, DOWN, "node-unreachable node=n2 port=6379", block_path(n2, PATH_VIP)) \
+    X(holder_is_unreachable, DOWN, "node-unreachable node=n2 blocked_port=6379", \
+      block_path(n2, PATH_VIP)) \
     X(holder_misses_the_primary, DOWN, "node-unreachable node=n3", \
       strcpy(vip->node, "n3"); block_path(n3, PATH_TO_PRIMARY)) \
     X(primary_is_unreachable_for_the_holder, DOWN, "node-unreachable node=n2", \

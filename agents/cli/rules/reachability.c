@@ -14,9 +14,9 @@ void rule_reachability(const struct facts *facts, struct findings *findings)
 
         if (!path->blocked && !path->unfit)
             continue;
-        finding = findings_add(findings,
-                               path->blocked ? FINDING_NODE_UNREACHABLE : FINDING_NODE_UNVERIFIED,
-                               node->name, "host", path->host, "port", format_integer(path->port));
+        finding = findings_add(
+            findings, path->blocked ? FINDING_NODE_UNREACHABLE : FINDING_NODE_UNVERIFIED,
+            node->name, "host", path->host, "blocked_port", format_integer(path->port));
         finding_set(finding, "is_inbound", finding_flag(path->is_inbound), "is_outbound",
                     finding_flag(path->is_outbound));
         finding_set(finding, "is_unfit", finding_flag(path->unfit));
