@@ -370,7 +370,11 @@ static void check_partial_fault(struct sim *sim, const struct sim_fault *fault)
     bool needs_local_haproxy =
         is_everywhere && (fault->mask & (SERVICE_REDIS | SERVICE_CLIENTS)) == SERVICE_REDIS;
 
-    if (!needs_local_haproxy || !vip_is_on(sim, sim->faulted_primary))
+    /* That move ends elsewhere if the fault ends before the holder's HAProxy has noticed. */
+    bool was_overtaken =
+        sim->vip.moved_at - (fault->at + fault->length) < HAPROXY_POLL + WATCH_POLL + MASTER_DOWN;
+
+    if (!needs_local_haproxy || !(was_overtaken || vip_is_on(sim, sim->faulted_primary)))
         moved_at = MAX(moved_at, sim->vip.moved_at);
     if (had_job && !is_everywhere)
         settled_at += RECOVERY_LIMIT;
