@@ -112,8 +112,8 @@ class Checker:
         self.lab.wait(lambda: self.lab.node("n1").run("redis-ha", check=False).returncode == 0, 120,
                       "redis-ha reports OK")
 
-    def run(self, name, command):
-        return self.lab.node(name).run(command, env={"REDISCLI_AUTH": "secret"}, timeout=120)
+    def run(self, name, command, check=True):
+        return self.lab.node(name).run(command, env={"REDISCLI_AUTH": "secret"}, check=check, timeout=120)
 
     def findings(self, name="n1"):
         """Returns all findings, after verifying that the exit code is 1 exactly if there is a warning or an error."""
@@ -129,13 +129,19 @@ class Checker:
         return self.lab.wait(lambda: self.find(finding_id, text), 60, f"the check reports {finding_id} with '{text}'")
 
     def apply_remedy(self, finding_id, text=""):
-        """Waits for a finding, and runs its remedy on the affected nodes until it is gone."""
+        """Waits for a finding, and runs its remedy once on each affected node. The finding must then go."""
+        applied = set()
+
         def is_gone():
             findings = self.find(finding_id, text)
             for finding in findings:
                 print(finding)
                 assert finding.remedy, finding
-                self.run("n1" if finding.node == "all" else finding.node, finding.remedy)
+                step = "n1" if finding.node == "all" else finding.node, finding.remedy
+                if step not in applied:
+                    applied.add(step)
+                    result = self.run(*step, check=False)  # The wait would swallow a LabError.
+                    assert result.returncode == 0, result
             return not findings
 
         self.wait_for(finding_id, text)
