@@ -5,6 +5,7 @@ It compares Pacemaker's state with that of the servers, waits for states, runs a
 commands and injects process faults.
 """
 
+import re
 import sys
 from contextlib import contextmanager
 from pathlib import Path
@@ -29,7 +30,9 @@ RELOAD = "pcs resource update haproxy reload_token=2"
 RELOADED = "/run/redis-ha/haproxy/haproxy/token"  # Token of the last successful reload
 CRASH_HISTORY = "/run/redis-ha/redis/redis/crashes"  # A third crash within ten minutes leaves a server stopped.
 HEALTHY_WITHIN = 180.0
-DEEP_MONITORS = ("haproxy_monitor_19000", "sentinel_monitor_23000")  # As configured in the example
+# The exit reasons with which the deep monitors of HAProxy and Sentinel report a fault of other nodes or servers
+NO_PRIMARY_OR_QUORUM = re.compile(r"\[haproxy-no-server\] no usable server in .+: 0 of [1-9]"
+                                  r"|Sentinel cannot reach its quorum: NOQUORUM ")
 DEGRADED = ("190", "191")  # Exit codes, because crm_mon's text differs between Pacemaker versions
 FAILED_PROMOTED = "9"
 SECTIONS = ("resources", "rsc_defaults", "constraints")
@@ -109,13 +112,13 @@ class Cluster:
         """Returns (node, operation, exit code, exit reason) for each failed action that crm_mon
         lists.
 
-        Any fault can leave HAProxy or Sentinel briefly without a primary or quorum, so degraded
-        results of their deep monitors are only included with `deep_monitors`. Failures whose exit
-        reason contains `expected` are omitted.
+        An injected fault can leave HAProxy without a primary, or Sentinel without a quorum. These two
+        degraded results are only included with `deep_monitors`. Failures whose exit reason contains
+        `expected` are omitted.
         """
         failed = [(f.get("node"), f.get("op_key"), f.get("exitcode"), f.get("exitreason"))
                   for f in self.crm_mon().iterfind("failures/failure") if not (expected and expected in f.get("exitreason", ""))]
-        return [f for f in failed if deep_monitors or not (f[1] in DEEP_MONITORS and f[2] in DEGRADED)]
+        return [f for f in failed if deep_monitors or not (f[2] in DEGRADED and NO_PRIMARY_OR_QUORUM.match(f[3] or ""))]
 
     def failures_except_crashes(self, expected=None):
         """Returns failures() without the monitor's reports of a failed primary."""
