@@ -12,6 +12,8 @@ from cluster.helpers.harness import DEGRADED
 
 pytestmark = pytest.mark.profiles("standard")
 
+# The monitors rightly report that these tests stall the primary.
+STALLED, NO_TRAFFIC = "did not respond within", "no traffic from the primary"
 HANG_CONFIRMED = "a second witness reports that the local server does not respond"
 HANG_WITHDRAWN = "the second witness no longer reports the local server as unresponsive"
 WRITE_AND_LOOP = ("redis.call('SET', KEYS[1], 1) local begun = redis.call('TIME')[1] "
@@ -44,8 +46,8 @@ def stable_primary(cluster):
     assert cluster.wait_healthy() == primary
     assert cluster.run_id(primary) == run_id
     cluster.settle()
-    assert [failure for failure in cluster.failures()
-            if failure[1].startswith("redis_") and failure[2] not in DEGRADED] == []
+    for name, operation, code, reason in cluster.failures():
+        assert code in DEGRADED and (STALLED if name == primary else NO_TRAFFIC) in reason, (name, operation, reason)
 
 
 @pytest.fixture
