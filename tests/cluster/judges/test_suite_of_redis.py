@@ -31,9 +31,6 @@ SKIPPED = (
     "/NUMPATs returns.*",  # Counts clients whose disconnection HAProxy has not forwarded yet.
     "/CONFIG SET rollback.*",  # Needs a second port that is in use.
     "/.*(fuzz|stress|FUZZING|STRESS).*",  # Each takes minutes.
-    # HAProxy sends no new clients to a server that is running a long script.
-    "/.*([Tt]imedout|script timeout|load timeout| kill |function kill).*",
-    "/HyperLogLog self test.*",
     "/Keyspace notifications.*",  # Also receives Sentinel's hello messages.
 )
 
