@@ -165,7 +165,7 @@ def test_a_fault_at_each_step(tutorial, fault, step):
 
     # The next run takes over the constraint of a killed one, if it can still run on this node.
     if fault is kill_command and step != "n2-stopped":
-        assert tutorial.wait(lambda: run.repeat() == 0, 120, "the next run completes")
+        assert run.repeat() == 0, run.node.read(f"{GATE}/output")
     recover(tutorial)
     assert_report_is_true(tutorial, run, code, output)
     assert [tutorial.count(name, prefix) for name in tutorial.names] == [KEYS] * 3
