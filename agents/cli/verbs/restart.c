@@ -496,7 +496,6 @@ static int prepare(struct restart *run)
 {
     const struct report *report = &run->lock.report;
     const struct report_node *named = run->only ? report_find(report, run->only) : NULL;
-    bool needs_switchover = !run->only || str_eq(run->only, report->primary);
 
     if (run->only && !named)
         return cli_refuse("%s does not run Redis.", run->only);
@@ -505,12 +504,6 @@ static int prepare(struct restart *run)
     run->is_repair = named && !cli_accepts_writes(report) && is_due_and_disconnected(run, named);
     if (!is_primary_usable(run))
         return cli_refuse("no primary accepts writes. See redis-ha status.");
-    if (!run->skips_save_check &&
-        !cli_save_fits(report->resource, needs_switchover ? NULL : run->only))
-        return cli_refuse(
-            "Redis may be unable to save its dataset within the stop timeout. No server was "
-            "stopped.\n"
-            "With --force the servers are restarted anyway, and may need a full sync.");
     if (!run->skips_save_check && cli_require_accepted_certificates(report->resource))
         return CLI_NOT_DONE;
 
@@ -521,6 +514,21 @@ static int prepare(struct restart *run)
     }
     run->progress_path = text_format(RHA_STATE_DIR "/redis/%s/restart", report->resource);
     read_progress(run);
+    return CLI_DONE;
+}
+
+/* Checks that the servers can save, and that --run can reach their nodes. Returns an exit code. */
+static int require_restartable(struct restart *run)
+{
+    const struct report *report = &run->lock.report;
+    bool needs_switchover = !run->only || str_eq(run->only, report->primary);
+
+    if (!run->skips_save_check &&
+        !cli_save_fits(report->resource, needs_switchover ? NULL : run->only))
+        return cli_refuse(
+            "Redis may be unable to save its dataset within the stop timeout. No server was "
+            "stopped.\n"
+            "With --force the servers are restarted anyway, and may need a full sync.");
     return *run->command ? require_ssh(run) : CLI_DONE;
 }
 
@@ -601,11 +609,20 @@ static int report_failure(struct restart *run)
 static int run_with_lock(struct restart *run)
 {
     int rc = prepare(run);
-    bool is_complete;
+    bool is_complete = false;
 
     if (rc)
         return rc;
-    is_complete = restart_all(run) && account_for_offline_nodes(run);
+    /*
+     * Taking over the lock of a killed run starts the server that it had stopped. That server
+     * cannot report the size of its dataset until it is up.
+     */
+    if (run->is_repair || wait_for_replicas(run)) {
+        rc = require_restartable(run);
+        if (rc)
+            return rc;
+        is_complete = restart_all(run) && account_for_offline_nodes(run);
+    }
     lock_release(&run->lock);
     if (!run->only && (is_complete || !any_pending(run)))
         (void)file_remove(run->progress_path);
