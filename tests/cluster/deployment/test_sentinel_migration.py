@@ -34,6 +34,9 @@ def deploy_after_failover(bare):
     site.deploy_standalone()
     for node in site.lab.nodes:
         node.write("/etc/redis-ha/auth", f"password {site.example.password}\n", 0o600)
+        # The guide's prerequisites ask for this option.
+        node.run("sed -i '/^ *bind /s/$/ transparent/' /etc/haproxy/conf.d/redis.cfg")
+        node.run("systemctl stop haproxy && systemctl start haproxy")
     site.speed_up_sentinels()
     site.sentinel_command("n1", "SENTINEL", "FAILOVER", MASTER)
     site.wait(lambda: site.is_healthy("n2"), 90, "Sentinel has promoted n2")
@@ -112,8 +115,8 @@ def replace_haproxy(site):
             site.node(name).run(script.replace("haproxy-clone n1", f"haproxy-clone {vip_node}"), timeout=300)
             clients.wait_served()
         counts = clients.finish()["guests"]
-    # Each client reconnects once, and none hangs. How many are waiting for a reply at that moment depends on timing.
-    assert counts["cut"] <= PERSISTENT_CLIENTS and "silence" not in counts, counts
+    # Each client reconnects once, and none hangs or misses the reply to a command that Redis has executed.
+    assert counts["cut"] <= PERSISTENT_CLIENTS and not {"silence", "lost"} & set(counts), counts
     assert site.vip_node() != vip_node
 
 
