@@ -256,8 +256,10 @@ static void append(struct sim *sim, int node, bool wait)
     struct sim_server *server = &sim->node[node].server;
     uint32_t length = server->length;
 
-    if (sim->write_count == SIM_WRITES || length == SIM_WRITES)
+    if (sim->write_count == SIM_WRITES || length == SIM_WRITES) {
+        sim_violation(sim, "capacity", "there were more than %d writes", SIM_WRITES);
         return;
+    }
     sim->write[sim->write_count] =
         (struct sim_write){.at = sim->now,
                            .position = length,
