@@ -13,14 +13,16 @@ from observer import OldAndNew
 BROKEN = "n1"  # It has the highest VRRP priority, and wins every tie.
 ROLES = ("holder", "primary", "both", "neither")
 COROSYNC = "udp dport 5405 accept"
+# Connection tracking may take VRRP for established, if both nodes have held the address before.
+ESTABLISHED = "meta l4proto != 112 ct state established,related accept"
 GATE = 16379
 
 # The hook and the nftables rules of each filter.
 FILTERS = {
     "no-receive": ("input", f"{COROSYNC}; drop"),
     "no-send": ("output", f"{COROSYNC}; drop"),
-    "no-new": ("input", f"{COROSYNC}; ct state established,related accept; drop"),
-    "rejects-new": ("input", f"{COROSYNC}; ct state established,related accept; reject"),
+    "no-new": ("input", f"{COROSYNC}; {ESTABLISHED}; drop"),
+    "rejects-new": ("input", f"{COROSYNC}; {ESTABLISHED}; reject"),
     "redis-port": ("input", "tcp dport 6379 tcp flags syn / syn,ack drop"),
     "gate-port": ("input", f"tcp dport {GATE} drop"),
     "no-connect": ("output", f"tcp dport {{ 6379, {GATE} }} drop"),

@@ -64,6 +64,7 @@ def test_clients_do_not_notice_a_firewall_reload_on_an_idle_node(cluster):
         finding = wait_finding(cluster, "n2", "node-unreachable", on=BROKEN, state="degraded")
         assert f"Inbound: no other node can connect to its port {REDIS}" in finding["text"]
         assert "Outbound" not in finding["text"]
+        wait_finding(cluster, "n2", "vrrp-blocked")
         assert cluster.via_vip("SET", "key", "value") == "OK"
         refusal = cluster.node("n2").run(["redis-ha", "switchover", BROKEN], check=False)
         assert refusal.returncode == 1 and f"port {REDIS} is blocked on {BROKEN}" in refusal.stderr
@@ -87,6 +88,18 @@ def test_primary_with_a_blocked_gate_hands_over(cluster):
 def test_node_that_cannot_receive_loses_both_jobs(cluster, profile):
     outcome = assert_survives(cluster, "both", "no-receive")
     assert profile != "durable" or outcome.verdict.lost_acknowledged == []
+
+
+@pytest.mark.xfail(strict=True, raises=AssertionError,
+                   reason="G3: an unreachable server that wins an election is not replaced")
+def test_crash_before_the_verdict_on_the_successor(cluster):
+    arrange(cluster, "neither")
+    old = cluster.node(cluster.promoted())
+    pid = cluster.pid(old.name)
+    with broken(cluster, "no-new"):
+        old.run(["kill", "-KILL", pid])
+        time.sleep(2 * VERDICT_S)
+        assert cluster.promoted() not in (None, BROKEN)
 
 
 @pytest.mark.parametrize("fault", ["no-new", "rejects-new"])
