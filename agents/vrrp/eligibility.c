@@ -151,8 +151,8 @@ static bool misses_live_holder(struct eligibility *state, const struct vrrp_view
 
 /*
  * Returns true if another holder should keep the address rather than this one. The one that more
- * nodes hear is more likely to be reachable for clients. Two nodes alone cannot determine which of
- * them has lost the client network, so both keep the address.
+ * nodes hear is more likely to be reachable for clients. Without a third node in the client
+ * network, the two cannot determine which of them has lost it, so both keep the address.
  */
 static bool is_outranked_by(const struct vrrp_view *view, const struct vrrp_member *peer)
 {
@@ -161,7 +161,11 @@ static bool is_outranked_by(const struct vrrp_view *view, const struct vrrp_memb
 
     if (ours != theirs)
         return theirs > ours;
-    return view->peer_count > 1 && peer->node < view->self.node;
+    for_each_peer (third, view) {
+        if (third != peer && third->verdict != VIP_UNFIT)
+            return peer->node < view->self.node;
+    }
+    return false;
 }
 
 /*

@@ -148,6 +148,7 @@ int tcp_sockets_visit(uint8_t family, uint32_t states, int port, tcp_socket_fn *
                    .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
         .body = {.sdiag_family = family,
                  .sdiag_protocol = IPPROTO_TCP,
+                 .idiag_ext = states == 1U << TCP_LISTEN ? 1U << (INET_DIAG_SKMEMINFO - 1) : 0,
                  .idiag_states = states,
                  .id = {.idiag_sport = htons((uint16_t)port)}},
     };
@@ -740,38 +741,48 @@ static bool make_address(const char *host, int port, union address *address)
 
 struct port_search {
     union address address;
-    enum port_state specific, wildcard;
+    int64_t drops;
 };
 
-/* For a listening socket, the two queue lengths are that of the accept queue and its limit. */
+/* Returns the drop counter from the attributes that follow a listener's entry in its message. */
+static uint32_t read_drops(const struct inet_diag_msg *entry)
+{
+    const struct nlmsghdr *message = (const struct nlmsghdr *)entry - 1;
+    int left = (int)NLMSG_PAYLOAD(message, sizeof(*entry));
+
+    for (const struct rtattr *attr = (const struct rtattr *)(entry + 1); RTA_OK(attr, left);
+         attr = RTA_NEXT(attr, left)) {
+        if (attr->rta_type == INET_DIAG_SKMEMINFO &&
+            RTA_PAYLOAD(attr) > SK_MEMINFO_DROPS * sizeof(uint32_t))
+            return ((const uint32_t *)RTA_DATA(attr))[SK_MEMINFO_DROPS];
+    }
+    return 0;
+}
+
 static void record_listener(void *data, const struct inet_diag_msg *entry)
 {
     struct port_search *search = data;
     const union address *wanted = &search->address;
     const uint32_t *bound = entry->id.idiag_src;
-    enum port_state state =
-        entry->idiag_rqueue > entry->idiag_wqueue ? PORT_QUEUE_FULL : PORT_LISTENING;
     bool is_specific = wanted->any.sa_family == AF_INET
                            ? bound[0] == wanted->v4.sin_addr.s_addr
                            : memcmp(bound, &wanted->v6.sin6_addr, sizeof(in6addr_any)) == 0;
 
-    if (is_specific && state > search->specific)
-        search->specific = state;
-    if (memcmp(bound, &in6addr_any, sizeof(in6addr_any)) == 0 && state > search->wildcard)
-        search->wildcard = state;
+    if (is_specific || memcmp(bound, &in6addr_any, sizeof(in6addr_any)) == 0)
+        search->drops = (search->drops < 0 ? 0 : search->drops) + read_drops(entry);
 }
 
-enum port_state port_state(const char *address, int port)
+int64_t port_drops(const char *address, int port)
 {
-    struct port_search search = {0};
+    struct port_search search = {.drops = -ENOENT};
 
     if (!make_address(address, port, &search.address))
-        return PORT_CLOSED;
+        return -ENOENT;
     if (search.address.any.sa_family == AF_INET)
         (void)tcp_sockets_visit(AF_INET, 1U << TCP_LISTEN, port, record_listener, &search);
     /* An IPv6 wildcard may accept IPv4 connections too. */
     (void)tcp_sockets_visit(AF_INET6, 1U << TCP_LISTEN, port, record_listener, &search);
-    return search.specific ? search.specific : search.wildcard;
+    return search.drops;
 }
 
 int port_probe_start(const char *address, int port)

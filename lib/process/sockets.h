@@ -65,14 +65,12 @@ bool address_find_in_subnet(const char *address, const char *const *excluded,
  */
 int address_events_open(void);
 
-enum port_state {
-    PORT_CLOSED,
-    PORT_LISTENING,
-    PORT_QUEUE_FULL, /* The program is not accepting, so the kernel drops new connections. */
-};
-
-/* Returns the state of a TCP port at a local address. No packet is sent, so no firewall matters. */
-enum port_state port_state(const char *address, int port);
+/*
+ * Returns how many connections the listeners on a TCP port of a local address have dropped so far,
+ * usually because their accept queue was full, or -ENOENT if nothing listens there. What a firewall
+ * drops is not counted.
+ */
+int64_t port_drops(const char *address, int port);
 
 /*
  * Starts a TCP handshake with a numeric address. Returns a descriptor that becomes writable when

@@ -208,6 +208,45 @@ static void a_minute_without_writes_costs_nothing(void **unused)
     assert_int_equal(successor(), 2);
 }
 
+static void restarted_daemon_isolates_its_primary(void **unused)
+{
+    block(SELF, SERVER);
+    replicates = false;
+    run_for(POLL_MS);
+    memset(&machine.isolation, 0, sizeof(machine.isolation));
+    assert_int_equal(successor(), 2);
+}
+
+static void holder_that_cannot_be_judged_does_not_restrain_vrrp(void **unused)
+{
+    block_everywhere(FRONTEND | VIP);
+    run_for(POLL_MS);
+    assert_int_equal(protocol_vip_verdict(&machine), VIP_OBSERVED);
+    peer[3].reachability.unfit = FRONTEND;
+    run_for(POLL_MS);
+    assert_int_equal(protocol_vip_verdict(&machine), VIP_UNJUDGED);
+}
+
+/* Returns true if the VIP is found unfit in ten cycles of failing for a second and then working. */
+static bool is_caught_flapping(uint64_t working_ms)
+{
+    for (int i = 0; i < 10; i++) {
+        block(SELF, 0);
+        run_for(working_ms);
+        block(SELF, VIP);
+        run_for(1000);
+        if (verdict->unfit)
+            return true;
+    }
+    return false;
+}
+
+static void frequent_short_failures_add_up(void **unused)
+{
+    assert_false(is_caught_flapping(5000));
+    assert_true(is_caught_flapping(1000));
+}
+
 static void verdict_survives_the_wire(void **unused)
 {
     struct redis_message sent = {.kind = REDIS_MESSAGE_STATE}, received;
@@ -244,6 +283,9 @@ int main(void)
         cmocka_unit_test_setup(isolated_primary_keeps_the_only_copy_of_a_confirmed_write, setup),
         cmocka_unit_test_setup(a_minute_of_writes_is_not_given_up, setup),
         cmocka_unit_test_setup(a_minute_without_writes_costs_nothing, setup),
+        cmocka_unit_test_setup(restarted_daemon_isolates_its_primary, setup),
+        cmocka_unit_test_setup(holder_that_cannot_be_judged_does_not_restrain_vrrp, setup),
+        cmocka_unit_test_setup(frequent_short_failures_add_up, setup),
         cmocka_unit_test_setup(verdict_survives_the_wire, setup),
     };
 

@@ -239,14 +239,14 @@ static void full_accept_queue_is_recognized(void **state)
     cleanup_close int client = -1;
 
     assert_int_equal(listen(fd, 0), 0);
-    assert_int_equal(port_state("127.0.0.1", port), PORT_LISTENING);
+    assert_int_equal(port_drops("127.0.0.1", port), 0);
     client = fd_tcp_connect("127.0.0.1", port, false);
     assert_true(client >= 0);
     assert_int_equal(poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, 10000), 1);
-    assert_int_equal(port_state("127.0.0.1", port), PORT_QUEUE_FULL);
     assert_int_equal(port_probe_finish(port_probe_start("127.0.0.1", port)), -EINPROGRESS);
+    assert_true(port_drops("127.0.0.1", port) > 0);
     close(fd);
-    assert_int_equal(port_state("127.0.0.1", port), PORT_CLOSED);
+    assert_int_equal(port_drops("127.0.0.1", port), -ENOENT);
 }
 
 int main(void)

@@ -76,6 +76,13 @@ static void two_instances_are_not_arbitrated(void **state)
     assert_string_equal(verdict.status, "duplicate");
 }
 
+static void unreachable_third_node_does_not_arbitrate(void **state)
+{
+    view.self.holds = n1->holds = true;
+    n3->verdict = VIP_UNFIT;
+    assert_true(stays_eligible(WORKING));
+}
+
 static void starting_node_waits_for_advertisements(void **state)
 {
     verdict.is_deferring = n3->holds = true;
@@ -161,6 +168,7 @@ int main(void)
         cmocka_unit_test_setup(holder_gives_way_only_to_a_live_holder, reset),
         cmocka_unit_test_setup(holder_that_others_hear_remains, reset),
         cmocka_unit_test_setup(two_instances_are_not_arbitrated, reset),
+        cmocka_unit_test_setup(unreachable_third_node_does_not_arbitrate, reset),
         cmocka_unit_test_setup(starting_node_waits_for_advertisements, reset),
         cmocka_unit_test_setup(first_fit_node_takes_a_free_address, reset),
         cmocka_unit_test_setup(blocked_node_stays_out_of_a_planned_move, reset),

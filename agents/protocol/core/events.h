@@ -148,7 +148,7 @@ struct path_probes {
 /* What the kernel and the CIB say about the local node's paths. */
 struct local_paths {
     unsigned no_carrier;
-    unsigned excused; /* The accept queue is full, or nothing is bound to the VIP. */
+    unsigned excused; /* The accept queue overflows, or nothing is bound to the VIP. */
     bool vip_follows_primary;
 };
 

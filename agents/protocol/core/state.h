@@ -82,9 +82,10 @@ struct protocol_setting {
 
 /* The judgment of one path of the local node (policy/reachability.c). */
 struct protocol_path {
-    uint64_t blocked_ms;  /* Since when it has been blocked */
-    uint64_t at_fault_ms; /* Since when it has been so while that of another node works */
-    uint64_t failed_ms;   /* When probes last failed, and none succeeded */
+    uint64_t blocked_ms; /* Since when it has been blocked */
+    bool was_at_fault;   /* It was blocked when last judged, while that of another node worked */
+    uint64_t penalty;    /* Grows while that is so, and decays otherwise */
+    uint64_t failed_ms;  /* When probes last failed, and none succeeded */
     bool is_unfit;
     bool had_job; /* The node had a job that needs the path while it was unfit */
 };
@@ -201,6 +202,7 @@ struct protocol {
         struct redis_reachability state; /* All but `is_isolated` */
         struct local_paths local;
         struct protocol_path path[PATHS];
+        uint64_t judged_ms;
         unsigned verified;       /* The paths on which our probes have been seen to work */
         unsigned unfit_anywhere; /* The paths whose verification a verdict has already ended */
         uint64_t unfit_ms;       /* Since when the node has been unfit as a primary */
@@ -511,7 +513,8 @@ bool protocol_make_heartbeat(const struct protocol *protocol, const struct proto
 /* Returns the time from the start of the last round of path probes to that of the next. */
 uint32_t protocol_probe_interval_ms(const struct protocol *protocol);
 
-/* Returns the mask of the local node's paths on which the last probe of some other node failed. */
+/* Returns the mask of the local node's paths on which probes of other nodes have recently failed.
+ */
 unsigned protocol_failing_paths(const struct protocol *protocol);
 
 /* Returns whether the local node can be reached as the holder of a virtual IP. */

@@ -18,7 +18,10 @@
 /* A primary that has served clients alone for this much longer has too much to lose. */
 #define UNREPLICATED_MS 10000
 
-/* Records when a client last wrote, and when a replica last made progress or had everything. */
+/*
+ * Records when a client last wrote, and when a replica last made progress or had everything. For a
+ * daemon that has just started, a link that is still up has to pass for progress.
+ */
 static void track_replication(struct protocol *p)
 {
     if (p->server.snapshot.changes > p->isolation.changes)
@@ -28,7 +31,7 @@ static void track_replication(struct protocol *p)
     for_each_member (p, m) {
         struct protocol_progress *progress = &p->isolation.replica[m - p->member];
         bool is_linked = m->last.epoch == p->own.epoch && m->last.link == MEMBER_LINK_UP;
-        bool has_advanced = progress->offset && m->last.offset > progress->offset;
+        bool has_advanced = m->last.offset > progress->offset;
 
         if (is_self(p, m) || !m->fresh || !is_linked)
             continue;

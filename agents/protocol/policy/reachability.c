@@ -10,8 +10,11 @@
  */
 #include "protocol/policy/policy.h"
 
-#define OBSERVERS_MIN 2     /* A single observer cannot determine which side has failed. */
-#define CONFIRM_MS    2000  /* This exceeds the time by which two nodes' reports can differ. */
+#include <sys/param.h>
+
+#define OBSERVERS_MIN 2    /* A single observer cannot determine which side has failed. */
+#define CONFIRM_MS    2000 /* This exceeds the time by which two nodes' reports can differ. */
+#define DECAY         4 /* Time at fault is forgiven this many times more slowly than it adds up. */
 #define COOLDOWN_MS   10000 /* A node that has lost a job must then be reached for this long. */
 #define EXPIRY_MS     60000 /* A verdict ends after this long without evidence either way. */
 #define STALL_MS      300   /* After a longer stall of the ring, reports may be out of date. */
@@ -219,6 +222,23 @@ static bool has_lasted(const struct protocol *p, uint64_t *since_ms, bool condit
     return condition && has_elapsed(p, *since_ms, duration_ms);
 }
 
+/* Adds up the time at fault, so that a flapping path is caught too. Returns true if it is enough.
+ */
+static bool is_fault_confirmed(struct protocol *p, enum redis_path path, bool is_at_fault)
+{
+    struct protocol_path *state = &p->reachability.path[path];
+    uint64_t elapsed_ms = MIN(p->now_ms - p->reachability.judged_ms, PROTOCOL_PROBE_INTERVAL_MS);
+
+    if (p->reachability.local.excused & PATH_BIT(path))
+        state->penalty = 0;
+    else if (state->was_at_fault)
+        state->penalty = MIN(state->penalty + DECAY * elapsed_ms, DECAY * CONFIRM_MS);
+    else
+        state->penalty -= MIN(state->penalty, elapsed_ms);
+    state->was_at_fault = is_at_fault;
+    return is_at_fault && state->penalty == DECAY * CONFIRM_MS;
+}
+
 static bool has_recovered(const struct protocol *p, enum redis_path path, bool is_reached)
 {
     const struct protocol_path *state = &p->reachability.path[path];
@@ -242,14 +262,14 @@ static bool judge_path(struct protocol *p, enum redis_path path)
 
     if (evidence.tally.failed && !evidence.tally.reached)
         state->failed_ms = p->now_ms;
-    if (has_lasted(p, &state->at_fault_ms, is_at_fault, CONFIRM_MS)) {
+    if (is_fault_confirmed(p, path, is_at_fault)) {
         state->is_unfit = true;
         state->had_job = state->had_job || has_job(p, path);
     } else if (state->is_unfit && has_recovered(p, path, evidence.tally.reached)) {
         state->is_unfit = false;
         state->had_job = false;
     }
-    return has_lasted(p, &state->blocked_ms, evidence.is_blocked, CONFIRM_MS);
+    return has_lasted(p, &state->blocked_ms, evidence.is_blocked, state->is_unfit ? 0 : CONFIRM_MS);
 }
 
 /* Updates the verdict. This runs after each probe round, snapshot and state message. */
@@ -266,6 +286,7 @@ void protocol_judge_reachability(struct protocol *p)
         if (p->reachability.path[path].is_unfit)
             unfit |= PATH_BIT(path);
     }
+    p->reachability.judged_ms = p->now_ms;
     state->blocked = (uint8_t)blocked;
     state->unfit = (uint8_t)unfit;
     state->is_unfit_as_primary = unfit & primary_paths(p);
@@ -285,18 +306,35 @@ unsigned protocol_failing_paths(const struct protocol *p)
 
     for_each_peer_report (p, m)
         paths |= redis_probe_result_for(&m->last.reachability, p->config.self).failed;
+    for (enum redis_path path = 0; path < PATHS; path++)
+        if (p->reachability.path[path].penalty)
+            paths |= PATH_BIT(path);
     return paths;
+}
+
+/*
+ * Returns true unless the local VIP could fail without a verdict. That happens with too few
+ * observers, and if one of them was broken already, so that no pair is left to compare with.
+ */
+static bool is_vip_observed(const struct protocol *p)
+{
+    struct tally tally = tally_probes_of(p, local_member(p), PATHS_VIP);
+
+    if (tally.reached + tally.failed < OBSERVERS_MIN)
+        return false;
+    if (tally.reached || has_healthy_peer(p, PATH_VIP))
+        return true;
+    return !find_member(p, m, m->fresh && (m->last.reachability.unfit & PATHS_CLIENT));
 }
 
 enum vip_verdict protocol_vip_verdict(const struct protocol *p)
 {
     const struct redis_reachability *state = &p->reachability.state;
-    struct tally tally = tally_probes_of(p, local_member(p), PATHS_VIP);
 
     if (state->unfit & PATHS_HOLDER)
         return VIP_UNFIT;
     if (holds_vip(p))
-        return tally.reached + tally.failed >= OBSERVERS_MIN ? VIP_OBSERVED : VIP_UNJUDGED;
+        return is_vip_observed(p) ? VIP_OBSERVED : VIP_UNJUDGED;
     /* The primary's HAProxy still has a server then, which must not attract the VIP. */
     for_each_peer_report (p, m)
         if ((state->blocked & PATHS_BACKEND) && (m->last.reachability.blocked & PATHS_VIP))

@@ -22,6 +22,7 @@ struct path_prober {
     struct watch *watch;
     struct loop_timer *timer; /* It ends the round in progress, and starts the next. */
     int64_t started_ms;
+    int64_t drops[PATHS_PROBED]; /* The last results of port_drops() for the local paths. */
     size_t pending;
     size_t peer_count;
     struct path_probes peers[PATH_PEERS_MAX];
@@ -42,21 +43,23 @@ int path_address(const struct watch *watch, const struct protocol_member *m, enu
 }
 
 /* Returns the paths on which other nodes fail for a reason that is not in the network. */
-static unsigned find_excused_paths(const struct watch *watch)
+static unsigned find_excused_paths(struct path_prober *prober)
 {
+    const struct watch *watch = prober->watch;
     const struct protocol *p = &watch->protocol;
     unsigned failing = protocol_failing_paths(p), excused = 0;
 
     for (enum redis_path path = 0; path < PATHS_PROBED; path++) {
         char host[REDIS_HOST_SIZE];
         int port = path_address(watch, &p->member[p->self], path, host);
-        enum port_state state;
+        int64_t drops;
 
         if (!port || !(failing & PATH_BIT(path)))
             continue;
-        state = port_state(host, port);
-        if (state == PORT_QUEUE_FULL || (state == PORT_CLOSED && path >= PATH_VIP))
+        drops = port_drops(host, port);
+        if (drops < 0 ? path >= PATH_VIP : drops && drops != prober->drops[path])
             excused |= PATH_BIT(path);
+        prober->drops[path] = drops;
     }
     return excused;
 }
@@ -67,7 +70,7 @@ static void finish_round(struct path_prober *prober)
     struct connectivity *connectivity = &watch->connectivity;
 
     connectivity->targets.port[PATH_SERVER] = (uint16_t)watch->server.port;
-    connectivity->local.excused = find_excused_paths(watch);
+    connectivity->local.excused = find_excused_paths(prober);
     connectivity->peer_count = prober->peer_count;
     memcpy(connectivity->peers, prober->peers, sizeof(prober->peers));
     watch_signal_connectivity(watch);
