@@ -785,6 +785,22 @@ int64_t port_drops(const char *address, int port)
     return search.drops;
 }
 
+/* The file begins with a line of TCP's counter names, followed by a line of their values. */
+int64_t listen_overflows(void)
+{
+    cleanup_free char *text = NULL;
+    int rc = file_read("/proc/net/netstat", DUMP_SIZE, &text);
+    char *values = text, *names = strsep(&values, "\n");
+
+    while (names && values) {
+        const char *name = strsep(&names, " "), *value = strsep(&values, " ");
+
+        if (str_eq(name, "ListenOverflows"))
+            return strtoll(value, NULL, 10);
+    }
+    return rc ? rc : -ENOENT;
+}
+
 int port_probe_start(const char *address, int port)
 {
     const struct linger reset_on_close = {.l_onoff = 1};

@@ -66,11 +66,14 @@ bool address_find_in_subnet(const char *address, const char *const *excluded,
 int address_events_open(void);
 
 /*
- * Returns how many connections the listeners on a TCP port of a local address have dropped so far,
- * usually because their accept queue was full, or -ENOENT if nothing listens there. What a firewall
- * drops is not counted.
+ * Returns how many packets the listeners on a TCP port of a local address have dropped so far, or
+ * -ENOENT if nothing listens there. That covers a full accept queue and a handshake that was reset,
+ * but not what a firewall drops.
  */
 int64_t port_drops(const char *address, int port);
+
+/* Returns how often any accept queue has overflowed so far, or a negative errno value. */
+int64_t listen_overflows(void);
 
 /*
  * Starts a TCP handshake with a numeric address. Returns a descriptor that becomes writable when

@@ -137,6 +137,8 @@ static void role_moves_with_a_colocated_vip(void **unused)
     assert_int_equal(protocol_vip_verdict(&machine), VIP_UNFIT);
     connectivity.local.vip_follows_primary = true;
     assert_int_equal(successor(), 2);
+    *connectivity.targets.vip = '\0'; /* It is stopped before the demotion. */
+    assert_int_equal(successor(), 2);
 }
 
 static void previous_holder_needs_evidence_and_a_cooldown(void **unused)

@@ -236,6 +236,7 @@ static void probe_does_not_reach_the_program(void **state)
 static void full_accept_queue_is_recognized(void **state)
 {
     int fd = tcp_listen(false, 0), port = bound_port(fd);
+    int64_t overflows = listen_overflows();
     cleanup_close int client = -1;
 
     assert_int_equal(listen(fd, 0), 0);
@@ -245,6 +246,7 @@ static void full_accept_queue_is_recognized(void **state)
     assert_int_equal(poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, 10000), 1);
     assert_int_equal(port_probe_finish(port_probe_start("127.0.0.1", port)), -EINPROGRESS);
     assert_true(port_drops("127.0.0.1", port) > 0);
+    assert_true(listen_overflows() > overflows);
     close(fd);
     assert_int_equal(port_drops("127.0.0.1", port), -ENOENT);
 }

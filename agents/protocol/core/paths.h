@@ -61,7 +61,7 @@ struct redis_reachability {
 /* What the judgment means for a VIP that runs with HAProxy. */
 enum vip_verdict {
     VIP_UNJUDGED,
-    VIP_OBSERVED, /* The node holds it, and would be found unfit if it could not be reached. */
+    VIP_OBSERVED, /* The node holds it, and is either reached or being judged. */
     VIP_BLOCKED,  /* Nobody reaches the node, so it is no better than a holder with that fault. */
     VIP_UNFIT,    /* The node should hold it only if no other can. */
     VIP_VERDICTS

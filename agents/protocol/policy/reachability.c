@@ -208,7 +208,8 @@ static unsigned primary_paths(const struct protocol *p)
 /* Returns true if the local node has a job that needs this path. */
 static bool has_job(const struct protocol *p, enum redis_path path)
 {
-    return primary_paths(p) & PATH_BIT(path) ? protocol_is_primary(p) : holds_vip(p);
+    /* Pacemaker stops a colocated VIP before it demotes, which must not end the verdict. */
+    return primary_paths(p) & ~PATHS_VIP & PATH_BIT(path) ? protocol_is_primary(p) : holds_vip(p);
 }
 
 /* Tracks a condition in *since_ms, and returns true once it has lasted for `duration_ms`. */
@@ -313,16 +314,19 @@ unsigned protocol_failing_paths(const struct protocol *p)
 }
 
 /*
- * Returns true unless the local VIP could fail without a verdict. That happens with too few
- * observers, and if one of them was broken already, so that no pair is left to compare with.
+ * Returns true while the local VIP is reached, or its failure can lead to a verdict. That needs
+ * enough observers that were not broken already. Two servers never have those, and would only delay
+ * VRRP's takeover.
  */
 static bool is_vip_observed(const struct protocol *p)
 {
     struct tally tally = tally_probes_of(p, local_member(p), PATHS_VIP);
 
-    if (tally.reached + tally.failed < OBSERVERS_MIN)
+    if (tally.reached)
+        return p->record.holder_count > OBSERVERS_MIN;
+    if (tally.failed < OBSERVERS_MIN)
         return false;
-    if (tally.reached || has_healthy_peer(p, PATH_VIP))
+    if (has_healthy_peer(p, PATH_VIP))
         return true;
     return !find_member(p, m, m->fresh && (m->last.reachability.unfit & PATHS_CLIENT));
 }

@@ -23,6 +23,7 @@ struct path_prober {
     struct loop_timer *timer; /* It ends the round in progress, and starts the next. */
     int64_t started_ms;
     int64_t drops[PATHS_PROBED]; /* The last results of port_drops() for the local paths. */
+    int64_t overflows;           /* The last result of listen_overflows(). */
     size_t pending;
     size_t peer_count;
     struct path_probes peers[PATH_PEERS_MAX];
@@ -48,7 +49,10 @@ static unsigned find_excused_paths(struct path_prober *prober)
     const struct watch *watch = prober->watch;
     const struct protocol *p = &watch->protocol;
     unsigned failing = protocol_failing_paths(p), excused = 0;
+    int64_t overflows = failing ? listen_overflows() : prober->overflows;
+    bool has_overflowed = overflows != prober->overflows;
 
+    prober->overflows = overflows;
     for (enum redis_path path = 0; path < PATHS_PROBED; path++) {
         char host[REDIS_HOST_SIZE];
         int port = path_address(watch, &p->member[p->self], path, host);
@@ -57,7 +61,7 @@ static unsigned find_excused_paths(struct path_prober *prober)
         if (!port || !(failing & PATH_BIT(path)))
             continue;
         drops = port_drops(host, port);
-        if (drops < 0 ? path >= PATH_VIP : drops && drops != prober->drops[path])
+        if (drops < 0 ? path >= PATH_VIP : has_overflowed && drops != prober->drops[path])
             excused |= PATH_BIT(path);
         prober->drops[path] = drops;
     }

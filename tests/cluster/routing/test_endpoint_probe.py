@@ -68,9 +68,12 @@ def test_redis_binds_a_colocated_virtual_ip(cluster, restore_bind, create_endpoi
     assert primary != old
     wait_status_contains(cluster, old, f"Clients connect to {address}, now on {primary}.")
 
+    cluster.pcs("constraint", "location", "redis-clone", "rule", "constraint-id=prefer", "role=Promoted", "score=100",
+                "#uname", "eq", primary)
     cluster.node(primary).run("nft -f -", input=DROP_ADDRESS.format(address))
     cluster.wait_promoted_elsewhere(primary)
     cluster.wait(accepts_write, 30, f"clients can write to {address} again")
+    cluster.pcs("constraint", "delete", "prefer")
     cluster.node(primary).run("nft delete table ip shut")
 
 

@@ -171,9 +171,13 @@ def test_blocked_vrrp_is_reported_and_leaves_one_holder(vrrp):
 
 
 def test_two_holders_are_reported(vrrp):
+    """Of two nodes, the backup takes the address only if it can neither hear nor reach the holder."""
     vrrp.pcs("node", "standby", "n3", "--wait")
     vrrp.wait(lambda: sorted(vrrp.attributes("floating-ip-status").values()) == ["backup", "holder"], 30, "two are left")
-    with firewall(vrrp, vrrp.names, VRRP):
+    with address_stays(vrrp), firewall(vrrp, vrrp.names, VRRP):
+        wait_finding(vrrp, "n1", "vrrp-blocked")
+    vrrp.wait(lambda: "backup" in vrrp.attributes("floating-ip-status").values(), 30, "advertisements arrive again")
+    with firewall(vrrp, vrrp.names, f"iif != lo ip daddr {vrrp.address} drop; {VRRP}"):
         wait_finding(vrrp, "n1", "vrrp-duplicate")
     vrrp.pcs("node", "unstandby", "n3")
 
