@@ -118,6 +118,7 @@ static void draw_layout(struct sim *sim)
     sim->checks_vip = sim_servers(sim) >= 3;
     sim->vip.uses_gate = sim->checks_vip && sim->vip.layout != LAYOUT_DIRECT && sim_chance(sim, 40);
     sim->old_release = 0;
+    sim->demote_without_quorum = true; /* `setup` configures that. */
 }
 
 static void draw_schedule(struct sim *sim)
