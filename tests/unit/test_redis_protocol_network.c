@@ -127,6 +127,9 @@ static void gate_needs_connections_to_the_replicas(void **unused)
     failing[SELF][2] = SERVER;
     assert_int_equal(successor(), 0);
     failing[SELF][3] = SERVER;
+    peer[2].reachability.excused = peer[3].reachability.excused = SERVER;
+    assert_int_equal(successor(), 0);
+    peer[2].reachability.excused = peer[3].reachability.excused = 0;
     assert_int_equal(successor(), 2);
 }
 

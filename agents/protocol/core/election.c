@@ -84,7 +84,7 @@ static void make_candidate(const struct protocol *p, const struct protocol_membe
     }
     if (newest->epoch && newest->primary == m->id)
         c->last_primary = c->epoch == newest->epoch;
-    if (c->last_primary && m->fresh && m->last.reachability.is_isolated)
+    if (m->fresh && m->last.reachability.is_isolated)
         c->passed_over = m->last.role == MEMBER_ROLE_REPLICA && protocol_can_pass_over(p, m);
 }
 

@@ -111,6 +111,7 @@ static const struct field reachability_fields[] = {
     {NUMBER(state.reachability.targets.frontend)},
     {NUMBER(state.reachability.targets.vip)},
     {FLAG(reachability.targets.has_open_gate)},
+    {NUMBER(state.reachability.excused)},
     {NUMBER(state.reachability.blocked)},
     {NUMBER(state.reachability.unfit)},
     {FLAG(reachability.is_unfit_as_primary)},

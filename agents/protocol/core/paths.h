@@ -50,6 +50,7 @@ struct redis_probe_result {
 /* All of this is zero in the messages of release 1.1.0. */
 struct redis_reachability {
     struct redis_probe_targets targets;
+    uint8_t excused;          /* The paths that fail for a reason outside the network */
     uint8_t blocked;          /* The paths that fail now, perhaps on all nodes */
     uint8_t unfit;            /* The paths that rule this node out for the jobs that need them */
     bool is_unfit_as_primary; /* A primary needs one of those */

@@ -73,7 +73,7 @@ static bool is_isolated(const struct protocol *p)
 
     if (!p->reachability.must_hand_over || !(state->unfit & state->blocked & PATH_BIT(PATH_SERVER)))
         return false;
-    if (p->own.epoch != newest_epoch(p) || !is_loss_limited(p))
+    if (!is_loss_limited(p))
         return false;
 
     /* A demotion has closed the replicas' connections, and they cannot open new ones. */

@@ -65,6 +65,7 @@ void protocol_on_connectivity(struct protocol *p, const struct connectivity *con
 
     p->reachability.local = connectivity->local;
     state->targets = connectivity->targets;
+    state->excused = (uint8_t)connectivity->local.excused;
     state->result_count = 0;
     for (size_t i = 0; i < connectivity->peer_count; i++) {
         const struct path_probes *probes = &connectivity->peers[i];
@@ -187,7 +188,7 @@ static struct evidence weigh_outbound(const struct protocol *p, enum redis_path 
     for_each_peer_report (p, m) {
         if (!is_needed || (is_to_primary && m != protocol_writable_primary(p)))
             continue;
-        add_result(&evidence.tally, local_member(p), m, paths);
+        add_result(&evidence.tally, local_member(p), m, paths & ~m->last.reachability.excused);
         if (evidence.tally.failed && tally_probes_of(p, m, paths).reached)
             evidence.works_elsewhere = true;
     }
@@ -223,7 +224,9 @@ static bool has_lasted(const struct protocol *p, uint64_t *since_ms, bool condit
     return condition && has_elapsed(p, *since_ms, duration_ms);
 }
 
-/* Adds up the time at fault, so that a flapping path is caught too. Returns true if it is enough.
+/*
+ * Adds up the time at fault, so that a flapping path is caught too, and returns true if it is
+ * enough. An outbound path has only one observer, so any packet loss would add up there.
  */
 static bool is_fault_confirmed(struct protocol *p, enum redis_path path, bool is_at_fault)
 {
@@ -235,7 +238,7 @@ static bool is_fault_confirmed(struct protocol *p, enum redis_path path, bool is
     else if (state->was_at_fault)
         state->penalty = MIN(state->penalty + DECAY * elapsed_ms, DECAY * CONFIRM_MS);
     else
-        state->penalty -= MIN(state->penalty, elapsed_ms);
+        state->penalty -= path < PATHS_PROBED ? MIN(state->penalty, elapsed_ms) : state->penalty;
     state->was_at_fault = is_at_fault;
     return is_at_fault && state->penalty == DECAY * CONFIRM_MS;
 }
