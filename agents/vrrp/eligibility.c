@@ -142,7 +142,10 @@ static bool misses_live_holder(struct eligibility *state, const struct vrrp_view
         state->silence_ms = now_ms;
     for_each_peer (peer, view) {
         bool has_answered = peer->holds && peer->reported_ms >= state->silence_ms;
+        bool is_resigning = peer->fitness == FITNESS_NONE || peer->verdict == VIP_UNFIT;
 
+        if (is_resigning && suitability(peer) < suitability(&view->self))
+            continue;
         if (has_answered && (peer->verdict != VIP_UNJUDGED || count_listeners(view, peer->node)))
             return true;
     }

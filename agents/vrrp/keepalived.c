@@ -74,6 +74,12 @@ char *keepalived_path(const struct ocf_context *context, const char *suffix)
 
 /* ---- Configuration ---- */
 
+/* Returns a line of `unicast_peer`. The caller frees it. */
+static char *format_peer(const char *address)
+{
+    return strchr(address, ':') ? xstrdup(address) : xasprintf("%s min_ttl %d", address, VRRP_TTL);
+}
+
 static int write_config(const struct keepalived *keepalived, const struct strlist *peers)
 {
     const struct router *router = &keepalived->router;
@@ -86,11 +92,10 @@ static int write_config(const struct keepalived *keepalived, const struct strlis
         const char *separator = strchr(peers->item[i], '=');
 
         if (separator)
-            strlist_add(&addresses, xasprintf("%s min_ttl %d", separator + 1, VRRP_TTL));
+            strlist_add(&addresses, format_peer(separator + 1));
     }
     if (!addresses.count)
-        strlist_add(&addresses,
-                    xasprintf("%s min_ttl %d", is_ipv6 ? NO_PEER_IPV6 : NO_PEER_IPV4, VRRP_TTL));
+        strlist_add(&addresses, format_peer(is_ipv6 ? NO_PEER_IPV6 : NO_PEER_IPV4));
     list = strlist_join((const char *const *)addresses.item, "\n        ", "\n        ");
     /* A deprecated IPv6 address is not chosen as the source of the node's own connections. */
     text =

@@ -12,7 +12,10 @@
 #include <net/if.h>
 #include <netinet/in.h>
 
-/* An advertisement with a lower TTL has passed a router, and is ignored (RFC 5798, 5.1.1.3). */
+/*
+ * An IPv4 advertisement with a lower TTL has passed a router, and is ignored (RFC 5798, 5.1.1.3).
+ * With IPv6, keepalived sends the default hop limit, but no router forwards a link-local source.
+ */
 #define VRRP_TTL 255
 
 struct router {

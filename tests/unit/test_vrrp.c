@@ -119,6 +119,9 @@ static void backup_stays_out_only_if_the_holder_answers(void **state)
     eligibility_update(&verdict, &view, now_ms + 101);
     assert_non_null(verdict.obstacle);
     assert_string_equal(verdict.status, "backup");
+    n1->verdict = VIP_UNFIT;
+    eligibility_update(&verdict, &view, now_ms + 102);
+    assert_null(verdict.obstacle);
 }
 
 static void backup_replaces_a_holder_that_nobody_hears_or_judges(void **state)
