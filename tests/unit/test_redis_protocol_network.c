@@ -88,8 +88,9 @@ static void blocked_primary_hands_over(void **unused)
     assert_false(verdict->is_isolated);
     assert_int_equal(protocol_vip_verdict(&machine), VIP_OBSERVED);
     block(SELF, 0);
-    run_for(POLL_MS);
-    assert_int_equal(machine.outgoing.move_to, 0);
+    run_for(PROTOCOL_PROBE_INTERVAL_MS);
+    assert_int_equal(machine.outgoing.move_to, 2);
+    assert_int_equal(successor(), 0);
 }
 
 static void unfit_replica_is_not_the_successor(void **unused)

@@ -246,11 +246,13 @@ static bool is_fault_confirmed(struct protocol *p, enum redis_path path, bool is
 static bool has_recovered(const struct protocol *p, enum redis_path path, bool is_reached)
 {
     const struct protocol_path *state = &p->reachability.path[path];
-    bool has_lost_job = state->had_job && !has_job(p, path);
 
     if (!is_reached)
         return has_elapsed(p, state->failed_ms, EXPIRY_MS);
-    return !has_lost_job || has_elapsed(p, state->failed_ms, COOLDOWN_MS);
+    if (!state->had_job)
+        return true;
+    /* A stateful firewall passes a probe now and then, which must not interrupt the move. */
+    return has_elapsed(p, state->failed_ms, has_job(p, path) ? CONFIRM_MS : COOLDOWN_MS);
 }
 
 /* Updates the verdict on one path, and returns true if it is blocked. */
