@@ -617,7 +617,7 @@ static void report_reason(const char *name, char *reason)
     X(vrrp_no_holder, DOWN, "vrrp-no-holder", vip->vrrp.is_running = true; *vip->node = 0) \
     X(vrrp_duplicate, DEGRADED, "vrrp-duplicate", strcpy(vip->vrrp.duplicate_nodes, "n1 and n2")) \
     X(backup_is_unreachable, DEGRADED, "node-unreachable node=n3 blocked_port=6379", \
-      block_path(n3, PATH_SERVER)) \
+      block_path(n3, PATH_SERVER); strcpy(n3->haproxy.status, "degraded")) \
     X(holder_is_unreachable, DOWN, "node-unreachable node=n2 blocked_port=6379", \
       block_path(n2, PATH_VIP)) \
     X(holder_misses_the_primary, DOWN, "node-unreachable node=n3", \

@@ -204,7 +204,7 @@ static struct finding *explain_unreachable(const struct facts *facts,
     if (finding)
         return finding;
     if (blocked)
-        return findings_find(findings, FINDING_NODE_UNREACHABLE, blocked->name);
+        return report_path(blocked, findings);
     if (endpoint->vrrp.is_running && (!node || node->redis.peer.stalls_ring))
         return add_endpoint_finding(findings, FINDING_VRRP_NO_HOLDER, endpoint);
     if (node && node->redis.peer.stalls_ring) {

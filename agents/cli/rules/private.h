@@ -40,6 +40,9 @@ rule_fn rule_writes, rule_primary_reachable;
 rule_fn rule_endpoints, rule_read_only_ip, rule_foreign_addresses, rule_vrrp;
 rule_fn rule_reachability, rule_recent_promotion;
 
+/* Returns the finding about a node that is blocked or unfit, and adds it if necessary. */
+struct finding *report_path(const struct facts_node *node, struct findings *findings);
+
 /* Returns the node at which the route from an endpoint to the primary is blocked, or NULL. */
 const struct facts_node *find_blocked_hop(const struct facts *facts,
                                           const struct facts_endpoint *endpoint);

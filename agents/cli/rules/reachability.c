@@ -4,22 +4,29 @@
  */
 #include "cli/rules/private.h"
 
+struct finding *report_path(const struct facts_node *node, struct findings *findings)
+{
+    const struct report_path *path = &node->redis.path;
+    enum finding_id id = path->blocked ? FINDING_NODE_UNREACHABLE : FINDING_NODE_UNVERIFIED;
+    struct finding *finding = findings_find(findings, id, node->name);
+
+    if (finding)
+        return finding;
+    finding = findings_add(findings, id, node->name, "host", path->host, "blocked_port",
+                           format_integer(path->port));
+    finding_set(finding, "is_inbound", finding_flag(path->is_inbound), "is_outbound",
+                finding_flag(path->is_outbound));
+    finding_set(finding, "is_unfit", finding_flag(path->unfit));
+    return finding;
+}
+
 void rule_reachability(const struct facts *facts, struct findings *findings)
 {
     if (!facts_are_current(facts))
         return;
     for_each_node (node, facts) {
-        const struct report_path *path = &node->redis.path;
-        struct finding *finding;
-
-        if (!path->blocked && !path->unfit)
-            continue;
-        finding = findings_add(
-            findings, path->blocked ? FINDING_NODE_UNREACHABLE : FINDING_NODE_UNVERIFIED,
-            node->name, "host", path->host, "blocked_port", format_integer(path->port));
-        finding_set(finding, "is_inbound", finding_flag(path->is_inbound), "is_outbound",
-                    finding_flag(path->is_outbound));
-        finding_set(finding, "is_unfit", finding_flag(path->unfit));
+        if (node->redis.path.blocked || node->redis.path.unfit)
+            report_path(node, findings);
     }
 }
 

@@ -90,6 +90,8 @@ struct finding *report_haproxy_outage(const struct facts *facts, const struct fa
         return add_haproxy_failure(facts, node, id, findings);
     if (!has_status(haproxy, "degraded"))
         return NULL;
+    if (node->redis.path.blocked || node->redis.path.unfit)
+        return report_path(node, findings);
     if (haproxy->failure.is_degraded && id != FINDING_HAPROXY_NO_SERVER)
         return add_haproxy_failure(facts, node, FINDING_HAPROXY_DEGRADED, findings);
     return report_no_server(facts, node, findings);
