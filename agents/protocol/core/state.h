@@ -513,8 +513,7 @@ bool protocol_make_heartbeat(const struct protocol *protocol, const struct proto
 /* Returns the time from the start of the last round of path probes to that of the next. */
 uint32_t protocol_probe_interval_ms(const struct protocol *protocol);
 
-/* Returns the mask of the local node's paths on which probes of other nodes have recently failed.
- */
+/* Returns the mask of the local node's paths on which other nodes have recently failed. */
 unsigned protocol_failing_paths(const struct protocol *protocol);
 
 /* Returns whether the local node can be reached as the holder of a virtual IP. */
