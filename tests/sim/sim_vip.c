@@ -192,7 +192,7 @@ static void update_group(struct sim *sim, int node)
             *peer = view->peers[--view->peer_count];
         else if (!peer && i != node && (group >> i & 1))
             view->peers[view->peer_count++] = (struct vrrp_member){.node = (uint32_t)i + 1};
-        router->must_send = true;
+        sim->router[i].must_send |= group >> i & 1; /* All members see a daemon rejoin. */
     }
     router->group = group;
     view->is_joined = true;
