@@ -381,6 +381,7 @@ struct sim {
     enum sim_persistence persistence;
     uint64_t aof_delay, score_delay; /* A scenario adds these to the random delays */
     bool lossless;                   /* A scenario forbids every loss, in both modes */
+    uint64_t resumes_by; /* A scenario requires that clients can write at that time, or 0 */
     size_t fault_count;
     /* With targets resolved, and as generated */
     struct sim_fault fault[SIM_FAULTS], drawn[SIM_FAULTS];

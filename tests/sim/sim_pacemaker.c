@@ -170,6 +170,8 @@ static bool is_banned(const struct sim *sim, int node)
 /* A constraint that appears during a failover would turn a single partial fault into two events. */
 static bool may_add_constraint(const struct sim *sim)
 {
+    if (sim->resumes_by) /* A constraint may tie the role to a node that cannot serve. */
+        return false;
     return !sim->healed && !(sim->checks_vip && sim->faults_begun == 1);
 }
 

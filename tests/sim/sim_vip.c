@@ -400,6 +400,8 @@ void check_vip(struct sim *sim)
             sim->vip.served_at = sim->now;
     if (pacemaker_is_stalled(sim))
         sim->vip.fencing_at = sim->now;
+    if (sim->now >= sim->resumes_by && sim->vip.served_at + OUTAGE_LIMIT < sim->resumes_by)
+        sim_violation(sim, "clients can write", "writes have not resumed in time");
     if (!sim->checks_vip || !check_is_single_failure(sim))
         return;
 

@@ -144,6 +144,7 @@ void protocol_leave_interim_ring(struct protocol *p);
 void protocol_reconcile_interim_ring(struct protocol *p);
 
 /* election.c ranks the servers while there is no primary. */
+bool protocol_has_start_of_epoch(const struct protocol *p, const struct protocol_member *m);
 bool protocol_can_pass_over(const struct protocol *p, const struct protocol_member *primary);
 void protocol_set_forced(struct protocol *p, bool forced);
 void protocol_reconcile_election(struct protocol *p);

@@ -36,27 +36,47 @@ static bool is_unwatched(const struct protocol *p, const struct protocol_member 
     return !has_elapsed(p, p->election.since_ms, UNWATCHED_MS);
 }
 
+/* Returns true if `m` is a replica with a known position that has replicated since its start. */
+static bool has_stream(const struct protocol_member *m)
+{
+    if (!m->fresh || !responds_as(&m->last, MEMBER_ROLE_REPLICA))
+        return false;
+    return m->last.live && m->last.exact && m->last.link != MEMBER_LINK_SYNCING;
+}
+
+/* Rule 3: returns true if `m` has not joined the newest epoch, but has the data it began with. */
+bool protocol_has_start_of_epoch(const struct protocol *p, const struct protocol_member *m)
+{
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+
+    if (p->record.timeline_count < 2 || !newest->begin || !has_stream(m))
+        return false;
+    return m->last.epoch == newest[-1].epoch && m->last.offset == newest->begin;
+}
+
 /*
  * Rule 3: returns true if every write of `primary` that a majority has confirmed is in the memory
- * of another server here, and all daemons know how to rank an isolated primary.
+ * of another server here, and all daemons know how to rank an isolated primary. If no server has
+ * joined its epoch, those are the writes with which that epoch began.
  */
 bool protocol_can_pass_over(const struct protocol *p, const struct protocol_member *primary)
 {
-    size_t others = 0, replicas = 0;
+    size_t others = 0, replicas = 0, outside = 0;
 
     for_each_member (p, m) {
-        bool has_stream = m->last.live && m->last.exact && m->last.epoch == primary->last.epoch;
-        bool is_present = m->fresh && responds_as(&m->last, MEMBER_ROLE_REPLICA);
+        uint64_t recorded = protocol_find_holder(p, m->id)->epoch;
 
-        if (m == primary || (!m->in_group && !protocol_find_holder(p, m->id)->epoch))
+        if (m == primary || (!m->in_group && !recorded))
             continue;
         if (m->in_group && !m->last.reachability.targets.port[PATH_SERVER])
             return false;
         others++;
-        if (is_present && has_stream && m->last.link != MEMBER_LINK_SYNCING)
-            replicas++;
+        replicas += has_stream(m) && m->last.epoch == primary->last.epoch;
+        outside += m->fresh && recorded < primary->last.epoch;
     }
-    return replicas && (replicas == others || 2 * replicas > others + 1);
+    if (outside == others)
+        return find_member(p, m, m != primary && protocol_has_start_of_epoch(p, m));
+    return replicas == others || 2 * replicas > others + 1;
 }
 
 /* Describes `m` for the ranking. If its server cannot be queried, the epoch file is used. */

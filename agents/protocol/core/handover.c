@@ -146,6 +146,8 @@ bool protocol_can_take_over(const struct protocol *p, const struct protocol_memb
         return false;
     if (!is_promotable(&m->last))
         return false;
+    if (p->isolation.is_isolated && protocol_has_start_of_epoch(p, m))
+        return true;
     return m->last.epoch == p->own.epoch;
 }
 

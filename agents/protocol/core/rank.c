@@ -52,7 +52,7 @@ static uint64_t top_epoch(const struct rank_input *input)
     for_each_candidate (input, c) {
         bool counts = is_responding(c) || is_absent_holder(c);
 
-        if (counts && c->epoch > top)
+        if (counts && !c->passed_over && c->epoch > top)
             top = c->epoch;
     }
     return top;

@@ -27,6 +27,9 @@ static void track_replication(struct protocol *p)
     if (p->server.snapshot.changes > p->isolation.changes)
         p->isolation.written_ms = p->now_ms;
     p->isolation.changes = p->server.snapshot.changes;
+    if (p->role.state == PROTOCOL_PERSISTING) /* Nothing has been written in this epoch yet. */
+        p->isolation.best =
+            (struct protocol_progress){protocol_newest_timeline(p)->begin, p->now_ms};
 
     for_each_member (p, m) {
         struct protocol_progress *progress = &p->isolation.replica[m - p->member];
@@ -67,13 +70,21 @@ static bool is_loss_limited(const struct protocol *p)
            p->isolation.written_ms <= replicated_ms + patience_ms(p) + UNREPLICATED_MS;
 }
 
+/* Returns true if replicas have had writes of this epoch, but none of them has any left. */
+static bool has_lost_its_replicas(const struct protocol *p)
+{
+    if (p->isolation.best.offset <= protocol_newest_timeline(p)->begin)
+        return false;
+    return !find_member(p, m, !is_self(p, m) && m->last.epoch >= p->own.epoch);
+}
+
 static bool is_isolated(const struct protocol *p)
 {
     const struct redis_reachability *state = &p->reachability.state;
 
     if (!p->reachability.must_hand_over || !(state->unfit & state->blocked & PATH_BIT(PATH_SERVER)))
         return false;
-    if (!is_loss_limited(p))
+    if (!is_loss_limited(p) || has_lost_its_replicas(p))
         return false;
 
     /* A demotion has closed the replicas' connections, and they cannot open new ones. */

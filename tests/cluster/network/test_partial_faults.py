@@ -90,16 +90,15 @@ def test_node_that_cannot_receive_loses_both_jobs(cluster, profile):
     assert profile != "durable" or outcome.verdict.lost_acknowledged == []
 
 
-@pytest.mark.xfail(strict=True, raises=AssertionError,
-                   reason="G3: an unreachable server that wins an election is not replaced")
 def test_crash_before_the_verdict_on_the_successor(cluster):
     arrange(cluster, "neither")
     old = cluster.node(cluster.promoted())
     pid = cluster.pid(old.name)
     with broken(cluster, "no-new"):
         old.run(["kill", "-KILL", pid])
-        time.sleep(2 * VERDICT_S)
-        assert cluster.promoted() not in (None, BROKEN)
+        cluster.wait(lambda: cluster.promoted() == BROKEN, 30, f"{BROKEN} has won the tie")
+        cluster.wait_promoted_elsewhere(BROKEN)
+        cluster.wait(lambda: cluster.via_vip("SET", "key", "value") == "OK", 30, "clients can write")
 
 
 @pytest.mark.parametrize("fault", ["no-new", "rejects-new"])
