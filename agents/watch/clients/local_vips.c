@@ -12,8 +12,20 @@
 #include "watch/server/commands.h"
 #include <string.h>
 
+/* The write downtime of a promotion lasts until clients can connect to the virtual IP. */
+static void set_awaits_vip(struct watch *watch, bool awaits_vip)
+{
+    if (watch->history.awaits_vip == awaits_vip)
+        return;
+    watch->history.awaits_vip = awaits_vip;
+    watch_signal_event(watch, PROTOCOL_EVENT_WAKE);
+}
+
 static void on_bind_set(void *data, const struct redis_reply *reply)
 {
+    const struct local_vips *vips = data;
+
+    set_awaits_vip(vips->watch, vips->is_absent);
     if (reply->rc)
         log_error("clients cannot connect to the virtual IP, because CONFIG SET bind failed: %s; "
                   "run `redis-ha` for details",
@@ -45,7 +57,7 @@ static void on_bind_read(void *data, const struct redis_reply *reply)
             strlist_add(&addresses, steal_pointer(&optional));
     }
     value = strlist_join((const char *const *)addresses.item, " ", " ");
-    (void)commands_send(vips->watch->commands, on_bind_set, NULL,
+    (void)commands_send(vips->watch->commands, on_bind_set, data,
                         COMMAND("CONFIG", "SET", "bind", value));
 }
 
@@ -54,25 +66,22 @@ void local_vips_check_arrival(struct local_vips *vips)
 {
     struct watch *watch = vips->watch;
     bool is_primary = protocol_is_primary(&watch->protocol);
-    bool awaits_vip = false;
     bool needs_bind = false;
 
+    vips->is_absent = false;
     for (size_t i = 0; i < vips->endpoints->count; i++) {
         const struct endpoint *endpoint = &vips->endpoints->endpoint[i];
 
         if (!endpoint->is_direct)
             continue;
         if (!is_primary || !address_is_local(endpoint->probe.host))
-            awaits_vip = true;
+            vips->is_absent = true;
         else if (endpoint->may_bind && !port_is_open(endpoint->probe.host, endpoint->probe.port))
             needs_bind = true;
     }
     if (needs_bind)
         (void)commands_send(watch->commands, on_bind_read, vips, COMMAND("CONFIG", "GET", "bind"));
-    if (watch->history.awaits_vip == awaits_vip)
-        return;
-    watch->history.awaits_vip = awaits_vip;
-    watch_signal_event(watch, PROTOCOL_EVENT_WAKE);
+    set_awaits_vip(watch, vips->is_absent || needs_bind);
 }
 
 static bool has_server_lost_carrier(const struct watch *watch)

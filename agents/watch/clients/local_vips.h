@@ -11,6 +11,7 @@
 struct local_vips {
     struct watch *watch;
     const struct endpoint_list *endpoints;
+    bool is_absent; /* A virtual IP that follows the primary is not on this node. */
 };
 
 /*
