@@ -86,11 +86,15 @@ static void blocked_primary_hands_over(void **unused)
     block(SELF, SERVER);
     assert_int_equal(successor(), 2);
     assert_false(verdict->is_isolated);
+    assert_true(machine.outgoing.full);
+    assert_int_equal(machine.outgoing.memory_capacity, 0);
+    assert_int_equal(machine.outgoing.unreachable_ms, 2500);
     assert_int_equal(protocol_vip_verdict(&machine), VIP_OBSERVED);
     block(SELF, 0);
     run_for(PROTOCOL_PROBE_INTERVAL_MS);
     assert_int_equal(machine.outgoing.move_to, 2);
     assert_int_equal(successor(), 0);
+    assert_false(machine.outgoing.full);
 }
 
 static void unfit_replica_is_not_the_successor(void **unused)
@@ -139,6 +143,7 @@ static void role_moves_with_a_colocated_vip(void **unused)
     block(SELF, VIP);
     assert_int_equal(successor(), 0);
     assert_int_equal(protocol_vip_verdict(&machine), VIP_UNFIT);
+    assert_false(machine.outgoing.full);
     connectivity.local.vip_follows_primary = true;
     assert_int_equal(successor(), 2);
     *connectivity.targets.vip = '\0'; /* It is stopped before the demotion. */
@@ -171,6 +176,8 @@ static void lost_carrier_needs_no_observer(void **unused)
     connectivity.local.no_carrier = SERVER;
     run_for(PROTOCOL_WAIT_MS + POLL_MS);
     assert_true(verdict->is_isolated);
+    assert_true(machine.outgoing.full);
+    assert_int_equal(machine.outgoing.unreachable_ms, 1);
     assert_int_equal(machine.outgoing.move_to, 2);
 }
 

@@ -61,6 +61,9 @@ def test_clients_do_not_notice_a_firewall_reload_on_an_idle_node(cluster):
     """G1."""
     arrange(cluster, "neither")
     with nothing_moves(cluster), broken(cluster, "no-new"):
+        for _ in range(20):  # These writes span the verdict.
+            assert cluster.via_vip("SET", "key", "value") == "OK"
+            time.sleep(0.5)
         finding = wait_finding(cluster, "n2", "node-unreachable", on=BROKEN, state="degraded")
         assert f"Inbound: no other node can connect to its port {REDIS}" in finding["text"]
         assert "Outbound" not in finding["text"]
