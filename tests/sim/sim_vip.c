@@ -371,8 +371,9 @@ static void check_partial_fault(struct sim *sim, const struct sim_fault *fault)
         is_everywhere && (fault->mask & (SERVICE_REDIS | SERVICE_CLIENTS)) == SERVICE_REDIS;
 
     /* That move ends elsewhere if the fault ends before the holder's HAProxy has noticed. */
-    bool was_overtaken =
-        sim->vip.moved_at - (fault->at + fault->length) < HAPROXY_POLL + WATCH_POLL + MASTER_DOWN;
+    uint64_t end = fault->at + fault->length;
+    bool was_overtaken = sim->vip.moved_at >= end &&
+                         sim->vip.moved_at < end + HAPROXY_POLL + WATCH_POLL + MASTER_DOWN;
 
     if (!needs_local_haproxy || !(was_overtaken || vip_is_on(sim, sim->faulted_primary)))
         moved_at = MAX(moved_at, sim->vip.moved_at);

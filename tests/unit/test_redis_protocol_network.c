@@ -260,6 +260,37 @@ static void frequent_short_failures_add_up(void **unused)
     assert_true(is_caught_flapping(1000));
 }
 
+/* Each observer loses every other probe, and both lose one only now and then. */
+static void packet_loss_adds_up_for_each_observer(void **unused)
+{
+    for (unsigned round = 0; round < 24 && !verdict->unfit; round++) {
+        failing[2][SELF] = round % 2 ? VIP : 0;
+        failing[3][SELF] = round % 2 == 0 || round % 8 == 7 ? VIP : 0;
+        run_for(PROTOCOL_PROBE_TIMEOUT_MS);
+    }
+    assert_int_equal(verdict->unfit, VIP);
+}
+
+static void one_bad_link_and_a_lost_probe_are_not_enough(void **unused)
+{
+    failing[2][SELF] = VIP;
+    run_for(60000);
+    failing[3][SELF] = VIP;
+    run_for(PROTOCOL_PROBE_TIMEOUT_MS);
+    assert_int_equal(verdict->unfit, 0);
+}
+
+static void flapping_outbound_path_adds_up(void **unused)
+{
+    for (int i = 0; i < 4; i++) {
+        failing[SELF][2] = failing[SELF][3] = 0;
+        run_for(500);
+        failing[SELF][2] = failing[SELF][3] = SERVER;
+        run_for(1500);
+    }
+    assert_int_equal(verdict->unfit, PATH_BIT(PATH_TO_REPLICAS));
+}
+
 static void verdict_survives_the_wire(void **unused)
 {
     struct redis_message sent = {.kind = REDIS_MESSAGE_STATE}, received;
@@ -299,6 +330,9 @@ int main(void)
         cmocka_unit_test_setup(restarted_daemon_isolates_its_primary, setup),
         cmocka_unit_test_setup(holder_that_cannot_be_judged_does_not_restrain_vrrp, setup),
         cmocka_unit_test_setup(frequent_short_failures_add_up, setup),
+        cmocka_unit_test_setup(packet_loss_adds_up_for_each_observer, setup),
+        cmocka_unit_test_setup(one_bad_link_and_a_lost_probe_are_not_enough, setup),
+        cmocka_unit_test_setup(flapping_outbound_path_adds_up, setup),
         cmocka_unit_test_setup(verdict_survives_the_wire, setup),
     };
 

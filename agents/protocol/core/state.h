@@ -83,9 +83,11 @@ struct protocol_setting {
 /* The judgment of one path of the local node (policy/reachability.c). */
 struct protocol_path {
     uint64_t blocked_ms; /* Since when it has been blocked */
-    bool was_at_fault;   /* It was blocked when last judged, while that of another node worked */
-    uint64_t penalty;    /* Grows while that is so, and decays otherwise */
-    uint64_t failed_ms;  /* When probes last failed, and none succeeded */
+    struct protocol_observation {
+        bool was_at_fault; /* Its probe had failed when last judged, while another node worked */
+        uint16_t penalty;  /* Grows while that is so, and decays otherwise */
+    } observer[REDIS_NODES_MAX]; /* In the order of `member` */
+    uint64_t failed_ms;          /* When probes last failed, and none succeeded */
     bool is_unfit;
     bool had_job; /* The node had a job that needs the path while it was unfit */
 };
@@ -203,11 +205,12 @@ struct protocol {
         struct local_paths local;
         struct protocol_path path[PATHS];
         uint64_t judged_ms;
-        unsigned verified;       /* The paths on which our probes have been seen to work */
-        unsigned unfit_anywhere; /* The paths whose verification a verdict has already ended */
-        uint64_t unfit_ms;       /* Since when the node has been unfit as a primary */
-        uint32_t outage_ms;      /* How long it had been unreachable at that time, or 0 */
-        bool must_hand_over;     /* It is time to move the role, if it is here */
+        uint64_t probe_failed_ms; /* When one of our own probes last failed */
+        unsigned verified;        /* The paths on which our probes have been seen to work */
+        unsigned unfit_anywhere;  /* The paths whose verification a verdict has already ended */
+        uint64_t unfit_ms;        /* Since when the node has been unfit as a primary */
+        uint32_t outage_ms;       /* How long it had been unreachable at that time, or 0 */
+        bool must_hand_over;      /* It is time to move the role, if it is here */
     } reachability;
 
     /* The progress of the local primary's replicas (policy/isolation.c). */

@@ -15,6 +15,7 @@
 #define OBSERVERS_MIN 2    /* A single observer cannot determine which side has failed. */
 #define CONFIRM_MS    2000 /* This exceeds the time by which two nodes' reports can differ. */
 #define DECAY         4 /* Time at fault is forgiven this many times more slowly than it adds up. */
+#define PENALTY_MAX   (DECAY * (CONFIRM_MS + PROTOCOL_PROBE_TIMEOUT_MS))
 #define COOLDOWN_MS   10000 /* A node that has lost a job must then be reached for this long. */
 #define EXPIRY_MS     60000 /* A verdict ends after this long without evidence either way. */
 #define STALL_MS      300   /* After a longer stall of the ring, reports may be out of date. */
@@ -71,16 +72,21 @@ void protocol_on_connectivity(struct protocol *p, const struct connectivity *con
         const struct path_probes *probes = &connectivity->peers[i];
         const struct protocol_member *m = protocol_find_member(p, probes->node);
 
-        if (m && m->in_group)
-            state->results[state->result_count++] = interpret(p, m, probes);
+        if (!m || !m->in_group)
+            continue;
+        state->results[state->result_count] = interpret(p, m, probes);
+        if (state->results[state->result_count++].failed)
+            p->reachability.probe_failed_ms = p->now_ms;
     }
 }
 
+/* Amid packet loss, a success must not stand for longer than a failure does. */
 uint32_t protocol_probe_interval_ms(const struct protocol *p)
 {
-    for (size_t i = 0; i < p->reachability.state.result_count; i++)
-        if (p->reachability.state.results[i].failed)
-            return PROTOCOL_PROBE_TIMEOUT_MS;
+    uint64_t failed_ms = p->reachability.probe_failed_ms;
+
+    if (failed_ms && !has_elapsed(p, failed_ms, CONFIRM_MS))
+        return PROTOCOL_PROBE_TIMEOUT_MS;
     return PROTOCOL_PROBE_INTERVAL_MS;
 }
 
@@ -169,7 +175,7 @@ static struct evidence weigh_inbound(const struct protocol *p, enum redis_path p
     if (probed != path || (p->reachability.local.excused & PATH_BIT(path)))
         return evidence;
     evidence.is_blocked = !evidence.tally.reached && evidence.tally.failed >= OBSERVERS_MIN;
-    evidence.works_elsewhere = evidence.is_blocked && has_healthy_peer(p, path);
+    evidence.works_elsewhere = evidence.tally.failed && has_healthy_peer(p, path);
     return evidence;
 }
 
@@ -224,23 +230,41 @@ static bool has_lasted(const struct protocol *p, uint64_t *since_ms, bool condit
     return condition && has_elapsed(p, *since_ms, duration_ms);
 }
 
-/*
- * Adds up the time at fault, so that a flapping path is caught too, and returns true if it is
- * enough. An outbound path has only one observer, so any packet loss would add up there.
- */
-static bool is_fault_confirmed(struct protocol *p, enum redis_path path, bool is_at_fault)
+/* Returns true if the last probe of `m` has failed. The local node observes its outbound paths. */
+static bool has_failed(const struct protocol *p, const struct protocol_member *m,
+                       enum redis_path path, const struct evidence *evidence)
 {
-    struct protocol_path *state = &p->reachability.path[path];
-    uint64_t elapsed_ms = MIN(p->now_ms - p->reachability.judged_ms, PROTOCOL_PROBE_INTERVAL_MS);
+    if (path >= PATHS_PROBED)
+        return is_self(p, m) && evidence->is_blocked;
+    return m->fresh &&
+           (redis_probe_result_for(&m->last.reachability, p->config.self).failed & PATH_BIT(path));
+}
 
-    if (p->reachability.local.excused & PATH_BIT(path))
-        state->penalty = 0;
-    else if (state->was_at_fault)
-        state->penalty = MIN(state->penalty + DECAY * elapsed_ms, DECAY * CONFIRM_MS);
-    else
-        state->penalty -= path < PATHS_PROBED ? MIN(state->penalty, elapsed_ms) : state->penalty;
-    state->was_at_fault = is_at_fault;
-    return is_at_fault && state->penalty == DECAY * CONFIRM_MS;
+/*
+ * Adds up each observer's time at fault, so that a lossy or flapping path is caught too, and
+ * returns true if it is enough. An outbound path has only one observer, so it must fail most of the
+ * time.
+ */
+static bool is_fault_confirmed(struct protocol *p, enum redis_path path,
+                               const struct evidence *evidence)
+{
+    uint64_t elapsed_ms = MIN(p->now_ms - p->reachability.judged_ms, PROTOCOL_PROBE_INTERVAL_MS);
+    bool is_inbound = path < PATHS_PROBED;
+    unsigned convinced = 0;
+
+    for_each_member (p, m) {
+        struct protocol_observation *seen = &p->reachability.path[path].observer[m - p->member];
+
+        if (p->reachability.local.excused & PATH_BIT(path))
+            seen->penalty = 0;
+        else if (seen->was_at_fault)
+            seen->penalty = (uint16_t)MIN(seen->penalty + DECAY * elapsed_ms, PENALTY_MAX);
+        else
+            seen->penalty -= (uint16_t)MIN(seen->penalty, (is_inbound ? 1 : DECAY) * elapsed_ms);
+        seen->was_at_fault = evidence->works_elsewhere && has_failed(p, m, path, evidence);
+        convinced += seen->was_at_fault && seen->penalty >= DECAY * CONFIRM_MS;
+    }
+    return evidence->is_blocked && convinced >= (is_inbound ? OBSERVERS_MIN : 1);
 }
 
 static bool has_recovered(const struct protocol *p, enum redis_path path, bool is_reached)
@@ -264,11 +288,9 @@ static bool judge_path(struct protocol *p, enum redis_path path)
     if (protocol_quorate(p) && !protocol_ring_is_stalled(p, STALL_MS))
         evidence = path < PATHS_PROBED ? weigh_inbound(p, path) : weigh_outbound(p, path);
 
-    bool is_at_fault = evidence.is_blocked && evidence.works_elsewhere;
-
     if (evidence.tally.failed && !evidence.tally.reached)
         state->failed_ms = p->now_ms;
-    if (is_fault_confirmed(p, path, is_at_fault)) {
+    if (is_fault_confirmed(p, path, &evidence)) {
         state->is_unfit = true;
         state->had_job = state->had_job || has_job(p, path);
     } else if (state->is_unfit && has_recovered(p, path, evidence.tally.reached)) {
@@ -313,7 +335,7 @@ unsigned protocol_failing_paths(const struct protocol *p)
     for_each_peer_report (p, m)
         paths |= redis_probe_result_for(&m->last.reachability, p->config.self).failed;
     for (enum redis_path path = 0; path < PATHS; path++)
-        if (p->reachability.path[path].penalty)
+        if (find_member(p, m, p->reachability.path[path].observer[m - p->member].penalty))
             paths |= PATH_BIT(path);
     return paths;
 }

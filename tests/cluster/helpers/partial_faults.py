@@ -25,6 +25,7 @@ FILTERS = {
     "rejects-new": ("input", f"{COROSYNC}; {ESTABLISHED}; reject"),
     "redis-port": ("input", "tcp dport 6379 tcp flags syn / syn,ack drop"),
     "gate-port": ("input", f"tcp dport {GATE} drop"),
+    "lossy": ("output", f"{COROSYNC}; numgen random mod 2 0 drop"),
     "no-connect": ("output", f"tcp dport {{ 6379, {GATE} }} drop"),
 }
 FAULTS = (*FILTERS, "no-address")
