@@ -34,7 +34,7 @@ class Lab:
     """A lab with the nodes n1 to nN. It is started by up(), or by entering it as a context manager."""
 
     def __init__(self, nodes=3, name="lab", install_dir=None, bare=False, ipv6=False, named=True, dump_dir=None,
-                 progress=None, patience=0.0, token=1, transport="knet"):
+                 progress=None, patience=0.0, token=1, transport="knet", data_disks=False):
         """Describes a lab without starting it.
 
         install_dir: DESTDIR of `make install`, overlaid on each node's file system.
@@ -45,6 +45,7 @@ class Lab:
         patience: minimum timeout of wait() in seconds, for tests on busy machines.
         token: corosync's token timeout in seconds.
         transport: corosync's transport, knet or udpu.
+        data_disks: a power failure discards unsynced data of Redis and the agents. This needs loop devices.
         """
         if not 1 <= nodes <= 16:
             raise LabError(f"nodes {nodes}: expected 1 to 16")
@@ -57,7 +58,7 @@ class Lab:
         self.name = name
         self.settings = {
             "count": nodes, "bare": bare, "ipv6": ipv6, "named": named, "install_dir": _install_dir(install_dir), "hidden": HIDDEN,
-            "token_ms": round(token * 1000), "transport": transport}
+            "token_ms": round(token * 1000), "transport": transport, "data_disks": data_disks}
         self.dump_dir = dump_dir
         self.patience = patience
         self.progress = progress or (lambda text: None)

@@ -19,7 +19,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from . import corosync, disk, kernel, switch
+from . import corosync, data_disk, disk, kernel, switch
 from .errors import LabError
 from .machine import Machine
 from .state import CLIENT, StateDir
@@ -101,7 +101,9 @@ class Daemon:
         disk.create_logs(machine.home / "log")
         (machine.home / "port").mkdir()
         if disks:
-            disk.create(disks, self.config, machine.name)
+            root = disk.create(disks, self.config, machine.name)
+            if self.config["data_disks"]:
+                machine.data_disks = [data_disk.DataDisk(root, path) for path in data_disk.DIRECTORIES]
         machine.power_on()
         _report(booted=machine.name)
 

@@ -41,6 +41,7 @@ class Machine:
         self.lock = threading.RLock()
         self.process = None
         self.pid = None
+        self.data_disks = []
         self.power_changes = 0  # Lets a delayed power-on detect that a later request superseded it
 
     @property
@@ -101,6 +102,8 @@ class Machine:
             except subprocess.TimeoutExpired:
                 raise LabError(f"{self.name}: a process could not be killed; see ps on the host") from None
             self.process, self.pid = None, None
+            for disk in self.data_disks:
+                disk.lose_power()
 
     def signal_all(self, name):
         """Sends a signal to all processes of the node except its PID 1."""
